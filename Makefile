@@ -59,21 +59,21 @@ test: $(VENV)/.test
 # More of what the tests do for some seconds only. BOARD=1: one of the nodes has the firmware of the boards.
 chaos: $(VENV)/.test
 	$(if $(BOARD),$(BIN)/kube32-build build --target k32node)
-	KUBE32_NODE_PROGRAM=$(if $(BOARD),build/native/k32node) KUBE32_CHAOS_MOVES=$(or $(N),100) KUBE32_CHAOS_SEED=$(or $(SEED),$(shell date +%s)) $(PYTEST) tests/e2e/test_chaos.py -s
+	KUBE32_NODE_PROGRAM=$(if $(BOARD),build/native/k32node) KUBE32_CHAOS_MOVES=$(or $(N),100) KUBE32_CHAOS_SEED=$(or $(SEED),$(shell date +%s)) $(PYTEST) tests/e2e/migration/test_chaos.py -s
 
 # No request may fail while the only pod of a Service moves.
 moves: $(VENV)/.test
-	KUBE32_STEADY_MOVES=$(or $(N),20) KUBE32_STEADY_DRAINS=3 KUBE32_STEADY_RATE=$(or $(RATE),200) $(PYTEST) tests/e2e/test_no_failed_request.py -s
+	KUBE32_STEADY_MOVES=$(or $(N),20) KUBE32_STEADY_DRAINS=3 KUBE32_STEADY_RATE=$(or $(RATE),200) $(PYTEST) tests/e2e/migration/test_no_failed_request.py -s
 
 # Whole files of tests on clusters whose every second worker has the firmware of the boards.
-MIXED := moves move_verb freeze processes busy_moves journal_moves hand_over drain demand_restores
+MIXED := moves move_verb freeze busy_moves hand_over drain restores
 .PHONY: mixed
 mixed: $(VENV)/.test
 	$(BIN)/kube32-build build --target k32node
-	KUBE32_NODE_PROGRAM=build/native/k32node $(PYTEST) $(SIDE_BY_SIDE) $(or $(ARGS),$(MIXED:%=tests/e2e/test_%.py))
+	KUBE32_NODE_PROGRAM=build/native/k32node $(PYTEST) $(SIDE_BY_SIDE) $(or $(ARGS),$(MIXED:%=tests/e2e/migration/test_%.py) tests/e2e/cluster/test_processes.py tests/e2e/durability/test_journal_moves.py)
 
 load: $(VENV)/.test
-	KUBE32_LOAD_SECONDS=$(or $(SECONDS),60) $(PYTEST) tests/e2e/test_load.py
+	KUBE32_LOAD_SECONDS=$(or $(SECONDS),60) $(PYTEST) tests/e2e/api/test_load.py
 
 # The hand-over of moving pods: make model ARGS="--without keep" shows what a rule is there for.
 model: $(VENV)/.test
@@ -93,7 +93,7 @@ workday: $(VENV)/.test
 .PHONY: tiny
 tiny: $(VENV)/.test
 	KUBE32_TINY_SECONDS=$(or $(SECONDS),1200) KUBE32_TINY_SEED=$(or $(SEED),$(shell date +%s)) \
-		$(PYTEST) tests/e2e/test_tiny.py -s
+		$(PYTEST) tests/e2e/boards/test_tiny.py -s
 
 # With the sanitizers: the unit tests of core and node for memory, undefined behaviour and threads, then clusters whose
 # boards are built like that.
@@ -103,7 +103,7 @@ sanitize: $(VENV)/.test
 	$(BIN)/kube32-build build --variant fuzz --target k32tests
 	build/native-fuzz/k32tests
 	$(BIN)/kube32-build build --variant fuzz --target k32node
-	KUBE32_NODE_PROGRAM=build/native-fuzz/k32node $(PYTEST) $(or $(ARGS),$(SANITIZED:%=tests/e2e/test_%.py))
+	KUBE32_NODE_PROGRAM=build/native-fuzz/k32node $(PYTEST) $(or $(ARGS),$(SANITIZED:%=tests/e2e/boards/test_%.py))
 	$(BIN)/kube32-build build --variant threads --target k32tests
 	build/native-threads/k32tests
 
@@ -113,7 +113,7 @@ includes: $(VENV)/.test
 	$(BIN)/kube32-build build --variant alone
 
 kill: $(VENV)/.test
-	KUBE32_KILLS=$(or $(N),500) KUBE32_KILL_SEED=$(or $(SEED),$(shell date +%s)) $(PYTEST) tests/e2e/test_journal_kill.py -s
+	KUBE32_KILLS=$(or $(N),500) KUBE32_KILL_SEED=$(or $(SEED),$(shell date +%s)) $(PYTEST) tests/e2e/durability/test_journal_kill.py -s
 
 fuzz: $(VENV)/.test
 	KUBE32_FUZZ_EXAMPLES=$(or $(N),20000) $(PYTEST) --hypothesis-profile=search \

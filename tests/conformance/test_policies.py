@@ -1,6 +1,6 @@
 """Pods that move and are saved by themselves: a scenario for each rule of "Policies" and "Periodic checkpoints".
 
-What a node is lost or short of is told by its object here. tests/e2e/test_node_loss.py has real processes.
+What a node is lost or short of is told by its object here. tests/e2e/migration/test_node_loss.py has real processes.
 """
 
 import json

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.conftest import SimCluster
-from tests.e2e.vms import VmCluster
+from tests.e2e.support.vms import VmCluster
 from tests.kairon.daemons import kill_machines
 from tests.patience import PATIENCE_S
 

@@ -19,9 +19,9 @@ from kube32.contract import CONSTANTS, LIMITS
 from tests.e2e.chaos.clients import Client, counter
 from tests.e2e.chaos.judge import Loss, complaints
 from tests.e2e.chaos.plan import BY_USERS, CONTROL, LINKS, SOURCE, TARGET, Fault, Kind, Round
-from tests.e2e.parties import CONTROL as CONTROL_PLANE
-from tests.e2e.parties import FINAL, Parties
-from tests.e2e.world import Obj
+from tests.e2e.support.parties import CONTROL as CONTROL_PLANE
+from tests.e2e.support.parties import FINAL, Parties
+from tests.e2e.support.world import Obj
 from tests.patience import PATIENCE_S
 
 # Pages of memory: a larger pod is longer in each step.

@@ -1,0 +1,298 @@
+"""k32node with a Cardputer's heap: 200,000 bytes for the node and its pods. It joins without TLS, as a board of that
+size does, and nothing ever ends it: what does not fit waits or is refused, with a sentence.
+
+`make tiny SECONDS=1200` works it for longer, and lets allocations fail.
+"""
+
+import json
+import os
+import random
+import shlex
+import socket
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from functools import cache
+from pathlib import Path
+
+import pytest
+import wasmtime
+from kube32_build import build
+from kube32_build.build import BuildError
+
+from tests.conftest import Process, SimCluster
+from tests.e2e.boards.test_board import DIVIDER
+from tests.e2e.migration.test_moves import node_of
+from tests.patience import PATIENCE, PATIENCE_S
+from tests.wat import serves
+
+SECONDS = float(os.environ.get("KUBE32_TINY_SECONDS", "0"))
+SEED = int(os.environ.get("KUBE32_TINY_SEED", "1"))
+# What the node may keep more than at the beginning: names of Events, of modules, of requests.
+KEPT_BYTES = 4096
+PODS = ("first", "second", "third")
+# Counts its requests, and answers the number in four bytes. It does with 8 KiB of memory.
+SMALL = f"""(module {serves(room=0x1000)}
+  (func (export "k32_handle") (param i32 i32)
+    (i32.store (i32.const 0) (i32.add (i32.load (i32.const 0)) (i32.const 1)))
+    (call $status (i32.const 200))
+    (drop (call $write (i32.const 0) (i32.const 4)))))"""
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[SimCluster]:
+    """A control plane with a door for nodes without TLS, and a laptop."""
+    try:
+        build.need_32_bits("cardputer")
+    except BuildError as missing:
+        pytest.skip(f"no 32-bit build: {missing}")
+    found = SimCluster(tmp_path_factory.mktemp("tiny"))
+    try:
+        found.control_plane("control", "--plain", "127.0.0.1:0")
+        found.worker("laptop")
+        file = found.folder / "small.wasm"
+        file.write_bytes(wasmtime.wat2wasm(SMALL))
+        found.cli("push", str(file))
+        yield found
+    finally:
+        found.close()
+
+
+@cache
+def cardputer() -> Path:
+    """The program; skips where it cannot be built."""
+    program = Path(
+        os.environ.get("KUBE32_TINY_PROGRAM") or build.build("cardputer", target="k32node") / "k32node"
+    )
+    if not program.exists():
+        pytest.skip("mbedTLS in 32 bits cannot be had")
+    return program
+
+
+def start(cluster: SimCluster, name: str, failing: int = 0) -> Process:
+    """Adds a node as kube32-cli says. One of `failing` to twice as many of its allocations fails."""
+    program = cardputer()
+    said = cluster.cli("node", "add", name).splitlines()
+    _, *options = shlex.split(said[1])
+    if failing:
+        os.environ["KUBE32_FAILING_ALLOCATIONS"] = str(failing)
+    try:
+        return cluster.start(
+            name, "--console", str(cluster.folder / f"{name}.tty"), *options[2:], program=program
+        )
+    finally:
+        os.environ.pop("KUBE32_FAILING_ALLOCATIONS", None)
+
+
+@pytest.fixture(scope="module")
+def tiny(cluster: SimCluster) -> Iterator[Process]:
+    """The node."""
+    process = start(cluster, "tiny")
+    yield process
+    assert process.stop() == 0, process.log
+
+
+def heap(cluster: SimCluster, node: str = "tiny") -> int:
+    """Bytes of the heap in use, as the node's console tells. It has one client at a time, and may not know yet that the
+    last one has gone.
+    """
+
+    def ask_once() -> int | None:
+        with socket.socket(socket.AF_UNIX) as console, suppress(ConnectionError):
+            console.settimeout(PATIENCE_S)
+            console.connect(str(cluster.folder / f"{node}.tty"))
+            console.sendall(b"K32_CMD:HEAP\r")
+            answer = b""
+            while b"K32_OK" not in answer and (more := console.recv(4096)):
+                answer += more
+            if b"K32_OK" in answer:
+                return int(answer.partition(b"usedBytes=")[2].split()[0])
+        return None
+
+    return int(cluster.until("the console answers", ask_once))
+
+
+def deploy(cluster: SimCluster, name: str, memory: str = "8Ki", node: str = "tiny") -> None:
+    """Creates a pod that counts, without waiting for it."""
+    container = {"name": "main", "image": "wasm://small", "resources": {"limits": {"memory": memory}}}
+    spec = {"nodeName": node, "containers": [container]}
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}
+    cluster.kubectl("apply", "-f", "-", stdin=json.dumps(pod))
+
+
+def ask(cluster: SimCluster, name: str) -> int:
+    """One request, which the pod must answer; its count."""
+    status, _, body = cluster.http("GET", f"/api/v1/namespaces/default/pods/{name}/proxy/")
+    assert status == 200, body
+    return int.from_bytes(body, "little")
+
+
+def ready(cluster: SimCluster, *names: str) -> None:
+    """Waits for pods."""
+    cluster.kubectl("wait", "--for=condition=Ready", *(f"pod/{name}" for name in names), PATIENCE)
+
+
+def test_three_pods_run_and_one_comes_from_a_laptop_and_goes_back(cluster: SimCluster, tiny: Process) -> None:
+    for name in PODS:
+        deploy(cluster, name)
+    deploy(cluster, "guest", node="laptop")
+    ready(cluster, *PODS, "guest")
+    assert [ask(cluster, name) for name in (*PODS, "guest")] == [1] * 4
+    for count, target in enumerate(("tiny", "laptop"), 2):
+        assert "Completed" in cluster.cli("move", "guest", "--to", target)
+        assert ask(cluster, "guest") == count
+    assert [ask(cluster, name) for name in PODS] == [2] * 3
+    cluster.kubectl("delete", "pod", "guest", *PODS)
+
+
+def test_a_pod_that_does_not_fit_waits_and_says_how_much_is_missing(
+    cluster: SimCluster, tiny: Process
+) -> None:
+    deploy(cluster, "large", "64Ki")
+    ready(cluster, "large")
+    deploy(cluster, "larger", "64Ki")
+    waiting = cluster.until(
+        "the reason",
+        lambda: cluster.get("pod", "larger")["status"].get("containerStatuses", [{}])[0].get("state", {}),
+    )["waiting"]
+    assert waiting["reason"] == "OutOfmemory"
+    assert "bytes of memory left" in waiting["message"]
+    cluster.kubectl("wait", "--for=condition=MemoryPressure", "node/tiny", PATIENCE)
+    assert ask(cluster, "large") == 1
+    cluster.kubectl("delete", "pod", "large")
+    ready(cluster, "larger")
+    cluster.kubectl("delete", "pod", "larger")
+
+
+def test_restarts_go_along_to_and_from_the_node(cluster: SimCluster, tiny: Process, tmp_path: Path) -> None:
+    cluster.deploy_wat(tmp_path, "divider", DIVIDER, "--memory", "8Ki", "--node", "tiny")
+    assert cluster.http("GET", "/api/v1/namespaces/default/pods/divider/proxy/")[0] == 500
+
+    def restarts() -> int:
+        status = cluster.get("pod", "divider")["status"]["containerStatuses"][0]
+        return int(status["restartCount"]) if status["ready"] else 0
+
+    cluster.until("a restart", restarts)
+    for target in ("laptop", "tiny"):
+        # Pods that have just gone may leave it short of memory for a moment.
+        cluster.until(
+            "a node without taints",
+            lambda target=target: not cluster.get("node", target)["spec"].get("taints"),
+        )
+        cluster.cli("move", "divider", "--to", target)
+        assert cluster.until("it runs", restarts) == 1
+    cluster.kubectl("delete", "pod", "divider")
+
+
+def test_a_pod_that_is_saved_from_time_to_time_is_saved_once_more_when_its_node_stops(
+    cluster: SimCluster,
+) -> None:
+    """It stays on the node, since no other takes it."""
+    process = start(cluster, "leaver")
+    deploy(cluster, "saved", node="leaver")
+    cluster.kubectl("annotate", "pod", "saved", "kube32.io/checkpoint-interval=1h")
+    ready(cluster, "saved")
+
+    def saves() -> list[str]:
+        found = cluster.get("checkpoints")["items"]
+        return [c["metadata"]["name"] for c in found if c["status"].get("phase") == "Saved"]
+
+    before = cluster.until("the first save", saves)
+    assert ask(cluster, "saved") == 1
+    cluster.kubectl("cordon", "laptop", "control")
+    assert process.stop() == 0, process.log
+    assert set(saves()) - set(before)
+    cluster.kubectl("uncordon", "laptop", "control")
+    cluster.until("it goes on", lambda: node_of(cluster, "saved") != "leaver")
+    ready(cluster, "saved")
+    assert ask(cluster, "saved") == 2
+    cluster.kubectl("delete", "pod", "saved")
+
+
+class Worker:
+    """Does what users do, at random: pods come, go, move, serve, log and are asked too much."""
+
+    def __init__(self, cluster: SimCluster, node: str) -> None:
+        self.cluster = cluster
+        self.node = node
+        self.random = random.Random(SEED)
+        self.counts: dict[str, int] = {}
+        self.done: dict[str, int] = {}
+
+    def work(self) -> None:
+        """One step."""
+        steps = {self.create: 3, self.ask: 8, self.flood: 2, self.read: 2, self.move: 4, self.delete: 2}
+        step = self.random.choices(list(steps), list(steps.values()))[0]
+        if step == self.create or self.counts:
+            step()
+            self.done[step.__name__] = self.done.get(step.__name__, 0) + 1
+
+    def create(self) -> None:
+        """A pod of any size; some have no room."""
+        if len(self.counts) < 4:
+            name = next(name for name in "abcd" if name not in self.counts)
+            deploy(self.cluster, name, self.random.choice(["8Ki", "12Ki", "24Ki", "64Ki"]), self.node)
+            self.counts[name] = 0
+
+    def any(self) -> str:
+        """The name of a pod."""
+        return self.random.choice(sorted(self.counts))
+
+    def ask(self) -> None:
+        """No count is lost, unless the node had to end the pod."""
+        name = self.any()
+        status, _, body = self.cluster.http("GET", f"/api/v1/namespaces/default/pods/{name}/proxy/")
+        if status == 200:
+            count = int.from_bytes(body, "little")
+            assert count > self.counts[name] or self.restarts(name), (name, count, self.counts)
+            self.counts[name] = count
+
+    def restarts(self, name: str) -> int:
+        """How often its container was started again."""
+        statuses = self.cluster.get("pod", name)["status"].get("containerStatuses", [])
+        return int(statuses[0]["restartCount"]) if statuses else 0
+
+    def flood(self) -> None:
+        """More requests, and larger ones, than the node has room for."""
+        path = f"/api/v1/namespaces/default/pods/{self.any()}/proxy/state"
+        body = b"x" * self.random.choice([0, 1000, 8000, 16000, 40000])
+        with ThreadPoolExecutor(12) as pool:
+            answers = list(pool.map(lambda _: self.cluster.http("POST", path, body)[0], range(24)))
+        assert set(answers) <= {200, 404, 405, 413, 429, 500, 502, 503, 504}, answers
+
+    def read(self) -> None:
+        """Logs and figures."""
+        self.cluster.kubectl("logs", self.any(), "--tail=50", code=None)
+        self.cluster.kubectl("get", "--raw", f"/api/v1/nodes/{self.node}/proxy/stats", code=None)
+
+    def move(self) -> None:
+        """To the laptop, or back."""
+        name = self.any()
+        target = "laptop" if node_of(self.cluster, name) == self.node else self.node
+        self.cluster.cli("move", name, "--to", target, code=None)
+
+    def delete(self) -> None:
+        """Ends a pod."""
+        name = self.any()
+        self.cluster.kubectl("delete", "pod", name)
+        del self.counts[name]
+
+
+@pytest.mark.skipif(not SECONDS, reason="make tiny runs it: pods that fail at random take minutes")
+def test_the_heap_is_back_where_it_began_after_work_with_failing_allocations(cluster: SimCluster) -> None:
+    """At least 20 steps, and as many as there is time for."""
+    process = start(cluster, "worn", failing=2000)
+    worker = Worker(cluster, "worn")
+    began = heap(cluster, "worn")
+    until = time.monotonic() + SECONDS
+    for step in range(1_000_000):
+        if step >= 20 and time.monotonic() >= until:
+            break
+        worker.work()
+        assert process.popen.poll() is None, process.log
+    for name in sorted(worker.counts):
+        cluster.kubectl("delete", "pod", name)
+    print(worker.done)
+    cluster.until("the heap is as it was", lambda: heap(cluster, "worn") < began + KEPT_BYTES)
+    assert process.stop() == 0, process.log

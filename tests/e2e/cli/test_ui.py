@@ -1,0 +1,163 @@
+"""`kube32-cli ui` as a user sees it: in a real browser, and with nobody else let in."""
+
+import http.client
+import json
+import re
+import signal
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from urllib.parse import urlsplit
+
+from tests.conftest import BIN, SimCluster
+from tests.e2e.support.browser import browser
+from tests.patience import PATIENCE, PATIENCE_S
+
+COUNTER = "examples/counter/counter.wasm"
+ENTRY = "examples/entry/entry.wasm"
+
+
+@contextmanager
+def shown(cluster: SimCluster, *options: str) -> Iterator[str]:
+    """The address that `kube32-cli ui` prints; Ctrl-C ends it well."""
+    command = [str(BIN / "kube32-cli"), *options, "ui", "--no-browser"]
+    process = subprocess.Popen(command, env=cluster.environment, stdout=subprocess.PIPE, text=True)
+    assert process.stdout is not None
+    try:
+        yield process.stdout.readline().strip()
+    finally:
+        process.send_signal(signal.SIGINT)
+        process.communicate(timeout=PATIENCE_S)
+    assert process.returncode == 0
+
+
+class Visitor:
+    """Somebody who sends requests to the page's server, with a browser's headers or other ones."""
+
+    def __init__(self, address: str) -> None:
+        self.url = urlsplit(address)
+        self.headers: dict[str, str] = {}
+
+    def ask(self, path: str, method: str = "GET", **headers: str) -> tuple[int, http.client.HTTPMessage, str]:
+        """Status, headers, and the first line of the answer."""
+        connection = http.client.HTTPConnection(str(self.url.hostname), self.url.port, timeout=PATIENCE_S)
+        try:
+            sent = {**self.headers, **{name.replace("_", "-"): value for name, value in headers.items()}}
+            connection.request(method, path, "{}" if method == "POST" else None, sent)
+            response = connection.getresponse()
+            return response.status, response.headers, response.readline().decode()
+        finally:
+            connection.close()
+
+    def enter(self) -> None:
+        """Opens the address as the first browser does."""
+        connection = http.client.HTTPConnection(str(self.url.hostname), self.url.port, timeout=PATIENCE_S)
+        connection.request("GET", f"/?{self.url.query}")
+        response = connection.getresponse()
+        key = re.search(r"/#([\w-]+)", response.read().decode())
+        connection.close()
+        cookie = response.headers["Set-Cookie"]
+        assert key and "HttpOnly" in cookie and "SameSite=Strict" in cookie
+        self.headers = {"Cookie": cookie.partition(";")[0], "X-Kube32-Key": key[1]}
+
+    def told(self) -> dict[str, list[dict]]:
+        """What the page is told at first, by kind."""
+        found: dict[str, list[dict]] = {}
+        for change in json.loads(self.ask("/api/feed")[2])["changes"]:
+            found.setdefault(change["kind"], []).append(change["item"])
+        return found
+
+
+def test_one_browser_is_let_in_and_nobody_else(cluster: SimCluster) -> None:
+    with shown(cluster) as address:
+        visitor, late = Visitor(address), Visitor(address)
+        assert visitor.ask("/")[0] == visitor.ask("/app.js")[0] == visitor.ask("/api/feed")[0] == 403
+        visitor.enter()
+        assert visitor.ask("/")[0] == visitor.ask("/api/feed")[0] == 200
+        assert late.ask(f"/?{late.url.query}")[0] == 403, "the token is for one browser"
+
+        host = f"127.0.0.1:{visitor.url.port}"
+        assert visitor.ask("/", Host="evil.example")[0] == visitor.ask("/", Host="127.0.0.1")[0] == 403
+        assert visitor.ask("/api/feed", Origin="http://evil.example")[0] == 403
+        button = "/api/nodes/node-a/cordon"
+        for origin in (
+            "http://evil.example",
+            "null",
+            f"https://{host}",
+            f"http://localhost:{visitor.url.port}",
+        ):
+            assert visitor.ask(button, "POST", Origin=origin)[0] == 403
+        assert visitor.ask(button, "POST")[0] == 403, "browsers say where a POST comes from"
+        assert not cluster.get("node", "node-a")["spec"].get("unschedulable")
+        # A pod that serves a port of this machine is sent the cookie too.
+        visitor.headers.pop("X-Kube32-Key")
+        assert visitor.ask("/api/feed")[0] == visitor.ask(button, "POST", Origin=f"http://{host}")[0] == 403
+
+
+def test_the_page_has_the_rights_of_its_user(cluster: SimCluster, tmp_path: Path) -> None:
+    cluster.kubectl("create", "namespace", "team")
+    cluster.cli("deploy", COUNTER, "--name", "not-yours")
+    cluster.cli("--namespace", "team", "deploy", COUNTER, "--name", "yours")
+    kubeconfig = tmp_path / "vic.kubeconfig"
+    cluster.cli("user", "add", "vic", "--role", "view", "--namespace", "team", "-o", str(kubeconfig))
+    with shown(cluster, "--kubeconfig", str(kubeconfig)) as address:
+        visitor = Visitor(address)
+        visitor.enter()
+        told = cluster.until("it knows the cluster", lambda: "cluster" in (t := visitor.told()) and t)
+        assert [pod["name"] for pod in told["pod"]] == ["yours"] and "node" not in told
+        assert told["cluster"][0]["may"] == {"move": False, "cordon": False}
+        origin = f"http://127.0.0.1:{visitor.url.port}"
+        status, _, why = visitor.ask("/api/pods/team/yours/move", "POST", Origin=origin)
+        assert status == 403 and "cannot create" in why and "vic" in why
+    cluster.cli("user", "remove", "vic")
+    cluster.kubectl("delete", "pod", "not-yours")
+    cluster.kubectl("delete", "namespace", "team")
+
+
+async def test_pods_and_nodes_in_the_browser(own_cluster: SimCluster, tmp_path: Path) -> None:
+    """Sees an empty cluster, a pod, its move, a refusal, a log, a node taken away, and the cluster's end."""
+    own_cluster.control_plane("control", "--nodes", "2")
+    with shown(own_cluster) as address:
+        async with browser(tmp_path / "profile") as page:
+            await page.open(address)
+            await page.reads("#hint", "No pods yet")
+            own_cluster.cli("deploy", COUNTER, "--name", "counter", "--node", "control")
+            own_cluster.cli("deploy", ENTRY, "--name", "entry", "--node", "control")
+            own_cluster.kubectl("wait", "--for=condition=Ready", "pod/counter", "pod/entry", PATIENCE)
+
+            await page.drag('[data-pod="default/counter"]', '[data-node="control-2"]')
+            await page.reads('[data-node="control-2"] ul', "counter")
+            await page.reads("#moves", "Moved from control to control-2")
+
+            # The panel of a pod, by keyboard alone.
+            await page.run("""document.querySelector('[data-pod="default/entry"] button').focus()""")
+            await page.press("Enter", "\r")
+            await page.reads("#log", "beat 1")
+            await page.click("#pod .main")
+            await page.reads(".notice", "entry point _start runs on its own thread")
+            await page.press("Escape")
+            assert await page.run("document.activeElement.innerText") == "entry"
+
+            await page.click('[data-node="control-2"] .away')
+            await page.reads("#leave", "1 pod moves to other nodes")
+            await page.click('#leave [value="empty"]')
+            await page.reads('[data-node="control-2"]', "control-2 can be switched off")
+            await page.reads('[data-node="control"] ul', "counter")
+            assert own_cluster.get("node", "control-2")["spec"]["unschedulable"]
+            await page.click('[data-node="control-2"] .back')
+            await page.until("""!document.querySelector('[data-node="control-2"] .away').hidden""")
+
+            # What the cluster says is text, whatever it says.
+            name = own_cluster.get("checkpoints")["items"][0]["metadata"]["name"]
+            hostile = "<img src=x onerror=document.title='broken'>"
+            patch = json.dumps({"status": {"message": hostile, "blockers": [hostile]}})
+            own_cluster.kubectl(
+                "patch", "checkpoint", name, "--subresource=status", "--type=merge", "-p", patch
+            )
+            await page.reads("#moves", hostile)
+            assert await page.run("document.querySelectorAll('#moves img').length") == 0
+            assert page.errors == []
+
+            own_cluster.processes["control"].stop()
+            await page.reads("#trouble", "does not answer")

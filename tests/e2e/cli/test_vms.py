@@ -1,0 +1,104 @@
+"""Virtual machines as a user has them: kaironctl and kubectl against real processes. The guests are simulated."""
+
+import json
+from collections.abc import Iterator
+
+import pytest
+
+from tests.conftest import SimCluster
+from tests.e2e.support.vms import VmCluster
+
+
+@pytest.fixture(scope="module")
+def vms(tmp_path_factory: pytest.TempPathFactory) -> Iterator[VmCluster]:
+    cluster = SimCluster(tmp_path_factory.mktemp("vms"))
+    try:
+        found = VmCluster(cluster)
+        found.controller()
+        found.node("vm-a", 11)
+        found.node("vm-b", 12)
+        cluster.until("the nodes are there", lambda: "2 nodes can run" in found.ctl("doctor", code=None))
+        yield found
+    finally:
+        cluster.close()
+
+
+def test_a_machine_from_its_creation_to_its_end(vms: VmCluster) -> None:
+    assert "machine web is running on node vm-" in vms.ctl(
+        "create", "web", "--image", "disk.img", "--guest-agent"
+    )
+    line = vms.cluster.kubectl("get", "machines", "web", "--no-headers").split()
+    assert line[0] == "web" and line[2:5] == ["Running", "1", "512Mi"]
+    assert vms.ctl("exec", "web", "--", "count").strip().isdigit()
+    assert "its memory is kept" in vms.ctl("pause", "web")
+    vms.ctl("start", "web")
+    assert "its own disk is kept" in vms.ctl("halt", "web")
+    assert "does not run: start it before you pause it" in vms.ctl("pause", "web", code=1)
+    vms.ctl("delete", "web")
+    vms.cluster.kubectl("wait", "--for=delete", "machine/web", "--timeout=60s")
+    events = vms.cluster.kubectl("get", "events", "-o", "custom-columns=R:.reason,N:.involvedObject.name")
+    assert {line.split()[0] for line in events.splitlines() if line.endswith("web")} >= {"Running", "Halted"}
+
+
+def test_a_program_in_a_guest_that_still_boots(vms: VmCluster) -> None:
+    vms.ctl("create", "slow", "--image", "disk.img", "--guest-agent")
+    vms.fault("agent silent", 2)
+    assert vms.ctl("exec", "slow", "--", "echo", "hello", code=None).splitlines() == [
+        "echo hello",
+        "machine slow: the guest's agent does not answer; waiting for up to 120 s",
+    ]
+    vms.fault("agent silent", 1000)
+    late = vms.ctl("exec", "--timeout", "1", "slow", "--", "echo", code=1)
+    assert "does not answer after 1 s; does qemu-guest-agent run in it?" in late
+    vms.fault("agent silent", 0)
+    vms.ctl("create", "mute", "--image", "disk.img")
+    assert "machine mute was made without a guest agent" in vms.ctl("exec", "mute", "--", "echo", code=1)
+
+
+def test_several_machines_are_deleted_at_once(vms: VmCluster) -> None:
+    for name in ("one", "two"):
+        vms.ctl("create", name, "--image", "disk.img", "--wait", "0")
+    said = vms.ctl("delete", "one", "none", "two", code=1)
+    assert "there is no Machine none in namespace default" in said
+    assert all(f"machine {name} is being deleted" in said for name in ("one", "two"))
+
+
+def test_a_cold_migration_of_a_machine_with_a_claim(vms: VmCluster) -> None:
+    claim = {
+        "apiVersion": "v1",
+        "kind": "PersistentVolumeClaim",
+        "metadata": {"name": "data"},
+        "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}},
+    }
+    vms.cluster.kubectl("apply", "-f", "-", stdin=json.dumps(claim))
+    vms.ctl("create", "db", "--claim", "data")
+    source = vms.machine("db")["spec"]["nodeName"]
+    told = vms.ctl("migrate", "db", "--strategy", "cold")
+    assert "Succeeded: the machine is on node" in told
+    assert vms.machine("db")["spec"]["nodeName"] != source
+    assert "machine db is on node" in vms.ctl(
+        "migrate", "db", "--to", vms.machine("db")["spec"]["nodeName"], "--wait", "1", code=1
+    )
+
+
+def test_the_next_controller_takes_over_when_the_first_is_killed(vms: VmCluster) -> None:
+    vms.controller("second")
+    vms.kill("controller")
+    assert "machine late is running" in vms.ctl("create", "late", "--image", "disk.img")
+    assert "a controller works (second)" in vms.ctl("doctor")
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        (["create", "x"], "nothing to start from: give --image, --kernel or --claim"),
+        (["create", "x", "--image", "a", "--forward", "80"], "--forward 80: give HOSTPORT:GUESTPORT"),
+        (["start", "nobody"], "there is no Machine nobody in namespace default"),
+        (["cancel-migration", "nothing"], "there is no MachineMigration nothing"),
+        (["migrate", "late", "--to", "nowhere"], "there is no node nowhere: kubectl get nodes"),
+        (["snapshot", "late"], "machine late has no volumes: its own disk cannot be saved"),
+    ],
+)
+def test_what_cannot_be_done_is_one_line(vms: VmCluster, arguments: list[str], message: str) -> None:
+    said = vms.ctl(*arguments, code=None).strip()
+    assert message in said and len(said.splitlines()) == 1

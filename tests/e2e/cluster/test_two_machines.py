@@ -1,0 +1,103 @@
+"""docs/guide/two-machines.md as it is typed at two computers, and what their network does to them."""
+
+import json
+import re
+import time
+from collections.abc import Callable, Iterator
+
+import pytest
+
+from tests.conftest import ROOT
+from tests.e2e.cli.test_readme import same
+from tests.e2e.support.clocks import make_clocks
+from tests.e2e.support.machines import Machine, two_machines
+from tests.patience import PATIENCE_S
+
+GUIDE = (ROOT / "docs" / "guide" / "two-machines.md").read_text(encoding="utf-8")
+TYPED = re.compile(r"^(desk|laptop)\$ (.*)\n((?:(?!desk\$|laptop\$|```).*\n)*)", re.M)
+TEN_HOURS_S = 36_000
+
+
+@pytest.fixture(scope="module")
+def machines(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Machine, Machine]]:
+    """The laptop's clock is ten hours slow."""
+    folder = tmp_path_factory.mktemp("machines")
+    clocks = make_clocks(folder, "laptop")
+    clocks.set(wall_ahead_s=-TEN_HOURS_S)
+    with two_machines(folder) as (desk, laptop):
+        laptop.variables = {"LD_PRELOAD": str(clocks.library), "KUBE32_TEST_CLOCKS": str(clocks.file)}
+        yield desk, laptop
+
+
+def until(what: str, check: Callable[[], bool]) -> None:
+    deadline = time.monotonic() + PATIENCE_S
+    while not check():
+        assert time.monotonic() < deadline, what
+        time.sleep(0.3)
+
+
+def test_the_guide_as_it_is(machines: tuple[Machine, Machine]) -> None:
+    by_name = {machine.name: machine for machine in machines}
+    invitation = ""
+    typed = TYPED.findall(GUIDE)
+    assert len(typed) > 8
+    for name, command, shown in typed:
+        machine = by_name[name]
+        if command.startswith("kube32-sim join"):
+            assert invitation.startswith(command.partition("--token")[0])
+            command = invitation
+        if command.startswith("curl"):  # the first requests may come before the routes
+            command += " --retry 20 --retry-all-errors --retry-delay 1 --fail --silent"
+        printed = machine.types(command).replace(str(machine.home), "/home/you")
+        if found := re.search(r"joins with: (.*)", printed):
+            invitation = found[1]
+        assert same(shown.splitlines(), printed.splitlines()), f"{name}$ {command}\n{printed}"
+    count = json.loads(machines[0].types("curl --silent http://192.168.1.7:30080/"))["count"]
+    assert count == 4, "it went on counting"
+
+
+def test_a_stranger_in_the_control_planes_place_is_told_nothing(machines: tuple[Machine, Machine]) -> None:
+    desk, laptop = machines
+    command = re.search(r"joins with: (.*)", desk.types("kube32-sim invite desk"))
+    assert command
+    other = re.sub(r"--token \w{8}", "--token 00000000", command[1])
+    said = laptop.types(f"{other} --name second", code=2)
+    assert "is not the control plane that the token is from" in said
+    for address, words in {
+        "192.168.1.5:7000": "was it started with --network?",
+        "192.168.1.99": "are both computers on one network?",
+        "nobody.invalid": "knows no address of that name",
+    }.items():
+        wrong = command[1].replace("https://192.168.1.5:6443", address)
+        assert words in laptop.types(f"{wrong} --name second", code=2), address
+    assert "second" not in laptop.types("kube32-sim ls")
+
+
+def test_a_node_that_cannot_be_reached_says_so_on_both_sides(machines: tuple[Machine, Machine]) -> None:
+    desk, laptop = machines
+    command = re.search(r"joins with: (.*)", desk.types("kube32-sim invite"))
+    assert command
+    laptop.types(f"{command[1]} --name far -- --node-ip 192.168.1.99")
+    words = "does a firewall or NAT stand before it?"
+    until("the Node says it", lambda: words in desk.types("kubectl describe node far"))
+    until("its own log does", lambda: words in laptop.types("kube32-sim logs far"))
+    assert "kubectl delete node far" in laptop.types("kube32-sim rm far")
+    desk.types("kubectl delete node far")
+
+
+def test_both_go_on_when_their_addresses_change(machines: tuple[Machine, Machine]) -> None:
+    desk, laptop = machines
+
+    def address(node: str) -> str:
+        return desk.types(f"kubectl get node {node} -o jsonpath='{{.status.addresses[0].address}}'")
+
+    laptop.moves_to("192.168.1.8")
+    until("the Node has the new address", lambda: address("laptop") == "192.168.1.8")
+    desk.moves_to("192.168.1.6")
+    until(
+        "the laptop has found it",
+        lambda: "at https://192.168.1.6:6443 now" in laptop.types("kube32-sim logs"),
+    )
+    until("the desk's Node too", lambda: address("desk") == "192.168.1.6")
+    assert "https://192.168.1.6:6443" in desk.types("kube32-sim invite")
+    laptop.types("curl --retry 20 --retry-all-errors --retry-delay 1 --fail http://192.168.1.6:30080/")

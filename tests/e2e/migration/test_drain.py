@@ -1,0 +1,73 @@
+"""Workers that are stopped drain themselves ("Drain and evictions")."""
+
+import signal
+from collections.abc import Iterator
+
+import pytest
+
+from tests.conftest import SimCluster
+from tests.e2e.support.world import WITNESS, World
+from tests.patience import PATIENCE
+
+
+@pytest.fixture(scope="module")
+def world(tmp_path_factory: pytest.TempPathFactory) -> Iterator[World]:
+    """A control plane with a node, and the worker desk."""
+    cluster = SimCluster(tmp_path_factory.mktemp("drain"))
+    try:
+        cluster.control_plane()
+        cluster.worker("desk")
+        yield World(cluster)
+    finally:
+        cluster.close()
+
+
+def node_of(world: World, pod: str) -> str:
+    return str(world.pod(pod)["spec"].get("nodeName"))
+
+
+def test_a_stopped_worker_hands_its_pods_over(world: World) -> None:
+    cluster = world.cluster
+    world.deploy("counts", WITNESS, "desk")
+    world.ready("counts")
+    before = world.seen("counts")
+    assert cluster.processes["desk"].stop(signal.SIGINT) == 0
+    assert node_of(world, "counts") == "control"
+    world.ready("counts")
+    after = world.seen("counts")
+    assert (after.calls, after.requests) == (before.calls + "RH", before.requests + 1)
+    node = cluster.get("node", "desk")
+    assert node["spec"]["unschedulable"] and node["metadata"]["annotations"]["kube32.io/left"] == "true"
+
+    cluster.worker("desk")
+    node = cluster.get("node", "desk")
+    assert "unschedulable" not in node["spec"] and "kube32.io/left" not in node["metadata"]["annotations"]
+
+
+def test_a_cordon_by_a_person_outlives_a_worker(world: World) -> None:
+    cluster = world.cluster
+    cluster.kubectl("cordon", "desk")
+    assert cluster.processes["desk"].stop() == 0
+    cluster.worker("desk")
+    assert cluster.get("node", "desk")["spec"]["unschedulable"]
+    cluster.kubectl("uncordon", "desk")
+
+
+def test_a_second_ctrl_c_does_not_wait(world: World) -> None:
+    """A pod that cannot move, and a budget that wants it, hold the worker up."""
+    cluster = world.cluster
+    cluster.kubectl("create", "deployment", "kept", "--image=wasm://counts")
+    cluster.kubectl("patch", "deployment", "kept", "-p", KEPT)
+    cluster.kubectl("rollout", "status", "deployment/kept", PATIENCE)
+    cluster.kubectl("create", "pdb", "kept", "--selector=app=kept", "--min-available=1")
+    worker = cluster.processes["desk"]
+    told = worker.log.count("go to other nodes")
+    worker.popen.send_signal(signal.SIGINT)
+    cluster.until("it tells of the pods", lambda: worker.log.count("go to other nodes") > told)
+    assert worker.stop(signal.SIGINT) == 130
+
+
+KEPT = (
+    '{"spec":{"template":{"metadata":{"annotations":{"kube32.io/migration":"Never"}},'
+    '"spec":{"nodeName":"desk"}}}}'
+)

@@ -1,0 +1,117 @@
+"""The parties of a move as processes that can be killed, stopped and started again: a control plane and workers."""
+
+import json
+import signal
+from dataclasses import dataclass, field
+from pathlib import Path
+from urllib.parse import urlsplit
+
+import yaml
+
+from tests.conftest import OTHER_PROGRAM, SimCluster
+from tests.e2e.durability.test_journal_kill import serves
+from tests.e2e.support.link import Link
+from tests.e2e.support.world import Obj, World
+
+CONTROL = "control"
+FINAL = ("Saved", "Completed", "Failed")
+_CHECKPOINTS = "/apis/kube32.io/v1/namespaces/default/checkpoints"
+
+
+@dataclass
+class Parties:
+    """What each of them keeps on its disk outlives its death.
+
+    If `linked`, each worker reaches the control plane by one of the `links`. All processes get the `options`. With
+    KUBE32_NODE_PROGRAM the second worker is that program.
+    """
+
+    cluster: SimCluster
+    nodes: tuple[str, ...] = ("node-a", "node-b", "node-c")
+    options: tuple[str, ...] = ()
+    linked: bool = False
+    links: dict[str, Link] = field(default_factory=dict)
+    world: World = field(init=False)
+    _listen: str = ""
+
+    def __post_init__(self) -> None:
+        self.world = World(self.cluster)
+
+    def start(self) -> None:
+        """Starts all of them."""
+        control = self.cluster.control_plane(CONTROL, *self.options, keeps=True)
+        address = urlsplit(control.facts["url"])
+        self._listen = f"{address.hostname}:{address.port}"
+        for name in self.nodes:
+            if self.linked:
+                self.links[name] = Link(int(address.port or 0))
+            self.revive(name)
+
+    def kill(self, name: str, number: signal.Signals = signal.SIGKILL) -> None:
+        """Ends a process. SIGKILL leaves it no time for anything."""
+        self.cluster.processes[name].stop(number)
+
+    def close(self) -> None:
+        """Ends all of them, also those that are stopped in the middle."""
+        for name, process in self.cluster.processes.items():
+            if process.popen.poll() is None:
+                self.resume(name)
+        self.cluster.close()
+        for link in self.links.values():
+            link.close()
+
+    def revive(self, name: str) -> None:
+        """Starts a process again that was killed."""
+        if name == CONTROL:
+            self.cluster.start(CONTROL, "--listen", self._listen, *self.options, keeps=True, wait=False)
+            self.cluster.until("the API server answers", lambda: serves(self.cluster))
+        else:
+            access = ["--worker", "--kubeconfig", str(self._kubeconfig(name))]
+            if OTHER_PROGRAM and name == self.nodes[1]:
+                self.cluster.start(name, *access, keeps=True, program=Path(OTHER_PROGRAM).absolute())
+            else:
+                self.cluster.start(name, *access, *self.options, keeps=True)
+
+    def _kubeconfig(self, name: str) -> Path:
+        """What a worker joins with."""
+        given = self.cluster.folder / CONTROL / "worker.kubeconfig"
+        if name not in self.links:
+            return given
+        config = yaml.safe_load(given.read_text())
+        config["clusters"][0]["cluster"]["server"] = f"https://127.0.0.1:{self.links[name].port}"
+        through = self.cluster.folder / f"{name}.kubeconfig"
+        through.write_text(json.dumps(config))
+        return through
+
+    def pause(self, name: str) -> None:
+        """Stops a process in the middle of whatever it does."""
+        self.cluster.processes[name].popen.send_signal(signal.SIGSTOP)
+
+    def resume(self, name: str) -> None:
+        """Lets it go on, like one that hung."""
+        self.cluster.processes[name].popen.send_signal(signal.SIGCONT)
+
+    # --- moves ---
+
+    def begin_move(self, pod: str, target: str) -> str:
+        """Asks for a move. Returns the Checkpoint's name."""
+        spec = {"podName": pod, "action": "Move", "target": {"nodeName": target}}
+        manifest = {"metadata": {"generateName": f"{pod}-"}, "spec": spec}
+        return str(self.world.json("POST", _CHECKPOINTS, manifest)["metadata"]["name"])
+
+    def reached(self, move: str, *phases: str) -> Obj:
+        """The Checkpoint's status, once it is in one of these phases."""
+
+        def check() -> Obj | None:
+            status: Obj = self.world.json("GET", f"{_CHECKPOINTS}/{move}")["status"]
+            if status["phase"] in phases:
+                return status
+            assert status["phase"] not in FINAL, status
+            return None
+
+        status: Obj = self.cluster.until(f"{move} is {' or '.join(phases)}", check)
+        return status
+
+    def ended(self, move: str) -> Obj:
+        """The Checkpoint's status at the end."""
+        return self.reached(move, *FINAL)
