@@ -11,9 +11,10 @@ from typing import Any
 
 import yaml
 
+from kube32.contract import paths
 from kube32_build.causes import cause_of
 
-FOLDER = Path(__file__).resolve().parent.parent / "boards"
+FOLDER = paths.BOARDS
 PROFILES = ("sim", "board-psram", "board")
 # host: this machine; qemu: an emulated core; the others are chips of Espressif, for which ESP-IDF builds.
 CHIPS = ("host", "qemu", "esp32s3", "esp32")

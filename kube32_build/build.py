@@ -1,18 +1,21 @@
 """Compiles the firmware's core with CMake: headers first, then configure, then build."""
 
-import fcntl
 import os
 import platform
 import shutil
 import subprocess
 import sys
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Sequence
 from pathlib import Path
 
-from kube32_build import boards, firmware
+from kube32.contract import paths
+from kube32_build import boards, debian, firmware
+from kube32_build.steps import BuildError as BuildError
+from kube32_build.steps import alone as alone
+from kube32_build.steps import run as run
+from kube32_build.system_packages import install as install
 
-ROOT = Path(__file__).resolve().parent.parent
+ROOT = paths.ROOT
 # Variant -> CMake definitions.
 VARIANTS: dict[str, tuple[str, ...]] = {
     "release": ("-DCMAKE_BUILD_TYPE=Release",),
@@ -46,22 +49,9 @@ NATIVE_HEADERS = {
 _INCLUDES = tuple(Path(p) for p in ("/usr/include", "/usr/local/include", "/opt/homebrew/include"))
 
 
-class BuildError(Exception):
-    """A build failed; str() says what is missing or went wrong."""
-
-
-@contextmanager
-def alone(folder: Path) -> Iterator[None]:
-    """Waits until no other process works in this folder."""
-    folder.mkdir(parents=True, exist_ok=True)
-    with (folder / "lock").open("w") as file:
-        fcntl.flock(file, fcntl.LOCK_EX)
-        yield
-
-
 def folder(board: str, variant: str = "release") -> Path:
     """The build folder of a board: build/<board>, or build/<board>-<variant> for other variants than release."""
-    return ROOT / "build" / (board if variant == "release" else f"{board}-{variant}")
+    return paths.build_dir() / (board if variant == "release" else f"{board}-{variant}")
 
 
 def build(board: boards.Board | str, variant: str = "release", target: str = "all") -> Path:
@@ -138,9 +128,7 @@ def mbedtls_of_32_bits() -> Path | None:
     """The folder of mbedTLS for 32-bit programs, from Debian; None, with a sentence why, where it cannot be had. Then
     the core is built without the node.
     """
-    from kube32_build import debian  # which needs this module
-
-    place = ROOT / "build" / "toolchain" / "mbedtls-i386"
+    place = paths.build_dir() / "toolchain" / "mbedtls-i386"
     with alone(place.with_name(f"{place.name}-lock")):
         library = place / "root" / "usr"
         if not (library / "complete").exists():
@@ -154,56 +142,15 @@ def mbedtls_of_32_bits() -> Path | None:
         return library
 
 
-def install(packages: Sequence[str]) -> None:
-    """Installs Debian packages. Raises BuildError, which says what to install, if this user or system cannot."""
-    names = " ".join(packages)
-    if os.geteuid() != 0 or shutil.which("apt-get") is None:
-        raise BuildError(
-            f"{names} missing. Install it (Debian, Ubuntu: apt install {names}) and run this again"
-        )
-    print(f"installing {names} from Debian", flush=True)
-    environment = {**os.environ, "DEBIAN_FRONTEND": "noninteractive"}
-    # apt-get fails where another one is at work; tests that run side by side may want packages at once.
-    with alone(Path("/run/kube32-build")):
-        missing = [package for package in packages if not _installed(package)]
-        if missing:
-            run(["apt-get", "update", "-qq"], environment)
-            run(["apt-get", "install", "-y", "-qq", "--no-install-recommends", *missing], environment)
-
-
-def _installed(package: str) -> bool:
-    """Whether Debian has it, perhaps since another process installed it a moment ago."""
-    query = ["dpkg-query", "--show", "--showformat=${db:Status-Status}", package]
-    done = subprocess.run(query, capture_output=True, text=True, check=False)
-    return done.stdout == "installed"
-
-
 def configure(board: boards.Board, place: Path, definitions: Sequence[str]) -> None:
     """Renders the board's headers and runs CMake's first step, both in `place`."""
     firmware.write(board, place / "generated")
     in_iram = "ON" if board.interpreter == "iram" else "OFF"
     run(
         [
-            *("cmake", "-S", str(ROOT / "firmware"), "-B", str(place)),
+            *("cmake", "-S", str(paths.FIRMWARE), "-B", str(place)),
             f"-DKUBE32_GENERATED={place / 'generated'}",
             f"-DKUBE32_INTERPRETER_IN_IRAM={in_iram}",
             *definitions,
         ]
     )
-
-
-def run(
-    command: Sequence[str], environment: dict[str, str] | None = None, folder: Path | None = None
-) -> None:
-    """Runs a command quietly in `folder`. Raises BuildError with its output if it fails."""
-    done = subprocess.run(
-        command,
-        env=environment,
-        cwd=folder,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        text=True,
-        check=False,
-    )
-    if done.returncode != 0:
-        raise BuildError(f"{command[0]} failed:\n{done.stdout.rstrip()}")

@@ -22,7 +22,7 @@ def render_board(board: Board, output: Path | None, link: bool) -> None:
 
     Build it with `pio run` or `idf.py build` there.
     """
-    place = output or project.default_folder(board)
+    place = output or project.render_folder(board)
     with failing.told():
         for note in project.write(board, place, link):
             print(f"kube32-build: {note}", file=sys.stderr)

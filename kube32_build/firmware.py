@@ -23,13 +23,14 @@ from kube32.contract import (
     RESOURCES,
     VERSIONS,
     limits_for,
+    paths,
 )
 from kube32.contract.data import load
 from kube32.contract.texts import sections
 from kube32_build import boards
 from kube32_build.templating import environment
 
-TASKS = boards.FOLDER.parent / "firmware" / "tasks.yaml"
+TASKS = paths.FIRMWARE / "tasks.yaml"
 # What only builds for this machine read: they have the heap of one board.
 OF_THIS_MACHINE = "board_heap.hpp"
 _PLACE = re.compile(r"\{(\w+)\}")

@@ -13,8 +13,9 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
+from kube32.contract import paths
 from kube32_build import debian
-from kube32_build.build import ROOT, BuildError, alone, need_native, run
+from kube32_build.build import BuildError, alone, need_native, run
 
 _PACKAGES = [
     "busybox-static",
@@ -115,7 +116,7 @@ exec /bin/count $kept
 
 def guest() -> Path:
     """The kernel's file; made if it is not there. Raises BuildError."""
-    place = ROOT / "build" / "guest"
+    place = paths.build_dir() / "guest"
     with alone(place.with_name("guest-lock")):
         sources = place / "root"
         complete, wanted = place / "complete", " ".join([*_PACKAGES, _KERNEL])

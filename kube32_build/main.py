@@ -7,6 +7,7 @@ from pathlib import Path
 import click
 
 from kube32 import __version__
+from kube32.contract import paths
 from kube32_build import (
     abi,
     budget,
@@ -84,6 +85,7 @@ def render_types(check: bool) -> None:
     Editors and mypy know limits, names and texts from them.
     """
     if not check:
+        _need_checkout("render types")
         types.write()
     elif stale := types.stale():
         names = " and ".join(path.name for path in stale)
@@ -169,6 +171,8 @@ def show_sizes(
     With BOARD: the image in its partition, the chip's memories, stacks, what is largest.
     Without: each part of the Xtensa build, and what has grown since firmware/sizes.yaml was written.
     """
+    if accept:
+        _need_checkout("size --accept")
     if board is not None:
         chip_verbs.show_sizes(board, source, against, as_json)
         return
@@ -223,16 +227,22 @@ def show_partitions(file: Path, output: Path | None) -> None:
     "-o",
     "--output",
     type=_PATH,
-    default=build.ROOT / "build" / "release",
+    default=paths.build_dir() / "release",
     show_default=True,
     metavar="FOLDER",
     help="Where to write it.",
 )
 def make_release(output: Path) -> None:
     """Make the wheel, the container image and their checksums."""
+    _need_checkout("release")
     with failing.told():
         for file in release.make(output):
             print(f"{file.stat().st_size / 1e6:8.1f} MB  {file}")
+
+
+def _need_checkout(command: str) -> None:
+    if paths.INSTALLED:
+        raise failing.failed(f"{command} works on Kube32's own source tree: run it in a git checkout")
 
 
 render.add_command(chip_verbs.render_board)

@@ -10,10 +10,10 @@ from hashlib import md5
 from itertools import pairwise
 from pathlib import Path
 
-from kube32.contract import limits_for
+from kube32.contract import limits_for, paths
 from kube32_build.causes import cause_of
 
-FILE = Path(__file__).resolve().parent.parent / "partitions.csv"
+FILE = paths.PARTITIONS
 TABLE_AT, TABLE_BYTES = 0x8000, 0xC00
 SECTOR, APP_ALIGNMENT = 0x1000, 0x10000
 _FIRST = TABLE_AT + SECTOR

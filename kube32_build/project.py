@@ -11,12 +11,13 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from kube32 import __version__
+from kube32.contract import paths
 from kube32_build import firmware, partitions
 from kube32_build.boards import Board
-from kube32_build.build import ROOT, BuildError
+from kube32_build.build import BuildError
 from kube32_build.templating import environment
 
-SOURCES = ROOT / "firmware"
+SOURCES = paths.FIRMWARE
 COMPONENT = Path("components", "kube32")
 # What was rendered, with its digests: says whose folder it is, what is stale, and what somebody has changed.
 RECORD = "kube32-project.json"
@@ -63,8 +64,15 @@ ALWAYS_INTERNAL_BYTES = 256
 
 
 def default_folder(board: Board) -> Path:
-    """Where a board's project is written when nobody says where."""
-    return ROOT / "build" / "firmware" / board.id
+    """Where a board's project is built and looked for: one rendered in the current folder, else the build folder."""
+    rendered = render_folder(board)
+    return rendered if (rendered / RECORD).is_file() else paths.build_dir() / "firmware" / board.id
+
+
+def render_folder(board: Board) -> Path:
+    """Where `render board` writes by default. The user wants to open the project, so that is never the cache."""
+    in_cache = paths.INSTALLED and paths.build_dir() == paths.cache_dir()
+    return (Path.cwd() / "build" if in_cache else paths.build_dir()) / "firmware" / board.id
 
 
 def files(board: Board, with_sources: bool = True) -> dict[str, bytes]:
@@ -73,8 +81,6 @@ def files(board: Board, with_sources: bool = True) -> dict[str, bytes]:
         raise BuildError(
             f"{board.id} is no board with a chip of Espressif: kube32-build build {board.id} builds it"
         )
-    if not SOURCES.is_dir():
-        raise BuildError(f"there are no sources in {SOURCES}: use kube32-build in a clone of the repository")
     partitions.read(partitions.FILE, board.flash_bytes)
     jinja, facts = environment(), _facts(board)
     found = {name: jinja.get_template(f"project/{name}.j2").render(**facts).encode() for name in TEMPLATES}

@@ -18,6 +18,7 @@ from kube32_build.build import ROOT, BuildError, alone, run
 CHECKSUMS = "SHA256SUMS"
 # Everything that the wheel is made of.
 _SOURCES = ("pyproject.toml", "README.md", "LICENSE", "host", "kube32_build")
+_BUNDLED = ("boards", "partitions.csv", "firmware", "examples")
 _SOME_DAY = 1_577_836_800  # 2020-01-01, where there is no commit
 
 
@@ -38,9 +39,9 @@ def make_wheel(folder: Path) -> Path:
     with tempfile.TemporaryDirectory() as temporary:
         sources, made = Path(temporary, "kube32"), Path(temporary, "made")
         sources.mkdir()
-        for name in _SOURCES:
+        for name in (*_SOURCES, *_BUNDLED):
             if (ROOT / name).is_dir():
-                ignored = shutil.ignore_patterns("__pycache__", "*.egg-info")
+                ignored = shutil.ignore_patterns("__pycache__", "*.egg-info", "node_modules", "target")
                 shutil.copytree(ROOT / name, sources / name, ignore=ignored)
             else:
                 shutil.copy(ROOT / name, sources)

@@ -20,11 +20,12 @@ from typing import Any, cast
 
 import yaml
 
+from kube32.contract import paths
 from kube32_build import debian
-from kube32_build.build import ROOT, BuildError, alone, install, run
+from kube32_build.build import BuildError, alone, install, run
 
-CACHE = ROOT / "build" / "toolchain" / "xtensa"
-_PLATFORM = ROOT / "firmware" / "platform" / "xtensa_qemu"
+CACHE = paths.build_dir() / "toolchain" / "xtensa"
+_PLATFORM = paths.FIRMWARE / "platform" / "xtensa_qemu"
 _DATA = cast(
     dict[str, Any], yaml.safe_load((Path(__file__).parent / "toolchain.yaml").read_text(encoding="utf-8"))
 )

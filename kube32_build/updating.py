@@ -8,7 +8,8 @@ import click
 from kube32.cli.cluster import Cluster, Target, run_in_cluster
 from kube32.cli.errors import CliError
 from kube32.cli.firmware import Standing, image_of, standings, update, why_not, without_firmware
-from kube32_build import boards, build, chosen, images, project
+from kube32.contract import paths
+from kube32_build import boards, chosen, images, project
 from kube32_build.boards import Board
 
 _PATH = click.Path(path_type=Path)
@@ -106,7 +107,7 @@ def _built(node: Standing, known: Sequence[Board], name: str) -> Path:
             places.append(images.default_folder(board) / _PROGRAM)
             places.append(project.default_folder(board) / "build" / _PROGRAM)
         else:
-            places.append(build.ROOT / "build" / board.id / "k32node")
+            places.append(paths.build_dir() / board.id / "k32node")
     built = [place for place in places if place.is_file()]
     if not built:
         raise CliError(f"nothing is built for {node.node}: {_command(fitting)}, or give --image FILE")

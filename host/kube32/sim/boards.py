@@ -1,4 +1,4 @@
-"""Boards that nobody has to own: their firmware as a process of this computer (k32node), built from a clone."""
+"""Boards that nobody has to own: their firmware as a process of this computer (k32node)."""
 
 import os
 import signal
@@ -11,13 +11,12 @@ from pathlib import Path
 
 import yaml
 
-from kube32.contract import NAMES, limits_for
+from kube32.contract import NAMES, limits_for, paths
 from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.options import StartError
 from kube32.sim.process import DataDirLock
 from kube32.sim.spawn import Process
 
-CLONE = Path(__file__).resolve().parents[3]
 _PROGRAM = "k32node"
 _QUIET_S = 3  # a build that takes longer is told
 _THIS_MACHINE = "native"
@@ -33,7 +32,7 @@ class Room:
 
 def room(board: str) -> Room | None:
     """What a board with a chip has for pods; None for a board without a limit. Raises StartError for an unknown one."""
-    files = {path.stem: path.read_text(encoding="utf-8") for path in (CLONE / "boards").glob("*.yaml")}
+    files = {path.stem: path.read_text(encoding="utf-8") for path in paths.BOARDS.glob("*.yaml")}
     known = sorted(name for name, text in files.items() if "chip: qemu" not in text)
     if board not in known:
         raise StartError(f'--board "{board}": the boards are {", ".join(known)}')
@@ -55,12 +54,7 @@ def program(*, fresh: bool = False) -> Path:
 
     Raises StartError, which says what is missing.
     """
-    if not (CLONE / "firmware" / "CMakeLists.txt").exists():
-        raise StartError(
-            "the firmware of boards is built from its sources, which this installation does not have: "
-            "clone the repository, and use kube32-sim from there"
-        )
-    found = CLONE / "build" / _THIS_MACHINE / _PROGRAM
+    found = paths.build_dir() / _THIS_MACHINE / _PROGRAM
     if found.exists() and not fresh:
         return found
     command = [sys.executable, "-P", "-m", "kube32_build.main", "build", "--board", _THIS_MACHINE]
