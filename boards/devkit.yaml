@@ -8,9 +8,11 @@ psram_bytes: 2097152
 psram_taken_bytes:
   tls: 55000          # one handshake and four idle sessions
   stacks_and_buffers: 140000
-heap_bytes: 271620
+# Calculated from the link map as 335,000, not measured on a chip; 20,000 are left as a margin.
+heap_bytes: 315000
 heap_taken_bytes:
-  wifi: 36836
+  wifi: 37000
+  wifi_buffers: 51200 # 32 received frames of 1,600 bytes
   task_stacks: 30000  # those that must be internal
 # In flash: the same image serves boards without PSRAM, where these 24 KiB of iram are heap that pods need.
 interpreter: flash

@@ -8,8 +8,11 @@ node:
   file: board.cpp
   runs: coroutines
 node_small:
-  stack_bytes: 10240
+  stack_bytes: 14336
   note: the same task inside the chip, without TLS
+  from: kube32::board::{anonymous}::live
+  file: board.cpp
+  runs: coroutines
 console:
   stack_bytes: 3072
   from: kube32::board::{anonymous}::serve
