@@ -10,9 +10,13 @@ class Constants(Mapping[str, int]):
     """Numbers that are the same on every node."""
 
     board_silence_ms: Final[int]
-    """60000: a board whose control plane has not answered for this long joins its network again, then restarts the driver, then itself"""
+    """60000: a board whose control plane has not answered for this long restarts its network driver, and finally itself if the network stays down"""
     board_driver_restarts: Final[int]
     """5: restarts of the driver before that of the board"""
+    board_recheck_ms: Final[int]
+    """600000: between restarts of the driver while the network works and only the control plane is away"""
+    board_connect_ms: Final[int]
+    """25000: timeout for connecting to a network, and for DHCP; Improv clients wait 30 s"""
     board_crashes: Final[int]
     """3: crashes in a row after which a board starts without pods, so that it can be reached"""
     board_settled_ms: Final[int]
@@ -430,6 +434,8 @@ class Limits(Constants):
         *,
         board_silence_ms: int = ...,
         board_driver_restarts: int = ...,
+        board_recheck_ms: int = ...,
+        board_connect_ms: int = ...,
         board_crashes: int = ...,
         board_settled_ms: int = ...,
         board_safe_ms: int = ...,

@@ -7,8 +7,10 @@ profiles: [laptop, sim, board-psram, board]
 # The same on every node: what an object may say, and what nodes expect of each other. Python reads CONSTANTS.name anywhere.
 constants:
   # --- Clocks and certificates ---
-  board_silence_ms:           {value: 60000, note: "a board whose control plane has not answered for this long joins its network again, then restarts the driver, then itself"}
+  board_silence_ms:           {value: 60000, note: "a board whose control plane has not answered for this long restarts its network driver, and finally itself if the network stays down"}
   board_driver_restarts:      {value: 5, note: "restarts of the driver before that of the board"}
+  board_recheck_ms:           {value: 600000, note: "between restarts of the driver while the network works and only the control plane is away"}
+  board_connect_ms:           {value: 25000, note: "timeout for connecting to a network, and for DHCP; Improv clients wait 30 s"}
   board_crashes:              {value: 3, note: "crashes in a row after which a board starts without pods, so that it can be reached"}
   board_settled_ms:           {value: 60000, note: "a board that has run for this long did not crash at its start"}
   board_safe_ms:              {value: 600000, note: "a board that started without pods starts anew after this"}

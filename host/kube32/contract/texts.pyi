@@ -1512,7 +1512,7 @@ class Console:
     def setting_name(self, *, limit: object) -> str:
         """a name has at most {limit} lower case letters, digits, '-' and '.', and begins and ends with a letter or digit"""
     def setting_wifi(self) -> str:
-        """<network>:<password> is wanted: a name of at most 32 bytes without ':', and a password of 8 to 63; no password for an open network"""
+        """expected <network>:<password>: a name of at most 32 bytes, and a password of 8 to 63 bytes or 64 hex digits (none for an open network), without zero bytes; K32_CMD:WIFIHEX takes both in hex, for a name with ':'"""
     def setting_token(self) -> str:
         """a token is what `kube32-sim invite` or `kube32-cli node add` prints, without spaces"""
     def setting_role(self) -> str:
@@ -1527,10 +1527,30 @@ class Board:
         """this board was told to be a control plane, which this firmware cannot be yet; K32_CMD:ROLE:worker makes it a worker"""
     def no_network(self) -> str:
         """there is no network yet"""
+    def no_wifi(self) -> str:
+        """no Wi-Fi is set: K32_CMD:WIFI:<network>:<password>"""
+    def wifi_not_found(self, *, network: object) -> str:
+        """the Wi-Fi network \"{network}\" was not found: check its name, and that it is in range on 2.4 GHz"""
+    def wifi_password(self, *, network: object) -> str:
+        """the Wi-Fi network \"{network}\" rejected the password"""
+    def wifi_security(self, *, network: object) -> str:
+        """the security of the Wi-Fi network \"{network}\" does not match: give a password for WPA2 or WPA3 Personal, and none for an open network"""
+    def wifi_failed(self, *, network: object, reason: object) -> str:
+        """cannot connect to the Wi-Fi network \"{network}\" (driver reason {reason})"""
+    def no_address(self) -> str:
+        """the network is connected, but its DHCP server has assigned no address"""
+    def driver_failed(self) -> str:
+        """the network driver cannot be started"""
+    def silent_driver(self) -> str:
+        """the control plane does not answer: restarting the network driver"""
+    def silent_board(self) -> str:
+        """the network stays down: saving the pods and restarting"""
+    def restarting(self) -> str:
+        """restarting"""
     def miscomputes(self) -> str:
         """this firmware runs pods wrongly: the compiler that built it, or one of its flags, has broken the interpreter"""
     def no_tls(self) -> str:
-        """this board has no memory for TLS; `kube32-cli node add NAME` prints an address and a token for it"""
+        """this board has no memory for TLS: no PSRAM was found. If it has PSRAM, flash the image for its type (quad or octal); otherwise `kube32-cli node add NAME` prints an address and a token for it"""
     def joins(self, *, server: object) -> str:
         """joins {server}"""
     def ready(self) -> str:
