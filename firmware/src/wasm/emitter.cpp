@@ -79,10 +79,10 @@ void Emitter::push(uint8_t type, Operand::Kind kind, uint32_t place, uint64_t va
 }
 
 void Emitter::push_accumulator(uint8_t type) {
+    twin_ = nowhere; // first: `push` may settle a local that the accumulator no longer holds
     push(type, live_ ? Operand::accumulator : Operand::constant, 0, 0);
     if (live_) {
         owner_ = int64_t(operands_.size()) - 1;
-        twin_ = nowhere;
         held_ = plain_type(type);
     }
 }

@@ -558,6 +558,9 @@ bool FunctionTranslator::match_table(Bytes types) {
     }
     // In dead code each label sees the operands that are there.
     const size_t present = height() - top().height;
+    if (present < types.size() && !top().unreachable) {
+        return fail("type mismatch: values are missing");
+    }
     for (size_t i = 0; i < types.size() && i < present; i++) {
         const uint8_t found = operands_[height() - 1 - i].type;
         if (found != none && found != types[types.size() - 1 - i]) {

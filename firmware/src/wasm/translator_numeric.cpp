@@ -209,6 +209,9 @@ bool FunctionTranslator::unary(const Numeric &row) {
         // The same bits in the same slot.
         push(row.result, x.kind, x.place, number == i32_wrap_i64 ? uint32_t(x.value) : x.value);
     } else if (number == i32_wrap_i64) {
+        // The low word of the accumulator. The producing instruction must not take over a later write to a
+        // slot: it would write two.
+        forget_newest();
         push_accumulator(i32);
     } else {
         bring(x);

@@ -1,0 +1,1 @@
+"""Differential tests: the firmware's interpreter against wasmtime."""
