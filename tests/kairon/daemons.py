@@ -66,7 +66,7 @@ class Daemon:
             "--listen",
             "127.0.0.1:0",
         ]
-        command += ["--address", self.address, "--ready-file", str(ready), *self.options]
+        command += ["--address", self.address, "--ready-file", str(ready), "--accelerator=tcg", *self.options]
         with (self.root / "log.txt").open("ab") as log:
             self.process = subprocess.Popen(command, stdout=log, stderr=log)
         until("the daemon listens", lambda: self._is_ready(ready))

@@ -216,7 +216,7 @@ class System:
         self.ctl("certificate", name, "--address", address, "-o", str(root / "certificates"))
         shared = ["--root", str(root), "--address", address, "--images", str(self.folder / "images")]
         port = own_port()
-        runtime = ["kairon-runtime", *shared, "--listen", f"{address}:{port}"]
+        runtime = ["kairon-runtime", *shared, "--accelerator=tcg", "--listen", f"{address}:{port}"]
         agent = ["kairon-node", *config, *shared, "--name", name, "--register", "--health-port", "0"]
         agent += ["--runtime", f"http://{address}:{port}", "--peer-port", str(self.peer_port)]
         agent += ["--claims", str(self.folder / "claims")]

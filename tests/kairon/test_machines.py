@@ -1,11 +1,13 @@
 """A node's machines on real QEMU: their guests count on whatever happens to the daemon."""
 
 import asyncio
+import json
 import os
 import signal
 
 import aiohttp
 
+from kairon.runtime.qemu import host, probe
 from tests.kairon.conftest import Pair
 from tests.kairon.daemons import answers, until
 from tests.patience import PATIENCE_S
@@ -52,3 +54,20 @@ def test_a_machine_whose_qemu_is_killed_says_so_and_starts_again(pair: Pair) -> 
     os.kill(pair.source.ask("GET", f"/vms/{identity}")["pid"], signal.SIGKILL)
     until("the end is seen", lambda: pair.source.ask("GET", f"/vms/{identity}")["status"] != "running")
     assert pair.source.ask("POST", f"/vms/{identity}/start")["status"] == "running"
+
+
+def test_the_accelerator_probe_runs_a_guest_and_detects_missing_cpu_features(kernel):
+    assert probe.failure(host.PROGRAM, "tcg", "qemu64") == ""
+    assert "support requested features" in probe.failure(host.PROGRAM, "tcg", "qemu64,+avx512f")
+
+
+def test_a_halted_machine_boots_with_the_accelerator_that_its_node_has_now(pair):
+    identity = pair.source.ask("POST", "/vms", pair.body(volumes=[]), 201)["id"]
+    pair.source.ask("POST", f"/vms/{identity}/stop?timeout_seconds=0")
+    pair.source.stop()
+    file = pair.source.root / "vms" / identity / "vm.json"
+    record = json.loads(file.read_text())
+    emulated = record["hardware"]
+    record["hardware"] = {**emulated, "accelerator": "kvm", "cpu_model": "Nehalem", "odd_kib": 0}
+    file.write_text(json.dumps(record))
+    assert pair.source.start().ask("POST", f"/vms/{identity}/start")["hardware"] == emulated

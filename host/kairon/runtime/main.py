@@ -97,6 +97,12 @@ class Daemon:
     help="fake: machines without a guest, for tests.",
 )
 @click.option(
+    "--accelerator",
+    type=click.Choice(["auto", "kvm", "tcg"]),
+    default="auto",
+    help="auto uses KVM if it runs a test guest, and software emulation (tcg) otherwise.",
+)
+@click.option(
     "--address", default="127.0.0.1", help="The node's own, for ports of guests and incoming migrations."
 )
 @click.option(
@@ -122,6 +128,7 @@ def main(
     token_file: Path | None,
     adapter_socket: Path | None,
     vmm: str,
+    accelerator: str,
     address: str,
     migration_ports: str,
     images: Path | None,
@@ -143,6 +150,7 @@ def main(
         address,
         images or root / "images",
         None if found is None else Certificates(*found),
+        accelerator="" if accelerator == "auto" else accelerator,
         ports=_ports(migration_ports),
     )
     daemon = Daemon(root, Fake() if vmm == "fake" else Qemu(host), listen, adapter_socket, token)

@@ -1,6 +1,7 @@
 """What this host gives to QEMU: the program, its machine types, the node's address and certificates."""
 
 import functools
+import logging
 import os
 import re
 import shutil
@@ -10,7 +11,9 @@ from pathlib import Path
 
 from kairon.kinds import files
 from kairon.runtime.errors import NotOffered, RuntimeFault
+from kairon.runtime.qemu import probe
 
+_LOG = logging.getLogger(__name__)
 PROGRAM = "qemu-system-x86_64"
 # The group ffdhe2048 of RFC 7919. TLS 1.3 does not use it here, but without one QEMU computes its own for many seconds.
 _GROUP = b"""\
@@ -78,7 +81,12 @@ class Host:
 
 def accelerator() -> str:
     """kvm where it can be used, else tcg, which emulates."""
-    return "kvm" if os.access("/dev/kvm", os.R_OK | os.W_OK) else "tcg"
+    if not os.access("/dev/kvm", os.R_OK | os.W_OK):
+        return "tcg"
+    if reason := probe.failure(PROGRAM, "kvm", processor("kvm")):
+        _LOG.warning("KVM is unusable, so guests are emulated (override with --accelerator): %s", reason)
+        return "tcg"
+    return "kvm"
 
 
 def processor(accelerated_by: str) -> str:

@@ -51,11 +51,8 @@ class Qemu:
 
     async def prepare(self, machine: Machine, folder: Path) -> None:
         request, hardware = machine.request, machine.hardware
-        hardware.accelerator = self._accelerator
-        if self._accelerator == "tcg" and not request.hugepages:
-            hardware.odd_kib = ODD_KIB
+        self._use_accelerator(machine)
         hardware.machine_type = (await asyncio.to_thread(hosts.machine_types))[0]
-        hardware.cpu_model = hosts.processor(self._accelerator)
         if request.image:
             image = self.host.image(request.image)
             hardware.disks.append(await disks.overlay("own", image, folder / "disk.qcow2"))
@@ -67,6 +64,12 @@ class Qemu:
             await asyncio.to_thread(seed.write, path, machine)
             hardware.disks.append(Disk(name="seed", kind="seed", path=str(path), format="raw"))
         self._check(machine)
+
+    def _use_accelerator(self, machine: Machine) -> None:
+        hardware = machine.hardware
+        hardware.accelerator = self._accelerator
+        hardware.cpu_model = hosts.processor(self._accelerator)
+        hardware.odd_kib = ODD_KIB if self._accelerator == "tcg" and not machine.request.hugepages else 0
 
     def _check(self, machine: Machine) -> None:
         """What this node cannot give is refused before anything is started."""
@@ -85,6 +88,10 @@ class Qemu:
     async def start(
         self, machine: Machine, folder: Path, changed: Changed, tag: str = "", *, still: bool = False
     ) -> Guest:
+        # A cold boot follows the node's accelerator, unless a saved VM state depends on the old hardware.
+        changed_accelerator = machine.hardware.accelerator != self._accelerator
+        if changed_accelerator and not still and not await self.saved(machine, folder):
+            self._use_accelerator(machine)
         guest = QemuGuest(machine, folder, self.host, changed)
         return await self._launch(guest, command(machine, folder, self.host, tag=tag, still=still))
 
