@@ -25,20 +25,35 @@ _PATH = click.Path(path_type=Path)
 
 
 @click.command(context_settings={"show_default": True})
-@click.option("--kubeconfig", type=_PATH, help="The cluster.  [default: as kubectl, or the pod's own]")
-@click.option("--max-migrations", default=0, help="Migrations at once in the cluster; 0: any number.")
 @click.option(
-    "--max-migrations-per-node", default=0, help="Migrations at once that touch a node; 0: any number."
+    "--kubeconfig",
+    type=_PATH,
+    help="Path to the kubeconfig.  [default: as for kubectl, or the in-cluster configuration]",
+)
+@click.option(
+    "--max-migrations", default=0, help="Maximum concurrent migrations in the cluster; 0 is unlimited."
+)
+@click.option(
+    "--max-migrations-per-node",
+    default=0,
+    help="Maximum concurrent migrations to or from one node; 0 is unlimited.",
 )
 @click.option(
     "--evacuate-cordoned",
     is_flag=True,
-    help="Move machines away from every cordoned node, as kubectl drain expects.",
+    help="Migrate machines off every cordoned node.",
 )
-@click.option("--health-host", default="127.0.0.1", help="Where /healthz, /readyz and /metrics are.")
-@click.option("--health-port", default=NAMES.controller_health_port, help="Their port; 0: none.")
+@click.option("--health-host", default="127.0.0.1", help="Listen address for /healthz, /readyz and /metrics.")
 @click.option(
-    "--identity", default="", show_default=False, help="The name of this copy.  [default: host and process]"
+    "--health-port",
+    default=NAMES.controller_health_port,
+    help="Port for /healthz, /readyz and /metrics; 0 disables them.",
+)
+@click.option(
+    "--identity",
+    default="",
+    show_default=False,
+    help="Name of this replica in leader election.  [default: hostname and process ID]",
 )
 def main(
     kubeconfig: Path | None,
@@ -49,7 +64,7 @@ def main(
     health_port: int,
     identity: str,
 ) -> None:
-    """Gives Machines a node, and moves them between nodes."""
+    """Schedule Machines and coordinate their migrations."""
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s")
     settings = Settings(max_migrations, max_migrations_per_node, evacuate_cordoned)
     try:

@@ -11,7 +11,7 @@ from kairon.ctl.cluster import Target, run
 
 _PATH = click.Path(path_type=Path)
 _wait = click.option(
-    "--wait", default=120.0, metavar="SECONDS", help="How long to wait for it; 0: not at all."
+    "--wait", default=120.0, metavar="SECONDS", help="Time to wait for completion; 0 returns immediately."
 )
 
 
@@ -23,33 +23,31 @@ class _InOrder(click.Group):
 
 
 @click.group(cls=_InOrder, context_settings={"show_default": True})
-@click.option("--kubeconfig", type=_PATH, help="The kubeconfig.  [default: as kubectl]")
+@click.option("--kubeconfig", type=_PATH, help="Path to the kubeconfig.  [default: as for kubectl]")
+@click.option("--context", "context_name", default="", show_default=False, help="Kubeconfig context to use.")
 @click.option(
-    "--context", "context_name", default="", show_default=False, help="The context of the kubeconfig."
-)
-@click.option(
-    "-n", "--namespace", default="", show_default=False, help="The namespace.  [default: the context's]"
+    "-n", "--namespace", default="", show_default=False, help="Namespace.  [default: from the context]"
 )
 @click.pass_context
 def main(context: click.Context, kubeconfig: Path | None, context_name: str, namespace: str) -> None:
-    """Virtual machines on Kubernetes: make them, turn them on and off, move them."""
+    """Create, control and migrate virtual machines on Kubernetes."""
     context.obj = Target(kubeconfig, context_name, namespace)
 
 
 @main.command()
 @click.option(
-    "--storage", is_flag=True, help="Also VolumeSnapshots, for clusters that have none: see kairon-storage."
+    "--storage", is_flag=True, help="Also install the VolumeSnapshot CRDs, for use with kairon-storage."
 )
 @click.pass_obj
 def install(target: Target, storage: bool) -> None:
-    """Teach the cluster the kinds of Kairon. It may be repeated, and updates them."""
+    """Install or update Kairon's CRDs and RBAC objects."""
     run(target, lambda cluster: installing.install(cluster, storage))
 
 
 @main.command()
 @click.pass_obj
 def doctor(target: Target) -> None:
-    """Say whether controller and nodes work, and what to do if not."""
+    """Check the controller and node agents, and print how to fix each problem."""
     run(target, installing.doctor)
 
 
@@ -59,34 +57,47 @@ def doctor(target: Target) -> None:
     "--image",
     default="",
     show_default=False,
-    help="A file in the nodes' folder of images, or URL#sha256:DIGEST.",
+    help="Disk image: a file in the node's image directory, or URL#sha256:DIGEST.",
 )
 @click.option(
     "--claim",
     default="",
     show_default=False,
-    help="A PersistentVolumeClaim, from which it starts if there is no image.",
+    help="PersistentVolumeClaim to attach. It is the boot disk if there is no image.",
 )
-@click.option("--kernel", default="", show_default=False, help="A kernel in the nodes' folder of images.")
+@click.option(
+    "--kernel", default="", show_default=False, help="Kernel in the node's image directory, for direct boot."
+)
 @click.option("--cpu", default="1")
 @click.option("--memory", default="512Mi")
 @click.option(
     "--instance-type",
     default="",
     show_default=False,
-    help="A MachineInstanceType instead of --cpu and --memory.",
+    help="MachineInstanceType to use instead of --cpu and --memory.",
 )
-@click.option("--backend", default="", show_default=False, help="The hypervisor.  [default: the node's]")
-@click.option("--node", default="", show_default=False, help="The node to run on.  [default: the best]")
-@click.option("--pin", is_flag=True, help="Give it cores of its own.")
-@click.option("--forward", multiple=True, metavar="HOST:GUEST[/udp]", help="A port of the node; repeatable.")
+@click.option("--backend", default="", show_default=False, help="Hypervisor.  [default: chosen by the node]")
+@click.option(
+    "--node", default="", show_default=False, help="Node to run on.  [default: chosen by the controller]"
+)
+@click.option("--pin", is_flag=True, help="Pin each vCPU to a dedicated core.")
+@click.option(
+    "--forward",
+    multiple=True,
+    metavar="HOST:GUEST[/udp]",
+    help="Forward a node port to a guest port; repeatable.",
+)
 @click.option("--hostname", default="", show_default=False)
 @click.option("--user", default="", show_default=False)
-@click.option("--ssh-key", multiple=True, help="A public key; repeatable.")
-@click.option("--package", multiple=True, help="A package to install at the first start; repeatable.")
-@click.option("--runcmd", multiple=True, help="A command for the first start; repeatable.")
-@click.option("--label", multiple=True, metavar="KEY=VALUE", help="Repeatable.")
-@click.option("--guest-agent", is_flag=True, help="The guest runs qemu-guest-agent: for exec and snapshots.")
+@click.option("--ssh-key", multiple=True, help="SSH public key for cloud-init; repeatable.")
+@click.option("--package", multiple=True, help="Package to install on first boot; repeatable.")
+@click.option("--runcmd", multiple=True, help="Command to run on first boot; repeatable.")
+@click.option("--label", multiple=True, metavar="KEY=VALUE", help="Label for the Machine; repeatable.")
+@click.option(
+    "--guest-agent",
+    is_flag=True,
+    help="The guest runs qemu-guest-agent, which exec and quiesced snapshots require.",
+)
 @_wait
 @click.pass_obj
 def create(
@@ -111,7 +122,7 @@ def create(
     guest_agent: bool,
     wait: float,
 ) -> None:
-    """Make a machine, and wait until it runs."""
+    """Create a machine and wait until it is running."""
     new = machines.NewMachine(
         image=image,
         cpu=cpu,
@@ -164,7 +175,7 @@ _power("stop", "Stopped", "Turn a machine off and delete its own disk. What lies
 @click.argument("names", nargs=-1, required=True, metavar="NAME...")
 @click.pass_obj
 def delete(target: Target, names: Sequence[str]) -> None:
-    """Delete machines with their own disks. What lies on claims stays."""
+    """Delete machines and their local disks. PVCs are kept."""
     run(target, lambda cluster: machines.delete(cluster, names))
 
 
@@ -172,7 +183,7 @@ def delete(target: Target, names: Sequence[str]) -> None:
 @click.argument("name")
 @click.pass_obj
 def console(target: Target, name: str) -> None:
-    """Use a machine's serial console in this terminal. Ctrl-] leaves it."""
+    """Attach to a machine's serial console. Ctrl-] detaches."""
     run(target, lambda cluster: relay.console(cluster, name))
 
 
@@ -184,11 +195,14 @@ def console(target: Target, name: str) -> None:
     type=click.IntRange(1, 3600),
     default=120,
     metavar="SECONDS",
-    help="How long to wait for its guest agent, which a guest that boots does not have yet, and then for the program.",
+    help="Time to wait for the guest agent to start, and again for the command.",
 )
 @click.pass_obj
 def execute(target: Target, name: str, command: Sequence[str], timeout: int) -> None:
-    """Run a program in a machine, by its guest agent: kaironctl exec NAME -- /bin/uname -a"""
+    """Run a command through the guest agent.
+
+    Example: kaironctl exec NAME -- /bin/uname -a
+    """
     run(target, lambda cluster: relay.execute(cluster, name, command, timeout))
 
 
@@ -196,22 +210,33 @@ def execute(target: Target, name: str, command: Sequence[str], timeout: int) -> 
 @click.argument("machine")
 @click.option("--strategy", type=click.Choice(["auto", "live", "cold"]), default="auto")
 @click.option(
-    "--target-node", "--to", default="", show_default=False, help="The node to move to.  [default: the best]"
+    "--target-node",
+    "--to",
+    default="",
+    show_default=False,
+    help="Target node.  [default: chosen by the controller]",
 )
 @click.option(
-    "--bandwidth", type=click.IntRange(min=0), default=0, metavar="MBPS", help="The most that it may use."
+    "--bandwidth",
+    type=click.IntRange(min=0),
+    default=0,
+    metavar="MBPS",
+    help="Bandwidth limit for the memory transfer.",
 )
 @click.option(
     "--max-downtime",
     type=click.IntRange(min=0),
     default=0,
     metavar="MS",
-    help="How long the machine may stand still.",
+    help="Maximum downtime at switchover.",
 )
 @click.option(
-    "--channels", type=click.IntRange(0, 255), default=0, help="How many connections carry its memory."
+    "--channels",
+    type=click.IntRange(0, 255),
+    default=0,
+    help="Number of parallel connections for the memory transfer (multifd).",
 )
-@click.option("--discard-disk", is_flag=True, help="With --strategy cold: delete the machine's own disk.")
+@click.option("--discard-disk", is_flag=True, help="With --strategy cold: delete the machine's local disk.")
 @_wait
 @click.pass_obj
 def migrate(
@@ -225,9 +250,10 @@ def migrate(
     discard_disk: bool,
     wait: float,
 ) -> None:
-    """Move a machine to another node with its memory and its own disk.
+    """Live-migrate a machine with its memory and local disk.
 
-    Where the nodes cannot do that, one without a disk of its own is stopped and started there.
+    If the nodes do not support live migration, a machine without a local disk is stopped and restarted on the
+    target.
     """
     spec = {
         "strategy": strategy,
@@ -243,7 +269,10 @@ def migrate(
 @click.argument("migration")
 @click.pass_obj
 def cancel_migration(target: Target, migration: str) -> None:
-    """Cancel a migration that waits, or a live one. The machine stays where it is."""
+    """Cancel a pending or live migration.
+
+    The machine stays on its source node.
+    """
     run(target, lambda cluster: migrations.cancel(cluster, migration))
 
 
@@ -253,12 +282,20 @@ _DIAGNOSES = ("DestinationCommitted", "DestinationNotCommitted", "Unknown")
 
 @main.command()
 @click.argument("migration")
-@click.option("--action", type=click.Choice(_ACTIONS), default=None, help="What to do.")
-@click.option("--diagnosis", type=click.Choice(_DIAGNOSES), default=None, help="What you have read here.")
-@click.option("--reason", default="", show_default=False, help="Why; it is kept with the migration.")
+@click.option("--action", type=click.Choice(_ACTIONS), default=None, help="Recovery action.")
+@click.option(
+    "--diagnosis",
+    type=click.Choice(_DIAGNOSES),
+    default=None,
+    help="Acknowledge the diagnosis that this command printed.",
+)
+@click.option("--reason", default="", show_default=False, help="Reason, recorded in the migration.")
 @click.pass_obj
 def recover(target: Target, migration: str, action: str | None, diagnosis: str | None, reason: str) -> None:
-    """Decide about a migration that needs a person. Without --action it shows what is known."""
+    """Resolve a migration in the NeedsRecovery phase.
+
+    Without --action, print the diagnosis.
+    """
     run(target, lambda cluster: migrations.recover(cluster, migration, action or "", diagnosis or "", reason))
 
 
@@ -267,51 +304,59 @@ def recover(target: Target, migration: str, action: str | None, diagnosis: str |
 @_wait
 @click.pass_obj
 def evacuate(target: Target, node: str, wait: float) -> None:
-    """Cordon a node and move its machines away, as their disruption budgets allow."""
+    """Cordon a node and migrate its machines, honoring disruption budgets."""
     run(target, lambda cluster: migrations.evacuate(cluster, node, wait))
 
 
 @main.command()
 @click.argument("machine")
 @click.option(
-    "--name", default="", show_default=False, help="The snapshot's name.  [default: machine and time]"
+    "--name", default="", show_default=False, help="Snapshot name.  [default: machine name and time]"
 )
 @click.option("--class", "class_name", default="", show_default=False, help="The VolumeSnapshotClass.")
 @_wait
 @click.pass_obj
 def snapshot(target: Target, machine: str, name: str, class_name: str, wait: float) -> None:
-    """Save what a machine's volumes hold."""
+    """Snapshot a machine's PVCs."""
     run(target, lambda cluster: snapshots.snapshot(cluster, machine, name, class_name, wait))
 
 
 @main.command()
 @click.argument("snapshot")
-@click.option("--target-claim", required=True, help="The PersistentVolumeClaim to make.")
-@click.option("--volume", default="", show_default=False, help="Which volume, if the snapshot has several.")
+@click.option("--target-claim", required=True, help="Name of the PersistentVolumeClaim to create.")
+@click.option(
+    "--volume", default="", show_default=False, help="Volume to restore, if the snapshot has several."
+)
 @_wait
 @click.pass_obj
 def restore(target: Target, snapshot: str, target_claim: str, volume: str, wait: float) -> None:
-    """Make a new claim of what a snapshot holds. Start a machine from it with create --claim."""
+    """Create a PVC from a snapshot.
+
+    Boot a machine from it with create --claim.
+    """
     run(target, lambda cluster: snapshots.restore(cluster, snapshot, target_claim, volume, wait))
 
 
 @main.command()
 @click.argument("node")
 @click.option(
-    "--address", multiple=True, help="Where others reach the node; repeatable.  [default: as the Node says]"
+    "--address",
+    multiple=True,
+    help="Address to include in the certificate; repeatable.  [default: from the Node]",
 )
-@click.option("-o", "--output", type=_PATH, required=True, metavar="DIR", help="The folder for the files.")
+@click.option("-o", "--output", type=_PATH, required=True, metavar="DIR", help="Output directory.")
 @click.option(
     "--server",
     default="",
     show_default=False,
     metavar="URL",
-    help="Where the node reaches the API server.  [default: the kubeconfig's]",
+    help="API server URL as seen from the node.  [default: from the kubeconfig]",
 )
 @click.pass_obj
 def certificate(target: Target, node: str, address: Sequence[str], output: Path, server: str) -> None:
-    """Write what a node needs: a kubeconfig for its agent, and the certificate with which it proves its name to other
-    nodes, for live migrations.
+    """Issue a node's credentials.
+
+    Writes a kubeconfig for its agent and a TLS certificate for live migration.
     """
     run(target, lambda cluster: installing.certificate(cluster, node, address, output, server))
 
@@ -319,15 +364,16 @@ def certificate(target: Target, node: str, address: Sequence[str], output: Path,
 @main.command()
 @click.argument("machine")
 @click.option(
-    "--reason", required=True, help="How you know that its node is off; it is kept with the machine."
+    "--reason", required=True, help="How you confirmed that the node is powered off; recorded in the Machine."
 )
-@click.option("--discard-disk", is_flag=True, help="The machine's own disk is lost, and nobody needs it.")
+@click.option("--discard-disk", is_flag=True, help="Accept the loss of the machine's local disk.")
 @_wait
 @click.pass_obj
 def fence(target: Target, machine: str, reason: str, discard_disk: bool, wait: float) -> None:
-    """Say that a machine's silent node is off, so that the machine may start elsewhere.
+    """Declare a machine's unreachable node powered off.
 
-    If the node still runs, there are two copies of the machine until it is back: look before you say it. If a live
-    migration waits for a person because its target is silent, this says that the target is off.
+    The machine can then start on another node. Check first: if the node is still running, two copies of the
+    machine run until it reconnects. For a migration in NeedsRecovery with an unreachable target, this fences
+    the target.
     """
     run(target, lambda cluster: fencing.fence(cluster, machine, reason, wait, discard_disk))

@@ -141,55 +141,65 @@ class Agent:
 
 
 @click.command(context_settings={"show_default": True})
-@click.option("--name", default=os.environ.get("NODE_NAME") or socket.gethostname(), help="The node's name.")
+@click.option("--name", default=os.environ.get("NODE_NAME") or socket.gethostname(), help="Node name.")
 @click.option(
     "--kubeconfig",
     type=_PATH,
-    help="The cluster.  [default: CERTIFICATES/kubeconfig, or as kubectl, or the pod's own]",
+    help="Path to the kubeconfig.  [default: CERTIFICATES/kubeconfig, then as for kubectl, then in-cluster]",
 )
-@click.option("--address", default="127.0.0.1", help="Where other nodes and kaironctl reach this one.")
+@click.option(
+    "--address", default="127.0.0.1", help="Address at which other nodes and kaironctl reach this node."
+)
 @click.option(
     "--runtime", default=f"http://127.0.0.1:{NAMES.runtime_port}", help="The URL of kairon-runtime."
 )
-@click.option("--runtime-token", type=_PATH, help="A file with the runtime's token.")
+@click.option("--runtime-token", type=_PATH, help="File containing the runtime's bearer token.")
 @click.option(
     "--root",
     type=_PATH,
     default=Path("/var/lib/kairon"),
-    help="kairon-runtime's; what follows lies below it.",
+    help="Data directory of kairon-runtime.",
 )
-@click.option("--images", type=_PATH, help="The folder of disk images.  [default: ROOT/images]")
-@click.option("--claims", type=_PATH, help="The folder with the disks of claims; nodes may share it.")
+@click.option("--images", type=_PATH, help="Disk image directory.  [default: ROOT/images]")
+@click.option("--claims", type=_PATH, help="Directory of PVC disk files; may be shared between nodes.")
 @click.option(
-    "--vfio-allow", multiple=True, metavar="PCI", help="A device that machines may have; repeatable."
+    "--vfio-allow", multiple=True, metavar="PCI", help="PCI device allowed for passthrough; repeatable."
 )
-@click.option("--state", type=_PATH, help="What the agent has promised.  [default: ROOT/node]")
-@click.option("--adapter-socket", type=_PATH, help="The migration adapter.  [default: ROOT/migration.sock]")
-@click.option("--peer-port", default=NAMES.peer_port, help="For other nodes; the same on all.")
+@click.option(
+    "--state", type=_PATH, help="Directory for the agent's migration journals.  [default: ROOT/node]"
+)
+@click.option(
+    "--adapter-socket", type=_PATH, help="Socket of the migration adapter.  [default: ROOT/migration.sock]"
+)
+@click.option(
+    "--peer-port", default=NAMES.peer_port, help="Port for other node agents; must be the same on all nodes."
+)
 @click.option(
     "--certificates",
     type=_PATH,
-    help="What `kaironctl certificate` wrote: with it machines move while they run.  [default: ROOT/certificates]",
-)
-@click.option("--migration-ca", type=_PATH, help="Instead, with the next two: the authority's certificate.")
-@click.option("--migration-cert", type=_PATH, help="The node's certificate; its name is the node's.")
-@click.option("--migration-key", type=_PATH, help="Its key.")
-@click.option(
-    "--relay-port", default=0, help="The port for consoles and commands of kaironctl; 0 takes a free one."
+    help="Output directory of `kaironctl certificate`; enables live migration.  [default: ROOT/certificates]",
 )
 @click.option(
-    "--health-port", default=NAMES.node_health_port, help="For /healthz, /readyz, /metrics; 0: none."
+    "--migration-ca",
+    type=_PATH,
+    help="CA certificate. With --migration-cert and --migration-key, replaces --certificates.",
 )
-@click.option("--register", is_flag=True, help="Make the Node, where no kubelet runs.")
-@click.option("--label", multiple=True, metavar="KEY=VALUE", help="With --register: a label of the Node.")
+@click.option("--migration-cert", type=_PATH, help="Node certificate, issued for the node name.")
+@click.option("--migration-key", type=_PATH, help="Private key of the node certificate.")
+@click.option("--relay-port", default=0, help="Port for kaironctl console and exec; 0 picks a free port.")
 @click.option(
-    "--cpu", default="", show_default=False, help="With --register: the CPUs for machines.  [default: all]"
+    "--health-port",
+    default=NAMES.node_health_port,
+    help="Port for /healthz, /readyz and /metrics; 0 disables them.",
 )
+@click.option("--register", is_flag=True, help="Create the Node object, on a host without a kubelet.")
+@click.option("--label", multiple=True, metavar="KEY=VALUE", help="With --register: Node label; repeatable.")
+@click.option("--cpu", default="", show_default=False, help="With --register: CPU capacity.  [default: all]")
 @click.option(
     "--memory",
     default="",
     show_default=False,
-    help="With --register: the memory for machines.  [default: all]",
+    help="With --register: memory capacity.  [default: all]",
 )
 def main(
     name: str,
@@ -215,7 +225,10 @@ def main(
     cpu: str,
     memory: str,
 ) -> None:
-    """Runs the Machines that are assigned to this node, by kairon-runtime. They go on when this ends."""
+    """Run the Machines assigned to this node through kairon-runtime.
+
+    Machines keep running when the agent exits.
+    """
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s")
     given = (migration_ca, migration_cert, migration_key)
     folder = certificates or root / "certificates"

@@ -81,20 +81,22 @@ class Daemon:
 
 @click.command(context_settings={"show_default": True})
 @click.option(
-    "--root", type=click.Path(path_type=Path), default=Path("/var/lib/kairon"), help="Machines lie below it."
+    "--root", type=click.Path(path_type=Path), default=Path("/var/lib/kairon"), help="Data directory."
 )
-@click.option("--listen", default="127.0.0.1:7788", metavar="HOST:PORT", help="Where the HTTP interface is.")
-@click.option("--token-file", type=_FILE, help="Callers must know it.")
+@click.option(
+    "--listen", default="127.0.0.1:7788", metavar="HOST:PORT", help="Listen address of the HTTP API."
+)
+@click.option("--token-file", type=_FILE, help="File containing the bearer token that clients must send.")
 @click.option(
     "--adapter-socket",
     type=click.Path(path_type=Path),
-    help="For the node's agent.  [default: ROOT/migration.sock]",
+    help="Socket of the migration adapter.  [default: ROOT/migration.sock]",
 )
 @click.option(
     "--vmm",
     type=click.Choice(["qemu", "fake"]),
     default="qemu",
-    help="fake: machines without a guest, for tests.",
+    help="Virtual machine monitor; fake simulates machines for tests.",
 )
 @click.option(
     "--accelerator",
@@ -103,25 +105,34 @@ class Daemon:
     help="auto uses KVM if it runs a test guest, and software emulation (tcg) otherwise.",
 )
 @click.option(
-    "--address", default="127.0.0.1", help="The node's own, for ports of guests and incoming migrations."
+    "--address", default="127.0.0.1", help="Node address for forwarded guest ports and incoming migrations."
 )
 @click.option(
     "--migration-ports",
     default="",
     show_default=False,
     metavar="FIRST-LAST",
-    help="Ports for incoming migrations, which a firewall has to let in; two for each machine.  [default: any]",
+    help="Port range for incoming migrations, two ports per machine.  [default: any]",
 )
-@click.option("--images", type=click.Path(path_type=Path), help="The node's images.  [default: ROOT/images]")
+@click.option(
+    "--images", type=click.Path(path_type=Path), help="Disk image directory.  [default: ROOT/images]"
+)
 @click.option(
     "--certificates",
     type=click.Path(path_type=Path),
-    help="What `kaironctl certificate` wrote: with it live migrations are encrypted.  [default: ROOT/certificates]",
+    help="Output directory of `kaironctl certificate`; encrypts live migration.  [default: "
+    "ROOT/certificates]",
 )
-@click.option("--migration-ca", type=_FILE, help="Instead, with the next two: the authority's certificate.")
-@click.option("--migration-cert", type=_FILE, help="The node's certificate; its name is the node's.")
-@click.option("--migration-key", type=_FILE, help="Its key.")
-@click.option("--ready-file", type=click.Path(path_type=Path), help="Written once it listens: its port.")
+@click.option(
+    "--migration-ca",
+    type=_FILE,
+    help="CA certificate. With --migration-cert and --migration-key, replaces --certificates.",
+)
+@click.option("--migration-cert", type=_FILE, help="Node certificate, issued for the node name.")
+@click.option("--migration-key", type=_FILE, help="Private key of the node certificate.")
+@click.option(
+    "--ready-file", type=click.Path(path_type=Path), help="Write the port to this file once listening."
+)
 def main(
     root: Path,
     listen: str,
@@ -138,7 +149,10 @@ def main(
     migration_key: Path | None,
     ready_file: Path | None,
 ) -> None:
-    """Runs a node's virtual machines. They go on when this ends, and are found again."""
+    """Manage a node's QEMU processes.
+
+    Machines keep running when the daemon exits, and it reattaches to them on restart.
+    """
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s", stream=sys.stderr)
     token = token_file.read_text(encoding="utf-8").strip() if token_file else ""
     given = (migration_ca, migration_cert, migration_key)

@@ -22,10 +22,16 @@ _PATH = click.Path(path_type=Path)
 
 
 @click.command()
-@click.option("--kubeconfig", type=_PATH, help="The cluster (default: as kubectl, or the pod's own).")
-@click.option("--claims", type=_PATH, required=True, help="The folder that the nodes have as --claims.")
+@click.option(
+    "--kubeconfig",
+    type=_PATH,
+    help="Path to the kubeconfig.  [default: as for kubectl, or the in-cluster configuration]",
+)
+@click.option(
+    "--claims", type=_PATH, required=True, help="PVC disk directory, as given to kairon-node --claims."
+)
 def main(kubeconfig: Path | None, claims: Path) -> None:
-    """Makes the VolumeSnapshots of claims that lie in a folder."""
+    """Provide VolumeSnapshots for PVCs stored in a directory."""
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s")
     try:
         asyncio.run(_run(kubeconfig, claims))

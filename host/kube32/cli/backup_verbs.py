@@ -20,12 +20,13 @@ from kube32.contract import NAMES
     metavar="FILE.k32s|-|json",
     help="Write the snapshot to a file, a pipe or stdout (-), or print the Checkpoint as JSON.",
 )
-@click.option("--keep", is_flag=True, help="Keep the Checkpoint until it is deleted, not only for an hour.")
+@click.option("--keep", is_flag=True, help="Keep the Checkpoint until it is deleted (default: one hour).")
 @click.pass_context
 def checkpoint(context: click.Context, pod: str, output: str, keep: bool) -> None:
-    """Save the state of POD, which keeps running. Make a pod from it with restore.
+    """Save the state of a running pod.
 
-    POD may be a Deployment that has one pod.
+    The pod keeps running. POD may be a Deployment with one pod. Use restore to create a pod from the
+    checkpoint.
     """
     from kube32.cli import checkpoints
     from kube32.cli.pods import find_pod
@@ -60,14 +61,15 @@ def checkpoint(context: click.Context, pod: str, output: str, keep: bool) -> Non
 
 @click.command()
 @click.argument("source", metavar="FILE|CHECKPOINT")
-@click.option("--name", default="", metavar="NEW", help="The pod's name (default: as it was).")
-@click.option("--node", default="", help="The node to run on (default: the scheduler chooses).")
+@click.option("--name", default="", metavar="NEW", help="Pod name (default: the original name).")
+@click.option("--node", default="", help="Node to run on (default: chosen by the scheduler).")
 @output_option
 @click.pass_context
 def restore(context: click.Context, source: str, name: str, node: str, output: str) -> None:
-    """Make a pod that goes on from a saved state, and wait until it runs.
+    """Create a pod from a checkpoint and wait until it is running.
 
-    FILE is what `checkpoint POD -o FILE` wrote (- reads stdin), CHECKPOINT the name of one in the cluster.
+    FILE is the output of `checkpoint POD -o FILE` (- reads stdin). CHECKPOINT names a Checkpoint in the
+    cluster.
     """
     from kube32.cli import restoring
 

@@ -20,11 +20,13 @@ from kube32.cli.words import in_front, of_another, plain_name
 
 @click.group(
     cls=InOrder,
-    help="Make, deploy, save, restore and move pods; read snapshots. Finds the cluster as kubectl does.",
+    help="Build, deploy, checkpoint and live-migrate WebAssembly pods. Uses the same kubeconfig as kubectl.",
 )
-@click.option("--kubeconfig", type=PATH, help="The kubeconfig (default: $KUBECONFIG, else ~/.kube/config).")
-@click.option("--context", "cluster", default="", help="The context of the kubeconfig to use.")
-@click.option("-n", "--namespace", default="", help="The namespace (default: the context's).")
+@click.option(
+    "--kubeconfig", type=PATH, help="Path to the kubeconfig (default: $KUBECONFIG or ~/.kube/config)."
+)
+@click.option("--context", "cluster", default="", help="Kubeconfig context to use.")
+@click.option("-n", "--namespace", default="", help="Namespace (default: from the context).")
 @click.version_option(__version__, message="kube32-cli %(version)s")
 @click.pass_context
 def app(context: click.Context, kubeconfig: Path | None, cluster: str, namespace: str) -> None:
@@ -39,21 +41,23 @@ for _verb in (pod_verbs.new, pod_verbs.build, pod_verbs.check, pod_verbs.deploy,
 @app.command()
 @click.argument("file", type=PATH, metavar="FILE|DIR")
 @click.option(
-    "--name", default="", help="The name of the Module (default: the file's). With --node also NAME:TAG."
+    "--name", default="", help="Module name (default: the file name). With --node, NAME:TAG is accepted."
 )
 @click.option(
     "--node",
     default="",
-    help="Put it on this node's storage: FILE.wasm, or DIR with the files of the image.",
+    help="Upload to this node's storage instead of creating a Module.",
 )
 @output_option
 @click.pass_context
 def push(context: click.Context, file: Path, name: str, node: str, output: str) -> None:
-    """Store FILE.wasm as a Module, for all nodes. Pods use it as image wasm://NAME.
+    """Upload a module, static assets or a blob.
 
-    With --node it goes onto that node's storage, for pods there with the image wasm://sd/NAME. A folder has the files
-    that belong to the image NAME, such as web pages: its pods send them by k32_resp_asset. Any other file becomes a
-    blob, which pods open by k32_blob_open.
+    FILE.wasm becomes a Module, available on all nodes as the image wasm://NAME.
+
+    With --node the upload goes to that node's storage. A module becomes the image wasm://sd/NAME, a directory
+    becomes the static assets of the image NAME (k32_resp_asset), and any other file becomes a blob
+    (k32_blob_open).
     """
     from kube32.cli import modules, storage
 
@@ -93,7 +97,10 @@ for _verb in (backup_verbs.checkpoint, backup_verbs.restore, move_verb.move, ui)
 @click.argument("file", type=PATH, metavar="FILE.k32s")
 @output_option
 def inspect(file: Path, output: str) -> None:
-    """Show the header, sections, globals and channels of a snapshot. Exit code 1 if it is damaged."""
+    """Show the contents of a snapshot file.
+
+    Prints its header, sections, globals and channels. Exits with 1 if it is corrupt.
+    """
     from kube32.cli import snapshots
 
     def verb() -> int:
@@ -110,7 +117,7 @@ def inspect(file: Path, output: str) -> None:
 
 @app.group("user")
 def users_app() -> None:
-    """Add, list and remove users with kubeconfigs of their own."""
+    """Manage users and their credentials."""
 
 
 app.add_command(journal_app)
@@ -122,16 +129,16 @@ app.add_command(journal_app)
     "--role",
     default="",
     metavar="view|edit|admin|cluster-admin",
-    help="The ClusterRole to give to the user.",
+    help="ClusterRole to bind to the user.",
 )
-@click.option("--group", multiple=True, metavar="G", help="A group to put the user in; may be repeated.")
-@click.option("-n", "--namespace", default="", metavar="NS", help="Give the role in this namespace only.")
+@click.option("--group", multiple=True, metavar="G", help="Group to add the user to; repeatable.")
+@click.option("-n", "--namespace", default="", metavar="NS", help="Bind the role in this namespace only.")
 @click.option(
     "-o",
     "--output",
     default="",
     metavar="FILE",
-    help="The kubeconfig to write (default: NAME.kubeconfig; - prints it).",
+    help="Kubeconfig to write (default: NAME.kubeconfig; - for stdout).",
 )
 @click.option("--token", is_flag=True, help="Use a bearer token instead of a client certificate.")
 @click.pass_context
@@ -144,10 +151,10 @@ def user_add(
     output: str,
     token: bool,
 ) -> None:
-    """Add a user and write a kubeconfig that only its owner can read.
+    """Add a user and write a kubeconfig.
 
-    If the user exists, it gets a new credential and the old one no longer works; with --role its role is replaced
-    too.
+    The file is readable only by its owner. An existing user gets a new credential and the old one no longer
+    works; --role also replaces the role.
     """
     from kube32.cli import users
 
@@ -167,7 +174,7 @@ def user_add(
 @output_option
 @click.pass_context
 def user_list(context: click.Context, output: str) -> None:
-    """List the users that were added, with their roles."""
+    """List users and their roles."""
     from kube32.cli import users
 
     async def verb(cluster: Cluster) -> int:
@@ -192,7 +199,7 @@ def user_list(context: click.Context, output: str) -> None:
 @click.argument("name")
 @click.pass_context
 def user_remove(context: click.Context, name: str) -> None:
-    """Remove a user: its credential stops working at once, and the role from `user add` is taken away."""
+    """Revoke a user's credential and delete its role binding."""
     from kube32.cli import users
 
     async def verb(cluster: Cluster) -> int:
@@ -205,7 +212,7 @@ def user_remove(context: click.Context, name: str) -> None:
 
 @app.group("node")
 def nodes_app() -> None:
-    """Add boards that have no room for TLS."""
+    """Manage boards that join without TLS."""
 
 
 @nodes_app.command("add")
@@ -213,11 +220,11 @@ def nodes_app() -> None:
 @output_option
 @click.pass_context
 def node_add(context: click.Context, name: str, output: str) -> None:
-    """Make a token for a board without TLS, and print how the board joins.
+    """Create a token for a board without TLS.
 
-    The control plane must run with --plain HOST:PORT. Whoever listens on that network reads what passes between the
-    two: requests and answers of the board's pods, their state when they move, the Secrets that they use. If there is
-    such a node, its old token no longer works. All other nodes join with TLS: see kube32-sim invite.
+    Prints the join command and revokes the node's previous token. The control plane needs a plaintext HTTP
+    listener (--plain HOST:PORT). Anyone on that network can read the board's traffic, including pod requests,
+    snapshots and Secrets. Other nodes join over TLS: see kube32-sim invite.
     """
     from kube32.cli import nodes
 

@@ -13,14 +13,12 @@ from kube32.cli.words import plain_name
 
 _SHOWN_DIGITS = 12
 _nodes = click.argument("nodes", nargs=-1, metavar="[NODE ...]")
-_selector = click.option(
-    "-l", "--selector", default="", metavar="LABELS", help="Only nodes with these labels."
-)
+_selector = click.option("-l", "--selector", default="", metavar="LABELS", help="Label selector for nodes.")
 
 
 @click.group("firmware")
 def firmware() -> None:
-    """Show the firmware of the nodes, and update it over the network."""
+    """Show firmware versions and roll out OTA updates."""
 
 
 @firmware.command("status")
@@ -29,7 +27,7 @@ def firmware() -> None:
 @output_option
 @click.pass_context
 def status(context: click.Context, nodes: Sequence[str], selector: str, output: str) -> None:
-    """Show which node runs which firmware, from which slot, and what came of its last update."""
+    """Show each node's firmware version, OTA slot and update state."""
     from kube32.cli.firmware import standings
 
     async def verb(cluster: Cluster) -> int:
@@ -62,11 +60,11 @@ def status(context: click.Context, nodes: Sequence[str], selector: str, output: 
     multiple=True,
     required=True,
     metavar="IMAGE",
-    help="The firmware: kube32.bin, or a k32node. One for each kind of node; may be repeated.",
+    help="Firmware image (kube32.bin or k32node); repeat for each node type.",
 )
 @_selector
-@click.option("--older", is_flag=True, help="Also where a newer version runs.")
-@click.option("--dry-run", is_flag=True, help="Say what would be done, and do nothing.")
+@click.option("--older", is_flag=True, help="Allow a downgrade.")
+@click.option("--dry-run", is_flag=True, help="Print the plan without changing anything.")
 @click.pass_context
 def rollout(
     context: click.Context,
@@ -76,10 +74,11 @@ def rollout(
     older: bool,
     dry_run: bool,
 ) -> None:
-    """Update one node after the other: those named, those with the labels, or all.
+    """Roll out an OTA update, one node at a time.
 
-    The next one begins when the last has been Ready with its new firmware for 30 s. The first that gives it up ends the
-    rollout. Pods leave a node before it starts anew, or are saved there with their state.
+    Updates the named or selected nodes, or all of them. Each must be Ready with the new firmware for 30 s
+    before the next starts, and a rollback stops the rollout. Before a node reboots, its pods migrate or are
+    saved on the node.
     """
     from kube32.cli.firmware import image_of, plan, roll_out, standings
 

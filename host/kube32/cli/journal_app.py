@@ -19,7 +19,10 @@ _file = click.argument("file", type=PATH, metavar="FILE")
 
 @click.group("journal")
 def journal_app() -> None:
-    """Read a journal offline: DIR/kube32/store/journal.img, or the flash of a board."""
+    """Inspect or salvage a journal offline.
+
+    Reads DIR/kube32/store/journal.img, or a journal copied from a board.
+    """
 
 
 def _print(lines: Iterable[str]) -> None:
@@ -43,7 +46,10 @@ def _print(lines: Iterable[str]) -> None:
 @click.option("--keys", is_flag=True, help="Print keys without values.")
 @click.option("--show-secrets", is_flag=True, help="Print the values of Secrets.")
 def dump(file: Path, live: bool, keys: bool, show_secrets: bool) -> None:
-    """Print each record as a line of JSON. Exit code 1, and the place of the first fault, if the journal is damaged."""
+    """Print each record as a line of JSON.
+
+    If the journal is corrupt, reports the location of the first error and exits with 1.
+    """
     from kube32.cli import journal
 
     def verb() -> int:
@@ -59,7 +65,10 @@ def dump(file: Path, live: bool, keys: bool, show_secrets: bool) -> None:
 @journal_app.command()
 @_file
 def check(file: Path) -> None:
-    """Check a journal for damage. Exit code 1, and the place of each fault, if there is any."""
+    """Check a journal for corruption.
+
+    Reports the location of each error and exits with 1 if there are any.
+    """
     from kube32.cli import journal
 
     def verb() -> int:
@@ -81,7 +90,7 @@ def check(file: Path) -> None:
 @_file
 @output_option
 def stats(file: Path, output: str) -> None:
-    """Show how full a journal is, how worn its flash is, and how long that will last at this pace."""
+    """Show journal usage, flash wear and estimated flash lifetime."""
     from kube32.cli import journal
 
     def verb() -> int:
@@ -118,10 +127,15 @@ def _lines(facts: Obj) -> list[str]:
 @_file
 @click.option("--to", type=PATH, required=True, metavar="NEW", help="The journal to write.")
 @click.option(
-    "--profile", default="", help="The profile that NEW is for (default: by the size of FILE, else sim)."
+    "--profile",
+    default="",
+    help="Profile that sets the size of NEW (default: inferred from FILE, otherwise sim).",
 )
 def salvage(file: Path, to: Path, profile: str) -> None:
-    """Copy every object that can still be read from FILE into a new journal. FILE is not changed."""
+    """Copy all readable objects into a new journal.
+
+    FILE is not modified.
+    """
     from kube32.cli import journal
 
     def verb() -> int:

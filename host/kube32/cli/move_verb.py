@@ -14,17 +14,15 @@ from kube32.formats.objects import Obj
 
 @click.command()
 @click.argument("pod")
-@click.option("--to", default="", metavar="NODE", help="The target node (default: the scheduler chooses).")
+@click.option("--to", default="", metavar="NODE", help="Target node (default: chosen by the scheduler).")
 @click.option(
     "--selector",
     multiple=True,
     metavar="KEY=VALUE",
-    help="A label that the target must have; may be repeated.",
+    help="Label that the target node must have; repeatable.",
 )
-@click.option(
-    "--dry-run", is_flag=True, help="Only say to which nodes it could move, and what is against the others."
-)
-@click.option("--cancel", is_flag=True, help="Bring POD back from a move that is under way.")
+@click.option("--dry-run", is_flag=True, help="List the eligible nodes, and why the others are not.")
+@click.option("--cancel", is_flag=True, help="Cancel the pod's migration and roll it back.")
 @output_option
 @click.pass_context
 def move(
@@ -36,9 +34,10 @@ def move(
     cancel: bool,
     output: str,
 ) -> None:
-    """Move POD with its state to another node, and wait for it. Exit code 1 if it did not move.
+    """Live-migrate a pod to another node.
 
-    POD may be a Deployment that has one pod. Ctrl-C asks whether to cancel the move.
+    Waits for the migration and exits with 1 if it fails. POD may be a Deployment with one pod. Ctrl-C offers
+    to cancel.
     """
     from kube32.cli import moving
     from kube32.cli.pods import find_pod

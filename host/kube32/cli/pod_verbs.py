@@ -35,9 +35,9 @@ def _typed(verb: str, folder: Path) -> str:
 
 @click.command()
 @click.argument("folder", type=PATH, metavar="DIR")
-@click.option("--lang", default="", metavar="|".join(LANGUAGES), help="The language to write it in.")
+@click.option("--lang", default="", metavar="|".join(LANGUAGES), help="Source language.")
 def new(folder: Path, lang: str) -> None:
-    """Make the folder DIR with a small pod that answers HTTP."""
+    """Create a project with a small HTTP pod in DIR."""
     from kube32.sdk.new import new_project
 
     def verb() -> int:
@@ -55,11 +55,12 @@ def new(folder: Path, lang: str) -> None:
 
 @click.command()
 @click.argument("folder", type=PATH, metavar="[DIR]", default=_HERE)
-@click.option(
-    "--debug", is_flag=True, help="Keep the lines of the source: a trap names them. The module is larger."
-)
+@click.option("--debug", is_flag=True, help="Keep debug information, so that traps report source lines.")
 def build(folder: Path, debug: bool) -> None:
-    """Compile the pod in DIR (default: here), and check the module."""
+    """Compile a project and validate the module.
+
+    DIR defaults to the current directory.
+    """
     from kube32.cli import check as checks
     from kube32.sdk.build import build as build_module
 
@@ -81,7 +82,7 @@ def build(folder: Path, debug: bool) -> None:
 @click.argument("file", type=PATH, metavar="FILE.wasm")
 @output_option
 def check(file: Path, output: str) -> None:
-    """Show whether nodes take FILE.wasm, and what its pod has to request."""
+    """Validate a module and list the resources it needs."""
     from kube32.cli import check as checks
 
     def verb() -> int:
@@ -99,26 +100,26 @@ def check(file: Path, output: str) -> None:
 
 @click.command()
 @click.argument("source", type=PATH, metavar="[DIR|FILE.wasm]", default=_HERE)
-@click.option("--name", default="", help="The name of the pod and of the Module (default: the file's).")
-@click.option(
-    "--env", multiple=True, metavar="KEY=VALUE", help="Set an environment variable; may be repeated."
-)
+@click.option("--name", default="", help="Pod and Module name (default: the file name).")
+@click.option("--env", multiple=True, metavar="KEY=VALUE", help="Set an environment variable; repeatable.")
 @click.option(
     "--port",
     type=_Port(),
     metavar="PORT",
-    help="Make a Service with this port. 30000 to 32767 opens the same port on every node.",
+    help="Create a Service on this port. A port from 30000 to 32767 is also its NodePort.",
 )
 @click.option(
-    "--hardware", metavar="led,gpio-5", help="Devices to request besides those that the imports need."
+    "--hardware",
+    metavar="led,gpio-5",
+    help="Devices to request in addition to those inferred from the imports.",
 )
-@click.option("--topics", metavar="A,B", help="Topics to subscribe to: their events call k32_event.")
+@click.option("--topics", metavar="A,B", help="Event topics to subscribe to (delivered to k32_event).")
 @click.option("--tick", metavar="500ms", help="Call k32_tick at this interval.")
 @click.option("--memory", metavar="32Ki", help="The memory limit of the pod.")
-@click.option("--node", default="", help="The node to run on (default: the scheduler chooses).")
-@click.option("--embed", is_flag=True, help="Put the module into the Pod, without a Module.")
-@click.option("--replace", is_flag=True, help="End a pod of this name first, and its state with it.")
-@click.option("--dry-run", is_flag=True, help="Print the objects and send nothing.")
+@click.option("--node", default="", help="Node to run on (default: chosen by the scheduler).")
+@click.option("--embed", is_flag=True, help="Embed the module in the Pod instead of creating a Module.")
+@click.option("--replace", is_flag=True, help="Delete an existing pod of this name first. Its state is lost.")
+@click.option("--dry-run", is_flag=True, help="Print the manifests without applying them.")
 @output_option
 @click.pass_context
 def deploy(
@@ -137,13 +138,13 @@ def deploy(
     dry_run: bool,
     output: str,
 ) -> None:
-    """Run a module in the cluster.
+    """Deploy a project or a module.
 
-    A folder with a pod.yaml is deployed as that says. FILE.wasm becomes a pod of its own, or a new version of the
-    Deployment that has its name.
+    A directory is deployed from its pod.yaml. FILE.wasm updates the Deployment of the same name if there is
+    one, and otherwise becomes a bare pod.
 
-    What you say about the pod by --env, --port, --hardware, --topics, --tick and --memory is kept for the next time;
-    an empty value takes it back.
+    --env, --port, --hardware, --topics, --tick and --memory persist across deployments. An empty value clears
+    one.
     """
     from kube32.cli import deploy as deploying
     from kube32.cli.manifests import PodFlags
@@ -176,9 +177,10 @@ def deploy(
 @click.argument("folder", type=PATH, metavar="[DIR]", default=_HERE)
 @click.pass_context
 def dev(context: click.Context, folder: Path) -> None:
-    """Build and run the pod in DIR (default: here), follow its log, and do so again whenever a file is saved.
+    """Rebuild and redeploy a project on every change.
 
-    Ctrl-C ends this, and the pod goes on running. Each build starts the pod afresh; what lies in claims stays.
+    Follows the pod's log. DIR defaults to the current directory. Each new build restarts the pod without its
+    memory; PVC data is kept. Ctrl-C exits and leaves the pod running.
     """
     from kube32.cli import dev as developing
 

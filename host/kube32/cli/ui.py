@@ -21,12 +21,12 @@ _LARGEST_PORT = 65535
     type=click.IntRange(0, _LARGEST_PORT),
     default=0,
     metavar="PORT",
-    help="The port of the page on this machine (default: a free one).",
+    help="Local port to listen on (default: a free port).",
 )
-@click.option("--no-browser", is_flag=True, help="Print the address, and open no browser.")
+@click.option("--no-browser", is_flag=True, help="Print the URL without opening a browser.")
 @click.pass_context
 def ui(context: click.Context, port: int, no_browser: bool) -> None:
-    """Show nodes, pods and moves in the browser, with buttons to move pods and to take nodes away."""
+    """Open the web UI to view logs, migrate pods and drain nodes."""
     from kube32.ui.server import UiServer, listen
 
     async def verb(cluster: Cluster) -> int:

@@ -76,8 +76,9 @@ class InOrder(click.Group):
     cls=InOrder,
     invoke_without_command=True,
     help=(
-        "Without a command: runs a Kube32 control plane with a node in this terminal, until Ctrl-C; with --worker, "
-        "a node that joins one. It keeps objects and the state of pods in DIR, unless --ephemeral is given."
+        "Run a Kube32 cluster on this computer. Without a subcommand, run a control plane and its node in "
+        "the foreground, or a worker with --worker. Objects and pod state persist in the data directory "
+        "unless --ephemeral is given."
     ),
 )
 @click.option(
@@ -85,47 +86,49 @@ class InOrder(click.Group):
     default="",
     envvar="KUBE32_NAME",
     show_envvar=True,
-    help="The name of the node, or of the first one (default: this host's).",
+    help="Name of the first node (default: the hostname).",
 )
 @click.option(
     "--nodes",
     default=1,
     show_default=True,
     metavar="N",
-    help=f"How many nodes to run, {MOST_NODES} at most: NAME, NAME-2, NAME-3 and so on.",
+    help=f"Number of nodes, at most {MOST_NODES}, named NAME, NAME-2, NAME-3 and so on.",
 )
 @click.option(
     "--listen",
     default="127.0.0.1:6443",
     show_default=True,
     metavar="HOST:PORT",
-    help="Where the API server listens.",
+    help="Listen address of the API server.",
 )
 @click.option(
     "--data-dir",
     type=_PATH,
     envvar="KUBE32_DATA_DIR",
     show_envvar=True,
-    help="Keys, modules, kubeconfigs (default: ~/.kube32/NAME).",
+    help="Data directory (default: ~/.kube32/NAME).",
 )
-@click.option("--ready-file", type=_PATH, help="Written, as JSON, when all nodes are Ready.")
+@click.option(
+    "--ready-file", type=_PATH, help="Write connection details to this JSON file once all nodes are Ready."
+)
 @click.option(
     "--network",
     is_flag=True,
     envvar="KUBE32_NETWORK",
     show_envvar=True,
-    help="Listen on the network too: other computers join, and reach pods. Says how.",
+    help="Accept connections from other computers, and print the join command.",
 )
-@click.option("--worker", is_flag=True, help="Join the cluster of --join or --kubeconfig.")
 @click.option(
-    "--join", default="", metavar="URL", help="With --worker and --token: the address of the control plane."
+    "--worker", is_flag=True, help="Run as a worker of the cluster given by --join or --kubeconfig."
 )
+@click.option("--join", default="", metavar="URL", help="With --worker and --token: control plane URL.")
 @click.option(
     "--token",
     default="",
     envvar="KUBE32_TOKEN",
     show_envvar=True,
-    help="With --join: what kube32-sim invite prints there.",
+    help="With --join: join token from kube32-sim invite.",
 )
 @click.option(
     "--kubeconfig",
@@ -136,64 +139,76 @@ class InOrder(click.Group):
     "--plain",
     default="",
     metavar="HOST:PORT",
-    help="Also serve boards without TLS here, after kube32-cli node add. Others on that network can read it.",
+    help="Plaintext HTTP listener for boards without TLS (see kube32-cli node add). Traffic is not "
+    "encrypted.",
 )
-@click.option("--advertise", multiple=True, help="Further names or addresses of the API server.")
+@click.option(
+    "--advertise", multiple=True, help="Additional hostname or address of the API server; repeatable."
+)
 @click.option(
     "--node-ip",
     default="",
-    help="Address under which the API server reaches the nodes (default: found, and followed when it changes).",
+    help="Address at which the API server reaches the nodes (default: detected and kept up to date).",
 )
 @click.option(
     "--kubelet-port",
     type=click.IntRange(0, LARGEST_PORT),
     default=0,
     show_default=True,
-    help="The kubelet's port, further nodes have the next ones; 0 takes free ones, on a network from 10250 on.",
+    help="Kubelet port; additional nodes use the following ports. 0 picks free ports, starting at 10250 on a"
+    " network.",
 )
 @click.option(
     "--enable-flash",
     is_flag=True,
-    help="Keep objects in a journal as small as a board's flash: 4 MiB, 1 MiB with --profile board.",
+    help="Use a board-sized journal: 4 MiB, or 1 MiB with a board profile.",
 )
 @click.option(
     "--snapshot-dir",
     type=_PATH,
-    help="Where the states that Checkpoints have saved are kept, so that they outlive the control plane "
-    "(default: DIR/snapshots; with --profile sim or board in memory alone).",
+    help="Directory for Checkpoint data (default: DIR/snapshots; in memory with the sim and board profiles).",
 )
-@click.option("--ephemeral", is_flag=True, help="Keep neither objects nor the state of pods when it stops.")
-@click.option("--console", type=_PATH, help="Answer K32_CMD lines here: a Unix socket to make, or a pty.")
+@click.option("--ephemeral", is_flag=True, help="Do not persist objects or pod state.")
+@click.option(
+    "--console",
+    type=_PATH,
+    help="Serve the serial console (K32_CMD) on a new Unix socket or an existing pty.",
+)
 @click.option(
     "--ingress",
     default="",
     metavar="HOST:PORT",
-    help=f"Where to listen for Ingress requests (default: port {INGRESS_PORT} or the next free one; "
-    "none with --worker).",
+    help=f"Ingress listen address (default: port {INGRESS_PORT} or the next free port; disabled with "
+    "--worker).",
 )
-@click.option("--no-ingress", is_flag=True, help="Do not listen for Ingress requests.")
+@click.option("--no-ingress", is_flag=True, help="Disable the Ingress listener.")
 @click.option(
     "--pod-port",
     type=click.IntRange(0, LARGEST_PORT),
-    help="Answer plain HTTP for pods on 127.0.0.1 at this port: curl -H 'X-Kube32-Pod: NAMESPACE/NAME'.",
+    help="Serve pods over HTTP on this port of 127.0.0.1. Select one with the header 'X-Kube32-Pod: "
+    "NAMESPACE/NAME'.",
 )
-@click.option("--profile", default="laptop", show_default=True, help=f"Limits: {', '.join(PROFILES)}.")
-@click.option("--memory", default="", help="Memory of each node for pods (default: --profile's).")
-@click.option("--cpu", default="", help="CPU of each node, 2 or 500m (default: --profile's).")
+@click.option(
+    "--profile", default="laptop", show_default=True, help=f"Limits profile: {', '.join(PROFILES)}."
+)
+@click.option("--memory", default="", help="Pod memory capacity per node (default: from the profile).")
+@click.option(
+    "--cpu", default="", help="CPU capacity per node, such as 2 or 500m (default: from the profile)."
+)
 @click.option(
     "--pods",
     type=click.IntRange(0),
     default=0,
-    help="How many pods each node takes (default: --profile's).",
+    help="Maximum pods per node (default: from the profile).",
 )
 @click.option(
     "--resource",
     multiple=True,
     metavar="NAME=N",
-    help="What each node has to grant, such as hardware.kube32.io/led=1.",
+    help="Extended resource to advertise, such as hardware.kube32.io/led=1; repeatable.",
 )
 @click.option(
-    "--capability", multiple=True, help="What each node has: DISPLAY, KEYBOARD, SPEAKER, SD or CHIP_TEMP."
+    "--capability", multiple=True, help="Node capability: DISPLAY, KEYBOARD, SPEAKER, SD or CHIP_TEMP."
 )
 @click.option(
     "--i2c",
@@ -205,9 +220,10 @@ class InOrder(click.Group):
 @click.option(
     "--storage",
     type=_PATH,
-    help="A directory for volume claims and images (default: one in DIR); further nodes have a part of it each.",
+    help="Directory for PVCs and images, with a subdirectory per additional node (default: in the data "
+    "directory).",
 )
-@click.option("--label", multiple=True, metavar="KEY=VALUE", help="A label of each Node.")
+@click.option("--label", multiple=True, metavar="KEY=VALUE", help="Node label; repeatable.")
 @click.version_option(__version__, message="kube32-sim %(version)s")
 @click.pass_context
 def app(

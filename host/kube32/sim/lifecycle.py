@@ -43,7 +43,7 @@ _OWN = (
 )
 _PATHS = ("--storage", "--console")
 
-_name = click.argument("name", default="", metavar="[NAME]", help="Which cluster, if there are several.")
+_name = click.argument("name", default="", metavar="[NAME]", help="Cluster name; optional if unambiguous.")
 P = ParamSpec("P")
 
 
@@ -76,37 +76,36 @@ def _told(verb: Callable[P, None]) -> Callable[P, None]:
     "words",
     nargs=-1,
     metavar="[NAME] [-- OPTIONS]",
-    help="Its name (default: this host's), and further options of kube32-sim, such as -- --storage DIR.",
+    help="Cluster name (default: the hostname), then kube32-sim options after --, such as -- --storage DIR.",
 )
-@click.option("--nodes", type=int, metavar="N", help="How many nodes it has (default: 1).")
+@click.option("--nodes", type=int, metavar="N", help="Number of nodes (default: 1).")
 @click.option(
     "--ingress/--no-ingress",
     default=None,
-    help=f"Listen for Ingress requests, at {_INGRESS} or the next free port (default: yes).",
+    help=f"Serve Ingresses at {_INGRESS} or the next free port (default: enabled).",
 )
 @click.option(
     "--listen",
     default="",
     metavar="HOST:PORT",
-    help=f"Where the API server listens (default: {_API} if that is free).",
+    help=f"Listen address of the API server (default: {_API} or the next free port).",
 )
 @click.option(
     "--network/--no-network",
     default=None,
-    help="Listen on the network too, so that other computers can join and reach pods (default: no).",
+    help="Accept connections from other computers and boards (default: disabled).",
 )
 @click.option(
     "--board",
     multiple=True,
     metavar="BOARD",
-    help="Add a node with the firmware of the boards, as a process of this computer, also to a cluster that runs. "
-    "cardputer, devkit, ...: with as much room for pods as that board has; native: with this computer's. Twice: two "
-    "of them.",
+    help="Add a node that runs the firmware as a local process, also to a running cluster; repeatable. A "
+    "board name such as cardputer applies that board's capacity; native does not.",
 )
 @click.option(
     "--kubeconfig",
     type=click.Path(path_type=Path),
-    help="Write the context here, not into $KUBECONFIG or ~/.kube/config.",
+    help="Write the context to this file instead of $KUBECONFIG or ~/.kube/config.",
 )
 @_told
 def up(
@@ -118,7 +117,10 @@ def up(
     board: Sequence[str],
     kubeconfig: Path | None,
 ) -> None:
-    """Start a cluster in the background, for kubectl to use at once. What is not said stays as it was before."""
+    """Start a cluster in the background.
+
+    Makes it the current kubectl context. Omitted options keep their previous values.
+    """
     named = bool(words) and not words[0].startswith("-")
     cluster = ClusterFolder(check_name(words[0], "") if named else check_name(default_name()))
     options = _checked(words[1:] if named else words)
@@ -293,11 +295,11 @@ def _invitation(cluster: ClusterFolder, ttl: str = DEFAULT_TTL) -> list[str]:
     default=DEFAULT_TTL,
     show_default=True,
     metavar="TIME",
-    help="For how long its token joins, such as 30m; 0: without end.",
+    help="Token lifetime, such as 30m; 0 never expires.",
 )
 @_told
 def invite(name: str, ttl: str) -> None:
-    """Print the command that joins another computer to a cluster."""
+    """Print a join command with a new token."""
     cluster = find_cluster(name, lambda one: one.runs and not one.is_worker)
     if cluster.is_worker:
         raise StartError(f"{cluster.name} is a worker: ask on the computer of its control plane")
@@ -314,25 +316,25 @@ def invite(name: str, ttl: str) -> None:
 
 
 @click.command()
-@click.argument("url", metavar="URL", help="The address of the control plane.")
+@click.argument("url", metavar="URL", help="Control plane URL.")
 @click.argument(
     "options",
     nargs=-1,
     metavar="[-- OPTIONS]",
-    help="Further options of kube32-sim, such as -- --storage DIR.",
+    help="Additional kube32-sim options after --, such as -- --storage DIR.",
 )
 @click.option(
     "--token",
     default="",
     envvar="KUBE32_TOKEN",
     show_envvar=True,
-    help="What kube32-sim invite prints there.",
+    help="Join token from kube32-sim invite.",
 )
-@click.option("--name", default="", help="The name of the node (default: this host's).")
-@click.option("--nodes", default=1, show_default=True, metavar="N", help="How many nodes to run.")
+@click.option("--name", default="", help="Node name (default: the hostname).")
+@click.option("--nodes", default=1, show_default=True, metavar="N", help="Number of nodes.")
 @_told
 def join(url: str, options: Sequence[str], token: str, name: str, nodes: int) -> None:
-    """Join a cluster on another computer, in the background."""
+    """Join a remote cluster as a background worker."""
     cluster = ClusterFolder(check_name(name or default_name()))
     record = Record(nodes, join=server_url(url), token=str(JoinToken.read(token)), options=_checked(options))
     check_nodes(nodes, cluster.name, 0)
@@ -362,7 +364,7 @@ def _start_worker(cluster: ClusterFolder, record: Record) -> None:
 @_name
 @_told
 def start(name: str) -> None:
-    """Start a cluster that was stopped. Its pods go on where they were."""
+    """Start a stopped cluster and resume its pods."""
     with changing():
         cluster = find_cluster(name, lambda one: one.can_start)
         record = cluster.record
@@ -389,7 +391,7 @@ def start(name: str) -> None:
 @_name
 @_told
 def stop(name: str) -> None:
-    """Save the pods of a cluster and end it. It keeps everything, for start."""
+    """Save pod state and stop a cluster."""
     with changing():
         cluster = find_cluster(name, lambda one: one.runs)
         for board in cluster.boards():  # first: its pods go on in the cluster, and are saved there
@@ -401,10 +403,10 @@ def stop(name: str) -> None:
 
 
 @click.command()
-@click.argument("name", help="Which cluster.")
+@click.argument("name", help="Cluster name.")
 @_told
 def rm(name: str) -> None:
-    """End a cluster and delete everything that it has: objects, keys, and its context."""
+    """Stop a cluster and delete its data and context."""
     with changing():
         cluster = find_cluster(name)
         record, was_worker = _record_or_none(cluster), cluster.is_worker
@@ -445,7 +447,7 @@ def _record_or_none(cluster: ClusterFolder) -> Record | None:
 @click.command()
 @_told
 def ls() -> None:
-    """List the clusters, and the workers, of this user."""
+    """List your clusters and workers."""
     rows = [("NAME", "STATUS", "NODES", "SERVER", "CONTEXT")]
     for cluster in all_clusters():
         status = "Stopped" if cluster.pid() is None else "Running"
@@ -467,10 +469,10 @@ def ls() -> None:
 
 @click.command()
 @_name
-@click.option("--follow", "-f", is_flag=True, help="Go on until Ctrl-C, or until the cluster ends.")
+@click.option("--follow", "-f", is_flag=True, help="Follow the log until Ctrl-C or until the cluster stops.")
 @_told
 def logs(name: str, follow: bool) -> None:
-    """Print what a cluster in the background has said."""
+    """Print the log of a background cluster."""
     cluster = find_cluster(name, lambda one: one.runs)
     if not cluster.log.exists():
         raise StartError(f"{cluster.name} has no log: it ran in a terminal only")
