@@ -24,7 +24,7 @@ from kube32.contract import paths
 from kube32_build import debian
 from kube32_build.build import BuildError, alone, install, run
 
-CACHE = paths.build_dir() / "toolchain" / "xtensa"
+CACHE = (paths.build_dir() / "toolchain" / "xtensa").resolve()
 _PLATFORM = paths.FIRMWARE / "platform" / "xtensa_qemu"
 _DATA = cast(
     dict[str, Any], yaml.safe_load((Path(__file__).parent / "toolchain.yaml").read_text(encoding="utf-8"))
