@@ -20,7 +20,7 @@ MAY_KNOW = {
     "kubelet": {"contract", "formats", "client", "wasm"},
     "proxy": {"contract", "formats", "client"},
     "sim": {"contract", "formats", "store", "api", "client", "controllers", "kubelet", "wasm", "proxy"},
-    "sdk": {"contract"},
+    "sdk": {"contract", "formats"},
     "ui": {"contract", "formats", "client"},
     "cli": {"contract", "formats", "store", "client", "wasm", "sdk", "ui"},
 }

@@ -1,16 +1,14 @@
 """Answers in YAML, for clients that prefer it to JSON (`Accept: application/yaml`)."""
 
 import asyncio
-from typing import Any
 
 import orjson
-import yaml
 
 from kube32.api.http import Response
 from kube32.api.tables import YAML, accepted
+from kube32.formats import yaml_io
 
 _JSON = "application/json"
-_Dumper: Any = getattr(yaml, "CSafeDumper", yaml.SafeDumper)
 
 
 async def as_yaml(response: Response, accept: str) -> Response:
@@ -24,5 +22,4 @@ async def as_yaml(response: Response, accept: str) -> Response:
 
 
 def _converted(body: bytes) -> bytes:
-    written = yaml.dump(orjson.loads(body), Dumper=_Dumper, sort_keys=False, allow_unicode=True)
-    return str(written).encode()
+    return yaml_io.dump(orjson.loads(body), allow_unicode=True).encode()

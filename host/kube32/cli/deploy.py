@@ -10,8 +10,6 @@ from dataclasses import replace as replaced
 from http import HTTPStatus
 from pathlib import Path
 
-import yaml
-
 from kube32.cli import earlier, manifests, rollout
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
@@ -19,6 +17,7 @@ from kube32.cli.modules import check_name, needs_of, push, read_module
 from kube32.cli.output import print_json
 from kube32.client.api import ApiError
 from kube32.contract import NAMES, Resource, resource_of
+from kube32.formats import yaml_io
 from kube32.formats.objects import Obj
 from kube32.formats.template_hash import template_hash
 from kube32.formats.wasm_module import ModuleInfo
@@ -96,7 +95,7 @@ def show(plan: Plan, as_json: bool) -> None:
     if as_json:
         print_json({"apiVersion": "v1", "kind": "List", "items": plan.objects})
     else:
-        print(yaml.safe_dump_all(plan.objects, sort_keys=False), end="")
+        print(yaml_io.dump(*plan.objects), end="")
 
 
 @dataclass(frozen=True, slots=True)

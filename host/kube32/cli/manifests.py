@@ -144,5 +144,7 @@ def expose(objects: list[Obj], pod: Obj, name: str, port: int) -> None:
         spec = {"selector": dict(pod["metadata"].get("labels") or {}), "ports": ports}
         service = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": spec}
         objects.append(service)
+    if not service.get("spec", {}).get("ports"):
+        raise CliError(f'--port {port}: Service "{service["metadata"]["name"]}" has no spec.ports')
     service["spec"]["type"] = "NodePort"
     service["spec"]["ports"][0]["nodePort" if opened else "port"] = port

@@ -11,7 +11,6 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 import orjson
-import yaml
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
@@ -20,12 +19,13 @@ from cryptography.x509.oid import NameOID
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
-from kube32.client.kubeconfig import render_kubeconfig
+from kube32.client.kubeconfig import parse_kubeconfig, render_kubeconfig
 from kube32.contract import CONSTANTS, NAMES, Resource, resource_of, text
 from kube32.contract.rbac import API_VERSION as RBAC_VERSION
 from kube32.contract.rbac import GROUP as RBAC
 from kube32.formats.hosts import https_url, is_loopback
 from kube32.formats.objects import Obj
+from kube32.formats.text_files import TextError
 
 PATH = "/apis/kube32.io/v1/users"
 _GROUPS_OF: dict[str, str] = {"view": NAMES.group_view, "cluster-admin": NAMES.group_masters}
@@ -239,17 +239,12 @@ def _check_own(path: Path, name: str) -> None:
     if not path.parent.is_dir():
         raise CliError(f"{path}: {path.parent} is not a directory")
     try:
-        text = path.read_text(encoding="utf-8")
+        users = [row["name"] for row in parse_kubeconfig(path)["users"]]
     except FileNotFoundError:
         return
-    except (OSError, UnicodeDecodeError) as error:
-        raise CliError(
-            f"{path}: {getattr(error, 'strerror', None) or 'is not text'}; name another file with --output"
-        ) from None
-    try:
-        config = yaml.safe_load(text)
-        users = [row["name"] for row in config["users"]]
-    except (yaml.YAMLError, TypeError, KeyError):
+    except OSError as error:
+        raise CliError(f"{path}: {error.strerror}; name another file with --output") from None
+    except (TextError, TypeError, KeyError):
         users = []
     if users != [name]:
         raise CliError(

@@ -1,7 +1,6 @@
 """Kubeconfig files: found, merged and read as kubectl does it, and written for users of a cluster."""
 
 import base64
-import binascii
 import json
 import os
 import ssl
@@ -11,14 +10,18 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
-import yaml
-
+from kube32.formats import yaml_io
 from kube32.formats.objects import Obj
+from kube32.formats.text_files import TextError, decode, read_bounded, read_text
+from kube32.formats.yaml_io.nodes import LOADER
+from kube32.formats.yaml_io.writer import Dumper
 
 _DEFAULT = Path("~/.kube/config")
-# Written in C, and many times as fast, where they are there.
-YAML_LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-YAML_DUMPER: Any = getattr(yaml, "CSafeDumper", yaml.SafeDumper)
+# Public names; this module uses them through yaml_io.
+YAML_LOADER: Any = LOADER
+YAML_DUMPER: Any = Dumper
+# Earlier releases wrote names such as y and 1e3 without quotes.
+_NAME_KEYS = ("name", "current-context", "cluster", "user", "namespace")
 
 
 class KubeconfigError(Exception):
@@ -61,24 +64,27 @@ class _Entry:
         """Returns what `<field>-data` holds in base64, else the content of the file that `<field>` names, else None."""
         if encoded := self.text(f"{field}-data"):
             try:
-                return base64.b64decode(encoded, validate=True)
-            except binascii.Error:
+                return base64.b64decode("".join(encoded.splitlines()), validate=True)
+            except ValueError:
                 where = f"{field}-data of {self.kind} {self.name!r}"
                 raise KubeconfigError(f"{self.file}: {where} is not base64; write the file again") from None
         return self.file_content(field)
 
     def file_content(self, field: str) -> bytes | None:
-        """Returns the content of the file that `field` names, None if missing."""
+        """Returns the content of the file that `field` names, without a BOM and as UTF-8. None if missing."""
         if not (named := self.text(field)):
             return None
         path = self.file.parent / named
         try:
-            return path.read_bytes()
-        except OSError as error:
+            content = read_bounded(path, yaml_io.FILE_BYTES)
+        except (OSError, ValueError) as error:
             where = f"{field} of {self.kind} {self.name!r}"
-            raise KubeconfigError(
-                f"{self.file}: {where}: {path}: {error.strerror}; correct the path"
-            ) from None
+            cause = error.strerror if isinstance(error, OSError) else error
+            raise KubeconfigError(f"{self.file}: {where}: {path}: {cause}; correct the path") from None
+        try:
+            return decode(content).encode()
+        except TextError:
+            return content  # PEM allows any bytes around its blocks
 
 
 class _Merged:
@@ -117,17 +123,20 @@ class _Merged:
         return entry
 
 
+def parse_kubeconfig(path: Path) -> Any:
+    """Returns the content of a file without validating it. Raises TextError, OSError."""
+    return yaml_io.load(read_text(path, yaml_io.FILE_BYTES), strings=_NAME_KEYS)
+
+
 def _read(path: Path) -> Obj:
     try:
-        content = yaml.load(path.read_text(encoding="utf-8"), Loader=YAML_LOADER)
+        content = parse_kubeconfig(path)
     except OSError as error:
         raise KubeconfigError(
             f"{path}: {error.strerror}; name another file with --kubeconfig or KUBECONFIG"
         ) from None
-    except (yaml.YAMLError, UnicodeDecodeError) as error:
-        mark = getattr(error, "problem_mark", None)
-        line = f" (line {mark.line + 1})" if mark is not None else ""
-        raise KubeconfigError(f"{path}: not YAML{line}; correct it or name another file") from None
+    except TextError as error:
+        raise KubeconfigError(f"{path}: {yaml_io.not_yaml(error)}") from None
     if content is None:
         return {}
     if not isinstance(content, dict):
@@ -297,7 +306,7 @@ def render_kubeconfig(
     }
     if not for_people:
         return json.dumps(config, indent=2) + "\n"
-    return str(yaml.dump(config, Dumper=YAML_DUMPER, sort_keys=False))
+    return yaml_io.dump(config)
 
 
 def _encoded(text: str) -> str:

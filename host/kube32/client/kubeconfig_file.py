@@ -12,10 +12,11 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
-import yaml
 from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 
-from kube32.client.kubeconfig import YAML_DUMPER, YAML_LOADER, KubeconfigError
+from kube32.client.kubeconfig import KubeconfigError
+from kube32.formats import yaml_io
+from kube32.formats.text_files import TextError, read_text
 
 _LOCK_S = 10.0
 _LOOK_S = 0.05
@@ -47,7 +48,7 @@ def put_context(path: Path, kubeconfig: str, name: str) -> None:
     """Takes cluster, user and context of `kubeconfig` over into the file, all under `name`, and makes it the current
     context; `drop_context` gives its place back to the one before. Raises KubeconfigError.
     """
-    own = yaml.load(kubeconfig, Loader=YAML_LOADER)
+    own = yaml_io.load(kubeconfig)
     rows = {
         "clusters": {"name": name, "cluster": own["clusters"][0]["cluster"]},
         "contexts": {"name": name, "context": {"cluster": name, "user": name}},
@@ -149,16 +150,13 @@ def _cannot(path: Path, cause: str) -> KubeconfigError:
 
 def _read(path: Path) -> MappingNode:
     try:
-        content = path.read_text(encoding="utf-8") if path.exists() else ""
-        root = yaml.compose(content, Loader=YAML_LOADER)
+        root = yaml_io.compose(read_text(path, yaml_io.FILE_BYTES)) if path.exists() else None
     except OSError as error:
         raise _cannot(path, error.strerror or str(error)) from None
-    except (yaml.YAMLError, UnicodeDecodeError) as error:
-        mark = getattr(error, "problem_mark", None)
-        line = f" (line {mark.line + 1})" if mark is not None else ""
-        raise _cannot(path, f"it is not YAML{line}") from None
+    except TextError as error:
+        raise _cannot(path, f"it is {yaml_io.not_yaml(error)}" if error.line else error.problem) from None
     if root is None or (isinstance(root, ScalarNode) and not root.value):
-        root = yaml.compose(_NEW, Loader=YAML_LOADER)
+        root = yaml_io.compose(_NEW)
     if not isinstance(root, MappingNode):
         raise _cannot(path, "it is not a kubeconfig")
     return root
@@ -172,7 +170,7 @@ def _write(path: Path, root: MappingNode) -> None:
         draft = Path(name)
         try:
             with os.fdopen(fd, "w", encoding="utf-8") as file:
-                yaml.serialize(root, file, Dumper=yaml.SafeDumper, allow_unicode=True, width=1 << 20)
+                file.write(yaml_io.serialize(root))
                 file.flush()
                 os.fsync(file.fileno())
             if target.exists():
@@ -190,7 +188,7 @@ def _write(path: Path, root: MappingNode) -> None:
 
 
 def _composed(row: dict[str, Any]) -> Node | None:
-    return yaml.compose(yaml.dump(row, Dumper=YAML_DUMPER, sort_keys=False), Loader=YAML_LOADER)
+    return yaml_io.compose(yaml_io.dump(row))
 
 
 def _parts(path: Path, root: MappingNode) -> dict[str, SequenceNode]:

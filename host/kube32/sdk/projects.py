@@ -4,8 +4,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-import yaml
-
+from kube32.sdk import manifests
 from kube32.sdk.errors import SdkError
 
 MANIFEST = "pod.yaml"
@@ -67,23 +66,7 @@ class Project:
     @property
     def manifests(self) -> list[dict[str, Any]]:
         """The objects of pod.yaml, [] without one. Raises SdkError if it is not YAML with Kubernetes objects."""
-        file = self.folder / MANIFEST
-        try:
-            found = [obj for obj in yaml.safe_load_all(file.read_text(encoding="utf-8")) if obj is not None]
-        except FileNotFoundError:
-            return []
-        except yaml.MarkedYAMLError as error:
-            line = f" (line {error.problem_mark.line + 1})" if error.problem_mark else ""
-            raise SdkError(f"{file}: not YAML{line}: {error.problem}") from None
-        except (OSError, UnicodeDecodeError, yaml.YAMLError) as error:
-            raise SdkError(f"{file}: {' '.join(str(error).split())}") from None
-        for number, obj in enumerate(found, 1):
-            meta = obj.get("metadata") if isinstance(obj, dict) else None
-            if not (
-                isinstance(meta, dict) and meta.get("name") and obj.get("kind") and obj.get("apiVersion")
-            ):
-                raise SdkError(f"{file}: object {number} needs apiVersion, kind and metadata.name")
-        return found
+        return manifests.read(self.folder / MANIFEST)
 
     @property
     def name(self) -> str:

@@ -172,6 +172,17 @@ async def test_hostile_yaml_is_400(api: Api, body: bytes) -> None:
     assert answer.message
 
 
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+async def test_yaml_is_read_as_it_was_saved(api, encoding):
+    text = (
+        "metadata:\n  name: a\n  annotations:\n  labels:\n    bare:\ndata:\n  separator: =\n  empty:\n---\n"
+    )
+    body = text.replace("\n", "\r\n").encode(encoding)
+    created = await api.create(f"{CORE}/configmaps", body, media="application/yaml")
+    assert created["data"] == {"separator": "=", "empty": ""}
+    assert created["metadata"]["labels"] == {"bare": ""}
+
+
 async def test_a_body_that_is_cut_is_400(api: Api) -> None:
     async def cut() -> Any:
         yield b'{"metadata":'

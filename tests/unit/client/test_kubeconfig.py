@@ -12,6 +12,7 @@ import yaml
 
 from kube32.api.identity import pki
 from kube32.client.kubeconfig import KubeconfigError, load_kubeconfig, render_kubeconfig
+from kube32.client.kubeconfig_file import put_context
 from kube32.contract import LIMITS
 
 
@@ -201,3 +202,38 @@ def test_what_is_rendered_is_read_back_and_kubectl_reads_it_too(tmp_path: Path, 
         check=True,
     )
     assert shown.stdout == "https://127.0.0.1:6443"
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_files_saved_on_windows_are_read_and_edited(tmp_path, encoding):
+    (tmp_path / "token").write_text("secret\r\n", encoding)
+    path = write(tmp_path / "config", users=user(tokenFile="token"))
+    path.write_text(path.read_text() + "preferences:\n---\n", encoding, newline="\r\n")
+    assert load_kubeconfig(path).token == "secret"
+    put_context(path, render_kubeconfig("http://127.0.0.1:1", "", "u", "new", "c"), "y")
+    assert "current-context: 'y'" in path.read_text()
+    assert (load_kubeconfig(path).token, load_kubeconfig(path, context="one").token) == ("new", "secret")
+
+
+def test_names_that_earlier_releases_left_unquoted_are_strings(tmp_path):
+    path = write(tmp_path / "config")
+    path.write_text(path.read_text().replace(": u\n", ": y\n").replace("team", "1e3"))
+    assert (load_kubeconfig(path).user, load_kubeconfig(path).namespace) == ("y", "1e3")
+
+
+@pytest.mark.parametrize(
+    ("field", "value", "message"),
+    [
+        ("certificate-authority-data", "LS0t…", "is not base64"),
+        ("certificate-authority", "/dev/zero", "exceeds the limit"),
+        ("certificate-authority", "a\0b", "correct the path"),
+    ],
+)
+def test_a_damaged_certificate_is_named(tmp_path, field, value, message):
+    with pytest.raises(KubeconfigError, match=f"{field} of cluster 'c'.*{message}"):
+        load_kubeconfig(write(tmp_path / "config", clusters=cluster(**{field: value})))
+
+
+def test_an_oversized_kubeconfig_is_rejected():
+    with pytest.raises(KubeconfigError, match="/dev/zero: the file exceeds the limit"):
+        load_kubeconfig("/dev/zero")

@@ -12,6 +12,7 @@ from kube32.api.call import Call
 from kube32.api.schema import bodies
 from kube32.api.status import ApiFailure, bad_request, too_large
 from kube32.contract import Limits
+from kube32.formats import text_files, yaml_io
 from kube32.formats.objects import Obj
 from kube32.store import TooLarge
 
@@ -88,8 +89,8 @@ def _check_twice(call: Call, data: bytes, is_json: bool) -> None:
 def _twice(data: bytes) -> list[str]:
     found: list[str] = []
     try:
-        _collect(yaml.compose(data, yaml.CSafeLoader), found)
-    except (yaml.YAMLError, RecursionError):
+        _collect(yaml_io.compose(text_files.decode(data)), found)
+    except text_files.TextError:
         return found
     return found
 

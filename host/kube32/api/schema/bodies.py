@@ -1,16 +1,15 @@
 """Decodes request bodies in JSON, YAML and protobuf, safely for any input. Errors have Kubernetes' wording."""
 
-import re
 from dataclasses import replace
 from typing import Any, cast
 
 import orjson
-import yaml
 
 from kube32.api.http import Request
 from kube32.api.schema import protobuf
 from kube32.api.status import ApiFailure, Cause, bad_request, invalid, unsupported_media
 from kube32.contract import RESOURCES, Limits, Resource
+from kube32.formats import text_files, yaml_io
 from kube32.formats.objects import Obj
 
 JSON = "application/json"
@@ -59,23 +58,6 @@ def parse_json(data: bytes) -> Any:
         raise ValueError(str(error)) from None
 
 
-def _without_colons(pattern: re.Pattern[str]) -> re.Pattern[str]:
-    return re.compile(f"(?![^:]*:)(?:{pattern.pattern})", pattern.flags)
-
-
-class _Loader(yaml.CSafeLoader):
-    """Reads YAML like Kubernetes: dates and base-60 numbers such as 12:30 stay strings."""
-
-    yaml_implicit_resolvers = {  # noqa: RUF012 - the class attribute that PyYAML reads
-        first: [
-            (tag, _without_colons(pattern) if tag.endswith((":int", ":float")) else pattern)
-            for tag, pattern in rules
-            if not tag.endswith(":timestamp")
-        ]
-        for first, rules in yaml.CSafeLoader.yaml_implicit_resolvers.items()
-    }
-
-
 def _parse_yaml(data: bytes, limit: int) -> Any:
     """Parses YAML. Aliases are refused, because a small body could use them to expand to a huge one.
 
@@ -89,15 +71,9 @@ def _parse_yaml(data: bytes, limit: int) -> Any:
     if len(data) > limit:
         raise ValueError(f"yaml: the body has {len(data)} bytes, the limit is {limit}; send JSON")
     try:
-        source = data.decode("utf-8")
-        if "*" in source and any(
-            isinstance(e, yaml.AliasEvent) for e in yaml.parse(source, yaml.CSafeLoader)
-        ):
-            raise ValueError("yaml: aliases are not supported")
-        value = yaml.load(source, _Loader)
-        return orjson.loads(orjson.dumps(value, option=orjson.OPT_NON_STR_KEYS))
-    except (yaml.YAMLError, UnicodeDecodeError, TypeError, RecursionError, OverflowError) as error:
-        raise ValueError(f"yaml: {' '.join(str(error).split())}") from None
+        return yaml_io.load(text_files.decode(data), aliases=False)
+    except text_files.TextError as error:
+        raise ValueError(f"yaml: {error}") from None
 
 
 def decode(
@@ -182,7 +158,9 @@ def check_metadata(obj: Obj) -> None:
     for field in ("labels", "annotations"):
         _expect(obj, metadata, field, dict, "map[string]string")
         for key, value in (metadata.get(field) or {}).items():
-            if not isinstance(value, str):
+            if value is None:  # a key without a value, which Kubernetes reads as an empty string
+                metadata[field][key] = ""
+            elif not isinstance(value, str):
                 raise _wrong_type(obj, f"metadata.{field}.{key}", value, "string")
     _expect(obj, metadata, "finalizers", list, "[]string")
     for value in metadata.get("finalizers") or ():
