@@ -24,7 +24,7 @@
     - {run: "kubectl cordon {node}", says: "cordoned"}
     - {run: "kubectl uncordon {node}", says: "uncordoned"}
     - {run: kubectl get leases -n kube-node-lease, says: "{node}"}
-    - {run: kubectl get componentstatuses, refused: "the server doesn't have a resource type", why: "there are no separate components to ask; see `kubectl get --raw /readyz`"}
+    - {run: kubectl get componentstatuses, refused: "the server doesn't have a resource type", why: "there are no separate components; use `kubectl get --raw /readyz`"}
 
 - area: Namespaces
   commands:
@@ -33,7 +33,7 @@
     - {run: "kubectl describe namespace {namespace}-two", says: "Status: +Active"}
     - {run: "kubectl -n {namespace}-two create configmap inside --from-literal=a=1", says: "created"}
     - {run: "kubectl delete namespace {namespace}-two", says: "deleted"}
-    - {run: "kubectl get namespace {namespace}-two", refused: "NotFound", why: "it was deleted, with all that was in it"}
+    - {run: "kubectl get namespace {namespace}-two", refused: "NotFound", why: "the namespace was deleted"}
 
 - area: Pods
   commands:
@@ -60,11 +60,11 @@
     - {run: "kubectl port-forward pod/echo {port}:80", needs: portforward, meanwhile: "curl -s http://127.0.0.1:{port}/x", says: "/x"}
     - {run: kubectl events --for pod/echo, says: "Scheduled"}
     - {run: kubectl get events, says: "LAST SEEN +TYPE +REASON +OBJECT +MESSAGE"}
-    - {run: kubectl exec echo -- ls, refused: "WebAssembly modules without processes", why: "a pod is a WebAssembly module: there is no process to start another one in"}
-    - {run: kubectl attach echo, refused: "WebAssembly modules without processes", why: "as exec; `kubectl logs -f` shows what a pod prints"}
-    - {run: "kubectl cp echo:/etc/hosts hosts", refused: "WebAssembly modules without processes", why: "kubectl copies by exec; ConfigMaps, Secrets and claims bring files to a pod"}
+    - {run: kubectl exec echo -- ls, refused: "WebAssembly modules without processes", why: "WebAssembly pods have no processes"}
+    - {run: kubectl attach echo, refused: "WebAssembly modules without processes", why: "WebAssembly pods have no processes; use `kubectl logs -f`"}
+    - {run: "kubectl cp echo:/etc/hosts hosts", refused: "WebAssembly modules without processes", why: "it depends on exec; use a ConfigMap, Secret or PVC"}
     - {run: kubectl debug echo --image=wasm://echo, refused: ".", why: "there are no ephemeral containers"}
-    - {run: kubectl run echo2 --image=wasm://echo, refused: "invalid image name", why: "kubectl itself refuses image names with ://; `--image=echo` means the same"}
+    - {run: kubectl run echo2 --image=wasm://echo, refused: "invalid image name", why: "kubectl itself rejects image names containing ://; use `--image=echo`"}
     - {run: "kubectl delete pod echo", says: "deleted"}
     - {run: kubectl wait --for=delete pod/echo --timeout=60s, says: ""}
 
@@ -125,7 +125,7 @@
     - {run: "kubectl apply -f {manifests}/config.yaml", says: "created"}
     - {run: "kubectl diff -f {manifests}/config.yaml", says: "^$"}
     - {run: "kubectl apply -f {manifests}/config.yaml", says: "unchanged"}
-    - {run: "kubectl apply -f {manifests}/broken.yaml", refused: "unknown field \"spec.containers\\[0\\].imagee\"", why: "a field that no schema has is refused by kubectl's default, --validate=strict"}
+    - {run: "kubectl apply -f {manifests}/broken.yaml", refused: "unknown field \"spec.containers\\[0\\].imagee\"", why: "strict validation, kubectl's default, rejects unknown fields"}
     - {run: "kubectl apply --server-side -f {manifests}/applied.yaml", needs: server-side-apply, says: "serverside-applied"}
     - {run: "kubectl apply --server-side --field-manager=other -f {manifests}/applied-other.yaml", needs: server-side-apply, refused: "conflict with \"kubectl\"", why: "another manager owns the field"}
     - {run: "kubectl apply --server-side --field-manager=other --force-conflicts -f {manifests}/applied-other.yaml", needs: server-side-apply, says: "serverside-applied"}
@@ -154,7 +154,7 @@
     - {run: "kubectl drain {node} --ignore-daemonsets --force --delete-emptydir-data --timeout=60s", says: "drained"}
     - {run: "kubectl uncordon {node}", says: "uncordoned"}
     - {run: kubectl delete daemonset everywhere, says: "deleted"}
-    - {run: "kubectl create cronjob nightly --image=wasm://entry --schedule='0 3 * * *'", refused: ".", why: "there is no CronJob; a clock that starts Jobs may live outside"}
+    - {run: "kubectl create cronjob nightly --image=wasm://entry --schedule='0 3 * * *'", refused: ".", why: "there is no CronJob; create Jobs from an external scheduler"}
 
 - area: Access
   needs: roles.rbac.authorization.k8s.io
@@ -166,9 +166,9 @@
     - {run: kubectl create serviceaccount robot, says: "created"}
     - {run: "kubectl create rolebinding robot --role=reader --serviceaccount={namespace}:robot", says: "created"}
     - {run: "kubectl auth can-i list pods --as=system:serviceaccount:{namespace}:robot", says: "^yes"}
-    - {run: "kubectl auth can-i list secrets --as=system:serviceaccount:{namespace}:robot", refused: "^no", why: "the role does not give it"}
+    - {run: "kubectl auth can-i list secrets --as=system:serviceaccount:{namespace}:robot", refused: "^no", why: "RBAC denies it"}
     - {run: "kubectl get pods --as=system:serviceaccount:{namespace}:robot", says: ""}
-    - {run: "kubectl get secrets --as=system:serviceaccount:{namespace}:robot", refused: "secrets is forbidden", why: "the role does not give it"}
+    - {run: "kubectl get secrets --as=system:serviceaccount:{namespace}:robot", refused: "secrets is forbidden", why: "RBAC denies it"}
     - {run: kubectl create token robot, says: "^ey"}
     - {run: kubectl describe rolebinding robot, says: "reader"}
 
@@ -182,6 +182,6 @@
     - {run: kubectl get ct -o yaml, says: "image: my-awesome-cron-image"}
     - {run: kubectl explain crontab.spec, says: "cronSpec"}
     - {run: kubectl scale crontab my-new-cron-object --replicas=5, says: "scaled"}
-    - {run: 'kubectl patch crontab my-new-cron-object --type=merge -p ''{"spec":{"replicas":"many"}}''', refused: "spec.replicas", why: "the schema of the custom resource wants a number"}
+    - {run: 'kubectl patch crontab my-new-cron-object --type=merge -p ''{"spec":{"replicas":"many"}}''', refused: "spec.replicas", why: "the CRD schema requires a number"}
     - {run: kubectl delete crontab my-new-cron-object, says: "deleted"}
     - {run: kubectl delete crd crontabs.stable.example.com, says: "deleted"}

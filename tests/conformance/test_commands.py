@@ -115,24 +115,24 @@ def page() -> str:
     total = sum(len(a["commands"]) for a in AREAS)
     refused = sum("refused" in c and c.get("why") != "" for a in AREAS for c in a["commands"])
     lines = [
-        "# kubectl on Kube32",
+        "# kubectl compatibility",
         "",
-        "Made from `tests/conformance/commands.yaml`; the test that runs these commands in this order, against any",
-        "cluster that `KUBE32_CONFORMANCE_KUBECONFIG` names, checks that this page is true.",
-        f"{total} commands, {total - refused} work, {refused} are answered with a reason why not.",
-        "`NODE`, `NAMESPACE`, `PORT` and `MANIFESTS` stand for a node, the namespace, a free port of the machine and",
+        "Generated from `tests/conformance/commands.yaml`. The conformance test runs these commands in order,",
+        "against `kube32-sim` or the cluster in `KUBE32_CONFORMANCE_KUBECONFIG`.",
+        f"Of {total} commands, {total - refused} succeed and {refused} fail for the reason shown.",
+        "`NODE`, `NAMESPACE`, `PORT` and `MANIFESTS` stand for a node, the namespace, a free local port and",
         "`tests/conformance/manifests`.",
     ]
     for area in AREAS:
         lines += ["", f"## {area['area']}", ""]
         if "needs" in area:
-            lines += [f"Only where `kubectl api-resources` lists `{area['needs'].partition('.')[0]}`.", ""]
-        lines += ["| command | |", "|---|---|"]
+            lines += [f"Requires the API resource `{area['needs'].partition('.')[0]}`.", ""]
+        lines += ["| Command | Result |", "|---|---|"]
         for command in area["commands"]:
             run = re.sub(r"\{(\w+)\}", lambda m: m[1].upper(), command["run"]).replace("|", "\\|")
-            note = f"refused: {command['why']}" if "refused" in command else "works"
+            note = f"fails: {command['why']}" if "refused" in command else "works"
             if "needs" in command:
-                note += f" (where `{command['needs']}` is offered)"
+                note += f" (requires `{command['needs']}`)"
             lines.append(f"| `{run}` | {note} |")
     return "\n".join(lines) + "\n"
 

@@ -117,17 +117,17 @@ class Limits(Constants):
 
     profile: str
     store_value_bytes: Final[int]
-    """laptop 1572864, others 65536: one object; larger is 413"""
+    """laptop 1572864, others 65536: object size (413 if exceeded)"""
     watch_ring_events: Final[int]
-    """laptop 100000, others 32: events kept for watches that resume"""
+    """laptop 100000, others 32: events retained for resuming a watch"""
     watch_ring_bytes: Final[int]
-    """laptop 16777216, others 32768: old states of objects that these events keep in memory; an event that needs more by itself is not kept"""
+    """laptop 16777216, others 32768: memory for retained watch events; a larger single event is not retained"""
     memory_reserve_bytes: Final[int]
     """laptop 1048576, sim 65536, board-psram 65536, board 24576: heap held back so that what is under way comes to its end; new objects are refused while it is not whole"""
     node_watch_streams: Final[int]
     """laptop 1000, sim 16, board-psram 8, board 4: concurrent watch streams of nodes: users cannot take their places"""
     watch_streams: Final[int]
-    """laptop 4096, sim 16, board-psram 8, board 4: watches and followed logs of users at one time"""
+    """laptop 4096, sim 16, board-psram 8, board 4: concurrent user watches and log streams"""
     watch_stream_buffer_events: Final[int]
     """laptop 1024, others 16: events pending for one stream before it is closed as too slow"""
     watch_timeout_ms: Final[int]
@@ -135,9 +135,9 @@ class Limits(Constants):
     stream_write_stall_ms: Final[int]
     """20000: a peer that takes nothing for this long loses its stream"""
     journal_bytes: Final[int]
-    """laptop 67108864, sim 4194304, others 1048576: K32L ring where there is none yet; one that is there keeps its size, and the next two numbers go with it"""
+    """laptop 67108864, sim 4194304, others 1048576: size of a new journal; an existing journal keeps its size and capacity"""
     journal_live_bytes: Final[int]
-    """laptop 33554432, sim 1945600, others 491520: all objects in the journal together, then StorageFull"""
+    """laptop 33554432, sim 1945600, others 491520: total size of stored objects (StorageFull if exceeded)"""
     journal_update_reserve_bytes: Final[int]
     """laptop 4194304, sim 65536, others 32768: beyond the live capacity, for status, small updates and what is being deleted"""
     journal_update_growth_bytes: Final[int]
@@ -205,11 +205,11 @@ class Limits(Constants):
     custom_pattern_states: Final[int]
     """20000: states of all patterns of a version's schema together"""
     snapshot_pool_bytes: Final[int]
-    """laptop 268435456, sim 16777216, board-psram 262144, board 262144: all Checkpoint data together"""
+    """laptop 268435456, sim 16777216, board-psram 262144, board 262144: total size of Checkpoint data"""
     snapshot_read_stall_ms: Final[int]
     """30000: a reader of a snapshot that stalls for this long loses the connection"""
     module_bytes: Final[int]
-    """sim 16777216, board-psram 1048576, board 262144: one Module's data; larger is 413"""
+    """sim 16777216, board-psram 1048576, board 262144: module size (413 if exceeded)"""
     module_cache_files: Final[int]
     """256: compiled modules kept on disk by a node that compiles"""
     module_items: Final[int]
@@ -225,7 +225,7 @@ class Limits(Constants):
     event_ttl_ms: Final[int]
     """3600000: Events are deleted this long after they were last seen"""
     event_objects: Final[int]
-    """laptop 10000, sim 1000, board-psram 200, board 64: Events kept; the oldest go first"""
+    """laptop 10000, sim 1000, board-psram 200, board 64: Events retained; the oldest are dropped first"""
     join_token_bytes: Final[int]
     """32: random bytes of a bearer or join token"""
     join_body_bytes: Final[int]
@@ -235,7 +235,7 @@ class Limits(Constants):
     join_nodes: Final[int]
     """sim 1000, board-psram 32, board 8: nodes whose credentials are kept"""
     users: Final[int]
-    """sim 1000, board-psram 32, board 8: users whose credentials are kept"""
+    """sim 1000, board-psram 32, board 8: users with stored credentials"""
     user_groups: Final[int]
     """sim 16, board-psram 8, board 4: groups of one user"""
     rbac_users: Final[int]
@@ -267,9 +267,9 @@ class Limits(Constants):
     node_port_retry_ms: Final[int]
     """5000: a NodePort that another process has is tried again after this"""
     ingress_connections: Final[int]
-    """laptop 4096, sim 256, board-psram 8, board 4: open connections of one listener of a node; more take the place of idle ones, or get 503"""
+    """laptop 4096, sim 256, board-psram 8, board 4: connections per listener; further ones replace idle connections or get 503"""
     ingress_body_bytes: Final[int]
-    """laptop 268435456, sim 67108864, board-psram 131072, board 65536: bodies of requests that one listener of a node has at one time; more get 503"""
+    """laptop 268435456, sim 67108864, board-psram 131072, board 65536: request bodies buffered per listener (503 if exceeded)"""
     routes_bytes: Final[int]
     """sim 4194304, board-psram 65536, board 16384: one route table"""
     routes_settle_ms: Final[int]
@@ -279,9 +279,9 @@ class Limits(Constants):
     topic_delivery_ms: Final[int]
     """3000: one event to one node; later it is lost"""
     node_pods: Final[int]
-    """sim 110, board-psram 8, board 4: pods one node takes"""
+    """sim 110, board-psram 8, board 4: pods per node"""
     storage_file_bytes: Final[int]
-    """laptop 268435456, others 8388608: one file that is put on a node's storage; larger is 413"""
+    """laptop 268435456, others 8388608: size of a file uploaded to node storage (413 if exceeded)"""
     node_images: Final[int]
     """sim 50, board-psram 8, board 4: modules named in a Node's status.images"""
     node_image_names: Final[int]
@@ -293,7 +293,7 @@ class Limits(Constants):
     node_own_bytes: Final[int]
     """90112: what a node takes of a board's heap beside the memory and stacks of its pods"""
     node_cpu_millis: Final[int]
-    """sim 2000, board-psram 2000, board 2000: CPUs that a node has for pods"""
+    """sim 2000, board-psram 2000, board 2000: CPU capacity"""
     node_lease_renew_ms: Final[int]
     """5000: between renewals of a node's Lease"""
     node_lease_duration_s: Final[int]
@@ -307,15 +307,15 @@ class Limits(Constants):
     node_memory_pressure_bytes: Final[int]
     """24576: free heap below this is MemoryPressure"""
     pod_memory_default_max_bytes: Final[int]
-    """sim 67108864, board-psram 2097152, board 65536: most memory of a pod without limits.memory"""
+    """sim 67108864, board-psram 2097152, board 65536: maximum memory of a pod without limits.memory"""
     pod_table_elements: Final[int]
     """sim 65536, board-psram 4096, board 1024: entries of one table"""
     pod_tables: Final[int]
     """16: tables of one module"""
     pod_stack_bytes: Final[int]
-    """sim 524288, board-psram 32768, board 8192: stack of one module"""
+    """sim 524288, board-psram 32768, board 8192: WebAssembly stack size"""
     pod_call_timeout_ms: Final[int]
-    """60000: what one call may take; annotation kube32.io/execution-budget"""
+    """60000: default time limit per call (kube32.io/execution-budget)"""
     pod_frozen_ready_ms: Final[int]
     """500: leave=running: Ready=False only when frozen for longer"""
     pod_held_events: Final[int]
@@ -323,13 +323,13 @@ class Limits(Constants):
     pod_event_queue: Final[int]
     """sim 64, board-psram 16, board 8: events waiting for a running pod"""
     pod_request_queue: Final[int]
-    """sim 64, board-psram 8, board 4: requests waiting for one pod; more get 503"""
+    """sim 64, board-psram 8, board 4: queued requests per pod (503 if exceeded)"""
     pod_request_bytes_held: Final[int]
     """sim 8388608, board-psram 65536, board 16384: bodies of one pod's requests and answers under way; more requests get 503"""
     pod_backoff_initial_ms: Final[int]
     """10000: first CrashLoopBackOff; doubles"""
     pod_backoff_max_ms: Final[int]
-    """300000: longest pause before a container starts again (CrashLoopBackOff)"""
+    """300000: maximum restart back-off (CrashLoopBackOff)"""
     pod_backoff_reset_ms: Final[int]
     """600000: a container that ran this long starts the back-off again from the beginning"""
     volume_refresh_ms: Final[int]
@@ -337,7 +337,7 @@ class Limits(Constants):
     pod_image_retry_ms: Final[int]
     """sim 5000, board-psram 10000, board 10000: between looks for a module, ConfigMap or Secret that is missing; doubles up to pod_backoff_max_ms for what is refused"""
     pod_log_ring_bytes: Final[int]
-    """sim 262144, board-psram 16384, board 4096: log kept per container"""
+    """sim 262144, board-psram 16384, board 4096: log buffer per container"""
     pod_log_line_bytes: Final[int]
     """1024: a longer line is cut"""
     pod_last_words_bytes: Final[int]
@@ -347,21 +347,21 @@ class Limits(Constants):
     pod_last_log_lines: Final[int]
     """80: lines of it at most"""
     pod_log_lines_per_s: Final[int]
-    """sim 1000, board-psram 100, board 50: lines a container logs in a second; more are dropped and counted"""
+    """sim 1000, board-psram 100, board 50: log lines per second; excess lines are dropped and counted"""
     pod_log_burst_lines: Final[int]
     """sim 2000, board-psram 200, board 100: bucket size"""
     pod_publish_per_s: Final[int]
-    """sim 200, board-psram 20, board 10: events a pod publishes in a second; more is -11"""
+    """sim 200, board-psram 20, board 10: events published per second (-11 if exceeded)"""
     pod_publish_burst: Final[int]
     """sim 400, board-psram 40, board 20: bucket size"""
     pod_topics: Final[int]
-    """sim 64, board-psram 16, board 8: topics that one pod gets events of"""
+    """sim 64, board-psram 16, board 8: topic subscriptions per pod"""
     pod_topic_bytes: Final[int]
     """64: length of a topic name"""
     pod_payload_bytes: Final[int]
-    """sim 16384, board-psram 4096, board 1024: payload of one event"""
+    """sim 16384, board-psram 4096, board 1024: event payload size"""
     pod_channels: Final[int]
-    """sim 64, board-psram 16, board 8: channels one pod has open"""
+    """sim 64, board-psram 16, board 8: open channels per pod"""
     pod_channel_name_bytes: Final[int]
     """64: length of a channel name"""
     node_channel_bytes: Final[int]
@@ -369,11 +369,11 @@ class Limits(Constants):
     pod_empty_dir_bytes: Final[int]
     """sim 16777216, board-psram 262144, board 65536: files in one emptyDir together; more is -28"""
     pod_empty_dir_files: Final[int]
-    """sim 4096, board-psram 64, board 32: files in one emptyDir; more is -28"""
+    """sim 4096, board-psram 64, board 32: files per emptyDir (-28 if exceeded)"""
     pod_request_body_bytes: Final[int]
-    """sim 1048576, board-psram 16384, board 16384: HTTP request body to a pod; larger is 413"""
+    """sim 1048576, board-psram 16384, board 16384: HTTP request body size (413 if exceeded)"""
     pod_request_headers: Final[int]
-    """sim 100, board-psram 32, board 16: headers of one request to a pod; more is 431"""
+    """sim 100, board-psram 32, board 16: headers per request (431 if exceeded)"""
     pod_response_body_bytes: Final[int]
     """sim 4194304, board-psram 65536, board 16384: HTTP response body; more is -12"""
     pod_response_ahead_bytes: Final[int]

@@ -64,17 +64,17 @@ constants:
 # What one node has room or patience for: one number for all profiles, or a map by profile. Code is given its node's limits.
 limits:
   # --- store and watches ---
-  store_value_bytes:          {value: {laptop: 1572864, others: 65536}, note: "one object; larger is 413"}
-  watch_ring_events:          {value: {laptop: 100000, others: 32}, note: "events kept for watches that resume"}
-  watch_ring_bytes:           {value: {laptop: 16777216, others: 32768}, note: "old states of objects that these events keep in memory; an event that needs more by itself is not kept"}
+  store_value_bytes:          {value: {laptop: 1572864, others: 65536}, note: "object size (413 if exceeded)"}
+  watch_ring_events:          {value: {laptop: 100000, others: 32}, note: "events retained for resuming a watch"}
+  watch_ring_bytes:           {value: {laptop: 16777216, others: 32768}, note: "memory for retained watch events; a larger single event is not retained"}
   memory_reserve_bytes:       {value: {laptop: 1048576, sim: 65536, board-psram: 65536, board: 24576}, note: "heap held back so that what is under way comes to its end; new objects are refused while it is not whole"}
   node_watch_streams:         {value: {laptop: 1000, sim: 16, board-psram: 8, board: 4}, note: "concurrent watch streams of nodes: users cannot take their places"}
-  watch_streams:              {value: {laptop: 4096, sim: 16, board-psram: 8, board: 4}, note: "watches and followed logs of users at one time"}
+  watch_streams:              {value: {laptop: 4096, sim: 16, board-psram: 8, board: 4}, note: "concurrent user watches and log streams"}
   watch_stream_buffer_events: {value: {laptop: 1024, others: 16}, note: "events pending for one stream before it is closed as too slow"}
   watch_timeout_ms:           {value: 1800000, note: "a watch without timeoutSeconds ends after this"}
   stream_write_stall_ms:      {value: 20000, note: "a peer that takes nothing for this long loses its stream"}
-  journal_bytes:              {value: {laptop: 67108864, sim: 4194304, others: 1048576}, note: "K32L ring where there is none yet; one that is there keeps its size, and the next two numbers go with it"}
-  journal_live_bytes:         {value: {laptop: 33554432, sim: 1945600, others: 491520}, note: "all objects in the journal together, then StorageFull"}
+  journal_bytes:              {value: {laptop: 67108864, sim: 4194304, others: 1048576}, note: "size of a new journal; an existing journal keeps its size and capacity"}
+  journal_live_bytes:         {value: {laptop: 33554432, sim: 1945600, others: 491520}, note: "total size of stored objects (StorageFull if exceeded)"}
   journal_update_reserve_bytes: {value: {laptop: 4194304, sim: 65536, others: 32768}, note: "beyond the live capacity, for status, small updates and what is being deleted"}
   journal_update_growth_bytes: {value: 1024, note: "a user's update that grows by more than this finds no room in the reserve"}
   journal_revision_block:     {value: 10000, note: "revisions reserved by one RevisionMark"}
@@ -111,9 +111,9 @@ limits:
   custom_converted_objects:   {value: 5000, note: "objects of a custom kind whose conversion to a version is remembered"}
   custom_columns:             {value: 64, note: "printer columns of one version of a custom kind"}
   custom_pattern_states:      {value: 20000, note: "states of all patterns of a version's schema together"}
-  snapshot_pool_bytes:        {value: {laptop: 268435456, sim: 16777216, board-psram: 262144, board: 262144}, note: "all Checkpoint data together"}
+  snapshot_pool_bytes:        {value: {laptop: 268435456, sim: 16777216, board-psram: 262144, board: 262144}, note: "total size of Checkpoint data"}
   snapshot_read_stall_ms:     {value: 30000, note: "a reader of a snapshot that stalls for this long loses the connection"}
-  module_bytes:               {value: {sim: 16777216, board-psram: 1048576, board: 262144}, note: "one Module's data; larger is 413"}
+  module_bytes:               {value: {sim: 16777216, board-psram: 1048576, board: 262144}, note: "module size (413 if exceeded)"}
   module_cache_files:         {value: 256, note: "compiled modules kept on disk by a node that compiles"}
   module_items:               {value: 65536, note: "entries of one section of a module, and entries of all its element segments"}
   module_locals:              {value: 50000, note: "parameters and locals of one function: what wasmtime takes"}
@@ -121,12 +121,12 @@ limits:
   module_function_bytes:      {value: 7654321, note: "body of one function: what wasmtime takes"}
   module_name_bytes:          {value: 4096, note: "one name in a module"}
   event_ttl_ms:               {value: 3600000, note: "Events are deleted this long after they were last seen"}
-  event_objects:              {value: {laptop: 10000, sim: 1000, board-psram: 200, board: 64}, note: "Events kept; the oldest go first"}
+  event_objects:              {value: {laptop: 10000, sim: 1000, board-psram: 200, board: 64}, note: "Events retained; the oldest are dropped first"}
   join_token_bytes:           {value: 32, note: "random bytes of a bearer or join token"}
   join_body_bytes:            {value: {sim: 32768, board-psram: 8192, board: 6144}, note: "body of a join; larger is 413"}
   join_addresses:             {value: 16, note: "addresses one node may join with"}
   join_nodes:                 {value: {sim: 1000, board-psram: 32, board: 8}, note: "nodes whose credentials are kept"}
-  users:                      {value: {sim: 1000, board-psram: 32, board: 8}, note: "users whose credentials are kept"}
+  users:                      {value: {sim: 1000, board-psram: 32, board: 8}, note: "users with stored credentials"}
   user_groups:                {value: {sim: 16, board-psram: 8, board: 4}, note: "groups of one user"}
   rbac_users:                 {value: {sim: 512, board-psram: 32, board: 8}, note: "users whose rules are remembered"}
   rbac_rule_parts:            {value: 2000, note: "parts (one verb, group, resource and name) that are compared when a role is written or given"}
@@ -142,22 +142,22 @@ limits:
   proxy_held_requests_in_all: {value: {laptop: 4096, sim: 512, board-psram: 8, board: 4}, note: "requests that wait for pods at one server, whatever their Service; more get 503"}
   proxy_held_bytes_in_all:    {value: {laptop: 134217728, sim: 16777216, board-psram: 65536, board: 16384}, note: "bodies of the requests that wait for pods at one server; more get 503"}
   node_port_retry_ms:         {value: 5000, note: "a NodePort that another process has is tried again after this"}
-  ingress_connections:        {value: {laptop: 4096, sim: 256, board-psram: 8, board: 4}, note: "open connections of one listener of a node; more take the place of idle ones, or get 503"}
-  ingress_body_bytes:         {value: {laptop: 268435456, sim: 67108864, board-psram: 131072, board: 65536}, note: "bodies of requests that one listener of a node has at one time; more get 503"}
+  ingress_connections:        {value: {laptop: 4096, sim: 256, board-psram: 8, board: 4}, note: "connections per listener; further ones replace idle connections or get 503"}
+  ingress_body_bytes:         {value: {laptop: 268435456, sim: 67108864, board-psram: 131072, board: 65536}, note: "request bodies buffered per listener (503 if exceeded)"}
   routes_bytes:               {value: {sim: 4194304, board-psram: 65536, board: 16384}, note: "one route table"}
   routes_settle_ms:           {value: 20, note: "changes of Services and their pods within this make one route table"}
   routes_push_ms:             {value: 60000, note: "a node gets the route table again after this, changed or not"}
   topic_delivery_ms:          {value: 3000, note: "one event to one node; later it is lost"}
 
   # --- nodes ---
-  node_pods:                  {value: {sim: 110, board-psram: 8, board: 4}, note: "pods one node takes"}
-  storage_file_bytes:         {value: {laptop: 268435456, others: 8388608}, note: "one file that is put on a node's storage; larger is 413"}
+  node_pods:                  {value: {sim: 110, board-psram: 8, board: 4}, note: "pods per node"}
+  storage_file_bytes:         {value: {laptop: 268435456, others: 8388608}, note: "size of a file uploaded to node storage (413 if exceeded)"}
   node_images:                {value: {sim: 50, board-psram: 8, board: 4}, note: "modules named in a Node's status.images"}
   node_image_names:           {value: 5, note: "names of one of them"}
   node_cached_modules:        {value: {sim: 256, board-psram: 8, board: 4}, note: "modules that a node keeps for pods it may run again; the least used go first"}
   node_memory_bytes:          {value: {sim: 1073741824, board-psram: 8388608, board: 327680}, note: "memory that a node has for pods, unless it is told otherwise"}
   node_own_bytes:             {value: 90112, note: "what a node takes of a board's heap beside the memory and stacks of its pods"}
-  node_cpu_millis:            {value: {sim: 2000, board-psram: 2000, board: 2000}, note: "CPUs that a node has for pods"}
+  node_cpu_millis:            {value: {sim: 2000, board-psram: 2000, board: 2000}, note: "CPU capacity"}
   node_lease_renew_ms:        {value: 5000, note: "between renewals of a node's Lease"}
   node_lease_duration_s:      {value: 20, note: "spec.leaseDurationSeconds"}
   node_fence_ms:              {value: 12000, note: "a kubelet that has not renewed for this freezes pods with periodic checkpoints; less than node_lost_ms"}
@@ -166,40 +166,40 @@ limits:
   node_memory_pressure_bytes: {value: 24576, note: "free heap below this is MemoryPressure"}
 
   # --- pods ---
-  pod_memory_default_max_bytes: {value: {sim: 67108864, board-psram: 2097152, board: 65536}, note: "most memory of a pod without limits.memory"}
+  pod_memory_default_max_bytes: {value: {sim: 67108864, board-psram: 2097152, board: 65536}, note: "maximum memory of a pod without limits.memory"}
   pod_table_elements:         {value: {sim: 65536, board-psram: 4096, board: 1024}, note: "entries of one table"}
   pod_tables:                 {value: 16, note: "tables of one module"}
-  pod_stack_bytes:            {value: {sim: 524288, board-psram: 32768, board: 8192}, note: "stack of one module"}
-  pod_call_timeout_ms:        {value: 60000, note: "what one call may take; annotation kube32.io/execution-budget"}
+  pod_stack_bytes:            {value: {sim: 524288, board-psram: 32768, board: 8192}, note: "WebAssembly stack size"}
+  pod_call_timeout_ms:        {value: 60000, note: "default time limit per call (kube32.io/execution-budget)"}
   pod_frozen_ready_ms:        {value: 500, note: "leave=running: Ready=False only when frozen for longer"}
   pod_held_events:            {value: 8, note: "events held for a frozen pod; later ones are dropped and counted"}
   pod_event_queue:            {value: {sim: 64, board-psram: 16, board: 8}, note: "events waiting for a running pod"}
-  pod_request_queue:          {value: {sim: 64, board-psram: 8, board: 4}, note: "requests waiting for one pod; more get 503"}
+  pod_request_queue:          {value: {sim: 64, board-psram: 8, board: 4}, note: "queued requests per pod (503 if exceeded)"}
   pod_request_bytes_held:     {value: {sim: 8388608, board-psram: 65536, board: 16384}, note: "bodies of one pod's requests and answers under way; more requests get 503"}
   pod_backoff_initial_ms:     {value: 10000, note: "first CrashLoopBackOff; doubles"}
-  pod_backoff_max_ms:         {value: 300000, note: "longest pause before a container starts again (CrashLoopBackOff)"}
+  pod_backoff_max_ms:         {value: 300000, note: "maximum restart back-off (CrashLoopBackOff)"}
   pod_backoff_reset_ms:       {value: 600000, note: "a container that ran this long starts the back-off again from the beginning"}
   volume_refresh_ms:          {value: {sim: 10000, board-psram: 60000, board: 60000}, note: "between looks at the ConfigMaps and Secrets that a running pod has mounted"}
   pod_image_retry_ms:         {value: {sim: 5000, board-psram: 10000, board: 10000}, note: "between looks for a module, ConfigMap or Secret that is missing; doubles up to pod_backoff_max_ms for what is refused"}
-  pod_log_ring_bytes:         {value: {sim: 262144, board-psram: 16384, board: 4096}, note: "log kept per container"}
+  pod_log_ring_bytes:         {value: {sim: 262144, board-psram: 16384, board: 4096}, note: "log buffer per container"}
   pod_log_line_bytes:         {value: 1024, note: "a longer line is cut"}
   pod_last_words_bytes:       {value: 4096, note: "of the file terminationMessagePath; later writes are -28"}
   pod_last_log_bytes:         {value: 2048, note: "of the log's end, with terminationMessagePolicy FallbackToLogsOnError"}
   pod_last_log_lines:         {value: 80, note: "lines of it at most"}
-  pod_log_lines_per_s:        {value: {sim: 1000, board-psram: 100, board: 50}, note: "lines a container logs in a second; more are dropped and counted"}
+  pod_log_lines_per_s:        {value: {sim: 1000, board-psram: 100, board: 50}, note: "log lines per second; excess lines are dropped and counted"}
   pod_log_burst_lines:        {value: {sim: 2000, board-psram: 200, board: 100}, note: "bucket size"}
-  pod_publish_per_s:          {value: {sim: 200, board-psram: 20, board: 10}, note: "events a pod publishes in a second; more is -11"}
+  pod_publish_per_s:          {value: {sim: 200, board-psram: 20, board: 10}, note: "events published per second (-11 if exceeded)"}
   pod_publish_burst:          {value: {sim: 400, board-psram: 40, board: 20}, note: "bucket size"}
-  pod_topics:                 {value: {sim: 64, board-psram: 16, board: 8}, note: "topics that one pod gets events of"}
+  pod_topics:                 {value: {sim: 64, board-psram: 16, board: 8}, note: "topic subscriptions per pod"}
   pod_topic_bytes:            {value: 64, note: "length of a topic name"}
-  pod_payload_bytes:          {value: {sim: 16384, board-psram: 4096, board: 1024}, note: "payload of one event"}
-  pod_channels:               {value: {sim: 64, board-psram: 16, board: 8}, note: "channels one pod has open"}
+  pod_payload_bytes:          {value: {sim: 16384, board-psram: 4096, board: 1024}, note: "event payload size"}
+  pod_channels:               {value: {sim: 64, board-psram: 16, board: 8}, note: "open channels per pod"}
   pod_channel_name_bytes:     {value: 64, note: "length of a channel name"}
   node_channel_bytes:         {value: {sim: 16777216, board-psram: 65536, board: 16384}, note: "messages that wait in all channels of a node together; more is -11"}
   pod_empty_dir_bytes:        {value: {sim: 16777216, board-psram: 262144, board: 65536}, note: "files in one emptyDir together; more is -28"}
-  pod_empty_dir_files:        {value: {sim: 4096, board-psram: 64, board: 32}, note: "files in one emptyDir; more is -28"}
-  pod_request_body_bytes:     {value: {sim: 1048576, board-psram: 16384, board: 16384}, note: "HTTP request body to a pod; larger is 413"}
-  pod_request_headers:        {value: {sim: 100, board-psram: 32, board: 16}, note: "headers of one request to a pod; more is 431"}
+  pod_empty_dir_files:        {value: {sim: 4096, board-psram: 64, board: 32}, note: "files per emptyDir (-28 if exceeded)"}
+  pod_request_body_bytes:     {value: {sim: 1048576, board-psram: 16384, board: 16384}, note: "HTTP request body size (413 if exceeded)"}
+  pod_request_headers:        {value: {sim: 100, board-psram: 32, board: 16}, note: "headers per request (431 if exceeded)"}
   pod_response_body_bytes:    {value: {sim: 4194304, board-psram: 65536, board: 16384}, note: "HTTP response body; more is -12"}
   pod_response_ahead_bytes:   {value: {sim: 262144, board-psram: 8192, board: 4096}, note: "of a streamed response: what a pod writes before its client has taken it"}
   pod_response_headers:       {value: {sim: 64, board-psram: 16, board: 8}, note: "headers a pod may set"}

@@ -20,14 +20,14 @@ DOC = PAGE.read_text(encoding="utf-8")
 REFERENCE = "## Reference\n"
 GROUPS = {
     "http": "Responses",
-    "node": "The pod and its node",
-    "call": "Requests to others",
+    "node": "Logging, clocks and environment",
+    "call": "Service calls",
     "events": "Events and channels",
     "files": "Files",
-    "blobs": "Read-only data of the node",
+    "blobs": "Blobs",
     "devices": "Devices",
-    "device": "Devices of boards; simulated nodes have none",
-    "kernel": "Linear algebra; a call traps here",
+    "device": "Peripherals (no drivers yet: calls return an error)",
+    "kernel": "Compute kernels (not implemented: calls trap)",
 }
 
 
@@ -44,19 +44,19 @@ def declared(function: AbiFunction) -> str:
 
 def reference() -> Iterator[str]:
     """What the page says from REFERENCE on."""
-    yield "\nMade from `contract/abi.yaml`. Parameters are `i32`, but for the floats of linear algebra.\n"
-    yield "\n| export | type | called |\n|---|---|---|\n"
+    yield "\nGenerated from `contract/abi.yaml`. Parameters are `i32`, except for floats in compute kernels.\n"
+    yield "\n| Export | Type | Called |\n|---|---|---|\n"
     for export in ABI.exports.values():
         params, results = export.signature
         kind = f"({', '.join(params)}) → {', '.join(results)}"
         yield f"| `{export.name}` | `{kind}` | {export.doc} |\n"
     for group, title in GROUPS.items():
-        yield f"\n### {title}\n\n| function | does |\n|---|---|\n"
+        yield f"\n### {title}\n\n| Function | Description |\n|---|---|\n"
         for function in ABI.functions.values():
             if function.group == group:
-                more = " *Only here: elsewhere a call to it traps.*" if function.extension else ""
+                more = " *Extension: traps on upstream Kube32.*" if function.extension else ""
                 yield f"| {declared(function)} | {function.doc}{more} |\n"
-    yield "\n### Errors\n\n| result | name | says |\n|---|---|---|\n"
+    yield "\n### Errors\n\n| Value | Name | Meaning |\n|---|---|---|\n"
     for name, value in ABI.errors.items():
         yield f"| {value} | `{name}` | {ABI.error_texts[name]} |\n"
 

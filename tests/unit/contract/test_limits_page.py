@@ -9,19 +9,22 @@ from kube32.contract import PROFILES, limits_for
 from kube32.contract.data import load
 
 PAGE = Path(__file__).parents[3] / "docs" / "guide" / "limits.md"
-TABLES = "<!-- From here on made from contract/limits.yaml. -->\n"
+TABLES = "<!-- The tables below are generated from contract/limits.yaml. -->\n"
 SHOWN = {
-    "The cluster": (
+    "Cluster": (
         "store_value_bytes",
+        "journal_bytes",
         "journal_live_bytes",
         "module_bytes",
         "snapshot_pool_bytes",
         "watch_streams",
+        "watch_ring_events",
+        "watch_ring_bytes",
         "api_connections",
         "event_objects",
         "users",
     ),
-    "A node": (
+    "Node": (
         "node_pods",
         "node_memory_bytes",
         "node_cpu_millis",
@@ -29,7 +32,7 @@ SHOWN = {
         "ingress_connections",
         "ingress_body_bytes",
     ),
-    "A pod": (
+    "Pod": (
         "pod_memory_default_max_bytes",
         "pod_stack_bytes",
         "pod_call_timeout_ms",
@@ -45,6 +48,7 @@ SHOWN = {
         "pod_channels",
         "pod_empty_dir_bytes",
         "pod_empty_dir_files",
+        "k32s_files_bytes",
         "pod_backoff_max_ms",
     ),
 }
@@ -65,7 +69,7 @@ def shown(name: str, number: int) -> str:
 def tables() -> Iterator[str]:
     notes: dict[str, Any] = load("limits.yaml")["limits"]
     for title, names in SHOWN.items():
-        yield f"\n## {title}\n\n| limit | {' | '.join(f'`{profile}`' for profile in PROFILES)} |\n"
+        yield f"\n## {title}\n\n| Limit | {' | '.join(f'`{profile}`' for profile in PROFILES)} |\n"
         yield f"|---|{'--:|' * len(PROFILES)}\n"
         for name in names:
             numbers = [shown(name, limits_for(profile)[name]) for profile in PROFILES]

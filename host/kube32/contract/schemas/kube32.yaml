@@ -2,68 +2,68 @@
 package: io.kube32.v1
 types:
   Checkpoint:
-    doc: A saved state of a request pod, or the move of one to another node. Its data subresource is the snapshot, in K32S.
+    doc: "A saved state or live migration of a request pod. The data subresource holds the K32S snapshot."
     fields:
       apiVersion: {type: string, doc: kube32.io/v1}
       kind: {type: string, doc: Checkpoint}
-      metadata: {type: ObjectMeta, doc: "Name, labels and the other data that every object has. The label kube32.io/trigger tells what created it: periodic, eviction, memory-pressure or placement; none if a user did. With import nothing is saved: it waits for a snapshot to be written to data."}
-      spec: {type: "CheckpointSpec!", doc: What to save or move. Fixed at creation, apart from cancel.}
-      status: {type: CheckpointStatus, doc: Where the controller is and what came out. Written through the status subresource only.}
+      metadata: {type: ObjectMeta, doc: "Standard object metadata. The label kube32.io/trigger records the cause: periodic, eviction, memory-pressure or placement; it is absent for user requests. With the value import, the Checkpoint waits for a snapshot to be uploaded to data."}
+      spec: {type: "CheckpointSpec!", doc: "The pod to save or migrate. Immutable except for cancel."}
+      status: {type: CheckpointStatus, doc: "Progress and result. Written only through the status subresource."}
   CheckpointSpec:
-    doc: What to save or move.
+    doc: "The pod to save or migrate."
     fields:
-      podName: {type: "string!", doc: "The pod, in the Checkpoint's namespace."}
-      podUID: {type: string, doc: "Only the pod with this uid. A pod gets a new one when it moves."}
-      containerName: {type: string, doc: "The pod's container. Default: the only one."}
-      action: {type: string, enum: [Save, Move, Check], doc: "Save (default) stores the state and lets the pod run on. Move continues the pod on another node. Check says whether it could, and on which nodes; nothing happens to the pod."}
-      cancel: {type: bool, doc: "true ends a Move and brings the pod back, unless the replacement runs already. It cannot be taken back. Deleting the Checkpoint does the same."}
-      target: {type: CheckpointTarget, doc: "Where a Move or Check goes: nodeName or nodeSelector, not both. Without a target the scheduler picks the node."}
+      podName: {type: "string!", doc: "Name of the pod, in the Checkpoint's namespace."}
+      podUID: {type: string, doc: "If set, the pod must have this UID. Migration gives a pod a new UID."}
+      containerName: {type: string, doc: "Container to save. Defaults to the pod's only container."}
+      action: {type: string, enum: [Save, Move, Check], doc: "Save (default) takes a snapshot and leaves the pod running. Move live-migrates the pod. Check is a dry run of Move."}
+      cancel: {type: bool, doc: "Rolls back a Move unless the replacement pod is already running. Cannot be unset. Deleting the Checkpoint has the same effect."}
+      target: {type: CheckpointTarget, doc: "Target of a Move or Check: either nodeName or nodeSelector. If omitted, the scheduler chooses."}
   CheckpointTarget:
-    doc: "Where a Move goes. Never the node the pod runs on, never one that is cordoned or not Ready."
+    doc: "Target of a Move. The pod's current node and cordoned or NotReady nodes are never eligible."
     fields:
-      nodeName: {type: string, doc: The node by name.}
+      nodeName: {type: string, doc: "Name of the target node."}
       nodeSelector: {type: "{string}", doc: "Labels that the node must have, added to the pod's own nodeSelector; the scheduler picks among the nodes that fit."}
   CheckpointStatus:
-    doc: Where the controller is and what came out.
+    doc: "Progress and result of a Checkpoint."
     fields:
-      phase: {type: string, enum: [Pending, Saving, Saved, Moving, Completed, Failed], doc: "Pending: not started. Saving: the node freezes the pod and sends its state. Saved: stored; of a Move: no other node has room, and the pod waits for one. Moving: the replacement is restoring. Completed: the replacement runs, or of a Check: the pod can move, to targetNode. Failed: refused or rolled back, see message and blockers."}
+      phase: {type: string, enum: [Pending, Saving, Saved, Moving, Completed, Failed], doc: "Pending: not started. Saving: the node is taking the snapshot. Saved: the snapshot is stored; for a Move, the pod is waiting for a node with capacity. Moving: the target is restoring. Completed: the replacement is running or, for a Check, the pod can migrate to targetNode. Failed: rejected or rolled back; see message and blockers."}
       nodeName: {type: string, doc: Node on which the snapshot was taken.}
       takenAt: {type: time, doc: When the snapshot was taken.}
-      order: {type: int64, doc: "Of two periodic checkpoints of a pod the one with the greater number is newer, whatever was done to them since."}
-      expiresAt: {type: time, doc: "When a saved state is deleted, about. The annotation kube32.io/keep: \"true\" keeps it."}
-      dataGone: {type: string, doc: "Why the snapshot is not there any more. Missing while it is."}
-      dataLasts: {type: bool, doc: "Of a Move: whether the snapshot outlives a restart of the control plane."}
+      order: {type: int64, doc: "Sequence number of a periodic checkpoint. The highest is the newest."}
+      expiresAt: {type: time, doc: "Approximate deletion time. The annotation kube32.io/keep: \"true\" prevents expiry."}
+      dataGone: {type: string, doc: "Why the snapshot is no longer available. Unset while it is."}
+      dataLasts: {type: bool, doc: "For a Move: whether the snapshot survives a control plane restart."}
       sizeBytes: {type: int64, doc: Size of the stored snapshot in bytes.}
       snapshotSha256: {type: string, doc: "The snapshot's trailer: SHA-256 of the bytes before it, in hex."}
       imageSha256: {type: string, doc: "SHA-256 of the pod's module, in hex. A restore into another module is refused."}
       podTimeMs: {type: int64, doc: "The pod's clock at the snapshot, in milliseconds."}
-      targetNode: {type: string, doc: Node to which a Move goes.}
+      targetNode: {type: string, doc: "Target node of a Move."}
       newPodName: {type: string, doc: Name of the pod that replaced the moved one.}
-      reason: {type: string, enum: [NoRoom], doc: "Why a Move has failed, where something follows from that. NoRoom: no other node took the pod."}
-      message: {type: string, doc: "What happened, for people."}
-      blockers: {type: "[string]", list: atomic, doc: "Every reason that keeps the pod from moving, such as open file /data/log (descriptor 3)."}
-      nodes: {type: "[CheckpointNode]", list: atomic, doc: "Of a Check: every node, and what keeps the pod from going there."}
+      reason: {type: string, enum: [NoRoom], doc: "Machine-readable failure reason. NoRoom: no other node could accept the pod."}
+      message: {type: string, doc: "Human-readable result."}
+      blockers: {type: "[string]", list: atomic, doc: "Reasons why the pod cannot migrate, such as open file /data/log (descriptor 3)."}
+      nodes: {type: "[CheckpointNode]", list: atomic, doc: "For a Check: the eligibility of each node."}
   CheckpointNode:
     doc: Whether a pod could move to a node.
     fields:
-      name: {type: "string!", doc: The node.}
-      reasons: {type: "[string]", list: atomic, doc: "Every reason against it. None: the pod could go there."}
+      name: {type: "string!", doc: "Node name."}
+      reasons: {type: "[string]", list: atomic, doc: "Why the node is not eligible. Empty if it is."}
   Module:
-    doc: "A WebAssembly module that pods name as wasm://NAME. Its data subresource is the module's bytes; kube32-cli push sets both."
+    doc: "A WebAssembly module, referenced by pods as wasm://NAME. The data subresource holds the binary. Created by kube32-cli push."
     fields:
       apiVersion: {type: string, doc: kube32.io/v1}
       kind: {type: string, doc: Module}
-      metadata: {type: ObjectMeta, doc: "Name, labels and the other data that every object has."}
-      spec: {type: ModuleSpec, doc: What the module is for.}
-      status: {type: ModuleStatus, doc: Facts of the bytes. Set when data is written.}
+      metadata: {type: ObjectMeta, doc: "Standard object metadata."}
+      spec: {type: ModuleSpec, doc: "User-provided information."}
+      status: {type: ModuleStatus, doc: "Properties of the binary, set when data is uploaded."}
   ModuleSpec:
-    doc: What the module is for.
+    doc: "User-provided information about a module."
     fields:
-      description: {type: string, doc: "What the module does, for people."}
+      description: {type: string, doc: "Human-readable description."}
   ModuleStatus:
-    doc: Facts of the module's bytes.
+    doc: "Properties of a module's binary."
     fields:
       sha256: {type: string, doc: "SHA-256 of the bytes, in hex. Pods are pinned to it when they are created."}
-      sizeBytes: {type: int64, doc: Size of the bytes.}
-      podKind: {type: string, enum: [request, entry-point], doc: "request: pods of it can move. entry-point: it exports _start, app_main or main and its pods cannot."}
-      exports: {type: "[string]", list: atomic, doc: Exports of the pod ABI that it has.}
+      sizeBytes: {type: int64, doc: "Size of the binary in bytes."}
+      podKind: {type: string, enum: [request, entry-point], doc: "request: its pods can migrate. entry-point: it exports _start, app_main or main, and its pods cannot migrate."}
+      exports: {type: "[string]", list: atomic, doc: "Pod ABI functions that the module exports."}
