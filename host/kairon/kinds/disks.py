@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from kube32.client.objects import Obj, key_of, spec_of, uid_of
+from kube32.formats.disk import commit_file
 
 _SNAPSHOTS = "snapshots"
 
@@ -68,7 +69,7 @@ def copy(source: Path, target: Path) -> None:
             # What it took is missed by the machines whose disks lie beside it.
             path.unlink()
             raise
-        path.replace(target)
+        commit_file(path, target)
 
 
 def _copy_into(source: Path, new: BinaryIO) -> None:

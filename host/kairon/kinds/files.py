@@ -1,28 +1,15 @@
 """The one way to write a file for good: whoever reads it later finds the old text or the new one, never a part."""
 
 import json
-import os
-import tempfile
-from contextlib import suppress
 from pathlib import Path
 from typing import Any
+
+from kube32.formats.disk import sync_directory, write_atomic
 
 
 def write(path: Path, data: bytes, mode: int = 0o600) -> None:
     """Writes `data` and returns once it would outlast a power cut. Raises OSError; then the old file stands."""
-    number, name = tempfile.mkstemp(prefix=f".{path.name}.", dir=path.parent)
-    try:
-        with os.fdopen(number, "wb") as file:
-            os.fchmod(file.fileno(), mode)
-            file.write(data)
-            file.flush()
-            os.fsync(file.fileno())
-        Path(name).replace(path)
-    except BaseException:
-        with suppress(OSError):
-            Path(name).unlink()
-        raise
-    sync_folder(path.parent)
+    write_atomic(path, data, mode=mode)
 
 
 def write_json(path: Path, content: Any, mode: int = 0o600) -> None:
@@ -38,11 +25,7 @@ def remove(path: Path) -> None:
 
 def sync_folder(folder: Path) -> None:
     """Makes the names in a folder durable."""
-    number = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
-    try:
-        os.fsync(number)
-    finally:
-        os.close(number)
+    sync_directory(folder)
 
 
 def why(error: Exception) -> str:

@@ -12,6 +12,7 @@ from kairon.kinds.tables import words
 from kube32.client.objects import Obj
 from kube32.client.queue import NotYet
 from kube32.client.tasks import Tasks
+from kube32.formats.disk import commit_file
 
 _ENDINGS = ("", ".qcow2", ".img", ".raw")
 _DOWNLOADS = "downloads"
@@ -71,7 +72,7 @@ class Images:
         if not digest:
             raise Impossible(words("image_no_digest", url=url))
         path = self._root / _DOWNLOADS / digest.removeprefix("sha256:")
-        if path.is_file():
+        if path.is_file() and await self._digest(path) == digest:
             return path
         task = self._downloads.get(digest)
         if task is None:
@@ -97,7 +98,7 @@ class Images:
             if f"sha256:{found.hexdigest()}" != digest:
                 raise ValueError(f"its digest is sha256:{found.hexdigest()}, not {digest}")
             draft.chmod(0o444)
-            draft.replace(path)
+            await asyncio.to_thread(commit_file, draft, path)
         finally:
             draft.unlink(missing_ok=True)
 

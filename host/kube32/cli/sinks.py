@@ -6,11 +6,12 @@ import os
 import stat
 import sys
 from collections.abc import AsyncIterator, Iterator
-from contextlib import asynccontextmanager, contextmanager, suppress
+from contextlib import asynccontextmanager, contextmanager
 from pathlib import Path
 from typing import BinaryIO
 
 from kube32.cli.errors import CliError
+from kube32.formats.disk import atomic_file
 
 _POLL_S = 0.05
 
@@ -50,7 +51,7 @@ async def opened(target: str) -> AsyncIterator[BinaryIO]:
                 yield file
         elif _is_plain(target):
             # What a link names is replaced, not the link.
-            with _whole(Path(target).resolve()) as file:
+            with atomic_file(Path(target).resolve()) as file:
                 yield file
         else:
             with os.fdopen(await _open_special(target), "wb") as file:
@@ -76,23 +77,6 @@ def _stdout() -> Iterator[BinaryIO]:
         # Python flushes stdout once more at its end, and would complain again.
         os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
         raise
-
-
-@contextmanager
-def _whole(path: Path) -> Iterator[BinaryIO]:
-    """A draft, which gets the name `path` at the end. After a failure it is deleted, and an older file stays."""
-    draft = path.with_name(path.name + ".part")
-    draft.unlink(missing_ok=True)
-    fd = os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
-    try:
-        with os.fdopen(fd, "wb") as file:
-            yield file
-            file.flush()
-            os.fsync(fd)
-        draft.replace(path)
-    finally:
-        with suppress(OSError):
-            draft.unlink(missing_ok=True)
 
 
 async def _open_special(target: str) -> int:

@@ -2,8 +2,12 @@
 
 import errno
 import os
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
+from typing import BinaryIO
 
+_PRIVATE = 0o600
 _SHORT = frozenset((errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.EAGAIN, errno.EINTR))
 
 
@@ -19,8 +23,58 @@ def is_full(error: OSError) -> bool:
 
 def sync_directory(directory: Path) -> None:
     """Makes created, renamed and deleted files in a directory durable. Raises OSError."""
+    if os.name == "nt":  # Windows cannot open a directory
+        return
     descriptor = os.open(directory, os.O_RDONLY)
     try:
         os.fsync(descriptor)
     finally:
         os.close(descriptor)
+
+
+def commit_file(draft: Path, path: Path) -> None:
+    """Renames a complete file to `path`, replacing any older one. Durable on return. Raises OSError."""
+    # Windows syncs only files that are open for writing.
+    descriptor = os.open(draft, os.O_RDWR if os.name == "nt" else os.O_RDONLY)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
+    draft.replace(path)
+    sync_directory(path.parent)
+
+
+@contextmanager
+def atomic_file(path: Path, *, mode: int = _PRIVATE, durable: bool = True) -> Iterator[BinaryIO]:
+    """Yields a temporary file that replaces `path` when the block succeeds, and is removed when it fails.
+
+    `durable=False` skips fsync, for files that are validated or rebuilt after a power loss.
+    """
+    draft = path.with_name(f".{path.name[:40]}.{os.urandom(6).hex()}.part")
+    try:
+        with _create(draft) as file:
+            yield file
+        if mode != _PRIVATE:
+            draft.chmod(mode)
+        if durable:
+            commit_file(draft, path)
+        else:
+            draft.replace(path)
+    except BaseException:
+        with suppress(OSError):
+            draft.unlink()
+        raise
+
+
+def write_atomic(path: Path, data: bytes, *, mode: int = _PRIVATE, durable: bool = True) -> None:
+    """Writes `data` through `atomic_file`. Raises OSError, which names `path`."""
+    try:
+        with atomic_file(path, mode=mode, durable=durable) as file:
+            file.write(data)
+    except OSError as error:
+        error.filename = str(path)
+        raise
+
+
+def _create(path: Path) -> BinaryIO:
+    return open(path, "xb", opener=lambda name, flags: os.open(name, flags, _PRIVATE))

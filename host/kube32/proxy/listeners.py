@@ -7,6 +7,7 @@ from pathlib import Path
 
 from kube32.client.tasks import Tasks
 from kube32.contract import Limits, text
+from kube32.formats.disk import write_atomic
 from kube32.formats.objects import Obj
 from kube32.proxy.forward import Forwarder
 from kube32.proxy.matching import match
@@ -98,10 +99,8 @@ class Listeners:
 
     def _save(self, data: bytes) -> None:
         # No fsync: after a power cut an older table will do, since the newest is sent again.
-        part = self._file.with_name(f"{self._file.name}.{os.getpid()}.part")
         try:
-            part.write_bytes(data)
-            part.replace(self._file)
+            write_atomic(self._file, data, durable=False)
         except OSError as error:
             _LOG.warning("%s: %s", self._file, error)
 

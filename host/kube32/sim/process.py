@@ -18,7 +18,7 @@ from typing import Any, Self
 
 import orjson
 
-from kube32.formats.disk import is_full
+from kube32.formats.disk import is_full, write_atomic
 from kube32.sim.options import StartError, prepare_data_dir
 
 # malloc.h of glibc
@@ -105,17 +105,7 @@ def write_private(path: Path, content: str) -> None:
     with suppress(OSError, UnicodeDecodeError):
         if path.read_text(encoding="utf-8") == content:
             return
-    draft = path.with_name(path.name + ".new")
-    draft.unlink(missing_ok=True)
-    try:
-        fd = os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
-        with os.fdopen(fd, "w", encoding="utf-8") as file:
-            file.write(content)
-        draft.replace(path)
-    except OSError as error:
-        draft.unlink(missing_ok=True)
-        error.filename = str(path)
-        raise
+    write_atomic(path, content.encode())
 
 
 def write_ready_file(path: Path | None, facts: dict[str, Any]) -> None:

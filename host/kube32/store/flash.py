@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Protocol
 
 from kube32.contract import K32L
-from kube32.formats.disk import sync_directory
+from kube32.formats.disk import atomic_file
 from kube32.formats.k32l import Geometry
 
 _BLANK = bytes([K32L.blank])
@@ -160,20 +160,9 @@ class FileFlash:
 
 def _create(path: Path, size: int) -> None:
     """Creates an erased image, whole or not at all. Raises OSError."""
-    draft = path.with_name(path.name + ".new")
-    try:
-        with draft.open("wb") as file:
-            for begin in range(0, size, _CREATE_BYTES):
-                file.write(_BLANK * min(_CREATE_BYTES, size - begin))
-            file.flush()
-            os.fsync(file.fileno())
-        draft.chmod(0o600)
-        draft.rename(path)
-    except OSError:
-        with suppress(OSError):
-            draft.unlink()
-        raise
-    sync_directory(path.parent)
+    with atomic_file(path) as file:
+        for begin in range(0, size, _CREATE_BYTES):
+            file.write(_BLANK * min(_CREATE_BYTES, size - begin))
 
 
 def _lock(fd: int, path: Path) -> None:

@@ -6,9 +6,10 @@ A file is the SHA-256 of the rest, then wasmtime's own format: the engine trusts
 import contextlib
 import hashlib
 import os
-import tempfile
 from importlib.metadata import version
 from pathlib import Path
+
+from kube32.formats.disk import atomic_file
 
 _DIGEST_BYTES = 32
 _SUFFIX = ".cwasm"
@@ -43,15 +44,9 @@ class CompiledCache:
             return
         with contextlib.suppress(OSError):
             path.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
-            fd, part = tempfile.mkstemp(dir=path.parent, suffix=".part")
-            try:
-                with os.fdopen(fd, "wb") as file:
-                    file.write(hashlib.sha256(compiled).digest())
-                    file.write(compiled)
-                Path(part).replace(path)
-            except OSError:
-                Path(part).unlink(missing_ok=True)
-                raise
+            with atomic_file(path, durable=False) as file:
+                file.write(hashlib.sha256(compiled).digest())
+                file.write(compiled)
             self._prune(path.parent)
 
     def _path(self, key: str) -> Path | None:

@@ -28,7 +28,7 @@ from kube32.api.status import (
     unprocessable,
 )
 from kube32.contract import NAMES, Limits, resource_of, text
-from kube32.formats.disk import is_full, sync_directory
+from kube32.formats.disk import commit_file, is_full
 from kube32.formats.pins import pins
 from kube32.formats.wasm_module import ModuleInfo, ModuleRefused, parse_module
 from kube32.store import Change, Entry, NotFound, Store
@@ -188,8 +188,7 @@ class ModuleStore:
         return info
 
     def _settle(self, temporary: Path, digest: str) -> None:
-        temporary.replace(self._path(digest))
-        sync_directory(self._directory)
+        commit_file(temporary, self._path(digest))
 
     def _note(self, entry: Entry, name: str, info: ModuleInfo) -> Entry:
         """Updates the Module's status with the new digest, size and exports."""

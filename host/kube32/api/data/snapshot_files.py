@@ -5,14 +5,12 @@ the snapshot's own digest. Each cluster has a folder of its own, so that two may
 """
 
 import hashlib
-import os
-import secrets
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 from kube32.contract import K32S, Limits, text
-from kube32.formats.disk import is_passing, sync_directory
+from kube32.formats.disk import atomic_file, is_passing
 from kube32.formats.k32s import Reader, SnapshotRefused
 
 _SUFFIX, _PART = ".k32s", ".part"
@@ -58,18 +56,8 @@ class SnapshotFiles:
     def write(self, uid: str, facts: SnapshotFacts, chunks: Iterable[bytes | memoryview]) -> Path:
         """Writes the snapshot of the Checkpoint with this uid; durable on return. Raises OSError and leaves nothing."""
         path = self._folder / f"{uid}.{facts.snapshot_sha256[:_DIGEST_CHARS]}{_SUFFIX}"
-        part = self._folder / f"{secrets.token_hex(8)}{_PART}"
-        try:
-            with os.fdopen(os.open(part, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
-                for chunk in chunks:
-                    file.write(chunk)
-                file.flush()
-                os.fsync(file.fileno())
-            part.replace(path)
-            sync_directory(self._folder)
-        except BaseException:
-            part.unlink(missing_ok=True)
-            raise
+        with atomic_file(path) as file:
+            file.writelines(chunks)
         return path
 
     def found(self) -> Iterator[tuple[str, Path, int]]:

@@ -5,7 +5,6 @@ separate them. A damaged file is reported and never replaced, because all nodes 
 """
 
 import ipaddress
-import os
 import ssl
 from collections.abc import Iterable
 from contextlib import suppress
@@ -21,7 +20,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from kube32.api.nodes.names import node_server_name
 from kube32.contract import NAMES, Limits
-from kube32.formats.disk import sync_directory
+from kube32.formats.disk import write_atomic
 
 CA_FILE = "ca.pem"
 SERVER_FILE = "apiserver.pem"
@@ -72,19 +71,7 @@ def write_private(path: Path, data: bytes) -> None:
     with suppress(OSError):
         if path.read_bytes() == data:
             return
-    temporary = path.with_name(f".{path.name}.{os.getpid()}.tmp")
-    try:
-        descriptor = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_NOFOLLOW, 0o600)
-        with os.fdopen(descriptor, "wb") as file:
-            file.write(data)
-            file.flush()
-            os.fsync(file.fileno())
-        temporary.replace(path)
-    except OSError as error:
-        temporary.unlink(missing_ok=True)
-        error.filename = str(path)
-        raise
-    sync_directory(path.parent)
+    write_atomic(path, data)
 
 
 def private_directory(directory: Path) -> None:

@@ -5,11 +5,10 @@ anything with the state.
 """
 
 import json
-import os
 from contextlib import suppress
 from pathlib import Path
 
-from kube32.formats.disk import sync_directory
+from kube32.formats.disk import write_atomic
 from kube32.formats.objects import Obj, metadata_of, uid_of
 from kube32.kubelet.pods.worker import Hold
 
@@ -20,13 +19,7 @@ def write(directory: Path, pod: Obj, hold: Hold) -> None:
     """Notes a hold in the pod's folder, before its state is kept; durable on return. Raises OSError."""
     directory.mkdir(parents=True, exist_ok=True, mode=0o700)
     note = {"checkpoint": hold.checkpoint, "uid": hold.uid, "pod": pod}
-    part = directory / f"{_FILE}.part"
-    with part.open("wb") as file:
-        file.write(json.dumps(note).encode())
-        file.flush()
-        os.fsync(file.fileno())
-    part.replace(directory / _FILE)
-    sync_directory(directory)
+    write_atomic(directory / _FILE, json.dumps(note).encode())
 
 
 def remove(directory: Path) -> None:

@@ -14,6 +14,7 @@ from pathlib import Path
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import NAMES, Limits, resource_of, text
+from kube32.formats.disk import write_atomic
 from kube32.formats.images import module_of
 from kube32.formats.objects import Obj, annotation, key_of
 from kube32.formats.pins import pin_of
@@ -189,9 +190,7 @@ class Images:
         if path.exists() and path.stat().st_size == len(wasm):
             return
         self._cache.mkdir(parents=True, exist_ok=True)
-        part = path.with_suffix(f".{os.getpid()}.part")
-        part.write_bytes(wasm)
-        part.replace(path)
+        write_atomic(path, wasm)
         self._prune(path)
 
     def _prune(self, newest: Path) -> None:

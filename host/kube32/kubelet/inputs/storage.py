@@ -10,7 +10,7 @@ import secrets
 from pathlib import Path
 
 from kube32.contract import ABI, NAMES
-from kube32.formats.disk import sync_directory
+from kube32.formats.disk import commit_file
 
 _PART = re.compile(r"[A-Za-z0-9._-]+")
 _PATH_BYTES = ABI.limits["file_path_bytes"]
@@ -75,8 +75,7 @@ class NodeStorage:
     def settle(self, complete: Path, place: Path) -> bool:
         """Puts a complete file in its place, durably. Returns whether there was none before."""
         new = not place.exists()
-        complete.replace(place)
-        sync_directory(place.parent)
+        commit_file(complete, place)
         return new
 
     def module(self, image: str, most: int) -> bytes | None:

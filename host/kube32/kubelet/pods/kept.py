@@ -7,14 +7,12 @@ an older state.
 
 import asyncio
 import logging
-import os
 import time
 from collections.abc import Iterable
-from contextlib import suppress
 from pathlib import Path
 
 from kube32.contract import K32S, Limits
-from kube32.formats.disk import is_passing, sync_directory
+from kube32.formats.disk import atomic_file, is_passing, sync_directory
 from kube32.formats.duration import human
 from kube32.formats.k32s import Encoder, Snapshot, SnapshotRefused, decode
 from kube32.kubelet.pods.freezer import FrozenState, StoredSnapshot, snapshot_headers
@@ -41,20 +39,9 @@ class KeptState:
     def write(self, chunks: Iterable[bytes | memoryview]) -> None:
         """Keeps a snapshot, whole or not at all; durable on return."""
         self._snapshot.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
-        part = self._snapshot.with_suffix(".part")
-        try:
-            with part.open("wb") as file:
-                for chunk in chunks:
-                    file.write(chunk)
-                file.flush()
-                os.fsync(file.fileno())
-            part.replace(self._snapshot)
-            sync_directory(self._snapshot.parent)
-            sync_directory(self._snapshot.parent.parent)
-        except BaseException:
-            with suppress(OSError):
-                part.unlink()
-            raise
+        with atomic_file(self._snapshot) as file:
+            file.writelines(chunks)
+        sync_directory(self._snapshot.parent.parent)
 
     def read(self) -> FrozenState:
         """Returns the snapshot as a frozen container gives it. Raises OSError."""

@@ -7,6 +7,7 @@ from pathlib import Path
 
 from kube32.client.tasks import Tasks
 from kube32.contract import NAMES, EventName, text
+from kube32.formats.disk import write_atomic
 from kube32.formats.objects import Obj, annotation, key_of, metadata_of, uid_of, version_of
 from kube32.formats.policies import saved_every_s
 from kube32.formats.times import now_rfc3339
@@ -55,9 +56,7 @@ class PodState:
 
     def _write(self, content: str) -> None:
         self._path.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
-        part = self._path.with_suffix(".part")
-        part.write_text(content, encoding="utf-8")
-        part.replace(self._path)
+        write_atomic(self._path, content.encode(), durable=False)
 
 
 class PodContext:

@@ -170,7 +170,7 @@ async def test_a_full_disk_is_said_and_nothing_is_left(
             raise OSError(errno.ENOSPC, "No space left on device")
 
         with monkeypatch.context() as patch:
-            patch.setattr("kube32.api.data.snapshot_files.os.fsync", full)
+            patch.setattr("os.fsync", full)
             with pytest.raises(ApiError, match="could not be written to disk: No space left") as refused:
                 await life.save("one", snapshot(2))
         assert refused.value.code == 507
@@ -185,7 +185,7 @@ async def test_a_pod_moves_though_the_disk_is_full(tmp_path: Path, monkeypatch: 
 
     async with Life(tmp_path, Store(LIMITS)) as life:
         with monkeypatch.context() as patch:
-            patch.setattr("kube32.api.data.snapshot_files.os.fsync", full)
+            patch.setattr("os.fsync", full)
             await life.save("one", snapshot(), "Move")
         assert await life.load("one") == snapshot() and not files(tmp_path)
         await life.save("one", snapshot())

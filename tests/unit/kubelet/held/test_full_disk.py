@@ -2,27 +2,28 @@
 
 import errno
 from pathlib import Path
-from typing import Any
 
 import pytest
 from tests.unit.kubelet import tools
 from tests.unit.kubelet.conftest import Bench
 from tests.unit.kubelet.held.holding import RESTORE_FROM, checkpoint, freeze, held, worker_of
 
+from kube32.formats import disk
+
 
 @pytest.fixture
 def full_disk(monkeypatch: pytest.MonkeyPatch) -> list[Path]:
     """Refuses what the kubelet notes of its pods, once there is something in the list that it returns."""
     refused: list[Path] = []
-    real = Path.write_text
+    real = disk._create
 
-    def write(path: Path, *args: Any, **options: Any) -> int:
-        if refused and path.name == "state.part":
+    def create(path):
+        if refused and path.name.startswith(".state."):
             refused.append(path)
             raise OSError(errno.ENOSPC, "No space left on device")
-        return real(path, *args, **options)
+        return real(path)
 
-    monkeypatch.setattr(Path, "write_text", write)
+    monkeypatch.setattr(disk, "_create", create)
     return refused
 
 

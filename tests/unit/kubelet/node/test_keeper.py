@@ -35,11 +35,6 @@ class SmallDisk:
         self.large = large
         self.filled, self.refused = threading.Event(), threading.Event()
         self._folder, self._size = folder, size
-        self._open = Path.open
-
-    def open(self, path: Path, *args: Any, **options: Any) -> Any:
-        """As Path.open."""
-        return File(self, path) if path.suffix == ".part" else self._open(path, *args, **options)
 
     @property
     def room(self) -> int:
@@ -128,7 +123,10 @@ async def test_a_state_that_cannot_be_read_at_first_is_not_given_up(
             raise OSError(errno.EMFILE, "Too many open files")
         return real(path, *args, **options)
 
-    monkeypatch.setattr(Path, "open", scarce)
+    monkeypatch.setattr(
+        "kube32.formats.disk._create",
+        lambda path: File(disk, path) if path.parent.name == "kept" else path.open("wb"),
+    )
     node = await bench.node()
     await tools.until(lambda: len(refused) == 3)
     await bench.until_ready("echo")
