@@ -6,6 +6,7 @@ from typing import Any, cast
 from kube32.contract.data import load
 
 _DATA = cast(dict[str, Any], load("abi.yaml"))
+_WASI = cast(dict[str, Any], load("wasi.yaml"))
 _TYPES = {"i": "i32", "I": "i64", "f": "f32"}
 _C_TYPES = {
     "i": "int32_t ",
@@ -50,14 +51,38 @@ class AbiExport:
     signature: Signature
     kind: str
     doc: str
+    other_signature: Signature | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class WasiFunction:
+    """A WASI function. An unsupported one has the name of its `error`; `fd` is the index of its descriptor, if any."""
+
+    name: str
+    signature: Signature
+    doc: str
+    error: str
+    fd: int | None
+
+
+@dataclass(frozen=True, slots=True)
+class Wasi:
+    """WASI preview 1, from wasi.yaml."""
+
+    module: str
+    functions: dict[str, WasiFunction]
+    errors: dict[str, int]
+    constants: dict[str, int]
 
 
 @dataclass(frozen=True, slots=True)
 class Grant:
-    """How a pod asks for something: by a resource, or by a capability."""
+    """How a pod asks for something: by a resource, a capability or an annotation. `portable`: it can still migrate."""
 
     resources: tuple[str, ...]
     capabilities: tuple[str, ...]
+    annotations: tuple[str, ...] = ()
+    portable: bool = False
 
     def asked(self, resources: set[str], capabilities: set[str]) -> bool:
         """Whether a container that has these asks for it. A resource that ends with "-" is a beginning."""
@@ -91,6 +116,9 @@ class Abi:
     seek: dict[str, int]
     asset_types: dict[str, str]
     constants: dict[str, int]
+    constructors: dict[str, str]
+    library_prefixes: tuple[str, ...]
+    wasi: Wasi
 
     @property
     def pod_exports(self) -> tuple[str, ...]:
@@ -133,9 +161,24 @@ ABI = Abi(
         for n, f in _DATA["functions"].items()
     },
     exports={
-        n: AbiExport(n, _signature(e["type"]), e["kind"], e["doc"]) for n, e in _DATA["exports"].items()
+        n: AbiExport(
+            n,
+            _signature(e["type"]),
+            e["kind"],
+            e["doc"],
+            _signature(e["other_type"]) if "other_type" in e else None,
+        )
+        for n, e in _DATA["exports"].items()
     },
-    grants={n: Grant(tuple(g["resources"]), tuple(g["capabilities"])) for n, g in _DATA["grants"].items()},
+    grants={
+        n: Grant(
+            tuple(g["resources"]),
+            tuple(g["capabilities"]),
+            tuple(g.get("annotations", ())),
+            g.get("portable", False),
+        )
+        for n, g in _DATA["grants"].items()
+    },
     errors={n: e["value"] for n, e in _DATA["errors"].items()},
     error_texts={n: e["text"] for n, e in _DATA["errors"].items()},
     limits=dict(_DATA["limits"]),
@@ -146,4 +189,15 @@ ABI = Abi(
     seek=dict(_DATA["seek"]),
     asset_types=dict(_DATA["asset_types"]),
     constants=dict(_DATA["constants"]),
+    constructors=dict(_DATA["constructors"]),
+    library_prefixes=tuple(_DATA["library_prefixes"]),
+    wasi=Wasi(
+        _WASI["module"],
+        {
+            n: WasiFunction(n, _signature(f["type"]), f.get("doc", ""), f.get("error", ""), f.get("fd"))
+            for n, f in _WASI["functions"].items()
+        },
+        dict(_WASI["errors"]),
+        dict(_WASI["constants"]),
+    ),
 )

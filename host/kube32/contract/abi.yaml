@@ -54,6 +54,9 @@ limits:
   call_timeout_ms: 5000
   call_timeout_max_ms: 60000
   chip_milli_degrees: 40000 # what a node without a thermometer shows
+  symbol_characters: 100   # of a function's name in a backtrace
+  symbol_depth: 16         # nesting of a Rust symbol that is demangled
+  symbol_steps: 500        # its paths and types
   chain_pods: 8            # that a request may have come through; the next call is -40
 
 file_flags: {K32_FS_O_RDONLY: 0, K32_FS_O_WRONLY: 1, K32_FS_O_RDWR: 2, K32_FS_O_CREAT: 0x40, K32_FS_O_EXCL: 0x80, K32_FS_O_TRUNC: 0x200, K32_FS_O_APPEND: 0x400}
@@ -121,10 +124,11 @@ asset_types:
   xml: application/xml
 
 # What a pod asks for, in resources.requests (limits when there are no requests) or securityContext.capabilities.add. A
-# resource that ends with - or / stands for all that begin so.
+# resource that ends with - or / stands for all that begin so. annotations of the pod grant to all its containers.
+# portable: not tied to a node's hardware. Every other grant blocks a migration.
 grants:
-  call:       {resources: [], capabilities: [SERVICE_CALL]}
-  ipc:        {resources: [hardware.kube32.io/ipc], capabilities: [CHANNEL_IPC]}
+  call:       {resources: [], capabilities: [SERVICE_CALL], portable: true}
+  ipc:        {resources: [hardware.kube32.io/ipc], capabilities: [CHANNEL_IPC, IPC], portable: true}
   display:    {resources: [hardware.kube32.io/tft-display], capabilities: [DISPLAY, TFT_DISPLAY]}
   keyboard:   {resources: [hardware.kube32.io/keyboard], capabilities: [KEYBOARD]}
   touch:      {resources: [hardware.kube32.io/touch], capabilities: [TOUCH]}
@@ -136,11 +140,20 @@ grants:
   camera:     {resources: [hardware.kube32.io/camera], capabilities: [CAMERA]}
   gpio:       {resources: [esp32.io/gpio, esp32.io/gpio-, esp.io/gpio, esp.io/gpio-], capabilities: []}
   adc:        {resources: [esp32.io/adc, esp32.io/adc1-channel-, esp.io/adc, esp.io/adc1-channel-], capabilities: []}
-  i2c:        {resources: [esp32.io/i2c, esp32.io/i2c-bus-, esp.io/i2c, esp.io/i2c-bus-], capabilities: []}
+  i2c:        {resources: [esp32.io/i2c, esp32.io/i2c-bus-, esp.io/i2c, esp.io/i2c-bus-, kube32.io/i2c-device], capabilities: [], annotations: [kube32.io/i2c-device]}
   uart:       {resources: [esp32.io/uart, esp32.io/uart-, esp.io/uart, esp.io/uart-], capabilities: []}
   rmt-tx:     {resources: [esp32.io/rmt-tx, esp.io/rmt-tx], capabilities: []}
   rmt-rx:     {resources: [esp32.io/rmt-rx, esp.io/rmt-rx], capabilities: []}
+  sd:         {resources: [hardware.kube32.io/sd], capabilities: [SD, SD_CARD]}
 
+# Exports of type v() that run static constructors. The first one found is called once before k32_init, and not after a
+# restore. Each names the export that would call it by itself, in which case the node does not.
+constructors: {_initialize: "", __wasm_call_ctors: _start}
+
+# A trap's message names the innermost function whose name has none of these prefixes.
+library_prefixes: ["std::", "core::", "alloc::", "panic_abort::", "rust_", "_rust_", "__rust", "<", "~lib/", "assembly/kube32/", "kube32.", "debug.", "abort", "__assert"]
+
+# other_type is accepted too, and called with zeros.
 exports:
   k32_init:     {type: i(),     kind: life-cycle, doc: "Once, when the container starts afresh. Anything but 0 fails the start."}
   k32_alloc:    {type: i(i),    kind: life-cycle, doc: "Before each k32_handle and k32_event: room for so many bytes, 0 if there is none."}
@@ -150,7 +163,7 @@ exports:
   k32_restored: {type: i(),     kind: life-cycle, doc: "In place of k32_init after a restore. Anything but 0 fails it."}
   _start:       {type: i(),     kind: entry-point, doc: "Entry point: runs once, on a thread of its own. Such a pod cannot move."}
   app_main:     {type: i(),     kind: entry-point, doc: "Entry point that returns its exit code."}
-  main:         {type: i(),     kind: entry-point, doc: "Entry point that returns its exit code."}
+  main:         {type: i(), other_type: i(ii), kind: entry-point, doc: "Entry point that returns its exit code."}
 
 # group: what answers a call. device: -1 without the grant, -19 with it, since a simulated node has no such device.
 # kernel: traps when it is called. params are for C: i int32_t, u uint32_t, f float; pointers: s text, c text that is written,

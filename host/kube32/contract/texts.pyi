@@ -202,7 +202,7 @@ class ModuleRefusals:
     def magic(self) -> str:
         """not a WebAssembly module"""
     def component(self) -> str:
-        """a WebAssembly component, not a core module"""
+        """a WebAssembly component, not a core module; build for wasm32-wasip1, not wasip2"""
     def truncated(self, *, section: object, offset: object) -> str:
         """section {section} at byte {offset} is cut off"""
     def malformed(self, *, section: object, offset: object, what: object) -> str:
@@ -212,13 +212,15 @@ class ModuleRefusals:
     def too_large(self, *, found: object, limit: object) -> str:
         """{found} bytes, the limit is {limit}"""
     def feature(self, *, feature: object) -> str:
-        """uses {feature}, which Kube32 does not support"""
+        """uses {feature}, which Kube32 does not support; turn it off in the compiler"""
     def import_module(self, *, module: object, name: object) -> str:
-        """imports {module}.{name}; only functions of env can be imported"""
+        """imports {module}.{name}; only functions of env can be imported, and those of WASI preview 1: build for wasm32-wasip1, without JavaScript bindings"""
     def import_kind(self, *, kind: object, module: object, name: object) -> str:
-        """imports {kind} {module}.{name}; only functions of env can be imported"""
+        """imports {kind} {module}.{name}; only functions of env can be imported, and those of WASI preview 1: link statically, without --import-memory or threads"""
     def import_type(self, *, name: object, found: object, expected: object) -> str:
         """imports env.{name} as {found}, the pod ABI has {expected}"""
+    def wasi_type(self, *, name: object, found: object, expected: object) -> str:
+        """imports WASI's {name} as {found}; declare it as {expected}"""
     def memory_none(self) -> str:
         """defines no memory"""
     def memory_many(self, *, count: object) -> str:
@@ -228,13 +230,13 @@ class ModuleRefusals:
     def export_kind(self, *, name: object, found: object) -> str:
         """export {name} is a {found}, the pod ABI expects a function"""
     def no_export(self, *, names: object) -> str:
-        """exports none of {names}"""
+        """exports none of {names}; export k32_handle, or build a program with main for wasm32-wasip1"""
     def tables(self, *, count: object, limit: object) -> str:
         """defines {count} tables, the limit is {limit}"""
     def table_elements(self, *, index: object, found: object, limit: object) -> str:
         """table {index} declares {found} entries, the limit is {limit}"""
     def memory_limit(self, *, declared: object, limit: object, pages: object) -> str:
-        """declares {declared} pages of memory, the memory limit of {limit} bytes allows {pages}"""
+        """declares {declared} pages of memory, the memory limit of {limit} bytes allows {pages}; raise limits.memory, or link with a smaller stack (-z stack-size=8192)"""
     def data_limit(self, *, index: object, end: object, limit: object) -> str:
         """data segment {index} ends at byte {end}, the memory limit is {limit} bytes"""
     def digest(self, *, found: object, expected: object) -> str:
@@ -291,6 +293,10 @@ class Traps:
         """ended by the node"""
     def fault(self, *, function: object, cause: object) -> str:
         """the node failed in {function}: {cause}"""
+    def memory_limit(self, *, limit: object, cause: object) -> str:
+        """out of memory (the limit is {limit} bytes): {cause}"""
+    def memory_node(self, *, cause: object) -> str:
+        """out of memory (the node has none left): {cause}"""
     def not_offered(self, *, function: object) -> str:
         """this node does not have {function}"""
     def returned(self, *, export: object, result: object) -> str:
@@ -359,6 +365,8 @@ class Reasons:
 class Statuses:
     def firewall(self, *, function: object, grant: object) -> str:
         """[FIREWALL] denied {function}: the pod does not request {grant}"""
+    def args_unused(self) -> str:
+        """[kube32] command and args have no effect: the module does not import WASI's args_get"""
     def no_response(self, *, method: object, target: object) -> str:
         """[kube32] no response to {method} {target}: k32_handle returned without k32_resp_begin"""
     def no_buffer(self, *, method: object, target: object) -> str:
@@ -1469,6 +1477,8 @@ class Warnings:
         """label {name} has no effect: pods are WebAssembly modules, which have no privileges"""
     def annotation(self, *, name: object) -> str:
         """annotation {name} has no effect: Kube32 does not know it"""
+    def no_shell(self, *, shell: object) -> str:
+        """modules have no command line interpreter, so {shell} is not run; a WASI program only gets these words as argv"""
     def load_balancer(self) -> str:
         """spec.type LoadBalancer: there is no load balancer here, so EXTERNAL-IP stays <pending>; ask the Service at its NodePort"""
     def annotation_idle(self, *, name: object, why: object) -> str:
