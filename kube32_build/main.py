@@ -205,19 +205,33 @@ def _show_core(accept: bool) -> None:
 @click.option(
     "-o", "--output", type=_PATH, metavar="FILE", help="Write the table that a board reads at 0x8000."
 )
-def show_partitions(file: Path, output: Path | None) -> None:
+@click.option("--board", type=chosen.BoardName(), metavar="BOARD", help="Check against this board's flash.")
+@click.option(
+    "--flash-size",
+    type=click.Choice([f"{1 << power}MB" for power in range(8)], case_sensitive=False),
+    metavar="SIZE",
+    help="Check against this flash size, such as 16MB (default: the board's, else 8MB).",
+)
+def show_partitions(file: Path, output: Path | None, board: Board | None, flash_size: str | None) -> None:
     """Check and show the flash layout of the boards.
 
     Without FILE it is partitions.csv.
     """
+    if board and not board.is_esp:
+        raise failing.failed(f"board {board.id} has no flash")
+    flash_bytes, chip = (board.flash_bytes, board.chip) if board else (8 << 20, "esp32s3")
+    if flash_size:
+        flash_bytes = int(flash_size.removesuffix("MB")) << 20
     try:
-        layout = partitions.read(file)
+        layout = partitions.read(file, flash_bytes, chip)
         if output is not None:
             output.write_bytes(partitions.binary(layout))
     except partitions.PartitionError as error:
         raise failing.failed(str(error)) from None
     except OSError as error:
         raise failing.failed(f"{output}: cannot be written: {error.strerror}") from None
+    for line, warning in partitions.warnings(layout):
+        click.echo(f"kube32-build: {file}:{line}: warning: {warning}", err=True)
     for one in layout:
         print(f"{one.offset:#08x}  {one.size >> 10:8} KiB  {one.name:<9} {one.kind}")
 

@@ -1,8 +1,11 @@
 """The flash layout of the boards: partitions.csv, checked, and as the binary table that the bootloader reads.
 
-The format is ESP-IDF's. What is wrong with a file is a PartitionError that names file, line and rule.
+The format and its rules are those of gen_esp32part.py in ESP-IDF 5.5; the table must also have the partitions that the
+firmware opens. A PartitionError names file, line and rule.
 """
 
+import os
+import re
 import struct
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -11,20 +14,36 @@ from itertools import pairwise
 from pathlib import Path
 
 from kube32.contract import limits_for, paths
+from kube32.formats.text_files import TextError, read_text
 from kube32_build.causes import cause_of
 
 FILE = paths.PARTITIONS
 TABLE_AT, TABLE_BYTES = 0x8000, 0xC00
 SECTOR, APP_ALIGNMENT = 0x1000, 0x10000
 _FIRST = TABLE_AT + SECTOR
-_TYPES = {"app": 0, "data": 1}
+_FILE_BYTES = 1 << 18
+_NAME_BYTES = 16
+_NVS_MIN_BYTES = 0x3000
+_BOOTLOADER_AT = {"esp32": 0x1000}  # 0 on other chips
+_APP, _DATA, _BOOTLOADER, _TABLE = range(4)
+_TYPES = {"app": _APP, "data": _DATA, "bootloader": _BOOTLOADER, "partition_table": _TABLE}
 _SUBTYPES = {
-    0: {"factory": 0x00, "test": 0x20} | {f"ota_{slot}": 0x10 + slot for slot in range(16)},
-    1: {
+    _APP: {"factory": 0x00, "test": 0x20, "tee_0": 0x30, "tee_1": 0x31}
+    | {f"ota_{slot}": 0x10 + slot for slot in range(16)},
+    _DATA: {
         "ota": 0x00, "phy": 0x01, "nvs": 0x02, "coredump": 0x03, "nvs_keys": 0x04, "efuse": 0x05, "undefined": 0x06,
-        "esphttpd": 0x80, "fat": 0x81, "spiffs": 0x82, "littlefs": 0x83,
+        "esphttpd": 0x80, "fat": 0x81, "spiffs": 0x82, "littlefs": 0x83, "tee_ota": 0x90,
     },
+    _BOOTLOADER: {"primary": 0, "ota": 1, "recovery": 2},
+    _TABLE: {"primary": 0, "ota": 1},
 }  # fmt: skip
+# Valid, but of no use to Kube32, so error messages do not suggest them.
+_UNSUGGESTED = ("bootloader", "partition_table", "tee_0", "tee_1", "tee_ota")
+# These entries describe what lies before the first partition.
+_PRIMARY = ("bootloader, primary", "partition_table, primary")
+_OTA_DATA = ("data, ota", "data, tee_ota")
+# The firmware opens these by name, and writes to them.
+_OPENED = ("nvs", "modules", "journal")
 _FLAGS = {"encrypted": 1, "readonly": 2}
 _UNITS = {"k": 1 << 10, "m": 1 << 20}
 _ENTRY = struct.Struct("<2sBBII16sI")
@@ -63,24 +82,39 @@ class Partition:
         return f"{types.get(self.type, hex(self.type))}, {names.get(self.subtype, hex(self.subtype))}"
 
 
-def read(path: Path = FILE, flash_bytes: int = 8 << 20) -> list[Partition]:
-    """The partitions of a file, in the order of their places in a flash of so many bytes. Raises PartitionError."""
+def read(path: Path = FILE, flash_bytes: int = 8 << 20, chip: str = "esp32s3") -> list[Partition]:
+    """The partitions of a file, for a flash of so many bytes. Raises PartitionError."""
     try:
-        lines = path.read_text(encoding="utf-8").splitlines()
-    except (OSError, UnicodeDecodeError) as error:
+        lines = read_text(path, _FILE_BYTES).splitlines()
+    except (OSError, TextError) as error:
         raise PartitionError(f"{path}: cannot be read: {cause_of(error)}") from None
     found: list[Partition] = []
-    for number, line in enumerate(lines, 1):
+    lines_by_name: dict[str, int] = {}
+    free_from = _FIRST
+    for number, line in enumerate(map(os.path.expandvars, lines), 1):
         if line.strip() and not line.lstrip().startswith("#"):
             try:
-                found.append(_partition(number, line, found[-1].end if found else _FIRST))
+                found.append(_partition(number, line, free_from, _BOOTLOADER_AT.get(chip, 0)))
+                _check(found[-1], lines_by_name)
             except ValueError as error:
                 raise PartitionError(f"{path}:{number}: {error}") from None
+            lines_by_name[found[-1].name] = number
+            if found[-1].kind not in _PRIMARY:
+                free_from = found[-1].end
     if not found:
         raise PartitionError(f"{path}: there are no partitions")
     for line_number, fault in _faults(found, flash_bytes):
         raise PartitionError(f"{path}:{line_number}: {fault}")
-    return sorted(found, key=lambda partition: partition.offset)
+    return found
+
+
+def warnings(partitions: list[Partition]) -> list[tuple[int, str]]:
+    """What ESP-IDF accepts but changes, each with its line."""
+    return [
+        (one.line, f'the name "{one.name}" is truncated to {_NAME_BYTES} bytes in the table')
+        for one in partitions
+        if len(one.name.encode()) > _NAME_BYTES
+    ]
 
 
 def binary(partitions: list[Partition]) -> bytes:
@@ -99,49 +133,79 @@ def from_binary(table: bytes) -> list[Partition]:
         mark, kind, subtype, offset, size, name, flags = _ENTRY.unpack_from(table, at)
         if mark != _MARK:
             break
-        text = name.rstrip(b"\0").decode("ascii", "replace")
+        text = name.rstrip(b"\0").decode("utf-8", "replace")
         found.append(Partition(number, text, kind, subtype, offset, size, flags))
     return sorted(found, key=lambda partition: partition.offset)
 
 
-def _partition(number: int, line: str, free_from: int) -> Partition:
+def _partition(number: int, line: str, free_from: int, bootloader_at: int) -> Partition:
     """The partition of a line; one without an offset begins at the next place that will do."""
     columns = [column.strip() for column in line.split(",")]
-    if not 5 <= len(columns) <= 6:
+    if variable := re.match(r"\$[A-Za-z_]\w*", line):
+        raise ValueError(f"the environment variable {variable[0]} is not set")
+    if len(columns) == 1:
+        raise ValueError("expected columns separated by commas, or a comment that starts with #")
+    name, type_text, subtype_text, offset_text, size_text, flags = (columns + [""] * 4)[:6]
+    type_number = _number(type_text, "type", _TYPES, 0xFF)
+    subtype = _SUBTYPES[_DATA]["undefined"]
+    if subtype_text or type_number == _APP:
+        subtype = _number(subtype_text, "subtype", _SUBTYPES.get(type_number, {}), 0xFF)
+    if type_number in (_BOOTLOADER, _TABLE):  # their size, and the offset of the primary one, are fixed
+        start, end = (bootloader_at, TABLE_AT) if type_number == _BOOTLOADER else (TABLE_AT, _FIRST)
+        offset_text, size_text = offset_text if subtype else str(start), str(end - start)
+    elif len(columns) < 5:
         raise ValueError(
             f"{len(columns)} columns; there are 5, or 6: name, type, subtype, offset, size, flags"
         )
-    name, type_text, subtype_text, offset_text, size_text, *flags = columns
-    if not name or not name.isascii() or len(name) > 15:
-        raise ValueError(f'the name "{name}" is not 1 to 15 ASCII characters')
-    type_number = _number(type_text, "type", _TYPES, 0xFE)
-    subtype = _number(subtype_text, "subtype", _SUBTYPES.get(type_number, {}), 0xFE)
-    alignment = APP_ALIGNMENT if type_number == 0 else SECTOR
+    alignment = APP_ALIGNMENT if type_number == _APP else SECTOR
     offset = -(-free_from // alignment) * alignment
     if offset_text:
         offset = _number(offset_text, "offset", {}, 0xFFFFFFFF)
     if offset % alignment:
         raise ValueError(f"{name} begins at {offset:#x}, which is no multiple of {alignment:#x}")
-    size = _number(size_text, "size", {}, 0xFFFFFFFF)
-    if size == 0 or size % SECTOR:
-        raise ValueError(f"{name} has {size:#x} bytes, which is no multiple of {SECTOR:#x}")
+    size = _number(size_text.removeprefix("-"), "size", {}, 0xFFFFFFFF)
+    if size and size_text.startswith("-"):  # a negative size is the end address
+        if size < offset:
+            raise ValueError(f"{name} ends at {size:#x}, before its offset {offset:#x}")
+        size -= offset
     bits = 0
-    for flag in filter(None, flags[0].split(":") if flags else ()):
+    for flag in filter(None, flags.split(":")):
         if flag not in _FLAGS:
             raise ValueError(f'unknown flag "{flag}"; the flags are {", ".join(_FLAGS)}')
         bits |= _FLAGS[flag]
     return Partition(number, name, type_number, subtype, offset, size, bits)
 
 
+def _check(one: Partition, lines_by_name: dict[str, int]) -> None:
+    """Raises ValueError if the name is taken, or if the size or flags do not suit the partition's type."""
+    if one.name in lines_by_name:
+        raise ValueError(f"{one.name} stands in line {lines_by_name[one.name]} too")
+    readonly = one.flags & _FLAGS["readonly"]
+    opened = one.name in _OPENED
+    if (one.type == _APP or opened) and one.size % SECTOR:
+        raise ValueError(f"{one.name} has {one.size:#x} bytes, which is no multiple of {SECTOR:#x}")
+    if readonly and (opened or one.kind in ("data, ota", "data, coredump")):
+        raise ValueError(f"{one.name} is written at run time and cannot be readonly")
+    if one.kind == "data, nvs" and one.size < _NVS_MIN_BYTES and not readonly:
+        raise ValueError(
+            f"{one.name} has {one.size:#x} bytes; writable NVS needs at least {_NVS_MIN_BYTES:#x}"
+        )
+    if one.kind in _OTA_DATA and one.size != 2 * SECTOR:
+        raise ValueError(f"{one.name} has {one.size:#x} bytes; OTA data must have {2 * SECTOR:#x}")
+    if one.kind == "bootloader, recovery":
+        raise ValueError("the ESP32 and ESP32-S3 do not support a recovery bootloader")
+
+
 def _number(text: str, what: str, names: dict[str, int], most: int) -> int:
     """A number as ESP-IDF writes them (0x9000, 24K, 1M), or one of the names."""
-    if text in names:
-        return names[text]
+    if text.lower() in names:
+        return names[text.lower()]
     unit = _UNITS.get(text[-1:].lower(), 1)
     try:
         value = int(text if unit == 1 else text[:-1], 0) * unit
     except ValueError:
-        known = f"; there are {', '.join(names)}, or a number" if names else ""
+        suggested = ", ".join(name for name in names if name not in _UNSUGGESTED)
+        known = f"; there are {suggested}, or a number" if names else ""
         raise ValueError(f'the {what} "{text}" is no number{known}') from None
     if not 0 <= value <= most:
         raise ValueError(f"the {what} {text} is not between 0 and {most:#x}")
@@ -150,29 +214,32 @@ def _number(text: str, what: str, names: dict[str, int], most: int) -> int:
 
 def _faults(partitions: list[Partition], flash_bytes: int) -> Iterator[tuple[int, str]]:
     """What is wrong with the partitions together, each with its line."""
-    names: dict[str, int] = {}
-    for one in partitions:
-        if one.name in names:
-            yield one.line, f"{one.name} stands in line {names[one.name]} too"
-        names[one.name] = one.line
     placed = sorted(partitions, key=lambda partition: partition.offset)
-    if placed[0].offset < _FIRST:
-        yield (
-            placed[0].line,
-            f"{placed[0].name} begins at {placed[0].offset:#x}, before the end of this table, {_FIRST:#x}",
-        )
+    listed = [one for one in partitions if one.kind not in _PRIMARY]
+    for one in listed:
+        if one.offset < _FIRST:
+            yield one.line, f"{one.name} begins at {one.offset:#x}, before the end of this table, {_FIRST:#x}"
     for before, after in pairwise(placed):
         if after.offset < before.end:
             yield (
                 after.line,
                 f"{after.name} begins at {after.offset:#x}, within {before.name}, which ends at {before.end:#x}",
             )
+    for before, after in pairwise(listed):
+        if after.offset < before.end:
+            yield (
+                after.line,
+                f"{after.name} must come before {before.name}: list partitions in order of offset",
+            )
+    for kind in (*_OTA_DATA, "app, ota_0", "app, ota_1"):
+        for first, second in pairwise(one for one in partitions if one.kind == kind):
+            yield second.line, f'{first.name} and {second.name} are both "{kind}"; only one is allowed'
     if placed[-1].end > flash_bytes:
         yield (
             placed[-1].line,
             f"{placed[-1].name} ends at {placed[-1].end:#x}, behind the flash, {flash_bytes:#x}",
         )
-    if (len(partitions) + 1) * _ENTRY.size > TABLE_BYTES:
+    if (len(partitions) + 1) * _ENTRY.size >= TABLE_BYTES:
         yield partitions[-1].line, f"{len(partitions)} partitions are more than the table holds"
     yield from _missing(partitions)
 
@@ -197,7 +264,7 @@ def _missing(partitions: list[Partition]) -> Iterator[tuple[int, str]]:
             f"journal is not {type_name}, {subtype:#x}, at {offset:#x}, of {size:#x} bytes, where boards look for it",
         )
     slots = [one for one in partitions if one.type == 0 and 0x10 <= one.subtype < 0x20]
-    if len(slots) < 2:
+    if not {"app, ota_0", "app, ota_1"} <= {slot.kind for slot in slots if slot.size}:
         yield last, "an update over the network needs two app partitions, ota_0 and ota_1"
     elif len({slot.size for slot in slots}) > 1:
         yield (
@@ -206,3 +273,7 @@ def _missing(partitions: list[Partition]) -> Iterator[tuple[int, str]]:
         )
     elif not any((one.type, one.subtype, one.size) == (1, 0, 2 * SECTOR) for one in partitions):
         yield last, "the slots need a partition data, ota of 0x2000 bytes, which says which one starts"
+    if "nvs" not in by_name or by_name["nvs"].kind != "data, nvs":
+        yield last, 'the firmware needs a "data, nvs" partition named nvs for its settings'
+    if "modules" not in by_name or by_name["modules"].type != _DATA or not by_name["modules"].size:
+        yield last, "the firmware needs a data partition named modules for its WebAssembly modules"
