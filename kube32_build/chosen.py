@@ -1,23 +1,20 @@
 """How commands are told a board: by its name, in boards/ or the folder that --boards or KUBE32_BOARDS names."""
 
-import os
 from pathlib import Path
 from typing import Any
 
 import click
 from click.shell_completion import CompletionItem
 
+from kube32.formats.boards import VARIABLE as VARIABLE
+from kube32.formats.boards import user_folder
 from kube32_build import boards
-
-VARIABLE = "KUBE32_BOARDS"
 
 
 def own_folder(context: click.Context | None) -> Path | None:
     """The user's folder of boards, if he has named one."""
     named = context.find_root().params.get("boards") if context else None
-    if named is None and os.environ.get(VARIABLE):
-        named = Path(os.environ[VARIABLE])
-    return named
+    return named or user_folder()
 
 
 class BoardName(click.ParamType[boards.Board]):

@@ -10,6 +10,8 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
+from yaml import ScalarNode
+
 from kube32.formats import yaml_io
 from kube32.formats.objects import Obj
 from kube32.formats.text_files import TextError, decode, read_bounded, read_text
@@ -125,7 +127,11 @@ class _Merged:
 
 def parse_kubeconfig(path: Path) -> Any:
     """Returns the content of a file without validating it. Raises TextError, OSError."""
-    return yaml_io.load(read_text(path, yaml_io.FILE_BYTES), strings=_NAME_KEYS)
+    return yaml_io.load(read_text(path, yaml_io.FILE_BYTES), convert=_scalar)
+
+
+def _scalar(key: str, node: ScalarNode) -> Any:
+    return node.value if key in _NAME_KEYS else yaml_io.value_of(node)
 
 
 def _read(path: Path) -> Obj:

@@ -9,9 +9,8 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-import yaml
-
 from kube32.contract import NAMES, limits_for, paths
+from kube32.formats import boards
 from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.options import StartError
 from kube32.sim.process import DataDirLock
@@ -20,6 +19,7 @@ from kube32.sim.spawn import Process
 _PROGRAM = "k32node"
 _QUIET_S = 3  # a build that takes longer is told
 _THIS_MACHINE = "native"
+_EMULATED_CORE = "qemu-xtensa"  # runs tests only, not a node
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,22 +30,35 @@ class Room:
     memory_bytes: int
 
 
-def room(board: str) -> Room | None:
-    """What a board with a chip has for pods; None for a board without a limit. Raises StartError for an unknown one."""
-    files = {path.stem: path.read_text(encoding="utf-8") for path in paths.BOARDS.glob("*.yaml")}
-    known = sorted(name for name, text in files.items() if "chip: qemu" not in text)
-    if board not in known:
-        raise StartError(f'--board "{board}": the boards are {", ".join(known)}')
-    facts = yaml.safe_load(files[board])
-    if "heap_bytes" not in facts:
+def _read(name: str, folder: str) -> boards.Board:
+    own = boards.user_folder() or (Path(folder) if folder else None)
+    try:
+        known = [each for each in boards.names(own) if each != _EMULATED_CORE]
+        if name not in known and (own is None or own.is_dir()):
+            raise StartError(f'--board "{name}": the boards are {", ".join(known)}')
+        return boards.board(name, own)
+    except boards.BoardError as error:
+        raise StartError(str(error)) from None
+
+
+def folder_of(board: str) -> str:
+    """The absolute path of KUBE32_BOARDS if that folder defines the board, else ""."""
+    own = boards.user_folder()
+    return str(own.absolute()) if own and any(own.glob(f"{board}.y*ml")) else ""
+
+
+def room(board: str, folder: str = "") -> Room | None:
+    """What a board with a chip has for pods; None for a board without a limit. Raises StartError for an unknown one.
+
+    `folder` has the user's boards if KUBE32_BOARDS is not set.
+    """
+    facts = _read(board, folder)
+    if not facts.is_esp:
         return None
-    limits = limits_for("board-psram" if facts["psram_bytes"] else "board")
-    if facts["psram_bytes"]:
-        free = facts["psram_bytes"] - sum((facts.get("psram_taken_bytes") or {}).values())
-    else:
-        free = (
-            facts["heap_bytes"] - sum((facts.get("heap_taken_bytes") or {}).values()) - limits.node_own_bytes
-        )
+    limits = limits_for("board-psram" if facts.psram_bytes else "board")
+    free = (
+        facts.external_heap_bytes if facts.psram_bytes else facts.internal_heap_bytes - limits.node_own_bytes
+    )
     return Room(limits.profile, min(free, limits.node_memory_bytes))
 
 
@@ -92,7 +105,7 @@ def spawn(cluster: ClusterFolder, record: Record, log: int, environment: Mapping
     if record.cluster:
         place = ["--kubeconfig", str(ClusterFolder(record.cluster).path / "worker.kubeconfig")]
     place += ["--label", f"{NAMES.label_worker}="]
-    if has := room(record.board):
+    if has := room(record.board, record.boards_folder):
         place += ["--profile", has.profile, "--memory", str(has.memory_bytes)]
         place += ["--label", f"{NAMES.label_board}={record.board}"]
     # The board holds the lock of its folder, as a kube32-sim does, but has it from here.

@@ -41,6 +41,8 @@ class Record:
     cluster: str = ""
     options: list[str] = field(default_factory=list)
     kubeconfig: str = ""
+    # Where a user-defined board is described, so that it restarts without KUBE32_BOARDS.
+    boards_folder: str = ""
 
 
 class ClusterFolder:

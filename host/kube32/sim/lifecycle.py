@@ -174,26 +174,31 @@ def _start_boards(cluster: ClusterFolder, wanted: Sequence[str] = ()) -> None:
     there = {one.name: one for one in cluster.boards()}
     for place, kind in enumerate(wanted):
         number = wanted[:place].count(kind) + 1
-        name = check_name(f"{cluster.name}-{kind}" + (f"-{number}" if number > 1 else ""))
+        name = check_name(
+            f"{cluster.name}-{kind.lower().replace('_', '-')}" + (f"-{number}" if number > 1 else "")
+        )
         if name in there:
             continue
         one = there[name] = ClusterFolder(name)
         if one.exists:
             raise StartError(f"{one.path} is there already, and no board of {cluster.name}: kube32-sim ls")
-        background.start(one, Record(1, join=cluster.server, board=kind, cluster=cluster.name))
-        _tell_board(one, kind)
+        new = Record(
+            1, join=cluster.server, board=kind, cluster=cluster.name, boards_folder=boards.folder_of(kind)
+        )
+        background.start(one, new)
+        _tell_board(one, new)
     for one in there.values():
         record = one.record
         if record is not None and not one.runs:
             record.join = cluster.server
             background.start(one, record)
-            _tell_board(one, record.board)
+            _tell_board(one, record)
 
 
-def _tell_board(board: ClusterFolder, kind: str) -> None:
-    has = boards.room(kind)
+def _tell_board(board: ClusterFolder, record: Record) -> None:
+    has = boards.room(record.board, record.boards_folder)
     size = "" if has is None else f", with {has.memory_bytes // 1024} KiB for pods"
-    print(f"Board {board.name} is a node of it ({kind}{size}).")
+    print(f"Board {board.name} is a node of it ({record.board}{size}).")
 
 
 def _left_out(name: str, nodes: int, before: int) -> str:

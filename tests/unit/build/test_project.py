@@ -20,6 +20,7 @@ from kube32_build.main import app
 from tests.lane import examples
 
 from kube32.contract import limits_for
+from kube32.formats import yaml_io
 
 HOSTILE = [
     '"',
@@ -123,7 +124,7 @@ def test_texts_of_a_boards_file_stay_texts(text: str) -> None:
         def rendered(value: str) -> dict[str, bytes]:
             path = Path(folder, "mine.yaml")
             options = {"CONFIG_MINE": value}
-            path.write_text(yaml.safe_dump(known | {"name": value, "sdkconfig": options}), encoding="utf-8")
+            path.write_text(yaml_io.dump(known | {"name": value, "sdkconfig": options}), encoding="utf-8")
             return project.files(boards.read(path), with_sources=False)
 
         try:

@@ -3,7 +3,7 @@
 import base64
 import math
 import struct
-from collections.abc import Container
+from collections.abc import Callable
 from decimal import Decimal
 from typing import Any
 
@@ -14,16 +14,19 @@ from kube32.formats.text_files import TextError
 from kube32.formats.yaml_io.nodes import MAP, SEQ, compose, compose_all, error_at
 from kube32.formats.yaml_io.scalars import BOOL, FLOAT, INT, MERGE, NULL, PREFIX, STR, Scalar, resolve
 
+Convert = Callable[[str, yaml.ScalarNode], Any]
+"""Overrides how the non-null scalars of mappings are read. It gets the key and the node."""
+
 _TYPES: dict[str, tuple[type, ...]] = {NULL: (type(None),), BOOL: (bool,), INT: (int,), FLOAT: (float, int)}
 _STRINGS = (STR, MERGE, f"{PREFIX}timestamp")
 
 
-def load(text: str, *, aliases: bool = True, strings: Container[str] = ()) -> Any:
-    """Returns the only document, or None. See `value_of` for `strings`. Raises YamlError."""
+def load(text: str, *, aliases: bool = True, convert: Convert | None = None) -> Any:
+    """Returns the only document, or None. Raises YamlError."""
     if found := _json(text):
         return found
     node = compose(text, aliases=aliases)
-    return None if node is None else value_of(node, strings)
+    return None if node is None else value_of(node, convert)
 
 
 def load_all(text: str) -> list[Any]:
@@ -48,30 +51,30 @@ def _json(text: str) -> Any:
     return found
 
 
-def value_of(node: yaml.Node, strings: Container[str] = ()) -> Any:
-    """Returns the value of a node. Scalars under the keys in `strings` stay as typed. Raises YamlError."""
+def value_of(node: yaml.Node, convert: Convert | None = None) -> Any:
+    """Returns the value of a node. Raises YamlError."""
     if isinstance(node, yaml.MappingNode) and node.tag == MAP:
-        return _mapping(node, strings)
+        return _mapping(node, convert)
     if isinstance(node, yaml.SequenceNode) and node.tag == SEQ:
-        return [value_of(item, strings) for item in node.value]
+        return [value_of(item, convert) for item in node.value]
     value = _scalar(node)
     if isinstance(value, float) and value.is_integer() and abs(value) < 2**63:
         return int(Decimal(repr(value)))  # Go writes 1.0 as 1, so it is valid in an integer field
     return value
 
 
-def _mapping(node: yaml.MappingNode, strings: Container[str]) -> dict[str, Any]:
+def _mapping(node: yaml.MappingNode, convert: Convert | None) -> dict[str, Any]:
     found: dict[str, Any] = {}
     for key, value in node.value:
         if key.tag == MERGE:
             for source in reversed(value.value) if isinstance(value, yaml.SequenceNode) else [value]:
                 if not isinstance(source, yaml.MappingNode):
                     raise error_at(key, "<< needs a mapping or a list of mappings")
-                found.update(_mapping(source, strings))
-        elif (name := _key(key)) in strings and isinstance(value, yaml.ScalarNode) and value.tag != NULL:
-            found[name] = value.value
+                found.update(_mapping(source, convert))
+        elif convert and isinstance(value, yaml.ScalarNode) and value.tag != NULL:
+            found[_key(key)] = convert(_key(key), value)
         else:
-            found[name] = value_of(value, strings)
+            found[_key(key)] = value_of(value, convert)
     return found
 
 
