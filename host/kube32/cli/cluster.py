@@ -10,7 +10,6 @@ from pathlib import Path
 from kube32.cli.errors import CliError
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import ClusterAccess, KubeconfigError, load_kubeconfig
-from kube32.client.quick_import import import_aiohttp, quick_classes
 from kube32.formats.objects import Obj
 
 
@@ -55,9 +54,7 @@ class Cluster:
 
 async def _connected(target: Target, verb: Callable[[Cluster], Awaitable[int]]) -> int:
     # Half of a command's start is this import, which verbs without a cluster do not need.
-    with quick_classes():
-        import_aiohttp()
-        from kube32.client.http import HttpTransport
+    from kube32.client.http import HttpTransport
 
     access = load_kubeconfig(target.kubeconfig, context=target.context or None)
     transport = HttpTransport(

@@ -5,11 +5,10 @@ def main() -> None:
     """Entry point of the script kube32-cli."""
     try:
         # In here, since on a busy machine it takes seconds, and Ctrl-C then is to end quietly too.
-        from kube32.client.quick_import import collect_seldom, quick_classes
+        from kube32.client.quick_import import collect_seldom
 
         collect_seldom()
-        with quick_classes():
-            from kube32.cli.command import run
+        from kube32.cli.command import run
     except KeyboardInterrupt:
         raise SystemExit(130) from None
     run()

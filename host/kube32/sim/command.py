@@ -8,7 +8,6 @@ from pathlib import Path
 import click
 
 from kube32 import __version__
-from kube32.client.quick_import import import_aiohttp, quick_classes
 from kube32.contract import PROFILES, limits_for
 from kube32.formats.hosts import is_loopback
 from kube32.sim.addresses import everywhere
@@ -331,14 +330,12 @@ def app(
             pod_port=pod_port,
             plain=parse_listen(plain, "--plain", "192.168.1.5:6480") if plain else None,
         )
-        with quick_classes():
-            import_aiohttp()
-            from kube32.sim.offer import offers_of
+        from kube32.sim.offer import offers_of
 
-            if worker:
-                from kube32.sim.worker import run_worker as run_it
-            else:
-                from kube32.sim.control_plane import run_control_plane as run_it
+        if worker:
+            from kube32.sim.worker import run_worker as run_it
+        else:
+            from kube32.sim.control_plane import run_control_plane as run_it
         offers = offers_of(options)
         with used_data_dir(options.data_dir):
             await run_it(options, offers)

@@ -1,22 +1,13 @@
-"""Dataclasses that are made of what was compiled before are the same as all others."""
+"""Starting a command leaves the standard library unpatched."""
 
 import dataclasses
 import importlib
+import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 
-import kube32
 from kube32.client.quick_import import quick_classes
-
-
-@pytest.fixture
-def kept(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """The folder where it is kept."""
-    monkeypatch.setattr(kube32, "__file__", str(tmp_path / "__init__.py"))
-    monkeypatch.setattr("sys.dont_write_bytecode", False)
-    return tmp_path / "__pycache__"
 
 
 def made() -> type:
@@ -39,30 +30,23 @@ def works(point: type) -> bool:
     return True
 
 
-def test_a_class_is_the_same_whether_it_was_kept_or_not(kept: Path) -> None:
-    for _ in ("compiled", "kept"):
-        with quick_classes():
-            assert works(made())
-        assert len(list(kept.iterdir())) == 1
-    assert not hasattr(dataclasses, "exec")
-
-
-@pytest.mark.parametrize("content", [b"", b"x", b"\xe9\x05\x00\x00\x00"])
-def test_what_is_damaged_is_made_anew(kept: Path, content: bytes) -> None:
+def test_dataclasses_are_not_patched():
     with quick_classes():
-        made()
-    (file,) = kept.iterdir()
-    whole = file.read_bytes()
-    file.write_bytes(content)
-    with quick_classes():
+        assert not hasattr(dataclasses, "exec")
         assert works(made())
-    assert file.read_bytes() == whole
 
 
-def test_where_nothing_can_be_kept_classes_are_made_all_the_same(kept: Path) -> None:
-    kept.write_text("no folder")
-    with quick_classes():
-        assert works(made())
+@pytest.mark.long
+def test_aiohttp_loads_the_system_certificates():
+    program = """
+import ssl
+loaded = []
+ssl.SSLContext.set_default_verify_paths = lambda context: loaded.append(context)
+from kube32.client.quick_import import import_aiohttp
+import_aiohttp()
+print(bool(loaded))
+"""
+    assert subprocess.check_output([sys.executable, "-c", program], text=True) == "True\n"
 
 
 @pytest.mark.parametrize("program", ["cli", "sim"])

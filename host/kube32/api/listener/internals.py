@@ -1,4 +1,4 @@
-"""All uses of aiohttp's private attributes.
+"""The API server's uses of aiohttp's private attributes. client/http.py also sets `_retry_connection`.
 
 pyproject.toml limits aiohttp's version, and a test checks that these attributes exist. Each function says why
 the public interface is not enough.
