@@ -6,7 +6,6 @@ A Python thread could not: it would wait for that lock. Only Linux has such time
 import ctypes
 import sys
 import time
-from collections import deque
 from typing import Any
 
 import wasmtime
@@ -18,9 +17,6 @@ ALARM_NS = 5_000_000
 
 _MONOTONIC = 1
 _BY_THREAD = 2
-_LAST_ALARMS_S = 1.0
-# Engines whose last alarm may still be on its way, with the time when each was closed.
-_closed: deque[tuple[float, wasmtime.Engine]] = deque()
 
 
 class _Event(ctypes.Structure):
@@ -64,9 +60,6 @@ class Alarm:
         if self._open:
             self._open = False
             self._library.timer_delete(self._timer)
-            _closed.append((time.monotonic(), self._engine))
-        while _closed and _closed[0][0] < time.monotonic() - _LAST_ALARMS_S:
-            _closed.popleft()
 
 
 def make_alarm(engine: wasmtime.Engine) -> Alarm | None:
@@ -82,4 +75,7 @@ def make_alarm(engine: wasmtime.Engine) -> Alarm | None:
     library.timer_delete.argtypes = [ctypes.c_void_p]
     if library.timer_create(_MONOTONIC, ctypes.byref(event), ctypes.byref(timer)) != 0:
         return None
+    # timer_delete does not wait for a notification thread that has started, and that thread writes to the engine.
+    # This reference is never released, so the engine also outlives the interpreter's shutdown.
+    ctypes.pythonapi.Py_IncRef(ctypes.py_object(engine))
     return Alarm(library, timer, engine)
