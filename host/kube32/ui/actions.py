@@ -84,9 +84,9 @@ class Actions:
         except ApiError as error:
             return [error.message or str(error)]
         except OSError as error:
-            return [str(error) or "the cluster does not answer"]
+            return [str(error) or "the cluster is not responding"]
         if move is None:
-            return ["its move was deleted"]
+            return ["its Checkpoint was deleted"]
         if move["phase"] == "Completed":
             return []
         return list(move["reasons"]) or [str(move["message"])]

@@ -26,8 +26,8 @@ _HEADERS = {
     "X-Content-Type-Options": "nosniff",
 }
 _CLOSED = (
-    "This page is open to one browser only: the one that first opened the address that kube32-cli ui printed.\n"
-    "End kube32-cli ui with Ctrl-C and start it again for a new address.\n"
+    "Only the browser that first opened the URL printed by kube32-cli ui has access.\n"
+    "Restart kube32-cli ui to get a new URL.\n"
 )
 # A page and not a redirect: a browser that comes from another site's link would not send the new cookie after one.
 _WELCOME = """<!doctype html>
@@ -58,7 +58,7 @@ class Gate:
         if host not in self._hosts:
             return _refused(f"{host or 'no host'} is not the address of this page\n")
         if origin != f"http://{host}" and (origin is not None or request.method not in _SAFE):
-            return _refused("this page takes no requests from other pages\n")
+            return _refused("cross-origin requests are not allowed\n")
         known = _same(request.cookies.get(self._cookie, ""), self._session)
         invited = request.path == "/" and _same(request.query.get("token", ""), self._token)
         if invited and (known or not self._used):
@@ -66,7 +66,7 @@ class Gate:
         if not known:
             return _refused(_CLOSED)
         if request.path.startswith("/api/") and not _same(request.headers.get(KEY_HEADER, ""), self._key):
-            return _refused("open the address that kube32-cli ui printed, once more\n")
+            return _refused("reopen the URL printed by kube32-cli ui\n")
         return await handler(request)
 
     def _welcome(self) -> web.Response:

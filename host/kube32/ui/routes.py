@@ -100,7 +100,7 @@ def _told(handler: Handler) -> Handler:
             return web.Response(status=code, text=error.message or str(error))
         except OSError as error:
             return web.Response(
-                status=HTTPStatus.BAD_GATEWAY, text=str(error) or "the cluster does not answer"
+                status=HTTPStatus.BAD_GATEWAY, text=str(error) or "the cluster is not responding"
             )
 
     return answer

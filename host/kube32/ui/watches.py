@@ -91,5 +91,5 @@ class Watches:
         except ApiError as error:
             return f"{self._about['server']} answers: {error}"
         except OSError:
-            return f"{self._about['server']} does not answer"
+            return f"{self._about['server']} is not responding"
         return ""

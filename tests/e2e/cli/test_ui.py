@@ -16,6 +16,10 @@ from tests.patience import PATIENCE, PATIENCE_S
 
 COUNTER = "examples/counter/counter.wasm"
 ENTRY = "examples/entry/entry.wasm"
+OVERFLOWING = """[...document.querySelectorAll('article > header, .chip, .word, #pod')]
+    .filter((e) => e.scrollWidth > e.clientWidth + 1).map((e) => e.textContent)"""
+WRAPPED = """[...document.querySelectorAll('.chip span')]
+    .filter((e) => e.offsetHeight > 1.5 * parseFloat(getComputedStyle(e).lineHeight)).map((e) => e.textContent)"""
 
 
 @contextmanager
@@ -140,9 +144,9 @@ async def test_pods_and_nodes_in_the_browser(own_cluster: SimCluster, tmp_path: 
             assert await page.run("document.activeElement.innerText") == "entry"
 
             await page.click('[data-node="control-2"] .away')
-            await page.reads("#leave", "1 pod moves to other nodes")
+            await page.reads("#leave", "1 pod will be live-migrated")
             await page.click('#leave [value="empty"]')
-            await page.reads('[data-node="control-2"]', "control-2 can be switched off")
+            await page.reads('[data-node="control-2"]', "control-2 can be shut down")
             await page.reads('[data-node="control"] ul', "counter")
             assert own_cluster.get("node", "control-2")["spec"]["unschedulable"]
             await page.click('[data-node="control-2"] .back')
@@ -160,4 +164,25 @@ async def test_pods_and_nodes_in_the_browser(own_cluster: SimCluster, tmp_path: 
             assert page.errors == []
 
             own_cluster.processes["control"].stop()
-            await page.reads("#trouble", "does not answer")
+            await page.reads("#trouble", "is not responding")
+
+
+async def test_long_names_fit_the_window(own_cluster: SimCluster, tmp_path: Path) -> None:
+    namespace, name = "n" * 62, "p" * 62
+    own_cluster.control_plane("control")
+    node = tmp_path / "node.json"
+    node.write_text(json.dumps({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "w" * 52}}))
+    own_cluster.kubectl("create", "-f", str(node))
+    own_cluster.kubectl("create", "namespace", namespace)
+    own_cluster.kubectl("run", name, "--image=missing")
+    own_cluster.kubectl("create", "deployment", name[:45], "--image=missing", "-n", namespace)
+    with shown(own_cluster) as address:
+        async with browser(tmp_path / "profile") as page:
+            await page.open(address)
+            await page.until("document.querySelectorAll('li[data-look=bad] .word').length === 2")
+            await page.click(".chip")
+            for width in (390, 1280):
+                await page.size(width, 800)
+                assert await page.run("document.documentElement.scrollWidth") <= width
+                assert await page.run(OVERFLOWING) == []
+                assert await page.run(WRAPPED) == []

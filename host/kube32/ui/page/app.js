@@ -28,14 +28,14 @@ function draw() {
   write($("#cluster"), name);
   document.title = `${name} – Kube32`;
   write($("#who"), [user && `as ${user}`, namespace && `namespace ${namespace}`].filter(Boolean).join(", "));
-  drawLink(trouble ? "no answer" : "live", trouble && `${trouble}. This is what the cluster last said; the page goes on by itself.`);
+  drawLink(trouble ? "disconnected" : "live", trouble && `${trouble}. Showing the last known state while reconnecting.`);
 }
 
 // What is missing in an empty cluster, and the command that brings it.
 function drawHint() {
   const [pods, nodes] = [items("pod").length, items("node").length];
   const hint = nodes && !pods ? ["No pods yet. Start one:", "kube32-cli deploy FILE.wasm"]
-    : !nodes && !pods ? ["No nodes yet, or your user may not see them. Start one:", "kube32-sim --worker --kubeconfig worker.kubeconfig"] : null;
+    : !nodes && !pods ? ["No nodes yet, or you lack permission to list them. Start one:", "kube32-sim --worker --kubeconfig worker.kubeconfig"] : null;
   $("#hint").hidden = !hint || Boolean(cluster().trouble);
   if (hint) $("#hint").replaceChildren(el("p", {}, hint[0]), el("code", {}, hint[1]));
 }
@@ -55,8 +55,8 @@ follow(
     redraw();
   },
   (refusal) => {
-    const ended = "kube32-cli ui does not answer. If it has ended, start it again and open the new address.";
-    drawLink(refusal ? "closed" : "no answer", refusal || `${ended}${heard ? ` This is how it was at ${new Date(heard).toLocaleTimeString()}.` : ""}`);
+    const ended = "kube32-cli ui is not responding. If it has exited, restart it and open the new URL.";
+    drawLink(refusal ? "closed" : "disconnected", refusal || `${ended}${heard ? ` Last updated at ${new Date(heard).toLocaleTimeString()}.` : ""}`);
   },
 );
 dragPods($("#nodes"), () => cluster().may.move, (id, node) => dropPod(id, move(id, node), redraw));

@@ -55,12 +55,12 @@ function shownNodes(pods) {
 
 function newCard(node, leave, back) {
   const name = node.name;
-  return el("article", { "data-node": name, "aria-label": name ? `Node ${name}` : "Pods without a node" },
+  return el("article", { "data-node": name, "aria-label": name ? `Node ${name}` : "Unscheduled pods" },
     el("header", {},
-      el("h3", {}, name || "Waiting for a node"),
+      el("h3", {}, name || "Unscheduled"),
       el("span", { class: "badge" }),
-      el("button", { type: "button", class: "away", onclick: () => leave(name) }, "Take away…"),
-      el("button", { type: "button", class: "back", onclick: () => back(name) }, "Take back")),
+      el("button", { type: "button", class: "away", onclick: () => leave(name) }, "Drain…"),
+      el("button", { type: "button", class: "back", onclick: () => back(name) }, "Uncordon")),
     el("p", { class: "facts quiet" }),
     el("div", { class: "room", "aria-hidden": "true" }, el("i")),
     el("ul"),
@@ -73,7 +73,7 @@ function drawCard(card, node, pods) {
   const used = running.reduce((sum, pod) => sum + pod.memory, 0);
   const known = !node.unknown;
   card.dataset.look = known && !node.ready ? "bad" : node.cordoned ? "closed" : "good";
-  const badge = known && !node.ready ? "not ready" : node.cordoned ? "takes no pods" : node.roles?.join(", ") ?? "";
+  const badge = known && !node.ready ? "not ready" : node.cordoned ? "cordoned" : node.roles?.join(", ") ?? "";
   write($(".badge", card), badge);
   $(".away", card).hidden = !known || node.cordoned || !cluster().may.cordon;
   $(".back", card).hidden = !known || !node.cordoned || !cluster().may.cordon;
@@ -98,15 +98,15 @@ function drawLeaving(place, node, leaving) {
   place.replaceChildren();
   if (!leaving) return;
   const { moved, left, stay } = leaving;
-  if (left) place.append(el("p", {}, `Moving pods away: ${moved + stay.length} of ${moved + stay.length + left}`));
-  else if (!stay.length) place.append(el("p", {}, `${some(moved, "pod")} moved away. ${whatNow(node)}`));
+  if (left) place.append(el("p", {}, `Draining: ${moved + stay.length} of ${moved + stay.length + left}`));
+  else if (!stay.length) place.append(el("p", {}, `${some(moved, "pod")} migrated. ${whatNow(node)}`));
   for (const { pod, reasons } of stay) {
-    place.append(el("p", {}, el("b", {}, pod), " stays:"), el("ul", {}, ...reasons.map((r) => el("li", {}, r))));
+    place.append(el("p", {}, el("b", {}, pod), " was not migrated:"), el("ul", {}, ...reasons.map((r) => el("li", {}, r))));
   }
 }
 
 const whatNow = ({ name, roles }) =>
-  roles?.includes("control-plane") ? `${name} is the control plane: the cluster still needs it.` : `${name} can be switched off.`;
+  roles?.includes("control-plane") ? `${name} hosts the control plane and must keep running.` : `${name} can be shut down.`;
 
 function newChip(pod, choose) {
   const id = idOf(pod);
@@ -133,6 +133,7 @@ function drawChip(chip, pod) {
   write($(".name", chip), name);
   write($(".tail", chip), tail);
   write($(".word", chip), word);
+  chip.title = idOf(pod);
   return chip;
 }
 

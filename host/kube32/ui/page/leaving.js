@@ -14,16 +14,16 @@ export function askToLeave(node) {
   const stay = here.filter((pod) => pod.owner === "DaemonSet");
   const go = here.filter((pod) => pod.owner !== "DaemonSet");
   const names = (pods) => el("ul", { class: "names" }, ...pods.map((pod) => el("li", {}, pod.name)));
-  write($("h2", dialog), `Take ${node} away?`);
+  write($("h2", dialog), `Drain ${node}?`);
   $(".what", dialog).replaceChildren(
-    el("p", {}, "New pods no longer come to it."),
+    el("p", {}, "The node will be cordoned, so no new pods are scheduled on it."),
     ...(go.length ? [
-      el("p", {}, `${some(go.length, "pod moves", "pods move")} to other nodes, one after another, with their state, and no pod is ended. One that cannot move stays, and you see why.`),
+      el("p", {}, `${some(go.length, "pod")} will be live-migrated, one at a time. Pods that cannot migrate keep running here; none are deleted.`),
       names(go),
-    ] : [el("p", {}, "No pod has to move.")]),
-    ...(stay.length ? [el("p", {}, "These stay, since a DaemonSet runs one on every node:"), names(stay)] : []));
+    ] : [el("p", {}, "There are no pods to migrate.")]),
+    ...(stay.length ? [el("p", {}, "DaemonSet pods stay on the node:"), names(stay)] : []));
   $("[value=empty]", dialog).hidden = !go.length;
-  write($("[value=cordon]", dialog), go.length ? "Only keep new pods out" : "Keep new pods out");
+  write($("[value=cordon]", dialog), go.length ? "Cordon only" : "Cordon");
   dialog.returnValue = "";
   dialog.showModal();
 }
@@ -34,6 +34,6 @@ export async function onNode(node, verb) {
   try {
     await act(`/api/nodes/${path(node)}/${verb}`);
   } catch (error) {
-    notice(`${node} stays as it is`, [error.message]);
+    notice(`Could not update node ${node}`, [error.message]);
   }
 }

@@ -20,7 +20,7 @@ export async function move(id, to) {
     tell();
     return `${pod.namespace}/${name}`;
   } catch (error) {
-    notice(`${pod.name} stays where it is`, [error.message]);
+    notice(`Could not migrate ${pod.name}`, [error.message]);
     return null;
   }
 }
@@ -45,7 +45,7 @@ function drawRow(row, one) {
   row.dataset.look = one.phase === "Failed" ? "bad" : one.over ? "good" : "busy";
   const way = [one.from, one.to].filter(Boolean).join(" → ");
   const failed = one.phase === "Failed";
-  write($("span", row), failed ? `did not move${one.to && ` to ${one.to}`}` : one.over ? one.message : `${one.phase} ${way}`);
+  write($("span", row), failed ? `failed to migrate${one.to && ` to ${one.to}`}` : one.over ? one.message : `${one.phase} ${way}`);
   const reasons = failed ? reasonsOf(one) : [];
   const list = $("ul", row);
   if (list.children.length !== reasons.length) list.replaceChildren(...reasons.map((reason) => el("li", {}, reason)));
@@ -56,8 +56,8 @@ function drawRow(row, one) {
 function tell() {
   for (const one of items("move").filter((m) => m.over)) {
     const id = idOf(one);
-    if (ours.delete(id) && one.phase === "Failed") notice(`${one.pod} did not move`, reasonsOf(one));
-    if (!told.has(id) && told.size) announce(one.phase === "Failed" ? `${one.pod} did not move` : `${one.pod}: ${one.message}`);
+    if (ours.delete(id) && one.phase === "Failed") notice(`${one.pod} failed to migrate`, reasonsOf(one));
+    if (!told.has(id) && told.size) announce(one.phase === "Failed" ? `${one.pod} failed to migrate` : `${one.pod}: ${one.message}`);
     told.add(id);
   }
 }

@@ -34,11 +34,11 @@ export function drawPod() {
   $("form", panel).hidden = !pod || pod.ended || !cluster().may.move;
   panel.dataset.look = pod ? lookOf(pod)[0] : "ended";
   if (!pod) {
-    write($(".state", panel), "This pod is gone.");
+    write($(".state", panel), "This pod was deleted.");
     return;
   }
   const where = pod.node ? ` on ${pod.node}` : "";
-  write($(".state", panel), `${moveOf(pod) ? "Moving" : pod.state}${where}`);
+  write($(".state", panel), `${moveOf(pod) ? "Migrating" : pod.state}${where}`);
   write($(".message", panel), pod.message);
   $(".message", panel).hidden = !pod.message;
   drawFacts(pod);
@@ -48,7 +48,7 @@ export function drawPod() {
 
 function drawFacts(pod) {
   const facts = [["Image", pod.image], ["Memory", pod.memory ? bytes(pod.memory) : "no limit"],
-    ["Restarts", `${pod.restarts}`], ["Kept by", pod.owner || "nobody: once deleted, it is gone"]];
+    ["Restarts", `${pod.restarts}`], ["Controlled by", pod.owner || "none (bare pod)"]];
   const list = $("dl", panel);
   if (!list.children.length) list.append(...facts.flatMap(([name]) => [el("dt", {}, name), el("dd")]));
   facts.forEach(([, value], at) => write(list.children[2 * at + 1], value));
@@ -60,7 +60,7 @@ function drawTargets(pod) {
   const wanted = ["", ...names];
   if (wanted.join() === [...select.options].map((o) => o.value).join()) return;
   const value = select.value;
-  select.replaceChildren(...wanted.map((name) => el("option", { value: name }, name || "any node that fits")));
+  select.replaceChildren(...wanted.map((name) => el("option", { value: name }, name || "any eligible node")));
   select.value = wanted.includes(value) ? value : "";
 }
 
@@ -70,7 +70,7 @@ function drawOutcome() {
   const one = begun && item("move", begun);
   // Not `disabled`, which would take the focus away.
   $("form .main", panel).setAttribute("aria-disabled", busy());
-  write($(".outcome", panel), !one ? "" : !one.over ? "Moving…" : one.phase === "Failed" ? `It did not move: ${reasonsOf(one).join("; ")}` : one.message);
+  write($(".outcome", panel), !one ? "" : !one.over ? "Migrating…" : one.phase === "Failed" ? `Migration failed: ${reasonsOf(one).join("; ")}` : one.message);
 }
 
 // Shows the log as it grows. After a restart or a move it goes on with the next one.

@@ -28,7 +28,7 @@ export const byName = (a, b) => numbered.compare(a.name, b.name) || numbered.com
 // How a pod looks, and the word that says why it is not simply running.
 export function lookOf(pod) {
   const move = moveOf(pod);
-  if (move) return ["busy", { Saving: "saving", Moving: "moving" }[move.phase] ?? "to move"];
+  if (move) return ["busy", { Saving: "saving", Moving: "migrating" }[move.phase] ?? "migration pending"];
   if (pod.ended) return pod.state === "Completed" || pod.state === "Succeeded" ? ["ended", "done"] : ["bad", pod.state];
   if (pod.ready) return ["good", pod.state === "Running" ? "" : pod.state];
   if (pod.state === "Running") return ["busy", "not ready"];
