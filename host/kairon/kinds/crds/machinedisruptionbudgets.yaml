@@ -1,4 +1,3 @@
-# How many of some machines may be away at once when nodes are emptied.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: machinedisruptionbudgets.kairon.zyvor.dev}
@@ -19,6 +18,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
+          description: "Limits how many selected machines may be unavailable during an evacuation."
           required: [spec]
           properties:
             apiVersion: {type: string}
@@ -28,13 +28,13 @@ spec:
               type: object
               required: [selector]
               properties:
-                selector: {type: object, additionalProperties: {type: string}}
-                minAvailable: {type: string, pattern: "^[0-9]+%?$", description: "A number or a percentage. Give exactly one of the two."}
-                maxUnavailable: {type: string, pattern: "^[0-9]+%?$"}
+                selector: {type: object, additionalProperties: {type: string}, description: "Labels that select machines."}
+                minAvailable: {type: string, pattern: "^[0-9]+%?$", description: "Count or percentage that must stay available. Set either this or maxUnavailable."}
+                maxUnavailable: {type: string, pattern: "^[0-9]+%?$", description: "Count or percentage that may be unavailable."}
             status:
               type: object
               properties:
-                expectedMachines: {type: integer}
-                currentHealthy: {type: integer}
-                desiredHealthy: {type: integer}
-                disruptionsAllowed: {type: integer}
+                expectedMachines: {type: integer, description: "Machines covered by the budget."}
+                currentHealthy: {type: integer, description: "Machines currently available."}
+                desiredHealthy: {type: integer, description: "Machines that must stay available."}
+                disruptionsAllowed: {type: integer, description: "Further machines that may be disrupted now."}

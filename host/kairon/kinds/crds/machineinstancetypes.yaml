@@ -1,4 +1,3 @@
-# Resources under a name, which machines take when they are made.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: machineinstancetypes.kairon.zyvor.dev}
@@ -18,6 +17,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
+          description: "A named set of resources, applied to a Machine when it is created."
           required: [spec]
           properties:
             apiVersion: {type: string}
@@ -27,11 +27,11 @@ spec:
               type: object
               required: [cpu, memory]
               properties:
-                cpu: {type: string, minLength: 1}
-                memory: {type: string, minLength: 1}
-                maxCpu: {type: string}
-                maxMemory: {type: string}
-                hugepages: {type: boolean}
-                numaNode: {type: integer, minimum: 0}
-                cpuSet: {type: string}
-                cpuPinning: {type: boolean}
+                cpu: {type: string, minLength: 1, description: "Number of vCPUs; fractions are rounded up."}
+                memory: {type: string, minLength: 1, description: "Guest memory, such as 512Mi."}
+                maxCpu: {type: string, description: "Upper bound for CPU hotplug. Fixed at creation."}
+                maxMemory: {type: string, description: "Upper bound for memory hotplug. Fixed at creation."}
+                hugepages: {type: boolean, description: "Back guest memory with huge pages."}
+                numaNode: {type: integer, minimum: 0, description: "Host NUMA node for guest memory."}
+                cpuSet: {type: string, description: "Host cores to run on, such as 2-3,5."}
+                cpuPinning: {type: boolean, description: "Pin each vCPU to a dedicated core."}

@@ -1,4 +1,3 @@
-# The move of a machine to another node: cold (stopped, started there) or live (its memory is sent while it runs).
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: machinemigrations.kairon.zyvor.dev}
@@ -22,6 +21,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
+          description: "A live or cold migration of a machine to another node."
           required: [spec]
           properties:
             apiVersion: {type: string}
@@ -31,36 +31,36 @@ spec:
               type: object
               required: [machineName]
               properties:
-                machineName: {type: string, minLength: 1}
-                strategy: {type: string, default: auto, enum: [auto, live, cold]}
-                targetNode: {type: string, description: "The node to move to; without it, the best one."}
-                mode: {type: string, default: pre-copy, enum: [pre-copy, post-copy]}
-                bandwidthMbps: {type: integer, format: int64, minimum: 0, description: Megabits a second.}
-                maxDowntimeMs: {type: integer, format: int64, minimum: 0}
-                multifdChannels: {type: integer, minimum: 0, maximum: 255}
-                migrationNetwork: {type: string, description: "A network that the target's adapter has a name for."}
-                cancel: {type: boolean, description: Once true it stays so. It counts until the target has been asked to take over.}
+                machineName: {type: string, minLength: 1, description: "Name of a Machine in the same namespace."}
+                strategy: {type: string, default: auto, enum: [auto, live, cold], description: "auto uses live migration if both nodes support it."}
+                targetNode: {type: string, description: "Target node. If omitted, the controller chooses."}
+                mode: {type: string, default: pre-copy, enum: [pre-copy, post-copy], description: "Only pre-copy is supported."}
+                bandwidthMbps: {type: integer, format: int64, minimum: 0, description: "Bandwidth limit for the memory transfer, in Mbit/s."}
+                maxDowntimeMs: {type: integer, format: int64, minimum: 0, description: "Maximum downtime at switchover."}
+                multifdChannels: {type: integer, minimum: 0, maximum: 255, description: "Parallel connections for the memory transfer."}
+                migrationNetwork: {type: string, description: "Name of a network known to the target's migration adapter."}
+                cancel: {type: boolean, description: "Cancels the migration unless the commit has been requested. Cannot be unset."}
                 recovery:
                   type: object
-                  description: What a person decides about a migration that nobody can judge from afar.
+                  description: "An operator's decision for a migration in NeedsRecovery."
                   required: [action, acknowledgedDiagnosis, reason]
                   properties:
                     action: {type: string, enum: [ConfirmDestinationCommitted, ConfirmDestinationNotCommitted, ForceAbort]}
-                    acknowledgedDiagnosis: {type: string, enum: [DestinationCommitted, DestinationNotCommitted, Unknown]}
-                    reason: {type: string, minLength: 1}
+                    acknowledgedDiagnosis: {type: string, enum: [DestinationCommitted, DestinationNotCommitted, Unknown], description: "The diagnosis that the operator read in status.recovery."}
+                    reason: {type: string, minLength: 1, description: "Reason for the decision."}
             status:
               type: object
               properties:
-                phase: {type: string}
-                phaseSince: {type: string, format: date-time}
-                message: {type: string}
-                attempt: {type: integer, description: How often the migration has begun.}
+                phase: {type: string, description: "Current lifecycle phase."}
+                phaseSince: {type: string, format: date-time, description: "Time of the last phase change."}
+                message: {type: string, description: "Human-readable detail."}
+                attempt: {type: integer, description: "Number of attempts started."}
                 sourceNode: {type: string}
                 targetNode: {type: string}
-                targetCpuSet: {type: array, items: {type: integer, format: int64}}
-                effectiveStrategy: {type: string}
-                powerState: {type: string, description: What the machine was asked to be before a cold migration stopped it.}
-                runtimeID: {type: string}
+                targetCpuSet: {type: array, items: {type: integer, format: int64}, description: "Cores reserved on the target for a pinned machine."}
+                effectiveStrategy: {type: string, description: "The strategy chosen: live or cold."}
+                powerState: {type: string, description: "Power state to restore after a cold migration."}
+                runtimeID: {type: string, description: "ID of the machine in kairon-runtime."}
                 sessionID: {type: string}
                 transferID: {type: string}
                 transferPhase: {type: string}
@@ -69,10 +69,11 @@ spec:
                 ramRemaining: {type: integer, format: int64}
                 ramTotal: {type: integer, format: int64}
                 totalTimeMs: {type: integer, format: int64}
-                downtimeMs: {type: integer, format: int64}
-                dataPlaneEncrypted: {type: boolean}
+                downtimeMs: {type: integer, format: int64, description: "Time for which the guest was paused."}
+                dataPlaneEncrypted: {type: boolean, description: "Whether the transfer uses TLS."}
                 recovery:
                   type: object
+                  description: "What both nodes report in NeedsRecovery, and the decision that was applied."
                   properties:
                     diagnosis: {type: string}
                     sourceRuntimeStatus: {type: string}

@@ -1,4 +1,3 @@
-# How much the machines of a namespace may have together. What is unset has no limit.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: machinequotas.kairon.zyvor.dev}
@@ -18,6 +17,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
+          description: "Limits the total resources of the machines in a namespace. Unset fields are unlimited."
           required: [spec]
           properties:
             apiVersion: {type: string}
@@ -26,9 +26,9 @@ spec:
             spec:
               type: object
               properties:
-                maxMachines: {type: integer, minimum: 0}
-                maxTotalCpu: {type: string}
-                maxTotalMemory: {type: string}
+                maxMachines: {type: integer, minimum: 0, description: "Maximum number of machines."}
+                maxTotalCpu: {type: string, description: "Maximum total vCPUs."}
+                maxTotalMemory: {type: string, description: "Maximum total memory."}
             status:
               type: object
               properties:

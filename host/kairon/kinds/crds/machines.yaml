@@ -1,4 +1,3 @@
-# A virtual machine. What it asks for is in spec; where it runs and how it is, the controller and the node write.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: machines.kairon.zyvor.dev}
@@ -22,6 +21,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
+          description: "A virtual machine."
           required: [spec]
           properties:
             apiVersion: {type: string}
@@ -30,37 +30,37 @@ spec:
             spec:
               type: object
               properties:
-                nodeName: {type: string, description: "The node that runs the machine. The controller chooses it, and migrations change it."}
-                instanceTypeName: {type: string, description: "A MachineInstanceType that gives the resources, if there are none here."}
+                nodeName: {type: string, description: "Assigned node. Set by the controller and changed by migrations."}
+                instanceTypeName: {type: string, description: "MachineInstanceType that supplies the resources if none are set."}
                 image:
                   type: object
-                  description: The disk that the machine starts with. It is never written; the machine has an overlay of its own.
+                  description: "Read-only base image. The machine writes to a local overlay disk."
                   properties:
-                    path: {type: string, minLength: 1, description: A file below the node's folder of images.}
-                    digest: {type: string, pattern: "^sha256:[0-9a-f]{64}$", description: What the file must be.}
-                    catalogName: {type: string, minLength: 1, description: "The name of an image on the node, without its ending."}
+                    path: {type: string, minLength: 1, description: "Path relative to the node's image directory."}
+                    digest: {type: string, pattern: "^sha256:[0-9a-f]{64}$", description: "Expected digest of the image."}
+                    catalogName: {type: string, minLength: 1, description: "Name of an image on the node, without its extension."}
                     source:
                       type: object
                       properties:
-                        httpURL: {type: string, minLength: 1, description: "Where the node downloads it, once."}
+                        httpURL: {type: string, minLength: 1, description: "URL from which each node downloads and caches the image."}
                 resources:
                   type: object
                   properties:
-                    cpu: {type: string, minLength: 1, description: "Virtual CPUs; a fraction is rounded up."}
-                    memory: {type: string, minLength: 1}
-                    maxCpu: {type: string, description: "How many CPUs it may be given while it runs. Fixed at its creation."}
-                    maxMemory: {type: string, description: How much memory it may be given while it runs. Fixed at its creation.}
-                    hugepages: {type: boolean}
-                    numaNode: {type: integer, minimum: 0}
-                    cpuSet: {type: string, description: "Cores of the node to run on, such as 2-3,5."}
-                    cpuPinning: {type: boolean, default: false, description: Gives each virtual CPU a core that no other machine gets.}
+                    cpu: {type: string, minLength: 1, description: "Number of vCPUs; fractions are rounded up."}
+                    memory: {type: string, minLength: 1, description: "Guest memory, such as 512Mi."}
+                    maxCpu: {type: string, description: "Upper bound for CPU hotplug. Fixed at creation."}
+                    maxMemory: {type: string, description: "Upper bound for memory hotplug. Fixed at creation."}
+                    hugepages: {type: boolean, description: "Back guest memory with huge pages."}
+                    numaNode: {type: integer, minimum: 0, description: "Host NUMA node for guest memory."}
+                    cpuSet: {type: string, description: "Host cores to run on, such as 2-3,5."}
+                    cpuPinning: {type: boolean, default: false, description: "Pin each vCPU to a dedicated core."}
                     allocatedCpuSet:
                       type: array
-                      description: "The cores that the machine has for itself. The controller writes them."
+                      description: "Dedicated cores assigned by the controller."
                       items: {type: integer, format: int64, minimum: 0}
                     limits:
                       type: object
-                      description: What the node lets the machine use. Can be changed while it runs.
+                      description: "cgroup limits. Can be changed while the machine runs."
                       properties:
                         cpuQuotaPercent: {type: integer, minimum: 1}
                         memoryMaxBytes: {type: integer, format: int64, minimum: 1}
@@ -70,27 +70,27 @@ spec:
                   type: object
                   default: {}
                   properties:
-                    backend: {type: string, default: auto, enum: [auto, qemu, cloud-hypervisor, firecracker, flux-vm]}
-                    kernel: {type: string, description: A kernel below the node's folder of images.}
+                    backend: {type: string, default: auto, enum: [auto, qemu, cloud-hypervisor, firecracker, flux-vm], description: "Hypervisor. Only auto and qemu are supported."}
+                    kernel: {type: string, description: "Kernel for direct boot, relative to the node's image directory."}
                 network:
                   type: object
                   default: {}
                   properties:
-                    mode: {type: string, default: user, enum: [user, tap, macvtap]}
-                    netns: {type: boolean, default: false}
-                    staticNetwork: {type: boolean, default: false}
-                    dataplaneRequired: {type: boolean, default: false}
-                    dataplaneMode: {type: string, enum: [legacy, ebpf, cilium]}
-                    ciliumAttach: {type: boolean}
-                    bridge: {type: string}
-                    parent: {type: string}
-                    mac: {type: string, pattern: "^([0-9A-Fa-f]{2}:){5}[0-9A-Fa-f]{2}$"}
-                    tapName: {type: string}
-                    podUID: {type: string}
-                    macvtapMode: {type: string, enum: [bridge, vepa, private, passthru]}
+                    mode: {type: string, default: user, enum: [user, tap, macvtap], description: "Only user is supported."}
+                    netns: {type: boolean, default: false, description: "Not supported: a machine that sets it is not started."}
+                    staticNetwork: {type: boolean, default: false, description: "Accepted for compatibility with upstream Kairon; has no effect."}
+                    dataplaneRequired: {type: boolean, default: false, description: "Not supported: a machine that sets it is not started."}
+                    dataplaneMode: {type: string, enum: [legacy, ebpf, cilium], description: "Accepted for compatibility with upstream Kairon; has no effect."}
+                    ciliumAttach: {type: boolean, description: "Not supported: a machine that sets it is not started."}
+                    bridge: {type: string, description: "Not supported: a machine that sets it is not started."}
+                    parent: {type: string, description: "Not supported: a machine that sets it is not started."}
+                    mac: {type: string, pattern: "^([0-9A-Fa-f]{2}:){5}[0-9A-Fa-f]{2}$", description: "MAC address of the guest."}
+                    tapName: {type: string, description: "Not supported: a machine that sets it is not started."}
+                    podUID: {type: string, description: "Accepted for compatibility with upstream Kairon; has no effect."}
+                    macvtapMode: {type: string, enum: [bridge, vepa, private, passthru], description: "Accepted for compatibility with upstream Kairon; has no effect."}
                     forwards:
                       type: array
-                      description: Ports of the node that lead to ports of the guest. Fixed at its creation.
+                      description: "Node ports forwarded to the guest. Fixed at creation."
                       items:
                         type: object
                         required: [hostPort, guestPort]
@@ -100,7 +100,7 @@ spec:
                           protocol: {type: string, default: tcp, enum: [tcp, udp]}
                 cloudInit:
                   type: object
-                  description: What the guest does when it starts for the first time. Fixed at its creation.
+                  description: "cloud-init configuration for the first boot. Fixed at creation."
                   properties:
                     hostname: {type: string}
                     user: {type: string}
@@ -120,14 +120,15 @@ spec:
                   type: string
                   default: Running
                   enum: [Running, Stopped, Paused, Halted]
-                  description: "Stopped deletes the machine's own disk, Halted keeps it. What must last belongs onto a volume."
-                tenant: {type: string}
-                ttlSeconds: {type: integer, format: int64, minimum: 0, description: "The machine is deleted so long after it was made; 0: never."}
+                  description: "Stopped deletes the local disk; Halted keeps it. Put persistent data on a PVC."
+                tenant: {type: string, description: "Opaque label passed to the runtime."}
+                ttlSeconds: {type: integer, format: int64, minimum: 0, description: "Delete the machine this long after its creation; 0 disables it."}
                 placement:
                   type: object
+                  description: "Scheduling constraints."
                   properties:
                     architecture: {type: string}
-                    nodeSelector: {type: object, additionalProperties: {type: string}}
+                    nodeSelector: {type: object, additionalProperties: {type: string}, description: "Labels that the node must have."}
                     tolerations:
                       type: array
                       items:
@@ -143,8 +144,8 @@ spec:
                         type: object
                         required: [labelSelector, topologyKey]
                         properties:
-                          labelSelector: {type: object, additionalProperties: {type: string}}
-                          topologyKey: {type: string, minLength: 1}
+                          labelSelector: {type: object, additionalProperties: {type: string}, description: "Labels that select machines."}
+                          topologyKey: {type: string, minLength: 1, description: "Node label that defines the topology domain."}
                     antiAffinity: *terms
                     preferredAffinity: &preferred
                       type: array
@@ -152,8 +153,8 @@ spec:
                         type: object
                         required: [labelSelector, topologyKey, weight]
                         properties:
-                          labelSelector: {type: object, additionalProperties: {type: string}}
-                          topologyKey: {type: string, minLength: 1}
+                          labelSelector: {type: object, additionalProperties: {type: string}, description: "Labels that select machines."}
+                          topologyKey: {type: string, minLength: 1, description: "Node label that defines the topology domain."}
                           weight: {type: integer, format: int32}
                     preferredAntiAffinity: *preferred
                     topologySpreadConstraints:
@@ -162,18 +163,18 @@ spec:
                         type: object
                         required: [topologyKey, labelSelector]
                         properties:
-                          topologyKey: {type: string, minLength: 1}
-                          labelSelector: {type: object, additionalProperties: {type: string}}
+                          topologyKey: {type: string, minLength: 1, description: "Node label that defines the topology domain."}
+                          labelSelector: {type: object, additionalProperties: {type: string}, description: "Labels that select machines."}
                           maxSkew: {type: integer, format: int32, minimum: 0}
                           whenUnsatisfiable: {type: string, default: ScheduleAnyway, enum: [DoNotSchedule, ScheduleAnyway]}
                 security:
                   type: object
                   properties:
-                    secureBoot: {type: boolean}
-                    tpm: {type: boolean}
+                    secureBoot: {type: boolean, description: "Not supported: a machine that sets it is not started."}
+                    tpm: {type: boolean, description: "Not supported: a machine that sets it is not started."}
                 volumes:
                   type: array
-                  description: PersistentVolumeClaims of the same namespace. The machine starts from the first one.
+                  description: "PVCs in the same namespace. Without an image, the first is the boot disk."
                   items:
                     type: object
                     required: [name, claimName]
@@ -182,7 +183,7 @@ spec:
                       claimName: {type: string, minLength: 1}
                 deviceClaims:
                   type: array
-                  description: ResourceClaims of the same namespace, whose PCI devices the machine gets.
+                  description: "ResourceClaims in the same namespace whose PCI devices are passed through."
                   items:
                     type: object
                     required: [name]
@@ -190,15 +191,16 @@ spec:
                 guestAgent:
                   type: object
                   properties:
-                    enabled: {type: boolean, default: false, description: "qemu-guest-agent runs in the guest: for exec, and for consistent snapshots."}
-                    console: {type: boolean, default: false}
+                    enabled: {type: boolean, default: false, description: "The guest runs qemu-guest-agent, which exec and quiesced snapshots require."}
+                    console: {type: boolean, default: false, description: "Not supported: a machine that sets it is not started."}
                 sandbox:
                   type: object
                   properties:
-                    templateName: {type: string}
-                    httpProxyPorts: {type: array, items: {type: integer, minimum: 1, maximum: 65535}}
+                    templateName: {type: string, description: "Not supported: a machine that sets it is not started."}
+                    httpProxyPorts: {type: array, items: {type: integer, minimum: 1, maximum: 65535}, description: "Not supported: a machine that sets it is not started."}
                 serviceFabric:
                   type: object
+                  description: "Accepted for compatibility with upstream Kairon; has no effect."
                   properties:
                     services:
                       type: array
@@ -212,15 +214,15 @@ spec:
             status:
               type: object
               properties:
-                phase: {type: string}
-                nodeName: {type: string}
-                runtimeID: {type: string}
-                ownDisk: {type: boolean, description: "A disk of the machine's own, made from its image, is on its node."}
-                claims: {type: array, items: {type: string}, description: The claims whose disks it has since it was made.}
+                phase: {type: string, description: "Current lifecycle phase."}
+                nodeName: {type: string, description: "Node that last ran the machine."}
+                runtimeID: {type: string, description: "ID of the machine in kairon-runtime."}
+                ownDisk: {type: boolean, description: "Whether the machine has a local overlay disk on its node."}
+                claims: {type: array, items: {type: string}, description: "PVCs attached when the machine was created."}
                 guestIP: {type: string}
                 guestIPs: {type: array, items: {type: string}}
                 observedGeneration: {type: integer, format: int64}
-                message: {type: string}
+                message: {type: string, description: "Human-readable detail."}
                 appliedVCPUs: {type: integer, format: int64}
                 appliedMemoryMiB: {type: integer, format: int64}
                 appliedResourceLimits:
@@ -232,15 +234,16 @@ spec:
                     pidsMax: {type: integer, format: int64}
                 resourceUsage:
                   type: object
+                  description: "Defined for compatibility with upstream Kairon; never set."
                   properties:
                     cpuPercent: {type: number}
                     memoryBytes: {type: integer, format: int64}
                     diskReadBytes: {type: integer, format: int64}
                     diskWriteBytes: {type: integer, format: int64}
-                volumeStagingPath: {type: string}
-                volumePublishPath: {type: string}
-                volumeHandle: {type: string}
-                volumeDriver: {type: string}
+                volumeStagingPath: {type: string, description: "Defined for compatibility with upstream Kairon; never set."}
+                volumePublishPath: {type: string, description: "Defined for compatibility with upstream Kairon; never set."}
+                volumeHandle: {type: string, description: "Defined for compatibility with upstream Kairon; never set."}
+                volumeDriver: {type: string, description: "Defined for compatibility with upstream Kairon; never set."}
                 conditions:
                   type: array
                   items:
@@ -253,4 +256,4 @@ spec:
                       message: {type: string}
                       lastTransitionTime: {type: string, format: date-time}
                       observedGeneration: {type: integer, format: int64}
-                network: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                network: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "Defined for compatibility with upstream Kairon; never set."}

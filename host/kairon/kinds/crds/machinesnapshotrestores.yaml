@@ -1,4 +1,3 @@
-# A new claim with what a snapshot holds. It never makes a machine.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: machinesnapshotrestores.kairon.zyvor.dev}
@@ -19,6 +18,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
+          description: "Creates a PVC from a MachineSnapshot. It does not create a machine."
           required: [spec]
           properties:
             apiVersion: {type: string}
@@ -28,15 +28,15 @@ spec:
               type: object
               required: [snapshotName, targetClaimName]
               properties:
-                snapshotName: {type: string, minLength: 1}
-                targetClaimName: {type: string, minLength: 1}
-                volumeName: {type: string, description: Which of the snapshot's volumes; needed if there are several.}
-                storageClassName: {type: string}
-                storageSize: {type: string}
+                snapshotName: {type: string, minLength: 1, description: "MachineSnapshot to restore."}
+                targetClaimName: {type: string, minLength: 1, description: "Name of the PVC to create."}
+                volumeName: {type: string, description: "Volume to restore; required if the snapshot has several."}
+                storageClassName: {type: string, description: "StorageClass of the new PVC."}
+                storageSize: {type: string, description: "Size of the new PVC. Defaults to the snapshot's restoreSize."}
             status:
               type: object
               properties:
-                phase: {type: string}
-                phaseSince: {type: string, format: date-time}
-                message: {type: string}
+                phase: {type: string, description: "Current lifecycle phase."}
+                phaseSince: {type: string, format: date-time, description: "Time of the last phase change."}
+                message: {type: string, description: "Human-readable detail."}
                 restoredClaimName: {type: string}

@@ -1,4 +1,3 @@
-# What a machine's volumes held at one moment: a VolumeSnapshot of each.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: machinesnapshots.kairon.zyvor.dev}
@@ -19,6 +18,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
+          description: "A point-in-time VolumeSnapshot of each of a machine's PVCs."
           required: [spec]
           properties:
             apiVersion: {type: string}
@@ -28,16 +28,16 @@ spec:
               type: object
               required: [machineName]
               properties:
-                machineName: {type: string, minLength: 1}
-                volumeSnapshotClassName: {type: string}
+                machineName: {type: string, minLength: 1, description: "Name of a Machine in the same namespace."}
+                volumeSnapshotClassName: {type: string, description: "Class of the VolumeSnapshots."}
             status:
               type: object
               properties:
-                phase: {type: string}
-                phaseSince: {type: string, format: date-time}
-                message: {type: string}
+                phase: {type: string, description: "Current lifecycle phase."}
+                phaseSince: {type: string, format: date-time, description: "Time of the last phase change."}
+                message: {type: string, description: "Human-readable detail."}
                 readyToUse: {type: boolean}
-                quiesced: {type: boolean, description: Whether the guest had frozen its file systems.}
+                quiesced: {type: boolean, description: "Whether the guest's file systems stayed frozen for the whole snapshot."}
                 volumeSnapshots:
                   type: array
                   items:

@@ -1,4 +1,3 @@
-# Bandwidth and number of the migrations of some machines.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: migrationpolicies.kairon.zyvor.dev}
@@ -18,6 +17,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
+          description: "Limits the bandwidth and concurrency of migrations of the selected machines."
           required: [spec]
           properties:
             apiVersion: {type: string}
@@ -27,6 +27,6 @@ spec:
               type: object
               required: [selector]
               properties:
-                selector: {type: object, additionalProperties: {type: string}}
-                bandwidthMbps: {type: integer, format: int64, minimum: 0}
-                maxConcurrent: {type: integer, minimum: 0}
+                selector: {type: object, additionalProperties: {type: string}, description: "Labels that select machines."}
+                bandwidthMbps: {type: integer, format: int64, minimum: 0, description: "Bandwidth limit for the memory transfer, in Mbit/s."}
+                maxConcurrent: {type: integer, minimum: 0, description: "Maximum concurrent migrations of the selected machines."}
