@@ -23,6 +23,7 @@ from zipfile import ZipFile
 
 import orjson
 
+from kube32 import caches
 from kube32_build.build import BuildError, install, run
 
 SUITE = "bookworm"
@@ -181,6 +182,7 @@ def _compile(root: Path, epoch: int) -> None:
         "-S",
     ]
     packages = root / _PACKAGES_AT
+    (packages / "kube32" / caches.PRECOMPILED).touch()
     environment = {
         "PYTHONHOME": str(root / "usr"),
         "PYTHONPATH": str(packages),

@@ -12,6 +12,7 @@ from types import CodeType
 from typing import Any
 
 import kube32
+from kube32 import caches
 
 _ALLOCATIONS = 20_000
 _FILE = "generated"
@@ -29,10 +30,10 @@ def quick_classes() -> Iterator[None]:
     """While it lasts, dataclasses are made in a fifth of the time.
 
     Python writes the methods of each as a text, and compiles it at each start. Here what it was compiled to is kept in
-    __pycache__, as that of modules is. It is found by the text itself, so that it is never out of date; where nothing
+    a cache, as that of modules is. It is found by the text itself, so that it is never out of date; where nothing
     is kept, or can be, Python compiles as always.
     """
-    kept = Path(kube32.__file__).parent / "__pycache__" / f"{_FILE}.{sys.implementation.cache_tag}"
+    kept = caches.startup_dir(Path(kube32.__file__).parent) / f"{_FILE}.{sys.implementation.cache_tag}"
     known: dict[str, CodeType] = {}
     with suppress(OSError, ValueError, EOFError, TypeError):
         version, found = marshal.loads(kept.read_bytes())
@@ -59,7 +60,7 @@ def quick_classes() -> Iterator[None]:
 def _keep(file: Path, content: bytes) -> None:
     draft = file.with_name(f"{file.name}.{os.getpid()}")
     with suppress(OSError):
-        file.parent.mkdir(exist_ok=True)
+        file.parent.mkdir(parents=True, exist_ok=True)
         draft.write_bytes(content)
         draft.replace(file)
 

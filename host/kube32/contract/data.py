@@ -1,6 +1,6 @@
 """Reads the contract's YAML files, each once.
 
-Parsing them takes longer than most commands need for their work. So what was parsed is kept in __pycache__, as Python
+Parsing them takes longer than most commands need for their work. So what was parsed is cached, as Python
 keeps its own modules, and by the same rule: it counts while the file has the same time and size.
 """
 
@@ -12,6 +12,8 @@ from functools import cache
 from importlib.resources import files
 from pathlib import Path
 from typing import Any
+
+from kube32 import caches
 
 
 @cache
@@ -25,7 +27,7 @@ def load_file(source: Path) -> Any:
     """The parsed content of a file."""
     status = source.stat()
     state = (status.st_mtime_ns, status.st_size)
-    kept = source.parent / "__pycache__" / f"{source.name}.{sys.implementation.cache_tag}"
+    kept = caches.startup_dir(source.parent) / f"{source.name}.{sys.implementation.cache_tag}"
     # Whatever is wrong with the kept content, the file itself is there.
     with suppress(OSError, ValueError, EOFError, TypeError):
         before, content = marshal.loads(kept.read_bytes())
@@ -34,7 +36,7 @@ def load_file(source: Path) -> Any:
     content = _parse(source.read_text(encoding="utf-8"))
     if not sys.dont_write_bytecode:
         with suppress(OSError, ValueError):
-            kept.parent.mkdir(exist_ok=True)
+            kept.parent.mkdir(parents=True, exist_ok=True)
             draft = kept.with_name(f"{kept.name}.{os.getpid()}")
             draft.write_bytes(marshal.dumps((state, content)))
             draft.replace(kept)
