@@ -8,9 +8,9 @@ import hashlib
 import json
 import shutil
 from collections.abc import Iterator
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 
-from kube32 import __version__
+from kube32 import __version__, caches
 from kube32.contract import paths
 from kube32_build import firmware, partitions
 from kube32_build.boards import Board
@@ -18,7 +18,7 @@ from kube32_build.build import BuildError
 from kube32_build.templating import environment
 
 SOURCES = paths.FIRMWARE
-COMPONENT = Path("components", "kube32")
+COMPONENT = PurePosixPath("components", "kube32")
 # What was rendered, with its digests: says whose folder it is, what is stale, and what somebody has changed.
 RECORD = "kube32-project.json"
 CHANGED = "changed-by-you"
@@ -71,7 +71,7 @@ def default_folder(board: Board) -> Path:
 
 def render_folder(board: Board) -> Path:
     """Where `render board` writes by default. The user wants to open the project, so that is never the cache."""
-    in_cache = paths.INSTALLED and paths.build_dir() == paths.cache_dir()
+    in_cache = paths.INSTALLED and paths.build_dir() == caches.user_dir()
     return (Path.cwd() / "build" if in_cache else paths.build_dir()) / "firmware" / board.id
 
 
@@ -86,6 +86,9 @@ def files(board: Board, with_sources: bool = True) -> dict[str, bytes]:
     found = {name: jinja.get_template(f"project/{name}.j2").render(**facts).encode() for name in TEMPLATES}
     found["partitions.csv"] = partitions.FILE.read_bytes()
     found[f"{COMPONENT}/flags.cmake"] = (SOURCES / "flags.cmake").read_bytes()
+    # PlatformIO runs CMake again when the top file changes, but does not watch a component's files.
+    component = _digest(found[f"{COMPONENT}/CMakeLists.txt"] + found[f"{COMPONENT}/flags.cmake"])
+    found["CMakeLists.txt"] += f"# Digest of the component's CMake files: {component}\n".encode()
     for name, text in firmware.render(board).items():
         if name == firmware.OF_THIS_MACHINE:
             continue
@@ -119,6 +122,11 @@ def write(board: Board, folder: Path, link: bool = False) -> list[str]:
             _link(folder / COMPONENT / name, SOURCES / name)
     _put_record(folder, board, {name: _digest(content) for name, content in wanted.items()})
     return notes
+
+
+def last_change(folder: Path) -> float:
+    """The modification time of the newest rendered file. Raises BuildError, OSError."""
+    return max((folder / name).stat().st_mtime for name in _record(folder))
 
 
 def _facts(board: Board) -> dict[str, object]:
@@ -172,7 +180,10 @@ def _record(folder: Path) -> dict[str, str]:
     """The files that were rendered there before, with their digests. Raises BuildError if the folder is not ours."""
     try:
         found = json.loads((folder / RECORD).read_text(encoding="utf-8"))["files"]
-        if isinstance(found, dict):
+        # Listed files are moved or deleted, so none may lie outside the project.
+        if isinstance(found, dict) and not any(
+            Path(name).anchor or ".." in Path(name).parts for name in found
+        ):
             return found
     except FileNotFoundError:
         if not folder.exists() or not any(folder.iterdir()):
