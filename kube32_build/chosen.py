@@ -17,6 +17,17 @@ def own_folder(context: click.Context | None) -> Path | None:
     return named or user_folder()
 
 
+def known() -> list[boards.Board]:
+    """All boards of the running command. A file with a mistake is skipped with a note."""
+    own, found = own_folder(click.get_current_context()), []
+    for name in boards.names(own):
+        try:
+            found.append(boards.board(name, own))
+        except boards.BoardError as error:
+            click.echo(f"kube32-build: skipped {error}", err=True)
+    return found
+
+
 class BoardName(click.ParamType[boards.Board]):
     """A board by its name."""
 

@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from kube32 import __version__
+from kube32.formats import firmware_image
 from kube32_build import partitions, project
 from kube32_build.boards import Board
 from kube32_build.build import BuildError
@@ -34,10 +35,20 @@ def default_folder(board: Board) -> Path:
     return project.default_folder(board) / "image"
 
 
+def built_programs(board: Board, place: Path) -> list[Path]:
+    """The app images that ESP-IDF and PlatformIO have built in a project."""
+    programs = [place / "build" / "kube32.bin", place / ".pio" / "build" / board.id / "firmware.bin"]
+    return [program for program in programs if program.is_file()]
+
+
+def elf_file(built: Path) -> Path | None:
+    """The ELF file in a build folder of ESP-IDF or PlatformIO."""
+    return next((built / name for name in ("kube32.elf", "firmware.elf") if (built / name).is_file()), None)
+
+
 def build_folder(board: Board, place: Path) -> Path:
     """Where the tool that built a project last has left its files. Raises BuildError if nothing is built."""
-    programs = [place / "build" / "kube32.bin", place / ".pio" / "build" / board.id / "firmware.bin"]
-    built = [program for program in programs if program.is_file()]
+    built = built_programs(board, place)
     if not built:
         raise BuildError(f"nothing is built in {place}; use kube32-build build {board.id}")
     return max(built, key=lambda program: program.stat().st_mtime).parent
@@ -50,7 +61,7 @@ def make(board: Board, built: Path, folder: Path, whole_flash: bool = False) -> 
         contents = {part: part.read() for part in found}
     except PartsError as error:
         raise BuildError(str(error)) from None
-    _check(board, contents)
+    check(board, contents)
     if folder.exists() and any(folder.iterdir()) and not (folder / FLASH_JSON).is_file():
         raise BuildError(
             f"{folder} is not empty, and has no images of kube32-build: name another folder with -o"
@@ -88,22 +99,32 @@ def _of_platformio(board: Board, built: Path) -> list[Part]:
         raise BuildError(f"{error.filename}: cannot be read: {error.strerror}") from None
 
 
-def _check(board: Board, contents: dict[Part, bytes]) -> None:
+def check(board: Board, contents: dict[Part, bytes]) -> None:
     """Raises BuildError if the parts are not a firmware for this board."""
     table = next((content for part, content in contents.items() if part.offset == partitions.TABLE_AT), b"")
     slots = {one.offset: one for one in partitions.from_binary(table) if one.type == 0}
     if not slots:
         raise BuildError(f"there is no partition table for {partitions.TABLE_AT:#x}")
     programs = {part: content for part, content in contents.items() if part.offset in slots}
+    if (end := max(part.offset + len(content) for part, content in contents.items())) > board.flash_bytes:
+        raise BuildError(f"the parts end at {end:#x}, beyond the flash of {board.id}")
     if not programs:
         raise BuildError("there is no program for any of the partitions")
     for part, content in contents.items():
-        if part not in programs and part.offset != BOOTLOADER_AT[board.chip]:
+        if part not in programs and part.offset >= partitions.TABLE_AT:
             continue
         if len(content) <= _CHIP_AT or content[0] != _MAGIC:
             raise BuildError(f"{part.path} is no program for a chip of Espressif")
         if (chip := _CHIPS.get(content[_CHIP_AT], f"chip {content[_CHIP_AT]}")) != board.chip:
             raise BuildError(f"{part.path} is for {chip}, and {board.id} has {board.chip}")
+        if part not in programs and part.offset != BOOTLOADER_AT[chip]:
+            raise BuildError(
+                f"{part.path} is listed at {part.offset:#x}, and an {chip} boots from {BOOTLOADER_AT[chip]:#x}"
+            )
+        if problem := firmware_image.damage(content):
+            raise BuildError(f"{part.path} {problem}")
+        if (kind := firmware_image.kind_of(content)) not in ("", board.firmware_kind):
+            raise BuildError(f"{part.path} was built for {kind}, and {board.id} needs {board.firmware_kind}")
         if part in programs and (more := len(content) - slots[part.offset].size) > 0:
             slot = slots[part.offset]
             raise BuildError(

@@ -9,10 +9,12 @@ from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
-from kube32_build.causes import cause_of
+from kube32.formats.firmware_image import MAX_BYTES
+from kube32.formats.text_files import TextError, read_bounded, read_text
 
 FLASH_ARGS, FLASH_JSON = "flash_args", "flash.json"
-_LINE = re.compile(r"(0x[0-9a-fA-F]+|[0-9]+)\s+(\S.*)")
+_LISTING_BYTES = 1 << 16
+_LINE = re.compile(r"(0x[0-9a-fA-F]{1,16}|0{1,16}|[1-9][0-9]{0,15})\s+(\S.*)")
 
 
 class PartsError(Exception):
@@ -55,6 +57,12 @@ def parts(folder: Path) -> list[Part]:
     return found
 
 
+def listed_board(folder: Path) -> str:
+    """The board that flash.json names, in a folder that `parts` accepts; "" if there is none."""
+    file = folder / FLASH_JSON
+    return str(json.loads(_text(file)).get("board", "")) if file.is_file() else ""
+
+
 def _from_arguments(file: Path) -> Iterator[Part]:
     """Lines of offset and file. The first line has esptool's options."""
     for number, line in enumerate(_text(file).splitlines(), 1):
@@ -70,7 +78,7 @@ def _from_json(file: Path) -> Iterator[Part]:
     try:
         listed = json.loads(_text(file))["parts"]
         entries = [(str(one["path"]), _number(one["offset"]), str(one.get("sha256", ""))) for one in listed]
-    except (ValueError, KeyError, TypeError, AttributeError):
+    except (ValueError, KeyError, TypeError, AttributeError, OverflowError, RecursionError):
         raise PartsError(f"{file}: a list of parts with path and offset is wanted") from None
     for path, offset, digest in entries:
         yield _part(file, path, offset, digest)
@@ -81,6 +89,8 @@ def _number(value: Any) -> int:
 
 
 def _part(file: Path, path: str, offset: int, wanted: str) -> Part:
+    if offset < 0 or not path.isprintable():
+        raise PartsError(f"{file}: {path!r} at {offset:#x} is not a valid file name and offset")
     place = file.parent / path
     digest = hashlib.sha256(_read(place)).hexdigest()
     if wanted and wanted.lower() != digest:
@@ -90,13 +100,17 @@ def _part(file: Path, path: str, offset: int, wanted: str) -> Part:
 
 def _read(path: Path) -> bytes:
     try:
-        return path.read_bytes()
+        return read_bounded(path, MAX_BYTES)
+    except TextError as error:
+        raise PartsError(f"{path}: {error}") from None
     except OSError as error:
         raise PartsError(f"{path}: cannot be read: {error.strerror}") from None
 
 
 def _text(file: Path) -> str:
     try:
-        return file.read_text(encoding="utf-8")
-    except (OSError, UnicodeDecodeError) as error:
-        raise PartsError(f"{file}: cannot be read: {cause_of(error)}") from None
+        return read_text(file, _LISTING_BYTES)
+    except TextError as error:
+        raise PartsError(f"{file}: {error}") from None
+    except OSError as error:
+        raise PartsError(f"{file}: cannot be read: {error.strerror}") from None

@@ -9,7 +9,7 @@ from kube32.cli.cluster import Cluster, Target, run_in_cluster
 from kube32.cli.errors import CliError
 from kube32.cli.firmware import Standing, image_of, standings, update, why_not, without_firmware
 from kube32.contract import paths
-from kube32_build import boards, chosen, images, project
+from kube32_build import boards, chosen, failing, images, project
 from kube32_build.boards import Board
 
 _PATH = click.Path(path_type=Path)
@@ -42,10 +42,14 @@ def update_node(
     back by itself. For all nodes of a cluster: kube32-cli firmware rollout.
     """
     known = _known(context)
+    try:
+        given = image_of(file) if file else None
+    except CliError as error:
+        raise failing.failed(str(error)) from None
 
     async def verb(cluster: Cluster) -> int:
         node = meant(name, await standings(cluster), known)
-        image = image_of(file or _built(node, known, name))
+        image = given or image_of(_built(node, known, name))
         if node.sha256 == image.sha256 and not node.is_on_trial:
             print(f"{node.node}: runs this {image.version} already")
             return 0

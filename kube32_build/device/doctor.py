@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from importlib import metadata
 from pathlib import Path
 
+from kube32_build import esp
+
 _ESPTOOL = (5, 7)
 # Programs that open serial ports by themselves, and disturb whoever writes a board.
 _MEDDLERS = {
@@ -83,9 +85,9 @@ def _ports() -> Iterator[Finding]:
 
 
 def _builder() -> Finding:
-    for program, name in (("pio", "PlatformIO"), ("idf.py", "ESP-IDF")):
-        if shutil.which(program):
-            return Finding(name, str(shutil.which(program)))
+    for program, name in ((esp.platformio(), "PlatformIO"), (shutil.which("idf.py"), "ESP-IDF")):
+        if program:
+            return Finding(name, program)
     if os.environ.get("IDF_PATH"):
         return Finding("ESP-IDF", os.environ["IDF_PATH"])
     return Finding(

@@ -1,11 +1,15 @@
 """A firmware as it is written to a board: its parts, checked against the partitions that they bring."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from kube32_build import images
+from kube32_build.boards import Board
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.partitions import TABLE_AT, Partition, from_binary
-from kube32_build.parts import Part, PartsError, parts
+from kube32_build.parts import Part, PartsError, listed_board, parts
+from kube32_build.steps import BuildError
 
 _OTA_DATA = (1, 0x00)
 
@@ -61,6 +65,22 @@ def read(folder: Path) -> Firmware:
         if fault := _fault(part, len(data), partitions):
             raise DeviceError(f"{part.path}: {fault}", Exit.INPUT)
     return Firmware(found, partitions)
+
+
+def read_for(board: Board, folder: Path, known: Sequence[Board]) -> Firmware:
+    """The firmware in a folder. Raises DeviceError unless it is intact and built for this board's hardware."""
+    found = read(folder)
+    try:
+        images.check(board, dict(found.parts))
+    except BuildError as error:
+        raise DeviceError(f"{error}. Nothing was written", Exit.INPUT) from None
+    listed = listed_board(folder)
+    if any(one.id == listed and one.firmware_kind != board.firmware_kind for one in known):
+        raise DeviceError(
+            f"{folder} was built for {listed}, whose image does not fit {board.id}. Nothing was written",
+            Exit.INPUT,
+        )
+    return found
 
 
 def _fault(part: Part, size: int, partitions: list[Partition]) -> str:

@@ -1,12 +1,12 @@
 """The way of a firmware into a board: look, save what would be lost, write, verify, start, and see it run."""
 
-from collections.abc import Callable
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 from typing import Protocol
 
 from kube32_build.boards import Board
-from kube32_build.device import journals
+from kube32_build.device import journals, matching
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.firmware import Firmware
 from kube32_build.device.loader import Facts, Loader, Progress, connected
@@ -16,6 +16,7 @@ from kube32_build.partitions import Partition
 
 # The first start formats the storage before the console answers.
 PATIENCE_S = 30
+_UNTOUCHED = "Nothing was written"
 _UNFINISHED = (
     "Until kube32-build flash has run to its end the board does not start; repeated, it goes on where it stopped. "
     "Settings and cluster state are as they were"
@@ -43,6 +44,7 @@ class Wishes:
     dry_run: bool = False
     patience_s: float = PATIENCE_S
     """How long the board may be away, after its reset or when the connection breaks off."""
+    ignore_psram: bool = False
 
 
 @dataclass(slots=True)
@@ -58,32 +60,53 @@ class Result:
     node: dict[str, str] = field(default_factory=dict)
 
 
-def flash(board: Board, firmware: Firmware, port: Port, wishes: Wishes, screen: Screen) -> Result:
-    """Writes a firmware. Raises DeviceError."""
+def flash(
+    board: Board, firmware: Firmware, port: Port, wishes: Wishes, screen: Screen, known: Sequence[Board] = ()
+) -> Result:
+    """Writes a firmware. A refusal names those of the `known` boards that fit. Raises DeviceError."""
     with connected(port, board.download_mode, wishes.patience_s) as loader:
-        facts = loader.facts
-        try:
-            _check(board, firmware, facts)
-        except DeviceError:
-            loader.start()
-            raise
-        result = Result(port.path, facts.chip, facts.mac)
-        screen.say(f"{port.path}: {facts.chip}, {facts.mac}, {facts.flash_bytes >> 20} MB of flash")
-        there = [] if wishes.erase else journals.layout(loader)
-        old = None if wishes.erase else _old_journal(loader, there)
-        outdated = firmware.to_erase(there)
-        if wishes.dry_run:
-            _tell_plan(firmware, outdated, old, wishes, screen)
-            loader.start()
-            return result
-        if old is not None:
-            result.journal = str(journals.save(old, facts.mac))
-            screen.say(f"the journal of the old firmware is saved in {result.journal}")
-        result.written_bytes = _guarded(
-            lambda: _write(loader, firmware, outdated, old, wishes, screen), wishes
-        )
-        result.erased = ["all"] if wishes.erase else [one.name for one in outdated]
+        with restarted_on_error(loader):
+            check_board(board, loader.facts, wishes, known)
+            check_size(firmware.flash_bytes, loader.facts)
+        screen.say(f"{port.path}: {matching.describe(loader.facts)}")
+        result = install(loader, firmware, port, wishes, screen)
+    if not wishes.dry_run:
+        result.node = await_firmware(port, wishes)
+    return result
+
+
+@contextmanager
+def restarted_on_error(loader: Loader) -> Iterator[None]:
+    """For the steps before the first write: if one fails, the board returns to the firmware that it has."""
+    try:
+        yield
+    except BaseException:
         loader.start()
+        raise
+
+
+def install(loader: Loader, firmware: Firmware, port: Port, wishes: Wishes, screen: Screen) -> Result:
+    """Writes a firmware to a chip that has been checked, and resets it. Raises DeviceError."""
+    facts = loader.facts
+    result = Result(port.path, facts.chip, facts.mac)
+    there = [] if wishes.erase else journals.layout(loader)
+    old = None if wishes.erase else _old_journal(loader, there)
+    outdated = firmware.to_erase(there)
+    if wishes.dry_run:
+        _tell_plan(firmware, outdated, old, wishes, screen)
+        loader.start()
+        return result
+    if old is not None:
+        result.journal = str(journals.save(old, facts.mac))
+        screen.say(f"the journal of the old firmware is saved in {result.journal}")
+    result.written_bytes = _guarded(lambda: _write(loader, firmware, outdated, old, wishes, screen), wishes)
+    result.erased = ["all"] if wishes.erase else [one.name for one in outdated]
+    loader.start()
+    return result
+
+
+def await_firmware(port: Port, wishes: Wishes) -> dict[str, str]:
+    """Returns the STATUS of a board that was just flashed. Raises DeviceError if it does not start."""
     start = await_start(port, wishes.patience_s)
     if not start.facts:
         raise DeviceError(
@@ -91,30 +114,41 @@ def flash(board: Board, firmware: Firmware, port: Port, wishes: Wishes, screen: 
             "Unplug it, and plug it in again; then kube32-build monitor shows what it says",
             Exit.NOT_SEEN,
         )
-    result.node = start.facts
-    return result
+    return start.facts
 
 
-def _check(board: Board, firmware: Firmware, facts: Facts) -> None:
-    """Raises DeviceError if this firmware is not for this chip."""
-    where = "Nothing was written"
+def check_board(board: Board, facts: Facts, wishes: Wishes, known: Sequence[Board]) -> None:
+    """Raises DeviceError if this board's firmware is not for this chip."""
     if facts.chip != board.chip:
-        raise DeviceError(f"this is an {facts.chip}, and {board.id} has an {board.chip}. {where}", Exit.BOARD)
+        raise DeviceError(
+            f"this is an {facts.chip}, and {board.id} has an {board.chip}. {_UNTOUCHED}", Exit.BOARD
+        )
+    check_unlocked(facts)
+    if not wishes.ignore_psram and (mismatch := matching.psram_mismatch(board, facts, known)):
+        raise DeviceError(f"{mismatch}. {_UNTOUCHED}", Exit.BOARD)
+
+
+def check_unlocked(facts: Facts) -> None:
+    """Raises DeviceError if the chip's security settings keep it from running Kube32."""
     if facts.is_signed or facts.is_locked:
         what = (
             "starts signed firmware only (secure boot)"
             if facts.is_signed
             else "is locked (secure download mode)"
         )
-        raise DeviceError(f"this chip {what}, so it cannot run Kube32. {where}", Exit.BOARD)
+        raise DeviceError(f"this chip {what}, so it cannot run Kube32. {_UNTOUCHED}", Exit.BOARD)
     if facts.is_encrypted:
         raise DeviceError(
-            f"the flash of this chip is encrypted, so it cannot run Kube32. {where}", Exit.BOARD
+            f"the flash of this chip is encrypted, so it cannot run Kube32. {_UNTOUCHED}", Exit.BOARD
         )
-    if facts.flash_bytes < firmware.flash_bytes:
+
+
+def check_size(needed_bytes: int, facts: Facts) -> None:
+    """Raises DeviceError if the flash is too small."""
+    if facts.flash_bytes < needed_bytes:
         raise DeviceError(
             f"this board has {facts.flash_bytes >> 20} MB of flash, and the firmware needs "
-            f"{-(-firmware.flash_bytes >> 20)} MB. {where}",
+            f"{-(-needed_bytes >> 20)} MB. {_UNTOUCHED}",
             Exit.BOARD,
         )
 

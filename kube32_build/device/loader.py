@@ -8,7 +8,7 @@ import time
 import zlib
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from hashlib import md5
 from typing import Any, TypeVar
@@ -30,6 +30,8 @@ _BLOCK = 0x10000
 _BAUD_RATES = (921600, 460800, 115200)
 # For bridges that drop bytes; and for others that have turned out to: a chip's serial port holds 128 bytes.
 _SMALL_BLOCK, _TINY_BLOCK, _PAUSE_S = 256, 120, 0.0015
+# The ESP32-S3's eFuse PSRAM_CAP.
+_PSRAM_BYTES = {0: 0, 1: 8 << 20, 2: 2 << 20, 3: 16 << 20, 4: 4 << 20}
 _TRIES = 3
 _CONNECT_ATTEMPTS = 4
 _LOST = (FatalError, serial.SerialException, OSError, StopIteration)
@@ -72,6 +74,8 @@ class Facts:
     is_encrypted: bool
     is_locked: bool
     """Its loader may write, but tells nothing (secure download mode)."""
+    psram_bytes: int | None = None
+    """PSRAM in the chip's package, from its eFuses; None if unknown. A separate PSRAM chip is not seen."""
 
 
 class Loader:
@@ -109,7 +113,8 @@ class Loader:
         cmds.attach_flash(self._esp)
         size = flash_size_bytes(cmds.detect_flash_size(self._esp)) or 0
         self._esp.flash_set_parameters(size)
-        return Facts(facts.chip, facts.mac, size, facts.is_signed, facts.is_encrypted, False)
+        psram = _PSRAM_BYTES.get(self._esp.get_psram_cap()) if facts.chip == "esp32s3" else None
+        return replace(facts, flash_bytes=size, psram_bytes=psram)
 
     @property
     def _block(self) -> int:
@@ -224,13 +229,17 @@ class Loader:
         while True:
             try:
                 self._port = whereabouts(self._port)
-                self._connect()
-                return
+                found = self._connect()
+                break
             except (DeviceError, *_LOST) as error:
                 if time.monotonic() > ends:
                     text = f"the board at {self._port.path} was lost and did not come back"
                     raise DeviceError(text, Exit.BROKEN_OFF) from error
                 time.sleep(0.1)
+        if found.mac != self.facts.mac:
+            self.start()
+            text = f"the board {self.facts.mac} was lost, and another board ({found.mac}) is at {self._port.path}"
+            raise DeviceError(text, Exit.BROKEN_OFF)
 
 
 def _digest(data: bytes) -> str:

@@ -1,5 +1,6 @@
 """The serial ports of this computer: which of them are boards, who else uses them, and how they are opened."""
 
+import errno
 import os
 import socket
 import stat
@@ -18,6 +19,8 @@ from kube32_build.device.errors import DeviceError, Exit
 ESPRESSIF, WCH, SILICON_LABS = 0x303A, 0x1A86, 0x10C4
 # The chip's own USB, and the bridges that boards with an ESP32 have. Other bridges belong to other things as well.
 _BRIDGES = {ESPRESSIF: "the chip's own USB", WCH: "a CH340 bridge", SILICON_LABS: "a CP210x bridge"}
+# WCH's newer bridges, by product ID. They keep up at full speed.
+_NEWER_WCH = {0x55D2: "CH342", 0x55D3: "CH343", 0x55D4: "CH9102"}
 CONSOLE_BAUD = 115200
 
 
@@ -29,23 +32,37 @@ class Port:
     vendor: int | None = None
     serial: str = ""
     description: str = ""
+    product: int | None = None
+    shares_serial: bool = False
+    """Another port has the same serial number, as CP2102 bridges do from the factory."""
 
     @property
     def drops_bytes(self) -> bool:
         """Whether it loses some of what comes without a pause."""
-        return self.vendor == WCH
+        return self.vendor == WCH and self.product not in _NEWER_WCH
 
     @property
     def kind(self) -> str:
         """What is at its other end, for people."""
+        if self.vendor == WCH and self.product in _NEWER_WCH:
+            return f"a {_NEWER_WCH[self.product]} bridge"
         return _BRIDGES.get(self.vendor or 0, self.description or "a serial port")
 
 
 def all_ports() -> list[Port]:
     """Every serial port that this computer lists."""
+    listed = sorted(list_ports.comports(), key=lambda one: str(one.device))
+    serials = [one.serial_number for one in listed if one.serial_number]
     return [
-        Port(one.device, one.vid, one.serial_number or "", one.product or one.description or "")
-        for one in sorted(list_ports.comports(), key=lambda one: str(one.device))
+        Port(
+            one.device,
+            one.vid,
+            one.serial_number or "",
+            one.product or one.description or "",
+            one.pid,
+            serials.count(one.serial_number or "") > 1,
+        )
+        for one in listed
     ]
 
 
@@ -64,8 +81,10 @@ def choose(path: str = "", mac: str = "", describe: Callable[[Port], str] = lamb
     found = [port for port in listed if port.vendor in _BRIDGES]
     if mac:
         wanted = _digits(mac)
-        matching = [port for port in found if wanted in (_digits(port.serial), _digits(describe(port)))]
-        if len(matching) != 1:
+        matching = [port for port in found if wanted == _digits(port.serial)] or [
+            port for port in found if wanted == _digits(describe(port).rpartition("mac ")[2])
+        ]
+        if not wanted or len(matching) != 1:
             raise DeviceError(
                 f"no board with the MAC address {mac} is connected{_list(found, describe)}", Exit.PORT
             )
@@ -87,9 +106,10 @@ def choose(path: str = "", mac: str = "", describe: Callable[[Port], str] = lamb
 
 def whereabouts(port: Port) -> Port:
     """The port of the same USB device, which may have another path by now."""
-    if port.serial:
-        return next((one for one in all_ports() if one.serial == port.serial), port)
-    return port
+    if not port.serial or port.shares_serial:
+        return port
+    same = [one for one in all_ports() if (one.vendor, one.serial) == (port.vendor, port.serial)]
+    return same[0] if len(same) == 1 else port
 
 
 def _digits(text: str) -> str:
@@ -122,14 +142,17 @@ class _UnixSocket(protocol_socket.Serial):
 def open_port(port: Port, baud: int = CONSOLE_BAUD) -> serial.Serial:
     """Opens a port without resetting the board. Raises DeviceError; `look` would have said more."""
     made: serial.Serial
-    if Path(port.path).is_socket():
+    if sys.platform != "win32" and Path(port.path).is_socket():
         made = cast(serial.Serial, _UnixSocket())
         made.port = port.path
     else:
         made = serial.serial_for_url(port.path, baud, exclusive=True, do_not_open=True)
     # RTS without DTR would hold the chip in reset: so RTS goes first, and DTR when the port is open.
     made.rts = False
-    made.dsrdtr = True
+    if sys.platform == "win32":  # sets both lines at once, and would raise DTR for the handshake
+        made.dtr = False
+    else:
+        made.dsrdtr = True
     made.timeout = 0.1
     try:
         made.open()
@@ -145,7 +168,8 @@ def open_port(port: Port, baud: int = CONSOLE_BAUD) -> serial.Serial:
 
 def _cause(error: Exception) -> str:
     number = getattr(error, "errno", None)
-    if number in (11, 16):
+    # On Windows a busy port is "access denied", which pyserial passes on as text only.
+    if number in (errno.EAGAIN, errno.EBUSY) or (sys.platform == "win32" and "PermissionError" in str(error)):
         return "another program uses it"
     return os.strerror(number) if number else str(error)
 
@@ -180,6 +204,8 @@ def _is_serial(path: Path) -> bool:
 
 def _remedy(path: Path) -> str:
     """How to get the right to use a device."""
+    if sys.platform != "linux":
+        return "check its owner and permissions"
     import grp  # not on Windows
     import pwd
 

@@ -16,6 +16,8 @@ from typing import Any
 
 import click
 
+from kube32.formats.firmware_image import MAX_BYTES
+from kube32.formats.text_files import TextError, read_bounded
 from kube32_build import chosen, images, project
 from kube32_build.boards import Board
 from kube32_build.build import BuildError
@@ -24,10 +26,14 @@ from kube32_build.parts import FLASH_JSON
 
 _PATH = click.Path(path_type=Path)
 _NEEDED = "pip install 'esptool>=5.7' 'prompt_toolkit>=3' pyelftools"
-_as_json = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+_INVITATION_CHARS = 1 << 16
+psram_option = click.option(
+    "--ignore-psram", is_flag=True, help="Skip the PSRAM check, for a board with a separate PSRAM chip."
+)
+json_option = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 
 
-def _with_port(verb: Callable[..., None]) -> Callable[..., None]:
+def with_port(verb: Callable[..., None]) -> Callable[..., None]:
     """Adds --port and --mac; the verb gets the port that they mean."""
 
     @click.option(
@@ -79,10 +85,18 @@ def told() -> Iterator[None]:
 @click.option(
     "--wait", default=30.0, show_default=True, metavar="SECONDS", help="How long the board may be away."
 )
-@_as_json
-@_with_port
+@psram_option
+@json_option
+@with_port
 def flash(
-    board: Board, source: Path | None, erase: bool, dry_run: bool, wait: float, as_json: bool, port: Any
+    board: Board,
+    source: Path | None,
+    erase: bool,
+    dry_run: bool,
+    wait: float,
+    as_json: bool,
+    port: Any,
+    ignore_psram: bool,
 ) -> None:
     """Write the firmware into a board, verify it, and see it run.
 
@@ -92,9 +106,10 @@ def flash(
     from kube32_build.device.screen import Terminal
 
     screen = Terminal()
-    wishes = flashing.Wishes(erase, dry_run, wait)
-    found = firmware.read(source or _built(board))
-    result = flashing.flash(board, found, port, wishes, screen)
+    wishes = flashing.Wishes(erase, dry_run, wait, ignore_psram)
+    known = chosen.known()
+    found = firmware.read_for(board, source or _built(board), known)
+    result = flashing.flash(board, found, port, wishes, screen, known)
     if as_json:
         print(json.dumps(asdict(result)))
     elif result.node:
@@ -110,13 +125,17 @@ def flash(
 @click.option(
     "--elf", type=_PATH, metavar="FILE", help="The program: names the functions behind a crash's addresses."
 )
+@click.option(
+    "--board", type=chosen.BoardName(), metavar="BOARD", help="Like --elf, with the last build for BOARD."
+)
 @click.option("--time", "has_times", is_flag=True, help="Put the time before each line.")
 @click.option("--seconds", type=float, metavar="N", help="End after so long. Default: with Ctrl-C.")
-@_as_json
-@_with_port
+@json_option
+@with_port
 def monitor(
     commands: Sequence[str],
     elf: Path | None,
+    board: Board | None,
     has_times: bool,
     seconds: float | None,
     as_json: bool,
@@ -136,7 +155,9 @@ def monitor(
                 else "\n".join(f"{name}={value}" for name, value in facts.items())
             )
         return
-    explain = _explainer(elf)
+    if elf and board:
+        raise DeviceError("give either --elf or --board", Exit.INPUT)
+    explain = _explainer(_built_elf(board) if board else elf)
     show = watch.stamped(_print) if has_times else _print
     if sys.stdin.isatty() and seconds is None:
         watch.talk(port, show, explain)
@@ -150,11 +171,22 @@ def _built(board: Board) -> Path:
     try:
         images.make(board, images.build_folder(board, project.default_folder(board)), folder)
     except BuildError as error:
-        if not (folder / FLASH_JSON).is_file():
+        if images.built_programs(board, project.default_folder(board)) or not (folder / FLASH_JSON).is_file():
             raise DeviceError(str(error), Exit.INPUT) from None
     except OSError as error:
         raise DeviceError(f"{error.filename}: cannot be written: {error.strerror}", Exit.INPUT) from None
     return folder
+
+
+def _built_elf(board: Board) -> Path:
+    """The ELF file of a board's last build. Raises DeviceError."""
+    try:
+        built = images.build_folder(board, project.default_folder(board))
+    except BuildError as error:
+        raise DeviceError(str(error), Exit.INPUT) from None
+    if (found := images.elf_file(built)) is None:
+        raise DeviceError(f"{built} has no ELF file; use kube32-build build {board.id}", Exit.INPUT)
+    return found
 
 
 def _print(line: str) -> None:
@@ -179,8 +211,8 @@ def _explainer(elf: Path | None) -> Callable[[str], list[str]]:
 @click.option(
     "--wait", default=60.0, show_default=True, metavar="SECONDS", help="How long it may take to get ready."
 )
-@_as_json
-@_with_port
+@json_option
+@with_port
 def provision(url: str, token: str, network: str, name: str, wait: float, as_json: bool, port: Any) -> None:
     """Tell a board its Wi-Fi and its cluster, over USB.
 
@@ -190,12 +222,12 @@ def provision(url: str, token: str, network: str, name: str, wait: float, as_jso
     from kube32_build.device import provisioning
 
     invited = (
-        provisioning.read_invitation(sys.stdin.read())
+        provisioning.read_invitation(_piped_invitation())
         if url == "-"
         else provisioning.Settings("", "", "", url, token)
     )
     wanted = provisioning.Settings(
-        network, _password(network) if network else "", name or invited.name, invited.url, invited.token
+        network, wifi_password(network) if network else "", name or invited.name, invited.url, invited.token
     )
     if not wanted.commands():
         raise DeviceError("there is nothing to tell the board: give a URL, --wifi or --name", Exit.INPUT)
@@ -210,7 +242,20 @@ def provision(url: str, token: str, network: str, name: str, wait: float, as_jso
         raise SystemExit(int(Exit.NOT_SEEN))
 
 
-def _password(network: str) -> str:
+def _piped_invitation() -> str:
+    try:
+        text = sys.stdin.read(_INVITATION_CHARS + 1)
+    except UnicodeDecodeError:
+        raise DeviceError(f"standard input is not text in {sys.stdin.encoding}", Exit.INPUT) from None
+    if len(text) > _INVITATION_CHARS:
+        raise DeviceError(
+            f"standard input is too long for an invitation: over {_INVITATION_CHARS} characters", Exit.INPUT
+        )
+    return text
+
+
+def wifi_password(network: str) -> str:
+    """The password from KUBE32_WIFI_PASSWORD, else as the user types it. Raises DeviceError."""
     if (known := os.environ.get("KUBE32_WIFI_PASSWORD")) is not None:
         return known
     try:
@@ -229,7 +274,7 @@ def journal() -> None:
 
 @journal.command()
 @click.argument("file", type=_PATH, metavar="FILE")
-@_with_port
+@with_port
 def pull(file: Path, port: Any) -> None:
     """Copy the board's journal to FILE. It may hold Secrets: the file is for you alone."""
     from kube32_build.device import journals
@@ -252,7 +297,7 @@ def pull(file: Path, port: Any) -> None:
 @journal.command()
 @click.argument("file", type=_PATH, metavar="FILE")
 @click.option("--force", is_flag=True, help="Also where the board has a newer journal.")
-@_with_port
+@with_port
 def push(file: Path, force: bool, port: Any) -> None:
     """Write FILE into the board as its journal."""
     from kube32_build.device import journals
@@ -260,7 +305,9 @@ def push(file: Path, force: bool, port: Any) -> None:
     from kube32_build.device.screen import Terminal
 
     try:
-        image = file.read_bytes()
+        image = read_bounded(file, MAX_BYTES)
+    except TextError as error:
+        raise DeviceError(f"{file}: {error}", Exit.INPUT) from None
     except OSError as error:
         raise DeviceError(f"{file}: cannot be read: {error.strerror}", Exit.INPUT) from None
     screen = Terminal()
@@ -274,7 +321,7 @@ def push(file: Path, force: bool, port: Any) -> None:
 
 
 @click.command()
-@_as_json
+@json_option
 def doctor(as_json: bool) -> None:
     """Say what this computer lacks for work with boards, and the command that mends it."""
     from kube32_build.device.doctor import findings

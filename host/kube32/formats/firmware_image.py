@@ -8,9 +8,16 @@ import re
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from kube32.formats.text_files import TextError, read_bounded
+
+MAX_BYTES = 128 << 20
+"""The largest flash that a board can have."""
+
 _MARK = re.compile(rb"K32_FIRMWARE:kind=([a-z0-9-]{1,32});version=([\x21-\x3a\x3c-\x7e]{1,32});")
 # A program for a chip begins with the first, and has the second behind its headers.
 _CHIP_MAGIC, _DESCRIPTION, _DESCRIPTION_AT = b"\xe9", b"\x32\x54\xcd\xab", 32
+# ESP-IDF's image header: its size, and where it has the segment count and the flag for an appended SHA-256.
+_HEADER_BYTES, _SEGMENTS_AT, _HAS_DIGEST_AT = 24, 1, 23
 _NUMBERS = re.compile(r"v?(\d+)\.(\d+)(?:\.(\d+))?(.*)")
 
 
@@ -32,7 +39,9 @@ class FirmwareImage:
 def read(path: Path) -> FirmwareImage:
     """Returns the image in a file. Raises ImageError."""
     try:
-        content = path.read_bytes()
+        content = read_bounded(path, MAX_BYTES)
+    except TextError as error:
+        raise ImageError(f"{path} is no firmware: {error}") from None
     except OSError as error:
         raise ImageError(f"{path}: cannot be read: {error.strerror}") from None
     found = _MARK.search(content)
@@ -45,8 +54,31 @@ def read(path: Path) -> FirmwareImage:
         raise ImageError(
             f"{path} is for a whole flash; an update wants the program alone, kube32.bin beside it"
         )
+    if is_chip and (problem := damage(content)):
+        raise ImageError(f"{path} {problem}")
     kind, version = (part.decode() for part in found.groups())
     return FirmwareImage(path, kind, version, hashlib.sha256(content).hexdigest(), content)
+
+
+def kind_of(content: bytes) -> str:
+    """The kind that an image was built for; "" if it does not say."""
+    found = _MARK.search(content)
+    return found[1].decode() if found else ""
+
+
+def damage(content: bytes) -> str:
+    """What is wrong with an ESP-IDF image, to follow its name; "" if its segments and SHA-256 are intact."""
+    truncated = f"is truncated: it ends after {len(content)} bytes"
+    if len(content) < _HEADER_BYTES:
+        return truncated
+    end = _HEADER_BYTES
+    for _ in range(content[_SEGMENTS_AT]):  # each has an address, a length and its data
+        end += 8 + int.from_bytes(content[end + 4 : end + 8], "little")
+    end += 16 - end % 16  # padding and a checksum byte
+    digest = hashlib.sha256(content[:end]).digest() if content[_HAS_DIGEST_AT] == 1 else b""
+    if len(content) < end + len(digest):
+        return truncated
+    return "" if content.startswith(digest, end) else "is damaged: it does not match its own SHA-256"
 
 
 def is_older(version: str, other: str) -> bool:

@@ -1,6 +1,8 @@
 """A small firmware as ESP-IDF leaves it: flash_args and the files that it names."""
 
+import hashlib
 import random
+import struct
 from pathlib import Path
 
 from kube32_build import partitions
@@ -8,14 +10,24 @@ from kube32_build import partitions
 APP_BYTES = 300_000
 
 
-def write(folder: Path, seed: int = 1, app_bytes: int = APP_BYTES) -> Path:
+def program(data: bytes, chip_id: int = 9) -> bytes:
+    """An ESP-IDF image with one segment: header, data, checksum byte and SHA-256."""
+    image = struct.pack("<BB10xH9xBII", 0xE9, 1, chip_id, 1, 0x3C000020, len(data)) + data
+    image += bytes(16 - len(image) % 16)
+    return image + hashlib.sha256(image).digest()
+
+
+def write(folder: Path, seed: int = 1, app_bytes: int = APP_BYTES, kind: str = "esp32s3") -> Path:
     """Writes a firmware with other bytes for each seed, and returns its folder."""
     noise = random.Random(seed)
+    chip_id, bootloader_at = (0, 0x1000) if kind == "esp32" else (9, 0x0)
+    description = b"\x32\x54\xcd\xab" + f"K32_FIRMWARE:kind={kind};version=v0.1.0;".encode()
+    app = program(description + noise.randbytes(app_bytes // 2), chip_id)
     files = {
-        "bootloader/bootloader.bin": (0x0, b"\xe9" + noise.randbytes(20_001)),
+        "bootloader/bootloader.bin": (bootloader_at, program(noise.randbytes(20_001), chip_id)),
         "partition_table/partition-table.bin": (0x8000, partitions.binary(partitions.read())),
         "ota_data_initial.bin": (0x11000, b"\xff" * 0x2000),
-        "kube32.bin": (0x20000, b"\xe9" + noise.randbytes(app_bytes // 2) + bytes(app_bytes // 2)),
+        "kube32.bin": (0x20000, app.ljust(app_bytes + 1, b"\0")),
     }
     lines = ["--flash_mode dio --flash_freq 80m --flash_size 8MB"]
     for name, (offset, content) in files.items():
