@@ -7,12 +7,14 @@ import os
 import shutil
 import subprocess
 import sys
+import sysconfig
 import threading
 import urllib.error
 import urllib.request
 from collections.abc import Mapping
 from pathlib import Path
 
+from kube32.contract import paths
 from kube32_build import images, project
 from kube32_build.boards import Board
 from kube32_build.build import BuildError, alone
@@ -23,49 +25,83 @@ REGISTRY = "https://api.registry.platformio.org/"
 ANSWER_S = 3.0
 
 
-def build(board: Board, place: Path | None = None) -> Path:
+def build(board: Board, place: Path | None = None, *, if_needed: bool = False) -> Path:
     """Renders the board's project, builds it with the tool's words on the terminal, and returns the folder with what is
-    to be flashed. Raises BuildError, OSError.
+    to be flashed. With `if_needed`, a program newer than its sources is reused. Raises BuildError, OSError.
     """
     folder = place or project.default_folder(board)
     with alone(folder.parent):
         for note in project.write(board, folder):
             print(f"kube32-build: {note}", file=sys.stderr)
-        command = _command(os.environ, folder)
-        print(f"{command[0]} builds {folder}", file=sys.stderr, flush=True)
-        done = subprocess.run(command, cwd=folder, stdout=sys.stderr, check=False)
-        if done.returncode != 0:
-            raise BuildError(f"{Path(command[0]).name} could not build {board.id}: its words are above")
+        if not (if_needed and _is_up_to_date(board, folder)):
+            _compile(board, folder)
         images.make(board, images.build_folder(board, folder), folder / "image")
     return folder / "image"
 
 
+def _is_up_to_date(board: Board, folder: Path) -> bool:
+    changed = project.last_change(folder)
+    return any(program.stat().st_mtime >= changed for program in images.built_programs(board, folder))
+
+
+def _compile(board: Board, folder: Path) -> None:
+    command = _command(os.environ, folder)
+    print(f"{command[0]} builds {folder}", file=sys.stderr, flush=True)
+    done = subprocess.run(command, cwd=folder, stdout=sys.stderr, check=False)
+    if done.returncode != 0:
+        raise BuildError(f"{Path(command[0]).name} could not build {board.id}: see its output above")
+
+
 def _command(environment: Mapping[str, str], folder: Path) -> list[str]:
     """What builds the project. Raises BuildError, which says what to do, if nothing can."""
-    idf = shutil.which("idf.py")
-    if idf and environment.get("IDF_PATH"):
-        return [idf, "build"]
+    if idf := _idf(environment):
+        return [*idf, "build"]
+    for path, variable in ((folder, paths.BUILD_VARIABLE), (_core_dir(environment), "PLATFORMIO_CORE_DIR")):
+        if " " in str(path.resolve()):
+            raise BuildError(
+                f"PlatformIO cannot build ESP-IDF projects with a space in the path {path.resolve()}. "
+                f"Set {variable} to a folder without spaces and run this again"
+            )
     if not _has_platform(environment) and (why := _unreachable(REGISTRY)):
         raise BuildError(
             f"PlatformIO's {'@'.join(PLATFORM)} is not on this computer, and its registry cannot be reached: {why}.\n"
             f"The project is in {folder}. Build it there with `idf.py build` of ESP-IDF {IDF_VERSION}, or take it to "
             "a computer with internet and use `pio run`."
         )
-    pio = _platformio()
+    pio = platformio()
     if pio is None:
         raise BuildError("PlatformIO is missing. Install it (pip install platformio) and run this again")
     return [pio, "run"]
 
 
-def _platformio() -> str | None:
+def _idf(environment: Mapping[str, str]) -> list[str]:
+    """The command that runs idf.py; empty unless the shell is set up for ESP-IDF."""
+    if not (root := environment.get("IDF_PATH")):
+        return []
+    if sys.platform == "win32" and (venv := environment.get("IDF_PYTHON_ENV_PATH")):
+        # Windows cannot execute a script; there idf.py is an alias of the shell.
+        return [str(Path(venv, "Scripts", "python.exe")), str(Path(root, "tools", "idf.py"))]
+    found = shutil.which("idf.py")
+    return [found] if found else []
+
+
+def _core_dir(environment: Mapping[str, str]) -> Path:
+    return Path(environment.get("PLATFORMIO_CORE_DIR") or "~/.platformio").expanduser()
+
+
+def platformio() -> str | None:
     """The program pio: on the path, beside this Python, or where PlatformIO's own installer puts it."""
-    beside = [str(Path(sys.executable).parent), str(Path("~/.platformio/penv/bin").expanduser())]
+    beside = [
+        sysconfig.get_path("scripts"),
+        sysconfig.get_path("scripts", sysconfig.get_preferred_scheme("user")),
+    ]
+    beside += [str(Path("~/.platformio/penv", name).expanduser()) for name in ("bin", "Scripts")]
     return shutil.which("pio") or shutil.which("pio", path=os.pathsep.join(beside))
 
 
 def _has_platform(environment: Mapping[str, str]) -> bool:
     """Whether PlatformIO has what builds for these chips: it then needs no internet."""
-    core = Path(environment.get("PLATFORMIO_CORE_DIR") or "~/.platformio").expanduser()
+    core = _core_dir(environment)
     for file in core.glob(f"platforms/{PLATFORM[0]}*/platform.json"):
         try:
             version = json.loads(file.read_text(encoding="utf-8")).get("version")

@@ -16,7 +16,7 @@ from elftools.common.exceptions import ELFError
 from elftools.elf.elffile import ELFFile
 from elftools.elf.sections import SymbolTableSection
 
-from kube32_build import firmware, partitions, stacks
+from kube32_build import firmware, images, partitions, stacks
 from kube32_build.boards import Board
 from kube32_build.build import BuildError
 
@@ -24,6 +24,7 @@ LARGEST = 25
 # Of a task's stack, what its worst path may take: interrupts and calls by pointer come on top.
 STACK_SHARE = 0.75
 _TOLD = 40  # of the functions on a path, those that take this part of it or more
+_NOT_LOADED = ".flash.rodata_noload"  # has addresses, but is left out of the image
 _ALLOCATED = 0x2
 # Chip -> the addresses of its memories, as far as programs lie there.
 _REGIONS: dict[str, dict[str, tuple[int, int]]] = {
@@ -113,9 +114,7 @@ class Sizes:
 
 def measured(board: Board, built: Path, tasks: Path = firmware.TASKS) -> Sizes:
     """The sizes of the program in a build folder. Raises BuildError if there is none."""
-    program = next(
-        (built / name for name in ("kube32.elf", "firmware.elf") if (built / name).is_file()), None
-    )
+    program = images.elf_file(built)
     image = program.with_suffix(".bin") if program else None
     if program is None or image is None or not image.is_file():
         raise BuildError(f"{built} has no program; use kube32-build build {board.id}")
@@ -127,7 +126,7 @@ def measured(board: Board, built: Path, tasks: Path = firmware.TASKS) -> Sizes:
         slot=layout["ota_0"].size,
         static_ram=sum(regions.get(name, 0) for name in _INTERNAL),
         regions=regions,
-        libraries=_libraries(program.with_suffix(".map"), _REGIONS[board.chip]),
+        libraries=_libraries(_map_file(program), _REGIONS[board.chip]),
         stacks=_stacks(built, tasks),
         largest=tuple(_with_names(sorted(symbols, key=lambda one: (-one.bytes, one.name))[:LARGEST])),
     )
@@ -153,7 +152,7 @@ def _read(program: Path, regions: dict[str, tuple[int, int]]) -> tuple[dict[str,
             for section in elf.iter_sections():
                 region = _region(section["sh_addr"], regions)
                 # A dummy keeps addresses free that another memory shares; the heap begins behind the last variable.
-                is_reserved = "dummy" in section.name or "heap" in section.name
+                is_reserved = "dummy" in section.name or "heap" in section.name or section.name == _NOT_LOADED
                 if section["sh_flags"] & _ALLOCATED and region and not is_reserved:
                     sizes[region] += section["sh_size"]
                 if isinstance(section, SymbolTableSection):
@@ -171,12 +170,19 @@ def _region(address: int, regions: dict[str, tuple[int, int]]) -> str:
     return next((name for name, (start, end) in regions.items() if start <= address < end), "")
 
 
+def _map_file(program: Path) -> Path:
+    """The linker's map is named after the CMake project, also where PlatformIO renames the program."""
+    named = program.with_name("kube32.map")
+    return named if named.is_file() else program.with_suffix(".map")
+
+
 def _libraries(file: Path, regions: dict[str, tuple[int, int]]) -> dict[str, int]:
     """What each component of ESP-IDF and each part of ours takes, the largest first. Empty without a map."""
     if not file.is_file():
         return {}
     found: Counter[str] = Counter()
     text = file.read_text(encoding="utf-8", errors="replace")
+    text = re.sub(rf"^{re.escape(_NOT_LOADED)}\s.*?(?=^\S|\Z)", "", text, flags=re.M | re.S)
     for address, size, source in _PLACED.findall(text[text.find("Linker script and memory map") :]):
         if _region(int(address, 16), regions) and (library := _LIBRARY.search(source)):
             found[library[1].removeprefix("lib")] += int(size, 16)
