@@ -52,6 +52,18 @@ endpoints:
     path: [namespace, pod, container]
     note: "answers {\"blockers\": [...]}: why the pod could not be frozen, as far as it shows while it runs on"
     refusals: [NotFound]
+  footprint:
+    methods: [GET]
+    path: [namespace, pod, container]
+    note: "what the container holds now, with the fields of a Checkpoint's status.footprint; unknown ones are omitted"
+    refusals: [NotFound]
+  # limits: the most that the node restores, by field of a footprint. freeBytes: memory left for pods. pods: what each NAMESPACE/NAME has
+  # of it. assets: images whose files the node has. A node with a fixed pool adds podOverheadBytes, and largestBytes if the pool can
+  # fragment. A node that counts modules as pod memory adds modules, the digests that it counts already.
+  capacity:
+    methods: [GET]
+    path: []
+    note: "what the node can restore now"
   thaw:
     methods: [POST]
     path: [namespace, pod, container]

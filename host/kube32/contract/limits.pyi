@@ -289,7 +289,13 @@ class Limits(Constants):
     node_cached_modules: Final[int]
     """sim 256, board-psram 8, board 4: modules that a node keeps for pods it may run again; the least used go first"""
     node_memory_bytes: Final[int]
-    """sim 1073741824, board-psram 8388608, board 327680: memory that a node has for pods, unless it is told otherwise"""
+    """sim 1073741824, board-psram 8192000, board 81920: memory for pods, unless --memory sets it; on a board it includes their stacks, and with PSRAM it is at most its size less node_psram_own_bytes"""
+    node_psram_own_bytes: Final[int]
+    """196608: PSRAM that a board keeps for TLS, buffers, modules and files"""
+    node_memory_virtual: Final[int]
+    """sim 1, board-psram 0, board 0: 0: pods share one fixed pool, from which each takes its stack and reserves its limits.memory"""
+    pod_pool_overhead_bytes: Final[int]
+    """24: block headers and padding of one container in that pool"""
     node_own_bytes: Final[int]
     """90112: what a node takes of a board's heap beside the memory and stacks of its pods"""
     node_cpu_millis: Final[int]
@@ -421,9 +427,9 @@ class Limits(Constants):
     k32s_small_section_bytes: Final[int]
     """1048576: largest section other than MEMORY"""
     k32s_files_bytes: Final[int]
-    """laptop 33554432, sim 4194304, board-psram 65536, board 16384: files of a pod's emptyDir volumes in a snapshot; a pod with more does not move"""
+    """laptop 33554432, sim 17825792, board-psram 270336, board 69632: all emptyDir files of a pod with their paths, as a snapshot stores them; a write beyond it returns -28"""
     k32s_config_bytes: Final[int]
-    """laptop 16777216, sim 4194304, board-psram 32768, board 8192: what a container got from ConfigMaps and Secrets, in a snapshot; a pod with more does not move"""
+    """laptop 16777216, sim 4194304, board-psram 32768, board 8192: ConfigMap and Secret data in a snapshot; a pod with more reads them from the cluster again when it is restored"""
     k32s_log_bytes: Final[int]
     """sim 65536, board-psram 4096, board 1024: last lines of a log in a snapshot, and as much of the log of the run before"""
     interp_mops_ms: Final[int]
@@ -568,6 +574,9 @@ class Limits(Constants):
         node_image_names: int = ...,
         node_cached_modules: int = ...,
         node_memory_bytes: int = ...,
+        node_psram_own_bytes: int = ...,
+        node_memory_virtual: int = ...,
+        pod_pool_overhead_bytes: int = ...,
         node_own_bytes: int = ...,
         node_cpu_millis: int = ...,
         node_lease_renew_ms: int = ...,

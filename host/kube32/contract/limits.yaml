@@ -155,7 +155,10 @@ limits:
   node_images:                {value: {sim: 50, board-psram: 8, board: 4}, note: "modules named in a Node's status.images"}
   node_image_names:           {value: 5, note: "names of one of them"}
   node_cached_modules:        {value: {sim: 256, board-psram: 8, board: 4}, note: "modules that a node keeps for pods it may run again; the least used go first"}
-  node_memory_bytes:          {value: {sim: 1073741824, board-psram: 8388608, board: 327680}, note: "memory that a node has for pods, unless it is told otherwise"}
+  node_memory_bytes:          {value: {sim: 1073741824, board-psram: 8192000, board: 81920}, note: "memory for pods, unless --memory sets it; on a board it includes their stacks, and with PSRAM it is at most its size less node_psram_own_bytes"}
+  node_psram_own_bytes:       {value: 196608, note: "PSRAM that a board keeps for TLS, buffers, modules and files"}
+  node_memory_virtual:        {value: {sim: 1, board-psram: 0, board: 0}, note: "0: pods share one fixed pool, from which each takes its stack and reserves its limits.memory"}
+  pod_pool_overhead_bytes:    {value: 24, note: "block headers and padding of one container in that pool"}
   node_own_bytes:             {value: 90112, note: "what a node takes of a board's heap beside the memory and stacks of its pods"}
   node_cpu_millis:            {value: {sim: 2000, board-psram: 2000, board: 2000}, note: "CPU capacity"}
   node_lease_renew_ms:        {value: 5000, note: "between renewals of a node's Lease"}
@@ -228,7 +231,7 @@ limits:
   finished_moves:             {value: {laptop: 1000, sim: 200, board-psram: 32, board: 8}, note: "Checkpoints of finished moves that are kept; the oldest go first"}
   k32s_sections:              {value: 4096, note: "sections of one snapshot"}
   k32s_small_section_bytes:   {value: 1048576, note: "largest section other than MEMORY"}
-  k32s_files_bytes:           {value: {laptop: 33554432, sim: 4194304, board-psram: 65536, board: 16384}, note: "files of a pod's emptyDir volumes in a snapshot; a pod with more does not move"}
-  k32s_config_bytes:          {value: {laptop: 16777216, sim: 4194304, board-psram: 32768, board: 8192}, note: "what a container got from ConfigMaps and Secrets, in a snapshot; a pod with more does not move"}
+  k32s_files_bytes:           {value: {laptop: 33554432, sim: 17825792, board-psram: 270336, board: 69632}, note: "all emptyDir files of a pod with their paths, as a snapshot stores them; a write beyond it returns -28"}
+  k32s_config_bytes:          {value: {laptop: 16777216, sim: 4194304, board-psram: 32768, board: 8192}, note: "ConfigMap and Secret data in a snapshot; a pod with more reads them from the cluster again when it is restored"}
   k32s_log_bytes:             {value: {sim: 65536, board-psram: 4096, board: 1024}, note: "last lines of a log in a snapshot, and as much of the log of the run before"}
   interp_mops_ms:             {value: 50, note: "how long the fixed module runs for kube32.io/interp-mops"}

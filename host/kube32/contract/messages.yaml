@@ -146,6 +146,8 @@ events:
   Restored:         {message: "Restored on {node} from checkpoint {checkpoint}, {age} old"}
   RestoredFromDisk: {reason: Restored, message: "Container {container} goes on from where it was when node {node} stopped, {age} ago"}
   FilesLeftBehind:  {type: Warning, message: "A snapshot was taken without files: {cause}"}
+  ConfigLeftBehind: {type: Warning, message: "The snapshot omits {found} bytes of ConfigMap and Secret data (limit {limit}); a restore reads them from the cluster again"}
+  EvictionBlocked:  {type: Warning, message: "Not evicted, because its state would be lost: {cause}. Fix that and drain again, or delete the pod"}
   StateLost:        {type: Warning, message: "Container {container} starts afresh: {cause}"}
   EvictedAfresh:    {type: Warning, reason: StateLost, message: "Evicted and deleted with what it had in memory, since it could not move: {cause}"}
   Scheduled:        {message: "Successfully assigned {namespace}/{pod} to {node}"}
@@ -274,6 +276,7 @@ statuses:
   volume_type:       "volume \"{volume}\" has a type that no node here has; there are configMap, secret, downwardAPI, projected, emptyDir and persistentVolumeClaim"
   volume_storage:    "volume \"{volume}\" needs node storage, and node {node} has none"
   volume_path:       "volume \"{volume}\": \"{path}\" leaves the volume"
+  cannot_restore:    "{count} node(s) could not restore the pod ({cause})"
   claim_missing:     "persistentvolumeclaim \"{name}\" not found"
   claim_unbound:     "persistentvolumeclaim \"{name}\" is not bound"
   unhealthy:         "ended because a probe failed too often"
@@ -502,6 +505,7 @@ failures:
   api:               "the API server refused: {cause}"
   resumed_rollback:  "the move was being undone when the control plane stopped"
   restore_fresh:     "{cause}; the pod starts afresh"
+  restore_elsewhere: "node {node} cannot restore the pod: {cause}; it waits for another node with its state saved"
   restore_older:     "{cause}; the pod goes on from checkpoint {checkpoint}"
 
 # Scheduler; after "0/{total} nodes are available: ".
@@ -532,6 +536,7 @@ scheduling:
 
 # The same reasons about one node, for a Checkpoint with the action Check.
 node_refusals:
+  cannot_restore:    "{cause}"
   not_ready:         "not Ready"
   unschedulable:     "cordoned"
   selector:          "its labels do not match"
@@ -764,6 +769,7 @@ validation:
   target_for_move:    "only for the action Move"
   checkpoint_fixed:   "the spec of a Checkpoint is fixed at creation; only cancel can be set to true"
   cancel_late:        "the move is over"
+  server_owned:      "only the API server sets it, for an eviction that the pod's disruption budgets allow"
   cancel_final:       "a move that was cancelled stays so"
 
 # CustomResourceDefinitions and the objects of custom kinds. Where Kubernetes has the rule, the wording is its own.
@@ -949,3 +955,11 @@ firmware:
   good:       "firmware {version} runs from slot {slot}"
   back_reason: RolledBack
   back:       "firmware {version} was given up for the one before: {cause}"
+
+# Why a node cannot restore a pod (controllers/fit.py).
+fit:
+  limit:             "the pod has {found} {what}, the node allows {limit}"
+  default_memory:    "the pod has {found} bytes of memory, the node allows {limit} without limits.memory"
+  free_memory:       "the pod needs {needed} bytes of memory, the node has {free} free"
+  fragmented:        "the pod needs {needed} contiguous bytes of memory, the node's largest free block has {free}"
+  assets:            "the node lacks the assets of image {name}"

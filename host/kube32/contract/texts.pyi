@@ -15,6 +15,8 @@ EventName: TypeAlias = Literal[
     "Restored",
     "RestoredFromDisk",
     "FilesLeftBehind",
+    "ConfigLeftBehind",
+    "EvictionBlocked",
     "StateLost",
     "EvictedAfresh",
     "Scheduled",
@@ -441,6 +443,8 @@ class Statuses:
         """volume \"{volume}\" needs node storage, and node {node} has none"""
     def volume_path(self, *, volume: object, path: object) -> str:
         """volume \"{volume}\": \"{path}\" leaves the volume"""
+    def cannot_restore(self, *, count: object, cause: object) -> str:
+        """{count} node(s) could not restore the pod ({cause})"""
     def claim_missing(self, *, name: object) -> str:
         """persistentvolumeclaim \"{name}\" not found"""
     def claim_unbound(self, *, name: object) -> str:
@@ -877,6 +881,8 @@ class Failures:
         """the move was being undone when the control plane stopped"""
     def restore_fresh(self, *, cause: object) -> str:
         """{cause}; the pod starts afresh"""
+    def restore_elsewhere(self, *, node: object, cause: object) -> str:
+        """node {node} cannot restore the pod: {cause}; it waits for another node with its state saved"""
     def restore_older(self, *, cause: object, checkpoint: object) -> str:
         """{cause}; the pod goes on from checkpoint {checkpoint}"""
 
@@ -929,6 +935,8 @@ class Scheduling:
         """Scheduling is blocked due to non-empty scheduling gates"""
 
 class NodeRefusals:
+    def cannot_restore(self, *, cause: object) -> str:
+        """{cause}"""
     def not_ready(self) -> str:
         """not Ready"""
     def unschedulable(self) -> str:
@@ -1287,6 +1295,8 @@ class Validation:
         """the spec of a Checkpoint is fixed at creation; only cancel can be set to true"""
     def cancel_late(self) -> str:
         """the move is over"""
+    def server_owned(self) -> str:
+        """only the API server sets it, for an eviction that the pod's disruption budgets allow"""
     def cancel_final(self) -> str:
         """a move that was cancelled stays so"""
 
@@ -1624,6 +1634,18 @@ class Firmware:
     def back(self, *, version: object, cause: object) -> str:
         """firmware {version} was given up for the one before: {cause}"""
 
+class Fit:
+    def limit(self, *, found: object, what: object, limit: object) -> str:
+        """the pod has {found} {what}, the node allows {limit}"""
+    def default_memory(self, *, found: object, limit: object) -> str:
+        """the pod has {found} bytes of memory, the node allows {limit} without limits.memory"""
+    def free_memory(self, *, needed: object, free: object) -> str:
+        """the pod needs {needed} bytes of memory, the node has {free} free"""
+    def fragmented(self, *, needed: object, free: object) -> str:
+        """the pod needs {needed} contiguous bytes of memory, the node's largest free block has {free}"""
+    def assets(self, *, name: object) -> str:
+        """the node lacks the assets of image {name}"""
+
 class Texts:
     blockers: Blockers
     refusals: Refusals
@@ -1652,6 +1674,7 @@ class Texts:
     console: Console
     board: Board
     firmware: Firmware
+    fit: Fit
     def __call__(self, section: str, name: str, /, **fields: object) -> str:
         """A text whose name is known only at run time: mypy cannot check it."""
 

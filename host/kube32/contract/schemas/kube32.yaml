@@ -37,12 +37,27 @@ types:
       snapshotSha256: {type: string, doc: "The snapshot's trailer: SHA-256 of the bytes before it, in hex."}
       imageSha256: {type: string, doc: "SHA-256 of the pod's module, in hex. A restore into another module is refused."}
       podTimeMs: {type: int64, doc: "The pod's clock at the snapshot, in milliseconds."}
+      footprint: {type: CheckpointFootprint, doc: What a node must provide to restore the pod.}
       targetNode: {type: string, doc: "Target node of a Move."}
       newPodName: {type: string, doc: Name of the pod that replaced the moved one.}
       reason: {type: string, enum: [NoRoom], doc: "Machine-readable failure reason. NoRoom: no other node could accept the pod."}
       message: {type: string, doc: "Human-readable result."}
       blockers: {type: "[string]", list: atomic, doc: "Reasons why the pod cannot migrate, such as open file /data/log (descriptor 3)."}
       nodes: {type: "[CheckpointNode]", list: atomic, doc: "For a Check: the eligibility of each node."}
+  CheckpointFootprint:
+    doc: What a pod holds. A field that is not known is omitted.
+    fields:
+      memoryBytes: {type: int64, doc: Size of linear memory.}
+      memoryMaxPages: {type: int64, doc: Maximum memory that the module declares.}
+      moduleBytes: {type: int64, doc: Size of the module.}
+      filesBytes: {type: int64, doc: All emptyDir files with their paths.}
+      volumeBytes: {type: int64, doc: File contents of the largest emptyDir volume.}
+      volumeFiles: {type: int64, doc: Most files in one emptyDir volume.}
+      configBytes: {type: int64, doc: ConfigMap and Secret data.}
+      channels: {type: int64, doc: Open channels.}
+      tableElements: {type: int64, doc: Entries of the largest table.}
+      eventBytes: {type: int64, doc: Payload of the largest pending event.}
+      assets: {type: string, doc: Image whose files the pod serves from node storage.}
   CheckpointNode:
     doc: Whether a pod could move to a node.
     fields:
