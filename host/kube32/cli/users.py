@@ -4,8 +4,6 @@ A role is given by a binding named kube32:user:NAME. Clusters without role objec
 kube32:view and system:masters instead.
 """
 
-import os
-import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -23,6 +21,7 @@ from kube32.client.kubeconfig import parse_kubeconfig, render_kubeconfig
 from kube32.contract import CONSTANTS, NAMES, Resource, resource_of, text
 from kube32.contract.rbac import API_VERSION as RBAC_VERSION
 from kube32.contract.rbac import GROUP as RBAC
+from kube32.formats.disk import write_atomic
 from kube32.formats.hosts import https_url, is_loopback
 from kube32.formats.objects import Obj
 from kube32.formats.text_files import TextError
@@ -255,14 +254,7 @@ def _check_own(path: Path, name: str) -> None:
 def _write(path: Path, content: str) -> None:
     """Writes the file in one step, readable by its owner only."""
     try:
-        descriptor, temporary = tempfile.mkstemp(prefix=f".{path.name}.", dir=path.parent)
-        try:
-            with os.fdopen(descriptor, "w", encoding="utf-8") as file:
-                file.write(content)
-            Path(temporary).replace(path)
-        except OSError:
-            Path(temporary).unlink(missing_ok=True)
-            raise
+        write_atomic(path, content.encode())
     except OSError as error:
         raise CliError(f"{path}: {error.strerror}") from None
 

@@ -5,7 +5,6 @@ under the lock that kubectl and kind use too (FILE.lock).
 """
 
 import os
-import tempfile
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
@@ -16,6 +15,7 @@ from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 
 from kube32.client.kubeconfig import KubeconfigError
 from kube32.formats import yaml_io
+from kube32.formats.disk import write_atomic
 from kube32.formats.text_files import TextError, read_text
 
 _LOCK_S = 10.0
@@ -166,20 +166,8 @@ def _write(path: Path, root: MappingNode) -> None:
     """Replaces the file, or what a symbolic link names, as a whole. A new one is for its owner alone."""
     target = Path(os.path.realpath(path))
     try:
-        fd, name = tempfile.mkstemp(prefix=f".{target.name}.", dir=target.parent)
-        draft = Path(name)
-        try:
-            with os.fdopen(fd, "w", encoding="utf-8") as file:
-                file.write(yaml_io.serialize(root))
-                file.flush()
-                os.fsync(file.fileno())
-            if target.exists():
-                draft.chmod(target.stat().st_mode & 0o777)
-            draft.replace(target)
-        except BaseException:
-            with suppress(OSError):
-                draft.unlink()
-            raise
+        text = yaml_io.serialize(root)
+        write_atomic(target, text.encode(), mode=target.stat().st_mode & 0o777 if target.exists() else 0o600)
     except OSError as error:
         raise _cannot(path, error.strerror or str(error)) from None
 

@@ -123,10 +123,7 @@ async def test_a_state_that_cannot_be_read_at_first_is_not_given_up(
             raise OSError(errno.EMFILE, "Too many open files")
         return real(path, *args, **options)
 
-    monkeypatch.setattr(
-        "kube32.formats.disk._create",
-        lambda path: File(disk, path) if path.parent.name == "kept" else path.open("wb"),
-    )
+    monkeypatch.setattr(Path, "open", scarce)
     node = await bench.node()
     await tools.until(lambda: len(refused) == 3)
     await bench.until_ready("echo")
@@ -141,7 +138,10 @@ async def test_a_pod_that_does_not_fit_on_the_disk_takes_no_room_from_others(
     large = await bench.running("large", LARGE)
     await bench.running("echo")
     disk = SmallDisk(tmp_path, 300_000, large["metadata"]["uid"])
-    monkeypatch.setattr(Path, "open", lambda path, *args, **options: disk.open(path, *args, **options))
+    monkeypatch.setattr(
+        "kube32.formats.disk._create",
+        lambda path: File(disk, path) if path.parent.name == "kept" else path.open("wb"),
+    )
     saved, reasons = await save(node)
     assert (saved, reasons) == (1, ["pod default/large, container main: No space left on device"])
 
