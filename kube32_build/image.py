@@ -51,13 +51,8 @@ _MANIFEST = "application/vnd.oci.image.manifest.v1+json"
 _CONFIG = "application/vnd.oci.image.config.v1+json"
 
 
-# Has what is generated for their classes kept too.
-_LOADED = """
-from kube32.client.quick_import import import_aiohttp, quick_classes
-with quick_classes():
-    import_aiohttp()
-    import kube32.cli.command, kube32.sim.command, kube32.sim.control_plane, kube32.sim.worker
-"""
+# Fills the cache of the parsed contract.
+_LOADED = "import kube32.cli.command, kube32.sim.command, kube32.sim.control_plane, kube32.sim.worker"
 
 
 def make(wheel: Path, folder: Path, epoch: int) -> Path:

@@ -10,11 +10,10 @@ def main() -> None:
         raise SystemExit(2)
     try:
         # In here, since on a busy machine it takes seconds, and Ctrl-C then is to end quietly too.
-        from kube32.client.quick_import import collect_seldom, quick_classes
+        from kube32.client.quick_import import collect_seldom
 
         collect_seldom()
-        with quick_classes():
-            from kube32.sim.command import run
+        from kube32.sim.command import run
     except KeyboardInterrupt:
         raise SystemExit(130) from None
     run()
