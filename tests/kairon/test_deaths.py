@@ -386,6 +386,6 @@ def test_a_full_disk_there_keeps_no_guest_from_running(system: System) -> None:
         there.fill()
         source.go_on()
         status = system.reaches(move, "Failed" if system.copied else "Succeeded")
-        assert not system.copied or "the target has no room for it" in status["message"], status
+        assert not system.copied or "could not be copied: No space left" in status["message"], status
         there.empty()
         system.settles(move, here if system.copied else there)

@@ -22,6 +22,7 @@ class Mirrors:
     def __init__(self, monitor: Monitor, host: str, port: int, peer: str, copies: dict[str, str]) -> None:
         self.copies = copies
         self._monitor, self._host, self._port, self._peer = monitor, host, port, peer
+        self.finished = False
 
     async def begin(self) -> None:
         """Returns when all are equal; what the guest writes from then on follows."""
@@ -48,6 +49,8 @@ class Mirrors:
                 "target": f"far-{name}",
                 "sync": sync,
                 "copy-mode": "background",
+                # Otherwise a job that ends disappears, and its error with it.
+                "auto-dismiss": False,
             }
             await self._monitor.give("blockdev-mirror", order)
         await self._equal()
@@ -65,28 +68,30 @@ class Mirrors:
             await asyncio.sleep(_LOOK_S)
 
     async def _jobs(self) -> list[dict[str, Any]]:
-        """What copies the disks. Raises VmmFault if one has ended."""
+        """What copies the disks. Raises VmmFault if one has failed."""
         jobs = {job["device"]: job for job in await self._monitor.ask("query-block-jobs")}
         for name in self.copies:
-            if f"mirror-{name}" not in jobs:
-                raise VmmFault(
-                    f"disk {name} could not be copied: the target has no room for it, or the connection broke"
-                )
+            job = jobs.get(f"mirror-{name}", {"error": "its mirror job is gone"})
+            if "error" in job:
+                raise VmmFault(f"disk {name} could not be copied: {job['error']}")
         return [jobs[f"mirror-{name}"] for name in self.copies]
 
     async def finish(self) -> None:
         """With the guest stopped: the last writes. Raises VmmFault if one did not arrive."""
-        await self._jobs()
-        for name in self.copies:
-            await self._monitor.ask("block-job-cancel", device=f"mirror-{name}")
+        if self.finished:
+            return
+        for job in await self._jobs():
+            if job["status"] != "concluded":
+                await self._monitor.ask("block-job-cancel", device=job["device"])
         try:
             async with asyncio.timeout(_FINISH_S):
-                while jobs := await self._monitor.ask("query-jobs"):
-                    if any("error" in job for job in jobs):
-                        raise VmmFault(f"a disk could not be copied: {jobs}")
+                while any(job["status"] != "concluded" for job in await self._jobs()):  # noqa: ASYNC110
                     await asyncio.sleep(0.002)
         except TimeoutError:
             raise VmmFault(f"the target did not take the last writes within {_FINISH_S:.0f} s") from None
+        for name in self.copies:
+            await self._monitor.ask("job-dismiss", id=f"mirror-{name}")
+        self.finished = True
 
     async def drop(self) -> None:
         """Forgets the target's disks, also if it no longer answers."""
@@ -97,6 +102,7 @@ class Mirrors:
             *({"type": "block-node", "node-name": f"far-{name}"} for name in self.copies)
         )
         for name in self.copies:
+            await self._dismiss(f"mirror-{name}")
             for _ in range(100):
                 try:
                     await self._monitor.give("blockdev-del", {"node-name": f"far-{name}"})
@@ -105,3 +111,13 @@ class Mirrors:
                     if "in use" not in str(error):
                         break  # it was never there
                     await asyncio.sleep(0.02)
+
+    async def _dismiss(self, job_id: str) -> None:
+        """Removes a cancelled job once it has concluded, so that the next migration can use its id."""
+        with suppress(VmmFault, TimeoutError):
+            async with asyncio.timeout(_FINISH_S):
+                while jobs := [job for job in await self._monitor.ask("query-jobs") if job["id"] == job_id]:
+                    if jobs[0]["status"] == "concluded":
+                        await self._monitor.ask("job-dismiss", id=job_id)
+                    else:
+                        await asyncio.sleep(0.02)

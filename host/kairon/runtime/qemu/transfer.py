@@ -128,7 +128,8 @@ class Transfer:
                 # QEMU sums up the times only after it has said so. One more question, since the guest stands still.
                 await asyncio.sleep(0.001)
                 info = await self._monitor.ask("query-migrate")
-            if info.get("status") == "pre-switchover":
+            # QEMU may still report this state just after migrate-continue.
+            if info.get("status") == "pre-switchover" and not self._mirrors.finished:
                 await self._mirrors.finish()
                 await self._monitor.ask("migrate-continue", state="pre-switchover")
             self._read(info)
