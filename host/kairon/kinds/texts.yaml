@@ -43,6 +43,8 @@ claim_missing: {message: "there is no PersistentVolumeClaim {name}"}
 claim_elsewhere: {message: "node {node} has no storage for claims: start its agent with --claims"}
 claim_not_here: {message: "the disk of PersistentVolumeClaim {name}, which node {other} made, is not in the folder of node {node}: only nodes that share the folder can have it"}
 claim_source: {message: "the claim is to be made from {kind} {name}, which is not there or cannot be copied"}
+claim_bound: {message: "PersistentVolumeClaim {name} is bound to volume {volume} (driver: {driver}), which Kairon cannot attach: use an unbound claim, whose disk is a file in the node's --claims folder"}
+claim_provisioned: {message: "PersistentVolumeClaim {name} is being provisioned by driver {driver}, whose volumes Kairon cannot attach: use a claim with an empty storageClassName"}
 claim_deleting: {message: "PersistentVolumeClaim {name} is being deleted"}
 claim_size: {message: "PersistentVolumeClaim {name} asks for no storage"}
 not_offered: {message: "{field} is not offered by this node's runtime"}

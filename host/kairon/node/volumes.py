@@ -8,6 +8,7 @@ from kairon.kinds.machine import Impossible
 from kairon.kinds.tables import NAMES, VOLUME_SNAPSHOT, words
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.finalizers import add_finalizer
+from kube32.client.kinds import custom
 from kube32.client.objects import (
     Obj,
     annotation,
@@ -20,6 +21,10 @@ from kube32.client.objects import (
 )
 from kube32.client.queue import NotYet
 from kube32.client.status import Written
+
+_PERSISTENT_VOLUME = custom("", "v1", "PersistentVolume", "persistentvolumes", namespaced=False)
+_PROVISIONER = "volume.kubernetes.io/storage-provisioner"
+_NO_SOURCE = ("capacity", "claimRef", "nodeAffinity")
 
 
 class Volumes:
@@ -54,6 +59,9 @@ class Volumes:
         if is_deleting(claim):
             raise Impossible(words("claim_deleting", name=name))
         path, made_by = disks.disk_of(self._folder, claim), annotation(claim, NAMES.ann_disk_made_by)
+        # A claim whose data is in the folder already keeps using it.
+        if made_by is None and not path.exists():
+            await self._refuse_foreign(claim)
         claim = await add_finalizer(self._written, claim, NAMES.finalizer_disk)
         if not path.exists():
             if made_by is not None:
@@ -65,6 +73,27 @@ class Volumes:
             patch = {"metadata": {"annotations": {NAMES.ann_disk_made_by: self._node}}}
             await self._written.change(claim, patch)
         return path
+
+    async def _refuse_foreign(self, claim: Obj) -> None:
+        """Raises Impossible if other storage provides the claim: an empty file must not stand in for its volume."""
+        volume, driver = spec_of(claim).get("volumeName"), annotation(claim, _PROVISIONER)
+        if volume:
+            driver = await self._driver_of(str(volume)) or driver or "unknown"
+            raise Impossible(words("claim_bound", name=name_of(claim), volume=volume, driver=driver))
+        if driver:
+            raise Impossible(words("claim_provisioned", name=name_of(claim), driver=driver))
+
+    async def _driver_of(self, volume: str) -> str:
+        """The CSI driver or volume type of a PersistentVolume, or "" if it cannot be read."""
+        try:
+            spec = spec_of(await self._client.get(_PERSISTENT_VOLUME, volume))
+        except ApiError:
+            return ""
+        if "csi" in spec:
+            return str(spec["csi"]["driver"])
+        return next(
+            (key for key, value in spec.items() if isinstance(value, dict) and key not in _NO_SOURCE), ""
+        )
 
     async def _fill(self, claim: Obj, path: Path) -> None:
         """Copies the snapshot that a new claim is made from, if it names one."""

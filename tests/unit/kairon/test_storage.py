@@ -135,3 +135,37 @@ def test_a_copy_that_a_killed_process_has_left_behind_is_written_again(tmp_path:
     disks.copy(tmp_path / "saved.img", tmp_path / "disk.img")
     assert (tmp_path / "disk.img").read_bytes() == b"saved"
     assert len(list(tmp_path.iterdir())) == 2
+
+
+@pytest.mark.parametrize(
+    ("change", "source", "named"),
+    [
+        ({"spec": {"volumeName": "v1"}}, {"csi": {"driver": "csi.example.com"}}, "driver: csi.example.com"),
+        ({"spec": {"volumeName": "v1"}}, {"nfs": {"path": "/"}}, "driver: nfs"),
+        ({"spec": {"volumeName": "v1"}}, None, "bound to volume v1"),
+        (
+            {"metadata": {"annotations": {"volume.kubernetes.io/storage-provisioner": "ebs"}}},
+            None,
+            "driver ebs",
+        ),
+    ],
+)
+async def test_a_claim_of_other_storage_is_not_replaced_by_an_empty_file(
+    world, monkeypatch, change, source, named
+):
+    real = ApiClient.get
+
+    async def get(client, kind, *arguments, **options):
+        if source and getattr(kind, "kind", "") == "PersistentVolume":
+            return {"spec": {"capacity": {"storage": "1Mi"}, **source}}
+        return await real(client, kind, *arguments, **options)
+
+    monkeypatch.setattr(ApiClient, "get", get)
+    folder = await world.storage()
+    await world.control()
+    await world.node("a", claims=folder)
+    await world.claim("data")
+    await world.client.patch("PersistentVolumeClaim", "data", change, "default")
+    await world.machine("db", image=None, volumes=[{"name": "data", "claimName": "data"}])
+    assert named in (await world.reach("db", "Error"))["status"]["message"]
+    assert list(folder.iterdir()) == []
