@@ -128,7 +128,7 @@ def pair(nodes: Pair) -> Iterator[Pair]:
             daemon.start()
         for record in daemon.ask("GET", "/vms")["items"]:
             held = (record["migration"] or {}).get("session", "")
-            daemon.ask("DELETE", f"/vms/{record['id']}?session={held}", expected=204)
+            daemon.ask("DELETE", f"/vms/{record['id']}?session={held}&timeout_seconds=0", expected=204)
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:

@@ -6,6 +6,7 @@ import os
 import signal
 
 import aiohttp
+import pytest
 
 from kairon.runtime.qemu import host, probe
 from tests.kairon.conftest import Pair
@@ -71,3 +72,14 @@ def test_a_halted_machine_boots_with_the_accelerator_that_its_node_has_now(pair)
     record["hardware"] = {**emulated, "accelerator": "kvm", "cpu_model": "Nehalem", "odd_kib": 0}
     file.write_text(json.dumps(record))
     assert pair.source.start().ask("POST", f"/vms/{identity}/start")["hardware"] == emulated
+
+
+@pytest.mark.parametrize("paused", [False, True])
+def test_deleting_a_machine_keeps_the_unsynced_writes_to_its_volume(pair, paused):
+    identity = pair.run()
+    write = {"path": "/bin/sh", "args": ["-c", "echo precious-$((6*7)) >/data/f"]}
+    pair.source.ask("POST", f"/vms/{identity}/qga/exec", write)
+    if paused:
+        pair.source.ask("POST", f"/vms/{identity}/pause")
+    pair.source.ask("DELETE", f"/vms/{identity}", expected=204)
+    assert (pair.folder / "data.qcow2").read_bytes().count(b"precious-42") > 0

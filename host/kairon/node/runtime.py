@@ -139,9 +139,14 @@ class Runtime:
         """Does start, stop, pause or resume."""
         return Record.of(await self._call("POST", f"/v1/vms/{record.id}/{verb}"))
 
-    async def delete(self, record: Record, session: str = "") -> Record:
-        """Ends a machine and deletes its own disk. `session`: the live migration by which its guest has left."""
+    async def delete(self, record: Record, session: str = "", *, force: bool = False) -> Record:
+        """Ends a machine and deletes its own disk. `session`: the live migration by which its guest has left.
+
+        `force` skips the guest's shutdown: a stale copy must not write to volumes that another node uses.
+        """
         query = {"session": session} if session else {}
+        if force or session:
+            query["timeout_seconds"] = "0"
         try:
             await self._call("DELETE", f"/v1/vms/{record.id}", None, **query)
         except RuntimeFault as fault:

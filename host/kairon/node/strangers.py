@@ -102,7 +102,7 @@ class Strangers:
             _LOG.warning(
                 "machine %s is on another node now: its copy on node %s is deleted", record.name, node
             )
-            await runtime.delete(record)
+            await runtime.delete(record, force=True)
         elif record.status not in _OFF:
             _LOG.warning(
                 "the cluster has lost machine %s: it is shut down, and keeps its disk until it is deleted: %s",

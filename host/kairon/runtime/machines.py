@@ -312,17 +312,21 @@ class Machines:
             held.write()
             return now + more
 
-    async def delete(self, identity: str, session: str = "") -> None:
-        """Removes process, record and what lies in its folder. `session`: the migration that has it and is done."""
+    async def delete(self, identity: str, session: str = "", shutdown_s: float = _SHUTDOWN_S) -> None:
+        """Removes process, record and what lies in its folder. `session`: the migration that has it and is done.
+
+        Volumes outlive the machine, so a guest that has any gets `shutdown_s` to shut down first.
+        """
         held = self.get(identity)
         async with held.lock:
             if held.record.hold is not None and held.record.hold.session != session:
                 self._refuse(held)
-            await self._forget(held)
+            owns_volumes = held.record.hold is None and bool(held.record.request.volumes)
+            await self._forget(held, shutdown_s if owns_volumes else 0)
 
-    async def _forget(self, held: Held) -> None:
+    async def _forget(self, held: Held, shutdown_s: float = 0) -> None:
         if held.guest is not None:
-            await held.guest.stop(0)
+            await held.guest.stop(shutdown_s)
         held.guest, held.gone = None, True
         if held.record.hold is not None:
             held.record.remove_proofs()

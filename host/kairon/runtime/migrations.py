@@ -186,7 +186,7 @@ class Migrations:
         elif arrived := self._arrived(session):
             if not force:
                 raise Conflict(f"the guest of migration {session} runs here already")
-            await self._machines.delete(arrived.record.id)
+            await self._machines.delete(arrived.record.id, shutdown_s=0)
 
     # The source.
 

@@ -215,7 +215,9 @@ class Routes:
 
     async def delete(self, request: web.Request) -> web.Response:
         session = request.query.get("session", "")
-        await whole(self.machines.delete(request.match_info["id"], session))
+        await whole(
+            self.machines.delete(request.match_info["id"], session, number(request, "timeout_seconds", 30))
+        )
         return _done()
 
     def _verb(self, act: Callable[[Held, web.Request], Coroutine[Any, Any, None]]) -> Handler:

@@ -18,6 +18,7 @@ from kairon.runtime.vmm import Changed, Progress
 
 _LOG = logging.getLogger(__name__)
 _SNAPSHOT_S = 3600.0
+_FLUSH_S = 5.0
 _KILL_S = 20.0
 # A saved state of many gigabytes is read before QEMU says its first word.
 _START_S = 600.0
@@ -165,10 +166,9 @@ class QemuGuest:
 
     async def stop(self, patience_s: float) -> None:
         self._stopping = True
-        if patience_s > 0 and self.status == "running":
-            with suppress(VmmFault, TimeoutError):
-                await self.monitor.ask("system_powerdown")
-                await asyncio.wait_for(self.process.gone.wait(), patience_s)
+        if patience_s > 0:
+            with suppress(VmmFault):
+                await self._shut_down(patience_s)
         if not self.process.gone.is_set():
             with suppress(VmmFault, TimeoutError):
                 # QEMU writes what it holds to its disks; one that hangs is killed.
@@ -181,6 +181,25 @@ class QemuGuest:
             except TimeoutError:
                 raise VmmFault(f"process {self.pid} does not end: it waits for the host's kernel") from None
         await self.disconnect()
+
+    async def _shut_down(self, timeout_s: float) -> None:
+        """Presses the power button, so that the guest writes its caches to its disks."""
+        # A paused guest has dirty pages too. One that was migrated away has another state and is never resumed.
+        if (await self.monitor.ask("query-status"))["status"] == "paused":
+            await self.resume()
+        if self.status != "running":
+            return
+        await self.monitor.ask("system_powerdown")
+        try:
+            await asyncio.wait_for(self.process.gone.wait(), timeout_s)
+        except TimeoutError:
+            _LOG.warning(
+                "machine %s did not shut down within %g s and is powered off",
+                self.machine.request.name,
+                timeout_s,
+            )
+            if self.machine.request.qga.enabled:
+                await self._agent.ask("guest-fsfreeze-freeze", {}, _FLUSH_S)
 
     async def disconnect(self) -> None:
         if self._transfer is not None:
