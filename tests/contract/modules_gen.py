@@ -14,11 +14,11 @@ _ABI_PARAMS = (0, 1, 2, 4, 0)
 _TABLES = 2
 _DEEPEST = 5
 # Opcode ranges by operand type: unary, binary, comparisons.
-_UNARY = {I32: (0x67, 0x69), I64: (0x79, 0x7B), F32: (0x8B, 0x91), F64: (0x99, 0x9F)}
-_BINARY = {I32: (0x6A, 0x78), I64: (0x7C, 0x8A), F32: (0x92, 0x98), F64: (0xA0, 0xA6)}
-_COMPARE = {I32: (0x46, 0x4F), I64: (0x51, 0x5A), F32: (0x5B, 0x60), F64: (0x61, 0x66)}
+UNARY = {I32: (0x67, 0x69), I64: (0x79, 0x7B), F32: (0x8B, 0x91), F64: (0x99, 0x9F)}
+BINARY = {I32: (0x6A, 0x78), I64: (0x7C, 0x8A), F32: (0x92, 0x98), F64: (0xA0, 0xA6)}
+COMPARE = {I32: (0x46, 0x4F), I64: (0x51, 0x5A), F32: (0x5B, 0x60), F64: (0x61, 0x66)}
 # Result type -> (opcode, operand type): conversions.
-_CONVERT = {
+CONVERT = {
     I32: [
         (0xA7, I64),
         (0xA8, F32),
@@ -34,15 +34,15 @@ _CONVERT = {
     F32: [(0xB2, I32), (0xB3, I32), (0xB4, I64), (0xB5, I64), (0xB6, F64), (0xBE, I32)],
     F64: [(0xB7, I32), (0xB8, I32), (0xB9, I64), (0xBA, I64), (0xBB, F32), (0xBF, I64)],
 }
-_SATURATE = {I32: [(0, F32), (1, F32), (2, F64), (3, F64)], I64: [(4, F32), (5, F32), (6, F64), (7, F64)]}
+SATURATE = {I32: [(0, F32), (1, F32), (2, F64), (3, F64)], I64: [(4, F32), (5, F32), (6, F64), (7, F64)]}
 # Opcode and how many bytes.
-_LOADS = {
+LOADS = {
     I32: [(0x28, 4), (0x2C, 1), (0x2D, 1), (0x2E, 2), (0x2F, 2)],
     I64: [(0x29, 8), (0x30, 1), (0x31, 1), (0x32, 2), (0x33, 2), (0x34, 4), (0x35, 4)],
     F32: [(0x2A, 4)],
     F64: [(0x2B, 8)],
 }
-_STORES = {
+STORES = {
     I32: [(0x36, 4), (0x3A, 1), (0x3B, 2)],
     I64: [(0x37, 8), (0x3C, 1), (0x3D, 2), (0x3E, 4)],
     F32: [(0x38, 4)],
@@ -263,16 +263,16 @@ class _Module:
 
     def _binary(self, kind: int, scope: _Scope, depth: int) -> bytes:
         code = self._value(kind, scope, depth) + self._value(kind, scope, depth)
-        return code + bytes([self.random.randint(*_BINARY[kind])])
+        return code + bytes([self.random.randint(*BINARY[kind])])
 
     def _unary(self, kind: int, scope: _Scope, depth: int) -> bytes:
-        return self._value(kind, scope, depth) + bytes([self.random.randint(*_UNARY[kind])])
+        return self._value(kind, scope, depth) + bytes([self.random.randint(*UNARY[kind])])
 
     def _converted(self, kind: int, scope: _Scope, depth: int) -> bytes:
-        if kind in _SATURATE and self.random.random() < 0.5:
-            op, operand = self.random.choice(_SATURATE[kind])
+        if kind in SATURATE and self.random.random() < 0.5:
+            op, operand = self.random.choice(SATURATE[kind])
             return self._value(operand, scope, depth) + b"\xfc" + u32(op)
-        op, operand = self.random.choice(_CONVERT[kind])
+        op, operand = self.random.choice(CONVERT[kind])
         return self._value(operand, scope, depth) + bytes([op])
 
     def _compared(self, kind: int, scope: _Scope, depth: int) -> bytes:
@@ -280,14 +280,14 @@ class _Module:
         code = self._value(operand, scope, depth)
         if operand in (I32, I64) and self.random.random() < 0.3:
             return code + (b"\x45" if operand == I32 else b"\x50")
-        return code + self._value(operand, scope, depth) + bytes([self.random.randint(*_COMPARE[operand])])
+        return code + self._value(operand, scope, depth) + bytes([self.random.randint(*COMPARE[operand])])
 
     def _memory_argument(self, size: int) -> bytes:
         offset = self.random.choice((0, 0, 1, 3, 8, 100, 65_000, 70_000))
         return u32(self.random.randrange(size.bit_length())) + u32(offset)
 
     def _loaded(self, kind: int, scope: _Scope, depth: int) -> bytes:
-        op, size = self.random.choice(_LOADS[kind])
+        op, size = self.random.choice(LOADS[kind])
         return self._small(scope, depth, 15) + bytes([op]) + self._memory_argument(size)
 
     def _chosen(self, kind: int, scope: _Scope, depth: int) -> bytes:
@@ -370,7 +370,7 @@ class _Module:
 
     def _store(self, scope: _Scope, depth: int) -> bytes:
         kind = self.random.choice(NUMBERS)
-        op, size = self.random.choice(_STORES[kind])
+        op, size = self.random.choice(STORES[kind])
         code = self._small(scope, depth, 15) + self._value(kind, scope, depth + 1)
         return code + bytes([op]) + self._memory_argument(size)
 
