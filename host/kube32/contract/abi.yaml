@@ -4,28 +4,28 @@ version: 1
 module: env
 
 errors:
-  K32_ERR_PERM:        {value: -1,   text: "the pod has no grant for it"}
-  K32_ERR_NOENT:       {value: -2,   text: "no such thing"}
-  K32_ERR_IO:          {value: -5,   text: "input or output failed"}
-  K32_ERR_TOOBIG:      {value: -7,   text: "larger than the buffer"}
+  K32_ERR_PERM:        {value: -1,   text: "permission denied"}
+  K32_ERR_NOENT:       {value: -2,   text: "not found"}
+  K32_ERR_IO:          {value: -5,   text: "I/O error"}
+  K32_ERR_TOOBIG:      {value: -7,   text: "buffer too small"}
   K32_ERR_BADF:        {value: -9,   text: "bad handle"}
-  K32_ERR_AGAIN:       {value: -11,  text: "nothing there, or no room, now"}
-  K32_ERR_NOMEM:       {value: -12,  text: "no memory"}
+  K32_ERR_AGAIN:       {value: -11,  text: "empty or full; try again"}
+  K32_ERR_NOMEM:       {value: -12,  text: "out of memory"}
   K32_ERR_FAULT:       {value: -14,  text: "bad pointer"}
   K32_ERR_BUSY:        {value: -16,  text: "busy"}
-  K32_ERR_EXIST:       {value: -17,  text: "exists already"}
-  K32_ERR_NODEV:       {value: -19,  text: "the node does not have it"}
-  K32_ERR_ISDIR:       {value: -21,  text: "a directory"}
-  K32_ERR_INVAL:       {value: -22,  text: "bad argument"}
-  K32_ERR_MFILE:       {value: -24,  text: "too many open"}
+  K32_ERR_EXIST:       {value: -17,  text: "already exists"}
+  K32_ERR_NODEV:       {value: -19,  text: "no such device on this node"}
+  K32_ERR_ISDIR:       {value: -21,  text: "is a directory"}
+  K32_ERR_INVAL:       {value: -22,  text: "invalid argument"}
+  K32_ERR_MFILE:       {value: -24,  text: "too many open handles"}
   K32_ERR_NOSPC:       {value: -28,  text: "storage full"}
   K32_ERR_NAMETOOLONG: {value: -36,  text: "the name is too long"}
-  K32_ERR_LOOP:        {value: -40,  text: "the pod serves this call already"}
+  K32_ERR_LOOP:        {value: -40,  text: "call loop detected"}
   K32_ERR_TLS:         {value: -71,  text: "TLS failed"}
   K32_ERR_NOTSUP:      {value: -95,  text: "not supported in this cluster"}
-  K32_ERR_TIMEOUT:     {value: -110, text: "no answer in time"}
+  K32_ERR_TIMEOUT:     {value: -110, text: "timed out"}
   K32_ERR_CONNREFUSED: {value: -111, text: "the connection was refused"}
-  K32_ERR_HOSTUNREACH: {value: -113, text: "no way to the host"}
+  K32_ERR_HOSTUNREACH: {value: -113, text: "host unreachable"}
   K32_ERR_CERT:        {value: -129, text: "the certificate is not trusted"}
 
 limits:
@@ -155,13 +155,13 @@ library_prefixes: ["std::", "core::", "alloc::", "panic_abort::", "rust_", "_rus
 
 # other_type is accepted too, and called with zeros.
 exports:
-  k32_init:     {type: i(),     kind: life-cycle, doc: "Once, when the container starts afresh. Anything but 0 fails the start."}
-  k32_alloc:    {type: i(i),    kind: life-cycle, doc: "Before each k32_handle and k32_event: room for so many bytes, 0 if there is none."}
-  k32_handle:   {type: i(ii),   kind: request, doc: "For each HTTP request: address and length of its block. The result has no effect on the client."}
-  k32_tick:     {type: i(i),    kind: request, doc: "At once after the start, then every kube32.io/tick-interval. Above 0: again after 10 ms."}
-  k32_event:    {type: i(iiii), kind: request, doc: "For each event on a topic of kube32.io/event-topics: addresses and lengths of topic and data."}
-  k32_restored: {type: i(),     kind: life-cycle, doc: "In place of k32_init after a restore. Anything but 0 fails it."}
-  _start:       {type: i(),     kind: entry-point, doc: "Entry point: runs once, on a thread of its own. Such a pod cannot move."}
+  k32_init:     {type: i(),     kind: life-cycle, doc: "Once, when the container starts without a snapshot. A nonzero result fails the start."}
+  k32_alloc:    {type: i(i),    kind: life-cycle, doc: "Before each k32_handle and k32_event. Returns a buffer of the given size, or 0."}
+  k32_handle:   {type: i(ii),   kind: request, doc: "For each HTTP request, with its address and length. The result is not sent to the client."}
+  k32_tick:     {type: i(i),    kind: request, doc: "At startup, then every kube32.io/tick-interval. A positive result requests another tick in 10 ms."}
+  k32_event:    {type: i(iiii), kind: request, doc: "For each event on a subscribed topic, with the address and length of the topic and the payload."}
+  k32_restored: {type: i(),     kind: life-cycle, doc: "Instead of k32_init after a restore. A nonzero result fails the restore."}
+  _start:       {type: i(),     kind: entry-point, doc: "Entry point: runs once, on its own thread. Such a pod cannot migrate."}
   app_main:     {type: i(),     kind: entry-point, doc: "Entry point that returns its exit code."}
   main:         {type: i(), other_type: i(ii), kind: entry-point, doc: "Entry point that returns its exit code."}
 
@@ -171,89 +171,89 @@ exports:
 # long, and the node does something else meanwhile. extension: only this Kube32 has it; elsewhere a call to it traps.
 functions:
   k32_resp_begin: {type: v(iii), group: http, params: "status:i type:s type_len:u",
-    doc: "Begins the response. The first call counts; without a usable type it is application/json."}
+    doc: "Starts the response; later calls are ignored. The content type defaults to application/json."}
   k32_resp_header: {type: v(iiii), group: http, params: "name:s name_len:u value:s value_len:u",
-    doc: "A header: kept until the response begins, an empty value takes it back. No effect once the body has begun."}
+    doc: "Sets a response header; an empty value removes it. No effect once the body has started."}
   k32_resp_write: {type: i(ii), group: http, params: "data:b len:u",
-    doc: "Sends a piece of the body, which may have any length; the bytes taken. The client gets it while the call runs."}
+    doc: "Streams a chunk of the body, of any length, to the client. Returns the bytes written."}
   k32_resp_end: {type: v(), group: http,
-    doc: "Ends the response. The pod may go on."}
+    doc: "Completes the response. The call may continue."}
   k32_resp_asset: {type: i(iii), group: http, params: "path:s path_len:u status:u",
-    doc: "A file of the image as the whole response, path without a leading /; status 0 means 200. K32_ERR_NOENT: there is none, and nothing was sent."}
+    doc: "Responds with a static asset of the image. The path has no leading /; status 0 means 200. On K32_ERR_NOENT nothing was sent."}
   k32_log: {type: v(ii), group: node, params: "text:s len:u",
-    doc: "One line of the pod's log."}
+    doc: "Writes one line to the pod log."}
   k32_time_ms: {type: I(), group: node,
-    doc: "The pod's clock: it goes on from a snapshot, never goes backward and stands still while the pod is frozen."}
+    doc: "Monotonic pod clock. It pauses while the pod is frozen and continues after a restore."}
   k32_unix_time_ms: {type: I(), group: node,
-    doc: "The wall clock, 0 while the node does not know it."}
+    doc: "Wall-clock time, or 0 if the node's clock is not set."}
   k32_random: {type: i(), unsigned: true, group: node,
     doc: "32 random bits."}
   k32_env_get: {type: i(iiii), group: node, params: "key:s key_len:u out:c cap:u",
-    doc: "A variable of the environment, cut to cap bytes, with a 0 behind it if there is room; its full length, or -1."}
+    doc: "Copies an environment variable, truncated to cap and NUL-terminated if that fits. Returns its full length, or -1."}
   k32_mem_stats: {type: i(ii), group: node, params: "used:w limit:w",
-    doc: "Bytes of linear memory now, and the most that the pod may have."}
+    doc: "Reports the current and maximum size of linear memory in bytes."}
   esp32_get_time_us: {type: I(), group: node,
     doc: "The same clock as k32_time_ms, in microseconds."}
   esp32_delay_ms: {type: v(i), waits: true, group: node, params: "ms:u",
     doc: "Sleeps."}
   k32_exit: {type: v(i), extension: true, group: node, params: "code:i",
-    doc: "Ends the container with an exit code, from any call."}
+    doc: "Terminates the container with an exit code, from any call."}
   k32_http_call: {type: i(iiiiiiiiiiii), waits: true, group: call, grant: call, params: "method:s method_len:u url:s url_len:u headers:s headers_len:u body:b body_len:u answer:o cap:u answer_len:w timeout_ms:u",
-    doc: "Asks a Service and waits for the answer; its status. Headers are lines that end with CR LF. timeout_ms 0 is 5 s, 60 s are the most."}
+    doc: "Sends a blocking request to a Service and returns the HTTP status. Header lines end with CRLF. timeout_ms is 5 s if 0, and at most 60 s."}
   k32_http_status: {type: i(), group: call,
-    doc: "Status of the last call's answer, also after K32_ERR_TOOBIG; 0 when none came."}
+    doc: "Status of the last response, also after K32_ERR_TOOBIG; 0 if there was none."}
   k32_event_emit: {type: i(iiii), group: events, grant: ipc, params: "topic:s topic_len:u data:b len:u",
-    doc: "Publishes at most 200 bytes on a topic; gives len, also when nobody listens."}
+    doc: "Publishes up to 200 bytes on a topic. Returns len, even without subscribers."}
   k32_publish: {type: i(iiii), group: events, grant: ipc, params: "topic:s topic_len:u data:b len:u",
-    doc: "Publishes at most 16 KiB on a topic; gives len, also when nobody listens."}
+    doc: "Publishes up to 16 KiB on a topic. Returns len, even without subscribers."}
   kube32_channel_open: {type: i(ii), group: events, grant: ipc, params: "name:s flags:u",
-    doc: "A new handle of a channel. The name ends with a 0 byte, flags mean nothing."}
+    doc: "Opens a channel and returns a new handle. The name is NUL-terminated; flags are ignored."}
   kube32_channel_send: {type: i(iii), group: events, grant: ipc, params: "channel:i data:b len:u",
-    doc: "Puts a message into the channel's queue on this node; gives len."}
+    doc: "Appends a message to the channel's queue on this node. Returns len."}
   kube32_channel_recv: {type: i(iiii), waits: true, group: events, grant: ipc, params: "channel:i buf:o cap:u timeout_ms:u",
-    doc: "Takes the oldest message out, cut to cap; waits for one if timeout_ms is not 0."}
+    doc: "Dequeues the oldest message, truncated to cap. Blocks for up to timeout_ms."}
   kube32_channel_close: {type: i(i), group: events, grant: ipc, params: "channel:i",
     doc: "Closes a handle."}
   k32_fs_open: {type: i(iii), group: files, params: "path:s path_len:u flags:u",
-    doc: "Opens a file; its descriptor, from 0 on. flags are K32_FS_O_RDONLY, WRONLY or RDWR, with CREAT, EXCL, TRUNC or APPEND."}
+    doc: "Opens a file and returns a descriptor (0 or higher). flags: K32_FS_O_RDONLY, WRONLY or RDWR, with CREAT, EXCL, TRUNC or APPEND."}
   k32_fs_read: {type: i(iii), group: files, params: "file:i buf:o len:u",
-    doc: "Bytes read, at most 4096 a call, 0 at the end."}
+    doc: "Reads up to 4096 bytes. Returns the count, or 0 at end of file."}
   k32_fs_write: {type: i(iii), group: files, params: "file:i data:b len:u",
-    doc: "Bytes written, at most 4096 a call."}
+    doc: "Writes up to 4096 bytes. Returns the count."}
   k32_fs_close: {type: i(i), group: files, params: "file:i",
     doc: "Closes a descriptor."}
   k32_fs_size: {type: i(i), group: files, params: "file:i",
     doc: "The file's size in bytes."}
   k32_fs_seek: {type: i(iii), extension: true, group: files, params: "file:i offset:i origin:i",
-    doc: "Moves the position; it is the result. origin is K32_SEEK_SET, CUR or END."}
+    doc: "Sets and returns the file position. origin is K32_SEEK_SET, CUR or END."}
   k32_fs_list: {type: i(iiii), group: files, params: "dir:s dir_len:u out:c cap:u",
-    doc: "The names in a directory, a line each, those of directories with a / behind them. No name: the claim itself."}
+    doc: "Lists a directory, one name per line; directory names end with /. An empty path lists the PVC root."}
   k32_fs_remove: {type: i(ii), group: files, params: "path:s path_len:u",
     doc: "Removes a file or an empty directory."}
   k32_blob_open: {type: i(ii), group: blobs, params: "name:s name_len:u",
-    doc: "Opens a read-only file of the node that the annotation kube32.io/blobs names. Returns a handle."}
+    doc: "Opens a blob listed in the kube32.io/blobs annotation. Returns a handle."}
   k32_blob_size: {type: i(i), group: blobs, params: "blob:i",
-    doc: "Its bytes."}
+    doc: "Returns the blob's size in bytes."}
   k32_blob_read: {type: i(iiii), group: blobs, params: "blob:i offset:u buf:o len:u",
-    doc: "Bytes copied from offset on, 0 past the end."}
+    doc: "Reads at an offset. Returns the count, or 0 past the end."}
   k32_blob_mapped: {type: i(i), group: blobs, params: "blob:i",
-    doc: "1 if the linear algebra can read it in place; 0 in the simulator."}
+    doc: "Returns 1 if the blob is memory-mapped; 0 in the simulator."}
   k32_blob_close: {type: i(i), group: blobs, params: "blob:i",
     doc: "Closes a handle."}
   k32_need: {type: i(ii), group: devices, params: "devices:s len:u",
-    doc: "0 if all devices of the list are granted and here, K32_ERR_PERM if one is not granted, K32_ERR_NODEV if one is not here."}
+    doc: "Returns 0 if all listed devices are granted and present, K32_ERR_PERM if one is not granted, K32_ERR_NODEV if one is absent."}
   k32_matvec_i8: {type: i(iiiifiii), group: kernel, params: "out:F w:b w_scale:G x:b x_scale:f rows:u cols:u row_stride:u",
-    doc: "Matrix of int8 with a vector of int8."}
+    doc: "Multiplies an int8 matrix by an int8 vector."}
   k32_matvec_i4: {type: i(iiiifiii), group: kernel, params: "out:F w:b w_scale:G x:b x_scale:f rows:u cols:u row_stride:u",
-    doc: "Matrix of int4 with a vector of int8."}
+    doc: "Multiplies an int4 matrix by an int8 vector."}
   k32_matmul_i8: {type: i(iiiiiiiii), group: kernel, params: "out:F w:b w_scale:G x:b x_scale:G rows:u cols:u row_stride:u n:u",
-    doc: "Matrix of int8 with n vectors of int8."}
+    doc: "Multiplies an int8 matrix by n int8 vectors."}
   k32_matmul_i4: {type: i(iiiiiiiii), group: kernel, params: "out:F w:b w_scale:G x:b x_scale:G rows:u cols:u row_stride:u n:u",
-    doc: "Matrix of int4 with n vectors of int8."}
+    doc: "Multiplies an int4 matrix by n int8 vectors."}
   k32_matvec_f32_i8: {type: i(iiiifiiii), group: kernel, params: "out:F w:b w_scale:G x:G alpha:f rows:u cols:u row_stride:u scale_stride:u",
-    doc: "Matrix of int8 with a vector of floats."}
+    doc: "Multiplies an int8 matrix by a float vector."}
   k32_vecmat_f32_i8: {type: i(iiiiiiii), group: kernel, params: "out:F w:b w_scale:G x:G rows:u cols:u row_stride:u scale_stride:u",
-    doc: "Vector of floats with a matrix of int8."}
+    doc: "Multiplies a float vector by an int8 matrix."}
   k32_softmax_f32: {type: i(ii), group: kernel, params: "x:F n:u",
     doc: "Softmax in place."}
   k32_rmsnorm_f32: {type: i(iiiiif), group: kernel, params: "out:F x:G w:G n:u count:u eps:f",
@@ -271,7 +271,7 @@ functions:
   k32_add_f32_i8: {type: i(iifi), group: kernel, params: "x:F q:b scale:f n:u",
     doc: "Adds scaled int8 to x."}
   k32_argmax_f32: {type: i(ii), group: kernel, params: "x:G n:u",
-    doc: "Index of the first largest."}
+    doc: "Returns the index of the first maximum."}
   k32_fft_q15: {type: i(iiiii), group: kernel, params: "re:o im:o n:u tw_re:b tw_im:b",
     doc: "Butterflies of a radix-2 FFT in place."}
   k32_attention_f32_i8: {type: i(iiiiiifiiiiiii), group: kernel, params: "out:F kq:b ks:G vq:b vs:G q:G scale:f heads:u kv_heads:u head_size:u kv_stride:u pos0:u n:u att:F",
@@ -291,35 +291,35 @@ functions:
   k32_display_bar: {type: i(iiiiiii), group: device, grant: display, params: "x:i y:i w:i h:i percent:u fg:u bg:u",
     doc: "Draws a bar that is filled to a percentage."}
   k32_display_blit: {type: i(iiiii), group: device, grant: display, params: "x:i y:i w:i h:i pixels:b",
-    doc: "Copies pixels of RGB565."}
+    doc: "Draws an RGB565 bitmap."}
   k32_display_blit_pal: {type: i(iiiiii), group: device, grant: display, params: "x:i y:i w:i h:i indices:b colors:b",
-    doc: "Copies pixels that are indices of 256 colours."}
+    doc: "Draws a bitmap with a 256-color palette."}
   k32_display_info: {type: i(iii), group: device, grant: display, params: "width:I height:I format:I",
     doc: "Width, height and pixel format of the display."}
   k32_key_read: {type: i(), group: device, grant: keyboard,
     doc: "The next key as ASCII, K32_ERR_AGAIN if none was pressed."}
   k32_touch_read: {type: i(ii), group: device, grant: touch, params: "points:o max:u",
-    doc: "Points that are touched; their number."}
+    doc: "Reads the touch points. Returns their count."}
   k32_tone: {type: i(iii), waits: true, group: device, grant: speaker, params: "hz:u ms:u percent:u",
-    doc: "Plays a tone to its end."}
+    doc: "Plays a tone and blocks until it finishes."}
   k32_audio_play: {type: i(iiii), waits: true, group: device, grant: speaker, params: "samples:b count:u rate:u percent:u",
-    doc: "Plays samples of 16 bits; their number."}
+    doc: "Plays 16-bit samples. Returns their count."}
   k32_mic_read: {type: i(iii), waits: true, group: device, grant: microphone, params: "out:o max:u timeout_ms:u",
-    doc: "Records samples of 16 bits at 16 kHz; their number."}
+    doc: "Records 16-bit samples at 16 kHz. Returns their count."}
   k32_led_set: {type: i(ii), group: device, grant: led, params: "led:u color:u",
-    doc: "Sets the colour of a lamp, 0xRRGGBB."}
+    doc: "Sets an LED color (0xRRGGBB)."}
   esp32_chip_temp_read: {type: i(i), group: devices, grant: chip-temp, params: "milli_degrees:I",
     doc: "The chip's temperature in thousandths of a degree Celsius."}
   k32_interact_read: {type: i(i), group: device, grant: interact, params: "out:o",
     doc: "State of the buttons and sensors of an interaction module."}
   k32_interact_led_set: {type: i(ii), group: device, grant: interact, params: "led:u color:u",
-    doc: "Sets a lamp of the module."}
+    doc: "Sets an LED of the interaction module."}
   k32_interact_ir_send_nec: {type: i(ii), group: device, grant: interact, params: "address:u command:u",
     doc: "Sends an infrared code."}
   k32_camera_info: {type: i(i), group: device, grant: camera, params: "out:o",
     doc: "Size and format of the camera's pictures."}
   k32_camera_capture_jpeg: {type: i(iii), group: device, grant: camera, params: "out:o cap:u quality:u",
-    doc: "Takes a picture; its bytes."}
+    doc: "Captures a JPEG image. Returns its size."}
   k32_camera_preview: {type: i(), group: device, grant: camera,
     doc: "Shows the camera's picture on the display."}
   esp32_gpio_set_mode: {type: i(ii), group: device, grant: gpio, params: "pin:i mode:i",
@@ -329,15 +329,15 @@ functions:
   esp32_gpio_read: {type: i(i), group: device, grant: gpio, params: "pin:i",
     doc: "Level of a pin."}
   esp32_adc_read: {type: i(i), group: device, grant: adc, params: "channel:i",
-    doc: "Voltage of a channel, 12 bits."}
+    doc: "Reads a 12-bit ADC sample."}
   esp32_i2c_write: {type: i(iiii), group: device, grant: i2c, params: "bus:i address:u data:b len:u",
-    doc: "Writes to a device of the bus; without data it asks whether one answers."}
+    doc: "Writes to an I2C device. An empty write probes the address."}
   esp32_i2c_read: {type: i(iiii), group: device, grant: i2c, params: "bus:i address:u buf:o len:u",
-    doc: "Reads from a device of the bus."}
+    doc: "Reads from an I2C device."}
   esp32_uart_write: {type: i(iii), group: device, grant: uart, params: "port:i data:b len:u",
     doc: "Sends bytes."}
   esp32_uart_read: {type: i(iii), waits: true, group: device, grant: uart, params: "port:i buf:o len:u",
-    doc: "Bytes that came within 50 ms."}
+    doc: "Reads the bytes received within 50 ms."}
   esp32_rmt_send: {type: i(ii), waits: true, group: device, grant: rmt-tx, params: "durations:b count:u",
     doc: "Sends pulses, in microseconds."}
   esp32_rmt_receive: {type: i(ii), group: device, grant: rmt-rx, params: "out:o cap:u",
