@@ -68,8 +68,8 @@ def doctor(target: Target) -> None:
 @click.option(
     "--kernel", default="", show_default=False, help="Kernel in the node's image directory, for direct boot."
 )
-@click.option("--cpu", default="1")
-@click.option("--memory", default="512Mi")
+@click.option("--cpu", default="1", help="Number of vCPUs.")
+@click.option("--memory", default="512Mi", help="Guest memory.")
 @click.option(
     "--instance-type",
     default="",
@@ -87,8 +87,8 @@ def doctor(target: Target) -> None:
     metavar="HOST:GUEST[/udp]",
     help="Forward a node port to a guest port; repeatable.",
 )
-@click.option("--hostname", default="", show_default=False)
-@click.option("--user", default="", show_default=False)
+@click.option("--hostname", default="", show_default=False, help="Guest hostname, set by cloud-init.")
+@click.option("--user", default="", show_default=False, help="Guest user, created by cloud-init.")
 @click.option("--ssh-key", multiple=True, help="SSH public key for cloud-init; repeatable.")
 @click.option("--package", multiple=True, help="Package to install on first boot; repeatable.")
 @click.option("--runcmd", multiple=True, help="Command to run on first boot; repeatable.")
@@ -148,8 +148,8 @@ def create(
 @main.command()
 @click.argument("what", default="", metavar="[KIND|MACHINE]")
 @click.argument("name", default="", metavar="[NAME]")
-@click.option("-A", "--all-namespaces", "everywhere", is_flag=True)
-@click.option("-o", "--output", type=click.Choice(["json"]))
+@click.option("-A", "--all-namespaces", "everywhere", is_flag=True, help="List all namespaces.")
+@click.option("-o", "--output", type=click.Choice(["json"]), help="Output format.")
 @click.pass_obj
 def get(target: Target, what: str, name: str, everywhere: bool, output: str | None) -> None:
     """List machines, migrations, snapshots, restores, quotas, budgets, migrationpolicies or instancetypes."""
@@ -165,10 +165,10 @@ def _power(verb: str, power: str, text: str) -> None:
         run(target, lambda cluster: machines.set_power(cluster, name, power, wait))
 
 
-_power("start", "Running", "Turn a machine on, or let a paused one go on.")
-_power("pause", "Paused", "Stop a machine's CPUs. Its memory stays.")
-_power("halt", "Halted", "Turn a machine off and keep its own disk.")
-_power("stop", "Stopped", "Turn a machine off and delete its own disk. What lies on claims stays.")
+_power("start", "Running", "Start a machine, or resume a paused one.")
+_power("pause", "Paused", "Pause a machine, keeping its memory.")
+_power("halt", "Halted", "Shut down a machine, keeping its local disk.")
+_power("stop", "Stopped", "Power off a machine and delete its local disk. PVCs are kept.")
 
 
 @main.command()
@@ -208,7 +208,12 @@ def execute(target: Target, name: str, command: Sequence[str], timeout: int) -> 
 
 @main.command()
 @click.argument("machine")
-@click.option("--strategy", type=click.Choice(["auto", "live", "cold"]), default="auto")
+@click.option(
+    "--strategy",
+    type=click.Choice(["auto", "live", "cold"]),
+    default="auto",
+    help="auto migrates live if both nodes support it.",
+)
 @click.option(
     "--target-node",
     "--to",

@@ -141,7 +141,12 @@ class Agent:
 
 
 @click.command(context_settings={"show_default": True})
-@click.option("--name", default=os.environ.get("NODE_NAME") or socket.gethostname(), help="Node name.")
+@click.option(
+    "--name",
+    default=os.environ.get("NODE_NAME") or socket.gethostname(),
+    show_default="$NODE_NAME or the hostname",
+    help="Node name.",
+)
 @click.option(
     "--kubeconfig",
     type=_PATH,
