@@ -4,7 +4,9 @@
 #include "translator.hpp"
 
 #include "kube32/base/memory.hpp"
+#include "kube32/generated/abi.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/wasm/symbols.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -13,8 +15,7 @@ namespace kube32::wasm {
 
 namespace {
 
-constexpr size_t most_places = 8;
-constexpr size_t most_characters = 100;
+constexpr size_t most_places = 16;
 constexpr uint8_t code_section = 10;
 constexpr uint8_t function_names = 1;
 
@@ -98,41 +99,15 @@ std::string_view name_of(const Module &module, uint32_t function) {
     return {};
 }
 
-// core::panicking::panic_fmt for _ZN4core9panicking9panic_fmt17h9ec1c8305a7da9aeE, other names as they are.
-// Of a name that is as long as its module, no more is copied than is shown: a chip has no memory for it.
-std::string demangled(std::string_view name) {
-    constexpr std::string_view start = "_ZN";
-    constexpr size_t hash = 17;
-    std::string found;
-    std::string_view rest = name.substr(std::min(start.size(), name.size()));
-    while (name.substr(0, start.size()) == start && found.size() < most_characters && !rest.empty() &&
-           rest[0] >= '0' && rest[0] <= '9') {
-        size_t size = 0;
-        while (!rest.empty() && rest[0] >= '0' && rest[0] <= '9' && size < most_characters) {
-            size = 10 * size + size_t(rest[0] - '0');
-            rest.remove_prefix(1);
-        }
-        const std::string_view part = rest.substr(0, size);
-        rest.remove_prefix(part.size());
-        if (part.size() != hash || part[0] != 'h' || rest != "E") {
-            found += found.empty() ? "" : "::";
-            found += part.substr(0, most_characters);
-        }
-    }
-    return found.empty() ? std::string(name.substr(0, most_characters)) : found;
-}
-
-// One short line, whatever the module says.
+// One line, whatever the module says.
 std::string plain(std::string text) {
-    text.resize(std::min(text.size(), most_characters));
     std::replace_if(text.begin(), text.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
     return text;
 }
 
-// Where a panic of Rust goes before it traps.
+// Where a panic goes before it traps.
 bool is_library(std::string_view name) {
-    for (const std::string_view start :
-         {"std::", "core::", "alloc::", "panic_abort::", "_rust_", "__rust_", "<"}) {
+    for (const std::string_view start : abi::library_prefixes) {
         if (name.substr(0, start.size()) == start) {
             return true;
         }

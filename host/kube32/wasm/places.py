@@ -3,25 +3,21 @@
 Reads the module's own custom sections: "name", and the line table of a build for debugging.
 """
 
-import re
 from collections.abc import Sequence
 from itertools import islice
 
-from kube32.contract import text
+from kube32.contract import ABI, text
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.wasm.code import bodies, leb
 from kube32.wasm.host import Place
 from kube32.wasm.lines import lines_of
 from kube32.wasm.native import Frame
 from kube32.wasm.rewrite import original_offset, replacements
+from kube32.wasm.symbols import demangled
 from kube32.wasm.validate import CODE_SECTION
 
 _FUNCTION_NAMES = 1
-_NAME_CHARACTERS = 100
-_SIZE = re.compile("[0-9]{1,4}")
-_RUST_HASH = re.compile(r"h[0-9a-f]{16}")
-# Where a panic of Rust goes before it traps: who wrote the pod looks for what came before.
-_LIBRARY = re.compile(r"(std|core|alloc|panic_abort)::|_*rust_|<")
+_NAME_CHARACTERS = ABI.limits["symbol_characters"]
 
 
 def places_of(wasm: bytes, info: ModuleInfo, frames: Sequence[Frame], sub_page: bool) -> tuple[Place, ...]:
@@ -42,9 +38,9 @@ def places_of(wasm: bytes, info: ModuleInfo, frames: Sequence[Frame], sub_page: 
     names |= {e.index: name for name, e in info.exports.items() if e.kind == "func"}
     found = []
     for frame, at in zip(frames, where, strict=True):
-        name = _demangled(names.get(frame.function) or text.traps.function(index=frame.function))
+        name = demangled(names.get(frame.function) or text.traps.function(index=frame.function))
         line = lines.get(at - start)
-        own = not (_LIBRARY.match(name) or (line or "").startswith("/"))
+        own = not (name.startswith(ABI.library_prefixes) or (line or "").startswith("/"))
         found.append(Place(_plain(name), _plain(line or text.traps.byte(offset=f"{at:#x}")), own))
     return tuple(found)
 
@@ -79,19 +75,6 @@ def _function_names(section: bytes) -> dict[int, str]:
     except IndexError:
         return {}
     return names
-
-
-def _demangled(name: str) -> str:
-    """core::panicking::panic_fmt for _ZN4core9panicking9panic_fmt17h9ec1c8305a7da9aeE, other names as they are."""
-    parts, position = [], 3
-    if not name.startswith("_ZN"):
-        return name
-    while size := _SIZE.match(name, position):
-        position = size.end() + int(size[0])
-        parts.append(name[size.end() : position])
-    if parts and _RUST_HASH.fullmatch(parts[-1]):
-        parts.pop()
-    return "::".join(parts).replace("_$u7b$$u7b$", "{").replace("$u7d$$u7d$", "}") or name
 
 
 def _plain(words: str) -> str:
