@@ -5,6 +5,7 @@
 
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/wasm/grants.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -44,17 +45,24 @@ std::optional<uint64_t> duration_ms(std::string_view text) {
     return any ? std::optional(sum) : std::nullopt;
 }
 
-uint64_t grants_of(JsonView container) {
-    const JsonView requests = container["resources"]["requests"];
-    const JsonView resources = requests ? requests : container["resources"]["limits"];
+uint64_t grants_of(const client::Object &pod, JsonView container) {
     uint64_t grants = 1;
-    for (unsigned grant = 1; grant < std::size(abi::grants); grant++) {
-        const std::string_view wanted = abi::grants[grant].wanted;
-        bool asked = resources[wanted] && !resources[wanted].is("0");
-        for (const JsonView capability : container["securityContext"]["capabilities"]["add"]) {
-            asked = asked || capability.is(wanted);
+    const auto add = [&grants](abi::GrantSource source, std::string_view name) {
+        grants |= uint64_t(1) << unsigned(wasm::grant_for(source, name));
+    };
+    const JsonView requests = container["resources"]["requests"];
+    for (const JsonView amount : requests.size() != 0 ? requests : container["resources"]["limits"]) {
+        if (!amount.is("0")) {
+            add(abi::GrantSource::resources, amount.name());
         }
-        grants |= uint64_t(asked) << grant;
+    }
+    for (const JsonView capability : container["securityContext"]["capabilities"]["add"]) {
+        add(abi::GrantSource::capabilities, capability.text());
+    }
+    for (const JsonView annotation : pod["metadata"]["annotations"]) {
+        if (!annotation.is("")) {
+            add(abi::GrantSource::annotations, annotation.name());
+        }
     }
     return grants;
 }
@@ -64,7 +72,7 @@ uint64_t grants_of(JsonView container) {
 Run::Settings settings_of(const client::Object &pod, JsonView container, Obstacle &obstacle) {
     Run::Settings settings;
     settings.space = pod.namespace_();
-    settings.grants = grants_of(container);
+    settings.grants = grants_of(pod, container);
     if (const JsonView memory = container["resources"]["limits"]["memory"]) {
         settings.memory_limit = client::quantity(memory.text());
         if (!settings.memory_limit) {

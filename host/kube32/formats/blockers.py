@@ -9,6 +9,8 @@ from kube32.formats.needs import amounts, granted_capabilities, volume_claims
 from kube32.formats.objects import Obj, annotation, containers, spec_of, status_of
 
 NEVER = "Never"
+_CAPABILITIES = {name for grant in ABI.grants.values() if not grant.portable for name in grant.capabilities}
+_PORTABLE = {name for grant in ABI.grants.values() if grant.portable for name in grant.resources}
 _DIGEST = re.compile(r"[0-9a-f]{64}")
 
 
@@ -40,9 +42,9 @@ def _grants(pod: Obj) -> Iterator[str]:
     for resource in asked:
         if _is_hardware(resource):
             yield text.blockers.grant_resource(resource=resource)
-    for name in granted_capabilities(pod):
+    for name in granted_capabilities(pod, _CAPABILITIES):
         yield text.blockers.grant_capability(name=name)
-    if NAMES.resource_i2c in asked:
+    if NAMES.resource_i2c in asked or any(annotation(pod, key) for key in ABI.grants["i2c"].annotations):
         yield text.blockers.grant_i2c()
 
 
@@ -65,9 +67,7 @@ def _requested(pod: Obj) -> list[str]:
 
 
 def _is_hardware(resource: str) -> bool:
-    if resource == NAMES.resource_hardware_ipc:
-        return False
-    return resource.startswith((NAMES.resource_hardware_prefix, NAMES.resource_esp32_prefix))
+    return resource not in _PORTABLE and resource.startswith(tuple(NAMES.device_prefixes))
 
 
 def _storage(pod: Obj) -> Iterator[str]:

@@ -1,6 +1,6 @@
 """What pods ask of their nodes: amounts of resources, hardware capabilities, storage."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from decimal import ROUND_CEILING, Decimal
 
 from kube32.contract import NAMES
@@ -24,13 +24,13 @@ def amounts(quantities: Mapping[str, object] | None) -> Amounts:
     return {name: _whole(name, value) for name, value in (quantities or {}).items()}
 
 
-def granted_capabilities(pod: Obj) -> Iterator[str]:
-    """Yields the hardware capabilities that the pod's containers add, each once."""
+def granted_capabilities(pod: Obj, among: Collection[str] = tuple(NAMES.grant_capabilities)) -> Iterator[str]:
+    """Yields the capabilities that the pod's containers add, each once: by default those that nodes publish."""
     seen = set()
     for container in containers(pod, init=True):
         added = ((container.get("securityContext") or {}).get("capabilities") or {}).get("add") or []
         for name in added:
-            if name in NAMES.grant_capabilities and name not in seen:
+            if name in among and name not in seen:
                 seen.add(name)
                 yield name
 

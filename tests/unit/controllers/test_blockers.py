@@ -34,6 +34,7 @@ def asking(kind: str, **resources: str) -> Obj:
     ("resource", "blocker"),
     [
         ("hardware.kube32.io/led", "grant hardware.kube32.io/led"),
+        ("esp.io/gpio-2", "grant esp.io/gpio-2"),
         ("esp32.io/gpio", "grant esp32.io/gpio"),
         ("kube32.io/i2c-device", "grant kube32.io/i2c-device"),
     ],
@@ -47,6 +48,19 @@ def test_ipc_and_ordinary_resources_do_not(resource: str) -> None:
     assert blockers_of(asking("limits", **{resource: "1"})) == []
 
 
+def test_capabilities_without_hardware_do_not_block() -> None:
+    assert (
+        blockers_of(pod(securityContext={"capabilities": {"add": ["IPC", "CHANNEL_IPC", "SERVICE_CALL"]}}))
+        == []
+    )
+
+
+def test_the_i2c_device_annotation_blocks() -> None:
+    driver = pod()
+    driver["metadata"]["annotations"] = {"kube32.io/i2c-device": "bus=0,addr=0x77"}
+    assert blockers_of(driver) == ["grant kube32.io/i2c-device"]
+
+
 def test_none_of_a_resource_is_no_grant() -> None:
     assert blockers_of(asking("requests", **{"esp32.io/gpio": "0"})) == []
 
@@ -57,7 +71,10 @@ def test_a_grant_of_any_container_counts(kind: str) -> None:
     assert blockers_of(pod({kind: [other]})) == ["grant esp32.io/adc"]
 
 
-@pytest.mark.parametrize("name", ["DISPLAY", "KEYBOARD", "SPEAKER", "SD", "CHIP_TEMP"])
+@pytest.mark.parametrize(
+    "name",
+    ["DISPLAY", "KEYBOARD", "SPEAKER", "SD", "CHIP_TEMP", "TFT_DISPLAY", "AUDIO", "LED", "MIC", "SD_CARD"],
+)
 def test_a_hardware_capability_keeps_a_pod(name: str) -> None:
     granted = pod(securityContext={"capabilities": {"add": ["NET_ADMIN", name, name]}})
     assert blockers_of(granted) == [f"grant capability {name}"]

@@ -1,6 +1,8 @@
 // Devices of boards and blobs. A node without them says so.
 #include "host_call.hpp"
 
+#include "kube32/wasm/grants.hpp"
+
 namespace kube32::wasm {
 
 using namespace abi;
@@ -39,12 +41,10 @@ uint64_t HostCall::k32_need() {
         }
         const std::string_view name = list.substr(0, list.find_first_of(between));
         list.remove_prefix(name.size());
-        const auto *found = std::find_if(std::begin(grants) + 1, std::end(grants),
-                                         [&](const auto &g) { return g.name == name; });
-        if (found == std::end(grants)) {
+        const Grant grant = grant_named(name);
+        if (grant == Grant::none) {
             return result(K32_ERR_INVAL);
         }
-        const auto grant = Grant(found - std::begin(grants));
         all_granted = all_granted && services().has(grant);
         all_here = all_here && (grant == Grant::ipc || grant == Grant::chip_temp);
     }

@@ -4,8 +4,8 @@ from collections.abc import Callable
 from functools import partial
 
 from kube32.contract import ABI, AbiFunction
+from kube32.formats.grants import grant_named
 from kube32.wasm.abi.grants import DENIED, Firewall
-from kube32.wasm.abi.state import utf8
 from kube32.wasm.host import HostServices
 from kube32.wasm.memory import PodMemory
 
@@ -35,13 +35,14 @@ def device_functions(
         """0 if every device of the list is granted and here, -1 if one was not asked for, -19 if it is not here."""
         if not memory.holds(devices, length):
             return _FAULT
-        listed = utf8(memory.read(devices, min(length, _NEED_BYTES)))
-        names = (listed or "").replace(",", " ").split()
-        if length > _NEED_BYTES or listed is None or any(n not in ABI.grants for n in names):
+        listed = memory.read(devices, min(length, _NEED_BYTES)).replace(b",", b" ").split()
+        names = {grant_named(name.decode("latin-1")) for name in listed}
+        if length > _NEED_BYTES or None in names:
             return _INVAL
         if any(n not in services.grants for n in names):
             return DENIED
-        return 0 if set(names) <= {"ipc", "chip-temp"} else _NODEV
+        has_storage = services.blobs is not None
+        return 0 if names <= {"ipc", "chip-temp", *(["sd"] if has_storage else [])} else _NODEV
 
     found: dict[str, Callable[..., int | None]] = {
         f.name: partial(without, f) for f in ABI.functions.values() if f.group == "device"
