@@ -24,6 +24,7 @@ class Session::SpecHost final : public wasm::Host {
         return number == SpecImports::nothing ? 0 : pod.call(number, arguments, memory, trap);
     }
     wasm::Trap poll() override { return pod.poll(); }
+    void call_ended() override { pod.call_ended(); }
     wasm::PodHost pod;
 };
 

@@ -55,6 +55,24 @@ std::optional<std::string_view> SessionNode::env(std::string_view name) {
     return std::nullopt;
 }
 
+void SessionNode::set_env(std::string name, std::string value) {
+    const auto later =
+        std::find_if(env_.begin(), env_.end(), [&](const auto &entry) { return entry.first > name; });
+    env_.emplace(later, std::move(name), std::move(value));
+}
+
+std::optional<JoinedString> SessionNode::argument(uint32_t index) {
+    return index < arguments_.size() ? std::optional(JoinedString{{arguments_[index]}}) : std::nullopt;
+}
+
+std::optional<JoinedString> SessionNode::variable(uint32_t index) {
+    if (index >= env_.size()) {
+        return std::nullopt;
+    }
+    const auto &[name, value] = *std::next(env_.begin(), ptrdiff_t(index));
+    return JoinedString{{name, "=", value}};
+}
+
 int32_t SessionNode::publish(std::string_view topic, Bytes payload) {
     said_ += " publish " + percent(topic) + " " + percent(as_text(payload));
     return 0;

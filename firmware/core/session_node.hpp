@@ -17,9 +17,8 @@ class SessionNode final : public wasm::PodServices, public wasm::Carried, public
 
     // What commands set.
     void grant(std::string_view names); // with commas between them, or "all"
-    void set_env(std::string name, std::string value) {
-        env_.emplace_back(std::move(name), std::move(value));
-    }
+    void set_env(std::string name, std::string value);
+    void add_argument(std::string word) { arguments_.push_back(std::move(word)); }
     void set_time_ms(uint64_t ms) { time_us_ = 1000 * ms; }
     void set_unix_ms(uint64_t ms) { wall_ms_ = ms; }
     void set_reader(uint32_t bytes) { reads_ = bytes; }
@@ -39,6 +38,8 @@ class SessionNode final : public wasm::PodServices, public wasm::Carried, public
     uint64_t unix_ms() override { return wall_ms_; }
     uint32_t random() override;
     std::optional<std::string_view> env(std::string_view name) override;
+    std::optional<wasm::JoinedString> argument(uint32_t index) override;
+    std::optional<wasm::JoinedString> variable(uint32_t index) override;
     bool has(abi::Grant grant) override { return granted_ >> unsigned(grant) & 1; }
     int32_t publish(std::string_view topic, Bytes payload) override;
     wasm::ChannelTable &channels() override { return channels_; }
@@ -77,6 +78,7 @@ class SessionNode final : public wasm::PodServices, public wasm::Carried, public
     wasm::ResponseHeaders headers_;
     std::string body_;
     std::string said_;
+    std::vector<std::string> arguments_;
     std::vector<std::pair<std::string, std::string>> env_;
     std::vector<std::pair<std::string, std::string>> events_;
     wasm::ChannelHub hub_;

@@ -14,7 +14,7 @@ using namespace wasm;
 
 Error Session::SpecImports::find(std::string_view module, std::string_view name, Bytes params, Bytes results,
                                  uint16_t &number) const {
-    if (module == "env") {
+    if (module != "spectest") {
         return AbiImports().find(module, name, params, results, number);
     }
     static constexpr std::string_view known[][2] = {{"print", ""},
@@ -25,7 +25,7 @@ Error Session::SpecImports::find(std::string_view module, std::string_view name,
                                                     {"print_i32_f32", "\x7f\x7d"},
                                                     {"print_f64_f64", "\x7c\x7c"}};
     for (const auto &entry : known) {
-        if (module == "spectest" && name == entry[0] && as_text(params) == entry[1] && results.empty()) {
+        if (name == entry[0] && as_text(params) == entry[1] && results.empty()) {
             number = nothing;
             return {};
         }
@@ -48,6 +48,11 @@ std::string Session::said(Words) {
 
 std::string Session::env(Words words) {
     pod_->node.set_env(unpercent(words[0]), unpercent(words[1]));
+    return "ok";
+}
+
+std::string Session::arg(Words words) {
+    pod_->node.add_argument(unpercent(words[0]));
     return "ok";
 }
 

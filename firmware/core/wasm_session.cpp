@@ -7,6 +7,7 @@
 
 #include "kube32/generated/messages.hpp"
 #include "kube32/platform/files.hpp"
+#include "kube32/wasm/symbols.hpp"
 
 #include <algorithm>
 
@@ -56,6 +57,8 @@ std::span<const Session::Command> Session::commands() {
         {"said", "", "said [log LINE] [publish TOPIC DATA] ... since the last time", 0, 0, true, true,
          &Session::said},
         {"env", "NAME VALUE", "sets a variable", 2, 2, true, true, &Session::env},
+        {"arg", "WORD", "appends to argv", 1, 1, true, true, &Session::arg},
+        {"demangle", "SYMBOL", "the name that a backtrace shows", 1, 1, false, true, &Session::demangle},
         {"time", "MS", "sets the pod's clock", 1, 1, true, true, &Session::time},
         {"unix", "MS", "sets the wall clock", 1, 1, true, true, &Session::unix_time},
         {"reader", "BYTES", "the client takes so many bytes before it has to be waited for", 1, 1, true, true,
@@ -155,6 +158,7 @@ std::string Session::load(Words words, std::unique_ptr<Loaded> &into) {
             return "error unknown option";
         }
     }
+    start.explains_oom = options.pod_rules;
     into = std::make_unique<Loaded>(most_looks_, slice, claim);
     into->node.grant(grants);
     into->content = std::move(*content);
@@ -185,6 +189,10 @@ std::string Session::close(Words) {
 
 std::string Session::heap(Words) {
     return "heap" + spaced(platform::heap_used());
+}
+
+std::string Session::demangle(Words words) {
+    return percent(demangled(unpercent(words[0])));
 }
 
 // --- calls

@@ -67,6 +67,8 @@ class Session {
     std::string sent(Words words);
     std::string said(Words words);
     std::string env(Words words);
+    std::string arg(Words words);
+    std::string demangle(Words words);
     std::string time(Words words);
     std::string unix_time(Words words);
     std::string reader(Words words);

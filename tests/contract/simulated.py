@@ -44,6 +44,7 @@ class Simulated:
     events: list[HeldEvent] = field(default_factory=list)
     unix_ms: int = 0
     started: Instance | None = None
+    wall_ms: int = 0
 
     def play(self, lines: list[str]) -> list[str]:
         """The answers to some commands. The pod is closed at the end."""
@@ -71,6 +72,9 @@ class Simulated:
             ),
             "said": lambda: " ".join(["said", *self._said()]),
             "time": self._time,
+            "unix": self._unix,
+            "env": self._env,
+            "arg": self._arg,
             "put": self._put,
             "file": self._file,
             "capture": self._capture,
@@ -81,6 +85,8 @@ class Simulated:
             return commands[name](*words)
         except PodExit as end:
             return f"exit {end.code}"
+        except Trap as trap:
+            return f"trap {trap.message}"
 
     @property
     def pod(self) -> Instance:
@@ -94,9 +100,9 @@ class Simulated:
         self.clock.freeze()
         self.clock.set(0)
         services = HostServices(
-            log=lambda line: self.told.append(f"log {word(line)}"),
+            log=lambda line: self.told.append(f"log {word(line.encode(errors='surrogateescape'))}"),
             clock=self.clock,
-            unix_ms=lambda: 0,
+            unix_ms=lambda: self.wall_ms,
             env=self.env,
             channels=self.hub.attach(SPACE),
             files=FileTable(LIMITS, [Mount("/data", self.place, read_only=False, claim=True)]),
@@ -165,6 +171,18 @@ class Simulated:
 
     def _time(self, ms: str) -> str:
         self.clock.set(int(ms))
+        return "ok"
+
+    def _unix(self, ms: str) -> str:
+        self.wall_ms = int(ms)
+        return "ok"
+
+    def _env(self, name: str, value: str) -> str:
+        self.env[plain(name).decode()] = plain(value).decode()
+        return "ok"
+
+    def _arg(self, argument: str) -> str:
+        self.pod.services.args.append(plain(argument).decode())
         return "ok"
 
     def _put(self, path: str, data: str) -> str:

@@ -177,6 +177,19 @@ std::string expanded(std::string_view value, const Variables &known) {
     return text;
 }
 
+std::vector<std::string> arguments_of(JsonView container, const Variables &environment) {
+    std::vector<std::string> found;
+    if (container["command"].size() == 0) {
+        found.push_back(container["name"].text());
+    }
+    for (const std::string_view field : {"command", "args"}) {
+        for (const JsonView word : container[field]) {
+            found.push_back(expanded(word.text(), environment));
+        }
+    }
+    return found;
+}
+
 async::Task<Variables> environment_of(client::ObjectPtr pod, JsonView container, ConfigSource &source,
                                       NodeFacts node, Variables found, Obstacle &obstacle) {
     found["KUBERNETES_SERVICE_HOST"] = "10.96.0.1";

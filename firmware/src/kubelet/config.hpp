@@ -64,6 +64,9 @@ class ConfigSource {
 async::Task<Variables> environment_of(client::ObjectPtr pod, JsonView container, ConfigSource &source,
                                       NodeFacts node, Variables found, Obstacle &obstacle);
 
+// The container's argv: its command, or else its name, then its args. $(NAME) is replaced.
+std::vector<std::string> arguments_of(JsonView container, const Variables &environment);
+
 // Replaces $(NAME) by the variable, if there is one, and $$ by $.
 std::string expanded(std::string_view value, const Variables &known);
 

@@ -228,7 +228,7 @@ async::Task<std::optional<Exit>> Container::surround(Run &run, Unpacked &had, Ob
             co_await Mounted::make(pod, own, pod_.empty_dirs(), source, node_.facts, environment, obstacle);
     }
     if (!obstacle) {
-        run.surround(environment, mounted_->table());
+        run.surround(environment, arguments_of(own, environment), mounted_->table());
         config_ = std::move(source.given);
         pod_.has_volumes();
     }

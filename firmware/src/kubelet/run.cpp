@@ -75,6 +75,18 @@ std::optional<std::string_view> Run::env(std::string_view name) {
     return found == environment_.end() ? std::nullopt : std::optional<std::string_view>(found->second);
 }
 
+std::optional<JoinedString> Run::argument(uint32_t index) {
+    return index < arguments_.size() ? std::optional(JoinedString{{arguments_[index]}}) : std::nullopt;
+}
+
+std::optional<JoinedString> Run::variable(uint32_t index) {
+    if (index >= environment_.size()) {
+        return std::nullopt;
+    }
+    const auto &[name, value] = *std::next(environment_.begin(), ptrdiff_t(index));
+    return JoinedString{{name, "=", value}};
+}
+
 void Run::set_times(uint64_t pod_ms, uint64_t unix_ms) {
     saved_at_ms_ = unix_ms;
     frozen_time_us_ = 1000 * pod_ms;

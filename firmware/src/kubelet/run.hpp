@@ -77,7 +77,9 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     ~Run() override;
 
     // What the pod finds around it, before its first call.
-    void surround(std::map<std::string, std::string> environment, wasm::FileTable files) {
+    void surround(std::map<std::string, std::string> environment, std::vector<std::string> arguments,
+                  wasm::FileTable files) {
+        arguments_ = std::move(arguments);
         environment_ = std::move(environment);
         files_ = std::move(files);
     }
@@ -155,6 +157,8 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     uint64_t unix_ms() override;
     uint32_t random() override;
     std::optional<std::string_view> env(std::string_view name) override;
+    std::optional<wasm::JoinedString> argument(uint32_t index) override;
+    std::optional<wasm::JoinedString> variable(uint32_t index) override;
     bool has(abi::Grant grant) override { return settings_.grants >> unsigned(grant) & 1; }
     int32_t publish(std::string_view topic, Bytes payload) override {
         const int32_t error = publisher_->publish(topic, payload);
@@ -209,6 +213,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     const PublisherPtr publisher_;
     wasm::ChannelTable channels_;
     std::map<std::string, std::string> environment_;
+    std::vector<std::string> arguments_;
     wasm::FileTable files_;
     wasm::PodHost host_;
     wasm::Instance instance_;

@@ -21,6 +21,12 @@ Error no_memory() {
     return Error(ErrorKind::memory, "no memory left for the pod");
 }
 
+// Not inlined: its strings would enlarge the stack frame of every call's end.
+[[gnu::noinline]] Error out_of_memory_trap(Trap trap, uint64_t limit) {
+    const auto &cause = trap == Trap::unreachable ? text::traps::unreachable : text::traps::memory_bounds;
+    return Error::of(ErrorKind::trap, text::traps::memory_limit, limit, cause.text);
+}
+
 } // namespace
 
 std::string trap_text(Trap trap, uint64_t timeout_ms, std::string_view function) {
@@ -46,7 +52,7 @@ std::string trap_text(Trap trap, uint64_t timeout_ms, std::string_view function)
     case Trap::deadline:
         return filled(text::traps::deadline, {Field(timeout_ms)});
     case Trap::not_offered:
-        return filled(text::traps::not_offered, {Field("env." + std::string(function))});
+        return filled(text::traps::not_offered, {Field(function)});
     default:
         return std::string(text::traps::interrupted.text);
     }
@@ -101,6 +107,7 @@ Error Instance::make(const Module &module, Host &host, const Options &options) {
     module_ = &module;
     host_ = &host;
     call_timeout_ms_ = options.call_timeout_ms;
+    explains_oom_ = options.explains_oom;
     Error error = plan_memory(module, options.memory_limit, plan_);
     if (error) {
         return error;
@@ -280,6 +287,11 @@ Error Instance::ended(Trap trap, std::span<Value> results) {
     paused_ = trap == Trap::paused;
     if (paused_) {
         return {};
+    }
+    host_->call_ended();
+    if (std::exchange(grow_refused_, false) && explains_oom_ &&
+        (trap == Trap::unreachable || trap == Trap::memory_bounds)) {
+        return out_of_memory_trap(trap, reserved_bytes_);
     }
     if (trap != Trap::none) {
         const std::string_view function =

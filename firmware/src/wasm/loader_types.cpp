@@ -155,7 +155,7 @@ bool Loader::imports() {
         if (error) {
             return refuse(std::move(error));
         }
-        if (number == Imports::missing && !miss(field)) {
+        if (number == Imports::missing && !miss(std::string(module).append(".").append(field))) {
             return false;
         }
         if (!keep(module_.imports, number) || !keep(module_.function_types, type.same_as)) {

@@ -69,6 +69,7 @@ uint64_t Work::grow_memory(Instance &instance, uint32_t pages) {
     const uint64_t wanted = uint64_t(old) + pages;
     const bool grown = !instance.plan_.sub_page && wanted <= 65536 &&
                        instance.resize_memory(uint32_t(wanted), instance.execution_->memory_bytes);
+    instance.grow_refused_ = !grown;
     return grown ? old : failed;
 }
 

@@ -24,7 +24,7 @@ class Needs:
 
 def needs_of(info: ModuleInfo) -> Needs:
     """Reads it from the names of the imports."""
-    functions = [ABI.functions[i.name] for i in info.imports if i.name in ABI.functions]
+    functions = [ABI.functions[name] for name in info.imported(ABI.module) if name in ABI.functions]
     names = sorted({function.grant for function in functions} - {""})
     return Needs(tuple(ABI.grants[name] for name in names), any(f.group == "files" for f in functions))
 

@@ -175,7 +175,7 @@ class HostServices:
     returns the number of receivers on this node, or an error of the ABI. `call_service` returns the status of the
     answer, or an error of the ABI, and the body. `bundle` is the folder with the files of the image, there or not;
     `blobs` the one with the node's blobs, None if it keeps none, of which the pod may open `blob_names`. `heap` is the
-    node's memory for pods.
+    node's memory for pods. `args` is the argv of a WASI program.
     """
 
     log: Callable[[str], None]
@@ -191,3 +191,4 @@ class HostServices:
     blobs: Path | None = None
     blob_names: frozenset[str] = frozenset()
     heap: Heap = field(default_factory=Heap)
+    args: list[str] = field(default_factory=list)

@@ -6,18 +6,19 @@ Whoever runs a pod speaks of calls: `begin`, then `handle`, `event` and `tick` a
 
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from typing import Any
 
 from wasmtime import TrapCode
 
-from kube32.contract import CONSTANTS, K32S, Limits, text
+from kube32.contract import ABI, CONSTANTS, K32S, Limits, text
 from kube32.formats.call_rules import CallRules
 from kube32.formats.k32s import Expectation, HeldEvent, Reader, Snapshot
 from kube32.formats.luggage import SECTIONS
 from kube32.wasm.abi import Interrupted, NotOffered, PodAbi, callback
+from kube32.wasm.abi.wasi import WasiFunctions
 from kube32.wasm.engine import LoadedModule
 from kube32.wasm.heap import NoMemory
 from kube32.wasm.host import Call, HostServices, HttpCall, PodExit, Trap
@@ -57,6 +58,9 @@ _TRAPS = {
 }
 """What each of the engine's traps is called, and the exit code of the container."""
 
+_ALLOCATION_TRAPS = (TrapCode.UNREACHABLE.value, TrapCode.MEMORY_OUT_OF_BOUNDS.value)
+"""How a program fails when its allocator gets no memory."""
+
 _TOLD = ("trap", "deadline")
 """The kinds of traps that are the pod's own fault: it is told where."""
 
@@ -89,6 +93,8 @@ class Instance:
         self._deadline_ns: int | None = None
         self._fault: tuple[str, BaseException] | None = None
         self._ticker, self._alarm = module.engine.ticker, module.engine.alarm
+        # The message for a trap, if the running call's last memory.grow was refused.
+        self._out_of_memory: Callable[..., str] | None = None
         self._quick_calls = 0
         # Whether the last call took long, but perhaps not by its own work.
         self._in_doubt = False
@@ -100,6 +106,8 @@ class Instance:
         )
         pod_memory = PodMemory()
         self._abi = self._make_abi(pod_memory)
+        uses_wasi = module.info.imported(ABI.wasi.module)
+        self._wasi = WasiFunctions(services, pod_memory, limits, self._sleep) if uses_wasi else None
         self.takes = self._abi.takes
         self._names = self._abi.names
         imports = self._imports()
@@ -255,7 +263,7 @@ class Instance:
         self.services.files.close_all()
         self.services.channels.detach()
         self._exports.clear()
-        del self._abi
+        del self._abi, self._wasi
         self._memory.close()
         self._native.close()
         self._share.close()
@@ -276,7 +284,7 @@ class Instance:
 
     def _abi_export(self, name: str) -> tuple[Any, bool]:
         """The function of an ABI export, and whether it has a result."""
-        if not self.has(name):
+        if not self.has(name) and name != self.module.info.constructor:
             raise KeyError(name)
         info = self.module.info
         return self._native.export(name), bool(info.type_of(info.exports[name].index).result_codes)
@@ -307,8 +315,10 @@ class Instance:
         except NativeTrap as trap:
             raise self._trap(export, trap, timeout_ms) from None
         finally:
-            self._held_since = None
+            self._held_since = self._out_of_memory = None
             self._ticker.leave(self)
+            if self._wasi is not None:
+                self._wasi.flush()
             self._judge(time.monotonic_ns() - begun, used_ns)
 
     def _judge(self, taken_ns: int, used_ns: int) -> None:
@@ -383,13 +393,16 @@ class Instance:
 
     def _imports(self) -> list[Any]:
         """The host functions in the order in which the module imports them."""
-        functions = self._abi.functions
+        functions = {
+            ABI.module: self._abi.functions,
+            ABI.wasi.module: self._wasi.functions() if self._wasi else {},
+        }
         types = self.module.engine.func_types
         imports = []
         for declared in self.module.info.imports:
             found = self.module.info.types[declared.type_index]
             run = callback(
-                functions.get(declared.name, _not_offered),
+                functions[declared.module].get(declared.name) or partial(_not_offered, declared.module),
                 len(found.params),
                 bool(found.results),
                 partial(self._on_fault, declared.name),
@@ -411,15 +424,22 @@ class Instance:
     def _grow(self, pages: int) -> int:
         """Returns the pages before, -1 if the pod may not have so many, or the node has no memory left."""
         self._memory.refresh()
-        before, most = self._memory.size // K32S.page_bytes, self.module.info.memory_maximum
-        wanted = before + pages
-        if wanted * K32S.page_bytes > self._plan.limit_bytes or (most is not None and wanted > most):
+        limit, most = self._plan.limit_bytes, self.module.info.memory_maximum
+        before = 1 if self._plan.sub_page else self._memory.size // K32S.page_bytes
+        if pages == 0:
+            return before
+        if most is not None and not self._plan.sub_page:
+            limit = min(limit, most * K32S.page_bytes)
+        if (before + pages) * K32S.page_bytes > limit:
+            self._out_of_memory = partial(text.traps.memory_limit, limit=limit)
             return -1
         try:
             self._share.grow(pages * K32S.page_bytes)
             self._memory.grow(pages)
         except (NoMemory, NativeTrap):  # of the node, or of the system
+            self._out_of_memory = text.traps.memory_node
             return -1
+        self._out_of_memory = None
         return before
 
     def _on_fault(self, function: str, fault: BaseException) -> int:
@@ -440,6 +460,8 @@ class Instance:
             return self._faulted(export, *fault, timeout_ms)
         if trap.code in _TRAPS:
             words, exit_code = _TRAPS[trap.code]
+            if self._out_of_memory is not None and trap.code in _ALLOCATION_TRAPS:
+                return Trap(export, "trap", self._out_of_memory(cause=words()), exit_code)
             return Trap(export, "trap", words(), exit_code)
         if self._interrupted.is_set():
             return Trap(export, "interrupted", text.traps.interrupted())
@@ -451,7 +473,7 @@ class Instance:
         if isinstance(fault, PodExit):
             return fault
         if isinstance(fault, NotOffered):
-            return Trap(export, "trap", text.traps.not_offered(function=f"env.{function}"))
+            return Trap(export, "trap", text.traps.not_offered(function=f"{fault}.{function}"))
         if isinstance(fault, Interrupted):
             if not self._interrupted.is_set():
                 return Trap(export, "deadline", text.traps.deadline(ms=timeout_ms), CONSTANTS.pod_exit_budget)
@@ -462,6 +484,6 @@ class Instance:
         return Trap(export, "fault", text.traps.fault(function=function, cause=cause))
 
 
-def _not_offered(*_: int) -> int:
+def _not_offered(module: str, *_: int) -> int:
     """In the place of a function that the node does not have: the pod runs as long as it does not call it."""
-    raise NotOffered
+    raise NotOffered(module)

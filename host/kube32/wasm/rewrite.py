@@ -6,9 +6,9 @@ stay.
 - The start section becomes a hidden export, which a fresh start calls and a restore does not.
 - Each passive segment gets a probe, a function that traps exactly when the segment was dropped.
 - For a limit below a page the memory gets pages of one byte (custom-page-sizes): `memory.size` is then the
-  constant 1 and `memory.grow` returns 1 for 0, else -1.
-- Otherwise `memory.grow` asks the node, which may have no memory left: it calls the function in a hidden table, where
-  the node puts one of its own.
+  constant 1.
+- `memory.grow` asks the node, which may have no memory left: it calls the function in a hidden table, where the node
+  puts one of its own.
 """
 
 from collections.abc import Iterator, Mapping
@@ -18,7 +18,7 @@ from kube32.contract import K32S
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.wasm.code import MEMORY_GROW, MEMORY_SIZE, bodies, encode_leb, instructions, leb, locals_of
 
-REWRITE_VERSION = 3
+REWRITE_VERSION = 4
 """Part of the cache's key: changes when the same module would be rewritten otherwise."""
 
 _ORDER = (1, 2, 3, 4, 5, 6, 7, 9, 12, 10, 11)
@@ -30,8 +30,6 @@ _GROW_TYPE = b"\x60\x01\x7f\x01\x7f"
 _TABLE_OF_ONE = b"\x70\x01\x01\x01"
 # i32.const 1
 _SIZE_OF_ONE_PAGE = b"\x41\x01"
-# n == 0 ? 1 : -1 as (n == 0) * 2 - 1
-_GROW_OF_ONE_PAGE = b"\x45\x41\x02\x6c\x41\x01\x6b"
 _CUSTOM_PAGE_LIMITS = b"\x01\x09"
 _PAGE_OF_ONE_BYTE = b"\x00"
 
@@ -92,7 +90,7 @@ def rewrite(wasm: bytes, info: ModuleInfo, hidden: Hidden, sub_page: bool) -> by
     grows = False
     if _CODE in sections:
         code = _replaced_code(sections[_CODE], replacements(info, sub_page))
-        grows = not sub_page and code is not None
+        grows = code is not None
         sections[_CODE] = code or sections[_CODE]
     if grows:
         sections[_TYPE] = _extended(sections.get(_TYPE), [_GROW_TYPE])
@@ -164,10 +162,9 @@ def _byte_memory(info: ModuleInfo) -> bytes:
 
 def replacements(info: ModuleInfo, sub_page: bool) -> dict[int, bytes]:
     """What stands for memory.size and memory.grow, by opcode."""
-    if sub_page:
-        return {MEMORY_SIZE: _SIZE_OF_ONE_PAGE, MEMORY_GROW: _GROW_OF_ONE_PAGE}
     # i32.const 0, call_indirect: both indexes are those of what `rewrite` adds.
-    return {MEMORY_GROW: b"\x41\x00\x11" + encode_leb(len(info.types)) + encode_leb(len(info.tables))}
+    found = {MEMORY_GROW: b"\x41\x00\x11" + encode_leb(len(info.types)) + encode_leb(len(info.tables))}
+    return {**found, MEMORY_SIZE: _SIZE_OF_ONE_PAGE} if sub_page else found
 
 
 def original_offset(body: bytes, offset: int, others: Mapping[int, bytes]) -> int:

@@ -86,7 +86,7 @@ def test_the_first_pod_compiles_with_the_ziglang_commands(tmp_path: Path) -> Non
 
 
 def test_the_refusal_that_it_quotes_is_the_real_one() -> None:
-    imports = b"\1\x16wasi_snapshot_preview1\x08fd_write\0\0"
+    imports = b"\1\x03wbg\x05alert\0\0"
     module = b"\0asm\1\0\0\0\1\x04\1\x60\0\0\2" + bytes([len(imports)]) + imports
     with pytest.raises(ModuleRefused) as refusal:
         parse_module(module, LIMITS)

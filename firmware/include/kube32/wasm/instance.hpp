@@ -45,6 +45,8 @@ class Host {
     virtual uint64_t call(uint16_t number, const uint32_t *arguments, PodMemory memory, Trap &trap) = 0;
     // Looked at every some thousand loop heads and calls: anything but none leaves the call.
     virtual Trap poll() = 0;
+    // A call into the module has returned or failed.
+    virtual void call_ended() {}
 };
 
 // How much memory a pod gets: pages for a limit of a page or more, else bytes.
@@ -74,6 +76,7 @@ class Instance {
         uint32_t stack_bytes = 0; // 0: the contract's
         bool restore = false;     // the start function is not run
         uint64_t call_timeout_ms = limits::pod_call_timeout_ms; // the host's, for the text of a deadline
+        bool explains_oom = true; // a trap after a refused memory.grow names the limit
     };
 
     // Makes memory, tables and globals, runs active segments and the start function. Error of kind refused
@@ -153,6 +156,8 @@ class Instance {
     uint32_t called_ = 0;
     uint32_t missing_ = 0; // the import that the module called and the node does not have
     bool paused_ = false;
+    bool explains_oom_ = true;
+    bool grow_refused_ = false; // the last memory.grow of the running call
 };
 
 } // namespace kube32::wasm

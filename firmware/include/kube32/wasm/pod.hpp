@@ -17,6 +17,7 @@ class PodHost final : public Host {
 
     uint64_t call(uint16_t number, const uint32_t *arguments, PodMemory memory, Trap &trap) override;
     Trap poll() override;
+    void call_ended() override;
     PodServices &services() { return services_; }
 
     // What the paused call waits for.
@@ -46,6 +47,7 @@ class PodHost final : public Host {
     PodServices &services_;
     Response response_;
     Wish wish_;
+    std::array<std::string, 2> output_;   // the unfinished lines of stdout and stderr
     const uint32_t *arguments_ = nullptr; // of the function that paused
     uint32_t written_ = 0;                // of its bytes
     int32_t http_status_ = 0;
@@ -69,7 +71,7 @@ class Pod {
     bool takes_events() const { return takes("k32_event"); }
     bool takes_ticks() const { return takes("k32_tick"); }
 
-    // k32_init, or k32_restored in a restored instance.
+    // Constructors and k32_init, or k32_restored in a restored instance.
     Progress begin();
     // What these are given stays there until they are done. The client gets an answer, unless the call was
     // interrupted.
@@ -96,6 +98,7 @@ class Pod {
     enum class Step : uint8_t {
         none,
         start,
+        constructors,
         begin,
         room_for_request,
         request,
@@ -108,6 +111,7 @@ class Pod {
     bool takes(std::string_view name) const;
     Progress call(Step step, std::string_view name, std::initializer_list<uint32_t> arguments);
     Progress next(Error error, Trap trap);
+    Progress initialise();
     Progress begun(int32_t result);
     Progress request_placed(uint32_t place);
     Progress event_placed(uint32_t place);

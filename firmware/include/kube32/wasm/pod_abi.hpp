@@ -1,4 +1,5 @@
-// The pod ABI as a module meets it: what it may import from `env`, and which exports make a pod of it.
+// The pod ABI as a module meets it: what it may import from `env` and WASI, and which exports make a pod of
+// it.
 #pragma once
 
 #include "kube32/generated/abi.hpp"
@@ -25,5 +26,11 @@ Error check_exports(const Module &module);
 
 // The entry point, the first in the order _start, app_main, main; empty for a pod that takes calls.
 std::string_view entry_point(const Module &module);
+
+// The export that the node calls to run static constructors; empty if there is none.
+std::string_view constructor(const Module &module);
+
+// Whether the module imports WASI's args_get.
+bool reads_arguments(const Module &module);
 
 } // namespace kube32::wasm

@@ -7,6 +7,7 @@
 #include "kube32/wasm/files.hpp"
 #include "kube32/wasm/trap.hpp"
 
+#include <array>
 #include <optional>
 #include <span>
 #include <string>
@@ -67,6 +68,7 @@ struct Wish {
     uint32_t ms = 0;
     uint32_t channel = 0;
     ServiceCall call;
+    uint32_t random_bytes = 0; // with turn: how many random_get has written so far
 };
 
 // What became of a wish. `late`: its time was over, or the client has gone. `status` (or an error of the ABI)
@@ -75,6 +77,13 @@ struct Outcome {
     bool late = false;
     int32_t status = 0;
     Bytes body;
+};
+
+// A string in parts, such as NAME, = and VALUE, so that it needs no copy on the heap.
+struct JoinedString {
+    std::array<std::string_view, 3> parts;
+    // With the 0 byte that ends it.
+    uint32_t size() const { return uint32_t(parts[0].size() + parts[1].size() + parts[2].size() + 1); }
 };
 
 // What the node offers to one pod. Called on the pod's thread; nothing here blocks.
@@ -89,6 +98,9 @@ class PodServices {
     virtual uint64_t unix_ms() = 0;
     virtual uint32_t random() = 0;
     virtual std::optional<std::string_view> env(std::string_view name) = 0;
+    // For WASI: an entry of argv, and of the environment sorted by name. Nothing past the last.
+    virtual std::optional<JoinedString> argument(uint32_t) { return std::nullopt; }
+    virtual std::optional<JoinedString> variable(uint32_t) { return std::nullopt; }
     virtual bool has(abi::Grant grant) = 0;
     // What it gets is within the contract's sizes. 0, or an error of the ABI.
     virtual int32_t publish(std::string_view topic, Bytes payload) = 0;

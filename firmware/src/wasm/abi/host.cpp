@@ -21,6 +21,9 @@ constexpr Function functions[] = {
 #define K32_ABI_FUNCTION(name, params, result, group, grant) K32_CALL_##group(name),
 #include "kube32/generated/abi_table.inc"
 #undef K32_ABI_FUNCTION
+#define K32_WASI_FUNCTION(name, params, result) &HostCall::wasi_##name,
+#include "kube32/generated/abi_table.inc"
+#undef K32_WASI_FUNCTION
 };
 
 } // namespace
@@ -32,6 +35,11 @@ bool same_name(std::string_view a, std::string_view b) {
 }
 
 uint64_t PodHost::call(uint16_t number, const uint32_t *arguments, PodMemory memory, Trap &trap) {
+    if (number >= std::size(functions)) {
+        const WasiFunction &unsupported = wasi_table[number - abi_functions];
+        const bool is_closed = unsupported.fd >= 0 && arguments[unsupported.fd] >= abi::wasi::streams;
+        return is_closed ? abi::wasi::badf : unsupported.error;
+    }
     HostCall call{*this, number, arguments, memory, trap};
     return (call.*functions[number])();
 }
@@ -79,7 +87,7 @@ uint64_t HostCall::go_on(const Outcome &outcome) {
     case Wish::Kind::answer:
         return answered(outcome);
     default:
-        return 0;
+        return host.wish_.random_bytes == 0 ? 0 : fill_random(host.wish_.random_bytes);
     }
 }
 

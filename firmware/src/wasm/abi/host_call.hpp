@@ -18,6 +18,16 @@ struct AbiFunction {
 };
 extern const AbiFunction abi_table[abi_functions];
 
+// Import numbers: the functions of env, then WASI's supported ones, then its unsupported ones.
+struct WasiFunction {
+    const char *name;
+    const char *params;
+    bool has_result;
+    uint8_t error; // of an unsupported function
+    int8_t fd;     // the index of its descriptor; -1 if it has none
+};
+extern const WasiFunction wasi_table[];
+
 // Whether two names of headers are the same.
 bool same_name(std::string_view a, std::string_view b);
 
@@ -51,6 +61,9 @@ struct HostCall {
 #define K32_ABI_FUNCTION(name, params, result, group, grant) uint64_t name();
 #include "kube32/generated/abi_table.inc"
 #undef K32_ABI_FUNCTION
+#define K32_WASI_FUNCTION(name, params, result) uint64_t wasi_##name();
+#include "kube32/generated/abi_table.inc"
+#undef K32_WASI_FUNCTION
 
     // http
     uint64_t send();
@@ -64,6 +77,15 @@ struct HostCall {
     int32_t path(uint32_t pointer, uint32_t length, bool root, std::string &found) const;
     // device
     uint64_t no_device();
+    // wasi
+    using StringList = std::optional<JoinedString> (PodServices::*)(uint32_t);
+    std::pair<uint32_t, uint32_t> sizes_of(StringList list);
+    uint64_t store_sizes(StringList list);
+    uint64_t store_strings(StringList list);
+    uint64_t transfer(std::string *pending);
+    uint64_t describe_stream(uint32_t size, uint32_t type_at);
+    uint64_t store_time(uint32_t pointer, uint64_t ms);
+    uint64_t fill_random(uint32_t done);
 };
 
 } // namespace kube32::wasm

@@ -104,6 +104,17 @@ uint32_t Pod::now_ms() {
 }
 
 Pod::Progress Pod::begin() {
+    if (restored_) {
+        return initialise();
+    }
+    if (host_.services().argument(1) && !reads_arguments(instance_.module())) {
+        host_.services().log(text::statuses::args_unused.text);
+    }
+    const std::string_view name = constructor(instance_.module());
+    return name.empty() ? initialise() : call(Step::constructors, name, {});
+}
+
+Pod::Progress Pod::initialise() {
     const std::string_view name = restored_ ? "k32_restored" : "k32_init";
     return instance_.module().find(name) == nullptr ? Progress::done : call(Step::begin, name, {});
 }
@@ -134,7 +145,10 @@ Pod::Progress Pod::tick() {
 }
 
 Pod::Progress Pod::run() {
-    return call(Step::run, entry_point(instance_.module()), {});
+    const Module &module = instance_.module();
+    const std::string_view name = entry_point(module);
+    const bool takes_argv = !name.empty() && !module.params(module.type_of(module.find(name)->index)).empty();
+    return takes_argv ? call(Step::run, name, {0, 0}) : call(Step::run, name, {});
 }
 
 Pod::Progress Pod::call(Step step, std::string_view name, std::initializer_list<uint32_t> arguments) {
@@ -183,6 +197,8 @@ Pod::Progress Pod::next(Error error, Trap trap) {
         return trap == Trap::exited ? Progress::ended : Progress::failed;
     }
     switch (step) {
+    case Step::constructors:
+        return initialise();
     case Step::begin:
         return begun(result);
     case Step::room_for_request:

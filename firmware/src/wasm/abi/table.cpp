@@ -14,6 +14,14 @@ constexpr AbiFunction abi_table[abi_functions] = {
 #undef K32_ABI_FUNCTION
 };
 
+constexpr WasiFunction wasi_table[] = {
+#define K32_WASI_FUNCTION(name, params, result) {#name, params, sizeof(result) > 1, 0, -1},
+#define K32_WASI_UNSUPPORTED(name, params, error, fd) {#name, params, true, abi::wasi::error, fd},
+#include "kube32/generated/abi_table.inc"
+#undef K32_WASI_FUNCTION
+#undef K32_WASI_UNSUPPORTED
+};
+
 namespace {
 
 struct AbiExport {
@@ -74,10 +82,43 @@ std::string short_name(std::string_view name) {
     return name.size() > 64 ? shown + "..." : shown;
 }
 
+constexpr uint16_t wasi_number(std::string_view name) {
+    for (const WasiFunction &function : wasi_table) {
+        if (name == function.name) {
+            return uint16_t(abi_functions + (&function - wasi_table));
+        }
+    }
+    return Imports::missing;
+}
+
+Error check_wasi_type(const WasiFunction &function, Bytes params, Bytes results) {
+    const std::string_view result = function.has_result ? "i" : "";
+    if (are(params, function.params) && are(results, result)) {
+        return {};
+    }
+    return Error::of(ErrorKind::refused, refusals::wasi_type, function.name, type_text(params, results),
+                     signature(function.params, result));
+}
+
+bool accepts_params(const AbiExport &entry, Bytes params) {
+#define K32_ABI_OTHER_TYPE(export_name, letters)                                                             \
+    if (entry.name == #export_name && are(params, letters)) {                                                \
+        return true;                                                                                         \
+    }
+#include "kube32/generated/abi_table.inc"
+#undef K32_ABI_OTHER_TYPE
+    return are(params, entry.params);
+}
+
 } // namespace
 
 Error AbiImports::find(std::string_view module, std::string_view name, Bytes params, Bytes results,
                        uint16_t &number) const {
+    if (module == abi::wasi::module_name) {
+        number = wasi_number(name);
+        return number == missing ? Error()
+                                 : check_wasi_type(wasi_table[number - abi_functions], params, results);
+    }
     if (module != "env") {
         return Error::of(ErrorKind::refused, refusals::import_module, short_name(module), short_name(name));
     }
@@ -111,7 +152,7 @@ Error check_exports(const Module &module) {
         const FuncType &type = module.type_of(found->index);
         const Bytes params = module.params(type);
         const Bytes results = module.results(type);
-        if (!are(params, entry.params) || (!results.empty() && !are(results, entry.result))) {
+        if (!accepts_params(entry, params) || (!results.empty() && !are(results, entry.result))) {
             return Error::of(ErrorKind::refused, refusals::export_type, entry.name,
                              type_text(params, results), signature(entry.params, entry.result));
         }
@@ -127,6 +168,26 @@ std::string_view entry_point(const Module &module) {
         }
     }
     return {};
+}
+
+std::string_view constructor(const Module &module) {
+    for (const auto &[name, caller] : abi::constructors) {
+        const Export *found = module.find(name);
+        if (found == nullptr || found->kind != ExportKind::func ||
+            (!caller.empty() && module.find(caller) != nullptr)) {
+            continue;
+        }
+        const FuncType &type = module.type_of(found->index);
+        if (module.params(type).empty() && module.results(type).empty()) {
+            return name;
+        }
+    }
+    return {};
+}
+
+bool reads_arguments(const Module &module) {
+    constexpr uint16_t args_get = wasi_number("args_get");
+    return std::count(module.imports.begin(), module.imports.end(), args_get) != 0;
 }
 
 } // namespace kube32::wasm

@@ -32,6 +32,7 @@ _FOR_PODS = frozenset(
 _POD_SECURITY = "pod-security.kubernetes.io/"
 # Rewrites, timeouts and the like, which other Ingress controllers read.
 _FOR_OTHER_CONTROLLERS = "ingress.kubernetes.io"
+_SHELLS = ("sh", "ash", "bash", "dash", "zsh")
 _Path = Any
 
 
@@ -85,6 +86,8 @@ def _idle_annotation(name: str, value: str) -> str:
 
 
 def _idle(obj: Obj, shape: str, path: _Path) -> Iterator[tuple[_Path, str]]:
+    if shape == "Container" and obj.get("command") and str(obj["command"][0]).rpartition("/")[2] in _SHELLS:
+        yield (path, "command"), text.warnings.no_shell(shell=obj["command"][0].rpartition("/")[2])
     for field, inner in _branches(shape):
         value = obj.get(field.name)
         if not value:

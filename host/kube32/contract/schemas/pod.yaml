@@ -64,9 +64,9 @@ types:
   Container:
     doc: "The pod's container: the module and how it runs."
     fields:
-      args: {type: "[string]", doc: Arguments of the entry point., idle: "modules have no command line"}
-      command: {type: "[string]", doc: Entry point of an image., idle: "modules have no command line"}
-      env: {type: "[EnvVar]", merge: name, doc: "Environment variables, read with k32_env_get."}
+      args: {type: "[string]", doc: "Arguments of a WASI program, after command. $(NAME) is replaced by that variable."}
+      command: {type: "[string]", doc: "The start of a WASI program's argv; the container's name by default. The image alone decides what runs."}
+      env: {type: "[EnvVar]", merge: name, doc: "Environment variables, read with k32_env_get or through WASI."}
       envFrom: {type: "[EnvFromSource]", doc: ConfigMaps and Secrets whose keys become environment variables.}
       image: {type: string, doc: "The module: wasm://NAME for a Module object, or wasm://inline/NAME for the annotation kube32.io/wasm-base64."}
       imagePullPolicy: {type: string, enum: [Always, IfNotPresent, Never], doc: "When the module is fetched. Nodes cache modules by digest, so it changes nothing."}

@@ -5,9 +5,15 @@ from kube32.formats.wasm_module.records import ModuleRefused, func_type
 from kube32.formats.wasm_module.sections import Draft
 
 _WHY = text.module_refusals
-_IMPORTS = {name: func_type(*f.signature) for name, f in ABI.functions.items()}
+_IMPORTS = {
+    ABI.module: {name: func_type(*f.signature) for name, f in ABI.functions.items()},
+    ABI.wasi.module: {name: func_type(*f.signature) for name, f in ABI.wasi.functions.items()},
+}
 # An export may also lack its result.
-_EXPORTS = {name: (func_type(*e.signature), func_type(e.signature[0], ())) for name, e in ABI.exports.items()}
+_EXPORTS = {
+    name: [func_type(s[0], results) for s in (e.signature, e.other_signature) if s for results in (s[1], ())]
+    for name, e in ABI.exports.items()
+}
 
 
 def check_pod_abi(draft: Draft) -> None:
@@ -17,9 +23,10 @@ def check_pod_abi(draft: Draft) -> None:
     """
     for wanted in draft.imports:
         found = draft.types[wanted.type_index]
-        expected = _IMPORTS.get(wanted.name, found)
+        expected = _IMPORTS[wanted.module].get(wanted.name, found)
         if found != expected:
-            raise ModuleRefused(_WHY.import_type(name=wanted.name, found=found, expected=expected))
+            why = _WHY.import_type if wanted.module == ABI.module else _WHY.wasi_type
+            raise ModuleRefused(why(name=wanted.name, found=found, expected=expected))
     for name, types in _EXPORTS.items():
         export = draft.exports.get(name)
         if export is None:

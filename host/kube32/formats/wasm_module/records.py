@@ -154,6 +154,21 @@ class ModuleInfo:
         """The exports that the node calls, in the contract's order."""
         return tuple(n for n in ABI.exports if n in self.exports)
 
+    @property
+    def constructor(self) -> str | None:
+        """The export that the node calls to run static constructors."""
+        for name, caller in ABI.constructors.items():
+            export = self.exports.get(name)
+            if export is None or export.kind != "func" or (caller and caller in self.exports):
+                continue
+            if self.type_of(export.index) == func_type((), ()):
+                return name
+        return None
+
+    def imported(self, module: str) -> list[str]:
+        """The names of the functions imported from `module`."""
+        return [i.name for i in self.imports if i.module == module]
+
     def type_of(self, function: int) -> FuncType:
         """The type of a function by its index, imports first."""
         return self.types[self.functions[function]]

@@ -62,7 +62,7 @@ def read_types(cursor: Cursor, draft: Draft) -> None:
 
 
 def read_imports(cursor: Cursor, draft: Draft) -> None:
-    """Section 2: functions of env. Whether the pod ABI has them is looked at in the end."""
+    """Section 2: functions of env and WASI. Whether the pod ABI has them is looked at in the end."""
     for _ in range(cursor.count(draft.limits.module_items, "imports")):
         module, name, kind = cursor.name(), cursor.name(), cursor.byte()
         if kind >= len(KINDS):
@@ -72,7 +72,7 @@ def read_imports(cursor: Cursor, draft: Draft) -> None:
             raise ModuleRefused(_WHY.feature(feature=EXCEPTIONS))
         if kind != 0:
             raise ModuleRefused(_WHY.import_kind(kind=KINDS[kind], **shown))
-        if module != ABI.module:
+        if module not in (ABI.module, ABI.wasi.module):
             raise ModuleRefused(_WHY.import_module(**shown))
         index = _type_index(cursor, draft)
         draft.imports.append(ImportDecl(module, name, index))

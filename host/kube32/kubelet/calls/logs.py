@@ -97,7 +97,11 @@ class ContainerLog:
 
     def note(self, line: str) -> None:
         """Takes a line of the node's own, which the limit of the pod's lines does not drop."""
-        data = line.encode("utf-8", "replace")[: self._limits.pod_log_line_bytes]
+        try:
+            data = line.encode("utf-8", "surrogateescape")  # stdout need not be UTF-8
+        except UnicodeEncodeError:
+            data = line.encode("utf-8", "replace")
+        data = data[: self._limits.pod_log_line_bytes]
         with self._lock:
             if self._dropped:
                 self._append_dropped()

@@ -22,7 +22,7 @@ from kube32.kubelet.inputs.downward import (
     resource_value,
 )
 
-__all__ = ["ConfigError", "ConfigSource", "Keys", "SavedSource", "environment", "expand"]
+__all__ = ["ConfigError", "ConfigSource", "Keys", "SavedSource", "arguments", "environment", "expand"]
 
 _API_PORT = 443
 _KEY_REFS = {"configMapKeyRef": "ConfigMap", "secretKeyRef": "Secret"}
@@ -207,6 +207,12 @@ async def _value(
         if ref := origin.get(part):
             return await source.env(str(entry.get("name", "")), kind, ref)
     raise ConfigError(text.statuses.field_unknown(path=", ".join(origin)))
+
+
+def arguments(container: Obj, variables: dict[str, str]) -> list[str]:
+    """The container's argv: its command, or else its name, then its args. $(NAME) is replaced."""
+    words = [*(container.get("command") or [container.get("name", "")]), *(container.get("args") or [])]
+    return [expand(str(word or ""), variables) for word in words]
 
 
 def expand(value: str, known: dict[str, str]) -> str:

@@ -16,7 +16,7 @@ from kube32.formats.quantity import whole_quantity
 from kube32.formats.service_call import Caller, ServiceCall
 from kube32.kubelet.calls.calls import RunSettings
 from kube32.kubelet.calls.logs import ContainerLog
-from kube32.kubelet.inputs.config import ConfigError, ConfigSource, SavedSource, environment
+from kube32.kubelet.inputs.config import ConfigError, ConfigSource, SavedSource, arguments, environment
 from kube32.kubelet.inputs.projections import Projections
 from kube32.kubelet.pods.luggage import Unpacked, unpack
 from kube32.kubelet.pods.refresher import Refresher
@@ -104,7 +104,7 @@ class Starter:
             channels=node.channels.attach(context.key[0]),
             files=FileTable(node.limits),
             publish=context.publisher,
-            grants=grants_of(container),
+            grants=grants_of(container, pod),
             call_service=self._call_service(),
             blobs=None if node.storage is None else node.storage.blobs,
             blob_names=frozenset((annotation(pod, NAMES.ann_blobs) or "").replace(",", " ").split()),
@@ -125,6 +125,7 @@ class Starter:
             ConfigSource(node.client, namespace) if had is None else SavedSource(node.client, namespace, had)
         )
         services.env = await environment(pod, container, source, node.facts, node.service_links(namespace))
+        services.args = arguments(container, services.env)
         projections = Projections(context.tokens, node.facts)
         mounts, changing = await node.volumes.mounts(pod, container, source, projections, services.env)
         words = node.volumes.last_words(pod, container)

@@ -72,6 +72,8 @@ class PodAbi:
             "tick": _TICK,
             "run": entry_point or "",
         }
+        self._info = info
+        self._services = services
         self._exports = exports
         self._restored = restored
         self._clock = services.clock
@@ -97,7 +99,12 @@ class PodAbi:
         self._response.flush()
 
     def begin(self) -> None:
-        """k32_init or k32_restored, if the module has it. A result other than 0 says that the pod cannot begin."""
+        """Constructors and k32_init, or k32_restored. A result other than 0 says that the pod cannot begin."""
+        if not self._restored:
+            if len(self._services.args) > 1 and "args_get" not in self._info.imported(ABI.wasi.module):
+                self._log(text.statuses.args_unused())
+            if self._info.constructor is not None:
+                self._call(self._info.constructor, timeout_ms=self._timeout_ms)
         name = self.names["begin"]
         if name not in self._exports:
             return
@@ -155,7 +162,8 @@ class PodAbi:
     def run(self) -> int:
         """The entry point; its i32 is the exit code, but for _start."""
         name = self.names["run"]
-        result = self._call(name, timeout_ms=None)
+        params = self._info.type_of(self._info.exports[name].index).params
+        result = self._call(name, *[0] * len(params), timeout_ms=None)
         return result if name in _WITH_EXIT_CODE and result is not None else 0
 
     def _place(self, data: bytes) -> int | None:

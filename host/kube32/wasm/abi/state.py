@@ -6,7 +6,7 @@ class Interrupted(Exception):
 
 
 class NotOffered(Exception):
-    """The pod called a function that the node does not have."""
+    """The pod called a function that the node does not have. str() is the import's module."""
 
 
 def utf8(raw: bytes) -> str | None:
