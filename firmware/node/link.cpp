@@ -1,6 +1,7 @@
 // One cure after the other.
 #include "link.hpp"
 
+#include "kube32/base/time.hpp"
 #include "kube32/generated/limits.hpp"
 
 namespace kube32::node {
@@ -10,7 +11,7 @@ Link::Cure Link::look(uint64_t now_ms, uint64_t heard_ms) {
         heard_ms_ = quiet_since_ms_ = heard_ms;
         cures_ = 0;
     }
-    if (now_ms - quiet_since_ms_ < limits::board_silence_ms) {
+    if (time_between(quiet_since_ms_, now_ms) < limits::board_silence_ms) {
         return Cure::none;
     }
     quiet_since_ms_ = now_ms;

@@ -3,6 +3,7 @@
 
 #include "words.hpp"
 
+#include "kube32/base/time.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/net/head.hpp"
@@ -174,7 +175,7 @@ async::Task<bool> Health::next(Kind kind, JsonView probe, bool is_first) {
     if (!is_first) {
         co_await loop_.sleep(uint32_t(period_ms));
     } else if (first_ms > loop_.now_ms()) {
-        co_await loop_.sleep(uint32_t(first_ms - loop_.now_ms()));
+        co_await loop_.sleep(uint32_t(time_between(loop_.now_ms(), first_ms)));
     }
     while (true) {
         const Outcome outcome = co_await probe_once(probe);

@@ -1,6 +1,8 @@
 // What a call waits for in its middle: time, room, a message, an answer.
 #include "run.hpp"
 
+#include "kube32/base/time.hpp"
+
 #include <algorithm>
 
 namespace kube32::kubelet {
@@ -64,7 +66,7 @@ async::Task<bool> Run::wait_for_answer(const Wish &wish, Outcome &outcome, std::
     while (!status && !interrupted_ && loop_.now_ms() < until) {
         stir_.clear();
         const auto wait = [](async::Signal &stir) -> async::Task<void> { co_await stir.wait(); };
-        co_await async::within(loop_, until - loop_.now_ms(), wait(stir_));
+        co_await async::within(loop_, time_between(loop_.now_ms(), until), wait(stir_));
     }
     outcome = {!status, status.value_or(0), as_bytes(body)};
     co_return !interrupted_;
