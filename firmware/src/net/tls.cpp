@@ -1,6 +1,8 @@
 // Sessions of mbedTLS 2.28 (Debian) or 3.x (ESP-IDF) over sockets that do not block.
 #include "kube32/net/tls.hpp"
 
+#include "tls_records.hpp"
+
 #include "kube32/async/signal.hpp"
 #include "kube32/generated/limits.hpp"
 
@@ -225,9 +227,11 @@ class Tls::Session final : public Stream {
     }
     static int receive(void *self, unsigned char *into, size_t size) {
         Session &session = *static_cast<Session *>(self);
-        const ssize_t got = recv(session.socket_.number(), into, size, MSG_DONTWAIT);
-        session.received_ += size_t(std::max<ssize_t>(got, 0));
-        return result(got, MBEDTLS_ERR_SSL_WANT_READ);
+        return session.records_.read({into, size}, [&session](MutableBytes part) {
+            const ssize_t got = recv(session.socket_.number(), part.data(), part.size(), MSG_DONTWAIT);
+            session.received_ += size_t(std::max<ssize_t>(got, 0));
+            return result(got, MBEDTLS_ERR_SSL_WANT_READ);
+        });
     }
     static int result(ssize_t size, int wait) {
         const bool blocked = errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR;
@@ -246,6 +250,7 @@ class Tls::Session final : public Stream {
     async::Loop &loop_;
     Socket socket_;
     mbedtls_ssl_context ssl_;
+    RecordReader records_;
     size_t received_ = 0; // bytes
     std::string peer_;
 };
