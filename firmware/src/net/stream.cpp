@@ -22,6 +22,11 @@ namespace {
 // Peers that wait hold buffers of the network driver.
 constexpr int backlog = 16; // less on boards that have fewer connections
 constexpr uint32_t retry_ms = 100;
+#ifdef __APPLE__
+constexpr int keepalive_idle = TCP_KEEPALIVE;
+#else
+constexpr int keepalive_idle = TCP_KEEPIDLE;
+#endif
 
 bool would_block() {
     return errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR;
@@ -36,7 +41,7 @@ void prepare(int socket) {
     fcntl(socket, F_SETFL, O_NONBLOCK);
     set(socket, IPPROTO_TCP, TCP_NODELAY, 1);
     set(socket, SOL_SOCKET, SO_KEEPALIVE, 1);
-    set(socket, IPPROTO_TCP, TCP_KEEPIDLE, limits::api_keepalive_idle_s);
+    set(socket, IPPROTO_TCP, keepalive_idle, limits::api_keepalive_idle_s);
     set(socket, IPPROTO_TCP, TCP_KEEPINTVL, limits::api_keepalive_interval_s);
     set(socket, IPPROTO_TCP, TCP_KEEPCNT, limits::api_keepalive_probes);
 }

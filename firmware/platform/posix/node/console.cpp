@@ -25,6 +25,13 @@ Error wrong(const std::string &path, std::string_view cause) {
     return Error::of(ErrorKind::argument, text::console::at, path, cause);
 }
 
+int nonblocking(int socket) {
+    if (socket >= 0) {
+        fcntl(socket, F_SETFL, O_NONBLOCK);
+    }
+    return socket;
+}
+
 bool would_block() {
     return errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR;
 }
@@ -73,7 +80,7 @@ Error Console::open_socket() {
     }
     path_.copy(address.sun_path, path_.size());
     const auto *place = reinterpret_cast<const sockaddr *>(&address);
-    const int probe = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0);
+    const int probe = nonblocking(socket(AF_UNIX, SOCK_STREAM, 0));
     const bool answers = connect(probe, place, sizeof address) == 0 || errno == EAGAIN;
     const bool is_stale = !answers && errno == ECONNREFUSED;
     close(probe);
@@ -83,7 +90,7 @@ Error Console::open_socket() {
     if (is_stale) { // nobody listens there any more
         unlink(path_.c_str());
     }
-    const int made = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0);
+    const int made = nonblocking(socket(AF_UNIX, SOCK_STREAM, 0));
     const mode_t mask = umask(0177); // for nobody else
     const bool is_bound = bind(made, place, sizeof address) == 0 && listen(made, 4) == 0;
     const int cause = errno;
@@ -100,7 +107,7 @@ Error Console::open_socket() {
 async::Task<void> Console::accept() {
     while (true) {
         co_await loop_.readable(listener_);
-        const int terminal = ::accept4(listener_, nullptr, nullptr, SOCK_NONBLOCK);
+        const int terminal = nonblocking(::accept(listener_, nullptr, nullptr));
         if (terminal < 0) {
             continue;
         }

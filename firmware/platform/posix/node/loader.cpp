@@ -13,6 +13,8 @@
 #include <unistd.h>
 #ifdef __linux__
 #include <sys/prctl.h>
+#elif defined(__APPLE__)
+#include <mach-o/dyld.h>
 #endif
 
 #include <array>
@@ -64,6 +66,16 @@ void keep_open(int file, bool over_exec) {
 
 } // namespace
 
+std::string own_program() {
+#ifdef __APPLE__
+    std::array<char, PATH_MAX> path{};
+    uint32_t size = PATH_MAX;
+    return _NSGetExecutablePath(path.data(), &size) == 0 ? path.data() : "";
+#else
+    return "/proc/self/exe";
+#endif
+}
+
 Loader::Loader(const std::string &data_dir, char **words, Trial::Times times)
     : folder_(data_dir + "/firmware"), words_(words), times_(times) {}
 
@@ -92,7 +104,7 @@ bool Loader::lock() {
         return true;
     }
     std::array<char, PATH_MAX> own{};
-    installed_ = readlink("/proc/self/exe", own.data(), own.size() - 1) > 0 ? own.data() : words_[0];
+    installed_ = realpath(own_program().c_str(), own.data()) != nullptr ? own.data() : words_[0];
     const std::string path = folder_.substr(0, folder_.rfind('/')) + "/lock";
     lock_ = open(path.c_str(), O_CREAT | O_RDWR | O_CLOEXEC, 0600);
     return lock_ < 0 || flock(lock_, LOCK_EX | LOCK_NB) == 0;

@@ -62,4 +62,7 @@ class Loader {
     bool is_child_ = false;
 };
 
+// A path at which the running executable can be opened.
+std::string own_program();
+
 } // namespace kube32::node

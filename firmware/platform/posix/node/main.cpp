@@ -177,7 +177,7 @@ int main(int count, char **words) {
     utsname system{};
     uname(&system);
     node::Options &options = line.options;
-    options.operating_system = "linux";
+    options.operating_system = std::string_view(system.sysname) == "Darwin" ? "darwin" : "linux";
     options.architecture = std::string_view(system.machine) == "x86_64" ? "amd64" : system.machine;
     options.listen = options.node_ip.empty() ? options.listen : options.node_ip;
     std::signal(SIGINT, on_signal);

@@ -17,7 +17,6 @@ namespace kube32::node {
 
 namespace {
 
-constexpr char own_program[] = "/proc/self/exe";
 constexpr std::array<uint8_t, 4> elf{0x7F, 'E', 'L', 'F'};
 constexpr size_t width_at = 4; // 32 or 64 bits
 constexpr size_t machine_at = 18;
@@ -59,7 +58,7 @@ uint64_t ProgramSlots::room() const {
 }
 
 std::string ProgramSlots::sha256() const {
-    const platform::KeptFile program{std::string(own_program)};
+    const platform::KeptFile program{own_program()};
     Sha256 hash;
     hash.update(program.content());
     const auto digest = hash.finish();
@@ -74,7 +73,7 @@ bool ProgramSlots::fits(Bytes head, std::string &is_for) const {
     if (head.size() < machine_at + 2 || !std::equal(elf.begin(), elf.end(), head.begin())) {
         return false;
     }
-    const platform::KeptFile program{std::string(own_program)};
+    const platform::KeptFile program{own_program()};
     const Bytes own = program.content();
     const auto machine = load_le<uint16_t>(head.data() + machine_at);
     if (own.size() > machine_at + 2 && own[width_at] == head[width_at] &&
