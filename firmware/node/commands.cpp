@@ -1,7 +1,6 @@
 // The console's commands.
 #include "commands.hpp"
 
-#include "improv.hpp"
 #include "settings.hpp"
 
 #include "kube32/base/words.hpp"
@@ -68,14 +67,21 @@ std::string Commands::facts_of(std::string_view command) const {
         if (kubelet_ == nullptr) {
             facts = {{"node", name_}, {"version", std::string(names::version)}};
         }
-        facts.emplace_back("state", state_);
+        const Network *network = machine_.network();
+        const bool is_offline = network != nullptr && network->has_failed();
+        facts.emplace_back("state", restarts_    ? words(text::board::restarting)
+                                    : is_offline ? network->problem()
+                                                 : state_);
+        if (network != nullptr) {
+            facts.emplace_back("networkState", Network::name_of(network->state()));
+        }
     }
     for (auto &fact : machine_.facts(command)) {
         facts.push_back(std::move(fact));
     }
     std::string lines;
     for (const auto &[fact, value] : facts) {
-        lines += words(text::console::fact, command, fact, value);
+        lines += words(text::console::fact, command, fact, printable(value)); // an SSID may hold any byte
         lines += line_end;
     }
     return lines;
@@ -119,10 +125,6 @@ std::string Commands::answer(std::string_view line) {
     return words(text::console::unknown, printable(name), all_commands());
 }
 
-std::string Commands::answer_packet(std::string_view packet) {
-    return improv::answer(packet, machine_, *this);
-}
-
 std::string ConsoleLines::feed(std::string_view data) {
     std::string answers;
     const auto say = [&answers](const std::string &text) {
@@ -133,7 +135,7 @@ std::string ConsoleLines::feed(std::string_view data) {
         if (improv::begins(pending_)) {
             pending_ += c;
             if (improv::is_whole(pending_)) {
-                answers += commands_.answer_packet(pending_);
+                answers += commands_.improv().answer(pending_);
                 pending_.clear();
             }
             continue;

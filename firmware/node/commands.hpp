@@ -2,6 +2,7 @@
 // same as on kube32-sim.
 #pragma once
 
+#include "improv.hpp"
 #include "machine.hpp"
 
 #include <string>
@@ -10,13 +11,12 @@ namespace kube32::node {
 
 class Commands {
   public:
-    explicit Commands(Machine &machine) : machine_(machine) {}
+    explicit Commands(Machine &machine) : machine_(machine), improv_(machine, *this) {}
 
     // The answer to a line, without the end of its last line; empty for an empty line.
     std::string answer(std::string_view line);
 
-    // The answer to a packet of Improv Wi-Fi.
-    std::string answer_packet(std::string_view packet);
+    improv::Service &improv() { return improv_; }
 
     // Who is asked while the node is part of a cluster; nullptr before and after.
     void ask(const kubelet::Kubelet *kubelet) { kubelet_ = kubelet; }
@@ -39,6 +39,7 @@ class Commands {
     std::string facts_of(std::string_view command) const;
 
     Machine &machine_;
+    improv::Service improv_;
     const kubelet::Kubelet *kubelet_ = nullptr;
     std::string name_;
     std::string state_;

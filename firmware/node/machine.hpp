@@ -1,6 +1,7 @@
 // What the program of a node needs of the machine that it runs on, beside kube32/platform.
 #pragma once
 
+#include "network.hpp"
 #include "options.hpp"
 
 #include "kube32/kubelet/kubelet.hpp"
@@ -15,6 +16,8 @@ class Machine {
     virtual Error set(std::string_view name, std::string_view value) = 0;
     // The address that others reach it at, on the way to its control plane; empty without a network.
     virtual std::string address(const net::Place &control_plane) const = 0;
+    // nullptr where an operating system manages the network.
+    virtual Network *network() { return nullptr; }
     // What this machine adds to the answer to a console's command.
     virtual kubelet::Facts facts(std::string_view command) const = 0;
     // The node is Ready.
@@ -23,7 +26,7 @@ class Machine {
     virtual bool has_tls() const { return true; }
     // The time, in seconds since 1970, for a machine that does not know it.
     virtual void set_clock(uint64_t) {}
-    // When its control plane last answered, on the clock of `platform::boot_ms`.
+    // When its control plane last answered, on the clock of `platform::boot_ms`; 0: not yet.
     virtual void heard(uint64_t) {}
     // A line for whoever looks after the machine.
     virtual void tell(std::string_view line) = 0;

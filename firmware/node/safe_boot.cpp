@@ -5,6 +5,20 @@
 
 namespace kube32::node {
 
+std::string_view name_of(Reset reset) {
+    constexpr std::string_view names[] = {"other", "power-on", "software", "usb",
+                                          "panic", "watchdog", "brownout"};
+    return names[size_t(reset)];
+}
+
+bool is_crash(Reset reset) {
+    return reset == Reset::panic || reset == Reset::watchdog || reset == Reset::brownout;
+}
+
+bool needs_usb_reconnect(Reset reset) {
+    return reset != Reset::power_on && reset != Reset::usb;
+}
+
 bool SafeBoot::begin(bool has_crashed) {
     const bool is_known = mark_ == known && crashes_ <= limits::board_crashes;
     crashes_ = has_crashed ? (is_known ? crashes_ : 0) + 1 : 0;

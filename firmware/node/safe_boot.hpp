@@ -3,8 +3,18 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 namespace kube32::node {
+
+// The cause of the last reset.
+enum class Reset : uint8_t { other, power_on, software, usb, panic, watchdog, brownout };
+
+std::string_view name_of(Reset reset);
+bool is_crash(Reset reset);
+// Whether to leave the USB bus briefly at boot. After a reset that leaves the power on, the host keeps a dead
+// link until the device reconnects. A host that reset the chip over USB reopens the port at once instead.
+bool needs_usb_reconnect(Reset reset);
 
 // Lies in memory that a reset leaves as it is, and a power cut does not.
 class SafeBoot {

@@ -14,6 +14,7 @@ namespace {
 constexpr size_t most_network_bytes = 32;
 constexpr size_t least_password_bytes = 8;
 constexpr size_t most_password_bytes = 63;
+constexpr size_t raw_key_digits = 64;
 constexpr std::string_view worker = "worker";
 
 template <size_t Fields, class... Values> Error wrong(const Text<Fields> &text, const Values &...values) {
@@ -66,20 +67,60 @@ Error check(std::string_view command, std::string_view value) {
     return {};
 }
 
-Error keep_wifi(Machine &machine, std::string_view value) {
+std::optional<std::string> decode_hex(std::string_view digits) {
+    std::string bytes;
+    for (; digits.size() >= 2; digits.remove_prefix(2)) {
+        uint8_t value = 0;
+        if (std::from_chars(digits.data(), digits.data() + 2, value, 16).ptr != digits.data() + 2) {
+            break;
+        }
+        bytes += char(value);
+    }
+    return digits.empty() ? std::optional(bytes) : std::nullopt;
+}
+
+Error keep_wifi(Machine &machine, std::string_view value, bool is_hex) {
+    const auto decode = [is_hex](std::string_view part) {
+        return is_hex ? decode_hex(part) : std::string(part);
+    };
     const size_t colon = std::min(value.find(':'), value.size());
-    return keep_network(machine, value.substr(0, colon), value.substr(std::min(colon + 1, value.size())));
+    const auto ssid = decode(value.substr(0, colon));
+    const auto password = decode(value.substr(std::min(colon + 1, value.size())));
+    return ssid && password ? keep_network(machine, {*ssid, *password}) : wrong(text::console::setting_wifi);
 }
 
 } // namespace
 
-Error keep_network(Machine &machine, std::string_view network, std::string_view password) {
-    const bool fits = password.size() >= least_password_bytes && password.size() <= most_password_bytes;
-    if (network.size() > most_network_bytes || (!password.empty() && (!fits || network.empty()))) {
+WifiCredentials stored_wifi(const Machine &machine) {
+    return {machine.setting("wifi_ssid"), machine.setting(wifi_password)};
+}
+
+bool is_valid(const WifiCredentials &wifi) {
+    const size_t size = wifi.password.size();
+    const bool is_key = (size >= least_password_bytes && size <= most_password_bytes) ||
+                        (size == raw_key_digits && decode_hex(wifi.password));
+    // The driver and NVS take C strings.
+    const bool has_zero = (wifi.ssid + wifi.password).find('\0') != std::string::npos;
+    return wifi.ssid.size() <= most_network_bytes && !has_zero &&
+           (size == 0 || (is_key && !wifi.ssid.empty()));
+}
+
+Error keep_network(Machine &machine, const WifiCredentials &wifi) {
+    if (!is_valid(wifi)) {
         return wrong(text::console::setting_wifi);
     }
-    Error error = machine.set(wifi_password, password);
-    return error ? std::move(error) : machine.set("wifi_ssid", network);
+    const std::string old_password = machine.setting(wifi_password);
+    if (Error error = machine.set(wifi_password, wifi.password)) {
+        return error;
+    }
+    if (Error error = machine.set("wifi_ssid", wifi.ssid)) {
+        Error not_undone = machine.set(wifi_password, old_password);
+        return not_undone ? std::move(not_undone) : std::move(error);
+    }
+    if (Network *network = machine.network()) {
+        network->configure(wifi);
+    }
+    return {};
 }
 
 bool is_setting(std::string_view command) {
@@ -88,8 +129,8 @@ bool is_setting(std::string_view command) {
 }
 
 Error keep_setting(Machine &machine, std::string_view command, std::string_view value) {
-    if (command == "WIFI") {
-        return keep_wifi(machine, value);
+    if (command == "WIFI" || command == "WIFIHEX") {
+        return keep_wifi(machine, value, command == "WIFIHEX");
     }
     if (Error error = check(command, value)) {
         return error;

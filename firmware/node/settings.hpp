@@ -14,6 +14,7 @@ struct Setting {
 };
 inline constexpr Setting settings[] = {
     {"WIFI", "<network>:<password>", "wifi_ssid"},
+    {"WIFIHEX", "<network in hex>:<password in hex>", "wifi_ssid"},
     {"NAME", "<name>", "name"},
     {"API", "<url>", "api"},
     {"TOKEN", "<token>", "token"},
@@ -27,10 +28,12 @@ bool is_setting(std::string_view command);
 Error keep_setting(Machine &machine, std::string_view command, std::string_view value);
 
 // The node's name: the one that was set, or that of `options`.
-std::string name_of(const Machine &machine,
-                    const Options &options); // The name of a network goes without the password of another. An
-                                             // open network has none.
-Error keep_network(Machine &machine, std::string_view network, std::string_view password);
+std::string name_of(const Machine &machine, const Options &options);
+
+WifiCredentials stored_wifi(const Machine &machine);
+bool is_valid(const WifiCredentials &wifi);
+// Stores both values or neither, and connects with them. An open network has no password.
+Error keep_network(Machine &machine, const WifiCredentials &wifi);
 
 // What the settings say. Error of kind argument: what is missing or wrong, and the command that mends it.
 Error read_settings(const Machine &machine, Options &into);

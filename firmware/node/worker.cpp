@@ -112,9 +112,12 @@ async::Task<Error> work(async::Loop &loop, Options options, Machine &machine, Co
     if (!options.is_plain && !machine.has_tls()) {
         co_return Error::of(ErrorKind::argument, text::board::no_tls);
     }
+    machine.heard(0);
     options.node_ip = options.node_ip.empty() ? machine.address(options.place) : options.node_ip;
     if (options.node_ip.empty()) {
-        co_return Error::of(ErrorKind::io, text::board::no_network);
+        const Network *network = machine.network();
+        co_return Error(ErrorKind::io,
+                        network != nullptr ? network->problem() : words(text::board::no_network));
     }
     if (platform::unix_us() == 0) {
         if (const uint64_t now = co_await ask_time(loop, options.place, options.is_plain)) {
@@ -174,16 +177,33 @@ async::Task<void> work_by_settings(async::Loop &loop, Options options, Machine &
         if (!error) {
             continue;
         }
+        // Waiting for settings or for the network puts no load on the control plane.
+        const Network *network = machine.network();
+        const bool backs_off = is_set && (network == nullptr || network->state() == Network::State::up);
         const std::string state =
-            is_set ? words(text::board::again, error.text(), retry_s) : std::string(error.text());
+            backs_off ? words(text::board::again, error.text(), retry_s) : std::string(error.text());
         commands.note_state(state);
         if (told != error.text()) { // once is enough for whoever reads along
             told = error.text();
             machine.tell(state);
         }
-        co_await pause(loop, is_set ? retry_s * 1000 : settings_look_ms, machine, commands);
-        retry_s = is_set ? std::min(2 * retry_s, last_retry_s) : first_retry_s;
+        co_await pause(loop, backs_off ? retry_s * 1000 : settings_look_ms, machine, commands);
+        retry_s = backs_off ? std::min(2 * retry_s, last_retry_s) : first_retry_s;
     }
+}
+
+async::Task<void> work_supervised(async::Loop &loop, Options options, Machine &machine, Commands &commands,
+                                  const Supervisor &supervisor) {
+    commands.note_state(words(text::board::no_network));
+    if (supervisor.is_safe_boot()) {
+        const std::string why = words(text::board::safe, unsigned(limits::board_crashes));
+        commands.note_state(why);
+        machine.tell(why);
+    }
+    while ((supervisor.is_safe_boot() || !supervisor.has_started_network()) && !is_over(machine, commands)) {
+        co_await loop.sleep(worker_look_ms);
+    }
+    co_await work_by_settings(loop, std::move(options), machine, commands);
 }
 
 } // namespace kube32::node

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "commands.hpp"
+#include "supervisor.hpp"
 
 namespace kube32::node {
 
@@ -11,5 +12,9 @@ async::Task<Error> work(async::Loop &loop, Options options, Machine &machine, Co
 // The same for a machine that nobody looks after: by its settings, again and again. `options` has what they
 // do not say.
 async::Task<void> work_by_settings(async::Loop &loop, Options options, Machine &machine, Commands &commands);
+
+// The same on a chip: once the network driver has started, and not at all in a safe boot.
+async::Task<void> work_supervised(async::Loop &loop, Options options, Machine &machine, Commands &commands,
+                                  const Supervisor &supervisor);
 
 } // namespace kube32::node

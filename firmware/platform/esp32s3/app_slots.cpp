@@ -1,6 +1,7 @@
 // By esp_ota_*, which check an image before they let it start.
 #include "app_slots.hpp"
 
+#include "reset.hpp"
 #include "storage.hpp"
 
 #include "kube32/formats/sha256.hpp"
@@ -9,7 +10,6 @@
 
 #include <esp_heap_caps.h>
 #include <esp_image_format.h>
-#include <esp_system.h>
 
 #include <algorithm>
 #include <array>
@@ -47,21 +47,12 @@ Error result(const esp_partition_t *partition, esp_err_t code) {
 
 } // namespace
 
-bool has_crashed() {
-    switch (esp_reset_reason()) {
-    case ESP_RST_PANIC:
-    case ESP_RST_INT_WDT:
-    case ESP_RST_TASK_WDT:
-    case ESP_RST_WDT:
-    case ESP_RST_CPU_LOCKUP:
-        return true;
-    default:
-        return false;
-    }
+AppSlots::AppSlots() {
+    in_storage([this] { // the first of these calls disables the cache
+        running_ = esp_ota_get_running_partition();
+        other_ = esp_ota_get_next_update_partition(nullptr);
+    });
 }
-
-AppSlots::AppSlots()
-    : running_(esp_ota_get_running_partition()), other_(esp_ota_get_next_update_partition(nullptr)) {}
 
 // Of the image as it was written: what lies behind it in the partition is from before.
 std::string AppSlots::sha256() const {
@@ -95,7 +86,7 @@ bool AppSlots::is_on_trial() const {
 }
 
 std::string AppSlots::cause() const {
-    return has_crashed() ? std::string(text::firmware::crashed.text) : std::string();
+    return node::is_crash(last_reset()) ? std::string(text::firmware::crashed.text) : std::string();
 }
 
 bool AppSlots::fits(Bytes head, std::string &is_for) const {

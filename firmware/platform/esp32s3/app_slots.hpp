@@ -34,8 +34,8 @@ class AppSlots final : public node::Slots {
     void give_up() override {} // the restart that follows does it
 
   private:
-    const esp_partition_t *running_;
-    const esp_partition_t *other_;
+    const esp_partition_t *running_ = nullptr;
+    const esp_partition_t *other_ = nullptr;
     esp_ota_handle_t handle_ = 0;
     // Inside the chip, while an image comes. From external RAM flash is written in pieces of 32 bytes, with
     // both cores stopped each time: 4 KiB then take so long that the node loses its place in the cluster.
@@ -44,8 +44,5 @@ class AppSlots final : public node::Slots {
     };
     std::unique_ptr<uint8_t, Free> buffer_;
 };
-
-// Whether the chip's last reset was a crash.
-bool has_crashed();
 
 } // namespace kube32::board

@@ -1,4 +1,4 @@
-// Boot, and the housekeeping after it.
+// Boot: connects the portable node and its supervisor to ESP-IDF.
 //
 // Order: what needs large pieces of memory goes first, since Wi-Fi and TCP/IP leave the heap in small ones.
 #include "board.hpp"
@@ -8,21 +8,19 @@
 #include "files.hpp"
 #include "heap.hpp"
 #include "network.hpp"
+#include "reset.hpp"
 #include "settings.hpp"
 #include "storage.hpp"
 #include "tasks.hpp"
 
-#include "node/link.hpp"
-#include "node/safe_boot.hpp"
 #include "node/settings.hpp"
+#include "node/supervisor.hpp"
 #include "node/updates.hpp"
 #include "node/worker.hpp"
 
 #include "kube32/async/tasks.hpp"
 #include "kube32/base/memory.hpp"
-#include "kube32/base/words.hpp"
 #include "kube32/formats/sha256.hpp"
-#include "kube32/generated/messages.hpp"
 #include "kube32/platform/external_ram.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/system.hpp"
@@ -51,11 +49,6 @@ constexpr uint32_t beat_ms = 500;
 
 RTC_NOINIT_ATTR node::SafeBoot safe_boot;
 
-// Seconds since the boot: the node's task writes them, the main task reads them. 32 bits are read in one
-// piece.
-std::atomic<uint32_t> beat_s;  // its loop turned
-std::atomic<uint32_t> heard_s; // its control plane answered
-std::atomic<bool> is_wifi_new;
 std::atomic<bool> has_tcp_ip; // the node's task may begin
 
 // In hex; the last six digits tell boards of one kind apart.
@@ -65,21 +58,22 @@ std::string mac() {
     return hex(bytes);
 }
 
-uint32_t now_s() {
-    return uint32_t(platform::boot_ms() / 1000);
-}
+node::Options options();
 
-class Chip final : public node::Machine {
+class Chip final : public node::Machine, node::Supervisor::System {
   public:
+    Chip()
+        : network_(network_driver(), node::stored_wifi(*this), node::name_of(*this, options())),
+          supervisor_(*this, network_, safe_boot, last_reset()) {}
+    node::Supervisor &supervisor() { return supervisor_; }
+
     std::string setting(std::string_view name) const override { return board::setting(name); }
-    Error set(std::string_view name, std::string_view value) override {
-        Error error = set_setting(name, value);
-        is_wifi_new = is_wifi_new || name == "wifi_ssid";
-        return error;
-    }
+    Error set(std::string_view name, std::string_view value) override { return set_setting(name, value); }
+    node::Network *network() override { return &network_; }
     std::string address(const net::Place &) const override { return own_address(); }
     kubelet::Facts facts(std::string_view command) const override {
-        return command == "STATUS"  ? kubelet::Facts{{"mac", mac()}}
+        return command == "STATUS"
+                   ? kubelet::Facts{{"mac", mac()}, {"reset", std::string(node::name_of(last_reset()))}}
                : command == "HEAP"  ? heap_facts()
                : command == "TASKS" ? task_facts()
                : command == "NET"   ? network_facts()
@@ -94,7 +88,7 @@ class Chip final : public node::Machine {
         const timeval now{time_t(seconds), 0};
         settimeofday(&now, nullptr);
     }
-    void heard(uint64_t ms) override { heard_s = uint32_t(ms / 1000); }
+    void heard(uint64_t ms) override { supervisor_.heard(ms); }
     void tell(std::string_view line) override {
         platform::print("k32node: " + std::string(line) + "\n");
         platform::flush();
@@ -102,33 +96,35 @@ class Chip final : public node::Machine {
     int stops() const override { return 0; }
 
   private:
-    static kubelet::Facts network_facts() {
-        kubelet::Facts facts = link_facts();
+    uint64_t uptime_ms() const override { return platform::boot_ms(); }
+    void log(std::string_view line) override { tell(line); }
+    void abort() override {
+        esp_backtrace_print_all_tasks(32); // where it waits, and for whom
+        esp_system_abort("the node's task is stuck");
+    }
+    kubelet::Facts network_facts() const {
+        kubelet::Facts facts = link_facts(network_);
         facts.emplace_back("address", own_address());
         return facts;
     }
+
+    node::Network network_;
+    node::Supervisor supervisor_;
 };
 
 // Shows that the loop turns, and uses its idle time.
-async::Task<void> beat(async::Loop &loop, node::Commands &commands) {
-    std::string address;
+async::Task<void> beat(async::Loop &loop, node::Supervisor &supervisor, node::Commands &commands) {
     while (true) {
-        beat_s = now_s();
+        supervisor.heartbeat();
+        supervisor.note_driver_memory(driver_lacked_memory());
         work_ahead();
-        const std::string now = own_address();
-        if (!address.empty() && !now.empty() && now != address) { // the cluster knows the old one
-            commands.want_restart();
+        write_console(commands.improv().poll(loop.now_ms()));
+        if (!commands.improv().is_trying()) { // a restart would lose the new credentials
+            supervisor.note_address(own_address());
+            if (supervisor.wants_restart()) {
+                commands.want_restart();
+            }
         }
-        address = now.empty() ? address : now;
-        co_await loop.sleep(beat_ms);
-    }
-}
-
-async::Task<void> wait_safely(async::Loop &loop, node::Commands &commands) {
-    const std::string why = words(text::board::safe, unsigned(limits::board_crashes));
-    commands.note_state(why);
-    platform::print("k32node: " + why + "\n");
-    while (!commands.is_restart_wanted() && platform::boot_ms() < limits::board_safe_ms) {
         co_await loop.sleep(beat_ms);
     }
 }
@@ -146,12 +142,15 @@ node::Options options() {
 }
 
 // The task `k32_node`.
-void live(void *is_safe) {
+void live(void *argument) {
     while (!has_tcp_ip) {
         vTaskDelay(pdMS_TO_TICKS(10));
     }
     async::Loop loop;
-    Chip chip;
+    Chip &chip = *static_cast<Chip *>(argument);
+    if (!platform::has_external_ram()) {
+        watch_driver_allocations();
+    }
     node::Commands commands(chip);
     commands.note_name(node::name_of(chip, options()));
     platform::print(commands.greeting());
@@ -161,54 +160,22 @@ void live(void *is_safe) {
     node::Options told = options();
     told.firmware = &updates;
     async::Tasks background(loop);
-    background.spawn(beat(loop, commands));
+    background.spawn(beat(loop, chip.supervisor(), commands));
     background.spawn(updates.judge(loop));
-    loop.run(is_safe != nullptr ? wait_safely(loop, commands)
-                                : node::work_by_settings(loop, std::move(told), chip, commands));
+    loop.run(node::work_supervised(loop, std::move(told), chip, commands, chip.supervisor()));
     vTaskDelay(pdMS_TO_TICKS(200)); // the console's last answer
     esp_restart();
 }
 
-void cure(node::Link::Cure cure) {
-    switch (cure) {
-    case node::Link::Cure::rejoin:
-        platform::print("the control plane does not answer: joins the network again\n");
-        rejoin();
-        break;
-    case node::Link::Cure::restart_driver:
-        platform::print("the control plane does not answer: restarts the network's driver\n");
-        restart_driver();
-        break;
-    case node::Link::Cure::restart_board:
-        platform::print("the control plane does not answer: restarts\n");
-        esp_restart();
-    case node::Link::Cure::none:
-        break;
-    }
-}
-
-[[noreturn]] void keep_house() {
-    node::Link link;
-    bool is_settled = false;
+[[noreturn]] void supervise(node::Supervisor &supervisor) {
     esp_task_wdt_add(nullptr);
     while (true) {
+        const bool had_network = supervisor.has_started_network();
         esp_task_wdt_reset();
         vTaskDelay(pdMS_TO_TICKS(1000));
-        const uint32_t now = now_s();
-        if (!is_settled && now >= limits::board_settled_ms / 1000) {
-            is_settled = true;
-            safe_boot.settle();
-        }
-        tend_network();
-        if (is_wifi_new.exchange(false)) {
-            rejoin();
-        }
-        if (heard_s != 0) { // before, there may be nobody who could answer
-            cure(link.look(uint64_t(now) * 1000, uint64_t(heard_s) * 1000));
-        }
-        if (now - beat_s >= limits::board_stuck_ms / 1000) {
-            esp_backtrace_print_all_tasks(32); // where it waits, and for whom
-            esp_system_abort("the node's task is stuck");
+        supervisor.tick();
+        if (!had_network && supervisor.has_started_network()) {
+            tell_heap("network");
         }
     }
 }
@@ -217,9 +184,9 @@ void cure(node::Link::Cure cure) {
 
 void run() {
     open_console();
-    const bool is_safe = safe_boot.begin(has_crashed());
     tell_heap("start");
     open_settings();
+    static Chip chip;
     if (platform::has_external_ram()) {
         start_storage();
     }
@@ -232,13 +199,11 @@ void run() {
     memory::hold_back(limits::memory_reserve_bytes);
     const bool is_external = platform::has_external_ram();
     start_task({"k32_node", is_external ? node_stack_bytes : node_small_stack_bytes, 5, 1, is_external}, live,
-               is_safe ? &safe_boot : nullptr);
+               &chip);
     tell_heap("flash");
     start_tcp_ip();
-    start_network();
     has_tcp_ip = true;
-    tell_heap("network");
-    keep_house();
+    supervise(chip.supervisor());
 }
 
 } // namespace kube32::board

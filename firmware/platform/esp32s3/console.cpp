@@ -1,13 +1,13 @@
 // Lines from the ports to the node, and its answers back. What is printed goes to both ports.
 #include "console.hpp"
 
+#include "reset.hpp"
 #include "tasks.hpp"
 
 #include "kube32/platform/files.hpp"
 
 #include <driver/uart.h>
 #include <driver/uart_vfs.h>
-#include <esp_system.h>
 #include <freertos/FreeRTOS.h>
 #include <freertos/semphr.h>
 #include <soc/soc_caps.h>
@@ -39,9 +39,7 @@ class Typed final : public async::Message {
   public:
     Typed(Node &node, std::string data) : node_(node), data_(std::move(data)) {}
     void arrive() override {
-        const std::string answers = node_.lines.feed(data_);
-        platform::print(answers);
-        platform::flush();
+        write_console(node_.lines.feed(data_));
         xSemaphoreGive(node_.answered);
     }
 
@@ -52,10 +50,8 @@ class Typed final : public async::Message {
 
 #if SOC_USB_SERIAL_JTAG_SUPPORTED
 
-// After a reset that leaves the power on, the computer keeps its old link and hears nothing, until the
-// board has been away for a while.
 void connect_usb() {
-    if (esp_reset_reason() != ESP_RST_POWERON) {
+    if (node::needs_usb_reconnect(last_reset())) {
         const usb_serial_jtag_pull_override_vals_t apart{false, false, true, true};
         usb_serial_jtag_ll_phy_enable_pull_override(&apart);
         vTaskDelay(pdMS_TO_TICKS(100));
@@ -72,7 +68,13 @@ int read_usb(char *into, size_t size, TickType_t ticks) {
     return usb_serial_jtag_read_bytes(into, size, ticks);
 }
 
+void set_usb_line_endings(esp_line_endings_t mode) {
+    usb_serial_jtag_vfs_set_tx_line_endings(mode);
+}
+
 #else
+
+void set_usb_line_endings(esp_line_endings_t) {}
 
 void connect_usb() {}
 
@@ -81,6 +83,12 @@ int read_usb(char *, size_t, TickType_t) {
 }
 
 #endif
+
+void set_line_endings(esp_line_endings_t mode) {
+    platform::flush();
+    uart_vfs_dev_port_set_tx_line_endings(port, mode);
+    set_usb_line_endings(mode);
+}
 
 void serve(void *argument) {
     auto &node = *static_cast<Node *>(argument);
@@ -108,6 +116,14 @@ void open_console() {
         uart_vfs_dev_use_driver(port);
     }
     connect_usb();
+}
+
+void write_console(std::string_view data) {
+    if (!data.empty()) {
+        set_line_endings(ESP_LINE_ENDINGS_LF);
+        platform::print(data);
+        set_line_endings(ESP_LINE_ENDINGS_CRLF);
+    }
 }
 
 void serve_console(async::Loop &loop, node::Commands &commands) {

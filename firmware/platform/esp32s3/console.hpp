@@ -9,5 +9,7 @@ namespace kube32::board {
 void open_console();
 // Answers commands from now on. Both last as long as the board runs.
 void serve_console(async::Loop &loop, node::Commands &commands);
+// Writes without turning LF into CR LF, which would damage Improv packets.
+void write_console(std::string_view data);
 
 } // namespace kube32::board

@@ -1,8 +1,6 @@
 // Ethernet: the OpenCores card of emulated boards.
 #include "network.hpp"
 
-#include "kube32/platform/files.hpp"
-
 #include <esp_eth.h>
 #include <esp_eth_mac_openeth.h>
 #include <esp_netif.h>
@@ -11,13 +9,39 @@ namespace kube32::board {
 
 namespace {
 
-esp_eth_handle_t driver;
+class Ethernet final : public node::NetworkDriver {
+  public:
+    bool is_wireless() const override { return false; }
+    bool open(node::Network &network) override {
+        if (network_ == nullptr) { // a missing card does not appear later
+            network_ = &network;
+            is_installed_ = install();
+        }
+        return is_installed_;
+    }
+    bool start(const node::WifiCredentials &, const std::string &hostname) override {
+        esp_netif_set_hostname(interface_, hostname.c_str());
+        return esp_eth_start(driver_) == ESP_OK;
+    }
+    void stop() override { esp_eth_stop(driver_); }
+    bool connect() override {
+        network_->on_connected();
+        return true;
+    }
+    bool has_address() const override { return !own_address().empty(); }
 
-} // namespace
+  private:
+    bool install();
 
-void start_network() {
+    node::Network *network_ = nullptr;
+    esp_netif_t *interface_ = nullptr;
+    esp_eth_handle_t driver_ = nullptr;
+    bool is_installed_ = false;
+};
+
+bool Ethernet::install() {
     const esp_netif_config_t config = ESP_NETIF_DEFAULT_ETH();
-    esp_netif_t *interface = esp_netif_new(&config);
+    interface_ = esp_netif_new(&config);
     eth_mac_config_t mac_config = ETH_MAC_DEFAULT_CONFIG();
     eth_phy_config_t phy_config = ETH_PHY_DEFAULT_CONFIG();
     phy_config.phy_addr = 1;
@@ -26,28 +50,23 @@ void start_network() {
     esp_eth_mac_t *mac = esp_eth_mac_new_openeth(&mac_config);
     esp_eth_phy_t *phy = esp_eth_phy_new_dp83848(&phy_config);
     const esp_eth_config_t eth_config = ETH_DEFAULT_CONFIG(mac, phy);
-    if (interface == nullptr || mac == nullptr || phy == nullptr ||
-        esp_eth_driver_install(&eth_config, &driver) != ESP_OK ||
-        esp_netif_attach(interface, esp_eth_new_netif_glue(driver)) != ESP_OK ||
-        esp_eth_start(driver) != ESP_OK) {
-        platform::print_error("there is no Ethernet card\n");
-        return;
+    if (interface_ == nullptr || mac == nullptr || phy == nullptr ||
+        esp_eth_driver_install(&eth_config, &driver_) != ESP_OK ||
+        esp_netif_attach(interface_, esp_eth_new_netif_glue(driver_)) != ESP_OK) {
+        return false;
     }
-    use(interface);
+    use(interface_);
+    return true;
 }
 
-// A wire has nothing to join.
-void tend_network() {}
-void rejoin() {}
+} // namespace
 
-void restart_driver() {
-    if (driver != nullptr) {
-        esp_eth_stop(driver);
-        esp_eth_start(driver);
-    }
+node::NetworkDriver &network_driver() {
+    static Ethernet driver;
+    return driver;
 }
 
-kubelet::Facts link_facts() {
+kubelet::Facts link_facts(const node::Network &) {
     return {{"link", "ethernet"}};
 }
 

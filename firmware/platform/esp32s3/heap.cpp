@@ -3,6 +3,7 @@
 
 #include "kube32/platform/files.hpp"
 
+#include <esp_attr.h>
 #include <esp_heap_caps.h>
 #include <freertos/FreeRTOS.h>
 #include <freertos/task.h>
@@ -15,6 +16,15 @@ namespace {
 
 constexpr uint32_t internal = MALLOC_CAP_INTERNAL | MALLOC_CAP_8BIT;
 constexpr uint32_t external = MALLOC_CAP_SPIRAM;
+
+TaskHandle_t node_task;
+volatile bool has_driver_failed; // std::atomic's functions may lie in flash, and the cache may be off
+
+IRAM_ATTR void on_failed_allocation(size_t, uint32_t caps, const char *) {
+    if ((caps & external) == 0 && xTaskGetCurrentTaskHandle() != node_task) {
+        has_driver_failed = true;
+    }
+}
 
 std::string number(size_t value) {
     std::string text;
@@ -55,6 +65,17 @@ kubelet::Facts task_facts() {
                                                 number(size_t(task.ulRunTimeCounter / 1000)) + " ms");
     }
     return facts;
+}
+
+void watch_driver_allocations() {
+    node_task = xTaskGetCurrentTaskHandle();
+    heap_caps_register_failed_alloc_callback(on_failed_allocation);
+}
+
+bool driver_lacked_memory() {
+    const bool has_failed = has_driver_failed;
+    has_driver_failed = false;
+    return has_failed;
 }
 
 void tell_heap(std::string_view stage) {

@@ -1,13 +1,9 @@
-// Wi-Fi, as a station that joins again for ever.
+// ESP-IDF's Wi-Fi driver in station mode. node/network.cpp decides when it is called.
 #include "network.hpp"
 
 #include "settings.hpp"
-#include "tasks.hpp"
-
-#include "node/settings.hpp"
 
 #include "kube32/platform/external_ram.hpp"
-#include "kube32/platform/files.hpp"
 
 #include <esp_event.h>
 #include <esp_netif.h>
@@ -18,7 +14,6 @@
 #include <lwip/netif.h>
 
 #include <algorithm>
-#include <atomic>
 
 namespace kube32::board {
 
@@ -30,18 +25,17 @@ constexpr uint16_t small_mtu =
     576; // a whole frame wants 1.6 KB in one piece, which a small heap soon has not
 
 esp_netif_t *station;
-std::atomic<uint8_t> why_left; // the driver's reason
-std::atomic<bool> is_out;      // of its network
 
-void on_wifi(void *, esp_event_base_t, int32_t event, void *data) {
-    if (event == WIFI_EVENT_STA_DISCONNECTED) {
-        why_left = static_cast<const wifi_event_sta_disconnected_t *>(data)->reason;
+void on_wifi(void *argument, esp_event_base_t, int32_t event, void *data) {
+    auto &network = *static_cast<node::Network *>(argument);
+    if (event == WIFI_EVENT_STA_CONNECTED) {
+        network.on_connected();
+    } else if (event == WIFI_EVENT_STA_DISCONNECTED) {
+        network.on_disconnected(static_cast<const wifi_event_sta_disconnected_t *>(data)->reason);
     }
-    is_out = is_out || event == WIFI_EVENT_STA_START || event == WIFI_EVENT_STA_DISCONNECTED;
 }
 
 void on_address(void *, esp_event_base_t, int32_t, void *) {
-    why_left = 0;
     if (!platform::has_external_ram()) {
         static_cast<netif *>(esp_netif_get_netif_impl(station))->mtu = small_mtu;
     }
@@ -52,68 +46,64 @@ void copy(std::string_view text, uint8_t *into, size_t size) {
 }
 
 // Gives the driver the settings. It refuses them until the station has left its network.
-void configure() {
+bool configure(const node::WifiCredentials &credentials) {
     wifi_config_t config{};
-    copy(setting("wifi_ssid"), config.sta.ssid, sizeof config.sta.ssid);
-    copy(setting(node::wifi_password), config.sta.password, sizeof config.sta.password);
+    copy(credentials.ssid, config.sta.ssid, sizeof config.sta.ssid);
+    copy(credentials.password, config.sta.password, sizeof config.sta.password);
     config.sta.scan_method = WIFI_ALL_CHANNEL_SCAN; // the strongest access point, not the first that answers
     config.sta.sort_method = WIFI_CONNECT_AP_BY_SIGNAL;
     config.sta.failure_retry_cnt = 2;
-    for (int i = 0; i < tries && esp_wifi_set_config(WIFI_IF_STA, &config) == ESP_ERR_WIFI_STATE; i++) {
+    esp_err_t code = esp_wifi_set_config(WIFI_IF_STA, &config);
+    for (int i = 0; i < tries && code == ESP_ERR_WIFI_STATE; i++) {
         vTaskDelay(pause);
+        code = esp_wifi_set_config(WIFI_IF_STA, &config);
     }
-}
-
-bool start() {
-    if (setting("wifi_ssid").empty()) {
-        return false;
-    }
-    configure();
-    const esp_err_t code = esp_wifi_start();
-    esp_wifi_set_ps(WIFI_PS_NONE); // asleep between beacons it would answer hundreds of ms later
     return code == ESP_OK;
 }
 
+class Wifi final : public node::NetworkDriver {
+  public:
+    bool is_wireless() const override { return true; }
+    bool open(node::Network &network) override {
+        station = station != nullptr ? station : esp_netif_create_default_wifi_sta();
+        wifi_init_config_t config = WIFI_INIT_CONFIG_DEFAULT();
+        if (!platform::has_external_ram()) {
+            config.dynamic_rx_buf_num = config.dynamic_tx_buf_num = 12;
+        }
+        if (esp_wifi_init(&config) != ESP_OK) {
+            return false;
+        }
+        esp_wifi_set_storage(WIFI_STORAGE_RAM); // the settings are ours
+        esp_wifi_set_mode(WIFI_MODE_STA);
+        esp_event_handler_register(WIFI_EVENT, ESP_EVENT_ANY_ID, on_wifi, &network);
+        esp_event_handler_register(IP_EVENT, IP_EVENT_STA_GOT_IP, on_address, nullptr);
+        use(station);
+        return true;
+    }
+    bool start(const node::WifiCredentials &credentials, const std::string &hostname) override {
+        esp_netif_set_hostname(station, hostname.c_str());
+        if (!configure(credentials) || esp_wifi_start() != ESP_OK) {
+            return false;
+        }
+        esp_wifi_set_ps(WIFI_PS_NONE); // asleep between beacons it would answer hundreds of ms later
+        return true;
+    }
+    void stop() override {
+        esp_wifi_disconnect();
+        esp_wifi_stop();
+    }
+    bool connect() override { return esp_wifi_connect() == ESP_OK; }
+    bool has_address() const override { return !own_address().empty(); }
+};
+
 } // namespace
 
-void start_network() {
-    station = esp_netif_create_default_wifi_sta();
-    wifi_init_config_t config = WIFI_INIT_CONFIG_DEFAULT();
-    if (!platform::has_external_ram()) {
-        config.dynamic_rx_buf_num = config.dynamic_tx_buf_num = 12;
-    }
-    const esp_err_t code = esp_wifi_init(&config);
-    if (code != ESP_OK) {
-        platform::print_error(std::string("Wi-Fi cannot be started: ") + esp_err_to_name(code) + "\n");
-        return;
-    }
-    esp_wifi_set_storage(WIFI_STORAGE_RAM); // the settings are ours
-    esp_wifi_set_mode(WIFI_MODE_STA);
-    esp_event_handler_register(WIFI_EVENT, ESP_EVENT_ANY_ID, on_wifi, nullptr);
-    esp_event_handler_register(IP_EVENT, IP_EVENT_STA_GOT_IP, on_address, nullptr);
-    if (!start()) {
-        platform::print("no Wi-Fi is set: K32_CMD:WIFI:<network>:<password>\n");
-    }
-    use(station);
+node::NetworkDriver &network_driver() {
+    static Wifi driver;
+    return driver;
 }
 
-void tend_network() {
-    if (is_out.exchange(false)) {
-        esp_wifi_connect(); // refused while another try is under way, which is as good
-    }
-}
-
-void rejoin() {
-    restart_driver(); // which leaves the network too; the difference is below a second
-}
-
-void restart_driver() {
-    esp_wifi_disconnect();
-    esp_wifi_stop();
-    start();
-}
-
-kubelet::Facts link_facts() {
+kubelet::Facts link_facts(const node::Network &network) {
     kubelet::Facts facts{{"link", "wifi"}, {"network", setting("wifi_ssid")}};
     const auto put = [&facts](const char *name, int value) {
         std::string text;
@@ -125,7 +115,7 @@ kubelet::Facts link_facts() {
         put("channel", access_point.primary);
         put("signalDbm", access_point.rssi);
     } else {
-        put("reason", why_left);
+        put("reason", network.reason());
     }
     return facts;
 }

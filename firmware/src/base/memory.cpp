@@ -13,6 +13,7 @@ namespace {
 std::atomic<size_t> wanted_bytes = 0;
 std::atomic<size_t> held_bytes = 0;
 std::atomic<void *> held = nullptr;
+std::atomic<bool> is_reserve_shared = false;
 LastResort last_resort = nullptr; // set and called by one thread
 void *last_resort_context = nullptr;
 
@@ -60,11 +61,19 @@ void hold_back(size_t bytes) {
     }
 }
 
+void share_reserve(bool is_shared) {
+    is_reserve_shared = is_shared;
+    if (is_shared && held != nullptr && held_bytes == wanted_bytes) {
+        hold(wanted_bytes / 2);
+    }
+}
+
 void recover() {
     if (held != nullptr && held_bytes == wanted_bytes) {
         return;
     }
-    for (const size_t part : {size_t(wanted_bytes), wanted_bytes / 2, wanted_bytes / 4}) {
+    for (const size_t part :
+         {wanted_bytes / (is_reserve_shared ? 2 : 1), wanted_bytes / 2, wanted_bytes / 4}) {
         if (part == 0 || (held != nullptr && held_bytes >= part) || hold(part)) {
             return;
         }
@@ -104,7 +113,7 @@ bool has_room(Work work, size_t bytes) {
     if (wanted == 0) {
         return is_free(bytes);
     }
-    if ((held != nullptr && held_bytes == wanted) || hold(wanted)) {
+    if (!is_reserve_shared && ((held != nullptr && held_bytes == wanted) || hold(wanted))) {
         // With what grows, tables grow that cannot say no.
         if (is_free(bytes + (work == Work::grows ? wanted / 4 : 0))) {
             return true;

@@ -8,32 +8,12 @@
 #include "kube32/generated/limits.hpp"
 
 #include "../testing.hpp"
+#include "desk.hpp"
 
 using namespace kube32;
 using namespace kube32::tests;
 
 namespace {
-
-class Desk final : public node::Machine {
-  public:
-    std::string setting(std::string_view name) const override {
-        const auto found = kept.find(std::string(name));
-        return found == kept.end() ? std::string() : found->second;
-    }
-    Error set(std::string_view name, std::string_view value) override {
-        kept[std::string(name)] = value;
-        return {};
-    }
-    std::string address(const net::Place &) const override { return {}; }
-    kubelet::Facts facts(std::string_view command) const override {
-        return command == "STATUS" ? kubelet::Facts{{"mac", "0a0b0c"}} : kubelet::Facts();
-    }
-    void is_ready(const node::Options &, uint16_t) override {}
-    void tell(std::string_view) override {}
-    int stops() const override { return 0; }
-
-    std::map<std::string, std::string> kept;
-};
 
 std::string said(Desk &desk, std::string_view line) {
     node::Commands commands(desk);
@@ -76,14 +56,7 @@ TEST_CASE("a web page tells the board its network by Improv, among the console's
     node::Commands commands(desk);
     commands.note_name("board-7");
     node::ConsoleLines lines(commands);
-    const auto packet = [](std::string_view body) { // type, length, data
-        std::string made = "IMPROV\x01" + std::string(body);
-        unsigned sum = 0;
-        for (const char c : made) {
-            sum += uint8_t(c);
-        }
-        return made + char(sum);
-    };
+    const auto packet = improv_packet;
     const std::string ready = packet({"\x01\x01\x02", 3}) + "\n";
     const std::string provisioned = packet({"\x01\x01\x04", 3}) + "\n";
     CHECK(lines.feed("\n" + packet({"\x03\x02\x02\x00", 4}) + "\n") == ready);
@@ -102,6 +75,24 @@ TEST_CASE("a web page tells the board its network by Improv, among the console's
                                      packet({"\x03\x02\x09\x00", 4}), packet({"\x03\x00", 2})}) {
         CHECK(lines.feed(wrong).substr(7, 2) == "\x02\x01"); // an error
     }
+}
+
+TEST_CASE("every valid SSID and key is stored") {
+    Desk desk;
+    CHECK(said(desk, "K32_CMD:WIFI:home:" + std::string(64, 'F')) == "K32_OK:WIFI");
+    CHECK(desk.kept["wifi_pass"] == std::string(64, 'F'));
+    CHECK(said(desk, "K32_CMD:WIFIHEX:" + std::string(64, 'e') + ":" + std::string(128, '3')) ==
+          "K32_OK:WIFIHEX");
+    CHECK(said(desk, "K32_CMD:WIFIHEX:613a0AfF:") == "K32_OK:WIFIHEX");
+    for (const std::string &wrong : std::initializer_list<std::string>{
+             "WIFI:home:" + std::string(64, 'g'), "WIFI:home:" + std::string(66, 'a'),
+             "WIFIHEX:6:", "WIFIHEX:6x:", "WIFIHEX:610062:", "WIFIHEX:61:zz"}) {
+        CHECK(said(desk, "K32_CMD:" + wrong).starts_with("K32_ERR:"));
+    }
+    desk.unwritable = "wifi_ssid";
+    CHECK(said(desk, "K32_CMD:WIFI:other:password").starts_with("K32_ERR:"));
+    CHECK(desk.kept["wifi_ssid"] == "a:\n\xff");
+    CHECK(desk.kept["wifi_pass"] == "");
 }
 
 TEST_CASE("wrong settings are refused, and nothing changes") {

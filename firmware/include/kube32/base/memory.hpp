@@ -20,6 +20,10 @@ void recover();
 // Gives the block free for what can neither be refused nor use `new`; false when it is gone already.
 bool lend();
 
+// While set, half of the block is left free and work that grows is refused. For the network driver, whose
+// failing `malloc` does not release the block as `new` does.
+void share_reserve(bool is_shared);
+
 enum class Work {
     grows, // it leaves more in memory than was there before
     keeps, // it does not: a part of the block will do, or nothing could ever be deleted

@@ -19,6 +19,7 @@ const char *esp_err_to_name(esp_err_t code);
 
 // --- esp_attr.h
 #define RTC_NOINIT_ATTR
+#define IRAM_ATTR
 
 // --- esp_cpu.h
 void *esp_cpu_get_sp();
@@ -67,6 +68,7 @@ constexpr uint32_t MALLOC_CAP_SPIRAM = 1 << 10;
 constexpr uint32_t MALLOC_CAP_INTERNAL = 1 << 11;
 constexpr uint32_t MALLOC_CAP_DEFAULT = 1 << 12;
 void *heap_caps_malloc(size_t size, uint32_t caps);
+esp_err_t heap_caps_register_failed_alloc_callback(void (*callback)(size_t, uint32_t, const char *));
 size_t heap_caps_get_total_size(uint32_t caps);
 size_t heap_caps_get_free_size(uint32_t caps);
 size_t heap_caps_get_minimum_free_size(uint32_t caps);
@@ -104,6 +106,7 @@ struct TaskStatus_t {
     StackType_t *pxStackBase;
     uint32_t usStackHighWaterMark;
 };
+TaskHandle_t xTaskGetCurrentTaskHandle();
 void taskYIELD();
 void vTaskDelay(TickType_t ticks);
 void vTaskGetInfo(TaskHandle_t task, TaskStatus_t *into, BaseType_t stack, eTaskState state);
@@ -221,6 +224,7 @@ extern esp_event_base_t const IP_EVENT;
 esp_err_t esp_netif_init();
 esp_netif_t *esp_netif_new(const esp_netif_config_t *config);
 esp_err_t esp_netif_attach(esp_netif_t *interface, void *driver);
+esp_err_t esp_netif_set_hostname(esp_netif_t *interface, const char *hostname);
 bool esp_netif_is_netif_up(esp_netif_t *interface);
 esp_err_t esp_netif_get_ip_info(esp_netif_t *interface, esp_netif_ip_info_t *into);
 char *esp_ip4addr_ntoa(const esp_ip4_addr_t *address, char *into, int size);
@@ -283,7 +287,7 @@ enum wifi_storage_t { WIFI_STORAGE_FLASH, WIFI_STORAGE_RAM };
 enum wifi_ps_type_t { WIFI_PS_NONE };
 enum wifi_scan_method_t { WIFI_FAST_SCAN, WIFI_ALL_CHANNEL_SCAN };
 enum wifi_sort_method_t { WIFI_CONNECT_AP_BY_SIGNAL };
-enum wifi_event_t { WIFI_EVENT_STA_START = 2, WIFI_EVENT_STA_DISCONNECTED = 5 };
+enum wifi_event_t { WIFI_EVENT_STA_CONNECTED = 4, WIFI_EVENT_STA_DISCONNECTED = 5 };
 extern esp_event_base_t const WIFI_EVENT;
 struct wifi_event_sta_disconnected_t {
     uint8_t reason;
@@ -321,6 +325,8 @@ esp_err_t uart_driver_install(uart_port_t port, int receive_bytes, int send_byte
 int uart_read_bytes(uart_port_t port, void *into, uint32_t size, TickType_t ticks);
 
 // --- driver/uart_vfs.h
+enum esp_line_endings_t { ESP_LINE_ENDINGS_CRLF, ESP_LINE_ENDINGS_CR, ESP_LINE_ENDINGS_LF };
+int uart_vfs_dev_port_set_tx_line_endings(int port, esp_line_endings_t mode);
 void uart_vfs_dev_use_driver(int port);
 
 // --- soc/soc_caps.h
@@ -335,6 +341,7 @@ esp_err_t usb_serial_jtag_driver_install(usb_serial_jtag_driver_config_t *config
 int usb_serial_jtag_read_bytes(void *into, uint32_t size, TickType_t ticks);
 
 // --- driver/usb_serial_jtag_vfs.h
+void usb_serial_jtag_vfs_set_tx_line_endings(esp_line_endings_t mode);
 void usb_serial_jtag_vfs_use_driver();
 
 // --- hal/usb_serial_jtag_ll.h

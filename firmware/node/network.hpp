@@ -1,0 +1,99 @@
+// A board's network connection: when its driver is started, and what the driver's events mean.
+//
+// Driver calls block, so only the supervisor's task makes them, and never with the mutex held.
+#pragma once
+
+#include "kube32/platform/mutex.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace kube32::node {
+
+struct WifiCredentials {
+    std::string ssid;
+    std::string password;
+    bool operator==(const WifiCredentials &) const = default;
+};
+
+class Network;
+
+class NetworkDriver {
+  public:
+    virtual ~NetworkDriver() = default;
+    virtual bool is_wireless() const = 0;
+    // Allocates the driver, which sends its events to `network`. Repeated until it succeeds.
+    virtual bool open(Network &network) = 0;
+    virtual bool start(const WifiCredentials &credentials, const std::string &hostname) = 0;
+    virtual void stop() = 0;
+    // Begins one attempt, which ends in `on_connected` or `on_disconnected`. False: it did not begin.
+    virtual bool connect() = 0;
+    virtual bool has_address() const = 0;
+};
+
+class Network {
+  public:
+    // Every state after `up` is a failure.
+    enum class State : uint8_t {
+        unconfigured,
+        connecting,
+        up,
+        not_found,
+        wrong_password,
+        wrong_security,
+        connection_failed,
+        no_address,
+        driver_failed,
+    };
+    static std::string_view name_of(State state);
+
+    Network(NetworkDriver &driver, WifiCredentials credentials, std::string_view node_name);
+
+    // --- any task
+
+    // Takes effect at the next `tick`. A working connection with the same credentials is kept.
+    void configure(WifiCredentials credentials);
+    // Whether `configure` has been called since the boot.
+    bool was_reconfigured() const;
+    bool uses(const WifiCredentials &credentials) const;
+    State state() const;
+    bool has_failed() const { return state() > State::up; }
+    // Why there is no connection, for the user.
+    std::string problem() const;
+    // The last reason code of the driver: IEEE 802.11's, or from 200 on Espressif's.
+    uint8_t reason() const;
+
+    void on_connected();
+    void on_disconnected(uint8_t reason);
+
+    // --- the supervisor's task
+
+    void tick(uint64_t now_ms);
+    void restart();
+
+  private:
+    // Of one run of the driver.
+    struct Progress {
+        bool is_running = false;
+        bool needs_connect = false;
+        bool is_connected = false;
+        bool has_address = false;
+    };
+
+    NetworkDriver &driver_;
+    const std::string hostname_;
+    bool is_open_ = false;
+    uint64_t dhcp_since_ms_ = 0;
+
+    mutable Mutex mutex_; // for all below
+    WifiCredentials credentials_;
+    bool is_pending_ = true; // the driver does not have these credentials yet
+    bool was_reconfigured_ = false;
+    Progress progress_;
+    State failure_ = State::connecting;
+    uint32_t failures_ = 0; // in a row
+    uint8_t reason_ = 0;
+};
+
+} // namespace kube32::node

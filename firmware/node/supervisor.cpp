@@ -1,0 +1,87 @@
+// The supervisor's decisions.
+#include "supervisor.hpp"
+
+#include "kube32/base/memory.hpp"
+#include "kube32/base/time.hpp"
+#include "kube32/generated/limits.hpp"
+#include "kube32/generated/messages.hpp"
+
+#include <algorithm>
+
+namespace kube32::node {
+
+void Supervisor::heartbeat() {
+    heartbeat_s_ = uint32_t(system_.uptime_ms() / 1000);
+    has_console_ = true;
+}
+
+void Supervisor::heard(uint64_t ms) {
+    heard_s_ = std::max(heard_s_.load(), uint32_t((ms + 999) / 1000));
+    has_control_plane_ = true;
+}
+
+void Supervisor::note_address(const std::string &address) {
+    if (address_.empty() || !has_control_plane_) {
+        address_ = address;
+    } else if (!address.empty() && address != address_) {
+        wants_restart_ = true;
+    }
+}
+
+void Supervisor::note_driver_memory(bool has_failed) {
+    constexpr uint64_t share_ms = 3000; // covers TCP's retransmission of what was dropped
+    const uint64_t now_ms = system_.uptime_ms();
+    share_until_ms_ = has_failed ? now_ms + share_ms : share_until_ms_;
+    memory::share_reserve(now_ms < share_until_ms_);
+}
+
+void Supervisor::tick() {
+    const uint64_t now_ms = system_.uptime_ms();
+    const bool is_settled = now_ms >= limits::board_settled_ms;
+    if (is_settled) {
+        boot_.settle();
+    }
+    if (is_safe_ && now_ms >= limits::board_safe_ms) {
+        wants_restart_ = true;
+    }
+    // Starting the radio may be what crashes the board, or what browns out its supply.
+    if (has_console_ && (!is_safe_ || is_settled || network_.was_reconfigured())) {
+        network_.tick(now_ms);
+        has_started_network_ = true;
+        recover_link();
+    }
+    if (time_between(uint64_t(heartbeat_s_) * 1000, now_ms) >= limits::board_stuck_ms) {
+        system_.abort();
+    }
+}
+
+void Supervisor::recover_link() {
+    const uint64_t now_ms = system_.uptime_ms();
+    const uint64_t heard_ms = uint64_t(heard_s_) * 1000;
+    const Network::State state = network_.state();
+    const Link::Cure cure = link_.look(now_ms, heard_ms);
+    if (cure == Link::Cure::none || !has_control_plane_ || wants_restart_ ||
+        state == Network::State::unconfigured) {
+        return;
+    }
+    // A new DHCP lease during this silence shows that the link works and the control plane is away. Pods may
+    // still have clients, whom each restart interrupts.
+    const bool is_up = state == Network::State::up;
+    if (is_up && driver_restarted_ms_ && *driver_restarted_ms_ > heard_ms &&
+        time_between(*driver_restarted_ms_, now_ms) < limits::board_recheck_ms) {
+        return;
+    }
+    failed_restarts_ = is_up || driver_restarted_ms_ <= heard_ms ? 0 : failed_restarts_ + 1;
+    // Only once per outage: the next boot has not heard its control plane.
+    if (cure == Link::Cure::restart_board && failed_restarts_ >= limits::board_driver_restarts &&
+        heard_ms != 0) {
+        system_.log(text::board::silent_board.text);
+        wants_restart_ = true;
+        return;
+    }
+    system_.log(text::board::silent_driver.text);
+    driver_restarted_ms_ = now_ms;
+    network_.restart();
+}
+
+} // namespace kube32::node

@@ -1,0 +1,73 @@
+// Watches a board from its main task: starts the network, recovers a silent link, and detects a hung node.
+#pragma once
+
+#include "link.hpp"
+#include "network.hpp"
+#include "safe_boot.hpp"
+
+#include <atomic>
+#include <optional>
+
+namespace kube32::node {
+
+class Supervisor {
+  public:
+    class System {
+      public:
+        virtual ~System() = default;
+        virtual uint64_t uptime_ms() const = 0;
+        virtual void log(std::string_view line) = 0;
+        // The node's task does not respond. On a chip this does not return.
+        virtual void abort() = 0;
+    };
+
+    Supervisor(System &system, Network &network, SafeBoot &boot, Reset reset)
+        : system_(system), network_(network), boot_(boot), is_safe_(boot.begin(is_crash(reset))) {}
+
+    // Called about once a second. It blocks while the network driver does.
+    void tick();
+
+    // --- the node's task
+
+    // Its loop is running, so the console answers.
+    void heartbeat();
+    // It has a control plane, which last answered at this uptime; 0: not yet.
+    void heard(uint64_t ms);
+    // Its current address, if any. The cluster knows the first one, so a change needs a restart.
+    void note_address(const std::string &address);
+    // Shares the memory reserve with the network driver for a while after an allocation of it has failed.
+    void note_driver_memory(bool has_failed);
+
+    // This boot follows repeated crashes: no pods run, and the radio starts late.
+    bool is_safe_boot() const { return is_safe_; }
+    // The network driver has taken its memory, so pods may take theirs.
+    bool has_started_network() const { return has_started_network_; }
+    // The node should save its pods and restart the board.
+    bool wants_restart() const { return wants_restart_; }
+
+  private:
+    void recover_link();
+
+    System &system_;
+    Network &network_;
+    SafeBoot &boot_;
+    const bool is_safe_;
+
+    // Of the node's task.
+    std::string address_;
+    uint64_t share_until_ms_ = 0;
+
+    Link link_;
+    std::optional<uint64_t> driver_restarted_ms_;
+    uint32_t failed_restarts_ = 0; // in a row, after which the network was still down
+
+    // In seconds, because a chip has no lock-free 64-bit atomics.
+    std::atomic<uint32_t> heartbeat_s_ = 0;
+    std::atomic<uint32_t> heard_s_ = 0;
+    std::atomic<bool> has_console_ = false;
+    std::atomic<bool> has_control_plane_ = false;
+    std::atomic<bool> has_started_network_ = false;
+    std::atomic<bool> wants_restart_ = false;
+};
+
+} // namespace kube32::node

@@ -1,0 +1,326 @@
+// A board's supervisor, Wi-Fi state and Improv service, with a fake clock and a slow, failing driver.
+#include "node/commands.hpp"
+#include "node/supervisor.hpp"
+
+#include "kube32/base/memory.hpp"
+
+#include "../testing.hpp"
+#include "desk.hpp"
+
+#include <functional>
+
+using namespace kube32;
+using namespace kube32::tests;
+
+namespace {
+
+using LinkState = node::Network::State;
+
+// The node's task keeps running while a driver call blocks, as it does on the chip's other core.
+struct FakeBoard final : Desk, node::Supervisor::System, node::NetworkDriver {
+    explicit FakeBoard(node::Reset reset = node::Reset::power_on, node::SafeBoot before = {},
+                       std::string_view name = "board-7")
+        : boot(before), wifi(*this, {"home", "password"}, name), supervisor(*this, wifi, boot, reset) {
+        kept = {{"wifi_ssid", "home"}, {"wifi_pass", "password"}};
+        commands.note_state("ready");
+    }
+
+    node::Network *network() override { return &wifi; }
+    uint64_t uptime_ms() const override { return now_ms; }
+    void log(std::string_view) override {}
+    void abort() override { aborts++; }
+
+    bool is_wireless() const override { return true; }
+    bool open(node::Network &) override { return ++opens > failing_calls; }
+    bool start(const node::WifiCredentials &credentials, const std::string &name) override {
+        pass(driver_ms);
+        if (during_start) {
+            std::exchange(during_start, nullptr)();
+        }
+        given = credentials;
+        hostname = name;
+        is_forgotten = false;
+        return ++starts > failing_calls;
+    }
+    void stop() override {
+        pass(driver_ms);
+        disconnect(8);
+    }
+    bool connect() override {
+        if (++connects <= failing_calls) {
+            return false;
+        }
+        const auto found = access_points.find(given.ssid);
+        if (found == access_points.end()) {
+            disconnect(201);
+        } else if (found->second != given.password) {
+            disconnect(given.password.empty() ? 210 : connects % 2 == 0 ? 205 : 15);
+        } else {
+            is_associated = true;
+            wifi.on_connected();
+        }
+        return true;
+    }
+    bool has_address() const override { return is_associated && has_dhcp; }
+
+    void disconnect(uint8_t reason) {
+        is_associated = false;
+        wifi.on_disconnected(reason);
+    }
+    void pass(uint64_t ms) {
+        now_ms += ms;
+        if (!is_hung) {
+            supervisor.heartbeat();
+            supervisor.heard(has_control_plane && has_address() && !is_forgotten ? now_ms : 0);
+            packets += commands.improv().poll(now_ms);
+        }
+    }
+    void run(uint64_t seconds) {
+        for (const uint64_t end = now_ms + seconds * 1000; now_ms < end;) {
+            pass(1000);
+            supervisor.tick();
+        }
+    }
+    bool reports(std::string_view text) { return commands.answer("K32_CMD:STATUS").find(text) != text.npos; }
+    void improv(const std::string &ssid, const std::string &password) {
+        const auto sized = [](const std::string &text) { return char(text.size()) + text; };
+        packets = commands.improv().answer(
+            improv_packet("\x03" + sized("\x01" + sized(sized(ssid) + sized(password)))));
+    }
+    bool has_sent(std::string_view body) const { return packets.find(improv_packet(body)) != body.npos; }
+
+    std::map<std::string, std::string> access_points{{"home", "password"}, {"lab:2g", "other key"}};
+    uint64_t now_ms = 0;
+    uint64_t driver_ms = 1500;
+    int failing_calls = 0; // of each function
+    bool has_dhcp = true;
+    bool has_control_plane = true;
+    bool is_forgotten = false; // by the access point, without an event
+    bool is_hung = false;
+    std::function<void()> during_start;
+
+    int opens = 0, starts = 0, connects = 0, aborts = 0;
+    bool is_associated = false;
+    node::WifiCredentials given;
+    std::string hostname;
+    std::string packets;
+
+    node::SafeBoot boot;
+    node::Network wifi;
+    node::Supervisor supervisor;
+    node::Commands commands{*this};
+};
+
+} // namespace
+
+TEST_CASE("a slow driver does not make a running node look hung or its link silent") {
+    for (const uint64_t driver_ms : {0u, 450u, 1500u, 20000u}) {
+        FakeBoard board;
+        board.driver_ms = driver_ms;
+        for (int change = 1; change <= 8; change++) {
+            board.wifi.configure(change % 2 == 0 ? node::WifiCredentials{"home", "password"}
+                                                 : node::WifiCredentials{"lab:2g", "other key"});
+            board.run(120);
+            CHECK(board.starts == change);
+        }
+        CHECK(board.aborts == 0);
+    }
+    CHECK(node::Link().look(1000, 2000) == node::Link::Cure::none);
+}
+
+TEST_CASE("a hung node is aborted") {
+    FakeBoard board;
+    board.run(10);
+    board.is_hung = true;
+    board.run(limits::board_stuck_ms / 1000 - 2);
+    CHECK(board.aborts == 0);
+    board.run(2);
+    CHECK(board.aborts > 0);
+}
+
+TEST_CASE("a board with a working network does not restart for a control plane that is away") {
+    FakeBoard board;
+    board.run(10);
+    board.has_control_plane = false;
+    board.run(3600);
+    CHECK(board.starts == 1 + 3600000 / limits::board_recheck_ms);
+    const auto access_points =
+        std::exchange(board.access_points, {}); // nor for a short outage on top of that
+    board.disconnect(200);
+    board.run(120);
+    board.access_points = access_points;
+    board.run(3600);
+    CHECK(!board.supervisor.wants_restart());
+    CHECK(board.aborts == 0);
+}
+
+TEST_CASE("a link that dies silently is restarted, also before the first Lease") {
+    for (const bool had_lease : {false, true}) {
+        FakeBoard board;
+        board.has_control_plane = had_lease;
+        board.run(10);
+        board.is_forgotten = board.has_control_plane = true;
+        board.run(limits::board_silence_ms / 1000 + 5);
+        CHECK(!board.is_forgotten);
+        board.run(3600);
+        CHECK(board.starts == 2);
+    }
+}
+
+TEST_CASE("a network that stays down restarts the board gracefully, and only once") {
+    FakeBoard board;
+    board.run(10);
+    board.access_points.clear();
+    board.disconnect(200);
+    board.run(400);
+    CHECK(!board.supervisor.wants_restart());
+    board.run(60);
+    CHECK(board.supervisor.wants_restart());
+    FakeBoard next(node::Reset::software);
+    next.access_points.clear();
+    next.run(3600);
+    CHECK(!next.supervisor.wants_restart());
+}
+
+TEST_CASE("a new address restarts the board, a lost one does not") {
+    FakeBoard board;
+    board.run(1);
+    for (const char *address : {"", "10.0.0.7", "", "10.0.0.7"}) {
+        board.supervisor.note_address(address);
+    }
+    CHECK(!board.supervisor.wants_restart());
+    board.supervisor.note_address("10.0.0.8");
+    CHECK(board.supervisor.wants_restart());
+}
+
+TEST_CASE("the radio starts after the console, and late in a safe boot") {
+    for (const auto reset : {node::Reset::panic, node::Reset::watchdog, node::Reset::brownout}) {
+        FakeBoard first(reset);
+        first.supervisor.tick();
+        CHECK(first.opens == 0);
+        first.run(1);
+        CHECK(first.starts == 1);
+        FakeBoard third(reset, FakeBoard(reset, first.boot).boot);
+        CHECK(third.supervisor.is_safe_boot());
+        third.run(limits::board_settled_ms / 1000 - 1);
+        CHECK(third.opens == 0);
+        third.run(10);
+        CHECK(third.wifi.state() == LinkState::up);
+        third.run(limits::board_safe_ms / 1000);
+        CHECK(third.supervisor.wants_restart());
+    }
+}
+
+TEST_CASE("a board stays on the USB bus when its host has reset it") {
+    CHECK(!node::needs_usb_reconnect(node::Reset::usb));
+    CHECK(node::needs_usb_reconnect(node::Reset::panic));
+}
+
+TEST_CASE("STATUS names what is wrong with the Wi-Fi, until it is fixed") {
+    FakeBoard board;
+    for (const auto &[command, state, text] : std::initializer_list<std::array<std::string, 3>>{
+             {"WIFI:hmoe:password", "not-found", "\"hmoe\" was not found"},
+             {"WIFIHEX:610a62:", "not-found", "\"a?b\" was not found"},
+             {"WIFI:home:passwrod", "wrong-password", "rejected the password"},
+             {"WIFI:home:", "wrong-security", "does not match"},
+             {"WIFI:home:password", "up", "state=ready"}}) {
+        board.commands.answer("K32_CMD:" + command);
+        CHECK(board.reports("networkState=connecting"));
+        board.run(6);
+        for (int second = 0; second < 3; second++, board.run(1)) {
+            CHECK(board.reports("networkState=" + state));
+            CHECK(board.reports(text));
+        }
+    }
+    board.disconnect(15); // once is no verdict
+    CHECK(board.reports("networkState=connecting"));
+    board.has_dhcp = false;
+    board.run(30);
+    CHECK(board.reports("DHCP"));
+    board.has_dhcp = true;
+    board.run(1);
+    CHECK(board.reports("networkState=up"));
+}
+
+TEST_CASE("driver calls that fail are reported and repeated") {
+    FakeBoard board;
+    board.failing_calls = 3;
+    board.run(3);
+    CHECK(board.reports("driver cannot be started"));
+    board.run(20);
+    CHECK(board.wifi.state() == LinkState::up);
+    CHECK(board.opens == 4);
+}
+
+TEST_CASE("credentials that arrive while the driver starts are used") {
+    FakeBoard board;
+    board.during_start = [&board] { board.commands.answer("K32_CMD:WIFI:elsewhere:"); };
+    board.run(10);
+    CHECK(board.given.ssid == "elsewhere");
+    CHECK(board.wifi.state() == LinkState::not_found);
+}
+
+TEST_CASE("the DHCP hostname is the node's name as one label") {
+    FakeBoard board(node::Reset::power_on, {}, "sensor.in.the.living-room.north.wall");
+    board.run(1);
+    CHECK(board.hostname == "sensor-in-the-living-room-north");
+}
+
+TEST_CASE("a driver without memory gets a part of the reserve for a while") {
+    FakeBoard board;
+    memory::hold_back(8192);
+    board.supervisor.note_driver_memory(true);
+    memory::recover();
+    CHECK(!memory::has_room(memory::Work::grows, 16));
+    CHECK(memory::has_room(memory::Work::keeps, 16));
+    board.run(5);
+    board.supervisor.note_driver_memory(false);
+    CHECK(memory::has_room(memory::Work::grows, 16));
+    memory::hold_back(0);
+}
+
+TEST_CASE("Improv reports success and stores the credentials only after connecting") {
+    FakeBoard board;
+    board.run(10);
+    board.improv("lab:2g", "other key");
+    board.pass(500);
+    CHECK(board.has_sent("\x01\x01\x03"));
+    CHECK(!board.has_sent("\x01\x01\x04"));
+    CHECK(board.kept["wifi_ssid"] == "home");
+    board.run(15);
+    CHECK(board.has_sent("\x01\x01\x04"));
+    CHECK(board.kept["wifi_ssid"] == "lab:2g");
+    CHECK(board.starts == 2);
+    CHECK(!board.commands.is_restart_wanted());
+}
+
+TEST_CASE("Improv reports a failure within the client's 30 s and returns to the old network") {
+    FakeBoard board;
+    board.run(10);
+    board.improv("lab:2g", "other key");
+    SUBCASE("no such network") {
+        board.access_points.erase("lab:2g");
+    }
+    SUBCASE("wrong password") {
+        board.access_points["lab:2g"] = "something else";
+    }
+    SUBCASE("no address") {
+        board.has_dhcp = false;
+    }
+    SUBCASE("flash full") {
+        board.unwritable = "wifi_ssid";
+    }
+    SUBCASE("replaced on the console") {
+        board.commands.answer("K32_CMD:WIFI:home:password");
+    }
+    board.run(28);
+    CHECK(board.has_sent("\x02\x01\x03"));
+    CHECK(!board.has_sent("\x01\x01\x04"));
+    CHECK(board.kept["wifi_pass"] == "password");
+    CHECK(board.given.ssid == "home");
+}
+
+TEST_CASE("Improv names the chip as ESP Web Tools does") {
+    CHECK(node::improv::chip_family("esp32") == "ESP32");
+    CHECK(node::improv::chip_family("esp32s3-octal") == "ESP32-S3");
+}
