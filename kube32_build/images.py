@@ -144,7 +144,7 @@ def _merged(contents: dict[Part, bytes], least: int) -> bytes:
 def _manifest(board: Board, found: Iterable[Part]) -> dict[str, object]:
     listed = [{"path": f"{part.name}.bin", "offset": part.offset} for part in found]
     return {
-        "name": f"Kube32 for {board.name}",
+        "name": "kube32",  # as the firmware reports it over Improv; any other name makes an update a new install
         "version": __version__,
         "new_install_prompt_erase": True,
         "new_install_improv_wait_time": _IMPROV_WAIT_S,

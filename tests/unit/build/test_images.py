@@ -54,6 +54,7 @@ def test_parts_merged_file_and_manifest_agree(tmp_path: Path) -> None:
         assert merged[part.offset :].startswith(part.read())
     assert merged[0x9000:0x11000] == b"\xff" * 0x8000  # settings: erased
     manifest = json.loads((tmp_path / "image/manifest.json").read_text())
+    assert manifest["name"] == "kube32"  # as over Improv
     (build,) = manifest["builds"]
     assert build["chipFamily"] == "ESP32-S3"
     assert {(tmp_path / "image" / part["path"], part["offset"]) for part in build["parts"]} == {
