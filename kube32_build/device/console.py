@@ -15,6 +15,7 @@ from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, open_port
 
 _END = re.compile(r"K32_(OK|ERR)[: ]?(.*)")
+_END_OF = re.compile(r"K32_(?:OK|ERR):([A-Z]+)(?::|$)")
 _PAIR = re.compile(r'(\w+)=("[^"]*"|\S*)')
 _LONGEST = 4096
 # Not printable: a terminal might obey it.
@@ -74,6 +75,8 @@ class Console:
                 elif line.startswith(f"K32_{verb} "):
                     answer.facts |= {name: value.strip('"') for name, value in _PAIR.findall(line)}
                     return answer
+                elif (late := _END_OF.match(line)) and late[1] != verb:
+                    continue  # the answer to an earlier command that timed out
                 elif match := _END.match(line):
                     answer.refused, answer.text = match[1] == "ERR", match[2]
                     return answer

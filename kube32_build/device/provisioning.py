@@ -4,9 +4,9 @@ import re
 import time
 from contextlib import suppress
 from dataclasses import dataclass
-from urllib.parse import urlsplit
 
-from kube32_build.device.console import Console, opened
+from kube32.contract import limits_for
+from kube32_build.device.console import Answer, Console, opened, shown
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, whereabouts
 
@@ -15,6 +15,20 @@ _URL, _TOKEN, _NAME = (
     re.compile(rf"{what}") for what in (r"https?://\S+", r"--token[ =](\S+)", r"--name[ =](\S+)")
 )
 _NETWORK_BYTES, _LEAST_PASSWORD, _MOST_PASSWORD = 32, 8, 63
+_RAW_KEY = re.compile(r"[0-9a-fA-F]{64}")
+_NODE_NAME = re.compile(r"[a-z0-9]([a-z0-9.-]*[a-z0-9])?")
+_SERVER = re.compile(r"https?://[\w.-]+(?::(\d{1,5}))?(?:/[!-~]*)?", re.ASCII)
+_UNTYPABLE = re.compile(r"[\x00-\x1f\x7f\ud800-\udfff]")
+_ATTEMPTS = 3
+# States that waiting does not change. Released firmware reports them only as text.
+_FINAL_STATES = (
+    "this board has no memory for TLS",
+    "this board was told to be a control plane",
+    "is not the control plane that the token is of",
+)
+_FINAL_NETWORK_STATES = ("unconfigured", "not-found", "wrong-password", "wrong-security")
+# A final state must last this long: released firmware still reports its old state just after REBOOT.
+CONFIRM_S = 2.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,35 +42,78 @@ class Settings:
     token: str = ""
 
     def commands(self) -> list[str]:
-        """The console's commands that say it."""
+        """The console commands that store them.
+
+        Wi-Fi is last: starting the radio writes to flash, and a UART can lose bytes meanwhile.
+        """
         return [
-            *([f"WIFI:{self.network}:{self.password}"] if self.network else []),
             *([f"NAME:{self.name}"] if self.name else []),
             *([f"API:{self.url}"] if self.url else []),
             *([f"TOKEN:{self.token}"] if self.token else []),
+            *([_wifi_command(self)] if self.network else []),
         ]
+
+
+def _raw(text: str) -> bytes:
+    """The bytes that were on the command line: an SSID need not be UTF-8."""
+    return text.encode("utf-8", "surrogateescape")
+
+
+def _needs_hex(settings: Settings) -> bool:
+    return ":" in settings.network or bool(_UNTYPABLE.search(settings.network + settings.password))
+
+
+def _wifi_command(settings: Settings) -> str:
+    if _needs_hex(settings):
+        return f"WIFIHEX:{_raw(settings.network).hex()}:{_raw(settings.password).hex()}"
+    return f"WIFI:{settings.network}:{settings.password}"
 
 
 def check(settings: Settings) -> None:
     """Raises DeviceError if a board could not take these settings as they are."""
+    limits = limits_for("board")
+    if _UNTYPABLE.search(settings.name + settings.url + settings.token):
+        raise _wrong("a setting has a character that cannot be typed")
     if settings.network:
-        if ":" in settings.network or len(settings.network.encode()) > _NETWORK_BYTES:
-            raise _wrong(f'the network "{settings.network}" has a colon, or more than {_NETWORK_BYTES} bytes')
-        if settings.password and not _LEAST_PASSWORD <= len(settings.password.encode()) <= _MOST_PASSWORD:
-            raise _wrong(f"a Wi-Fi password has {_LEAST_PASSWORD} to {_MOST_PASSWORD} bytes")
-    if settings.url and (
-        urlsplit(settings.url).scheme not in ("http", "https") or not urlsplit(settings.url).hostname
+        _check_wifi(settings.network, settings.password)
+    if settings.name and (
+        len(settings.name) > limits.node_name_chars or not _NODE_NAME.fullmatch(settings.name)
     ):
         raise _wrong(
-            f'"{settings.url}" is not the address of a control plane, such as https://192.168.1.5:6443'
+            f'invalid node name "{settings.name}": use at most {limits.node_name_chars} of a-z, 0-9, "-" and ".", '
+            "beginning and ending with a letter or digit"
         )
-    if bool(settings.url) != bool(settings.token):
+    if settings.url or settings.token:
+        _check_cluster(settings.url, settings.token)
+    for command in settings.commands():
+        if len(f"K32_CMD:{command}".encode()) > limits.console_line_bytes:
+            raise _wrong(
+                f"the {command.partition(':')[0]} setting exceeds a console line of {limits.console_line_bytes} bytes"
+            )
+
+
+def _check_wifi(network: str, password: str) -> None:
+    if "\0" in network or len(_raw(network)) > _NETWORK_BYTES:
+        raise _wrong(
+            f'the network "{shown(_raw(network))}" has a zero byte, or more than {_NETWORK_BYTES} bytes'
+        )
+    is_passphrase = _LEAST_PASSWORD <= len(_raw(password)) <= _MOST_PASSWORD and "\0" not in password
+    if password and not is_passphrase and not _RAW_KEY.fullmatch(password):
+        raise _wrong(f"a Wi-Fi password has {_LEAST_PASSWORD} to {_MOST_PASSWORD} bytes, or 64 hex digits")
+
+
+def _check_cluster(url: str, token: str) -> None:
+    server = _SERVER.fullmatch(url)
+    if url and (server is None or (server[1] and not 0 < int(server[1]) < 65536)):
+        raise _wrong(
+            f'"{url}" is not the address of a control plane, such as https://192.168.1.5:6443 (IPv4 or a host name)'
+        )
+    if not url or not token:
         raise _wrong(
             "the address of a control plane and its token go together: kube32-sim invite prints both"
         )
-    for value in (settings.network, settings.password, settings.name, settings.url, settings.token):
-        if any(ord(c) < 0x20 or ord(c) == 0x7F for c in value):
-            raise _wrong("a setting has a character that cannot be typed")
+    if not token.isascii() or " " in token or (url.startswith("https:") and "." not in token):
+        raise _wrong("the token is not one that kube32-sim invite or kube32-cli node add prints")
 
 
 def _wrong(text: str) -> DeviceError:
@@ -74,50 +131,95 @@ def read_invitation(text: str) -> Settings:
 
 
 def provision(port: Port, settings: Settings, patience_s: float) -> dict[str, str]:
-    """Gives a board its settings, lets it start with them, and returns what it says of itself then, once it is ready or
-    the patience is over. Raises DeviceError.
+    """Stores the settings, restarts the board and returns its STATUS: see `succeeded`. Raises DeviceError.
+
+    Returns as soon as the board has succeeded or cannot succeed, and after `patience_s` at the latest.
     """
     check(settings)
     with opened(port) as console:
         _await(console, ANSWER_S)
-        for command in settings.commands():
-            _tell(console, command)
+        _check_firmware(console, settings)
+        _store(console, settings.commands())
         began = time.monotonic()
         with suppress(DeviceError):  # the chip's own USB is gone before it answers
             console.ask("REBOOT", ANSWER_S)
-    return _await_ready(port, began, patience_s, joins=bool(settings.url))
+    return _await_result(port, began, patience_s, settings)
+
+
+def succeeded(settings: Settings, facts: dict[str, str]) -> bool:
+    """Whether the board has joined the cluster, or else the Wi-Fi, that it was given. If not, "state" says why."""
+    if settings.url:
+        return facts.get("state", "ready") == "ready"
+    return not settings.network or facts.get("networkState", "up") == "up"
+
+
+def _ask(console: Console, command: str, timeout_s: float) -> Answer | None:
+    """Repeats a command that gets no answer: a board that is booting or writing flash can miss it."""
+    for _ in range(_ATTEMPTS):
+        if answer := console.ask(command, timeout_s):
+            return answer
+    return None
 
 
 def _await(console: Console, patience_s: float) -> None:
-    answer = console.ask("STATUS", patience_s)
-    if answer is None:
+    if _ask(console, "STATUS", patience_s) is None:
         raise DeviceError(
             "the board does not answer on its console. Does Kube32 run on it? kube32-build flash BOARD writes it",
             Exit.BOARD,
         )
 
 
-def _tell(console: Console, command: str) -> None:
-    verb = command.partition(":")[0]
-    answer = console.ask(command, ANSWER_S)
-    if answer is None:
-        raise DeviceError(f"the board did not answer to {verb}", Exit.BOARD)
-    if answer.refused:
-        raise DeviceError(f"the board refuses {answer.text}", Exit.BOARD)
-    if answer.restarts:
-        _await(console, 2 * ANSWER_S)
+def _check_firmware(console: Console, settings: Settings) -> None:
+    """Refuses Wi-Fi settings that older firmware cannot store, before anything is written."""
+    if settings.network and (_needs_hex(settings) or _RAW_KEY.fullmatch(settings.password)):
+        known = _ask(console, "?", ANSWER_S)  # the refusal lists all commands
+        if known is None or "K32_CMD:WIFIHEX" not in known.text:
+            raise DeviceError(
+                "this board's firmware cannot store a key of 64 hex digits, or a Wi-Fi name with a colon or "
+                "unprintable bytes; update it with kube32-build flash BOARD",
+                Exit.BOARD,
+            )
 
 
-def _await_ready(port: Port, began: float, patience_s: float, *, joins: bool) -> dict[str, str]:
-    """What the board says in its new life, which `began` at the earliest then."""
+def _store(console: Console, commands: list[str]) -> None:
+    stored: list[str] = []
+    try:
+        for command in commands:
+            verb = command.partition(":")[0]
+            answer = _ask(console, command, ANSWER_S)
+            if answer is None:
+                raise DeviceError(f"the board did not answer to {verb}", Exit.BOARD)
+            if answer.refused:
+                raise DeviceError(f"the board refuses {answer.text}", Exit.BOARD)
+            stored.append(verb)
+            if answer.restarts:
+                _await(console, 2 * ANSWER_S)
+    except DeviceError as error:
+        if not stored:
+            raise
+        raise DeviceError(
+            f"{error}; it has stored only {', '.join(stored)}, so run the command again", Exit.BROKEN_OFF
+        ) from None
+
+
+def _is_final(settings: Settings, facts: dict[str, str]) -> bool:
+    if facts.get("networkState") in _FINAL_NETWORK_STATES:
+        return True
+    return bool(settings.url) and any(text in facts.get("state", "") for text in _FINAL_STATES)
+
+
+def _await_result(port: Port, began: float, patience_s: float, settings: Settings) -> dict[str, str]:
+    """The board's STATUS after the restart that was requested at `began`."""
     facts: dict[str, str] = {}
+    final_since: float | None = None
     while time.monotonic() < began + patience_s:
         with suppress(DeviceError), opened(whereabouts(port)) as console:
             while time.monotonic() < began + patience_s:
                 answer = console.ask("STATUS", 1)
                 if answer is not None and answer.facts and _lives_since(began, answer.facts):
-                    facts = answer.facts
-                    if not joins or facts.get("state", "ready") == "ready":
+                    facts, now = answer.facts, time.monotonic()
+                    final_since = (final_since or now) if _is_final(settings, facts) else None
+                    if succeeded(settings, facts) or (final_since and now - final_since >= CONFIRM_S):
                         return facts
                 time.sleep(0.2)
         time.sleep(0.2)
@@ -128,5 +230,7 @@ def _await_ready(port: Port, began: float, patience_s: float, *, joins: bool) ->
 
 def _lives_since(began: float, facts: dict[str, str]) -> bool:
     """Whether these facts are of a node that started after that moment, as far as it tells."""
+    if facts.get("state") == "restarting":
+        return False
     uptime = facts.get("uptimeMs", "0")
     return not uptime.isdecimal() or int(uptime) <= (time.monotonic() - began) * 1000

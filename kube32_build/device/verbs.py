@@ -238,7 +238,7 @@ def provision(url: str, token: str, network: str, name: str, wait: float, as_jso
         print(
             f"{facts.get('node', wanted.name or 'the board')}: {facts.get('state', 'the settings are stored')}"
         )
-    if wanted.url and facts.get("state", "ready") != "ready":
+    if not provisioning.succeeded(wanted, facts):
         raise SystemExit(int(Exit.NOT_SEEN))
 
 

@@ -32,6 +32,8 @@ class Board:
         self._is_old = is_old
 
     def __call__(self, line: str) -> str:
+        if line == "K32_CMD:?":
+            return 'K32_ERR:unknown command "?"; the commands are K32_CMD:WIFI:<network>:<password>\r\n'
         match = re.fullmatch(r"K32_CMD:(\w+):?(.*)", line)
         if match is None:
             return ""
@@ -42,7 +44,7 @@ class Board:
                 if self._is_old
                 else NODE
             )
-        if verb == "NAME" and value != value.lower():
+        if verb == "NAME" and value == "refused":
             return "K32_ERR:NAME: a name has lower case letters\r\n"
         self.settings[verb] = value
         return "K32_OK stored, rebooting\r\n" if self._is_old else f"log K32\r\nK32_OK:{verb}\r\n"
@@ -139,9 +141,17 @@ def test_boards_of_the_public_kube32_understand_it_too(
 @pytest.mark.parametrize(
     ("words", "code", "sentence"),
     [
-        (("--name", "Tiny"), 4, "the board refuses NAME: a name has lower case letters"),
+        (("--name", "Tiny"), 2, 'invalid node name "Tiny"'),
+        (("--wifi", "Other", "--name", "Küche"), 2, 'invalid node name "Küche"'),
+        (("--name", "a" * 53), 2, "use at most 52"),
+        (("--name", "refused"), 4, "the board refuses NAME: a name has lower case letters"),
+        (("https://[::1:6443", "--token", "a.b"), 2, "is not the address of a control plane"),
+        (("https://x:65536", "--token", "a.b"), 2, "is not the address of a control plane"),
+        (("https://x", "--token", "a. b"), 2, "the token is not one"),
+        (("https://x", "--token", "ab"), 2, "the token is not one"),
+        (("https://x", "--token", "a." + "b" * 250), 2, "the TOKEN setting exceeds a console line"),
         (("--name", "a\nK32_CMD:ROLE:x"), 2, "a setting has a character that cannot be typed"),
-        (("--wifi", "a:b"), 2, 'the network "a:b" has a colon'),
+        (("--wifi", "a:b", "--name", "tiny"), 4, "firmware cannot store"),
         (("--wifi", "x" * 33), 2, "or more than 32 bytes"),
         (("ftp://x", "--token", "t"), 2, '"ftp://x" is not the address of a control plane'),
         (("https://x",), 2, "go together: kube32-sim invite prints both"),
@@ -162,7 +172,7 @@ def test_what_a_board_cannot_take_is_refused(
 def test_a_port_with_something_else_is_said_to_have_no_kube32(
     run: Run, usb: Usb, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("kube32_build.device.provisioning.ANSWER_S", 0.5)
+    monkeypatch.setattr("kube32_build.device.provisioning.ANSWER_S", 0.2)
     usb.plug(running(lambda line: "ok\r\n"))
     ended = run("provision", "--name", "tiny")
     assert ended.code == 4

@@ -1,0 +1,82 @@
+"""kube32-build provision with lossy consoles, unusual Wi-Fi settings and boards that cannot join."""
+
+import pytest
+from kube32_build.device import provisioning
+from tests.unit.device.conftest import Run, Usb
+from tests.unit.device.test_console import TOKEN, Board, running
+
+from kube32.contract import text
+
+CLUSTER = ("https://192.168.1.5:6443", "--token", TOKEN)
+
+
+@pytest.fixture(autouse=True)
+def quick(monkeypatch):
+    monkeypatch.setenv("KUBE32_WIFI_PASSWORD", "password")
+    monkeypatch.setattr(provisioning, "CONFIRM_S", 0.1)
+
+
+def status(**facts):
+    return "".join(f"K32_STATUS:{name}={value}\r\n" for name, value in facts.items()) + "K32_OK:STATUS\r\n"
+
+
+def plug(usb, replies):
+    """A board that gives these replies to a command in turn, and its usual one afterwards."""
+    board = Board()
+
+    def console(line):
+        waiting = replies.get(line.removeprefix("K32_CMD:").partition(":")[0])
+        return waiting.pop(0) if waiting else board(line)
+
+    usb.plug(running(console))
+    return board
+
+
+@pytest.mark.parametrize(
+    ("network", "password", "verb", "value"),
+    [
+        ("a:b", "", "WIFIHEX", "613a62:"),
+        ("\udce9\n", "12345678", "WIFIHEX", "e90a:3132333435363738"),
+        ("Home", "aF" * 32, "WIFI", "Home:" + "aF" * 32),
+    ],
+    ids=["colon", "not UTF-8", "raw key"],
+)
+def test_every_valid_ssid_and_key_is_sent(run: Run, usb: Usb, monkeypatch, network, password, verb, value):
+    board = plug(usb, {"?": ["K32_ERR:unknown command; the commands are K32_CMD:WIFIHEX:<network>\r\n"]})
+    monkeypatch.setenv("KUBE32_WIFI_PASSWORD", password)
+    assert run("provision", "--wifi", network).code == 0
+    assert board.settings[verb] == value
+
+
+@pytest.mark.long
+def test_a_lost_setting_is_repeated_and_wifi_comes_last(run: Run, usb: Usb, monkeypatch):
+    monkeypatch.setattr(provisioning, "ANSWER_S", 1.5)
+    board = plug(usb, {"TOKEN": ["K32_OK:API\r\n"]})  # only a late answer to the command before
+    assert run("provision", *CLUSTER, "--wifi", "Home").code == 0
+    assert list(board.settings) == ["API", "TOKEN", "WIFI", "REBOOT"]
+
+
+def test_a_failure_half_way_says_what_is_stored(run: Run, usb: Usb):
+    plug(usb, {"TOKEN": ["K32_ERR:TOKEN: the flash is full\r\n"]})
+    ended = run("provision", *CLUSTER, "--name", "tiny")
+    assert ended.code == 5 and "the flash is full; it has stored only NAME, API" in ended.err
+
+
+@pytest.mark.parametrize(
+    ("words", "facts"),
+    [
+        (CLUSTER, {"state": text.board.no_tls()}),
+        (CLUSTER, {"state": text.board.control_plane()}),
+        (CLUSTER, {"state": "Home was not found", "networkState": "not-found"}),
+        ((), {"state": "Home rejected the password", "networkState": "wrong-password"}),
+    ],
+)
+def test_a_state_that_cannot_change_ends_the_wait(run: Run, usb: Usb, words, facts):
+    plug(usb, {"STATUS": [status(**facts)] * 10})  # whoever waits longer sees "ready"
+    ended = run("provision", *words, "--wifi", "Home")
+    assert ended.code == 6 and facts["state"] in ended.out
+
+
+def test_the_state_from_before_the_restart_is_no_result(run: Run, usb: Usb):
+    plug(usb, {"STATUS": [status(state=text.board.no_tls())] * 2})
+    assert run("provision", *CLUSTER).out == "tiny: ready\n"
