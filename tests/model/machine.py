@@ -11,8 +11,9 @@ from tests.model.state import EMPTY, NAMES, Node, State
 
 Steps = Iterator[tuple[str, State]]
 # What may happen beside moves: deaths, late requests, deleted Nodes, deleted pods, lost nodes, a control plane that has
-# no room for a snapshot.
-FAULTS = frozenset({"deaths", "late", "nodes", "pods", "losses", "full"})
+# no room for a snapshot, nodes that restart without their control plane.
+FAULTS = frozenset({"deaths", "late", "nodes", "pods", "losses", "full", "offline"})
+_SERVING = ("up", "cut", "offline")
 
 
 class Machine:
@@ -40,7 +41,7 @@ class Machine:
         for number, node in enumerate(state.nodes):
             if node.power == "up":
                 yield from self._kubelet(state, number, node)
-            if node.instance == "runs" and node.power in ("up", "cut") and state.exists:
+            if node.instance == "runs" and node.power in _SERVING and state.exists:
                 yield f"{NAMES[number]}: the pod answers a call", self._serve(state, number, node)
             yield from self._time(state, number, node)
 
@@ -202,7 +203,7 @@ class Machine:
     def _serve(self, state: State, number: int, node: Node) -> State:
         """A call changes the pod's state, so every other copy is superseded. Here the checker looks."""
         other = state.nodes[1 - number]
-        if other.instance == "runs" and other.power in ("up", "cut"):
+        if other.instance == "runs" and other.power in _SERVING:
             return state._replace(broken="two instances serve at the same time")
         if node.value == "old":
             return state._replace(broken="a superseded copy serves")
@@ -215,7 +216,7 @@ class Machine:
 
     def _is_silent(self, node: Node) -> bool:
         """Whether the node may count as lost: by then it has stopped its pods."""
-        return node.power in ("dead", "hung", "fenced") or (
+        return node.power in ("dead", "hung", "fenced", "offline") or (
             node.power == "cut" and "fence" not in self._rules
         )
 
@@ -251,8 +252,26 @@ class Machine:
         for number, node in enumerate(state.nodes):
             if node.power == "up":
                 yield from self._node_mishaps(state, number, node, down < self._deaths)
+            elif "offline" in self._faults:
+                yield from self._restart_offline(state, number, node)
         if state.exists and "pods" in self._faults:
             yield "a user deletes the pod", state.replaced(None, "")._replace(exists=False, grief="")
+
+    def _restart_offline(self, state: State, number: int, node: Node) -> Steps:
+        """A node that has saved its pods and stopped is "hung": it has its instance and does nothing."""
+        name = NAMES[number]
+        if node.power == "offline":
+            yield f"{name} dies", self._die(state, number)
+            yield f"{name} saves the pod and stops", state.with_node(number, power="hung")
+        must_wait = {
+            "resume-unheld": node.instance == "frozen",
+            "resume-started": node.instance == "restored",
+            "resume-unguarded": "losses" in self._faults,  # the pod has a checkpoint interval
+        }
+        waits = any(applies and rule in self._rules for rule, applies in must_wait.items())
+        if node.power == "hung" and node.instance != "none" and not waits:
+            resumed = state.with_node(number, power="offline", instance="runs", held="", looked="")
+            yield f"{name} restarts without its control plane and resumes the pod", resumed
 
     def _wait_with_source(self, state: State) -> Steps:
         """No node has room for the pod, nor the control plane for its snapshot. That counts as a death."""

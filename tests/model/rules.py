@@ -17,4 +17,7 @@ RULES = {
     "anew": "a look that a pause of its node has interrupted begins anew",
     "gc-waits": "a pod on its way does not go with the Node that it is bound to",
     "fence": "a node that cannot renew its Lease stops its pods before it counts as lost",
+    "resume-unheld": "without its control plane a node resumes no pod that is held for a move",
+    "resume-started": "without its control plane a node resumes no pod whose start was not confirmed",
+    "resume-unguarded": "without its control plane a node resumes no pod that has periodic checkpoints",
 }

@@ -8,7 +8,8 @@ NAMES = "ST"
 class Node(NamedTuple):
     """A node, and the one instance of the pod that it may have."""
 
-    power: str = "up"  # up, dead, hung, cut (off the network), fenced (cut, and its pods are stopped)
+    # up, dead, hung, cut (off the network), fenced (cut, and its pods are stopped), offline (restarted while cut)
+    power: str = "up"
     ready: bool = True  # as the control plane sees it
     instance: str = "none"  # none, runs, frozen, restored (does not serve yet)
     value: str = ""  # the instance's state: new (what clients saw last), old (superseded), fresh

@@ -19,11 +19,12 @@ FAILURES = dict.fromkeys(RULES, LOST) | {
     "anew": TWICE,
     "gc-waits": "the pod on its way is deleted with its Node",
     "fence": TWICE,
+    "resume-unguarded": TWICE,
 }
 
 
 def test_no_order_of_steps_and_deaths_loses_a_pods_state() -> None:
-    machine = Machine(faults={"deaths", "late"})
+    machine = Machine(faults={"deaths", "late", "offline"})
     result = walk(machine)
     assert not result.broken, "\n".join(result.way)
     assert result.states > 50_000
@@ -53,6 +54,8 @@ def test_a_state_that_the_control_plane_has_no_room_for_is_lost_with_its_source_
 def test_without_any_of_its_rules_the_hand_over_fails(rule: str) -> None:
     # What is stuck is only found when all states are known: the fewer the better.
     faults = {"late"} if rule == "look" else FAULTS
+    if rule in ("resume-unheld", "resume-started"):  # they decide for pods without periodic checkpoints
+        faults = {"deaths", "offline"}
     result = walk(Machine({rule}, faults))
     assert result.broken == FAILURES[rule], "\n".join(result.way)
 
