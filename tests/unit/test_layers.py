@@ -96,9 +96,11 @@ def test_every_room_of_kairon_stands_in_the_rule() -> None:
 
 
 def test_kube32_build_knows_the_contract_its_bindings_and_the_formats_alone() -> None:
-    """But for its one verb that talks to a cluster, which does it as kube32-cli."""
+    """Except for the two files that talk to a cluster, for update and setup."""
     for path in (ROOT / "kube32_build").rglob("*.py"):
         allowed = ["contract", "sdk", "formats", *(["cli"] if path.name == "updating.py" else [])]
+        if path.match("setup/cluster.py"):
+            allowed += ["cli", "client", "sim"]
         for module, line in imports(path):
             if module.startswith("kube32."):
                 assert module.split(".")[1] in allowed, f"{path}:{line}: {module}"

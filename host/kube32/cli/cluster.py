@@ -6,11 +6,14 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from http import HTTPStatus
 from pathlib import Path
+from typing import TypeVar
 
 from kube32.cli.errors import CliError
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import ClusterAccess, KubeconfigError, load_kubeconfig
 from kube32.formats.objects import Obj
+
+T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,7 +55,8 @@ class Cluster:
                 raise
 
 
-async def _connected(target: Target, verb: Callable[[Cluster], Awaitable[int]]) -> int:
+async def connected(target: Target, verb: Callable[[Cluster], Awaitable[T]]) -> T:
+    """Returns what `verb` returns for the cluster. Raises CliError, KubeconfigError, ApiError."""
     # Half of a command's start is this import, which verbs without a cluster do not need.
     from kube32.client.http import HttpTransport
 
@@ -88,7 +92,7 @@ def run_in_cluster(
     target: Target, verb: Callable[[Cluster], Awaitable[int]], program: str = "kube32-cli"
 ) -> None:
     """Runs `verb` with the cluster, then exits with the code that it returns. `program`: as the user has called it."""
-    run_verb(lambda: asyncio.run(_connected(target, verb)), program)
+    run_verb(lambda: asyncio.run(connected(target, verb)), program)
 
 
 def run_verb(verb: Callable[[], int], program: str = "kube32-cli") -> None:

@@ -30,6 +30,10 @@ class KubeconfigError(Exception):
     """The kubeconfig cannot be used. str() is one line with the file, what is wrong, and what to do."""
 
 
+class NoCurrentContext(KubeconfigError):
+    """There is no kubeconfig at the default location, or it selects no cluster."""
+
+
 @dataclass(frozen=True, slots=True)
 class ClusterAccess:
     """How to reach a cluster: the arguments of HttpTransport, and the namespace of the context, or ""."""
@@ -162,7 +166,7 @@ def _merged(path: Path | None) -> _Merged:
             merged.add(file)
     if not merged.files:
         named = ":".join(str(f) for f in wanted)
-        raise KubeconfigError(
+        raise NoCurrentContext(
             f"{named}: no such file; set KUBECONFIG to the kubeconfig that kube32-sim wrote"
         )
     return merged
@@ -182,7 +186,7 @@ def load_kubeconfig(path: Path | str | None = None, *, context: str | None = Non
     merged = _merged(Path(path) if path is not None else None)
     name = context or merged.current
     if not name:
-        raise KubeconfigError(
+        raise NoCurrentContext(
             f"{merged.where}: no current-context; set one with kubectl config use-context or --context"
         )
     chosen = merged.find("context", name, "")

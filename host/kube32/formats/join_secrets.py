@@ -4,13 +4,20 @@
 lose at a restart.
 """
 
+import hashlib
 import hmac
 import re
+import ssl
 import time
 from base64 import urlsafe_b64encode
 
 _FORM = re.compile(r"join-([0-9]{1,90})-([A-Za-z0-9_-]{43})")
 NO_END = 0
+
+
+def ca_fingerprint(ca_pem: str) -> str:
+    """The first half of a join token: the SHA-256 of the cluster's CA certificate, in hex."""
+    return hashlib.sha256(ssl.PEM_cert_to_DER_cert(ca_pem)).hexdigest()
 
 
 def join_secret(token: str, ends_s: int) -> str:

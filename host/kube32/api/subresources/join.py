@@ -4,10 +4,12 @@ With the join token, a worker can take any name that is not in use. A node that 
 with its own credential and keeps its token. A name is in use while the node renews its Lease.
 
 Nodes without TLS are added by an admin (spec.plain), who gets their token. They join to be told if something is wrong.
+With spec.invite an admin gets a join token that expires, as `kube32-sim invite` prints it.
 """
 
 import asyncio
 import ipaddress
+import time
 from dataclasses import dataclass
 from typing import Any
 
@@ -27,9 +29,11 @@ from kube32.api.status import (
     unsupported_media,
 )
 from kube32.contract import NAMES, VERSIONS, Limits, resource_of, text
+from kube32.formats.join_secrets import ca_fingerprint, join_secret
 from kube32.formats.names import is_dns_subdomain
 
 API_VERSION = "kube32.io/v1"
+_INVITATION_S = 24 * 3600
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +59,10 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
     user = request.user
     assert user is not None
     asked = read_spec(body, cluster.limits)
+    if asked.get("invite") is True:
+        if asked.get("plain"):
+            raise bad_request(text.answers.join_body(what="either spec.invite or spec.plain"))
+        return _invite(cluster, user, asked["nodeName"])
     if asked.get("plain") is True:
         return await _add_plain(cluster, user, asked["nodeName"])
     own = node_of(user)
@@ -84,6 +92,16 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
 def _answer(node: str, status: dict[str, str]) -> Response:
     answer = {"kind": "Join", "apiVersion": API_VERSION, "metadata": {"name": node}, "status": status}
     return Response(201, orjson.dumps(answer))
+
+
+def _invite(cluster: Cluster, user: UserInfo, node: str) -> Response:
+    """Issues a join token, to users only: otherwise a join token could renew itself, and a node take any name."""
+    if user.name == NAMES.user_join or node_of(user) is not None:
+        raise forbidden_because(resource_of("Node"), node, "only users may request a join token")
+    secret = join_secret(cluster.credentials.join_token, int(time.time()) + _INVITATION_S)
+    return _answer(
+        node, {"token": f"{ca_fingerprint(cluster.credentials.ca_pem)}.{secret}", "plain": cluster.plain}
+    )
 
 
 async def _add_plain(cluster: Cluster, user: UserInfo, node: str) -> Response:

@@ -2,6 +2,7 @@
 
 import asyncio
 import hmac
+import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -17,6 +18,7 @@ from kube32.api.nodes.liveness import NodeLiveness
 from kube32.api.status import ApiFailure
 from kube32.api.subresources import join
 from kube32.contract import JOIN, LIMITS, VERSIONS, Limits
+from kube32.formats.join_secrets import joins
 from kube32.store import Store
 
 PATH = "/apis/kube32.io/v1/join"
@@ -302,3 +304,16 @@ async def test_a_kubelet_without_tls_gets_a_proof_that_is_not_its_token(world: W
     world.credentials.forget_nodes(["tiny"])
     await joined(world, data=body("tiny"))
     assert world.credentials.proof_of("tiny") == ""
+
+
+async def test_only_users_get_a_join_token_and_it_expires(
+    world: World, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    asked = body(invite=True)
+    secret = (await joined(world, world.credentials.admin_token, asked))["token"].partition(".")[2]
+    node_token = (await joined(world, secret))["token"]
+    for token in (secret, world.credentials.join_token, node_token):
+        assert (await refused(world, token, asked)).code == 403
+    tomorrow = time.time() + 24 * 3600 + 1
+    monkeypatch.setattr(time, "time", lambda: tomorrow)
+    assert not joins(secret, world.credentials.join_token)
