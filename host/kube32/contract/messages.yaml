@@ -433,7 +433,7 @@ answers:
   join_csr:          "the certificate request is not valid: {cause}"
   join_body:         "a join needs {what}"
   join_address:      "\"{address}\" is not an address of a node: give 1 to {limit} IP addresses"
-  plain_off:         "nodes without TLS have no way into this cluster: start the control plane with --plain HOST:PORT, then add node {node}"
+  plain_off:         "the plaintext listener is disabled: run `kube32-sim stop` and `kube32-sim up NAME --network --plain` (in the foreground: --plain HOST:PORT), then add node {node}"
   plain_open:        "boards without TLS are served at http://{address}; others on that network can read what passes there"
   plain_who:         "nodes without TLS are added by people: kube32-cli node add"
   plain_only:        "this port is for nodes that were added with kube32-cli node add: what is said here, others can read"

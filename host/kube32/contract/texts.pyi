@@ -742,7 +742,7 @@ class Answers:
     def join_address(self, *, address: object, limit: object) -> str:
         """\"{address}\" is not an address of a node: give 1 to {limit} IP addresses"""
     def plain_off(self, *, node: object) -> str:
-        """nodes without TLS have no way into this cluster: start the control plane with --plain HOST:PORT, then add node {node}"""
+        """the plaintext listener is disabled: run `kube32-sim stop` and `kube32-sim up NAME --network --plain` (in the foreground: --plain HOST:PORT), then add node {node}"""
     def plain_open(self, *, address: object) -> str:
         """boards without TLS are served at http://{address}; others on that network can read what passes there"""
     def plain_who(self) -> str:
