@@ -117,3 +117,17 @@ def test_what_is_no_program_is_named(tmp_path: Path) -> None:
     (tmp_path / "kube32.bin").write_bytes(b"")
     done = size("--from", tmp_path)
     assert done.exit_code == 2 and "kube32.elf is no ELF file" in done.output
+
+
+def test_platformios_build_has_libraries_without_what_is_not_loaded(built: Path, tmp_path: Path) -> None:
+    rename = "--rename-section=.flash.rodata=.flash.rodata_noload"
+    subprocess.run(["objcopy", rename, built / "kube32.elf", tmp_path / "firmware.elf"], check=True)
+    shutil.copy(built / "kube32.bin", tmp_path / "firmware.bin")
+    (tmp_path / "kube32.map").write_text(
+        "Linker script and memory map\n"
+        ".flash.rodata_noload\n    0x3c100020 0xc350\n .rodata_wlog 0x3c100020 0xc350 libpp.a(pp.o)\n\n"
+        ".flash.text 0x42000020 0x10\n .text.slow 0x42000020 0x10 liblwip.a(tcp.o)\n"
+    )
+    found = json.loads(size("--from", tmp_path, "--json").output)
+    assert found["libraries"] == {"lwip": 16}
+    assert found["regions"].get("flash data", 0) == 0

@@ -1,0 +1,58 @@
+"""When the tool that builds for a chip is run, and what makes it notice a change."""
+
+import json
+import os
+import shutil
+
+import pytest
+from kube32_build import boards, esp, project
+from kube32_build.build import BuildError
+from tests.unit.device import images
+
+
+@pytest.fixture
+def sources(tmp_path, monkeypatch):
+    """A small source tree, without the generated headers."""
+    (tmp_path / "sources/node").mkdir(parents=True)
+    shutil.copy(project.SOURCES / "flags.cmake", tmp_path / "sources")
+    monkeypatch.setattr(project, "SOURCES", tmp_path / "sources")
+    monkeypatch.setattr(project.firmware, "render", lambda board: {})
+    return tmp_path / "sources"
+
+
+@pytest.mark.parametrize("name", ["node/new.cpp", "flags.cmake"])
+def test_the_file_that_platformio_watches_follows_the_component(sources, name):
+    before = project.files(boards.board("devkit"))["CMakeLists.txt"]
+    (sources / name).write_text("\n")
+    assert project.files(boards.board("devkit"))["CMakeLists.txt"] != before
+
+
+def test_a_build_is_needed_only_after_a_change(sources, tmp_path, monkeypatch):
+    built, folder = [], tmp_path / "project"
+    monkeypatch.setattr(esp, "_compile", lambda board, place: built.append(images.write(place / "build")))
+    esp.build(boards.board("devkit"), folder, if_needed=True)
+    for path in folder.rglob("*"):
+        os.utime(path, (0, path.stat().st_mtime - 60))
+    esp.build(boards.board("devkit"), folder, if_needed=True)
+    assert len(built) == 1
+    (sources / "node/new.cpp").touch()
+    esp.build(boards.board("devkit"), folder, if_needed=True)
+    assert len(built) == 2
+
+
+@pytest.mark.parametrize("variable", ["KUBE32_BUILD_DIR", "PLATFORMIO_CORE_DIR"])
+def test_a_space_in_a_path_is_refused_before_any_download(sources, tmp_path, monkeypatch, variable):
+    monkeypatch.setattr(esp, "_unreachable", pytest.fail)
+    monkeypatch.delenv("IDF_PATH", raising=False)
+    monkeypatch.setenv("KUBE32_BUILD_DIR", str(tmp_path))
+    monkeypatch.setenv(variable, str(tmp_path / "my files"))
+    with pytest.raises(BuildError, match=f"my files.*Set {variable} to a folder without spaces"):
+        esp.build(boards.board("devkit"))
+
+
+def test_a_record_cannot_name_files_outside_its_project(sources, tmp_path):
+    (tmp_path / "thesis").touch()
+    (sources / project.RECORD).write_text(json.dumps({"files": {"../thesis": ""}}))
+    with pytest.raises(BuildError, match="no project of kube32-build"):
+        project.write(boards.board("devkit"), sources)
+    assert (tmp_path / "thesis").exists()
