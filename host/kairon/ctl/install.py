@@ -162,18 +162,18 @@ async def doctor(cluster: Cluster) -> int:
 
     try:
         machines = (await cluster.client.list(MACHINE)).items
-        say(True, f"the cluster knows machines, and has {len(machines)}")
+        say(True, f"CRDs are installed (machines: {len(machines)})")
     except ApiError as error:
         if not error.is_not_found:
             raise
-        say(False, "the cluster does not know machines", "kaironctl install")
+        say(False, "CRDs are not installed", "kaironctl install")
         return 1
     leases = {
         name_of(lease): lease for lease in (await cluster.client.list("Lease", NAMES.system_namespace)).items
     }
     holder = spec_of(leases.get(NAMES.lease_controller, {})).get("holderIdentity")
     alive = bool(holder) and is_fresh(leases[NAMES.lease_controller])
-    say(alive, f"a controller works{f' ({holder})' if alive else ''}", "start kairon-controller")
+    say(alive, f"a controller is running{f' ({holder})' if alive else ''}", "start kairon-controller")
     agents = 0
     for node in (await cluster.client.list("Node")).items:
         if labels_of(node).get(NAMES.label_capable) != "true":

@@ -67,7 +67,11 @@ class _Loop:
         try:
             await asyncio.to_thread(build, self._project, debug=True)
         except SdkError as error:
-            goes_on = f"; {self._running['metadata']['name']} goes on as it was" if self._running else ""
+            goes_on = (
+                f"; {self._running['metadata']['name']} is still running the previous build"
+                if self._running
+                else ""
+            )
             self._complain(f"{error}{goes_on}")
             return False
         return True
@@ -97,11 +101,11 @@ class _Loop:
             self._sent = [f"{obj['kind'].lower()}/{obj['metadata']['name']}" for obj in plan.objects]
             await deploying.settle(self._cluster, plan, sent.obj, quiet=not first)
             if sent.afresh:
-                _say(f"{meta['name']} has started afresh: its memory is new, and what lies in claims stays")
+                _say(f"{meta['name']} restarted with the new build (memory reset, PVC data kept)")
             elif sent.new and not first:
-                _say(f"{meta['name']} was deleted, and runs again with a new memory")
+                _say(f"{meta['name']} was deleted and has been redeployed (memory reset)")
             elif not first:
-                _say(f"{meta['name']} goes on: the module is the same")
+                _say(f"{meta['name']} was not restarted: the module is unchanged")
         except (CliError, ApiError) as error:
             self._complain(str(error))
         except (TransportError, TimeoutError) as error:
@@ -110,7 +114,7 @@ class _Loop:
             self._complain(f"{self._cluster.server} does not answer: {error or type(error).__name__}")
         else:
             if first:
-                _say("Save a file to build again. Ctrl-C ends this.")
+                _say("Watching for changes. Press Ctrl-C to exit.")
 
     def _complain(self, what: str) -> None:
         print(f"kube32-cli: {what}. Save a file to try again.", file=sys.stderr, flush=True)
@@ -124,7 +128,7 @@ class _Loop:
         if sys.stdout.isatty():
             print()  # after the ^C that the terminal shows
         space = "" if meta["namespace"] == "default" else f"-n {meta['namespace']} "
-        _say(f"{meta['name']} goes on running. To delete it: kubectl {space}delete {what}")
+        _say(f"{meta['name']} is still running. To delete it: kubectl {space}delete {what}")
 
 
 async def _saved(sources: Sources) -> list[str]:

@@ -52,7 +52,7 @@ def show(answer: dict[str, Any]) -> None:
     if not answer["nodes"]:
         return
     width = max(len("NODE"), *(len(node["name"]) for node in answer["nodes"]))
-    print(f"\n{'NODE':{width}}  ROOM FOR IT")
+    print(f"\n{'NODE':{width}}  ELIGIBLE")
     for node in answer["nodes"]:
         print(f"{node['name']:{width}}  {'yes' if node['canGo'] else 'no: ' + '; '.join(node['reasons'])}")
 

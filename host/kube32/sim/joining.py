@@ -147,9 +147,9 @@ class Invitation:
         first, *more = addresses
         lines = [
             f"Another computer joins with: kube32-sim join {https_url(first, self.port)} --token {token}",
-            "The token does not end."
+            "The token does not expire."
             if ttl == _FOR_EVER
-            else f"The token is good for {ttl}; kube32-sim invite prints a new one.",
+            else f"The token is valid for {ttl}; kube32-sim invite prints a new one.",
         ]
         if more:
             lines.append(f"This computer has further addresses, for other networks: {', '.join(more)}")

@@ -22,7 +22,7 @@ from kube32.sim.options import INGRESS_PORT, StartError, check_name, check_nodes
 _API = "127.0.0.1:6443"
 _INGRESS = f"127.0.0.1:{INGRESS_PORT}"
 _LOST = (
-    "It had ended without a stop, so the memory of its pods was not saved. They start afresh, or go on from their last "
+    "It had ended without a stop, so the memory of its pods was not saved. They restart, or resume from their last "
     "periodic checkpoint: kubectl get events -A --field-selector reason=StateLost"
 )
 _FOLLOW_S = 0.1
@@ -280,7 +280,7 @@ def _tell(cluster: ClusterFolder, record: Record, target: Path) -> None:
     if found := cluster.facts().get("ingress"):
         print(f"Ingresses are at http://{found}.")
     if target == file_to_change(None):
-        print(f"kubectl uses it: its context {cluster.context} is the current one in {target}.")
+        print(f"Switched kubectl to context {cluster.context} in {target}.")
     else:
         print(f"To use it: export KUBECONFIG={shlex.quote(str(target))}")
     for line in _invitation(cluster):
@@ -361,8 +361,8 @@ def _start_worker(cluster: ClusterFolder, record: Record) -> None:
         record.join = owner.server
     background.start(cluster, record)
     names = ", ".join(cluster.facts().get("nodes", [cluster.name]))
-    print(f"{names} runs pods of the cluster at {record.join}.")
-    print(f"To end that: kube32-sim stop {cluster.name}")
+    print(f"{names} joined the cluster at {record.join}.")
+    print(f"To stop the worker: kube32-sim stop {cluster.name}")
 
 
 @click.command()

@@ -19,12 +19,10 @@ from kube32.sdk import compilers
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import LANGUAGES
 from tests.conftest import BIN, ROOT, SimCluster
+from tests.e2e.support.transcripts import comparable
 from tests.patience import PATIENCE_S
 
 GUIDE = (ROOT / "docs" / "guide" / "first-pod.md").read_text(encoding="utf-8")
-# What differs from run to run: numbers, digests, names of pods.
-CHANGING = re.compile(r"\S*\d\S*")
-PHASES = re.compile(r" ms +(Pending|Saving|Moving)")
 DEBIAN_RUST = ["cargo", "libstd-rust-dev-wasm32", "lld-14"]
 
 
@@ -35,10 +33,6 @@ def sessions() -> list[list[tuple[str, list[str]]]]:
         commands = [part.splitlines() for part in re.split(r"^\$ ", block, flags=re.MULTILINE)[1:]]
         found.append([(lines[0], lines[1:]) for lines in commands])
     return found
-
-
-def plain(lines: list[str]) -> list[str]:
-    return [" ".join(CHANGING.sub("#", line).split()) for line in lines if not PHASES.search(line)]
 
 
 @pytest.fixture(scope="module")
@@ -196,7 +190,7 @@ def test_the_guide_as_it_is(newcomer: Newcomer) -> None:
             develops_as_shown(newcomer, shown)
             continue
         printed = newcomer.types(command)
-        assert plain(printed) == plain([line.replace("desk", "control") for line in shown]), command
+        assert comparable(printed) == comparable([line.replace("desk", "control") for line in shown]), command
 
 
 def develops_as_shown(newcomer: Newcomer, shown: list[str]) -> None:
@@ -208,7 +202,7 @@ def develops_as_shown(newcomer: Newcomer, shown: list[str]) -> None:
                 continue
             if line == "main.c changed":
                 dev.save("You are", "You are our")
-            assert plain([dev.line()]) == plain([line])
+            assert comparable([dev.line()]) == comparable([line])
         assert dev.ended() == 0
     assert "You are our guest" in newcomer.types("curl again")[0]
 
@@ -218,16 +212,18 @@ def test_dev_leaves_the_pod_alone_until_a_source_compiles_and_says_where_it_trap
     newcomer.folder /= "hello"
     with newcomer.develops() as dev:
         newcomer.address = dev.until("next: curl ").removeprefix("next: curl ")
-        dev.until("Ctrl-C ends this")
+        dev.until("Watching for changes")
         newcomer.answers("Hello! You are visitor 1.")
 
         dev.save("begin(200);", "begin(200)")
         dev.until("error: expected ';'")
-        assert dev.until("does not compile").endswith("hello goes on as it was. Save a file to try again.")
+        assert dev.until("does not compile").endswith(
+            "hello is still running the previous build. Save a file to try again."
+        )
         assert newcomer.types("curl /") == ["Hello! You are visitor 2."]
 
         dev.save("begin(200)", "begin(200 / (int)(visitors / 2));")
-        dev.until("hello has started afresh")
+        dev.until("hello restarted with the new build")
         newcomer.provokes()
         number = (newcomer.folder / "main.c").read_text().partition("200 / ")[0].count("\n") + 1
         said = f"wasm trap: integer divide by zero in k32_handle, at main.c:{number}"
@@ -235,12 +231,12 @@ def test_dev_leaves_the_pod_alone_until_a_source_compiles_and_says_where_it_trap
         assert said in newcomer.types("kubectl describe pod -l app=hello | grep 'wasm trap'")[0]
 
         dev.save("A pod", "My pod", "README.md")
-        dev.until("goes on: the module is the same")
+        dev.until("was not restarted: the module is unchanged")
         newcomer.types("kubectl delete deployment hello")
         dev.save("My pod", "Our pod", "README.md")
-        dev.until("hello was deleted, and runs again")
+        dev.until("hello was deleted and has been redeployed")
         dev.interrupt()
-        assert dev.until("goes on running").endswith("kubectl delete -f pod.yaml")
+        assert dev.until("is still running").endswith("kubectl delete -f pod.yaml")
 
 
 @pytest.mark.parametrize("language", [name for name in LANGUAGES if name != "c"])

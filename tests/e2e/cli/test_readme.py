@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from tests.conftest import BIN, ROOT
+from tests.e2e.support.transcripts import comparable
 from tests.patience import PATIENCE_S
 
 BLOCK = re.compile(r"```console\n(.*?)```", re.S)
@@ -27,19 +28,6 @@ def session() -> list[tuple[str, list[str]]]:
     return found
 
 
-def same(shown: list[str], printed: list[str]) -> bool:
-    """Equal but for what differs from run to run: words with digits in them, and spacing."""
-
-    def words(lines: list[str]) -> list[list[str]]:
-        return [["#" if re.search(r"\d|-[a-z0-9]{5}$", w) else w for w in line.split()] for line in lines]
-
-    # How many phases of a move are seen depends on how fast it is.
-    phases = re.compile(r"\d+ ms  (Pending|Saving|Moving)")
-    return words([s for s in shown if not phases.search(s)]) == words(
-        [p for p in printed if not phases.search(p)]
-    )
-
-
 @pytest.fixture
 def home(tmp_path: Path) -> Iterator[tuple[Path, dict[str, str]]]:
     """A home directory and the environment. The cluster that the session leaves there is removed."""
@@ -55,6 +43,7 @@ def test_the_session_of_the_readme(home: tuple[Path, dict[str, str]]) -> None:
     folder, environment = home
     commands = session()
     assert len(commands) > 8
+    assert re.findall(r"visitor (\d+)", str(commands)) == ["1", "2", "3"], "start, migration, restart"
     for command, shown in commands:
         done = subprocess.run(
             shlex.split(command),
@@ -66,4 +55,19 @@ def test_the_session_of_the_readme(home: tuple[Path, dict[str, str]]) -> None:
         )
         assert done.returncode == 0, f"{command}\n{done.stdout}{done.stderr}"
         printed = done.stdout.replace(str(folder), "/home/you").splitlines()
-        assert same(shown, printed), f"{command}\n{done.stdout}"
+        assert comparable(printed) == comparable(shown), f"{command}\n{done.stdout}"
+
+
+@pytest.mark.parametrize(
+    ("shown", "printed", "matches"),
+    [
+        ("Hello! You are visitor 2.", "Hello! You are visitor 1.", False),
+        ("Hello! You are guest 1.", "Hello! You are guest 3.", False),
+        ('{"count":3,"ticks":4,"restored":1}', '{"count":1,"ticks":4,"restored":1}', False),
+        ('{"count":3,"ticks":4,"restored":1}', '{"count":3,"ticks":4,"restored":0}', False),
+        ('{"count":3,"ticks":4,"restored":1}', '{"count":3,"ticks":9,"restored":1}', True),
+        ("next: curl http://127.0.0.1:31340/", "next: curl http://127.0.0.1:30052/", True),
+    ],
+)
+def test_a_transcript_with_lost_state_does_not_match(shown: str, printed: str, matches: bool) -> None:
+    assert (comparable([printed]) == comparable([shown])) is matches

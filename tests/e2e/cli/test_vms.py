@@ -85,7 +85,7 @@ def test_the_next_controller_takes_over_when_the_first_is_killed(vms: VmCluster)
     vms.controller("second")
     vms.kill("controller")
     assert "machine late is running" in vms.ctl("create", "late", "--image", "disk.img")
-    assert "a controller works (second)" in vms.ctl("doctor")
+    assert "a controller is running (second)" in vms.ctl("doctor")
 
 
 @pytest.mark.parametrize(

@@ -8,9 +8,9 @@ from collections.abc import Callable, Iterator
 import pytest
 
 from tests.conftest import ROOT
-from tests.e2e.cli.test_readme import same
 from tests.e2e.support.clocks import make_clocks
 from tests.e2e.support.machines import Machine, two_machines
+from tests.e2e.support.transcripts import comparable
 from tests.patience import PATIENCE_S
 
 GUIDE = (ROOT / "docs" / "guide" / "two-machines.md").read_text(encoding="utf-8")
@@ -51,7 +51,9 @@ def test_the_guide_as_it_is(machines: tuple[Machine, Machine]) -> None:
         printed = machine.types(command).replace(str(machine.home), "/home/you")
         if found := re.search(r"joins with: (.*)", printed):
             invitation = found[1]
-        assert same(shown.splitlines(), printed.splitlines()), f"{name}$ {command}\n{printed}"
+        assert comparable(printed.splitlines()) == comparable(shown.splitlines()), (
+            f"{name}$ {command}\n{printed}"
+        )
     count = json.loads(machines[0].types("curl --silent http://192.168.1.7:30080/"))["count"]
     assert count == 4, "it went on counting"
 

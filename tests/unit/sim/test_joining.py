@@ -58,7 +58,7 @@ def test_a_time_that_is_none_is_refused(ttl: str) -> None:
 
 def test_the_clusters_own_token_is_not_given_away() -> None:
     invitation = Invitation("192.168.1.5", 6443, f"{'0' * 64}.{SECRET}", "")
-    for ttl, words in (("24h", "good for 24h"), ("0", "does not end")):
+    for ttl, words in (("24h", "valid for 24h"), ("0", "does not expire")):
         command, explained = invitation.lines(ttl)
         assert SECRET not in command
         assert words in explained
