@@ -1,0 +1,37 @@
+"""Build tools from PyPI, for systems without a C++ toolchain: CMake, and Zig's clang."""
+
+import os
+import shlex
+import shutil
+import sysconfig
+from importlib.util import find_spec
+from pathlib import Path
+
+from kube32_build.steps import BuildError
+
+# CMake variable -> Zig subcommand.
+_TOOLS = {"CMAKE_C_COMPILER": "cc", "CMAKE_CXX_COMPILER": "c++", "CMAKE_AR": "ar", "CMAKE_RANLIB": "ranlib"}
+
+
+def cmake() -> str | None:
+    """The system's CMake, or else the wheel's. Activating the environment does not change the choice."""
+    scripts = sysconfig.get_path("scripts")
+    folders = [folder for folder in os.get_exec_path() if folder != scripts]
+    return shutil.which("cmake", path=os.pathsep.join([*folders, scripts]))
+
+
+def zig_definitions(folder: Path) -> list[str]:
+    """Writes compiler wrappers into `folder` and returns the CMake definitions that select them."""
+    spec = find_spec("ziglang")
+    if spec is None or spec.origin is None or cmake() is None:
+        raise BuildError("the zig variant needs Zig and CMake: pip install ziglang cmake")
+    zig = shlex.quote(str(Path(spec.origin).with_name("zig")))
+    cache = shlex.quote(str(folder / "cache"))
+    folder.mkdir(parents=True, exist_ok=True)
+    for tool in _TOOLS.values():
+        script = (
+            f'#!/bin/sh\nZIG_GLOBAL_CACHE_DIR={cache} ZIG_LOCAL_CACHE_DIR={cache} exec {zig} {tool} "$@"\n'
+        )
+        (folder / tool).write_text(script, encoding="utf-8")
+        (folder / tool).chmod(0o755)
+    return [f"-D{variable}={folder / tool}" for variable, tool in _TOOLS.items()]
