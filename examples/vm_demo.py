@@ -19,8 +19,9 @@ from contextlib import suppress
 from pathlib import Path
 from types import FrameType
 
-from kube32_build.build import BuildError, install
+from kube32_build.build import BuildError
 from kube32_build.guest import guest
+from kube32_build.system_packages import MissingPackages
 
 ROOT = Path(__file__).resolve().parent.parent
 BIN = Path(sys.executable).parent
@@ -278,7 +279,7 @@ def main() -> int:
         print("Fetches QEMU and a small Linux from Debian, once: that takes some minutes", flush=True)
     try:
         if shutil.which("qemu-system-x86_64") is None:
-            install(["qemu-system-x86", "qemu-utils"])
+            raise MissingPackages(["qemu-system-x86", "qemu-utils"])
         kernel = guest()
     except BuildError as error:
         print(f"the demo needs QEMU and a guest for it: {error}", file=sys.stderr)

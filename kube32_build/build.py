@@ -9,16 +9,26 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from kube32.contract import paths
-from kube32_build import boards, debian, firmware
+from kube32_build import boards, debian, firmware, pypi_tools
 from kube32_build.steps import BuildError as BuildError
 from kube32_build.steps import alone as alone
 from kube32_build.steps import run as run
+from kube32_build.system_packages import MissingPackages
 from kube32_build.system_packages import install as install
 
 ROOT = paths.ROOT
 # Variant -> CMake definitions.
 VARIANTS: dict[str, tuple[str, ...]] = {
     "release": ("-DCMAKE_BUILD_TYPE=Release",),
+    # Only k32core, compiled by the ziglang wheel: needs no system compiler or library.
+    "zig": (
+        "-DCMAKE_BUILD_TYPE=None",
+        "-DCMAKE_CXX_FLAGS=-O1 -g0 -w",
+        "-DCMAKE_C_FLAGS=-O1 -g0",
+        "-DKUBE32_CORE_ONLY=ON",
+        "-DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON",
+        "-DCMAKE_LINK_DEPENDS_USE_LINKER=OFF",
+    ),
     # Whether each file includes what it needs.
     "alone": ("-DCMAKE_BUILD_TYPE=None", "-DCMAKE_CXX_FLAGS=-O0", "-DKUBE32_ALONE=ON"),
     # Threads that do not lock.
@@ -64,7 +74,10 @@ def build(board: boards.Board | str, variant: str = "release", target: str = "al
     if facts.chip == "qemu":
         raise BuildError(f"{facts.id} is built by kube32_build.xtensa")
     capped = facts.chip != "host"
-    need_native(variant)
+    if variant != "zig":
+        need_native(variant)
+    elif capped or target not in ("all", "k32core"):
+        raise BuildError("the zig variant builds only k32core, for the native board")
     if capped:
         need_32_bits(facts.id)
     definitions = [*VARIANTS[variant], f"-DKUBE32_CAPPED={'ON' if capped else 'OFF'}"]
@@ -73,6 +86,8 @@ def build(board: boards.Board | str, variant: str = "release", target: str = "al
         definitions.append(f"-DKUBE32_MBEDTLS={library or ''}")
     place = folder(facts.id, variant)
     with alone(place):
+        if variant == "zig":
+            definitions += pypi_tools.zig_definitions(place / "zig")
         configure(facts, place, definitions)
         compile_all(place, target)
     return place
@@ -91,11 +106,11 @@ def described(board: boards.Board | str) -> boards.Board:
 def compile_all(place: Path, target: str = "all") -> None:
     """Compiles what has changed, with all cores or as many as CMAKE_BUILD_PARALLEL_LEVEL says."""
     jobs = os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or str(os.cpu_count() or 1)
-    run(["cmake", "--build", str(place), "--parallel", jobs, "--target", target])
+    run([pypi_tools.cmake() or "cmake", "--build", str(place), "--parallel", jobs, "--target", target])
 
 
 def need_native(variant: str = "release") -> None:
-    """Installs missing tools if that is possible (as root on Debian); else raises BuildError, which names them."""
+    """Raises MissingPackages unless the native toolchain and libraries are installed."""
     tools = NATIVE_PACKAGES | (FUZZ_PACKAGES if variant == "fuzz" else {})
     missing = [package for tool, package in tools.items() if shutil.which(tool) is None]
     missing += [
@@ -106,11 +121,11 @@ def need_native(variant: str = "release") -> None:
     if variant == "fuzz" and not any(Path("/usr/lib").glob(f"llvm-*/{FUZZ_RUNTIME}")):
         missing.append(FUZZ_RUNTIME_PACKAGE)
     if missing:
-        install(missing)
+        raise MissingPackages(missing)
 
 
 def need_32_bits(board: str) -> None:
-    """Installs what a 32-bit program needs, if that is possible; else raises BuildError."""
+    """Raises BuildError unless this system can build 32-bit programs."""
     if sys.platform != "linux" or platform.machine() != "x86_64":
         raise BuildError(
             f"{board} is built in 32 bits, as its chip has them: that needs Linux on x86-64, not {sys.platform} on "
@@ -121,7 +136,7 @@ def need_32_bits(board: str) -> None:
     probe = ["g++", "-m32", "-x", "c++", "-", "-o", os.devnull]
     program = "#include <vector>\nint main() { return std::vector<int>(1)[0]; }"
     if subprocess.run(probe, input=program, capture_output=True, text=True, check=False).returncode != 0:
-        install(["libc6-dev-i386", f"lib32gcc-{version}-dev", f"lib32stdc++-{version}-dev"])
+        raise MissingPackages(["libc6-dev-i386", f"lib32gcc-{version}-dev", f"lib32stdc++-{version}-dev"])
 
 
 def mbedtls_of_32_bits() -> Path | None:
@@ -148,7 +163,7 @@ def configure(board: boards.Board, place: Path, definitions: Sequence[str]) -> N
     in_iram = "ON" if board.interpreter == "iram" else "OFF"
     run(
         [
-            *("cmake", "-S", str(paths.FIRMWARE), "-B", str(place)),
+            *(pypi_tools.cmake() or "cmake", "-S", str(paths.FIRMWARE), "-B", str(place)),
             f"-DKUBE32_GENERATED={place / 'generated'}",
             f"-DKUBE32_INTERPRETER_IN_IRAM={in_iram}",
             *definitions,

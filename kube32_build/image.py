@@ -24,7 +24,8 @@ from zipfile import ZipFile
 import orjson
 
 from kube32 import caches
-from kube32_build.build import BuildError, install, run
+from kube32_build.build import BuildError, run
+from kube32_build.system_packages import MissingPackages
 
 SUITE = "bookworm"
 PYTHON = "3.11"
@@ -63,7 +64,7 @@ def make(wheel: Path, folder: Path, epoch: int) -> Path:
             f"the image is made on Linux for {' or '.join(ARCHITECTURES)}, not on {sys.platform} {machine}"
         )
     if shutil.which("mmdebstrap") is None:
-        install(["mmdebstrap"])
+        raise MissingPackages(["mmdebstrap"])
     version = wheel.name.split("-")[1]
     target = folder / f"kube32-{version}-image-{ARCHITECTURES[machine]}.tar"
     with tempfile.TemporaryDirectory() as temporary:

@@ -9,21 +9,34 @@ from pathlib import Path
 from kube32_build.steps import BuildError, alone, run
 
 
+class MissingPackages(BuildError):
+    """System packages are not installed. The message has the command that installs them."""
+
+    def __init__(self, packages: Sequence[str]) -> None:
+        names = " ".join(packages)
+        super().__init__(
+            f"missing system packages; run `make deps` in a checkout, or (Debian, Ubuntu): apt install {names}"
+        )
+
+
 def install(packages: Sequence[str]) -> None:
-    """Installs Debian packages. Raises BuildError, which says what to install, if this user or system cannot."""
+    """Installs Debian packages, or raises MissingPackages. Only for external callers: our commands never install."""
     names = " ".join(packages)
     if shutil.which("apt-get") is None or os.geteuid() != 0:
-        raise BuildError(
-            f"{names} missing. Install it (Debian, Ubuntu: apt install {names}) and run this again"
-        )
+        raise MissingPackages(packages)
     print(f"installing {names} from Debian", flush=True)
     environment = {**os.environ, "DEBIAN_FRONTEND": "noninteractive"}
     # apt-get fails where another one is at work; tests that run side by side may want packages at once.
     with alone(Path("/run/kube32-build")):
-        missing = [package for package in packages if not _installed(package)]
+        missing = not_installed(packages)
         if missing:
             run(["apt-get", "update", "-qq"], environment)
             run(["apt-get", "install", "-y", "-qq", "--no-install-recommends", *missing], environment)
+
+
+def not_installed(packages: Sequence[str]) -> list[str]:
+    """The packages that dpkg does not list as installed; all of them on a system without dpkg."""
+    return [package for package in packages if not (shutil.which("dpkg-query") and _installed(package))]
 
 
 def _installed(package: str) -> bool:

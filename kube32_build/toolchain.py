@@ -22,7 +22,8 @@ import yaml
 
 from kube32.contract import paths
 from kube32_build import debian
-from kube32_build.build import BuildError, alone, install, run
+from kube32_build.build import BuildError, alone, run
+from kube32_build.system_packages import MissingPackages, not_installed
 
 CACHE = (paths.build_dir() / "toolchain" / "xtensa").resolve()
 _PLATFORM = paths.FIRMWARE / "platform" / "xtensa_qemu"
@@ -61,7 +62,8 @@ def set_up(*, again: bool = False) -> Path:
     """
     with alone(CACHE):
         if missing():
-            install(missing())
+            if absent := not_installed(missing()):
+                raise MissingPackages(absent)
             _require_packages()
         stamp = CACHE / "stamp"
         made = stamp.read_text(encoding="utf-8").split() if stamp.exists() else []

@@ -16,17 +16,10 @@ find_python() {
 }
 
 if [ ! -x .venv/bin/python ] || ! .venv/bin/python -c '' 2>/dev/null; then
-    if ! python=$(find_python); then
-        if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null 2>&1; then
-            echo "installing python3 and python3-venv from Debian"
-            apt-get update -qq
-            DEBIAN_FRONTEND=noninteractive apt-get install -y -qq python3 python3-venv >/dev/null
-        fi
-        python=$(find_python) || {
-            echo "Kube32 needs Python 3.11 or newer with venv. Install it (Debian, Ubuntu: apt install python3 python3-venv; macOS: brew install python3) and run make again." >&2
-            exit 2
-        }
-    fi
+    python=$(find_python) || {
+        echo "Kube32 needs Python 3.11 or newer with venv. Install it (Debian, Ubuntu: apt install python3 python3-venv; macOS: brew install python3) and run make again." >&2
+        exit 2
+    }
     rm -rf .venv
     "$python" -m venv .venv
 fi

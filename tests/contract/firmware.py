@@ -9,14 +9,17 @@ from urllib.parse import quote, unquote
 
 import pytest
 from kube32_build import emulate, toolchain, xtensa
-from kube32_build.build import BuildError, build, folder
+from kube32_build.build import BuildError, build
+from kube32_build.system_packages import MissingPackages
 
 
 @cache
 def core() -> Path:
-    """The program k32core, built when a test first asks for it."""
-    build("native")
-    return folder("native") / "k32core"
+    """The program k32core, built when a test first asks for it. Zig compiles it where the toolchain is missing."""
+    try:
+        return build("native", target="k32core") / "k32core"
+    except MissingPackages:
+        return build("native", "zig") / "k32core"
 
 
 def run(

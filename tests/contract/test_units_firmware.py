@@ -3,12 +3,11 @@
 import subprocess
 
 import pytest
-
-from tests.contract.firmware import core
+from kube32_build.build import build
 
 
 def test_the_firmwares_unit_tests_hold() -> None:
-    program = core().parent / "k32tests"
+    program = build("native", target="k32tests") / "k32tests"
     done = subprocess.run([program], capture_output=True, text=True, check=False, timeout=300)
     if done.returncode != 0:
         pytest.fail(done.stdout[-8000:] + done.stderr[-2000:], pytrace=False)

@@ -10,8 +10,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from kube32_build.build import BuildError, alone, install
+from kube32_build.build import BuildError, alone
 from kube32_build.guest import guest
+from kube32_build.system_packages import MissingPackages
 
 from kairon.runtime.qemu import command
 from tests.conftest import own_port
@@ -24,11 +25,11 @@ NODES = (("node-s", "127.0.0.11"), ("node-t", "127.0.0.12"))
 
 @pytest.fixture(scope="session")
 def kernel() -> Path:
-    """The guest's kernel, with QEMU installed. Without them tests are skipped, unless KAIRON_QEMU=require."""
+    """The guest's kernel. Without it or QEMU tests are skipped, unless KAIRON_QEMU=require."""
     try:
         for program, package in {"qemu-system-x86_64": "qemu-system-x86", "qemu-img": "qemu-utils"}.items():
             if shutil.which(program) is None:
-                install([package])
+                raise MissingPackages([package])
         return guest()
     except BuildError as error:
         if os.environ.get("KAIRON_QEMU") == "require":

@@ -8,7 +8,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from kube32_build.build import ROOT, BuildError, install
+from kube32_build.build import ROOT
 
 CONVERTED = ROOT / "build" / "wasm-spec"
 
@@ -28,12 +28,7 @@ def names() -> list[str]:
 
 @cache
 def converter() -> str | None:
-    """The program wast2json, installed where that is possible."""
-    if shutil.which("wast2json") is None:
-        try:
-            install(["wabt"])
-        except BuildError:
-            return None
+    """The program wast2json, if it is installed."""
     return shutil.which("wast2json")
 
 

@@ -13,8 +13,7 @@ from pathlib import Path
 from typing import Any
 
 import aiohttp
-import pytest
-from kube32_build.build import BuildError, install
+from kube32_build.system_packages import MissingPackages
 
 from tests.patience import PATIENCE_S
 
@@ -135,10 +134,7 @@ class Page:
 async def browser(folder: Path) -> AsyncIterator[Page]:
     """A browser with a new profile in `folder`; skips the test where there is none."""
     if shutil.which(PROGRAM) is None:
-        try:
-            install([PACKAGE])
-        except BuildError as error:
-            pytest.skip(f"no browser: {error}")
+        raise MissingPackages([PACKAGE])
     # In a session of its own, so that its helpers end with it.
     process = await asyncio.create_subprocess_exec(
         *(PROGRAM, *FLAGS, f"--user-data-dir={folder}", "about:blank"),

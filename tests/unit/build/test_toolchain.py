@@ -99,7 +99,7 @@ def test_without_apt_the_packages_to_install_are_named(cache: Path, monkeypatch:
 def test_packages_of_another_release_are_named(cache: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """They install, and do not have the files that this release's have."""
     described(monkeypatch, packages={"/usr/src/core-9.9.tar.xz": "core-source"})
-    monkeypatch.setattr(toolchain, "install", lambda packages: None)
+    monkeypatch.setattr(toolchain, "not_installed", lambda packages: [])
     with pytest.raises(
         BuildError, match=r"core-source has no /usr/src/core-9\.9\.tar\.xz: .* Debian bookworm"
     ):
