@@ -1,10 +1,12 @@
 """The verbs checkpoint and move: each creates a Checkpoint and follows it until it is finished."""
 
 from collections.abc import Callable
+from contextlib import aclosing
 
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.sinks import opened
+from kube32.client.polling import states_of
 from kube32.contract import NAMES, resource_of
 from kube32.formats.objects import Obj
 
@@ -38,21 +40,15 @@ async def run_checkpoint(cluster: Cluster, obj: Obj, on_phase: Phase) -> Obj:
 async def follow(cluster: Cluster, name: str, on_phase: Phase) -> Obj:
     """Returns a Checkpoint once it is finished. `on_phase` is called once for each phase."""
     seen = ""
-    while True:
-        events = cluster.client.watch(
-            "Checkpoint", cluster.namespace, field_selector=f"metadata.name={name}", resource_version="0"
-        )
-        async for kind, current in events:
-            if kind == "DELETED":
-                raise CliError(f"checkpoint {name} was deleted before it finished", 1)
-            if kind not in ("ADDED", "MODIFIED"):
-                continue
+    async with aclosing(states_of(cluster.client, "Checkpoint", name, cluster.namespace)) as states:
+        async for current in states:
             phase = current.get("status", {}).get("phase", "Pending")
             if phase != seen:
                 seen = phase
                 on_phase(current)
             if phase in FINAL_PHASES:
                 return current
+    raise CliError(f"checkpoint {name} was deleted before it finished", 1)
 
 
 async def download(cluster: Cluster, name: str, target: str) -> int:

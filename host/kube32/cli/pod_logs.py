@@ -7,9 +7,9 @@ from typing import Self
 
 from kube32.cli.cluster import Cluster
 from kube32.client.api import ApiError
+from kube32.client.polling import followed_log
 from kube32.client.tasks import Tasks
 from kube32.client.transport import TransportError
-from kube32.contract import resource_of
 from kube32.formats.objects import Obj, controller_of, is_deleting, name_of, status_of
 
 _LOOK_S = 0.5
@@ -73,18 +73,15 @@ class PodLogs:
 
     async def _print_runs(self, pod: Obj, container: str, runs: list[str], from_now: bool) -> None:
         for run in runs:
-            query = {"follow": "true", "container": container, "containerID": run}
+            query = {"container": container, "containerID": run}
             await self._print(pod, query | ({"tailLines": "0"} if from_now else {}))
 
     async def _print(self, pod: Obj, query: dict[str, str]) -> None:
         """Prints the log of a run until the run ends."""
-        path = resource_of("Pod").object_path(self._namespace, name_of(pod), "log")
         rest = b""
         try:
-            response = await self._cluster.client.raw("GET", path, query=query, timeout_s=None)
-            async with response:
-                await self._cluster.client.check(response)
-                async for chunk in response.chunks():
+            async with followed_log(self._cluster.client, name_of(pod), self._namespace, query) as chunks:
+                async for chunk in chunks:
                     *lines, rest = (rest + chunk).split(b"\n")
                     for line in lines:
                         self._say(pod, line)

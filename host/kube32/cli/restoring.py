@@ -1,7 +1,7 @@
 """The verb restore: makes a pod that goes on from a saved state. What can be known to fail is refused before that."""
 
 import asyncio
-from contextlib import suppress
+from contextlib import aclosing, suppress
 from http import HTTPStatus
 from pathlib import Path
 
@@ -12,6 +12,7 @@ from kube32.cli.modules import check_name
 from kube32.cli.rollout import troubles_of
 from kube32.cli.saved_states import SavedState, load
 from kube32.client.api import ApiError
+from kube32.client.polling import states_of
 from kube32.contract import K32S, NAMES, resource_of, text
 from kube32.formats.images import module_of
 from kube32.formats.objects import Obj, containers, status_of
@@ -176,23 +177,21 @@ async def _runs(cluster: Cluster, pod: Obj, shown: str) -> Obj:
 async def _watched(cluster: Cluster, seen: list[Obj], shown: str) -> Obj:
     """Adds each state of the pod to `seen`, and returns the one in which it runs."""
     meta = seen[0]["metadata"]
-    while True:
-        events = cluster.client.watch(
-            "Pod", cluster.namespace, field_selector=f"metadata.name={meta['name']}", resource_version="0"
-        )
-        async for kind, pod in events:
-            if kind not in ("ADDED", "MODIFIED", "DELETED"):
-                continue
-            if kind == "DELETED" or pod["metadata"]["uid"] != meta["uid"]:
+    async with aclosing(states_of(cluster.client, "Pod", meta["name"], cluster.namespace)) as states:
+        async for pod in states:
+            if pod["metadata"]["uid"] != meta["uid"]:
                 # The control plane replaces a pod that cannot be restored by one that starts afresh.
-                cause = _restore_error(seen[-1])
-                told = f"{cause}. It started afresh" if cause else "it was deleted"
-                raise CliError(f"pod/{meta['name']} did not go on from {shown}: {told}", 1)
+                told = f"{_restore_error(seen[-1]) or 'the restore failed'}. It started afresh"
+                break
             seen[:] = [pod]
             statuses = status_of(pod).get("containerStatuses") or []
             running = [s for s in statuses if (s.get("state") or {}).get("running")]
             if status_of(pod).get("phase") == "Running" and len(running) == len(containers(pod)):
                 return pod
+        else:
+            cause = _restore_error(seen[-1])
+            told = f"{cause}. It started afresh" if cause else "it was deleted"
+    raise CliError(f"pod/{meta['name']} did not go on from {shown}: {told}", 1)
 
 
 def _restore_error(pod: Obj) -> str:

@@ -27,6 +27,8 @@ class Informer:
     A handler is called with type (ADDED, MODIFIED or DELETED), object and former object. Objects are shared: do not
     change them. If the server has forgotten what came after the last event, everything is listed again, and handlers
     hear of the differences as if they had been watched. `on_list` is called after each list.
+
+    With `poll_s`, it lists at that interval while the server has no watch stream left (429).
     """
 
     def __init__(
@@ -39,7 +41,9 @@ class Informer:
         field_selector: str = "",
         metadata_only: bool = False,
         transform: Callable[[Obj], Obj] | None = None,
+        poll_s: float | None = None,
     ) -> None:
+        self._poll_s = poll_s
         self.kind = kind if isinstance(kind, str) else kind.kind
         self._resource = kind
         self._metadata_only = metadata_only
@@ -95,6 +99,10 @@ class Informer:
                     continue
             except ApiError as error:
                 if self._lists_at_once(error):
+                    continue
+                if self._poll_s and self._version and error.code == HTTPStatus.TOO_MANY_REQUESTS:
+                    self._version = ""
+                    await asyncio.sleep(self._poll_s)
                     continue
                 least_s = error.retry_after_s
                 _LOG.info("watch of %s: %s", self.kind, error)

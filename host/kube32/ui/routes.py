@@ -4,13 +4,12 @@ from collections.abc import AsyncIterable, Awaitable, Callable
 from contextlib import aclosing, suppress
 from http import HTTPStatus
 from pathlib import Path
-from urllib.parse import quote
 
 import orjson
 from aiohttp import web
 
 from kube32.client.api import ApiClient, ApiError
-from kube32.contract import resource_of
+from kube32.client.polling import followed_log
 from kube32.ui.actions import Actions
 from kube32.ui.feed import Feed
 
@@ -30,14 +29,10 @@ def routes(client: ApiClient, feed: Feed, actions: Actions) -> list[web.RouteDef
             return await _stream(request, "application/x-ndjson", lines)
 
     async def log(request: web.Request) -> web.StreamResponse:
-        path = resource_of("Pod").object_path(
-            quote(request.match_info["namespace"], safe=""), quote(request.match_info["name"], safe=""), "log"
-        )
-        query = {"follow": "true", "tailLines": _LOG_LINES, "container": request.query.get("container", "")}
-        source = await client.raw("GET", path, query={k: v for k, v in query.items() if v}, timeout_s=None)
-        async with source:
-            await client.check(source)
-            return await _stream(request, "text/plain", source.chunks())
+        name, namespace = request.match_info["name"], request.match_info["namespace"]
+        query = {"tailLines": _LOG_LINES, "container": request.query.get("container", "")}
+        async with followed_log(client, name, namespace, {k: v for k, v in query.items() if v}) as chunks:
+            return await _stream(request, "text/plain", chunks)
 
     async def move(request: web.Request) -> object:
         wanted = await _body(request)

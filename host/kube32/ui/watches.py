@@ -6,6 +6,7 @@ from contextlib import suppress
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.informer import Informer
+from kube32.client.polling import POLL_S
 from kube32.client.tasks import Tasks
 from kube32.formats.objects import Key, Obj, key_of
 from kube32.ui import facts
@@ -42,7 +43,7 @@ class Watches:
             if kind == "Checkpoint" and (item is None or item["over"]):
                 self._ended(key_of(obj), item)
 
-        informer = Informer(self._client, kind, namespace=space)
+        informer = Informer(self._client, kind, namespace=space, poll_s=POLL_S)
         informer.subscribe(told)
         return informer
 
