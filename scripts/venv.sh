@@ -26,4 +26,5 @@ fi
 
 echo "installing what Kube32 needs into .venv, once for this checkout: that takes some minutes" >&2
 extras=$(echo "$*" | tr ' ' ',')
-.venv/bin/python -m pip install --quiet --disable-pip-version-check -e ".${extras:+[$extras]}"
+.venv/bin/python -m pip install --quiet --disable-pip-version-check -c "${CONSTRAINTS:-constraints.txt}" \
+    -e ".${extras:+[$extras]}"
