@@ -2,22 +2,26 @@
 VENV := .venv
 BIN := $(VENV)/bin
 PYTEST := $(BIN)/python -m pytest
-# Test files run side by side (tests/lanes.py).
+# Test files run side by side (tests/plugins/tiers.py).
 SIDE_BY_SIDE := -n auto --dist loadfile --no-loadscope-reorder
 # Tests start hundreds of processes: with this set, as in many containers, each would compile all sources anew.
 unexport PYTHONDONTWRITEBYTECODE
 C_SOURCES := $(shell find examples firmware -name '*.[ch]' -o -name '*.[ch]pp' 2>/dev/null | sort)
 
-.PHONY: venv demo check test chaos moves load model powercut kill fuzz bench firmware lint format examples clean
+.PHONY: deps venv demo check test test-slow test-all chaos moves load model powercut kill fuzz bench firmware lint format examples clean
 
-# What the README's session and boards need, for users. Whatever else a target needs it installs itself.
+# The only target that installs system packages: compilers, emulators and a browser for test-all.
+deps:
+	@scripts/deps.sh
+
+# The commands and kubectl, for users.
 venv: $(VENV)/.demo
 
-$(VENV)/.demo: pyproject.toml scripts/venv.sh
+$(VENV)/.demo: pyproject.toml constraints.txt scripts/venv.sh
 	@scripts/venv.sh demo boards
 	@touch $@
 
-$(VENV)/.test: pyproject.toml scripts/venv.sh
+$(VENV)/.test: pyproject.toml constraints.txt scripts/venv.sh
 	@scripts/venv.sh demo boards kairon test
 	@touch $@ $(VENV)/.demo
 
@@ -28,12 +32,12 @@ $(VENV)/.bench: $(VENV)/.test scripts/wasm3.sh
 demo: $(VENV)/.demo
 	@$(BIN)/python examples/demo.py $(if $(STATE),--state "$(STATE)") $(if $(KEEP),--keep)
 
-# Virtual machines: a Linux guest moves between two nodes while it is asked. Installs QEMU where it is missing.
+# Virtual machines: a Linux guest moves between two nodes while it is asked. Needs QEMU (make deps).
 .PHONY: kairon-demo
 kairon-demo: $(VENV)/.vms
 	@$(BIN)/python examples/vm_demo.py
 
-$(VENV)/.vms: pyproject.toml scripts/venv.sh
+$(VENV)/.vms: pyproject.toml constraints.txt scripts/venv.sh
 	@scripts/venv.sh demo boards kairon
 	@touch $@
 
@@ -52,9 +56,19 @@ kairon-deaths: $(VENV)/.test
 check: lint
 	KUBE32_QUICK=1 $(PYTEST) $(SIDE_BY_SIDE) -m "not long" tests/unit $(ARGS)
 
-# Everything, or what ARGS names: make test ARGS="tests/e2e -k moves"
+# The fast tier, which needs only make and Python. ARGS reaches any test: make test ARGS="tests/e2e -k moves"
 test: $(VENV)/.test
-	$(PYTEST) $(SIDE_BY_SIDE) $(ARGS)
+	$(PYTEST) $(SIDE_BY_SIDE) --tier=fast $(ARGS)
+
+# The tests that `make test` leaves out.
+test-slow: $(VENV)/.test
+	$(PYTEST) $(SIDE_BY_SIDE) --tier=slow --cpu-time $(ARGS)
+
+test-all: $(VENV)/.test
+	$(PYTEST) $(SIDE_BY_SIDE) --cpu-time $(ARGS)
+
+# Long campaigns have no per-test timeout.
+chaos moves load powercut workday tiny kill fuzz differential kairon-chaos: export PYTEST_TIMEOUT = 0
 
 # More of what the tests do for some seconds only. BOARD=1: one of the nodes has the firmware of the boards.
 chaos: $(VENV)/.test
@@ -98,10 +112,12 @@ tiny: $(VENV)/.test
 # With the sanitizers: the unit tests of core and node for memory, undefined behaviour and threads, then clusters whose
 # boards are built like that.
 SANITIZED := board board_services mixed
-.PHONY: sanitize
-sanitize: $(VENV)/.test
+.PHONY: sanitize sanitize-units
+sanitize-units: $(VENV)/.test
 	$(BIN)/kube32-build build --variant fuzz --target k32tests
 	build/native-fuzz/k32tests
+
+sanitize: sanitize-units
 	$(BIN)/kube32-build build --variant fuzz --target k32node
 	KUBE32_NODE_PROGRAM=build/native-fuzz/k32node $(PYTEST) $(or $(ARGS),$(SANITIZED:%=tests/e2e/boards/test_%.py))
 	$(BIN)/kube32-build build --variant threads --target k32tests

@@ -2,6 +2,7 @@
 
 import base64
 import http.client
+import itertools
 import json
 import os
 import signal
@@ -15,7 +16,6 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
-from random import SystemRandom
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -25,13 +25,13 @@ import yaml
 from hypothesis import HealthCheck, settings
 from kube32_build.build import build
 
-from tests import warm
+from tests import leases, warm
 from tests.lane import examples
 from tests.patience import PATIENCE, PATIENCE_S
 
 ROOT = Path(__file__).resolve().parents[1]
 BIN = Path(sys.executable).parent
-pytest_plugins = ["tests.lanes"]
+pytest_plugins = ["tests.plugins.cpu_time", "tests.plugins.skips", "tests.plugins.tiers"]
 # Such as build/native/k32node: then clusters have nodes of both kinds.
 OTHER_PROGRAM = os.environ.get("KUBE32_NODE_PROGRAM", "")
 
@@ -45,9 +45,22 @@ settings.register_profile("search", settings.get_profile("steady"), derandomize=
 settings.load_profile("steady")
 
 
+def _worker_ports() -> Iterator[int]:
+    """This worker's share of the ports below the NodePort and ephemeral ranges, in rotation."""
+    worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
+    count = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
+    size = 20_000 // count
+    first = 10_000 + worker % count * size
+    # The offset keeps simultaneous runs on one machine apart.
+    return itertools.islice(itertools.cycle(range(first, first + size)), os.getpid() * 211 % size, None)
+
+
+_PORTS = _worker_ports()
+
+
 def own_port() -> int:
     """A free port that no outgoing connection is given meanwhile: who starts again finds it free again."""
-    for port in SystemRandom().sample(range(10_000, 30_000), 100):
+    for port in itertools.islice(_PORTS, 100):
         with socket.socket() as probe, suppress(OSError):
             probe.bind(("127.0.0.1", port))
             return port
@@ -82,6 +95,7 @@ class SimCluster:
     folder: Path
     processes: dict[str, Process] = field(default_factory=dict)
     workers: dict[str, int] = field(default_factory=dict)
+    long_leases: bool = field(default_factory=leases.long_by_default)
 
     def start(
         self,
@@ -110,7 +124,8 @@ class SimCluster:
         ]
         if not keeps and "--enable-flash" not in arguments:
             command.append("--ephemeral")
-        process = Process(name, folder, warm.start([*command, *arguments], folder / "log.txt"))
+        started = warm.start([*command, *arguments], folder / "log.txt", long_leases=self.long_leases)
+        process = Process(name, folder, started)
         self.processes[name] = process
         deadline = time.monotonic() + timeout_s
         while wait and not ready.exists():
@@ -263,7 +278,7 @@ def small_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[SimClust
 
 
 def _cluster(folder: Path, *arguments: str) -> Iterator[SimCluster]:
-    found = SimCluster(folder)
+    found = SimCluster(folder, long_leases=True)
     try:
         found.control_plane("control", *arguments)
         storage = found.folder / "storage"

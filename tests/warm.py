@@ -16,6 +16,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from threading import Lock, Thread
 
+from tests import leases
 from tests.patience import PATIENCE_S
 
 _PRELOADED = {"kube32-sim": "kube32.sim.main", "kube32-cli": "kube32.cli.main"}
@@ -44,10 +45,13 @@ _SERVER.set_forkserver_preload(
 )
 
 
-def start(command: Sequence[str], log: Path) -> "subprocess.Popen[bytes] | Process":
+def start(
+    command: Sequence[str], log: Path, long_leases: bool = False
+) -> "subprocess.Popen[bytes] | Process":
     """Starts a command that writes to the end of `log`."""
     if _is_warm(command, os.environ):
-        return Process(command, os.environ, Path.cwd(), (Path(os.devnull), log, log))
+        environment = {**os.environ, leases.VARIABLE: "1" if long_leases else ""}
+        return Process(command, environment, Path.cwd(), (Path(os.devnull), log, log))
     with log.open("ab") as file:
         return subprocess.Popen(command, stdout=file, stderr=file, start_new_session=True)
 
@@ -139,6 +143,8 @@ def _main(command: list[str], environment: dict[str, str], folder: Path, files: 
     sys.stdin = open(0, closefd=False)  # noqa: SIM115
     os.chdir(folder)
     sys.argv = command
+    if environment.get(leases.VARIABLE):
+        leases.lengthen()
     Thread(target=_end_with_the_tests, daemon=True).start()
     import_module(MAINS[Path(command[0]).name]).main()
 

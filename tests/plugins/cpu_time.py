@@ -1,10 +1,6 @@
-"""How the tests run side by side, and whether each part keeps to its share of processor time
-(docs/internals/testing.md).
-"""
+"""Reports the CPU time of each part of the suite, and the tests that computed or waited longest."""
 
 import os
-import re
-import zlib
 from collections import Counter
 from collections.abc import Generator, Iterator
 from contextlib import suppress
@@ -13,42 +9,18 @@ from pathlib import Path
 import pytest
 from _pytest.terminal import TerminalReporter
 
-PAGE = Path(__file__).resolve().parents[1] / "docs" / "internals" / "testing.md"
-SHARE = re.compile(r"^\| `(tests/\w+)` \| (\d+) s \|", re.M)
 # The tests that cost most are named at the end: so many, and none below so many seconds.
 NAMED = 15
 NAMED_FROM_S = 5
 
 
-@pytest.hookimpl(optionalhook=True)
-def pytest_xdist_auto_num_workers() -> int:
-    """One more than there are cores: many tests wait."""
-    return (os.cpu_count() or 1) + 1
-
-
-@pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Whatever runs the real kubectl, which takes a third of a second for each command, is long.
-
-    Clusters that wait run beside firmware that computes: their files are mixed. At first there are clusters alone:
-    meanwhile a new machine sets up the firmware's compilers. Unit tests, which are short, fill up the end.
-    """
-
-    def place(item: pytest.Item) -> float:
-        file = item.nodeid.partition("::")[0]
-        chance = zlib.crc32(file.encode()) / (1 << 32)
-        if file.startswith("tests/unit/"):
-            return 1 + chance
-        return chance if file.startswith("tests/e2e/") else (1 + 2 * chance) / 3
-
-    items.sort(key=place)
-    for item in items:
-        if "kubectl" in getattr(item, "fixturenames", ()):
-            item.add_marker(pytest.mark.long)
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--cpu-time", action="store_true", help="Report where the CPU time went.")
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    config.pluginmanager.register(Meter())
+    if config.getoption("cpu_time"):
+        config.pluginmanager.register(Meter())
 
 
 class Meter:
@@ -89,9 +61,8 @@ def _children(pid: str) -> Iterator[str]:
 
 
 def pytest_terminal_summary(terminalreporter: TerminalReporter) -> None:
-    """Says what each part took, and names the tests that computed and that waited longest. A part that took more than
-    its share is a note, no failure.
-    """
+    if not terminalreporter.config.getoption("cpu_time"):
+        return
     computed: Counter[str] = Counter()
     waited: Counter[str] = Counter()
     parts: Counter[str] = Counter()
@@ -106,7 +77,5 @@ def pytest_terminal_summary(terminalreporter: TerminalReporter) -> None:
         for test, seconds in tests.most_common(NAMED):
             if seconds >= NAMED_FROM_S:
                 terminalreporter.line(f"{what} {seconds:5.1f} s  {test}")
-    for part, share in SHARE.findall(PAGE.read_text(encoding="utf-8")):
-        if part in parts:
-            over = ": too much (docs/internals/testing.md)" if parts[part] > int(share) else ""
-            terminalreporter.line(f"{part} took {parts[part]:.0f} of {share} s of processor time{over}")
+    for part, seconds in parts.most_common():
+        terminalreporter.line(f"{part} took {seconds:.0f} s of CPU time")

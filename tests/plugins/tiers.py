@@ -1,0 +1,76 @@
+"""Test tiers and their order. `--tier fast` and `--tier slow` together run every test exactly once."""
+
+import os
+import zlib
+
+import pytest
+
+# The fast tier: the unit tests that are not `long`, and these. None needs root or a system package.
+MAIN_JOB = (
+    "tests/contract/differential/test_fusions.py",
+    "tests/contract/test_interpreter.py::test_a_random_pod_moves_to_the_interpreter_and_back",
+    "tests/contract/test_k32l_firmware.py",
+    "tests/contract/test_k32s_firmware.py",
+    "tests/e2e/cli/test_readme.py",
+    "tests/e2e/durability/test_keeping.py",
+    "tests/e2e/migration/test_drain.py",
+    "tests/e2e/migration/test_moves.py::test_a_pod_keeps_its_state_over_many_moves",
+    "tests/unit/device/test_flash.py",
+)
+# Each worker runs whole clusters.
+MAX_WORKERS = 8
+
+
+def pytest_addoption(parser):
+    parser.addoption(
+        "--tier",
+        choices=("fast", "slow", "all"),
+        default="all",
+        help="The tests to run when no path, -k, -m or --lf selects any.",
+    )
+
+
+def tier(config):
+    explicit = any(config.getoption(name, None) for name in ("file_or_dir", "keyword", "markexpr", "lf"))
+    return "all" if explicit else config.getoption("tier")
+
+
+def is_unit(item):
+    return item.nodeid.startswith("tests/unit/")
+
+
+def is_fast(item):
+    slow = item.get_closest_marker("long") or hasattr(getattr(item, "obj", None), "hypothesis")
+    return item.nodeid.startswith(MAIN_JOB) or (is_unit(item) and not slow)
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_xdist_auto_num_workers():
+    """Two for each usable core, because many tests wait."""
+    cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
+    return min(2 * cores, MAX_WORKERS)
+
+
+def pytest_ignore_collect(collection_path, config):
+    """The fast tier does not import files that it takes nothing from."""
+    if tier(config) == "fast" and collection_path.match("test_*.py"):
+        name = collection_path.relative_to(config.rootpath).as_posix()
+        if not name.startswith("tests/unit/") and not any(entry.startswith(name) for entry in MAIN_JOB):
+            return True
+    return None
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(config, items):
+    for item in items:
+        if "kubectl" in getattr(item, "fixturenames", ()):
+            item.add_marker(pytest.mark.long)
+    chosen = tier(config)
+    if chosen != "all":
+        if stale := [entry for entry in MAIN_JOB if not any(item.nodeid.startswith(entry) for item in items)]:
+            raise pytest.UsageError(f"{__file__}: no test was collected for {', '.join(stale)}")
+        config.hook.pytest_deselected(items=[item for item in items if is_fast(item) != (chosen == "fast")])
+        items[:] = [item for item in items if is_fast(item) == (chosen == "fast")]
+    # Unit tests first; in the slow tier they come last, to keep all workers busy until the end.
+    # The checksum is a fixed shuffle that mixes files that wait with files that compute.
+    items.sort(key=lambda item: (is_unit(item) == (chosen == "slow"), zlib.crc32(item.path.name.encode())))
