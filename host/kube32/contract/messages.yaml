@@ -524,6 +524,7 @@ scheduling:
   pod_repelled:      "{count} node(s) didn't satisfy existing pods anti-affinity rules"
   capability:        "{count} node(s) didn't have capability {name}"
   storage:           "{count} node(s) had no node storage"
+  legacy_abi:        "{count} node(s) were boards, which cannot run a module built for the legacy pod ABI"
   volume_node:       "{count} node(s) had volume node affinity conflict"
   claim_missing:     "persistentvolumeclaim \"{claim}\" not found"
   claim_deleting:    "persistentvolumeclaim \"{claim}\" is being deleted"
@@ -536,6 +537,7 @@ scheduling:
 
 # The same reasons about one node, for a Checkpoint with the action Check.
 node_refusals:
+  legacy_abi:        "a board cannot run a module built for the legacy pod ABI"
   cannot_restore:    "{cause}"
   not_ready:         "not Ready"
   unschedulable:     "cordoned"
@@ -869,6 +871,7 @@ store:
 
 # Sent with an answer when an object was accepted that asks for more than it gets; kubectl prints them.
 warnings:
+  annotation_deprecated: "annotation {name} is deprecated: use {successor}, which takes precedence"
   no_effect:  "{path} has no effect: {why}"
   label:      "label {name} has no effect: pods are WebAssembly modules, which have no privileges"
   annotation: "annotation {name} has no effect: Kube32 does not know it"

@@ -915,6 +915,8 @@ class Scheduling:
         """{count} node(s) didn't have capability {name}"""
     def storage(self, *, count: object) -> str:
         """{count} node(s) had no node storage"""
+    def legacy_abi(self, *, count: object) -> str:
+        """{count} node(s) were boards, which cannot run a module built for the legacy pod ABI"""
     def volume_node(self, *, count: object) -> str:
         """{count} node(s) had volume node affinity conflict"""
     def claim_missing(self, *, claim: object) -> str:
@@ -935,6 +937,8 @@ class Scheduling:
         """Scheduling is blocked due to non-empty scheduling gates"""
 
 class NodeRefusals:
+    def legacy_abi(self) -> str:
+        """a board cannot run a module built for the legacy pod ABI"""
     def cannot_restore(self, *, cause: object) -> str:
         """{cause}"""
     def not_ready(self) -> str:
@@ -1481,6 +1485,8 @@ class Store:
         """the journal has more objects than there is memory for; the store takes no writes until it has started with more"""
 
 class Warnings:
+    def annotation_deprecated(self, *, name: object, successor: object) -> str:
+        """annotation {name} is deprecated: use {successor}, which takes precedence"""
     def no_effect(self, *, path: object, why: object) -> str:
         """{path} has no effect: {why}"""
     def label(self, *, name: object) -> str:
