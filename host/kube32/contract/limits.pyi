@@ -326,6 +326,8 @@ class Limits(Constants):
     """500: leave=running: Ready=False only when frozen for longer"""
     pod_held_events: Final[int]
     """8: events held for a frozen pod; later ones are dropped and counted"""
+    pod_drop_report_ms: Final[int]
+    """10000: between EventDropped warnings about one pod"""
     pod_event_queue: Final[int]
     """sim 64, board-psram 16, board 8: events waiting for a running pod"""
     pod_request_queue: Final[int]
@@ -592,6 +594,7 @@ class Limits(Constants):
         pod_call_timeout_ms: int = ...,
         pod_frozen_ready_ms: int = ...,
         pod_held_events: int = ...,
+        pod_drop_report_ms: int = ...,
         pod_event_queue: int = ...,
         pod_request_queue: int = ...,
         pod_request_bytes_held: int = ...,

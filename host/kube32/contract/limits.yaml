@@ -176,6 +176,7 @@ limits:
   pod_call_timeout_ms:        {value: 60000, note: "default time limit per call (kube32.io/execution-budget)"}
   pod_frozen_ready_ms:        {value: 500, note: "leave=running: Ready=False only when frozen for longer"}
   pod_held_events:            {value: 8, note: "events held for a frozen pod; later ones are dropped and counted"}
+  pod_drop_report_ms:         {value: 10000, note: "between EventDropped warnings about one pod"}
   pod_event_queue:            {value: {sim: 64, board-psram: 16, board: 8}, note: "events waiting for a running pod"}
   pod_request_queue:          {value: {sim: 64, board-psram: 8, board: 4}, note: "queued requests per pod (503 if exceeded)"}
   pod_request_bytes_held:     {value: {sim: 8388608, board-psram: 65536, board: 16384}, note: "bodies of one pod's requests and answers under way; more requests get 503"}

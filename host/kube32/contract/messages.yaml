@@ -149,6 +149,7 @@ events:
   ConfigLeftBehind: {type: Warning, message: "The snapshot omits {found} bytes of ConfigMap and Secret data (limit {limit}); a restore reads them from the cluster again"}
   EvictionBlocked:  {type: Warning, message: "Not evicted, because its state would be lost: {cause}. Fix that and drain again, or delete the pod"}
   StateLost:        {type: Warning, message: "Container {container} starts afresh: {cause}"}
+  EventDropped:     {type: Warning, message: "Dropped an event of topic \"{topic}\" on node {node}: {cause}"}
   EvictedAfresh:    {type: Warning, reason: StateLost, message: "Evicted and deleted with what it had in memory, since it could not move: {cause}"}
   Scheduled:        {message: "Successfully assigned {namespace}/{pod} to {node}"}
   FailedScheduling: {type: Warning, message: "{cause}"}
@@ -265,6 +266,9 @@ statuses:
   disk_full:         "the disk is full: pod {pod} cannot be saved. Make room within {seconds} s, or its state is lost"
   not_saved:         "node {node} ended without saving its state"
   not_kept:          "its state could not be saved when node {node} stopped: {cause}"
+  event_queue_full:  "the container's queue is full ({limit} events, {held} while it is frozen)"
+  event_no_memory:   "the node is out of memory"
+  resumed_offline:   "the control plane is unreachable: node {node} resumes the saved pods that cannot be running elsewhere"
   log_dropped:       "{count} log lines dropped: more than {limit} a second"
   configmap_missing: "configmap \"{name}\" not found"
   secret_missing:    "secret \"{name}\" not found"

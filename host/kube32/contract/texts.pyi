@@ -18,6 +18,7 @@ EventName: TypeAlias = Literal[
     "ConfigLeftBehind",
     "EvictionBlocked",
     "StateLost",
+    "EventDropped",
     "EvictedAfresh",
     "Scheduled",
     "FailedScheduling",
@@ -421,6 +422,12 @@ class Statuses:
         """node {node} ended without saving its state"""
     def not_kept(self, *, node: object, cause: object) -> str:
         """its state could not be saved when node {node} stopped: {cause}"""
+    def event_queue_full(self, *, limit: object, held: object) -> str:
+        """the container's queue is full ({limit} events, {held} while it is frozen)"""
+    def event_no_memory(self) -> str:
+        """the node is out of memory"""
+    def resumed_offline(self, *, node: object) -> str:
+        """the control plane is unreachable: node {node} resumes the saved pods that cannot be running elsewhere"""
     def log_dropped(self, *, count: object, limit: object) -> str:
         """{count} log lines dropped: more than {limit} a second"""
     def configmap_missing(self, *, name: object) -> str:
