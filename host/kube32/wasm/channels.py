@@ -56,6 +56,10 @@ class ChannelHub:
         self._waiting_bytes -= len(queue[0])
         return queue.popleft()
 
+    def members(self, namespace: str, name: str) -> "list[ChannelTable]":
+        """The pods that have an existing channel open. Called with the lock held."""
+        return self._queues[namespace, name][1]
+
     def enter(self, name: str, pod: "ChannelTable") -> None:
         """A pod opened a channel. Called with the lock held."""
         self._queues.setdefault((pod.namespace, name), (deque(), []))[1].append(pod)
@@ -74,6 +78,7 @@ class ChannelTable:
 
     def __init__(self, hub: ChannelHub, namespace: str) -> None:
         self.namespace = namespace
+        self.max_open = _MOST["channels"]
         self._hub = hub
         self._open: dict[int, str] = {}
 
@@ -83,7 +88,7 @@ class ChannelTable:
         if not name or len(name.encode()) > limits.pod_channel_name_bytes:
             return _INVAL
         with self._hub.lock:
-            if len(self._open) >= min(limits.pod_channels, _MOST["channels"]):
+            if len(self._open) >= min(limits.pod_channels, self.max_open):
                 return _NOMEM
             handle = next(h for h in range(1, len(self._open) + 2) if h not in self._open)
             self._add(handle, name)

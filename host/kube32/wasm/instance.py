@@ -17,7 +17,7 @@ from kube32.contract import ABI, CONSTANTS, K32S, Limits, text
 from kube32.formats.call_rules import CallRules
 from kube32.formats.k32s import Expectation, HeldEvent, Reader, Snapshot
 from kube32.formats.luggage import SECTIONS
-from kube32.wasm.abi import Interrupted, NotOffered, PodAbi, callback
+from kube32.wasm.abi import Interrupted, LegacyAbi, NotOffered, PodAbi, callback
 from kube32.wasm.abi.wasi import WasiFunctions
 from kube32.wasm.engine import LoadedModule
 from kube32.wasm.heap import NoMemory
@@ -269,7 +269,7 @@ class Instance:
         self._share.close()
 
     def _make_abi(self, memory: PodMemory) -> PodAbi:
-        return PodAbi(
+        return (LegacyAbi if self.module.info.legacy else PodAbi)(
             self.module.info,
             self.services,
             memory,

@@ -4,6 +4,7 @@ import hashlib
 
 from kube32.contract import Limits, text
 from kube32.formats.wasm_module.cursor import EXCEPTIONS, Cursor
+from kube32.formats.wasm_module.legacy_abi import is_legacy
 from kube32.formats.wasm_module.pod_abi import check_pod_abi
 from kube32.formats.wasm_module.records import ModuleInfo, ModuleRefused, Section
 from kube32.formats.wasm_module.sections import READERS, Draft
@@ -37,7 +38,9 @@ def parse_module(data: bytes, limits: Limits) -> ModuleInfo:
     _check_counts(len(data), draft)
     if not draft.memories:
         raise ModuleRefused(_WHY.memory_none())
-    check_pod_abi(draft)
+    legacy = is_legacy(draft)
+    if not legacy:
+        check_pod_abi(draft)
     least, most = draft.memories[0]
     return ModuleInfo(
         digest=digest(data),
@@ -55,6 +58,7 @@ def parse_module(data: bytes, limits: Limits) -> ModuleInfo:
         start=draft.start,
         escaping_functions=tuple(sorted(draft.escaping.union(range(len(draft.imports))))),
         sections=sections,
+        legacy=legacy,
     )
 
 

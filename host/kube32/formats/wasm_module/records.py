@@ -133,6 +133,8 @@ class ModuleInfo:
     start: int | None
     escaping_functions: tuple[int, ...]
     sections: tuple[Section, ...]
+    # Whether it uses the first release's pod ABI (legacy_abi.py).
+    legacy: bool = False
 
     @property
     def kind(self) -> str:
