@@ -2,6 +2,7 @@
 
 import asyncio
 import ctypes
+import errno
 import fcntl
 import io
 import os
@@ -217,9 +218,10 @@ def run_process(main: Callable[[], Coroutine[Any, Any, None]]) -> None:
         print(f"kube32-sim: {error}", file=sys.stderr)
         raise SystemExit(2) from None
     except OSError as error:
-        if error.filename is None:
+        if error.filename is None and error.errno != errno.ENOMEM:
             raise
-        print(f"kube32-sim: {error.filename}: {error.strerror}", file=sys.stderr)
+        where = "" if error.filename is None else f"{error.filename}: "
+        print(f"kube32-sim: {where}{error.strerror}", file=sys.stderr)
         raise SystemExit(2) from None
     except KeyboardInterrupt:  # before the signals have their handlers
         raise SystemExit(130) from None

@@ -4,6 +4,7 @@ Whoever runs a pod speaks of calls: `begin`, then `handle`, `event` and `tick` a
 `run` if it has an entry point. Which exports these are is known to the folder `abi` alone.
 """
 
+import errno
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -41,6 +42,10 @@ to get it back for each host function is most of a short call's time."""
 
 _HOLDING_BUDGET_MS = 100
 """A call with a nearer deadline does not keep the lock: the alarm would come too late for it."""
+
+_NO_ADDRESS_SPACE = (
+    "cannot reserve the 4 GiB of virtual address space that each pod needs; run ulimit -v unlimited"
+)
 
 _LET_GO_S = 0.001
 _NS_PER_MS = 1_000_000
@@ -114,6 +119,8 @@ class Instance:
         try:
             self._native.instantiate(module.compiled(self._plan.sub_page), imports)
         except NativeTrap as trap:
+            if "mmap failed to reserve" in trap.message:
+                raise OSError(errno.ENOMEM, _NO_ADDRESS_SPACE) from None
             raise self._trap(START, trap, None) from None
         self._memory = self._native.memory(self._native.export(module.hidden.name("m", 0)))
         if self._plan.sub_page:
