@@ -12,6 +12,7 @@ from pathlib import Path, PurePosixPath
 
 from kube32 import __version__, caches
 from kube32.contract import paths
+from kube32.formats.disk import write_atomic
 from kube32_build import firmware, partitions
 from kube32_build.boards import Board
 from kube32_build.build import BuildError
@@ -196,9 +197,8 @@ def _record(folder: Path) -> dict[str, str]:
 def _put_record(folder: Path, board: Board, rendered: dict[str, str]) -> None:
     """Whole or not at all: without it the folder is nobody's."""
     content = {"board": board.id, "version": __version__, "files": dict(sorted(rendered.items()))}
-    part = folder / f"{RECORD}.part"
-    _put(part, (json.dumps(content, indent=1) + "\n").encode())
-    part.replace(folder / RECORD)
+    folder.mkdir(parents=True, exist_ok=True)
+    write_atomic(folder / RECORD, (json.dumps(content, indent=1) + "\n").encode(), mode=0o644)
 
 
 def _keep_changed(folder: Path, before: dict[str, str], wanted: dict[str, bytes]) -> list[str]:
