@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from random import SystemRandom
 
-from kube32.sim import boards
+from kube32.sim import boards, plaintext
 from kube32.sim.addresses import is_free
 from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.options import LARGEST_PORT, StartError, parse_listen, prepare_data_dir
@@ -71,6 +71,7 @@ def _spawn(cluster: ClusterFolder, record: Record, log: int, environment: Mappin
     command += ["--data-dir", str(cluster.path), "--ready-file", str(cluster.ready_file)]
     command += ["--worker", "--join", record.join] if record.join else ["--listen", record.listen]
     command += ["--network"] if record.network else []
+    command += ["--plain", plaintext.address(record)] if record.plain else []
     command += _ingress(record)
     return spawn([*command, *record.options], cluster.path, log, environment)
 

@@ -43,6 +43,7 @@ class Record:
     kubeconfig: str = ""
     # Where a user-defined board is described, so that it restarts without KUBE32_BOARDS.
     boards_folder: str = ""
+    plain: str = ""  # see sim/plaintext.py
 
 
 class ClusterFolder:

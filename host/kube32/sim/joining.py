@@ -6,11 +6,9 @@ secret joins and can do nothing else.
 """
 
 import errno
-import hashlib
 import math
 import re
 import socket
-import ssl
 import time
 from dataclasses import dataclass
 from urllib.parse import urlsplit
@@ -18,7 +16,7 @@ from urllib.parse import urlsplit
 from kube32.client.transport import TransportError
 from kube32.formats.duration import parse_ms
 from kube32.formats.hosts import https_url, is_loopback
-from kube32.formats.join_secrets import NO_END, join_secret
+from kube32.formats.join_secrets import NO_END, ca_fingerprint, join_secret
 from kube32.sim.addresses import ANYWHERE, own_addresses
 from kube32.sim.options import StartError
 
@@ -53,7 +51,7 @@ class JoinToken:
     @classmethod
     def make(cls, ca_pem: str, secret: str) -> "JoinToken":
         """The token of the cluster with this CA, whose certificate is the cluster's own file."""
-        return cls(hashlib.sha256(ssl.PEM_cert_to_DER_cert(ca_pem)).hexdigest(), secret)
+        return cls(ca_fingerprint(ca_pem), secret)
 
     def __str__(self) -> str:
         return f"{self.fingerprint}.{self.secret}"

@@ -13,7 +13,7 @@ import click
 
 from kube32.client.kubeconfig import KubeconfigError
 from kube32.client.kubeconfig_file import check_change, choice, drop_context, file_to_change, put_context
-from kube32.sim import background, boards
+from kube32.sim import background, boards, plaintext
 from kube32.sim.clusters import ClusterFolder, Record, all_clusters, changing, find_cluster
 from kube32.sim.interrupts import tidy_end
 from kube32.sim.joining import DEFAULT_TTL, Invitation, JoinToken, server_url
@@ -96,6 +96,15 @@ def _told(verb: Callable[P, None]) -> Callable[P, None]:
     help="Accept connections from other computers and boards (default: disabled).",
 )
 @click.option(
+    "--plain",
+    is_flag=False,
+    flag_value=plaintext.AUTOMATIC,
+    metavar="[[HOST:]PORT]",
+    help="Enable the plaintext HTTP listener for boards without PSRAM; trusted networks only (default address: the "
+    f"API server's host, port {plaintext.DEFAULT_PORT} or the next free one).",
+)
+@click.option("--no-plain", is_flag=True, help="Disable the plaintext listener again.")
+@click.option(
     "--board",
     multiple=True,
     metavar="BOARD",
@@ -114,6 +123,8 @@ def up(
     ingress: bool | None,
     listen: str,
     network: bool | None,
+    plain: str | None,
+    no_plain: bool,
     board: Sequence[str],
     kubeconfig: Path | None,
 ) -> None:
@@ -121,6 +132,9 @@ def up(
 
     Makes it the current kubectl context. Omitted options keep their previous values.
     """
+    if plain and no_plain:
+        raise StartError("give either --plain or --no-plain")
+    plain = "" if no_plain else plain
     named = bool(words) and not words[0].startswith("-")
     cluster = ClusterFolder(check_name(words[0], "") if named else check_name(default_name()))
     options = _checked(words[1:] if named else words)
@@ -135,8 +149,8 @@ def up(
                 f"{cluster.path} is the worker {cluster.name}: choose another name for the cluster"
             )
         before = cluster.record
-        asked = (
-            nodes is not None or ingress is not None or bool(listen) or bool(options) or network is not None
+        asked = bool(listen or options) or any(
+            value is not None for value in (nodes, ingress, network, plain)
         )
         if cluster.pid() is not None:
             if asked:
@@ -161,6 +175,8 @@ def up(
         if network is not None:
             record.network = network
         record.options = options or record.options
+        if plain is not None:
+            plaintext.configure(record, plain)
         if any(word.partition("=")[0] == "--ingress" for word in record.options):
             record.ingress = ""  # that one counts
         _start(cluster, record, target)
@@ -279,6 +295,8 @@ def _tell(cluster: ClusterFolder, record: Record, target: Path) -> None:
     print(f"Cluster {cluster.name} runs at {cluster.server} with {count}.")
     if found := cluster.facts().get("ingress"):
         print(f"Ingresses are at http://{found}.")
+    if address := plaintext.address(record):
+        print(f"Plaintext listener: http://{address}. Anyone on that network can read its traffic.")
     if target == file_to_change(None):
         print(f"Switched kubectl to context {cluster.context} in {target}.")
     else:
