@@ -27,6 +27,7 @@ from kube32_build import (
 )
 from kube32_build.boards import Board
 from kube32_build.device import verbs as device_verbs
+from kube32_build.setup.command import setup
 
 _PATH = click.Path(path_type=Path)
 
@@ -260,7 +261,7 @@ def _need_checkout(command: str) -> None:
 
 
 render.add_command(chip_verbs.render_board)
-for verb in (*chip_verbs.VERBS, *device_verbs.VERBS, updating.update_node):
+for verb in (setup, *chip_verbs.VERBS, *device_verbs.VERBS, updating.update_node):
     app.add_command(verb)
 
 

@@ -1,0 +1,73 @@
+"""The command line of kube32-build setup."""
+
+import json
+from pathlib import Path
+from typing import Any
+
+import click
+
+from kube32_build import chosen, failing
+from kube32_build.device.verbs import json_option, psram_option, with_port
+
+_PATH = click.Path(path_type=Path)
+
+
+@click.command()
+@click.argument("board", type=chosen.BoardName(), metavar="[BOARD]", required=False)
+@click.option(
+    "--wifi",
+    required=True,
+    metavar="SSID",
+    help="A 2.4 GHz network. Prompts for its password unless KUBE32_WIFI_PASSWORD is set.",
+)
+@click.option("--name", default="", metavar="NAME", help="Node name (default: the name that the board has).")
+@click.option(
+    "--yes",
+    "-y",
+    is_flag=True,
+    help="Create, start or restart the local cluster and open it to the network if needed.",
+)
+@click.option(
+    "--plain", is_flag=True, help="Allow the cluster's plaintext listener for a board without PSRAM."
+)
+@click.option(
+    "--address",
+    default="",
+    metavar="HOST",
+    help="Where the board reaches the control plane (default: detected).",
+)
+@click.option(
+    "--from", "source", type=_PATH, metavar="FOLDER", help="Flash this image folder instead of building."
+)
+@click.option(
+    "--wait",
+    "wait_s",
+    type=click.FloatRange(0),
+    default=90.0,
+    show_default=True,
+    metavar="SECONDS",
+    help="Timeout for each of: booting, joining, becoming Ready.",
+)
+@click.option("--kubeconfig", type=_PATH, help="The kubeconfig (default: $KUBECONFIG, else ~/.kube/config).")
+@click.option(
+    "--context", default="", metavar="NAME", help="The kubeconfig context (default: the current one)."
+)
+@psram_option
+@json_option
+@with_port
+def setup(
+    port: Any, as_json: bool, kubeconfig: Path | None, context: str, address: str, **options: Any
+) -> None:
+    """Turn a connected board into a Ready node.
+
+    Detects the board, builds and flashes its firmware, provisions it, and waits until it is Ready in the current
+    cluster. It is safe to run again: a board that runs pods is never flashed. BOARD overrides the detection.
+    """
+    from kube32_build.device.screen import Terminal
+    from kube32_build.setup.cluster import CurrentCluster
+    from kube32_build.setup.workflow import Options, Setup
+
+    with failing.told():
+        cluster = CurrentCluster(kubeconfig, context, address)
+        status = Setup(port, Options(**options), cluster, chosen.known(), Terminal()).run()
+    print(json.dumps(status) if as_json else f"Node {status['node']} is Ready.")
