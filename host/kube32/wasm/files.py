@@ -218,7 +218,7 @@ class FileTable:
         if any(f.identity == (found.st_dev, found.st_ino) for f in self._open.values()):
             return _INVAL
         place.remove()
-        place.room.remove_file(found.st_size)
+        place.room.remove_file(found.st_size, place.names)
         return 0
 
 
@@ -228,7 +228,7 @@ def _create(place: Place, access: int, exclusive: bool) -> int:
     except FileNotFoundError:
         if place.room.mount.read_only:
             raise PermissionError(errno.EROFS, place.names[-1:]) from None
-        place.room.add_file()
+        place.room.add_file(place.names)
     else:
         if not exclusive:
             return found
@@ -237,7 +237,7 @@ def _create(place: Place, access: int, exclusive: bool) -> int:
     try:
         return place.open(access | os.O_CREAT | os.O_EXCL, _FILE_MODE)
     except BaseException:
-        place.room.remove_file(0)
+        place.room.remove_file(0, place.names)
         raise
 
 

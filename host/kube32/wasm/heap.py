@@ -3,6 +3,7 @@ used up, as on a board.
 """
 
 import errno
+import sys
 import threading
 from collections import Counter
 
@@ -20,9 +21,14 @@ class NoMemory(OSError):
 
 
 class Heap:
-    """Counts the pods' linear memories, and each module that runs once. `size` None: there is no end. Thread-safe."""
+    """Counts the pods' linear memories, and each module that runs once. `size` None: there is no end. Thread-safe.
 
-    def __init__(self, size: int | None = None) -> None:
+    With a `pool_overhead` it counts like a board's fixed pool: that much more for each instance, reserved memory
+    limits, and no modules.
+    """
+
+    def __init__(self, size: int | None = None, pool_overhead: int = 0) -> None:
+        self._overhead = pool_overhead
         self._size = size
         self._used = 0
         self._modules: Counter[str] = Counter()
@@ -33,13 +39,28 @@ class Heap:
         """Bytes that are taken."""
         return self._used
 
-    def open(self, module: str, module_bytes: int, memory_bytes: int) -> "Share":
+    @property
+    def free(self) -> int:
+        """Bytes that are left."""
+        return (sys.maxsize if self._size is None else self._size) - self._used
+
+    @property
+    def modules(self) -> list[str]:
+        """The digests of the modules that are counted."""
+        with self._lock:
+            return list(self._modules)
+
+    def open(self, module: str, module_bytes: int, memory_bytes: int, reserved_bytes: int = 0) -> "Share":
         """Takes what a new instance of a module has. Raises NoMemory."""
+        spare = 0
+        if self._overhead:
+            spare = max(0, reserved_bytes - memory_bytes)
+            module_bytes, memory_bytes = 0, memory_bytes + spare + self._overhead
         with self._lock:
             needed = memory_bytes + (0 if self._modules[module] else module_bytes)
             self._take(needed)
             self._modules[module] += 1
-        return Share(self, module, module_bytes, memory_bytes)
+        return Share(self, module, module_bytes, memory_bytes, spare)
 
     def grow(self, more: int) -> None:
         """Takes more bytes. Raises NoMemory."""
@@ -63,16 +84,24 @@ class Heap:
 class Share:
     """What one instance has of it."""
 
-    def __init__(self, heap: Heap, module: str, module_bytes: int, memory_bytes: int) -> None:
+    def __init__(self, heap: Heap, module: str, module_bytes: int, memory_bytes: int, spare: int = 0) -> None:
         self._heap = heap
         self._module = module, module_bytes
         self._bytes = memory_bytes
+        self._spare = spare
         self._closed = False
+
+    @property
+    def size(self) -> int:
+        """Its bytes, without the module."""
+        return self._bytes
 
     def grow(self, more: int) -> None:
         """Takes more linear memory. Raises NoMemory."""
-        self._heap.grow(more)
-        self._bytes += more
+        reserved = min(more, self._spare)
+        self._heap.grow(more - reserved)
+        self._bytes += more - reserved
+        self._spare -= reserved
 
     def close(self) -> None:
         """Gives it all back."""

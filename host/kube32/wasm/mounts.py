@@ -17,10 +17,31 @@ class NoRoom(Exception):
 
 
 @dataclass(slots=True)
+class Quota:
+    """A limit, None for none, and how much of it is used."""
+
+    limit: int | None = None
+    used: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class VolumeQuotas:
+    """What all mounts of the volume at `root` share. All volumes of a pod share `snapshot`, where a file takes its
+    content, its path below `root`, and `entry_bytes`.
+    """
+
+    content: Quota
+    files: Quota
+    snapshot: Quota
+    root: Path
+    entry_bytes: int = 0
+
+
+@dataclass(slots=True)
 class Mount:
     """A volume in a container. `path` is where the pod sees it; `quota` is in bytes, None for no limit.
 
-    `claim`: it is a PersistentVolumeClaim's.
+    `claim`: it is a PersistentVolumeClaim's. `shared` takes the place of `quota`.
     """
 
     path: str
@@ -28,6 +49,7 @@ class Mount:
     read_only: bool
     quota: int | None = None
     claim: bool = False
+    shared: VolumeQuotas | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,44 +117,46 @@ class Room:
 
     def __init__(self, mount: Mount, files_limit: int) -> None:
         self.mount = mount
-        self._files_limit = files_limit
-        self._bytes = 0
-        self._files = 0
-        if mount.quota is not None:
+        files = Quota(None if mount.quota is None else files_limit)
+        self._quotas = mount.shared or VolumeQuotas(Quota(mount.quota), files, Quota(), mount.source)
+        self._below = mount.source.relative_to(self._quotas.root)
+        if mount.shared is None and mount.quota is not None:
             self._count(mount.source)
 
     def resize(self, before: int, after: int) -> None:
         """Counts a file that goes from `before` to `after` bytes. Raises NoRoom if it may not."""
-        if (
-            self.mount.quota is not None
-            and after > before
-            and self._bytes + after - before > self.mount.quota
-        ):
-            raise NoRoom
-        self._bytes += after - before
+        self._charge(after - before, 0, 0)
 
-    def add_file(self) -> None:
-        """Counts a new file. Raises NoRoom if there are too many."""
-        if self.mount.quota is not None and self._files >= self._files_limit:
-            raise NoRoom
-        self._files += 1
+    def add_file(self, names: tuple[str, ...] = ()) -> None:
+        """Counts a new file at this path below the mount. Raises NoRoom if it does not fit."""
+        self._charge(0, 1, self._entry_bytes(names))
 
-    def remove_file(self, size: int) -> None:
+    def remove_file(self, size: int, names: tuple[str, ...] = ()) -> None:
         """Counts a file of `size` bytes less."""
-        self._files -= 1
-        self._bytes -= size
+        self._charge(-size, -1, -self._entry_bytes(names))
+
+    def _entry_bytes(self, names: tuple[str, ...]) -> int:
+        return self._quotas.entry_bytes + len(os.fsencode(self._below.joinpath(*names)))
+
+    def _charge(self, content: int, files: int, entry: int) -> None:
+        quotas = self._quotas
+        charges = (quotas.content, content), (quotas.files, files), (quotas.snapshot, content + entry)
+        if any(more > 0 and q.limit is not None and q.used + more > q.limit for q, more in charges):
+            raise NoRoom
+        for quota, more in charges:
+            quota.used += more
 
     def _count(self, source: Path) -> None:
         if not source.is_dir():  # a single file, there or not yet
             if source.is_file():
-                self._files, self._bytes = 1, source.stat().st_size
+                self._quotas.files.used, self._quotas.content.used = 1, source.stat().st_size
             return
         for _, _, names, fd in os.fwalk(source):
             for name in names:
                 found = os.stat(name, dir_fd=fd, follow_symlinks=False)
                 if stat.S_ISREG(found.st_mode):
-                    self._files += 1
-                    self._bytes += found.st_size
+                    self._quotas.files.used += 1
+                    self._quotas.content.used += found.st_size
 
 
 class MountTable:
