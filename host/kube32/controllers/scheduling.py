@@ -27,6 +27,8 @@ from kube32.formats.policies import mops_of, wants_fastest
 
 # A text of the contract, and its fields but the count.
 Refusal = tuple[Callable[..., str], tuple[tuple[str, str], ...]]
+# Why nodes cannot restore a pod's state, by node name (fit.py).
+Unfit = Mapping[str, Sequence[str]]
 # The contract's words for all nodes count them, those for one do not. Both have the same names.
 _NAMES = {words: name for name, words in vars(text.scheduling).items()}
 _SCORED = ("cpu", "memory", "pods")
@@ -51,6 +53,7 @@ def choose(
     exclude: Collection[str] = (),
     allow_cordoned: bool = True,
     volumes_on: Collection[str] = (),
+    unfit: Unfit | None = None,
 ) -> Placement:
     """Returns the best node for `pod`, given every node and every pod of the cluster.
 
@@ -66,7 +69,9 @@ def choose(
     limits = _Limits(extra_selector, exclude, allow_cordoned, volumes_on, near)
     fitting, refusals = [], Counter[Refusal]()
     for node in nodes:
-        found = list(_refusals(node, pod, wanted, load.used(name_of(node), pod), limits))
+        found = list(_refusals(node, pod, wanted, load.used(name_of(node), pod), limits)) or _unfit(
+            node, unfit
+        )
         if found:
             refusals.update(found)
         else:
@@ -80,7 +85,13 @@ def choose(
 
 
 def reasons_against(
-    pod: Obj, nodes: Sequence[Obj], load: Load, *, extra_selector: Mapping[str, str] | None, exclude: str
+    pod: Obj,
+    nodes: Sequence[Obj],
+    load: Load,
+    *,
+    extra_selector: Mapping[str, str] | None,
+    exclude: str,
+    unfit: Unfit | None = None,
 ) -> dict[str, list[Refusal]]:
     """Returns every reason that keeps `pod` from moving to each node, none for those that can take it."""
     near = Neighbours(pod, nodes, load) if matters(pod, load) else None
@@ -89,6 +100,7 @@ def reasons_against(
         name_of(node): [
             *_all_refusals(node, pod, limits),
             *_shortages(node, wanted, load.used(name_of(node), pod)),
+            *_unfit(node, unfit),
         ]
         for node in nodes
     }
@@ -136,6 +148,11 @@ def _refusals(
         yield first
         return
     yield from _shortages(node, wanted, used)
+
+
+def _unfit(node: Obj, unfit: Unfit | None) -> list[Refusal]:
+    causes = unfit.get(name_of(node), ()) if unfit else ()
+    return [(text.scheduling.cannot_restore, (("cause", cause),)) for cause in causes]
 
 
 def _shortages(node: Obj, wanted: Amounts, used: Amounts) -> Iterator[Refusal]:
