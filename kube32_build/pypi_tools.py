@@ -1,6 +1,7 @@
 """Build tools from PyPI, for systems without a C++ toolchain: CMake, and Zig's clang."""
 
 import os
+import platform
 import shlex
 import shutil
 import sysconfig
@@ -28,10 +29,11 @@ def zig_definitions(folder: Path) -> list[str]:
     zig = shlex.quote(str(Path(spec.origin).with_name("zig")))
     cache = shlex.quote(str(folder / "cache"))
     folder.mkdir(parents=True, exist_ok=True)
-    for tool in _TOOLS.values():
-        script = (
-            f'#!/bin/sh\nZIG_GLOBAL_CACHE_DIR={cache} ZIG_LOCAL_CACHE_DIR={cache} exec {zig} {tool} "$@"\n'
-        )
+    # With its own C library, Zig does not depend on the system's headers.
+    target = f" -target {platform.machine()}-linux-musl" if platform.system() == "Linux" else ""
+    for variable, tool in _TOOLS.items():
+        command = f"{zig} {tool}{target if variable.endswith('COMPILER') else ''}"
+        script = f'#!/bin/sh\nZIG_GLOBAL_CACHE_DIR={cache} ZIG_LOCAL_CACHE_DIR={cache} exec {command} "$@"\n'
         (folder / tool).write_text(script, encoding="utf-8")
         (folder / tool).chmod(0o755)
     return [f"-D{variable}={folder / tool}" for variable, tool in _TOOLS.items()]
