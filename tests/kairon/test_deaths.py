@@ -305,7 +305,7 @@ def test_a_guest_is_sent_on_once_the_one_that_waits_for_it_does_not_hang_any_mor
         source.stands()
         there.signal_guest(signal.SIGSTOP)
         source.go_on()
-        time.sleep(2)  # any time would do for the memory; for disks it is 5 s at most
+        time.sleep(0.5 if system.copied else 2)  # far below the 5 s in which a copied disk must connect
         there.signal_guest(signal.SIGCONT)
         arrives(system, move, there)
 

@@ -20,7 +20,7 @@ def share(first: int, step: int, points: int) -> Tally:
 
 
 def test_every_operation_can_be_the_last() -> None:
-    workers = os.cpu_count() or 1
+    workers = 2  # fixed: it decides which workloads run
     with ProcessPoolExecutor(workers, multiprocessing.get_context("spawn")) as pool:
         shares = [
             pool.submit(share, SEED + number, workers, -(-POINTS // workers)) for number in range(workers)

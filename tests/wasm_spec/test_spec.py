@@ -4,7 +4,9 @@ build/wasm-spec/skipped.json.
 
 import json
 from collections import Counter
+from functools import cache
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 import pytest
@@ -14,9 +16,6 @@ from tests.wasm_spec import suite
 from tests.wasm_spec.judge import Script, Verdict
 
 NAMES = suite.names()
-# What was skipped, by reason: number and files.
-SKIPPED: dict[str, dict[str, int]] = {}
-HELD: Counter[str] = Counter()
 
 pytestmark = [
     pytest.mark.skipif(
@@ -28,35 +27,37 @@ pytestmark = [
 ]
 
 
-def judged(name: str, place: Path) -> Verdict:
+@cache
+def judged(name: str) -> Verdict:
     """The verdict on one script, natively."""
     todo = Script(suite.commands(name))
-    return todo.judge(script(todo.lines, place))
+    with TemporaryDirectory() as place:
+        return todo.judge(script(todo.lines, Path(place)))
 
 
-@pytest.mark.parametrize("name", NAMES)
-def test_the_assertions_of_our_feature_set_hold(name: str, tmp_path: Path) -> None:
-    verdict = judged(name, tmp_path)
-    HELD.update(verdict.held)
-    for reason, count in verdict.skipped.items():
-        SKIPPED.setdefault(reason, {})[name] = count
-    assert verdict.failed == []
+@pytest.mark.parametrize("name", NAMES or ["none"])
+def test_the_assertions_of_our_feature_set_hold(name: str) -> None:
+    assert judged(name).failed == []
 
 
 def test_nearly_all_of_the_suite_is_in_our_feature_set() -> None:
-    if len(HELD) == 0:
-        pytest.skip("the scripts did not run in this process")
+    held: Counter[str] = Counter()
+    skipped: dict[str, dict[str, int]] = {}
+    for name in NAMES:
+        held.update(judged(name).held)
+        for reason, count in judged(name).skipped.items():
+            skipped.setdefault(reason, {})[name] = count
     facts: dict[str, Any] = {
-        "held": dict(HELD),
+        "held": dict(held),
         "skipped": {
-            reason: {"count": sum(files.values()), "files": files} for reason, files in SKIPPED.items()
+            reason: {"count": sum(files.values()), "files": files} for reason, files in skipped.items()
         },
     }
     (suite.CONVERTED / "skipped.json").write_text(json.dumps(facts, indent=1), encoding="utf-8")
     for reason, entry in sorted(facts["skipped"].items(), key=lambda item: -item[1]["count"]):
         print(f"{entry['count']:5} {reason}")
-    assert HELD["assert_return"] >= 20_000
-    assert sum(HELD.values()) >= 24_000
+    assert held["assert_return"] >= 20_000
+    assert sum(held.values()) >= 24_000
 
 
 def test_the_emulated_xtensa_gives_the_same_answers(tmp_path: Path) -> None:

@@ -149,7 +149,11 @@ def test_pods_of_a_deployment_go_with_it_or_stay_as_orphans(cluster: SimCluster,
     kubectl("delete", "deployment", "goes", "--cascade=foreground", PATIENCE)
     assert kubectl("get", "pods", "-l", "app=goes", "-o", "name") == ""
     kubectl("delete", "deployment", "stays", "--cascade=orphan", PATIENCE)
-    time.sleep(1)
+    # The garbage collector has seen that deletion once it has handled a later one.
+    kubectl.apply(deployment("later"))
+    kubectl("rollout", "status", "deployment/later", PATIENCE)
+    kubectl("delete", "deployment", "later")
+    cluster.until("collected pods", lambda: not kubectl("get", "pods", "-l", "app=later", "-o", "name"))
     pods = json.loads(kubectl("get", "pods", "-l", "app=stays", "-o", "json"))["items"]
     assert len(pods) == 3
     assert not any(

@@ -3,13 +3,13 @@
 import base64
 import http.client
 import json
-import os
 import re
 import subprocess
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from random import Random
 
 import pytest
 import websocket
@@ -71,7 +71,7 @@ def ask(port: int, path: str, body: bytes | None = None) -> tuple[int, bytes]:
 
 @pytest.mark.parametrize("by", BY)
 def test_port_forward_reaches_the_pod(cluster: SimCluster, pod: str, tmp_path: Path, by: str) -> None:
-    large = os.urandom(16_000)
+    large = Random(1).randbytes(16_000)
     with forwarded(cluster, tmp_path, f"pod/{pod}", by) as port:
         for number in range(20):
             status, text = ask(port, f"/n{number}")

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from kube32_build.build import BuildError, install
+from kube32_build.system_packages import MissingPackages
 
 from kube32.sdk import compilers
 from kube32.sdk.errors import SdkError
@@ -178,10 +178,9 @@ def need(language: str, monkeypatch: pytest.MonkeyPatch) -> None:
         # rustup's own server may be out of reach; Debian has a compiler too.
         monkeypatch.setenv("PATH", f"/usr/bin{os.pathsep}{os.environ['PATH']}")
         try:
-            install(DEBIAN_RUST)
             compilers.cargo()
-        except (BuildError, SdkError) as error:
-            pytest.skip(str(error))
+        except SdkError:
+            raise MissingPackages(DEBIAN_RUST) from None
 
 
 def test_the_guide_as_it_is(newcomer: Newcomer) -> None:

@@ -17,12 +17,14 @@ IMAGE = "kube32/store/journal.img"
 FLASH = ("--enable-flash", "--profile", "sim")
 
 
-def refused(folder: Path, *arguments: str, limit_bytes: int = 0) -> str:
+def refused(folder: Path, *arguments: str, limit_bytes: int = 0, unprivileged: bool = False) -> str:
     """Starts a control plane that must refuse; what it says, in one line. `limit_bytes`: the largest file."""
     command = [str(BIN / "kube32-sim"), "--name", "x", "--listen", "127.0.0.1:0", *FLASH]
     command += ["--data-dir", str(folder), *arguments]
     if limit_bytes:
         command = ["sh", "-c", f'ulimit -f {limit_bytes // 512}; exec "$0" "$@"', *command]
+    if unprivileged and os.geteuid() == 0:  # root may otherwise write to any file
+        command = ["setpriv", "--bounding-set=-dac_override", "--inh-caps=-dac_override", *command]
     done = warm.run(command)
     assert done.returncode == 2, done.stdout + done.stderr
     lines = done.stderr.strip().splitlines()
@@ -112,10 +114,9 @@ def test_a_directory_in_its_place(tmp_path: Path) -> None:
     assert refused(tmp_path) == f"{tmp_path / IMAGE}: Is a directory"
 
 
-@pytest.mark.skipif(os.geteuid() == 0, reason="root may write to every file")
 def test_a_read_only_image(image: Path) -> None:
     image.chmod(0o400)
-    assert refused(image.parents[2]) == f"{image}: Permission denied"
+    assert refused(image.parents[2], unprivileged=True) == f"{image}: Permission denied"
 
 
 def test_a_file_system_that_is_full_leaves_nothing_behind(tmp_path: Path) -> None:

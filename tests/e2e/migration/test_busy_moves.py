@@ -5,6 +5,7 @@ Nothing dies here. That is in test_chaos.py.
 
 import asyncio
 import collections
+import os
 import random
 import struct
 import time
@@ -19,7 +20,8 @@ from tests.conftest import SimCluster
 from tests.patience import PATIENCE, PATIENCE_S
 from tests.wat import serves
 
-SECONDS = 8.0
+ROUNDS = 20
+SEED = int(os.environ.get("KUBE32_BUSY_SEED", "1"))
 NODES = ("control", "node-a", "node-b")
 PODS = ("p001", "p002", "p003")
 
@@ -87,7 +89,8 @@ class World:
     """The cluster as its clients see it, and what they saw."""
 
     client: ApiClient
-    chance: random.Random
+    seed: int
+    rounds: collections.Counter[str] = field(default_factory=collections.Counter)
     stop: asyncio.Event = field(default_factory=asyncio.Event)
     answers: dict[str, list[Answer]] = field(default_factory=lambda: collections.defaultdict(list))
     phases: collections.Counter[str] = field(default_factory=collections.Counter)
@@ -127,9 +130,10 @@ class World:
 
     async def move_on(self, pod: str) -> None:
         """Moves to somewhere, three moves at once, saves: one after the other."""
+        chance = random.Random(f"{self.seed} {pod}")
         while not self.stop.is_set():
-            kind = self.chance.random()
-            target = {"nodeName": self.chance.choice(NODES)}
+            kind = chance.random()
+            target = {"nodeName": chance.choice(NODES)}
             if kind < 0.6:
                 names = [await self.checkpoint(pod, action="Move", target=target)]
             elif kind < 0.7:
@@ -139,34 +143,36 @@ class World:
             else:
                 names = [await self.checkpoint(pod)]
             await asyncio.gather(*(self.ended(name) for name in names))
+            self.rounds[pod] += 1
 
     def has_moved(self) -> bool:
         """Whether enough has happened: several moves, and each pod was restored."""
         return self.phases["Completed"] > 8 and all(
-            self.answers[pod][-1:] and self.answers[pod][-1].restored for pod in PODS
+            self.rounds[pod] >= ROUNDS and self.answers[pod][-1:] and self.answers[pod][-1].restored
+            for pod in PODS
         )
 
     async def cordon_on(self) -> None:
         """Cordons one node after another."""
+        chance = random.Random(self.seed)
         while not self.stop.is_set():
-            node = self.chance.choice(NODES)
+            node = chance.choice(NODES)
             for unschedulable in (True, None):
                 await self.client.patch("Node", node, {"spec": {"unschedulable": unschedulable}})
-                await asyncio.sleep(self.chance.uniform(0.1, 0.4))
+                await asyncio.sleep(chance.uniform(0.1, 0.4))
 
 
 async def played(cluster: SimCluster, seed: int) -> tuple[World, bytes]:
-    """SECONDS of moves; the world afterwards, and what the listener heard."""
+    """ROUNDS of moves for each pod; the world afterwards, and what the listener heard."""
     access = load_kubeconfig(cluster.kubeconfig)
     transport = HttpTransport(access.server, ssl_context=access.ssl_context, token=access.token)
-    world = World(ApiClient(transport), random.Random(seed))
+    world = World(ApiClient(transport), seed)
     try:
         async with asyncio.TaskGroup() as tasks:
             for pod in PODS:
                 tasks.create_task(world.ask_on(pod))
                 tasks.create_task(world.move_on(pod))
             tasks.create_task(world.cordon_on())
-            await asyncio.sleep(SECONDS)
             async with asyncio.timeout(PATIENCE_S):
                 while not world.has_moved():  # noqa: ASYNC110
                     await asyncio.sleep(0.1)
@@ -184,8 +190,6 @@ async def played(cluster: SimCluster, seed: int) -> tuple[World, bytes]:
 
 
 def test_random_moves_lose_and_double_nothing(own_cluster: SimCluster, tmp_path: Path) -> None:
-    seed = random.SystemRandom().randrange(1 << 30)
-    print("seed", seed)
     own_cluster.control_plane()
     own_cluster.worker("node-a")
     own_cluster.worker("node-b")
@@ -195,7 +199,7 @@ def test_random_moves_lose_and_double_nothing(own_cluster: SimCluster, tmp_path:
     for pod in PODS:
         own_cluster.deploy_wat(files, pod, LEDGER, "--tick", "50ms", "--env", f"POD={pod}", ready=False)
     own_cluster.kubectl("wait", "--for=condition=Ready", "pod", "--all", PATIENCE)
-    world, heard = asyncio.run(played(own_cluster, seed))
+    world, heard = asyncio.run(played(own_cluster, SEED))
     print(dict(world.phases))
     for pod, answers in world.answers.items():
         assert [a.count for a in answers] == list(range(1, len(answers) + 1)), pod

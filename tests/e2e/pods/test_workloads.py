@@ -3,7 +3,6 @@
 import json
 import subprocess
 import threading
-import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -185,7 +184,8 @@ def test_restart_pause_and_resume(space: Space) -> None:
     container = space.json("deployment", "paced")["spec"]["template"]["spec"]["containers"][0]["name"]
     space("set", "image", "deployment/paced", f"{container}=wasm://counter")
     assert "paused" in space("rollout", "undo", "deployment/paced", code=1)
-    time.sleep(0.5)
+    generation = space.json("deployment", "paced")["metadata"]["generation"]
+    space("wait", "deployment/paced", f"--for=jsonpath={{.status.observedGeneration}}={generation}", PATIENCE)
     assert space.images("app=paced") == ["wasm://echo"]
     space("rollout", "resume", "deployment/paced")
     space("rollout", "status", "deployment/paced", PATIENCE)

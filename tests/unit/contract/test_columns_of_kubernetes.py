@@ -1,17 +1,15 @@
 """Short names, categories, scope and columns of the kinds are those of a real kube-apiserver.
 
-The table was read off a running one and lies beside the checkout; without it the test says that it skips.
+The table was read off a running one.
 """
 
 import re
 from dataclasses import dataclass
 from pathlib import Path
 
-import pytest
-
 from kube32.contract import RESOURCES, Resource
 
-FACTS = Path(__file__).resolve().parents[4] / "shared" / "facts" / "kubernetes-api.md"
+FACTS = Path(__file__).with_name("kubernetes_columns.md")
 # Newer than the table's server: a Job's Status column came with 1.30, these subresources with others.
 NEWER_COLUMNS = {"Job": {"Status"}}
 # What Kube32 leaves out on purpose.
@@ -63,7 +61,6 @@ def own(kind: str) -> Resource | None:
     return next((r for r in RESOURCES if r.kind == kind and r.storage != "metrics"), None)
 
 
-@pytest.mark.skipif(not FACTS.exists(), reason=f"{FACTS} is not there")
 def test_kinds_are_named_and_shown_as_kube_apiserver_does() -> None:
     faults, compared = [], 0
     for row in rows():

@@ -1,0 +1,35 @@
+"""Only `make deps` installs system packages; other commands name what is missing."""
+
+import re
+import subprocess
+
+import pytest
+from kube32_build import build, toolchain
+from kube32_build.system_packages import MissingPackages
+from tests.conftest import ROOT
+
+
+def test_a_build_as_root_names_missing_packages_and_runs_nothing(monkeypatch):
+    monkeypatch.setattr("os.geteuid", lambda: 0)
+    monkeypatch.setattr("shutil.which", lambda tool: None if tool == "g++" else tool)
+    monkeypatch.setattr(subprocess, "run", lambda *command, **_: pytest.fail(f"ran {command}"))
+    with pytest.raises(MissingPackages, match=r"make deps.*apt install g\+\+"):
+        build.build("native")
+
+
+def test_make_deps_covers_what_the_builds_require():
+    listed = set(re.findall(r"[\w+.-]+", (ROOT / "scripts" / "deps.sh").read_text()))
+    tables = (build.NATIVE_PACKAGES, build.NATIVE_HEADERS, build.FUZZ_PACKAGES, toolchain._DATA["packages"])
+    assert {package for table in tables for package in table.values()} <= listed
+
+
+def test_nothing_else_imports_the_installer():
+    folders = ("bench", "examples", "host", "kube32_build", "tests")
+    imports = re.compile(r"^ *from kube32_build\S* import .*\binstall\b", re.M)
+    found = [
+        path
+        for folder in folders
+        for path in (ROOT / folder).rglob("*.py")
+        if imports.search(path.read_text())
+    ]
+    assert found == [ROOT / "kube32_build" / "build.py"]
