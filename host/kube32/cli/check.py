@@ -4,10 +4,12 @@ from pathlib import Path
 
 from kube32.cli.errors import CliError
 from kube32.cli.modules import needs_of, read_module
-from kube32.contract import ABI, LIMITS
+from kube32.contract import ABI, LIMITS, limits_for
 from kube32.formats.objects import Obj
-from kube32.formats.wasm_module import ModuleRefused
+from kube32.formats.wasm_module import ModuleInfo, ModuleRefused, parse_module
 from kube32.wasm import Engine
+from kube32.wasm.plan import plan_memory
+from kube32.wasm.traits import grows_memory, repeats_constructors
 
 
 def facts_of(path: Path) -> Obj:
@@ -27,7 +29,10 @@ def facts_of(path: Path) -> Obj:
         )
     needs = needs_of(info)
     functions = ABI.functions
-    missing = [i.name for i in info.imports if i.name not in functions or functions[i.name].group == "kernel"]
+    missing = [n for n in info.imported(ABI.module) if n not in functions or functions[n].group == "kernel"]
+    wasi = info.imported(ABI.wasi.module)
+    missing += [f"{ABI.wasi.module}.{n}" for n in wasi if n not in ABI.wasi.functions]
+    known = [ABI.wasi.functions[n] for n in wasi if n in ABI.wasi.functions]
     return {
         "sha256": info.digest,
         "sizeBytes": info.size,
@@ -39,17 +44,51 @@ def facts_of(path: Path) -> Obj:
         "capabilities": [grant.capabilities[0] for grant in needs.grants if not grant.resources],
         "files": needs.files,
         "trapping": missing,
+        "growsMemory": grows_memory(data, info),
+        "constructor": info.constructor,
+        "wasi": [function.name for function in known if not function.error],
+        "wasiUnsupported": [function.name for function in known if function.error],
+        "warnings": _warnings(data, info),
     }
+
+
+def _warnings(data: bytes, info: ModuleInfo) -> list[str]:
+    """What will surprise the module's author, and how to avoid it."""
+    found = []
+    if repeats_constructors(data, info):
+        found.append(
+            "constructors run before every call: link with --export=__wasm_call_ctors or -mexec-model=reactor"
+        )
+    if info.entry_point and "k32_handle" in info.exports:
+        found.append(
+            f"k32_handle is never called, because the module exports {info.entry_point}: build a reactor or cdylib"
+        )
+    if info.entry_point == "main" and info.type_of(info.exports["main"].index).params:
+        found.append("main gets no arguments and has no stdout: build for wasm32-wasip1")
+    board = limits_for("board")
+    try:
+        plan_memory(parse_module(data, board), None, board)
+    except ModuleRefused as refused:
+        found.append(f"too large for a board without PSRAM: {refused.cause}")
+    return found
 
 
 def show(facts: Obj) -> None:
     """Prints the facts, one on a line."""
     most = facts["maximumPages"]
     pages = f"{64 * facts['memoryPages']} KiB" + (f", {64 * most} KiB at most" if most is not None else "")
+    if facts["growsMemory"]:
+        board_kib = limits_for("board").pod_memory_default_max_bytes // 1024
+        pages += f"; it may ask for more, and a board without PSRAM gives {board_kib} KiB"
+    unsupported = ", ".join(facts["wasiUnsupported"])
     lines = {
         "kind": f"{facts['kind']} pod: {', '.join(facts['exports'])}",
         "size": f"{facts['sizeBytes']} bytes, SHA-256 {facts['sha256']}",
         "memory": pages,
+        "constructors": facts["constructor"] and f"{facts['constructor']}, once at a fresh start",
+        "WASI": ", ".join(facts["wasi"]),
+        "WASI errors": unsupported
+        and f"{unsupported}: a call returns an error; WASI has no files or sockets here",
         "requests": ", ".join(facts["resources"]),
         "capabilities": ", ".join(facts["capabilities"]),
         "volumes": "a persistentVolumeClaim, for its files" if facts["files"] else "",
@@ -60,3 +99,5 @@ def show(facts: Obj) -> None:
     for name, value in lines.items():
         if value:
             print(f"{name:13} {value}")
+    for warning in facts["warnings"]:
+        print(f"{'warning':13} {warning}")

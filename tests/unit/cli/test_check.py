@@ -8,6 +8,7 @@ import wasmtime
 from click.testing import CliRunner
 
 from kube32.cli.command import app
+from kube32.sdk.compilers import c_compiler
 
 CALLER = """(module
   (import "env" "k32_http_call" (func (param i32 i32 i32 i32 i32 i32 i32 i32 i32 i32 i32 i32) (result i32)))
@@ -74,3 +75,54 @@ def test_what_no_node_takes_ends_with_the_reason(tmp_path: Path) -> None:
     code, output = check(file)
     assert code != 0
     assert output.startswith(f"kube32-cli: {file}: module refused: ") or "module refused: " in output
+
+
+def imported(name: str, params: str) -> str:
+    return f'(import "wasi_snapshot_preview1" "{name}" (func (param {params}) (result i32)))'
+
+
+START = '(memory 1) (func (export "_start"))'
+TICK = '(func (export "k32_tick") (param i32) {})'
+
+
+@pytest.mark.parametrize(
+    ("wat", "line"),
+    [
+        (imported("fd_close", "i32") + START, "WASI          fd_close\n"),
+        (
+            imported("sock_shutdown", "i32 i32") + START,
+            "WASI errors   sock_shutdown: a call returns an error",
+        ),
+        (imported("k32_led_set", "i32") + START, "not there     wasi_snapshot_preview1.k32_led_set: "),
+        ('(memory 1) (func (export "_initialize"))' + TICK.format(""), "constructors  _initialize"),
+        ("(memory 1)" + TICK.format("(drop (memory.grow (i32.const 1)))"), "64 KiB; it may ask for more"),
+        (
+            '(memory 17) (func (export "_start"))',
+            "warning       too large for a board without PSRAM: declares 17",
+        ),
+        ('(memory 1) (func (export "main") (param i32 i32))', "warning       main gets no arguments"),
+        (
+            START + '(func (export "k32_handle") (param i32 i32)) (func (export "k32_alloc") (param i32))',
+            "warning       k32_handle is never called",
+        ),
+    ],
+)
+def test_it_reports_wasi_constructors_and_memory(tmp_path: Path, wat: str, line: str) -> None:
+    file = tmp_path / "pod.wasm"
+    file.write_bytes(wasmtime.wat2wasm(f"(module {wat})"))
+    code, output = check(file)
+    assert code == 0 and line in output
+    assert ("\nwarning" in output) == line.startswith("warning") and "\nrequests" not in output
+
+
+def test_it_warns_of_constructors_that_run_before_every_call(tmp_path: Path) -> None:
+    source, file = tmp_path / "pod.c", tmp_path / "pod.wasm"
+    source.write_text(
+        """volatile int factor;
+        __attribute__((constructor)) static void set_up(void) { factor += 42; }
+        __attribute__((export_name("k32_tick"))) int tick(int ms) { return factor * ms; }"""
+    )
+    c_compiler().build([source], file, [])
+    assert "constructors run before every call: link with --export=__wasm_call_ctors" in check(file)[1]
+    c_compiler().build([source], file, [], link=["--export=__wasm_call_ctors"])
+    assert "before every call" not in check(file)[1]
