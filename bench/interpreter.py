@@ -1,8 +1,8 @@
 """Bench "interpreter": the firmware's interpreter against wasm3 and wasmtime on five kernels, natively; instructions
 for each WebAssembly instruction and sizes on an emulated Xtensa.
 
-The kernels lie beside the checkout (../shared/bench-kernels) or where KUBE32_BENCH_KERNELS says. wasm3 is PyPI's
-pywasm3. What is missing, kernels, wasm3 or the Xtensa toolchain, is said; the rest is measured.
+The kernels are in bench/kernels, or in the folder KUBE32_BENCH_KERNELS. wasm3 is PyPI's pywasm3. If wasm3 or the
+Xtensa toolchain is missing, that is reported and the rest is measured.
 """
 
 import base64
@@ -44,16 +44,14 @@ TEXT_AIM = 48 * 1024
 
 def run() -> Path:
     """Measures, prints the table, returns the JSON's path."""
-    kernels = Path(os.environ.get("KUBE32_BENCH_KERNELS", ROOT.parent / "shared" / "bench-kernels"))
-    core = build("native") / "k32core"
+    kernels = Path(os.environ.get("KUBE32_BENCH_KERNELS", Path(__file__).parent / "kernels"))
+    if not (kernels / "counts.json").exists():
+        raise BenchFailed(f"{kernels} has no counts.json; check KUBE32_BENCH_KERNELS")
+    core = build("native", target="k32core") / "k32core"
     report = Report(
         "interpreter", "The firmware's interpreter on five kernels, million instructions per second"
     )
-    there = (kernels / "counts.json").exists()
-    if there:
-        _kernels(report, core, kernels)
-    else:
-        print(f"no figures of the five kernels: {kernels} has none; set KUBE32_BENCH_KERNELS to their folder")
+    _kernels(report, core, kernels)
     report.add("interp-mops", _interp_mops(core), "Mops", note="the kernel of kube32.io/interp-mops")
     _state(report, core)
     empty = _empty_module()
@@ -64,8 +62,7 @@ def run() -> Path:
         print(f"no figures of Xtensa: {missing}")
         return report.finish()
     xtensa.build()
-    if there:
-        _emulated(report, kernels)
+    _emulated(report, kernels)
     report.add("call of an empty export on Xtensa", _emulated_call(empty), "instructions")
     _sizes(report)
     return report.finish()
@@ -102,7 +99,7 @@ def _kernels(report: Report, core: Path, kernels: Path) -> None:
     if ratios:
         geomean = math.prod(ratios) ** (1 / len(ratios))
         report.add(
-            "geomean_to_wasm3", geomean, "x", aim=2.2, more_is_better=True, note="pywasm3, deadlines on"
+            "geomean_to_wasm3", geomean, "x", aim=2.5, more_is_better=True, note="pywasm3, deadlines on"
         )
         report.facts["geomean_to_wasm3"] = geomean
     report.add("translated bytes", translated / code, "per byte of WebAssembly code", aim=2.0)
