@@ -107,10 +107,10 @@ class BenchCluster:
         command = [str(program), "--name", name, "--data-dir", str(folder)]
         return self.spawn(name, *command, "--ready-file", str(folder / "ready.json"), *arguments)
 
-    def join(self, name: str, program: Path = BIN / "kube32-sim") -> Process:
+    def join(self, name: str, program: Path = BIN / "kube32-sim", *options: str) -> Process:
         """Starts a worker of "control"."""
         kubeconfig = self.folder / "control" / "worker.kubeconfig"
-        return self.sim(name, "--worker", "--kubeconfig", str(kubeconfig), program=program)
+        return self.sim(name, "--worker", "--kubeconfig", str(kubeconfig), *options, program=program)
 
     async def control_plane(self) -> Process:
         """The control plane "control", Ready."""

@@ -101,10 +101,16 @@ async def _serve(client: ApiClient, name: str, module: str, node: str) -> str:
     metadata = {"name": name, "labels": {"app": name}}
     spec: Obj = {"nodeName": node, "containers": [container]}
     await client.create("Pod", {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}, SPACE)
+    return await expose(client, name)
+
+
+async def expose(client: ApiClient, name: str, address: str = "127.0.0.1") -> str:
+    """Creates a Service for the pods labelled app=`name`. Returns its NodePort's URL at `address` once it responds."""
+    metadata = {"name": name, "labels": {"app": name}}
     spec = {"type": "NodePort", "selector": {"app": name}, "ports": [{"port": 80}]}
     service = {"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": spec}
     made = await client.create("Service", service, SPACE)
-    url = f"http://127.0.0.1:{made['spec']['ports'][0]['nodePort']}/"
+    url = f"http://{address}:{made['spec']['ports'][0]['nodePort']}/"
     await _answers(url)
     return url
 

@@ -76,6 +76,8 @@ def test_board() -> None:
     sides = ("k32node", "kube32-sim")
     found.has(*names(("start to Ready,", "resident memory with 3 pods,", "requests to a pod,"), sides))
     found.has("freeze to Running, to the board", "freeze to Running, to the simulator")
+    found.has(*names(("requests through its NodePort,", "resident memory after the load,"), sides))
+    found.has("NodePort rate, k32node / kube32-sim", "downtime, to k32node / to kube32-sim")
 
 
 def test_watches() -> None:
@@ -93,7 +95,7 @@ def test_interpreter() -> None:
     kernels = ("alu", "fib", "mem", "mix", "disp")
     found = outcome("interpreter")
     found.has("interp-mops", "snapshot of 32 KiB", "load of counter.wasm")
-    found.has_or_says("the five kernels", *names(kernels, ("",)), "translated bytes")
+    found.has(*names(kernels, ("",)), "translated bytes")
     found.has_or_says("Xtensa", "text of the interpreter", "text of all three")
 
 
