@@ -15,12 +15,14 @@ _PATH = click.Path(path_type=Path)
 
 @click.command("board")
 @chosen.argument
-@click.option("-o", "--output", type=_PATH, metavar="FOLDER", help="Default: build/firmware/BOARD.")
-@click.option("--link", is_flag=True, help="Link to the sources of this clone instead of copying them.")
+@click.option(
+    "-o", "--output", type=_PATH, metavar="FOLDER", help="Output directory (default: build/firmware/BOARD)."
+)
+@click.option("--link", is_flag=True, help="Symlink the firmware sources instead of copying them.")
 def render_board(board: Board, output: Path | None, link: bool) -> None:
-    """Write the firmware of a board as a project for PlatformIO and ESP-IDF.
+    """Generate a board's PlatformIO and ESP-IDF project.
 
-    Build it with `pio run` or `idf.py build` there.
+    Build it with `pio run` or `idf.py build`.
     """
     place = output or project.render_folder(board)
     with failing.told():
@@ -36,17 +38,21 @@ def render_board(board: Board, output: Path | None, link: bool) -> None:
     "source",
     type=_PATH,
     metavar="FOLDER",
-    help="Where it was built. Default: by kube32-build build.",
+    help="Build directory (default: that of kube32-build build).",
 )
-@click.option("-o", "--output", type=_PATH, metavar="FOLDER", help="Default: build/firmware/BOARD/image.")
 @click.option(
-    "--whole-flash", is_flag=True, help="Fill the merged file up to the flash's size, as emulators want it."
+    "-o",
+    "--output",
+    type=_PATH,
+    metavar="FOLDER",
+    help="Output directory (default: build/firmware/BOARD/image).",
 )
+@click.option("--whole-flash", is_flag=True, help="Pad the merged image to the flash size, for emulators.")
 def make_image(board: Board, source: Path | None, output: Path | None, whole_flash: bool) -> None:
-    """Make the files to flash from what was built.
+    """Package a build as flashable images.
 
-    Parts with offsets and SHA-256 (flash.json), all of them in one file, a manifest for ESP Web Tools.
-    The one file begins at 0x0 and erases a board's settings.
+    Writes the parts with their offsets and SHA-256 (flash.json), a merged image and an ESP Web Tools
+    manifest. The merged image starts at 0x0, so flashing it erases the board's settings.
     """
     if not board.is_esp:
         raise failing.failed(f"{board.id} has no flash: there is nothing to make an image for")
@@ -59,10 +65,10 @@ def make_image(board: Board, source: Path | None, output: Path | None, whole_fla
 
 
 @click.command("boards")
-@click.option("--json", "as_json", is_flag=True, help="All facts, for programs.")
+@click.option("--json", "as_json", is_flag=True, help="Print all fields as JSON.")
 @click.pass_context
 def list_boards(context: click.Context, as_json: bool) -> None:
-    """List the boards that there are, with those of --boards."""
+    """List the built-in and custom boards."""
     own = chosen.own_folder(context)
     with failing.told():
         found = [boards.board(name, own) for name in boards.names(own)]

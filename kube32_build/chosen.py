@@ -56,5 +56,5 @@ option = click.option(
     default="native",
     show_default=True,
     metavar="BOARD",
-    help="kube32-build boards lists them.",
+    help="Board name; see kube32-build boards.",
 )

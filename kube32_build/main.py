@@ -40,21 +40,19 @@ _PATH = click.Path(path_type=Path)
     envvar=chosen.VARIABLE,
     show_envvar=True,
     metavar="FOLDER",
-    help="Boards of your own: NAME.yaml files as those in boards/.",
+    help="Directory of custom board definitions (NAME.yaml).",
 )
 def app(boards: Path | None) -> None:  # chosen.own_folder reads it
-    """Build the firmware, and render the files that come from the contract."""
+    """Generate, build and flash Kube32 firmware."""
 
 
 @app.group()
 def render() -> None:
-    """Render files from the contract and from boards/."""
+    """Generate firmware projects, headers and type stubs."""
 
 
 @render.command("abi")
-@click.option(
-    "-o", "--output", type=_PATH, metavar="FILE", help="Where to write it. Default: standard output."
-)
+@click.option("-o", "--output", type=_PATH, metavar="FILE", help="Output file (default: stdout).")
 def render_abi(output: Path | None) -> None:
     """Write k32_app_abi.h, the header for pods in C."""
     header = abi.render()
@@ -68,7 +66,7 @@ def render_abi(output: Path | None) -> None:
 
 
 @render.command("firmware")
-@click.option("-o", "--output", type=_PATH, required=True, metavar="FOLDER", help="Where to write them.")
+@click.option("-o", "--output", type=_PATH, required=True, metavar="FOLDER", help="Output directory.")
 @chosen.option
 def render_firmware(output: Path, board: Board) -> None:
     """Write the generated headers of the firmware."""
@@ -81,10 +79,7 @@ def render_firmware(output: Path, board: Board) -> None:
 @render.command("types")
 @click.option("--check", is_flag=True, help="Write nothing; fail if a stub is out of date.")
 def render_types(check: bool) -> None:
-    """Write the contract's type stubs (*.pyi).
-
-    Editors and mypy know limits, names and texts from them.
-    """
+    """Write the contract's type stubs (*.pyi), for editors and mypy."""
     if not check:
         _need_checkout("render types")
         types.write()
@@ -99,19 +94,27 @@ def render_types(check: bool) -> None:
     "--board",
     type=chosen.BoardName(),
     metavar="BOARD",
-    help="Of a board with a chip: the core as a program of this machine, with the board's heap.",
+    help="Build for this computer with the board's heap limits, instead of for its chip.",
 )
 @click.option(
-    "--variant", default="release", show_default=True, metavar="VARIANT", help=f"{', '.join(build.VARIANTS)}."
+    "--variant",
+    default="release",
+    show_default=True,
+    metavar="VARIANT",
+    help=f"Build variant: {', '.join(build.VARIANTS)}.",
 )
 @click.option(
-    "--target", default="all", show_default=True, metavar="PROGRAM", help="Only k32core, k32node or k32tests."
+    "--target",
+    default="all",
+    show_default=True,
+    metavar="PROGRAM",
+    help="Build only k32core, k32node or k32tests.",
 )
 def build_firmware(chip_board: Board | None, board: Board | None, variant: str, target: str) -> None:
-    """Build the firmware for a board: the native one if none is named.
+    """Build the firmware for a board (default: native).
 
-    `build devkit` makes the image for its chip in build/firmware/devkit, by ESP-IDF or PlatformIO.
-    Programs of this machine are in build/BOARD/, or build/BOARD-VARIANT/.
+    `build devkit` builds the chip image in build/firmware/devkit with ESP-IDF or PlatformIO. Host builds go
+    to build/BOARD/ or build/BOARD-VARIANT/.
     """
     if chip_board and board:
         raise failing.failed(f"one board at a time: {chip_board.id}, or --board {board.id}")
@@ -131,9 +134,9 @@ def build_firmware(chip_board: Board | None, board: Board | None, variant: str, 
 
 @app.command("toolchain")
 def set_up_toolchain() -> None:
-    """Set up the Xtensa cross-compiler.
+    """Set up the Xtensa cross-compiler for emulator tests.
 
-    It comes from Debian packages and has the instructions of the ESP32-S3.
+    It is unpacked from Debian packages and targets the ESP32-S3 instruction set.
     """
     with failing.told():
         print(toolchain.set_up(again=True))
@@ -141,11 +144,11 @@ def set_up_toolchain() -> None:
 
 @app.command("emulate", context_settings={"ignore_unknown_options": True, "allow_interspersed_args": False})
 @click.argument("arguments", nargs=-1, metavar="[VERB ...]")
-@click.option("--icount", "count", is_flag=True, help="Count instructions; the clock follows the count.")
+@click.option("--icount", "count", is_flag=True, help="Derive the clock from the instruction count.")
 def emulate_core(arguments: Sequence[str], count: bool) -> None:
     """Run k32core on an emulated Xtensa.
 
-    It reads and writes the files of this machine. `emulate help` lists the verbs.
+    It has access to local files. `emulate help` lists its subcommands.
     """
     with failing.told():
         code = emulate.run(list(arguments), count=count)
@@ -154,23 +157,25 @@ def emulate_core(arguments: Sequence[str], count: bool) -> None:
 
 @app.command("size")
 @click.argument("board", type=chosen.BoardName(), metavar="[BOARD]", required=False)
-@click.option("--accept", is_flag=True, help="Write the sizes down: tests compare later ones with them.")
+@click.option("--accept", is_flag=True, help="Record the current sizes as the baseline for tests.")
 @click.option(
     "--from",
     "source",
     type=_PATH,
     metavar="FOLDER",
-    help="Where BOARD was built. Default: by kube32-build build.",
+    help="Build directory (default: that of kube32-build build).",
 )
-@click.option("--against", type=_PATH, metavar="FILE", help="What BOARD's --json said of another build.")
-@click.option("--json", "as_json", is_flag=True, help="BOARD's sizes, for programs.")
+@click.option(
+    "--against", type=_PATH, metavar="FILE", help="Compare with the --json output of another build."
+)
+@click.option("--json", "as_json", is_flag=True, help="Print BOARD's sizes as JSON.")
 def show_sizes(
     board: Board | None, accept: bool, source: Path | None, against: Path | None, as_json: bool
 ) -> None:
-    """Show what the firmware takes, and what is beyond its budget.
+    """Report flash, RAM and stack usage against their budgets.
 
-    With BOARD: the image in its partition, the chip's memories, stacks, what is largest.
-    Without: each part of the Xtensa build, and what has grown since firmware/sizes.yaml was written.
+    With BOARD, report on its chip image. Without, compare the Xtensa build with the baseline in
+    firmware/sizes.yaml.
     """
     if accept:
         _need_checkout("size --accept")
@@ -204,7 +209,7 @@ def _show_core(accept: bool) -> None:
 @app.command("partitions")
 @click.argument("file", type=_PATH, default=partitions.FILE, metavar="[FILE]")
 @click.option(
-    "-o", "--output", type=_PATH, metavar="FILE", help="Write the table that a board reads at 0x8000."
+    "-o", "--output", type=_PATH, metavar="FILE", help="Write the binary partition table (flashed at 0x8000)."
 )
 @click.option("--board", type=chosen.BoardName(), metavar="BOARD", help="Check against this board's flash.")
 @click.option(
@@ -214,9 +219,9 @@ def _show_core(accept: bool) -> None:
     help="Check against this flash size, such as 16MB (default: the board's, else 8MB).",
 )
 def show_partitions(file: Path, output: Path | None, board: Board | None, flash_size: str | None) -> None:
-    """Check and show the flash layout of the boards.
+    """Validate and print a partition table.
 
-    Without FILE it is partitions.csv.
+    FILE defaults to the built-in partitions.csv.
     """
     if board and not board.is_esp:
         raise failing.failed(f"board {board.id} has no flash")
@@ -245,10 +250,10 @@ def show_partitions(file: Path, output: Path | None, board: Board | None, flash_
     default=paths.build_dir() / "release",
     show_default=True,
     metavar="FOLDER",
-    help="Where to write it.",
+    help="Output directory.",
 )
 def make_release(output: Path) -> None:
-    """Make the wheel, the container image and their checksums."""
+    """Build the wheel, the container image and their checksums."""
     _need_checkout("release")
     with failing.told():
         for file in release.make(output):

@@ -19,12 +19,18 @@ _PROGRAM = "kube32.bin"
 @click.command("update")
 @click.argument("name", metavar="BOARD|NODE")
 @click.option(
-    "--image", "file", type=_PATH, metavar="FILE", help="Default: what kube32-build build made last for it."
+    "--image",
+    "file",
+    type=_PATH,
+    metavar="FILE",
+    help="Firmware image (default: the last build for this node type).",
 )
-@click.option("--older", is_flag=True, help="Also if a newer version runs.")
-@click.option("--dry-run", is_flag=True, help="Say what would be done, and do nothing.")
-@click.option("--kubeconfig", type=_PATH, help="The kubeconfig (default: $KUBECONFIG, else ~/.kube/config).")
-@click.option("--context", "cluster_name", default="", help="The context of the kubeconfig to use.")
+@click.option("--older", is_flag=True, help="Allow a downgrade.")
+@click.option("--dry-run", is_flag=True, help="Print the plan without changing anything.")
+@click.option(
+    "--kubeconfig", type=_PATH, help="Path to the kubeconfig (default: $KUBECONFIG or ~/.kube/config)."
+)
+@click.option("--context", "cluster_name", default="", help="Kubeconfig context to use.")
 @click.pass_context
 def update_node(
     context: click.Context,
@@ -35,11 +41,11 @@ def update_node(
     kubeconfig: Path | None,
     cluster_name: str,
 ) -> None:
-    """Give a running node new firmware over the network.
+    """Install an OTA update on a running node.
 
-    NODE is its name in the cluster; BOARD, such as devkit, will do where one node alone is of that kind. The image goes
-    into the slot that is not in use. It stays when the node has been Ready with it for 30 s, else the old one comes
-    back by itself. For all nodes of a cluster: kube32-cli firmware rollout.
+    NODE is a node name, or a board name such as devkit if only one node matches. The image is written to the
+    inactive slot and marked valid once the node has been Ready for 30 s; otherwise the node rolls back. To
+    update all nodes, use kube32-cli firmware rollout.
     """
     known = _known(context)
     try:

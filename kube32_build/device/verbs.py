@@ -37,9 +37,13 @@ def with_port(verb: Callable[..., None]) -> Callable[..., None]:
     """Adds --port and --mac; the verb gets the port that they mean."""
 
     @click.option(
-        "--port", "path", default="", metavar="PORT", help="Such as /dev/ttyACM0. Default: the only board."
+        "--port",
+        "path",
+        default="",
+        metavar="PORT",
+        help="Serial port, such as /dev/ttyACM0 (default: the only connected board).",
     )
-    @click.option("--mac", default="", metavar="MAC", help="The board with this MAC address.")
+    @click.option("--mac", default="", metavar="MAC", help="Select the board by MAC address.")
     @wraps(verb)
     def chooses(path: str, mac: str, **options: Any) -> None:
         with told():
@@ -78,12 +82,18 @@ def told() -> Iterator[None]:
 @click.command()
 @chosen.argument
 @click.option(
-    "--from", "source", type=_PATH, metavar="FOLDER", help="Where the firmware is. Default: as it was built."
+    "--from", "source", type=_PATH, metavar="FOLDER", help="Image directory (default: the last build)."
 )
-@click.option("--erase", is_flag=True, help="Erase the whole flash first: settings and cluster state too.")
-@click.option("--dry-run", is_flag=True, help="Look at the board, say what would be done, and write nothing.")
 @click.option(
-    "--wait", default=30.0, show_default=True, metavar="SECONDS", help="How long the board may be away."
+    "--erase", is_flag=True, help="Erase the whole flash first, including settings and the journal."
+)
+@click.option("--dry-run", is_flag=True, help="Identify the board and print the plan without writing.")
+@click.option(
+    "--wait",
+    default=30.0,
+    show_default=True,
+    metavar="SECONDS",
+    help="Time to wait for a disconnected board to return.",
 )
 @psram_option
 @json_option
@@ -98,9 +108,9 @@ def flash(
     port: Any,
     ignore_psram: bool,
 ) -> None:
-    """Write the firmware into a board, verify it, and see it run.
+    """Flash a board, verify the image and wait for it to boot.
 
-    The board keeps its settings and its cluster state.
+    Settings and the journal are preserved.
     """
     from kube32_build.device import firmware, flashing
     from kube32_build.device.screen import Terminal
@@ -122,14 +132,12 @@ def flash(
 
 @click.command()
 @click.argument("commands", nargs=-1, metavar="[COMMAND ...]")
-@click.option(
-    "--elf", type=_PATH, metavar="FILE", help="The program: names the functions behind a crash's addresses."
-)
+@click.option("--elf", type=_PATH, metavar="FILE", help="ELF file for decoding crash backtraces.")
 @click.option(
     "--board", type=chosen.BoardName(), metavar="BOARD", help="Like --elf, with the last build for BOARD."
 )
-@click.option("--time", "has_times", is_flag=True, help="Put the time before each line.")
-@click.option("--seconds", type=float, metavar="N", help="End after so long. Default: with Ctrl-C.")
+@click.option("--time", "has_times", is_flag=True, help="Prefix each line with a timestamp.")
+@click.option("--seconds", type=float, metavar="N", help="Exit after this time (default: run until Ctrl-C).")
 @json_option
 @with_port
 def monitor(
@@ -141,9 +149,9 @@ def monitor(
     as_json: bool,
     port: Any,
 ) -> None:
-    """Show what a board says, without a reset. On a terminal, type commands such as STATUS; Tab completes them.
+    """Open a board's serial console without resetting it.
 
-    With COMMANDs it prints their answers and ends.
+    Type commands such as STATUS; Tab completes them. With COMMAND arguments, print the responses and exit.
     """
     from kube32_build.device import monitor as watch
 
@@ -204,20 +212,26 @@ def _explainer(elf: Path | None) -> Callable[[str], list[str]]:
 @click.command()
 @click.argument("url", default="", metavar="[URL|-]")
 @click.option(
-    "--token", envvar="KUBE32_TOKEN", default="", metavar="TOKEN", help="What kube32-sim invite prints."
+    "--token", envvar="KUBE32_TOKEN", default="", metavar="TOKEN", help="Join token from kube32-sim invite."
 )
-@click.option("--wifi", "network", default="", metavar="NETWORK", help="Its password is asked for.")
-@click.option("--name", default="", metavar="NAME", help="Of the node.")
 @click.option(
-    "--wait", default=60.0, show_default=True, metavar="SECONDS", help="How long it may take to get ready."
+    "--wifi", "network", default="", metavar="NETWORK", help="Wi-Fi SSID. Prompts for the password."
+)
+@click.option("--name", default="", metavar="NAME", help="Node name.")
+@click.option(
+    "--wait",
+    default=60.0,
+    show_default=True,
+    metavar="SECONDS",
+    help="Time to wait for the node to become Ready.",
 )
 @json_option
 @with_port
 def provision(url: str, token: str, network: str, name: str, wait: float, as_json: bool, port: Any) -> None:
-    """Tell a board its Wi-Fi and its cluster, over USB.
+    """Configure a board's Wi-Fi and cluster over USB.
 
-    URL is the control plane's. With - it is read from standard input, with the token: kube32-sim invite |
-    kube32-build provision - --wifi Home. Scripts give the Wi-Fi password in KUBE32_WIFI_PASSWORD.
+    URL is the control plane's. With -, the URL and token are read from stdin: kube32-sim invite |
+    kube32-build provision - --wifi Home. Set KUBE32_WIFI_PASSWORD to skip the password prompt.
     """
     from kube32_build.device import provisioning
 
@@ -269,14 +283,20 @@ def wifi_password(network: str) -> str:
 
 @click.group()
 def journal() -> None:
-    """Copy the cluster state out of a board, or into it. kube32-cli journal reads such files."""
+    """Copy the journal from or to a board.
+
+    Inspect the file with kube32-cli journal.
+    """
 
 
 @journal.command()
 @click.argument("file", type=_PATH, metavar="FILE")
 @with_port
 def pull(file: Path, port: Any) -> None:
-    """Copy the board's journal to FILE. It may hold Secrets: the file is for you alone."""
+    """Copy the board's journal to FILE.
+
+    It may contain Secrets, so the file is readable only by its owner.
+    """
     from kube32_build.device import journals
     from kube32_build.device.loader import connected
     from kube32_build.device.screen import Terminal
@@ -296,10 +316,10 @@ def pull(file: Path, port: Any) -> None:
 
 @journal.command()
 @click.argument("file", type=_PATH, metavar="FILE")
-@click.option("--force", is_flag=True, help="Also where the board has a newer journal.")
+@click.option("--force", is_flag=True, help="Overwrite a newer journal on the board.")
 @with_port
 def push(file: Path, force: bool, port: Any) -> None:
-    """Write FILE into the board as its journal."""
+    """Write FILE to the board's journal partition."""
     from kube32_build.device import journals
     from kube32_build.device.loader import connected
     from kube32_build.device.screen import Terminal
@@ -323,7 +343,10 @@ def push(file: Path, force: bool, port: Any) -> None:
 @click.command()
 @json_option
 def doctor(as_json: bool) -> None:
-    """Say what this computer lacks for work with boards, and the command that mends it."""
+    """Check the prerequisites for building and flashing.
+
+    Prints how to fix each problem.
+    """
     from kube32_build.device.doctor import findings
 
     found = list(findings())
