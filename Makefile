@@ -131,6 +131,12 @@ includes: $(VENV)/.test
 kill: $(VENV)/.test
 	KUBE32_KILLS=$(or $(N),500) KUBE32_KILL_SEED=$(or $(SEED),$(shell date +%s)) $(PYTEST) tests/e2e/durability/test_journal_kill.py -s
 
+# The interpreter against wasmtime: N generated programs, and compiler output at every optimisation level.
+.PHONY: differential
+differential: $(VENV)/.test
+	KUBE32_DIFFERENTIAL_PROGRAMS=$(or $(N),200000) KUBE32_DIFFERENTIAL_SEED=$(or $(SEED),0) \
+		KUBE32_DIFFERENTIAL_INPUTS=$(or $(INPUTS),20) $(PYTEST) $(SIDE_BY_SIDE) tests/contract/differential $(ARGS)
+
 fuzz: $(VENV)/.test
 	KUBE32_FUZZ_EXAMPLES=$(or $(N),20000) $(PYTEST) --hypothesis-profile=search \
 		tests/unit/formats/test_k32l.py tests/contract/test_interpreter.py

@@ -8,6 +8,7 @@ native="cmake g++ gcc make libmbedtls-dev doctest-dev"
 sanitizers="clang lld libclang-rt-dev"
 machines="qemu-system-x86 qemu-utils"
 tests="wabt iproute2 mmdebstrap cargo libstd-rust-dev-wasm32"
+tests="$tests wasi-libc libc++-dev-wasm32 libclang-rt-dev-wasm32 wrk"
 # The Xtensa test toolchain is built from files of Debian 12 (kube32_build/toolchain.yaml).
 bookworm="binutils-source binutils-xtensa-lx106 gcc-12-source gcc-xtensa-lx106 libstdc++-arm-none-eabi-dev patchelf
     picolibc-xtensa-lx106-elf qemu-system-misc xz-utils lld-14"

@@ -9,6 +9,7 @@ import shutil
 from pathlib import Path
 
 import pytest
+from kube32_build.system_packages import MissingPackages
 
 from kube32.sdk import compilers
 from kube32.sdk.errors import SdkError
@@ -22,7 +23,7 @@ STACK_BYTES = 65536
 
 def clang(source, level, *options):
     if not (shutil.which("clang") and Path("/usr/lib/wasm32-wasi/libc++.a").exists()):
-        pytest.skip("needs clang with wasi-libc and libc++ for wasm32 (make deps)")
+        raise MissingPackages(["clang", "lld", "wasi-libc", "libc++-dev-wasm32", "libclang-rt-dev-wasm32"])
     target = ["--target=wasm32-wasi", "--sysroot=/usr", "-mexec-model=reactor"]
     return ["clang", *target, f"-O{level}", "-s", SOURCES / source, *options, "-o", "out.wasm"]
 

@@ -1,7 +1,8 @@
 """Generated programs give the same results, traps, locals, globals and memory on wasmtime and on the interpreter.
 
 KUBE32_DIFFERENTIAL_PROGRAMS is the number of programs and KUBE32_DIFFERENTIAL_SEED the first seed. A difference names
-its seed; `make differential N=1 SEED=...` repeats it alone. The emulator is slow and gets a tenth of the programs.
+its seed; `make differential N=1 SEED=... ARGS="-k generated"` repeats it alone. The emulator is slow and gets a tenth
+of the programs.
 """
 
 import os
