@@ -1,0 +1,57 @@
+"""Generates docs/reference/environment.md from the click options and the variables that the sources read."""
+
+import re
+from collections.abc import Iterator
+
+from tests.unit.reference.cli import commands
+from tests.unit.reference.markdown import ROOT, prose, table
+
+# Variables that are not bound to an option. A test compares this table with the sources.
+DESCRIPTIONS = {
+    "CMAKE_BUILD_PARALLEL_LEVEL": "Parallel jobs for host builds of the firmware. Default: the CPU count.",
+    "IDF_PATH": "ESP-IDF installation. If set and `idf.py` is on `PATH`, it is used instead of PlatformIO.",
+    "IDF_PYTHON_ENV_PATH": "ESP-IDF's Python environment, as set by its export script.",
+    "KUBE32_BUILD_DIR": "Directory for firmware builds; see [Installation](../guide/install.md#files).",
+    "KUBE32_FAILING_ALLOCATIONS": "For tests: fail one in every N to 2N allocations in builds with a simulated heap.",
+    "KUBE32_SLOT": "Internal: passes the active OTA slot to a `k32node` child process.",
+    "KUBE32_TRIAL_MS": "For tests: `k32node`'s OTA verification period and deadline, such as `1500 12000`.",
+    "KUBE32_WIFI_PASSWORD": "Wi-Fi password for provisioning a board. Replaces the prompt.",
+    "KUBECONFIG": "Kubeconfig files, as for kubectl. Default: `~/.kube/config`.",
+    "KUBERNETES_SERVICE_HOST": "API server host, when a Kairon component runs in a Kubernetes pod.",
+    "KUBERNETES_SERVICE_PORT": "API server port, when a Kairon component runs in a Kubernetes pod.",
+    "NODE_NAME": "Default for `kairon-node --name`.",
+    "PLATFORMIO_CORE_DIR": "PlatformIO's data directory. Default: `~/.platformio`.",
+    "SOURCE_DATE_EPOCH": "Timestamp for reproducible output of `kube32-build release`.",
+}
+_READ = re.compile(r'(?:environ(?:ment)?(?:\.get\(|\[)|getenv\()"([A-Z][A-Z0-9_]+)"')
+_NAMED = re.compile(r' = "((?:KUBE32|KAIRON)_[A-Z0-9_]+)"')
+
+
+def read_by_sources() -> set[str]:
+    """Variables that are read by a literal name, and the project's own that are named by a constant."""
+    patterns = ("host/**/*.py", "kube32_build/**/*.py", "firmware/platform/**/*.cpp")
+    text = "".join(path.read_text(encoding="utf-8") for pattern in patterns for path in ROOT.glob(pattern))
+    return {*_READ.findall(text), *_NAMED.findall(text)} - {"PATH"}
+
+
+def options() -> list[tuple[str, str, str]]:
+    """Variable, command line and help of each option that has an environment variable."""
+    return sorted(
+        (str(option.envvar), f"{context.command_path} {option.opts[-1]}", getattr(option, "help", ""))
+        for context in commands()
+        for option in context.command.params
+        if option.envvar
+    )
+
+
+def blocks() -> Iterator[str]:
+    yield "# Environment variables"
+    yield "For the variables of the test suite, see [Testing](../internals/testing.md)."
+    yield "## Option defaults"
+    yield "An option on the command line overrides its variable."
+    rows = ((f"`{name}`", f"`{option}`", prose(text)) for name, option, text in options())
+    yield table(("Variable", "Option", "Description"), rows)
+    yield "## Other variables"
+    yield table(
+        ("Variable", "Description"), ((f"`{name}`", text) for name, text in sorted(DESCRIPTIONS.items()))
+    )

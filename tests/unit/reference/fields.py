@@ -1,0 +1,64 @@
+"""Generates docs/reference/fields.md from the schemas that the API server validates against."""
+
+from collections.abc import Iterator
+from typing import Any
+
+from tests.unit.reference.markdown import prose, table
+
+from kairon.kinds.tables import definitions
+from kube32.contract import RESOURCES
+from kube32.contract.data import load
+
+HEADER = ("Field", "Type", "Description")
+Row = tuple[str, str, str]
+
+
+def _row(path: str, kind: str, required: bool, text: str, field: dict[str, Any]) -> Row:
+    notes = ["Required." if required else "", prose(text)]
+    if "enum" in field:
+        notes.append(f"Values: {', '.join(f'`{value}`' for value in field['enum'])}.")
+    if field.get("default"):
+        notes.append(f"Default: `{field['default']}`.")
+    return f"`{path}`", kind, " ".join(filter(None, notes))
+
+
+def _contract_rows(types: dict[str, Any], name: str, prefix: str = "") -> Iterator[Row]:
+    for key, field in types[name]["fields"].items():
+        if prefix + key in ("apiVersion", "kind"):
+            continue
+        declared = field["type"]
+        item = declared.strip("[]{}!")
+        kind = {"[": "list of ", "{": "map of "}.get(declared[0], "") + ("object" if item in types else item)
+        yield _row(prefix + key, kind, declared.endswith("!"), field["doc"], field)
+        if item in types:
+            yield from _contract_rows(types, item, prefix + key + ("[]." if declared[0] == "[" else "."))
+
+
+def _crd_rows(schema: dict[str, Any], prefix: str = "") -> Iterator[Row]:
+    for key, field in schema.get("properties", {}).items():
+        if prefix + key in ("apiVersion", "kind", "metadata"):
+            continue
+        item = field.get("items") or field.get("additionalProperties") or field
+        kind = ("" if item is field else "list of " if "items" in field else "map of ") + item["type"]
+        yield _row(prefix + key, kind, key in schema.get("required", ()), field.get("description", ""), field)
+        yield from _crd_rows(item, prefix + key + ("[]." if "items" in field else "."))
+
+
+def blocks() -> Iterator[str]:
+    yield "# API field reference"
+    yield (
+        "The resources that Kube32 and Kairon add to Kubernetes. `kubectl explain` shows the same schemas.\n"
+        "See also the [standard resources](../guide/kubernetes.md) and [pod annotations](../guide/pods.md#annotations)."
+    )
+    types = load("schemas/kube32.yaml")["types"]
+    for resource in RESOURCES:
+        if resource.group == "kube32.io":
+            yield f"## {resource.kind}"
+            yield f"`{resource.group}/{resource.version}`. {prose(types[resource.kind]['doc'])}"
+            yield table(HEADER, _contract_rows(types, resource.kind))
+    for spec in sorted((crd["spec"] for crd in definitions()), key=lambda spec: spec["names"]["kind"]):
+        (version,) = spec["versions"]
+        schema = version["schema"]["openAPIV3Schema"]
+        yield f"## {spec['names']['kind']}"
+        yield f"`{spec['group']}/{version['name']}`. {prose(schema['description'])}"
+        yield table(HEADER, _crd_rows(schema))
