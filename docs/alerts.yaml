@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. What to do about each is in docs/guide/moves.md, "Metrics and alerts", under the alert's name.
+# Alert rules for Prometheus. See docs/guide/monitoring.md.
 groups:
   - name: kube32
     rules:
@@ -6,20 +6,20 @@ groups:
         expr: sum(increase(kube32_moves_total{outcome="failed"}[30m])) > 2
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value | humanize }} moves have failed within 30 minutes; the pods run on where they were"
+          summary: "{{ $value | humanize }} migrations failed in the last 30 minutes"
           runbook: docs/guide/moves.md#kube32movesfail
       - alert: Kube32MoveStuck
         expr: min_over_time(kube32_moves_open[5m]) > 0 and increase(kube32_move_freeze_seconds_count[5m]) == 0
         labels: {severity: warning}
         annotations:
-          summary: "A move has been under way for 5 minutes"
+          summary: "A migration has been in progress for 5 minutes"
           runbook: docs/guide/moves.md#kube32movestuck
       - alert: Kube32RequestsWait
         expr: min_over_time(kube32_requests_waiting[1m]) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Requests wait for a pod that stays frozen"
+          summary: "Requests are being held for a frozen pod"
           runbook: docs/guide/moves.md#kube32requestswait
       - alert: Kube32CheckpointOld
         expr: time() - kube32_pod_checkpoint_timestamp_seconds > 3 * kube32_pod_checkpoint_interval_seconds
@@ -39,13 +39,13 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Node {{ $labels.node }} does not answer"
+          summary: "Node {{ $labels.node }} is not Ready"
           runbook: docs/guide/moves.md#kube32nodenotready
       - alert: Kube32PodRestarts
         expr: increase(kube32_container_restarts_total[15m]) > 3
         labels: {severity: warning}
         annotations:
-          summary: "Pod {{ $labels.namespace }}/{{ $labels.pod }} restarts again and again"
+          summary: "Pod {{ $labels.namespace }}/{{ $labels.pod }} is restarting repeatedly"
           runbook: docs/guide/moves.md#kube32podrestarts
       - alert: Kube32PodsPending
         expr: sum(kube32_pods{phase="Pending"}) > 0
@@ -58,7 +58,7 @@ groups:
         expr: kube32_journal_failed == 1
         labels: {severity: critical}
         annotations:
-          summary: "The journal cannot be written: nothing in the cluster can be changed"
+          summary: "A journal write failed; the API is read-only"
           runbook: docs/guide/moves.md#kube32journalfailed
       - alert: Kube32StoreFull
         expr: kube32_store_bytes / kube32_store_capacity_bytes > 0.9
@@ -72,12 +72,12 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "There is hardly room for another saved state"
+          summary: "The snapshot pool is over 90% full"
           runbook: docs/guide/moves.md#kube32snapshotsfull
       - alert: Kube32ApiErrors
         expr: sum(rate(kube32_api_requests_total{code="500"}[5m])) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The API server answers with internal errors"
+          summary: "The API server is returning internal errors"
           runbook: docs/guide/moves.md#kube32apierrors

@@ -8,7 +8,7 @@ import pytest
 from kube32.contract import NAMES
 
 ROOT = Path(__file__).parents[2]
-PAGES = [ROOT / "README.md", ROOT / "CHANGELOG.md", *sorted((ROOT / "docs").rglob("*.md"))]
+PAGES = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").rglob("*.md"))]
 NOT_FOR_PEOPLE = {
     NAMES.ann_wasm_sha256,
     NAMES.ann_wasm_stack,
@@ -31,6 +31,7 @@ NOT_FOR_PEOPLE = {
 """Annotations that Kube32 writes, or that do nothing yet."""
 _CODE = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
 _LINK = re.compile(r"\]\(([^)\s]+)\)")
+_CITED = re.compile(r'(docs/[\w/-]+\.md)(?:#([\w-]+)|, "([\w ]+)")?')
 _HEADING = re.compile(r"^#+ +(.+)$", re.MULTILINE)
 
 
@@ -42,7 +43,8 @@ def prose(page: Path) -> str:
 def anchors(page: Path) -> set[str]:
     """Its headings, as GitHub names them in links."""
     plain = (re.sub(r"[^\w\- ]", "", heading.lower()) for heading in _HEADING.findall(prose(page)))
-    return {heading.strip().replace(" ", "-") for heading in plain}
+    explicit = re.findall(r'<a id="([\w-]+)">', prose(page))
+    return {heading.strip().replace(" ", "-") for heading in plain} | set(explicit)
 
 
 def leads_nowhere(page: Path, link: str) -> bool:
@@ -57,10 +59,25 @@ def test_every_link_leads_to_a_page_and_a_heading(page: Path) -> None:
     assert [link for link in links if leads_nowhere(page, link)] == []
 
 
+def test_pages_and_sections_named_in_the_sources_exist() -> None:
+    folders = ("host", "kube32_build", "firmware", "bench", "docs")
+    suffixes = (".py", ".cpp", ".hpp", ".yaml", ".j2")
+    links = {
+        f"{page}#{anchor or title.lower().replace(' ', '-')}"
+        for folder in folders
+        for path in (ROOT / folder).rglob("*")
+        if path.suffix in suffixes
+        for page, anchor, title in _CITED.findall(path.read_text(encoding="utf-8"))
+    }
+    assert links
+    assert {link for link in links if leads_nowhere(ROOT / "README.md", link)} == set()
+
+
 def test_every_page_is_listed() -> None:
-    listed = _LINK.findall(prose(ROOT / "docs" / "README.md"))
+    in_readme = {link.removeprefix("docs/") for link in _LINK.findall(prose(ROOT / "README.md"))}
+    listed = in_readme.intersection(_LINK.findall(prose(ROOT / "docs" / "README.md")))
     pages = {f"{page.parent.name}/{page.name}" for page in PAGES if page.parent.parent == ROOT / "docs"}
-    assert pages - set(listed) == set()
+    assert pages - listed == set()
 
 
 def test_every_annotation_that_people_write_is_explained() -> None:

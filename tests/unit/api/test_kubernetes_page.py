@@ -5,7 +5,8 @@ from pathlib import Path
 
 from kube32.contract import RESOURCES, limits_for
 
-PAGE = (Path(__file__).resolve().parents[3] / "docs/guide/kubernetes.md").read_text()
+GUIDE = Path(__file__).resolve().parents[3] / "docs" / "guide"
+PAGE = (GUIDE / "kubernetes.md").read_text(encoding="utf-8")
 
 
 def section(title: str) -> str:
@@ -13,20 +14,21 @@ def section(title: str) -> str:
 
 
 def test_every_kind_that_is_served_is_listed_and_no_other() -> None:
-    rows = [row for row in section("There").splitlines() if row.startswith("| ")][1:]
+    rows = [row for row in section("Supported resources").splitlines() if row.startswith("| ")][1:]
     named = {word for row in rows for word in re.findall(r"\b[A-Z][A-Za-z]+\b", row.split("|")[2])}
-    assert named - {"WebAssembly"} == {resource.kind for resource in RESOURCES}
+    assert named == {resource.kind for resource in RESOURCES}
     groups = {group for row in rows for group in re.findall(r"`([a-z0-9.]+)`", row.split("|")[1])}
     assert groups == {resource.group for resource in RESOURCES if resource.group}
 
 
 def test_the_profiles_have_these_numbers() -> None:
-    table = section("Profiles")
+    table = (GUIDE / "limits.md").read_text(encoding="utf-8")
     laptop, sim = limits_for("laptop"), limits_for("sim")
     for row in (
         f"| {laptop.store_value_bytes >> 10:,} KiB | {sim.store_value_bytes >> 10} KiB |",
         f"| {laptop.watch_streams:,} | {sim.watch_streams} |",
-        f"| {laptop.watch_ring_events:,} or {laptop.watch_ring_bytes >> 20} MiB | {sim.watch_ring_events} |",
+        f"| {laptop.watch_ring_events:,} | {sim.watch_ring_events} |",
+        f"| {laptop.watch_ring_bytes >> 20} MiB | {sim.watch_ring_bytes >> 10} KiB |",
         f"| {laptop.snapshot_pool_bytes >> 20} MiB | {sim.snapshot_pool_bytes >> 20} MiB |",
         f"| {laptop.journal_bytes >> 20} MiB | {sim.journal_bytes >> 20} MiB",
     ):

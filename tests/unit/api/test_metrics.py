@@ -127,4 +127,4 @@ def test_each_alert_uses_metrics_that_exist_and_has_its_paragraph() -> None:
         names = set(re.findall(r"kube32_\w+", rule["expr"]))
         assert names and {re.sub("_(count|sum|bucket)$", "", name) for name in names} <= known
         assert rule["annotations"]["runbook"] == f"docs/guide/moves.md#{rule['alert'].lower()}"
-        assert f"#### {rule['alert']}\n" in guide
+        assert f"\n### {rule['alert']}\n" in guide

@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from kube32.contract import ABI, LIMITS, AbiFunction
+from kube32.contract.data import load
 from kube32.formats.wasm_module import ModuleRefused, parse_module
 
 PAGE = Path(__file__).parents[3] / "docs" / "guide" / "pod-abi.md"
@@ -56,6 +57,10 @@ def reference() -> Iterator[str]:
             if function.group == group:
                 more = " *Extension: traps on upstream Kube32.*" if function.extension else ""
                 yield f"| {declared(function)} | {function.doc}{more} |\n"
+    yield "\n### WASI functions\n\n| Function | Description |\n|---|---|\n"
+    for name, row in load("wasi.yaml")["functions"].items():
+        if "doc" in row:
+            yield f"| `{name}` | {row['doc']} |\n"
     yield "\n### Errors\n\n| Value | Name | Meaning |\n|---|---|---|\n"
     for name, value in ABI.errors.items():
         yield f"| {value} | `{name}` | {ABI.error_texts[name]} |\n"
