@@ -1,6 +1,7 @@
 """A simulated node, of which a control plane and a worker may each have several."""
 
 import asyncio
+import errno
 from collections.abc import Iterable, Sequence
 from typing import Any, Protocol
 
@@ -85,6 +86,8 @@ class SimNode:
         try:
             await self._kubelet.start()
         except OSError as error:
+            if error.errno == errno.ENOMEM:
+                raise StartError(str(error.strerror)) from None
             where = f"{self._options.bind}:{self._seat.kubelet_port}"
             raise StartError(
                 f"the kubelet of node {self.name} cannot listen on {where}: {error.strerror or error}; "

@@ -2,7 +2,6 @@
 
 import asyncio
 import ctypes
-import errno
 import fcntl
 import io
 import os
@@ -218,10 +217,9 @@ def run_process(main: Callable[[], Coroutine[Any, Any, None]]) -> None:
         print(f"kube32-sim: {error}", file=sys.stderr)
         raise SystemExit(2) from None
     except OSError as error:
-        if error.filename is None and error.errno != errno.ENOMEM:
+        if error.filename is None:
             raise
-        where = "" if error.filename is None else f"{error.filename}: "
-        print(f"kube32-sim: {where}{error.strerror}", file=sys.stderr)
+        print(f"kube32-sim: {error.filename}: {error.strerror}", file=sys.stderr)
         raise SystemExit(2) from None
     except KeyboardInterrupt:  # before the signals have their handlers
         raise SystemExit(130) from None
