@@ -118,9 +118,11 @@ def _is_bytes(value: Any) -> bool:
 
 # Users describe boards with a chip; the others are ours.
 _CHIP = _Rule(f"one of {', '.join(ESP_CHIPS)}", lambda value: value in CHIPS)
+_JOINERS = re.compile("[\u200c\u200d]")  # not printable, but part of emoji and of Persian and Indic text
 # It gets into comments and texts of what is built, and must not get out of them.
 _TEXT = _Rule(
-    "a text of one line", lambda value: isinstance(value, str) and value != "" and value.isprintable()
+    "a text of one line",
+    lambda value: isinstance(value, str) and value != "" and _JOINERS.sub("", value).isprintable(),
 )
 _BYTES = _Rule("a number of bytes", _is_bytes)
 _FLASH = _Rule(

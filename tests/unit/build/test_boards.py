@@ -81,7 +81,13 @@ def test_sdkconfig_values_are_written_as_typed(tmp_path):
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 @pytest.mark.parametrize(
     ("typed", "name"),
-    [("2026-13-45", "2026-13-45"), ("1.10", "1.10"), ("a\xa0b", "a b"), (">\n a\n b", "a b")],
+    [
+        ("2026-13-45", "2026-13-45"),
+        ("1.10", "1.10"),
+        ("👩\u200d🔧",) * 2,
+        ("a\xa0b", "a b"),
+        (">\n a\n b", "a b"),
+    ],
 )
 def test_a_board_is_read_as_it_was_saved(tmp_path, encoding, typed, name):
     board = boards.read(attic(tmp_path, f"name: {typed}\nsdkconfig:\npsram_mode:\n---", encoding))

@@ -109,16 +109,27 @@ def compose_all(text: str, *, aliases: bool = True) -> list[yaml.Node]:
     try:
         return [node for node in _Composer(text, aliases).documents() if node.tag != scalars.NULL]
     except yaml.MarkedYAMLError as error:
-        mark, problem = error.problem_mark, str(error.problem).replace("in this context", "here")
-        found = text[mark.index : mark.index + 1] if mark else ""
-        if found == "\t":
-            problem = "found a tab; indent with spaces"
-        elif found and problem.startswith("did not find"):
-            problem += f", but found {found!r}"
-        raise YamlError(problem, mark.line + 1 if mark else 0) from None
+        raise _syntax_error(text, error) from None
     except yaml.reader.ReaderError as error:
         line = text.count("\n", 0, text.find(chr(error.character))) + 1
         raise YamlError(f"found the control character U+{error.character:04X}", line) from None
+
+
+def _syntax_error(text: str, error: yaml.MarkedYAMLError) -> YamlError:
+    """Adds the offending character to the parser's message, and names the invisible ones."""
+    mark, problem = error.problem_mark, str(error.problem).replace("in this context", "here")
+    if mark is None:
+        return YamlError(problem)
+    found = text[mark.index : mark.index + 1]
+    if found == "\t":
+        problem = "found a tab; indent with spaces"
+    elif found and problem.startswith("did not find"):
+        problem += f", but found {found!r}"
+    else:
+        problem = problem.replace("character that", f"character {found!r} that")
+    if (at := text.rfind("\xa0", 0, mark.index)) >= 0 and (above := text.count("\n", at, mark.index)) <= 1:
+        problem += f"; line {mark.line + 1 - above} has a no-break space"
+    return YamlError(problem, mark.line + 1)
 
 
 def compose(text: str, *, aliases: bool = True) -> yaml.Node | None:
