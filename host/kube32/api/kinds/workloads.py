@@ -192,7 +192,7 @@ def _check_generated(obj: Obj, problems: Problems) -> None:
             problems.invalid(path, labels.get(label, ""), text.validation.job_label(value=value))
 
 
-def _generate_selector(job: Obj) -> None:
+def generate_selector(job: Obj) -> None:
     """Generates a new Job's selector and adds the matching labels to its pod template, as kube-apiserver does."""
     spec = _spec(job)
     template = spec.get("template")
@@ -376,7 +376,7 @@ class JobStrategy(Strategy):
         _default_job(obj, self.limits)
 
     def complete(self, resource: Resource, obj: Obj) -> None:
-        _generate_selector(obj)
+        generate_selector(obj)
 
     def check(self, obj: Obj, problems: Problems) -> None:
         _check_job(obj, problems)

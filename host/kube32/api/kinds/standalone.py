@@ -1,0 +1,36 @@
+"""Defaults and validation of single objects, without a cluster. `kube32.api.admission` exports these."""
+
+from kube32.api.kinds.kinds import Kinds
+from kube32.api.kinds.pods import qos_class
+from kube32.api.kinds.strategy import Strategy
+from kube32.api.kinds.workloads import generate_selector
+from kube32.api.schema.catalog import Catalog
+from kube32.contract import LIMITS, Resource
+from kube32.formats.objects import Obj
+from kube32.store import Store
+
+__all__ = ["default", "generate_selector", "qos_class", "validate_create", "validate_update"]
+
+
+class _NoModules:
+    def digest_of(self, name: str) -> None:
+        return None
+
+
+def _strategy(resource: Resource) -> Strategy:
+    return Kinds(Store(LIMITS), _NoModules(), Catalog(LIMITS.profile), LIMITS).of(resource)
+
+
+def default(resource: Resource, obj: Obj) -> None:
+    """Sets the default values of an object that `check_fields` has decoded, in place."""
+    _strategy(resource).default(resource, obj)
+
+
+def validate_create(resource: Resource, obj: Obj) -> None:
+    """Raises ApiFailure 422 if a new object is invalid. Call `default` first."""
+    _strategy(resource).validate_create(resource, obj)
+
+
+def validate_update(resource: Resource, old: Obj, new: Obj) -> None:
+    """Raises ApiFailure 422 if the changed object is invalid, or the change is not allowed."""
+    _strategy(resource).validate_update(resource, old, new)
