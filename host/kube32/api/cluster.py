@@ -10,6 +10,7 @@ from pathlib import Path
 from kube32.api.computed import Views
 from kube32.api.counts import MoveCounts, RequestCounts
 from kube32.api.custom.controller import CustomKinds
+from kube32.api.data import legacy_pods
 from kube32.api.data.module_store import ModuleStore
 from kube32.api.data.snapshot_files import SnapshotFiles
 from kube32.api.data.snapshot_pool import SnapshotPool, make_pool
@@ -115,6 +116,7 @@ class Cluster:
     async def start(self) -> None:
         """Creates the objects that every cluster has, and starts to keep computed kinds up to date."""
         self._end_own_service = first_objects.make(self.store, self.kinds)
+        legacy_pods.adopt(self.store, self.modules, self.limits)
         self.custom_kinds.start()
         self.access.rbac.bootstrap()
         self.moves.follow(self.store.settled)

@@ -23,7 +23,7 @@ def facts_of(path: Path) -> Obj:
     finally:
         engine.close()
     takes = [name for name in ("k32_handle", "k32_event") if name in info.exports]
-    if takes and "k32_alloc" not in info.exports:
+    if takes and "k32_alloc" not in info.exports and not info.legacy:
         raise CliError(
             f"{path}: exports {takes[0]} without k32_alloc, which gives the node room for what it passes", 1
         )
@@ -43,7 +43,8 @@ def facts_of(path: Path) -> Obj:
         "resources": [grant.resources[0] for grant in needs.grants if grant.resources],
         "capabilities": [grant.capabilities[0] for grant in needs.grants if not grant.resources],
         "files": needs.files,
-        "trapping": missing,
+        "trapping": [] if info.legacy else missing,
+        "legacyAbi": info.legacy,
         "growsMemory": grows_memory(data, info),
         "constructor": info.constructor,
         "wasi": [function.name for function in known if not function.error],
@@ -84,6 +85,7 @@ def show(facts: Obj) -> None:
     lines = {
         "kind": f"{facts['kind']} pod: {', '.join(facts['exports'])}",
         "size": f"{facts['sizeBytes']} bytes, SHA-256 {facts['sha256']}",
+        "ABI": "legacy: runs on kube32-sim only, not on boards" if facts.get("legacyAbi") else "",
         "memory": pages,
         "constructors": facts["constructor"] and f"{facts['constructor']}, once at a fresh start",
         "WASI": ", ".join(facts["wasi"]),

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from kube32.cli.errors import CliError
 from kube32.cli.modules import Needs, needs_of
 from kube32.contract import LIMITS, NAMES
+from kube32.formats import topics
 from kube32.formats.images import module_of
 from kube32.formats.objects import Obj
 from kube32.formats.quantity import parse as parse_quantity
@@ -51,7 +52,7 @@ def pod_of(obj: Obj) -> Obj | None:
 def topics_of(obj: Obj) -> str:
     """The topics whose events the object's pods get."""
     pod = pod_of(obj) or {}
-    return str(((pod.get("metadata") or {}).get("annotations") or {}).get(NAMES.ann_topics, ""))
+    return ",".join(topics.topics_of((pod.get("metadata") or {}).get("annotations") or {}))
 
 
 def run_module(pod: Obj, name: str, data: bytes, info: ModuleInfo, flags: PodFlags) -> None:

@@ -21,6 +21,7 @@ from kube32.controllers.node_match import (
     untolerated_taints,
 )
 from kube32.controllers.resources import allocatable, requests
+from kube32.formats.legacy import lacks_abi
 from kube32.formats.needs import Amounts
 from kube32.formats.objects import Obj, is_true, name_of, spec_of
 from kube32.formats.policies import mops_of, wants_fastest
@@ -188,6 +189,8 @@ def _all_refusals(node: Obj, pod: Obj, limits: _Limits) -> Iterator[Refusal]:
         yield words.capability, (("name", capability),)
     if any(name != name_of(node) for name in limits.volumes_on):
         yield words.volume_node, ()
+    if lacks_abi(node, pod):
+        yield words.legacy_abi, ()
     if lacks_storage(node, pod):
         yield words.storage, ()
     refused = limits.neighbours.refusal(node) if limits.neighbours is not None else None

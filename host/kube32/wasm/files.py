@@ -71,6 +71,7 @@ class FileTable:
 
     def __init__(self, limits: Limits, mounts: Iterable[Mount] = ()) -> None:
         self._limits = limits
+        self.max_open = ABI.limits["files"]
         self._open: dict[int, _File] = {}
         self.mount(mounts)
 
@@ -87,7 +88,7 @@ class FileTable:
             return _INVAL
         if not path or "\0" in path:
             return _INVAL
-        if len(self._open) >= ABI.limits["files"]:
+        if len(self._open) >= self.max_open:
             return _MFILE
         return self._guarded(lambda: self._add(self._open_file(path, flags)))
 

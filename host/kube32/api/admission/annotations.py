@@ -7,6 +7,7 @@ from typing import Any
 from kube32.api.admission import names
 from kube32.api.admission.problems import Problems
 from kube32.contract import ABI, NAMES, text
+from kube32.formats import legacy
 from kube32.formats.call_rules import budget_ms, interval_ms, size_between
 from kube32.formats.duration import parse_ms
 from kube32.formats.topics import topics_of
@@ -27,6 +28,7 @@ def check_annotations(annotations: dict[str, Any], problems: Problems) -> None:
         NAMES.ann_tick_interval: lambda v: _at_least(interval_ms(v), limits.pod_tick_min_ms),
         NAMES.ann_checkpoint_interval: lambda v: _at_least(parse_ms(v), limits.checkpoint_interval_min_ms),
         NAMES.ann_execution_budget: lambda v: budget_ms(v, limits),
+        legacy.CALL_TIMEOUT: lambda v: _at_least(parse_ms(v), 1),
         NAMES.ann_wasm_stack: lambda v: size_between(v, _ABI["stack_least_bytes"], _ABI["stack_most_bytes"]),
         NAMES.ann_request_bytes: lambda v: size_between(
             v, _ABI["request_bytes"], limits.pod_request_body_bytes
@@ -62,9 +64,11 @@ def _at_least(found_ms: int, least_ms: int) -> None:
 
 def _check_topics(annotations: dict[str, Any], problems: Problems) -> None:
     """An empty annotation means no topics."""
-    path, limits, topics = annotation_path(NAMES.ann_topics), problems.limits, topics_of(annotations)
-    value = annotations.get(NAMES.ann_topics)
+    name = NAMES.ann_topics if NAMES.ann_topics in annotations else legacy.TOPICS
+    path, limits, topics = annotation_path(name), problems.limits, topics_of(annotations)
+    value = annotations.get(name)
+    most = legacy.TOPIC_BYTES if name == legacy.TOPICS else _ABI["topic_bytes"]
     if len(topics) > limits.pod_topics:
         problems.invalid(path, value, text.validation.topics_many(count=len(topics), limit=limits.pod_topics))
-    elif any(len(t.encode()) > ABI.limits["topic_bytes"] for t in topics):
-        problems.invalid(path, value, text.validation.topic_form(limit=ABI.limits["topic_bytes"]))
+    elif any(len(t.encode()) > most for t in topics):
+        problems.invalid(path, value, text.validation.topic_form(limit=most))

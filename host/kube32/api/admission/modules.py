@@ -10,11 +10,14 @@ from collections.abc import Mapping
 from typing import Protocol
 
 from kube32.api.admission.annotations import annotation_path
+from kube32.api.admission.legacy import check_embedded
 from kube32.api.admission.problems import Problems
 from kube32.contract import NAMES, text
+from kube32.formats import legacy
 from kube32.formats.images import digest_in, module_of
 from kube32.formats.objects import Obj
 from kube32.formats.pins import is_pin, pin_of
+from kube32.formats.wasm_module import digest
 
 _INLINE = NAMES.ann_wasm_base64
 _KEPT = re.compile(r"sha256:([0-9a-f]{64})")
@@ -49,6 +52,7 @@ def _inline(pod: Obj) -> str | None:
 
 def check_modules(pod: Obj, problems: Problems) -> None:
     """Checks that a pod or pod template whose image is wasm://inline/NAME brought a module."""
+    check_embedded(pod, problems)
     written = _annotations(pod).get(_INLINE)
     if written is not None and not _KEPT.fullmatch(written):
         problems.invalid(annotation_path(_INLINE), _shortened(written), text.module_refusals.inline_form())
@@ -82,6 +86,8 @@ def _shortened(value: str) -> str:
 def check_pins(old: Obj, new: Obj, problems: Problems) -> None:
     """Refuses changes of the digests while the images stay as they are. Only a missing one may be added."""
     if not changed_images(old, new):
+        if legacy.embedded_module(old) != legacy.embedded_module(new):
+            problems.forbidden(annotation_path(legacy.WASM), text.validation.module_fixed())
         before, after = _annotations(old), _annotations(new)
         for name, value in before.items():
             if is_pin(name) and value != after.get(name):
@@ -157,6 +163,8 @@ def _digest(pod: Obj, image: str, modules: ModuleLookup) -> str | None:
     """
     if image.startswith((NAMES.image_inline, NAMES.image_stored)):
         return _inline(pod)
+    if image == legacy.EMBEDDED_IMAGE and (embedded := legacy.embedded_module(pod)):
+        return digest(embedded)
     name = module_of(image)
     return digest_in(image) or (modules.digest_of(name) if name else None) or _inline(pod)
 

@@ -9,6 +9,7 @@ from typing import Any
 
 from kube32.api.schema.schemas import Field, Type, dotted, shapes
 from kube32.contract import NAMES, Resource, text
+from kube32.formats import legacy
 from kube32.formats.objects import Obj
 from kube32.formats.pins import is_pin
 from kube32.formats.policies import NEVER
@@ -51,10 +52,14 @@ def warnings(resource: Resource, obj: Obj) -> list[str]:
         if NAMES.ann_checkpoint_interval in annotations and annotations.get(NAMES.ann_migration) == NEVER:
             found.append(text.warnings.never_saved())
         for name, value in annotations.items():
-            if not name.partition("/")[0].endswith("kube32.io") or is_pin(name):
+            if not name.partition("/")[0].endswith("kube32.io") or is_pin(name) or name == legacy.ABI_MARK:
                 continue
-            if len(carriers) > 1 and carrier is obj and name in _FOR_PODS:
+            if len(carriers) > 1 and carrier is obj and legacy.SUCCESSORS.get(name, name) in _FOR_PODS:
                 found.append(text.warnings.annotation_above(name=name))
+            elif name in legacy.SUCCESSORS:
+                found.append(
+                    text.warnings.annotation_deprecated(name=name, successor=legacy.SUCCESSORS[name])
+                )
             elif why := _idle_annotation(name, value):
                 found.append(text.warnings.annotation_idle(name=name, why=why))
             elif name not in _OURS:

@@ -12,6 +12,7 @@ import re
 import secrets
 from collections import Counter
 from collections.abc import AsyncIterator, Iterable
+from contextlib import suppress
 from pathlib import Path
 from typing import IO, Any
 
@@ -28,7 +29,7 @@ from kube32.api.status import (
     unprocessable,
 )
 from kube32.contract import NAMES, Limits, resource_of, text
-from kube32.formats.disk import commit_file, is_full
+from kube32.formats.disk import commit_file, is_full, write_atomic
 from kube32.formats.pins import pins
 from kube32.formats.wasm_module import ModuleInfo, ModuleRefused, parse_module
 from kube32.store import Change, Entry, NotFound, Store
@@ -58,6 +59,7 @@ class ModuleStore:
         self._named: Counter[str] = Counter()
         self._arriving: Counter[str] = Counter()
         self._outliving: dict[str, None] = {}
+        self._legacy: dict[str, bool] = {}
         self._validating = asyncio.Lock()
         store.subscribe(resource_of("Module").prefix, self._module_changed)
         for prefix in (resource_of(kind).prefix for kind in ("Pod", *WORKLOADS)):
@@ -73,6 +75,19 @@ class ModuleStore:
     def has(self, digest: str) -> bool:
         """Whether the file with this digest is there."""
         return self._path(digest).exists()
+
+    def is_legacy(self, digest: str) -> bool:
+        """Whether the module is stored and uses the legacy ABI. The first call after a restart reads its file."""
+        if digest not in self._legacy and _DIGEST.fullmatch(digest):
+            with suppress(OSError, ModuleRefused):
+                self._legacy[digest] = parse_module(self._path(digest).read_bytes(), self._limits).legacy
+        return self._legacy.get(digest, False)
+
+    def add_pinned(self, module: bytes) -> None:
+        """Stores a small module if a pod is pinned to it and its file is missing. Blocks. Raises OSError."""
+        digest = hashlib.sha256(module).hexdigest()
+        if self._named[digest] > 0 and not self.has(digest):
+            write_atomic(self._path(digest), module)
 
     def open(self, digest: str) -> IO[bytes] | None:
         """Opens the file with this digest. Returns None if it does not exist."""
@@ -128,6 +143,7 @@ class ModuleStore:
             if found > size:
                 raise too_large(size, text.module_refusals.too_large(found=found, limit=size))
             info = await self._validate(temporary, digest)
+            self._legacy[digest] = info.legacy
             self._arriving[digest] += 1
             try:
                 await asyncio.to_thread(self._settle, temporary, digest)
@@ -238,6 +254,7 @@ class ModuleStore:
     def _drop_unused(self, digest: str) -> None:
         if not self._is_kept(digest, self._all_newest()):
             self._path(digest).unlink(missing_ok=True)
+            self._legacy.pop(digest, None)
         for counted in (self._named, self._arriving):
             if counted[digest] <= 0:
                 del counted[digest]

@@ -16,6 +16,7 @@ from kube32.api.rbac.rules import Attributes
 from kube32.api.routes import RequestInfo
 from kube32.api.status import ApiFailure, forbidden, forbidden_because, forbidden_path
 from kube32.contract import NAMES, RESOURCES, Resource, resource_of
+from kube32.formats.legacy import ABI_MARK
 from kube32.formats.objects import status_of
 from kube32.formats.pins import is_pin, pins
 from kube32.store import Store
@@ -359,5 +360,6 @@ def _without_pin(pod: dict[str, Any]) -> dict[str, Any]:
     metadata = dict(pod.get("metadata") or {})
     for name in ("resourceVersion", "managedFields", "generation"):
         metadata.pop(name, None)
-    metadata["annotations"] = {k: v for k, v in _annotations(pod).items() if not is_pin(k)}
+    # The API server derives the mark from the pins.
+    metadata["annotations"] = {k: v for k, v in _annotations(pod).items() if not is_pin(k) and k != ABI_MARK}
     return {**pod, "metadata": metadata}

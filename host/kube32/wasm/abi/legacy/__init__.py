@@ -1,7 +1,7 @@
 """Runs modules built for the first release's pod ABI (see formats/wasm_module/legacy_abi.py).
 
 Exports have no parameters: the pod copies the request or event out through host functions. There are no grants.
-This ABI is frozen, and its limits are those that the release had on kube32-sim.
+This ABI is frozen. It has the released limits, except for events, which have today's size limits.
 """
 
 from kube32.wasm.abi.legacy.common import CallState
