@@ -1,6 +1,7 @@
 """The verb restore: makes a pod that goes on from a saved state. What can be known to fail is refused before that."""
 
 import asyncio
+import sys
 from contextlib import aclosing, suppress
 from http import HTTPStatus
 from pathlib import Path
@@ -9,12 +10,14 @@ from kube32.cli import manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.modules import check_name
-from kube32.cli.rollout import troubles_of
+from kube32.cli.restore_checks import check_resumable
+from kube32.cli.rollout import HOPELESS, troubles_of
 from kube32.cli.saved_states import SavedState, load
 from kube32.client.api import ApiError
 from kube32.client.polling import states_of
-from kube32.contract import K32S, NAMES, resource_of, text
+from kube32.contract import K32S, LIMITS, NAMES, resource_of, text
 from kube32.formats.images import module_of
+from kube32.formats.legacy import embedded_module
 from kube32.formats.objects import Obj, containers, status_of
 from kube32.formats.pins import pin_of
 
@@ -43,7 +46,8 @@ async def restore(cluster: Cluster, source: str, name: str, node: str) -> Obj:
         )
     if node:
         await cluster.check_node(node)
-    await _set_module(cluster, state, pod)
+    if module := await _set_module(cluster, state, pod):
+        await check_resumable(cluster, state, module, node)
     checkpoint = state.checkpoint or await _upload(cluster, state, pod)
     pod["metadata"]["annotations"][NAMES.ann_restore_from] = checkpoint
     try:
@@ -80,19 +84,23 @@ def _pod(state: SavedState, name: str, node: str) -> Obj:
         pod["spec"] = {key: value for key, value in saved.spec.items() if key != "nodeName"}
     else:
         pod["metadata"]["annotations"] = {}
-        if state.header.memory_bytes < K32S.page_bytes:
+        if not K32S.page_bytes <= state.header.memory_bytes <= LIMITS.pod_memory_default_max_bytes:
             pod["spec"]["containers"][0]["resources"] = {"limits": {"memory": str(state.header.memory_bytes)}}
     if node:
         pod["spec"]["nodeName"] = node
     return pod
 
 
-async def _set_module(cluster: Cluster, state: SavedState, pod: Obj) -> None:
-    """Pins the container to the module of the state. Raises CliError if the cluster does not have that."""
+async def _set_module(cluster: Cluster, state: SavedState, pod: Obj) -> bytes | None:
+    """Pins the container to the module of the state, and returns the module if this user can read it.
+
+    Raises CliError if the cluster does not have it.
+    """
     container, annotations = _container(state, pod), pod["metadata"]["annotations"]
     image = str(container.get("image", ""))
     module = module_of(image) or pod["metadata"]["name"]
-    if not image or not await _is_stored(cluster, module, state.image):
+    data = embedded_module(pod) or await _download(cluster, module, state.image)
+    if not image or data is None:
         modules = (await cluster.client.list("Module")).items
         stored = {m["metadata"]["name"]: status_of(m).get("sha256") for m in modules}
         same = next((name for name, digest in stored.items() if digest == state.image), None)
@@ -102,6 +110,7 @@ async def _set_module(cluster: Cluster, state: SavedState, pod: Obj) -> None:
         elif not image.startswith(NAMES.image_stored):  # else the node has it, or says that it has not
             raise _missing(state, module, stored.get(module))
     annotations[pin_of(pod, container)] = state.image
+    return data
 
 
 def _missing(state: SavedState, module: str, other: str | None) -> CliError:
@@ -117,11 +126,13 @@ def _missing(state: SavedState, module: str, other: str | None) -> CliError:
     )
 
 
-async def _is_stored(cluster: Cluster, module: str, digest: str) -> bool:
-    """Whether nodes can download the module. Who may not ask is told by the pod itself."""
+async def _download(cluster: Cluster, module: str, digest: str) -> bytes | None:
+    """The module; None if nodes cannot download it; empty if this user may not, and learns it from the pod's status."""
     path = resource_of("Module").object_path("", module, "data")
     async with await cluster.client.raw("GET", path, query={"digest": digest}) as response:
-        return response.status in (HTTPStatus.OK, HTTPStatus.FORBIDDEN)
+        if response.status == HTTPStatus.OK:
+            return await response.read()
+        return b"" if response.status == HTTPStatus.FORBIDDEN else None
 
 
 async def _upload(cluster: Cluster, state: SavedState, pod: Obj) -> str:
@@ -183,6 +194,7 @@ async def _watched(cluster: Cluster, seen: list[Obj], shown: str) -> Obj:
                 # The control plane replaces a pod that cannot be restored by one that starts afresh.
                 told = f"{_restore_error(seen[-1]) or 'the restore failed'}. It started afresh"
                 break
+            _report(seen[-1], pod)
             seen[:] = [pod]
             statuses = status_of(pod).get("containerStatuses") or []
             running = [s for s in statuses if (s.get("state") or {}).get("running")]
@@ -192,6 +204,15 @@ async def _watched(cluster: Cluster, seen: list[Obj], shown: str) -> Obj:
             cause = _restore_error(seen[-1])
             told = f"{cause}. It started afresh" if cause else "it was deleted"
     raise CliError(f"pod/{meta['name']} did not go on from {shown}: {told}", 1)
+
+
+def _report(before: Obj, pod: Obj) -> None:
+    """Raises CliError if the container cannot start. Prints why the pod waits for a node, which may be temporary."""
+    for reason, words in troubles_of(pod):
+        if reason in HOPELESS and not _restore_error(before):
+            raise CliError(f"{words}. The pod keeps retrying until you fix that or delete it", 1)
+        if reason == "Unschedulable" and (reason, words) not in troubles_of(before):
+            print(words, file=sys.stderr, flush=True)
 
 
 def _restore_error(pod: Obj) -> str:

@@ -14,7 +14,7 @@ _POLL_S = 0.1
 # What is over sooner is not worth a line.
 _QUIET_S = 3
 _TEMPLATE = "pod-template-hash"
-_HOPELESS = ("CrashLoopBackOff", "ErrImagePull", "ImagePullBackOff", "CreateContainerConfigError")
+HOPELESS = ("CrashLoopBackOff", "ErrImagePull", "ImagePullBackOff", "CreateContainerConfigError")
 
 
 async def wait(cluster: Cluster, name: str) -> None:
@@ -29,7 +29,7 @@ async def wait(cluster: Cluster, name: str) -> None:
             return
         troubles = await _troubles(cluster, deployment)
         waited = time.monotonic() - begun
-        hopeless = any(reason in _HOPELESS for reason, _ in troubles)
+        hopeless = any(reason in HOPELESS for reason, _ in troubles)
         if waited > _QUIET_S or hopeless:
             for words in [words for _, words in troubles if words not in told]:
                 print(words, file=sys.stderr, flush=True)

@@ -15,7 +15,7 @@ from kube32.formats.objects import status_of
 from kube32.formats.saved_pod import SavedPod, read
 
 # A snapshot may come from any node, so the widest limits count.
-_LIMITS = limits_for("laptop")
+WIDEST_LIMITS = limits_for("laptop")
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +53,7 @@ def parse(shown: str, data: bytes, checkpoint: str = "") -> SavedState:
     """Raises CliError, with the cause, if `data` is not a whole snapshot."""
     if not data:
         raise CliError(f"{shown}: it is empty")
-    reader = Reader(limits=_LIMITS, keep_memory=False)
+    reader = Reader(limits=WIDEST_LIMITS, keep_memory=False)
     try:
         reader.feed(data)
         reader.finish()
@@ -66,7 +66,7 @@ def parse(shown: str, data: bytes, checkpoint: str = "") -> SavedState:
 
 
 def _of_file(source: str) -> bytes:
-    most = _LIMITS.snapshot_pool_bytes
+    most = WIDEST_LIMITS.snapshot_pool_bytes
     try:
         if source == "-":
             data = sys.stdin.buffer.read(most + 1)
