@@ -12,20 +12,25 @@ from importlib.metadata import Distribution, distribution
 from pathlib import Path
 
 import pytest
-from kube32_build import release
+from kube32_build import boards, firmware, project, release
+from kube32_build.build import build
 from packaging.requirements import Requirement
 
-from tests.conftest import BIN, own_port
+from kube32.sim.addresses import own_addresses
+from tests.conftest import BIN, OTHER_PROGRAM, ROOT, own_port
+from tests.e2e.support.usb_board import plugged_in
 from tests.patience import PATIENCE_S
+from tests.unit.device import images
 
 
-def needed(name: str, extras: tuple[str, ...] = ()) -> dict[str, Distribution]:
+def needed(package: Distribution, extras: tuple[str, ...] = ()) -> dict[str, Distribution]:
     """What pip would install for a package beside it, as this environment has it."""
+    name = package.name
     found: dict[str, Distribution] = {}
     wanted = [Requirement(f"{name}[{','.join(extras)}]")]
     while wanted:
         asked = wanted.pop()
-        there = distribution(asked.name)
+        there = package if asked.name == name else distribution(asked.name)
         if asked.name in found:
             continue
         found[asked.name] = there
@@ -41,9 +46,9 @@ def needed(name: str, extras: tuple[str, ...] = ()) -> dict[str, Distribution]:
 class Elsewhere:
     """A user with a virtual environment in a folder of his own."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, venv: Path) -> None:
         self.folder = folder
-        self.venv = folder / "venv"
+        self.venv = venv
         path = f"{self.venv / 'bin'}{os.pathsep}/usr/bin{os.pathsep}/bin"
         self.environment = {"HOME": str(folder), "PATH": path, "LANG": "C.UTF-8", "COLUMNS": "200"}
         # Compilers are slow where they have no cache yet.
@@ -66,35 +71,62 @@ class Elsewhere:
         ]
         subprocess.run([*pip, str(wheel)], check=True, cwd=self.folder)
         packages = next(self.venv.glob("lib/python*/site-packages"))
-        for there in needed("kube32", ("demo", "pods")).values():
+        installed = Distribution.at(next(packages.glob("kube32-*.dist-info")))
+        for there in needed(installed, ("boards", "demo", "pods")).values():
             for file in there.files or []:
                 source = Path(str(there.locate_file(file.parts[0])))
                 if file.parts[0] not in ("..", "__pycache__") and not (packages / source.name).exists():
                     (packages / source.name).symlink_to(source)
         (self.venv / "bin" / "kubectl").symlink_to(BIN / "kubectl")
 
-    def types(self, command: str, folder: str = ".") -> str:
-        """What a command prints."""
+    def types(self, command: str, folder: str = ".", code: int = 0) -> str:
+        """What a command prints; for one that fails with `code`, its errors."""
         done = subprocess.run(
             ["sh", "-c", command],
             cwd=self.folder / folder,
             env=self.environment,
+            stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
             timeout=2 * PATIENCE_S,
         )
-        assert done.returncode == 0, f"{command}\n{done.stdout}{done.stderr}"
-        return done.stdout
+        assert done.returncode == code, f"{command}\n{done.stdout}{done.stderr}"
+        return done.stderr if code else done.stdout
+
+
+def files_of(folder: Path) -> dict[Path, bytes]:
+    return {path.relative_to(folder): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
+
+
+@pytest.fixture(scope="module")
+def venv(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A new environment with the wheel, or the one that KUBE32_TEST_VENV names, such as one installed from git."""
+    if given := os.environ.get("KUBE32_TEST_VENV"):
+        return Path(given)
+    folder = tmp_path_factory.mktemp("installed")
+    Elsewhere(folder, folder / "venv").install(release.make_wheel(folder))
+    return folder / "venv"
 
 
 @pytest.fixture
-def user(tmp_path: Path) -> Iterator[Elsewhere]:
-    """Somebody who has the wheel and no checkout."""
-    found = Elsewhere(tmp_path)
-    found.install(release.make_wheel(tmp_path))
+def user(tmp_path: Path, venv: Path) -> Iterator[Elsewhere]:
+    """Somebody who has the wheel and no checkout. Nothing that they do may change the installed packages."""
+    found = Elsewhere(tmp_path, venv)
+    installed = {package: files_of(package) for package in venv.glob("lib/*/site-packages/kube32*")}
     yield found
-    if (tmp_path / ".kube32" / "desk").exists():
-        found.types("kube32-sim rm desk")
+    for cluster in tmp_path.glob(".kube32/*/cluster.json"):
+        found.types(f"kube32-sim rm {cluster.parent.name}")
+    assert not [
+        path
+        for package, before in installed.items()
+        for path, _ in files_of(package).items() ^ before.items()
+    ]
+
+
+@pytest.fixture
+def k32node() -> Path:
+    """The checkout's build, which saves minutes: another test shows that the wheel has the same sources."""
+    return Path(OTHER_PROGRAM or build("native", target="k32node") / "k32node").absolute()
 
 
 def ask(address: str) -> str:
@@ -121,3 +153,91 @@ def test_everything_works_without_a_checkout(user: Elsewhere) -> None:
     assert len(json.loads(user.types("kubectl get nodes -o json"))["items"]) == 2
     user.types("kube32-sim rm desk")
     assert not list((user.folder / ".kube32").iterdir())
+
+
+def test_every_board_is_rendered_as_in_a_checkout(user: Elsewhere) -> None:
+    bundled = next(user.venv.glob("lib/*/site-packages/kube32/bundled"))
+    for name in ("boards", "firmware"):
+        assert files_of(bundled / name) == files_of(ROOT / name)
+    listed = user.types("kube32-build boards")
+    for board in map(boards.board, boards.names()):
+        assert board.id in listed
+        if board.is_esp:
+            user.types(f"kube32-build render board {board.id}")
+            for name, content in project.files(board).items():
+                assert (user.folder / "build/firmware" / board.id / name).read_bytes() == content
+        else:
+            user.types(f"kube32-build render firmware --board {board.id} -o {board.id}")
+            headers = files_of(user.folder / board.id / "kube32/generated")
+            assert {str(name): content.decode() for name, content in headers.items()} == firmware.render(
+                board
+            )
+    assert "ota_0" in user.types("kube32-build partitions")
+    assert "git checkout" in user.types("kube32-build size --accept", code=2)
+
+
+needs_address = pytest.mark.skipif(
+    all(":" in address for address in own_addresses()), reason="this machine has no IPv4 network address"
+)
+
+
+@needs_address
+def test_setup_turns_new_boards_into_nodes_that_take_a_pod(user: Elsewhere, k32node: Path) -> None:
+    user.environment["KUBE32_WIFI_PASSWORD"] = "correct horse"
+    # The one step that needs ESP-IDF: a small image stands in for its output.
+    rendered = Path(user.types("kube32-build render board devkit-octal").strip())
+    images.write(rendered / "build", app_bytes=6000, kind="esp32s3-octal")
+    images.write(user.folder / "quad", app_bytes=6000)
+
+    def count() -> int:
+        return json.loads(user.types("kubectl get --raw /api/v1/namespaces/default/pods/counter/proxy/"))[
+            "count"
+        ]
+
+    with (
+        plugged_in(k32node, user.folder / "devkit", psram_mb=8) as devkit,
+        plugged_in(k32node, user.folder / "cardputer", mac=bytes.fromhex("f412fa0a0b0c")) as cardputer,
+    ):
+        user.types(f"kube32-sim up desk --no-ingress --listen 127.0.0.1:{own_port()}")
+        user.types(f"kube32-cli push {ROOT / 'examples/counter/counter.wasm'} --name counter")
+        user.types(
+            "kubectl run counter --image counter && kubectl wait --for=condition=Ready pod/counter --timeout=3m"
+        )
+        assert count() == 1
+        first = f"kube32-build setup --wifi Home --port {devkit.port}"
+        assert "--yes to restart the cluster desk" in user.types(first, code=2)
+        assert devkit.blocks == 0
+        assert user.types(f"{first} --name tiny --yes") == "Node tiny is Ready.\n"
+        assert devkit.flash[0x20000:].startswith((rendered / "build/kube32.bin").read_bytes())
+        assert (devkit.settings / "api").read_text().startswith("https://")
+        user.types("kube32-cli move counter --to tiny")
+        assert count() == 2
+
+        starts = devkit.starts
+        assert "already set up" in user.types(f"{first} 2>&1")
+        assert "kubectl drain tiny" in user.types(f"{first} --name other", code=4)
+        assert devkit.starts == starts
+
+        second = f"kube32-build setup --wifi Home --port {cardputer.port} --from quad"
+        assert "another node named tiny" in user.types(f"{second} --plain --name tiny", code=2)
+        assert "kube32-sim up NAME --network --plain" in user.types("kube32-cli node add x", code=1)
+        assert cardputer.blocks == 0
+        status = json.loads(user.types(f"{second} --plain --json"))
+        assert (status["node"], status["tls"]) == (cardputer.name, "off")
+        user.types("kube32-cli move counter --to desk")
+        assert count() == 3
+
+
+@needs_address
+def test_setup_creates_a_cluster_and_recovers_from_a_wrong_password(user: Elsewhere, k32node: Path) -> None:
+    images.write(user.folder / "image", app_bytes=6000)
+    with plugged_in(k32node, user.folder / "cardputer") as board:
+        command = f"kube32-build setup --wifi Home --port {board.port} --from image --yes"
+        said = user.types(f"KUBE32_WIFI_PASSWORD=incorrect {command} --plain", code=6)
+        assert said.endswith('the Wi-Fi network "Home" rejected the password\n')
+        board.power_off()  # k32node has joined regardless of the password
+        (board.settings / "api").unlink()
+        user.types("kube32-sim stop")
+        blocks = board.blocks
+        assert "is Ready" in user.types(f"KUBE32_WIFI_PASSWORD='correct horse' {command}")
+        assert board.blocks == blocks
