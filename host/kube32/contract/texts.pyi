@@ -450,8 +450,6 @@ class Statuses:
         """volume \"{volume}\" needs node storage, and node {node} has none"""
     def volume_path(self, *, volume: object, path: object) -> str:
         """volume \"{volume}\": \"{path}\" leaves the volume"""
-    def cannot_restore(self, *, count: object, cause: object) -> str:
-        """{count} node(s) could not restore the pod ({cause})"""
     def claim_missing(self, *, name: object) -> str:
         """persistentvolumeclaim \"{name}\" not found"""
     def claim_unbound(self, *, name: object) -> str:
@@ -924,6 +922,8 @@ class Scheduling:
         """{count} node(s) had no node storage"""
     def legacy_abi(self, *, count: object) -> str:
         """{count} node(s) were boards, which cannot run a module built for the legacy pod ABI"""
+    def cannot_restore(self, *, count: object, cause: object) -> str:
+        """{count} node(s) could not restore the pod ({cause})"""
     def volume_node(self, *, count: object) -> str:
         """{count} node(s) had volume node affinity conflict"""
     def claim_missing(self, *, claim: object) -> str:
