@@ -2,7 +2,7 @@
 
 from kube32.client.informer import Informer
 from kube32.controllers.load import Load
-from kube32.formats.objects import Obj, key_of, node_of, uid_of
+from kube32.formats.objects import Key, Obj, key_of, node_of, uid_of
 
 
 class Bookings:
@@ -35,6 +35,10 @@ class Bookings:
         self._promised[ticket] = {**pod, "spec": {**pod["spec"], "nodeName": node}, "status": {}}
         self._count(ticket, self._promised[ticket])
         return ticket
+
+    def booked_on(self, node: str) -> set[Key]:
+        """The pods that have a booking on the node."""
+        return {key_of(pod) for pod in self._promised.values() if node_of(pod) == node}
 
     def _count(self, ticket: str, promised: Obj) -> None:
         seen = self._pods.get(*key_of(promised))

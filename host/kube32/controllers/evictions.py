@@ -1,6 +1,7 @@
 """Ends evictions whose move has failed: the pod is deleted, as any pod that cannot move ("Drain and evictions").
 
-One that no other node had room for is evicted once more: it is saved and waits for a node.
+One that no other node had room for is evicted once more: it is saved and waits for a node. One that only the
+limits of its node keep from being saved is never deleted: the drain waits, and an event says why.
 
 The API server asks the pod's PodDisruptionBudgets. If they refuse, the pod is deleted as soon as they allow it. Nothing
 is remembered: what is left to do is in the failed Checkpoints. Who cancels or deletes one ends the eviction.
@@ -16,7 +17,9 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.queue import NotYet, WorkQueue
-from kube32.contract import NAMES, Limits
+from kube32.contract import NAMES, Limits, text
+from kube32.controllers.checkpoint.refusals import is_too_large_to_save
+from kube32.controllers.checkpoint.whereabouts import memory_missing
 from kube32.controllers.lost_pods import is_lost
 from kube32.controllers.policies.rescue import asks
 from kube32.controllers.scheduling import is_cordoned
@@ -88,8 +91,18 @@ class Evictions:
             raise NotYet("it moves after all: it was evicted once more, or a user moves it")
         if self._may_come_back(pod, checkpoint):
             raise NotYet(f"node {node_of(pod)} may be lost, and the pod goes on from its checkpoint then")
+        message = str(status_of(checkpoint).get("message") or "")
+        if _is_held_by_limits(pod, checkpoint):
+            self._events.event(pod, "EvictionBlocked", cause=memory_missing(pod) or message)
+            # Else the failure would delete the pod later, once it looks different.
+            await self._client.delete("Checkpoint", key[1], key[0], uid=uid_of(checkpoint))
+            return
         # Without room elsewhere the pod can still wait for it, if its budgets allow that.
-        may_move = status_of(checkpoint).get("reason") == "NoRoom" or self._may_move(checkpoint)
+        may_move = (
+            status_of(checkpoint).get("reason") == "NoRoom"
+            or text.statuses.no_memory_now() in message
+            or self._may_move(checkpoint)
+        )
         marks = {} if may_move else {NAMES.ann_migration: NEVER}
         eviction = {
             "apiVersion": "policy/v1",
@@ -104,7 +117,7 @@ class Evictions:
                 raise
             return
         if marks and await self._is_going(pod):
-            self._events.event(pod, "EvictedAfresh", cause=str(status_of(checkpoint).get("message") or ""))
+            self._events.event(pod, "EvictedAfresh", cause=message)
 
     async def _is_going(self, pod: Obj) -> bool:
         """Whether the pod was deleted. If it was evicted once more in just this moment, it moves."""
@@ -147,3 +160,12 @@ class Evictions:
             c for c in self._checkpoints.items.values() if is_eviction(c) and spec_of(c).get("podUID") == uid
         ]
         return uid_of(checkpoint) in self._since and len(tries) == 1
+
+
+def _is_held_by_limits(pod: Obj, checkpoint: Obj) -> bool:
+    """Whether the pod has state that its node cannot hand over for its size or for lack of memory.
+
+    Older firmware lets pods hold more than it saves, and cannot send a saved pod that waits for memory.
+    """
+    blockers = status_of(checkpoint).get("blockers") or ()
+    return bool(blockers) and (all(map(is_too_large_to_save, blockers)) or memory_missing(pod) is not None)

@@ -21,6 +21,7 @@ from kube32.controllers.lost_pods import LostPods
 from kube32.controllers.namespace_objects import root_certificates, service_accounts
 from kube32.controllers.namespaces import Namespaces
 from kube32.controllers.node_lifecycle import NodeLifecycle
+from kube32.controllers.placer import Placer
 from kube32.controllers.pod_gc import PodGc
 from kube32.controllers.policies.full_nodes import FullNodes
 from kube32.controllers.policies.own_moves import OwnMoves
@@ -31,14 +32,13 @@ from kube32.controllers.policies.pressure import MemoryPressure
 from kube32.controllers.policies.rescue import Rescue
 from kube32.controllers.routes.controller import RoutesController
 from kube32.controllers.scheduler import Scheduler
-from kube32.controllers.scheduling import choose
 from kube32.controllers.served import ServedKinds
 from kube32.controllers.taint_eviction import TaintEviction
 from kube32.controllers.workloads.daemons.controller import DaemonSetController
 from kube32.controllers.workloads.deployments.controller import DeploymentController
 from kube32.controllers.workloads.held import Held
 from kube32.controllers.workloads.jobs.controller import JobController
-from kube32.formats.objects import Obj, node_of
+from kube32.formats.objects import Obj
 
 _WORKLOADS = ("Deployment", "DaemonSet", "Job")
 
@@ -56,16 +56,11 @@ class Controllers:
         self._ca_pem = ca_pem
         self._tasks = Tasks()
         self._recorders: list[EventRecorder] = []
-        self._places: tuple[Informer, Bookings] | None = None
+        self._placer: Placer | None = None
 
-    def no_target(self, pod: Obj) -> str:
+    async def no_target(self, pod: Obj) -> str:
         """Returns why `pod` could not move to any other node now; "" if it could, or if that is not known yet."""
-        if self._places is None:
-            return ""
-        nodes, bookings = self._places
-        return choose(
-            pod, [*nodes.items.values()], bookings.load, exclude=(node_of(pod),), allow_cordoned=False
-        ).reason.rstrip(".")
+        return "" if self._placer is None else (await self._placer.elsewhere(pod)).reason.rstrip(".")
 
     async def start(self) -> None:
         """Waits for the first list of every watch, then starts the controllers."""
@@ -74,20 +69,19 @@ class Controllers:
         watches = {kind: Informer(client, kind) for kind in kinds}
         watches["Lease"] = Informer(client, "Lease", namespace=NAMES.lease_namespace)
         pods, nodes = watches["Pod"], watches["Node"]
-        bookings = Bookings(pods)
-        self._places = (nodes, bookings)
+        placer = self._placer = Placer(client, pods, nodes, watches["Checkpoint"], Bookings(pods))
         rescue = Rescue(
             Replacements(client),
             pods,
             nodes,
             watches["Checkpoint"],
-            bookings,
+            placer,
             self._recorder(NAMES.event_component_controller),
         )
         kinds_served = self._served(watches)
         namespaces = Namespaces(client, watches["Namespace"], kinds_served)
         work: list[_Controller] = [
-            *self._scheduling(watches, bookings),
+            *self._scheduling(watches, placer),
             NodeLifecycle(
                 client, nodes, watches["Lease"], limits, self._recorder(NAMES.event_component_node_lifecycle)
             ),
@@ -96,7 +90,7 @@ class Controllers:
                 pods,
                 nodes,
                 watches["Checkpoint"],
-                bookings,
+                placer,
                 limits,
                 self._recorder(NAMES.event_component_controller),
             ),
@@ -120,7 +114,7 @@ class Controllers:
                 self._recorder(NAMES.event_component_taints),
                 limits.pod_not_ready_toleration_s,
             ),
-            *self._policies(watches, bookings),
+            *self._policies(watches, placer),
             LostPods(client, pods, nodes, self._recorder(NAMES.event_component_node_lifecycle)),
             kinds_served,
             GarbageCollector(
@@ -142,7 +136,7 @@ class Controllers:
         for controller in work:
             self._tasks.spawn(controller.run, name=type(controller).__name__)
 
-    def _scheduling(self, watches: dict[str, Informer], bookings: Bookings) -> list[_Controller]:
+    def _scheduling(self, watches: dict[str, Informer], placer: Placer) -> list[_Controller]:
         """Returns the scheduler, and what binds claims to nodes."""
         client, pods, claims = self._client, watches["Pod"], watches["PersistentVolumeClaim"]
         about_claims = self._recorder(NAMES.event_component_claims)
@@ -153,7 +147,7 @@ class Controllers:
         made_s = self._limits.claim_wait_ms / 1000
         about_pods = self._recorder(NAMES.event_component_scheduler)
         scheduler = Scheduler(
-            client, pods, watches["Node"], claims, bookings, binding, about_pods, 2 * made_s
+            client, pods, watches["Node"], claims, placer.bookings, binding, about_pods, 2 * made_s, placer
         )
         keeper = ClaimKeeper(client, pods, claims, binding, about_claims, made_s)
         if classes is not None:
@@ -161,14 +155,14 @@ class Controllers:
             classes.subscribe(scheduler.look_again)
         return [scheduler, keeper]
 
-    def _policies(self, watches: dict[str, Informer], bookings: Bookings) -> list[_Controller]:
+    def _policies(self, watches: dict[str, Informer], placer: Placer) -> list[_Controller]:
         """Returns what moves and saves pods although nobody asks."""
         pods, nodes, checkpoints = watches["Pod"], watches["Node"], watches["Checkpoint"]
         moves = OwnMoves(self._client, pods, checkpoints, self._limits)
         return [
-            MemoryPressure(pods, nodes, bookings, moves, self._limits),
-            FastestNode(pods, nodes, bookings, moves, self._limits),
-            FullNodes(Replacements(self._client), pods, nodes, checkpoints, bookings),
+            MemoryPressure(pods, nodes, placer, moves, self._limits),
+            FastestNode(pods, nodes, placer, moves, self._limits),
+            FullNodes(Replacements(self._client), pods, nodes, placer.bookings),
             PeriodicSaves(self._client, pods, nodes, checkpoints),
             PeriodicRetention(self._client, pods, checkpoints),
         ]

@@ -1,4 +1,7 @@
-"""The scheduler: binds pods that have no node. It looks again when something changes, and does not poll."""
+"""The scheduler: binds pods that have no node. It looks again when something changes.
+
+It polls only for saved pods that a node could not restore: no object shows when a node's memory becomes free.
+"""
 
 import asyncio
 
@@ -10,7 +13,9 @@ from kube32.contract import NAMES, text
 from kube32.controllers.bookings import Bookings
 from kube32.controllers.claims.binding import ClaimBinding
 from kube32.controllers.neighbours import wants_company
-from kube32.controllers.scheduling import Placement, choose, nowhere
+from kube32.controllers.placer import Placer, saved_footprint
+from kube32.controllers.scheduling import Placement, Unfit, choose, nowhere
+from kube32.formats.checkpoints import is_eviction
 from kube32.formats.objects import (
     Key,
     Obj,
@@ -29,6 +34,7 @@ from kube32.formats.times import now_rfc3339
 # If this many pods fit nowhere, they are not tried again for every single change.
 _CROWD = 100
 _CROWD_S = 1.0
+_CAPACITY_POLL_S = 3.0
 
 
 def wants_node(pod: Obj) -> bool:
@@ -61,12 +67,15 @@ class Scheduler:
         binding: ClaimBinding,
         events: EventRecorder,
         claims_s: float = 0.0,
+        placer: Placer | None = None,
     ) -> None:
         """`claims_s`: how long it may take until claims are made for a pod. It waits for them without a word."""
         self._claims_s = claims_s
         # Pods that wait for claims without a word; None: they have waited long enough.
         self._quiet: dict[Key, asyncio.TimerHandle | None] = {}
         self._client = client
+        self._placer = placer
+        self._polls: dict[Key, asyncio.TimerHandle] = {}
         self._binding = binding
         self._pods = pods
         self._nodes = nodes
@@ -161,7 +170,7 @@ class Scheduler:
         if spec_of(pod).get("schedulingGates"):
             await self._explain_gates(pod)
             return
-        placement = self._choose(pod)
+        placement = await self._place(key, pod)
         if placement.node is None:
             self._unschedulable.add(key)
             if not self._is_quiet(key, pod):
@@ -191,12 +200,31 @@ class Scheduler:
         self._quiet[key] = None
         self._push(key)
 
-    def _choose(self, pod: Obj) -> Placement:
+    async def _place(self, key: Key, pod: Obj) -> Placement:
+        checkpoint = None if self._placer is None else self._placer.awaited(pod)
+        if self._placer is None or checkpoint is None:
+            return self._choose(pod)
+
+        def best(unfit: Unfit) -> Placement:
+            # An evicted pod stays off the drained node even if it tolerates the cordon.
+            found = self._choose(pod, unfit, allow_cordoned=not is_eviction(checkpoint))
+            if found.node is None and unfit and key not in self._polls:
+                self._polls[key] = asyncio.get_running_loop().call_later(_CAPACITY_POLL_S, self._poll, key)
+            return found
+
+        return await self._placer.pick(pod, saved_footprint(checkpoint), best)
+
+    def _poll(self, key: Key) -> None:
+        del self._polls[key]
+        self._push(key)
+
+    def _choose(self, pod: Obj, unfit: Unfit | None = None, *, allow_cordoned: bool = True) -> Placement:
         nodes = list(self._nodes.items.values())
         problem = self._binding.problem(pod)
         if problem and nodes:
             return nowhere(len(nodes), problem)
-        return choose(pod, nodes, self._bookings.load, volumes_on=self._binding.nodes(pod))
+        load, volumes_on = self._bookings.load, self._binding.nodes(pod)
+        return choose(pod, nodes, load, volumes_on=volumes_on, allow_cordoned=allow_cordoned, unfit=unfit)
 
     async def _bind(self, pod: Obj, node: str) -> None:
         meta = pod["metadata"]

@@ -72,6 +72,8 @@ class ScriptedNode:
         self.frozen: set[str] = set()
         self.calls: list[str] = []
         self.reachable = True
+        # Responses by endpoint: capacity, footprint, stats. The others of these are 404.
+        self.reports: dict[str, Obj] = {}
         self.node_ports: Obj = {}
         self.on_routes: Callable[[Obj], Any] | None = None
         self.before_answer: Callable[[], Any] | None = None
@@ -95,9 +97,13 @@ def running(pod: Obj, **changes: Any) -> Obj:
     return {"phase": "Running", "containerStatuses": statuses, "conditions": ready, **changes}
 
 
-def restore_error(pod: Obj) -> Obj:
+def restore_error(pod: Obj, cause: str = "no") -> Obj:
     """The status of a pod that could not be restored."""
-    terminated = {"reason": "RestoreError", "exitCode": 128, "message": "cannot restore the snapshot: no"}
+    terminated = {
+        "reason": "RestoreError",
+        "exitCode": 128,
+        "message": f"cannot restore the snapshot: {cause}",
+    }
     status = running(pod, phase="Failed", conditions=[])
     status["containerStatuses"][0]["state"] = {"terminated": terminated}
     del status["containerStatuses"][0]["containerID"]
@@ -135,6 +141,8 @@ class ScriptedKubelets:
             self.removed_claims.append((node, path.removeprefix("/claims/")))
             return json_answer(200)
         peer = self.nodes[node]
+        if (endpoint := path.split("/")[1]) in ("capacity", "footprint", "stats"):
+            return json_answer(200 if endpoint in peer.reports else 404, **peer.reports.get(endpoint, {}))
         peer.calls.append(f"{path.split('/')[1]}?{query}" if query else path.split("/")[1])
         if not peer.reachable:
             raise ApiFailure(503, f"node {node} cannot be reached", reason="ServiceUnavailable")

@@ -31,7 +31,7 @@ async def test_a_pod_that_moves_while_the_control_plane_is_deaf_keeps_its_period
     for node in ("b", "c"):  # so that no newer one takes its place
         blocked = json_answer(409, reason="NotMovable", blockers=["open file /data/log (descriptor 3)"])
         cell.kubelets.nodes[node].on_checkpoint = lambda blocked=blocked: blocked
-    _, bookings = cell._controllers[0]._places or (None, None)
+    bookings = cell._controllers[0]._placer.bookings
     assert bookings is not None
     pods = bookings._pods
 

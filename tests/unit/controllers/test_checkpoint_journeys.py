@@ -6,6 +6,7 @@ The seconds are those of the turned clock.
 import asyncio
 
 import pytest
+from tests.unit.controllers.evicting import cordon
 from tests.unit.controllers.peers import (
     Cell,
     Obj,
@@ -87,9 +88,8 @@ async def test_a_deleted_target_does_not_take_the_pod_along(cell: Cell) -> None:
 
 
 async def test_nobody_deletes_a_pod_on_its_way_whose_nodes_are_all_gone(cell: Cell) -> None:
+    await cordon(cell, "a", "c")
     await on_its_way(cell)
-    for name in ("a", "c"):
-        await cell.client.patch("Node", name, {"spec": {"unschedulable": True}})
     await cell.set_ready("a", "False")
     await cell.client.delete("Node", "b")
     await asyncio.sleep(200)
@@ -102,10 +102,10 @@ async def test_nobody_deletes_a_pod_on_its_way_whose_nodes_are_all_gone(cell: Ce
 
 
 async def test_a_pod_that_its_source_does_not_start_either_goes_where_the_scheduler_wants(cell: Cell) -> None:
+    await cordon(cell, "a")
     await on_its_way(cell)
     cell.kubelets.nodes["a"].on_pod = lambda pod: None
-    for name in ("a", "b"):
-        await cell.client.patch("Node", name, {"spec": {"unschedulable": True}})
+    await cordon(cell, "b")
     begun = now_s()
     done = await cell.finish()
     assert 120 <= now_s() - begun < 122

@@ -173,12 +173,16 @@ async def test_a_pod_whose_move_fails_while_its_worker_restarts_stays_with_it(ce
     assert not cell.pod()["metadata"].get("deletionTimestamp")
 
 
-async def test_a_state_that_nobody_else_can_restore_stays(cell: Cell) -> None:
+async def test_a_state_that_nobody_else_can_restore_stays_frozen_until_the_uncordon(cell: Cell) -> None:
+    await cell.keep_alive("a", "b", "c")
     await cell.add_pod()
     await cordon(cell, "a", "c")
     cell.kubelets.nodes["b"].on_pod = restore_error
     await cell.start()
     await evict(cell)
+    await asyncio.sleep(100)
+    assert not cell.pod()["spec"].get("nodeName") and cell.kubelets.nodes["a"].frozen
+    await cell.client.patch("Node", "a", {"spec": {"unschedulable": None}})
     await cell.until(lambda: cell.pod()["status"].get("phase") == "Running")
     name = (await evictions(cell))[0]["metadata"]["name"]
     assert (await cell.finish(name))["status"]["phase"] == "Failed"

@@ -6,12 +6,14 @@ the snapshot's own digest. Each cluster has a folder of its own, so that two may
 
 import hashlib
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from kube32.contract import K32S, Limits, text
 from kube32.formats.disk import atomic_file, is_passing
+from kube32.formats.footprint import Footprint
 from kube32.formats.k32s import Reader, SnapshotRefused
+from kube32.formats.objects import Obj
 
 _SUFFIX, _PART = ".k32s", ".part"
 _DIGEST_CHARS = 16
@@ -30,6 +32,7 @@ class SnapshotFacts:
     image_sha256: str
     pod_time_ms: int
     unix_time_ms: int = 0
+    footprint: Footprint = field(default_factory=dict, compare=False)
 
     def status(self, size: int) -> dict[str, str | int]:
         """What the Checkpoint's status says of it."""
@@ -39,6 +42,10 @@ class SnapshotFacts:
             "imageSha256": self.image_sha256,
             "podTimeMs": self.pod_time_ms,
         }
+
+    def footprint_over(self, status: Obj) -> Obj:
+        """The field status.footprint: what the pod's node has reported, corrected by the snapshot."""
+        return {"footprint": {**(status.get("footprint") or {}), **self.footprint}}
 
 
 class SnapshotFiles:
@@ -100,4 +107,10 @@ def read_facts(path: Path, limits: Limits) -> SnapshotFacts:
     if reader.header is None:
         raise SnapshotDamaged(text.answers.data_damaged())
     header = reader.header
-    return SnapshotFacts(trailer.hex(), header.image_sha256.hex(), header.pod_time_ms, header.unix_time_ms)
+    return SnapshotFacts(
+        trailer.hex(),
+        header.image_sha256.hex(),
+        header.pod_time_ms,
+        header.unix_time_ms,
+        {"memoryBytes": header.memory_bytes},
+    )

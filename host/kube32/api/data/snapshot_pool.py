@@ -330,7 +330,7 @@ def _take_up(pool: SnapshotPool, store: Store, limits: Limits, files: SnapshotFi
 def _with_data(checkpoint: dict[str, Any], facts: SnapshotFacts, size: int) -> dict[str, Any]:
     status = {k: v for k, v in (checkpoint.get("status") or {}).items() if k != "dataGone"}
     lasts = {"dataLasts": True} if is_open(checkpoint) else {}
-    checkpoint["status"] = {**status, **facts.status(size), **lasts}
+    checkpoint["status"] = {**status, **facts.status(size), **facts.footprint_over(status), **lasts}
     return checkpoint
 
 

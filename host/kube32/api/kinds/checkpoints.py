@@ -8,8 +8,8 @@ from kube32.api.admission.problems import Problems
 from kube32.api.kinds.strategy import Strategy
 from kube32.api.status import conflict
 from kube32.contract import NAMES, Resource, resource_of, text
-from kube32.formats.checkpoints import awaits, has_data, is_over, phase_of
-from kube32.formats.objects import Obj, metadata_of, name_of, namespace_of, spec_of
+from kube32.formats.checkpoints import awaits, has_data, is_over, may_wait, phase_of
+from kube32.formats.objects import Obj, annotation, metadata_of, name_of, namespace_of, spec_of
 
 _TRUTHS = ("true", "false")
 # A phase never goes back: a request that comes late must not open what is over.
@@ -64,6 +64,11 @@ class CheckpointStrategy(Strategy):
         if spec.get("action") != "Move" and spec.get("cancel"):
             problems.forbidden("spec.cancel", text.validation.target_for_move())
 
+    def check_create(self, obj: Obj, problems: Problems) -> None:
+        """kube32.io/may-wait records that the disruption budgets were checked, so no client may set it."""
+        if annotation(obj, NAMES.ann_may_wait) is not None:
+            problems.forbidden(annotation_path(NAMES.ann_may_wait), text.validation.server_owned())
+
     def check_update(self, old: Obj, new: Obj, problems: Problems) -> None:
         """The controller may already be working on it: a move can be cancelled, and nothing else changes."""
         before, after = spec_of(old), spec_of(new)
@@ -73,6 +78,9 @@ class CheckpointStrategy(Strategy):
             problems.forbidden("spec.cancel", text.validation.cancel_late())
         elif {**before, "cancel": True} != {**after, "cancel": True}:
             problems.forbidden("spec", text.validation.checkpoint_fixed())
+        is_marked_anew = annotation(new, NAMES.ann_may_wait) != annotation(old, NAMES.ann_may_wait)
+        if is_marked_anew or may_wait(new) != may_wait(old):
+            problems.forbidden(annotation_path(NAMES.ann_may_wait), text.validation.server_owned())
         if phase_of(old) != phase_of(new):
             self._check_phase(old, new)
 

@@ -34,9 +34,10 @@ from kube32.api.status import (
     unsupported_media,
 )
 from kube32.api.subresources.proxy import passed_on
-from kube32.contract import K32S, KUBELET, Limits, resource_of, text
+from kube32.contract import K32S, KUBELET, Limits, limits_for, resource_of, text
 from kube32.formats.checkpoints import awaits, is_import, is_open
 from kube32.formats.disk import is_full
+from kube32.formats.footprint import of_snapshot
 from kube32.formats.k32s import Reader, SnapshotRefused
 from kube32.formats.objects import (
     Obj,
@@ -52,6 +53,8 @@ from kube32.formats.times import rfc3339
 from kube32.store import Entry, NotFound
 
 _LOG = logging.getLogger(__name__)
+# A small control plane also stores the snapshots of larger nodes.
+_ANY_NODE = limits_for("laptop")
 
 
 async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Response:
@@ -142,7 +145,7 @@ async def _receive(cluster: Cluster, request: Request, entry: Entry, name: str) 
     incoming: Incoming | None = None
     try:
         incoming = cluster.pool.begin(entry.key, size)
-        facts = await _read(request, incoming, size, cluster.limits)
+        facts = await _read(request, incoming, size, _ANY_NODE)
         await _keep(incoming, entry, facts)
         incoming.make_room()
         updated = _store(cluster, entry, incoming, facts, name)
@@ -199,7 +202,11 @@ async def _read(request: Request, incoming: Incoming, size: int, limits: Limits)
     assert reader.header is not None
     header = reader.header
     return SnapshotFacts(
-        reader.trailer.hex(), header.image_sha256.hex(), header.pod_time_ms, header.unix_time_ms
+        reader.trailer.hex(),
+        header.image_sha256.hex(),
+        header.pod_time_ms,
+        header.unix_time_ms,
+        of_snapshot(reader),
     )
 
 
@@ -219,7 +226,12 @@ def _store(cluster: Cluster, entry: Entry, incoming: Incoming, facts: SnapshotFa
             taken = {"takenAt": rfc3339(facts.unix_time_ms / 1000)} if facts.unix_time_ms else {}
             status = {**status, **taken, "phase": "Saved"}
         lasts = {"dataLasts": _lasts(cluster, incoming)} if is_open(checkpoint) else {}
-        checkpoint["status"] = {**status, **facts.status(incoming.size), **lasts}
+        checkpoint["status"] = {
+            **status,
+            **facts.status(incoming.size),
+            **facts.footprint_over(status),
+            **lasts,
+        }
         return checkpoint
 
     try:

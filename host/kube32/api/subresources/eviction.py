@@ -57,11 +57,18 @@ async def handle(call: Call) -> Response:
     call.warnings.extend(check_fields(_KIND, body, call.request.q("fieldValidation")))
     metadata.place(call.resource, body["metadata"], call.info.namespace, call.info.name)
     options = delete_options.of(call, body.get("deleteOptions") or {})
-    _evict(call, options, moves=annotation(body, NAMES.ann_migration) != NEVER)
+    moves = annotation(body, NAMES.ann_migration) != NEVER
+    pod = call.existing().obj
+    # Nodes are queried first: nothing may be awaited between the check of the budgets and the write.
+    obstacle = await _no_room(call, pod) if moves and not _reasons_to_stay(call, pod) else ""
+    if (
+        options.uid or not node_of(pod) or node_of(call.existing().obj) == node_of(pod)
+    ):  # else it has just left
+        _evict(call, options, obstacle, moves=moves)
     return Response(201, dump(success()), warning_headers(call.warnings))
 
 
-def _evict(call: Call, options: Options, *, moves: bool) -> None:
+def _evict(call: Call, options: Options, obstacle: str, *, moves: bool) -> None:
     pod = call.existing().obj
     metadata.check_preconditions(call.resource, pod, options.uid, options.resource_version)
     on_its_way = any(awaits(pod, checkpoint) for checkpoint in _open_moves(call, pod))
@@ -77,14 +84,14 @@ def _evict(call: Call, options: Options, *, moves: bool) -> None:
             and node_of(pod)
             and not unbind(call, lambda now: uid_of(now) == uid and _can_start_elsewhere(call, now))
         ):
-            _evict(call, options, moves=moves)  # it has started just now, or is another one
+            _evict(call, options, obstacle, moves=moves)  # it has started just now, or is another one
         return
-    if is_deleting(pod) or is_finished(pod) or not (has_started(pod) or on_its_way):
+    if not on_its_way and (is_deleting(pod) or is_finished(pod) or not has_started(pod)):
         delete.remove(call, call.info.name, options)  # nobody misses it
         return
     stays = _reasons_to_stay(call, pod) if moves else [text.blockers.migration_never()]
     if not stays:
-        _send_away(call, pod, dry_run=options.dry_run)
+        _send_away(call, pod, obstacle, dry_run=options.dry_run)
         return
     cause = ", ".join(stays)
     _check_owner(call, pod, cause)
@@ -141,7 +148,7 @@ def _waits_for_state(call: Call, pod: Obj) -> bool:
     """
     name = annotation(pod, NAMES.ann_restore_from)
     found = call.store.get(resource_of("Checkpoint").object_key(namespace_of(pod), name)) if name else None
-    if found is None or not has_data(found.obj) or is_finished(pod):
+    if found is None or not has_data(found.obj):
         return False
     if is_open(found.obj) and not is_stored(found.obj):
         return False
@@ -160,9 +167,8 @@ def _reasons_to_stay(call: Call, pod: Obj) -> list[str]:
     return blockers_of(pod, facts_of(pod, None if module is None else module.obj, stored=stored))
 
 
-def _send_away(call: Call, pod: Obj, *, dry_run: bool) -> None:
+def _send_away(call: Call, pod: Obj, obstacle: str, *, dry_run: bool) -> None:
     """Has a pod moved; or saved until a node has room, which is a disruption."""
-    obstacle = _no_room(call, pod)
     if obstacle:
         _check_owner(call, pod, obstacle)
         _check_budgets(call, pod, obstacle)
@@ -172,12 +178,12 @@ def _send_away(call: Call, pod: Obj, *, dry_run: bool) -> None:
         _move(call, pod, waits=bool(obstacle))
 
 
-def _no_room(call: Call, pod: Obj) -> str:
+async def _no_room(call: Call, pod: Obj) -> str:
     """Returns why no other node takes the pod now, "" if one does."""
     others = (node for node in _all(call, resource_of("Node")) if name_of(node) != node_of(pod))
     if not any(is_true(node, "Ready") and not _is_cordoned(node) for node in others):
         return text.answers.no_other_node()
-    return call.cluster.no_target(pod)
+    return "" if call.cluster.no_target is None else await call.cluster.no_target(pod)
 
 
 def _move(call: Call, pod: Obj, *, waits: bool) -> None:
@@ -188,8 +194,6 @@ def _move(call: Call, pod: Obj, *, waits: bool) -> None:
     marks = {NAMES.ann_left: "true"} if _is_leaving(node) else {}
     if _is_cordoned(node):
         marks[NAMES.ann_drained] = "true"
-    if waits:
-        marks[NAMES.ann_may_wait] = "true"
     info = RequestInfo("create", resource, namespace=namespace)
     writes.create(
         Call(call.cluster, call.request, info, resource, call.user),
@@ -203,6 +207,7 @@ def _move(call: Call, pod: Obj, *, waits: bool) -> None:
             },
             "spec": {"podName": name_of(pod), "podUID": uid_of(pod), "action": "Move"},
         },
+        server_annotations={NAMES.ann_may_wait: "true"} if waits else None,
     )
 
 

@@ -98,8 +98,11 @@ def remove(call: Call, current: Entry) -> Entry:
     )
 
 
-def create(call: Call, obj: Obj) -> Entry:
-    """Validates and stores a new object. Raises ApiFailure 400, 403, 404, 405, 409, 413 or 422."""
+def create(call: Call, obj: Obj, server_annotations: dict[str, str] | None = None) -> Entry:
+    """Validates and stores a new object. Raises ApiFailure 400, 403, 404, 405, 409, 413 or 422.
+
+    `server_annotations` are added after validation, which rejects them from clients.
+    """
     resource, namespace, strategy = call.resource, call.info.namespace, call.strategy
     dry_run = is_dry_run(call)
     strategy.check_open(resource)
@@ -118,6 +121,8 @@ def create(call: Call, obj: Obj) -> Entry:
     strategy.complete(resource, obj)
     call.warnings.extend(strategy.validate_create(resource, obj))
     _name_what_is_vain(call, None, obj)
+    if server_annotations:
+        obj["metadata"].setdefault("annotations", {}).update(server_annotations)
     strategy.allocate(obj)
     call.cluster.access.admit(call.user, call.info, None, obj)
     key = resource.object_key(namespace, name)

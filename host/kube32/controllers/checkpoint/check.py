@@ -6,12 +6,12 @@ import orjson
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import KUBELET, resource_of, text
-from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.failure import StepFailed, blocked
 from kube32.controllers.checkpoint.preparation import Plan, Preparation
 from kube32.controllers.checkpoint.record import CheckpointRecord, persevere
+from kube32.controllers.placer import Placer
 from kube32.controllers.scheduling import about_node, reasons_against
-from kube32.formats.objects import Obj, containers, name_of, node_of, spec_of
+from kube32.formats.objects import Obj, containers, is_true, name_of, node_of, spec_of
 
 _ANSWER_S = 5.0
 
@@ -19,10 +19,10 @@ _ANSWER_S = 5.0
 class Checks:
     """Carries out Checkpoints with the action Check."""
 
-    def __init__(self, client: ApiClient, preparation: Preparation, bookings: Bookings) -> None:
+    def __init__(self, client: ApiClient, preparation: Preparation, placer: Placer) -> None:
         self._client = client
         self._preparation = preparation
-        self._bookings = bookings
+        self._placer = placer
 
     async def carry_out(self, record: CheckpointRecord) -> None:
         """Writes what a move would do: Completed with its target, or Failed with its message and every blocker."""
@@ -53,10 +53,13 @@ class Checks:
 
     async def _nodes(self, pod: Obj, target: Obj) -> list[Obj]:
         nodes = (await persevere(lambda: self._client.list("Node"))).items
+        others = [node for node in nodes if name_of(node) != node_of(pod) and is_true(node, "Ready")]
+        unfit = await self._placer.survey(pod, others)
         against = reasons_against(
             pod,
             nodes,
-            self._bookings.load,
+            self._placer.bookings.load,
+            unfit=unfit,
             extra_selector=target.get("nodeSelector"),
             exclude=node_of(pod),
         )

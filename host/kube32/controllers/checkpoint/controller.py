@@ -9,7 +9,6 @@ from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.tasks import Backoff, Tasks
 from kube32.contract import NAMES, Limits
-from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.check import Checks
 from kube32.controllers.checkpoint.failure import CheckpointGone
 from kube32.controllers.checkpoint.journey import Journey
@@ -24,6 +23,7 @@ from kube32.controllers.checkpoint.rooms import Rooms
 from kube32.controllers.checkpoint.save import Saves
 from kube32.controllers.checkpoint.snapshot import Snapshots
 from kube32.controllers.checkpoint.tools import Tools
+from kube32.controllers.placer import Placer
 from kube32.formats.checkpoints import awaits, is_import, phase_of
 from kube32.formats.objects import Obj, is_deleting, key_of, metadata_of, name_of, uid_of
 
@@ -44,7 +44,7 @@ class CheckpointController:
         pods: Informer,
         nodes: Informer,
         checkpoints: Informer,
-        bookings: Bookings,
+        placer: Placer,
         limits: Limits,
         events: EventRecorder,
     ) -> None:
@@ -52,14 +52,14 @@ class CheckpointController:
         self._pods = pods
         self._nodes = nodes
         self._checkpoints = checkpoints
-        self._bookings = bookings
+        self._bookings = placer.bookings
         self._line = Line()
         self._retention = Retention(client, checkpoints, pods, limits)
         replacements = Replacements(client)
-        self._restores = Restores(replacements, pods, nodes, checkpoints, events)
-        preparation, turns = Preparation(client, bookings), NodeTurns()
+        self._restores = Restores(replacements, pods, nodes, checkpoints, events, placer)
+        preparation, turns = Preparation(client, placer), NodeTurns()
         self._snapshots = Snapshots(client, pods, limits)
-        self._checks = Checks(client, preparation, bookings)
+        self._checks = Checks(client, preparation, placer)
         self._saves = Saves(preparation, self._snapshots, turns, self._retention, events)
         self._tools = Tools(
             preparation,
@@ -70,7 +70,7 @@ class CheckpointController:
             events,
             limits,
             checkpoints,
-            bookings,
+            placer,
         )
         self._tasks = Tasks()
         self._jobs: dict[str, tuple[CheckpointRecord, asyncio.Task[None]]] = {}

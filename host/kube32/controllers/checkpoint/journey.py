@@ -12,12 +12,13 @@ from kube32.client.tasks import Backoff, Tasks
 from kube32.contract import NAMES, text
 from kube32.controllers.checkpoint.failure import NoSpace, NoSuchPod, StepFailed
 from kube32.controllers.checkpoint.record import CheckpointRecord
+from kube32.controllers.checkpoint.refusals import hit_node_limit, may_restore_elsewhere
 from kube32.controllers.checkpoint.snapshot import PodPlace
 from kube32.controllers.checkpoint.tools import Tools
 from kube32.controllers.checkpoint.whereabouts import memory_missing, restore_error, without_state
-from kube32.controllers.scheduling import choose, is_cordoned
-from kube32.formats.checkpoints import is_eviction, is_stored
-from kube32.formats.objects import Obj, annotation, is_finished, is_true, node_of, status_of, uid_of
+from kube32.controllers.scheduling import is_cordoned
+from kube32.formats.checkpoints import is_eviction, is_open, is_stored
+from kube32.formats.objects import Obj, annotation, is_finished, is_true, node_of, spec_of, status_of, uid_of
 
 # The longest time between two looks, for what no watch tells.
 _LOOK_S = 5.0
@@ -47,10 +48,16 @@ class Journey:
         self._pauses = Backoff(_PAUSE_FIRST_S, _PAUSE_MAX_S)
         # Whether the pod was left to the scheduler last time.
         self._scattered = False
-        # Whether a node could not restore it.
-        self._refused = False
+        # Whether a node has refused the snapshot itself. Then the source must keep its copy.
+        self.doubts_snapshot = False
+        # Whether the source was cordoned before the move. Assumed after a restart of the control plane.
+        self._was_cordoned = True
         # Why the move is being undone.
         self._cause = text.failures.resumed_rollback()
+
+    def depart(self, source: str) -> None:
+        """The pod is about to be frozen there."""
+        self._was_cordoned = is_cordoned(self._nodes.get("", source) or {})
 
     async def see_through(self, pod: Obj, place: PodPlace) -> float:
         """Takes the pod back if it will not start where it is bound. Returns after how long to look again.
@@ -65,11 +72,11 @@ class Journey:
         if not self._has_data and not self._source_has_none and node_of(pod) != self._source:
             self._ask_again(place)
         left_s = self._left_s(pod)
-        cause = self._trouble(pod, left_s)
+        cause = await self._trouble(pod, left_s)
         if cause is None:
             return min(left_s, _LOOK_S) if left_s > 0 else _LOOK_S
         await self._tasks.close()
-        if self._is_lost(pod):
+        if await self._is_lost(pod):
             await self._start_afresh(pod, cause)
         else:
             await self._take_back(pod, cause)
@@ -95,32 +102,40 @@ class Journey:
         return found is not None and is_true(found, "Ready")
 
     def _takes_back(self, node: str) -> bool:
-        """Whether a node is Ready and is not about to leave. An evicted pod is to leave a cordoned node.
-
-        If others refuse the state, it is better to have it there than nowhere.
-        """
+        """Whether a node is Ready, is not about to leave, and has not been drained."""
         found = self._nodes.get("", node) or {}
         if not self._is_ready(node) or annotation(found, NAMES.ann_left) == "true":
             return False
-        return self._refused or not (is_eviction(self._record.obj) and is_cordoned(found))
+        return not (is_cordoned(found) and self._may_be_drained())
+
+    def _may_be_drained(self) -> bool:
+        """Whether a drain of the cordoned source may have returned. A drain does not see pods on their way."""
+        record = self._record
+        if is_eviction(record.obj) or not (self._was_cordoned or record.is_cancelled):
+            return True
+        return any(
+            (key[0], spec_of(other).get("podName")) == record.pod_key
+            and is_eviction(other)
+            and is_open(other)
+            for key, other in self._tools.checkpoints.items.items()
+        )
 
     @property
     def _has_target(self) -> bool:
         """Whether the pod was sent to a node. If not, or if it had to give that up, it waits for any."""
         return bool(self._record.status.get("targetNode")) and not is_stored(self._record.obj)
 
-    def _has_other_place(self, pod: Obj) -> bool:
+    async def _has_other_place(self, pod: Obj) -> bool:
         """Whether a pod that its node has no memory for had better go. Else it waits there until there is some."""
         here = node_of(pod)
         found = self._nodes.get("", here)
         if found is None or is_cordoned(found) or not self._is_ready(here):
             return True
-        return (here != self._source and self._takes_back(self._source)) or bool(self._roomier(pod))
+        return (here != self._source and self._takes_back(self._source)) or bool(await self._next_node(pod))
 
-    def _roomier(self, pod: Obj) -> str:
-        """Returns another node for a pod that its own has no memory for: the scheduler may not know of that."""
-        nodes, load = [*self._nodes.items.values()], self._tools.bookings.load
-        return choose(pod, nodes, load, exclude=(node_of(pod),), allow_cordoned=False).node or ""
+    async def _next_node(self, pod: Obj) -> str:
+        """Returns another node that can restore the pod, "" if there is none."""
+        return (await self._tools.placer.elsewhere(pod)).node or ""
 
     def _note_source(self) -> None:
         if self._nodes.get("", self._source) is not None:
@@ -130,7 +145,7 @@ class Journey:
 
     def _has_copy(self) -> bool:
         """Whether the source may still have the frozen pod."""
-        if self._source_has_none:
+        if self._source_has_none or is_stored(self._record.obj):
             return False
         gone_s = _GONE * self._limits.node_lost_ms / 1000
         return self._source_gone_at is None or self._loop.time() - self._source_gone_at < gone_s
@@ -143,7 +158,7 @@ class Journey:
             self._due = here, due
         return due - self._loop.time()
 
-    def _trouble(self, pod: Obj, left_s: float) -> str | None:
+    async def _trouble(self, pod: Obj, left_s: float) -> str | None:
         """Returns why the pod will not start where it is bound; None if it may."""
         node, status, failures = node_of(pod), status_of(pod), text.failures
         if not node:
@@ -151,10 +166,10 @@ class Journey:
             is_better = left_s <= 0 and self._has_target and self._takes_back(self._source)
             return self._cause if is_better else None
         if (refused := restore_error(pod)) is not None:
-            self._refused = True
+            self.doubts_snapshot |= not hit_node_limit(pod)
             return failures.restore(node=node, cause=refused)
         if (missing := memory_missing(pod)) is not None and (node != self._source or not self._has_target):
-            return failures.restore(node=node, cause=missing) if self._has_other_place(pod) else None
+            return failures.restore(node=node, cause=missing) if await self._has_other_place(pod) else None
         if is_finished(pod):
             cause = str(status.get("message") or status.get("reason") or f"phase {status['phase']}")
             return failures.replaced_failed(node=node, cause=cause)
@@ -168,11 +183,13 @@ class Journey:
             return failures.timeout(node=node, seconds=f"{self._limits.move_timeout_ms / 1000:g}")
         return None
 
-    def _is_lost(self, pod: Obj) -> bool:
+    async def _is_lost(self, pod: Obj) -> bool:
         """Whether nobody has a state any more from which the pod could start."""
-        if restore_error(pod) is not None and node_of(pod) == self._source:
-            return True  # it has no copy, or would not have tried to restore the pod
-        return not self._has_copy() and (not self._has_data or restore_error(pod) is not None)
+        refused = restore_error(pod) is not None
+        # A source that has a copy does not try to restore the pod.
+        if self._has_copy() and not (refused and node_of(pod) == self._source):
+            return False
+        return not self._has_data or (refused and not await may_restore_elsewhere(pod, self._tools.placer))
 
     # --- what is done ---
 
@@ -216,11 +233,21 @@ class Journey:
             await self._pauses.wait()
         self._scattered, self._cause = not home, cause
         await self._record.write(message=message)
-        place = home or (self._roomier(pod) if memory_missing(pod) is not None else "")
-        back = await self._tools.replacements.replace(pod, place, restore_from=self._record.name)
+        await self._rule_out(pod, cause)
+        back = await self._tools.replacements.replace(pod, home, restore_from=self._record.name)
         if not home and not self._takes_back(source):
             self._due = (uid_of(back), ""), self._loop.time()  # home as soon as it can be had
         self._tools.events.event(back, "MoveFailed", checkpoint=self._record.name, cause=message)
+
+    async def _rule_out(self, pod: Obj, cause: str) -> None:
+        """Keeps the scheduler from choosing the node again that has not started the pod."""
+        placer = self._tools.placer
+        if (refused := restore_error(pod)) is not None:
+            placer.note_refusal(pod, refused)
+        elif (missing := memory_missing(pod)) is not None:
+            placer.note_refusal(pod, missing, transient=True)
+        elif self._is_ready(node_of(pod)) and self._left_s(pod) <= 0 and await self._next_node(pod):
+            placer.note_refusal(pod, cause)
 
     async def _start_afresh(self, pod: Obj, cause: str) -> None:
         """W2 without this Checkpoint: nobody has the state any more."""

@@ -10,11 +10,13 @@ from kube32.client.api import ApiError
 from kube32.contract import EVENTS, text
 from kube32.controllers.checkpoint.failure import Busy, NoAnswer, NoRoom, NoSpace, OtherPod, StepFailed
 from kube32.controllers.checkpoint.journey import Journey
+from kube32.controllers.checkpoint.preparation import Plan
 from kube32.controllers.checkpoint.record import CheckpointRecord
 from kube32.controllers.checkpoint.rooms import Rooms
 from kube32.controllers.checkpoint.snapshot import PodPlace
 from kube32.controllers.checkpoint.tools import Tools
 from kube32.controllers.checkpoint.whereabouts import Whereabouts, memory_missing, whereabouts
+from kube32.controllers.placer import saved_footprint
 from kube32.formats.checkpoints import has_data, is_eviction, is_open, is_stored, phase_of
 from kube32.formats.duration import human
 from kube32.formats.objects import Obj, condition, containers, name_of, node_of, uid_of
@@ -134,7 +136,8 @@ class Move:
             self._rooms.keep(plan.pod, source, target)
         # W1: the source may hold the pod frozen.
         fields = {"nodeName": source, "targetNode": target or None, "message": None, "blockers": None}
-        await record.write(phase="Saving", **fields)
+        self._journey.depart(source)
+        await record.write(phase="Saving", footprint=plan.footprint or None, **fields)
         self._frozen_at = asyncio.get_running_loop().time()
         try:
             await tools.snapshots.store(plan.place, record, patient=bool(target))
@@ -142,9 +145,24 @@ class Move:
             if not is_eviction(record.obj):
                 raise
             # Better the source alone keeps the state, and passes it on, than that the pod is deleted.
+        if target:
+            target = await self._confirm(plan, target)
         # W2: the pod is the target's, or that of the next node with room, and its state comes from this Checkpoint.
         # Refused if the pod is in another run than before the snapshot.
         await tools.replacements.replace(plan.pod, target, restore_from=record.name)
+
+    async def _confirm(self, plan: Plan, target: str) -> str:
+        """Returns the target, chosen again if the snapshot holds more than was planned for. Raises StepFailed."""
+        saved = saved_footprint(self._record.obj)
+        if all(size <= plan.footprint.get(name, 0) for name, size in saved.items() if isinstance(size, int)):
+            return target
+        self._rooms.leave()
+        chosen = await self._tools.preparation.retarget(self._record, plan.pod, saved)
+        if chosen:
+            self._rooms.keep(plan.pod, plan.place.node, chosen)
+        if chosen != target:
+            await self._record.write(targetNode=chosen or None)
+        return chosen
 
     async def _fail(self, pod: Obj | None, error: StepFailed) -> None:
         """Ends a move whose pod stays where it is."""
@@ -192,6 +210,8 @@ class Move:
         record = self._record
         unplaced = (condition(pod, "PodScheduled") or {}).get("status") == "False"
         if is_stored(record.obj) or not is_eviction(record.obj) or not record.status.get("dataLasts"):
+            return
+        if self._journey.doubts_snapshot:
             return
         if (unplaced or memory_missing(pod) is not None) and "dataGone" not in record.status:
             self._rooms.leave()

@@ -6,11 +6,12 @@ from http import HTTPStatus
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.transport import TransportError
 from kube32.contract import resource_of, text
-from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.failure import NoRoom, OtherPod, StepFailed, blocked
 from kube32.controllers.checkpoint.record import CheckpointRecord, persevere
 from kube32.controllers.checkpoint.snapshot import PodPlace
 from kube32.controllers.checkpoint.target import check_source, pick_target
+from kube32.controllers.placer import Placer
+from kube32.controllers.scheduling import Placement
 from kube32.formats.blockers import (
     ModuleFacts,
     blockers_of,
@@ -18,6 +19,7 @@ from kube32.formats.blockers import (
     pinned_digest,
 )
 from kube32.formats.checkpoints import may_wait
+from kube32.formats.footprint import Footprint
 from kube32.formats.images import module_of
 from kube32.formats.objects import (
     Obj,
@@ -39,14 +41,15 @@ class Plan:
     pod: Obj
     place: PodPlace
     target: str | None
+    footprint: Footprint
 
 
 class Preparation:
     """Checks against the API as it is now, since watches may be behind."""
 
-    def __init__(self, client: ApiClient, bookings: Bookings) -> None:
+    def __init__(self, client: ApiClient, placer: Placer) -> None:
         self._client = client
-        self._bookings = bookings
+        self._placer = placer
 
     async def pod(self, record: CheckpointRecord) -> Obj | None:
         """Returns the pod, None if there is none."""
@@ -78,17 +81,32 @@ class Preparation:
             raise StepFailed(text.failures.pod_not_running(pod=name_of(pod), phase=phase))
         nodes = (await persevere(lambda: self._client.list("Node"))).items
         check_source(pod, nodes)
-        target = None
-        if record.is_move or record.is_check:
-            wanted = spec_of(record.obj).get("target") or {}
-            try:
-                target = pick_target(pod, wanted, nodes, self._bookings.load)
-            except NoRoom:
-                if not may_wait(record.obj):
-                    raise
-                target = ""
+        footprint = await self._placer.footprint(pod, container)
+        target = (
+            await self._target(record, pod, nodes, footprint) if record.is_move or record.is_check else None
+        )
         place = PodPlace(record.namespace, name_of(pod), uid_of(pod), container, node_of(pod))
-        return Plan(pod, place, target)
+        return Plan(pod, place, target, footprint)
+
+    async def retarget(self, record: CheckpointRecord, pod: Obj, footprint: Footprint) -> str:
+        """Chooses again for a pod whose snapshot holds more than its node had reported. Raises StepFailed."""
+        self._placer.note_snapshot(pod, footprint)
+        nodes = (await persevere(lambda: self._client.list("Node"))).items
+        return await self._target(record, pod, nodes, footprint)
+
+    async def _target(
+        self, record: CheckpointRecord, pod: Obj, nodes: list[Obj], footprint: Footprint
+    ) -> str:
+        wanted, load = spec_of(record.obj).get("target") or {}, self._placer.bookings.load
+        try:
+            placement = await self._placer.pick(
+                pod, footprint, lambda unfit: Placement(pick_target(pod, wanted, nodes, load, unfit))
+            )
+        except NoRoom:
+            if not may_wait(record.obj):
+                raise
+            return ""
+        return placement.node or ""
 
     async def _module(self, pod: Obj) -> ModuleFacts:
         digest, name = pinned_digest(pod), module_of(str(containers(pod)[0].get("image", "")))

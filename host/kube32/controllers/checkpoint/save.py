@@ -45,7 +45,7 @@ class Saves:
         pod = await self._preparation.pod(record)
         async with self._turns.of(node_of(pod or {})):
             plan = await self._preparation.plan(record)
-            await record.write(phase="Saving", nodeName=plan.place.node)
+            await record.write(phase="Saving", nodeName=plan.place.node, footprint=plan.footprint or None)
             # Before the pod is frozen: soon afterwards it goes on, and what it does then is not in the snapshot.
             taken_at = now_rfc3339()
             await self._snapshots.store(plan.place, record)

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Sequence
 from kube32.contract import text
 from kube32.controllers.checkpoint.failure import NoRoom, StepFailed
 from kube32.controllers.load import Load
-from kube32.controllers.scheduling import about_node, choose, is_cordoned, reasons_against
+from kube32.controllers.scheduling import Unfit, about_node, choose, is_cordoned, reasons_against
 from kube32.formats.objects import Obj, is_true, name_of, node_of
 
 
@@ -19,18 +19,28 @@ def check_source(pod: Obj, nodes: Sequence[Obj]) -> None:
         raise StepFailed(text.failures.node_not_ready(node=node_of(pod)))
 
 
-def pick_target(pod: Obj, target: Obj, nodes: Sequence[Obj], pods: Load | Iterable[Obj]) -> str:
+def pick_target(
+    pod: Obj, target: Obj, nodes: Sequence[Obj], pods: Load | Iterable[Obj], unfit: Unfit | None = None
+) -> str:
     """Returns the name of the target node; `target` is spec.target. Raises StepFailed, NoRoom if no node has any."""
     named, selector = target.get("nodeName"), target.get("nodeSelector")
     if named and selector:
         raise StepFailed(text.failures.target_both())
     candidates = [_named(pod, str(named), nodes)] if named else nodes
     placement = choose(
-        pod, candidates, pods, extra_selector=selector, exclude=(node_of(pod),), allow_cordoned=False
+        pod,
+        candidates,
+        pods,
+        extra_selector=selector,
+        exclude=(node_of(pod),),
+        allow_cordoned=False,
+        unfit=unfit,
     )
     if placement.node is None and named:
         load = pods if isinstance(pods, Load) else Load(pods)
-        [against] = reasons_against(pod, candidates, load, extra_selector=None, exclude=node_of(pod)).values()
+        [against] = reasons_against(
+            pod, candidates, load, extra_selector=None, exclude=node_of(pod), unfit=unfit
+        ).values()
         reasons = ", ".join(map(about_node, against))
         raise NoRoom(text.failures.target_refuses(node=named, reasons=reasons))
     if placement.node is None:

@@ -5,11 +5,11 @@ from dataclasses import dataclass
 from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.contract import Limits
-from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.line import Line, NodeTurns
 from kube32.controllers.checkpoint.preparation import Preparation
 from kube32.controllers.checkpoint.replacement import Replacements
 from kube32.controllers.checkpoint.snapshot import Snapshots
+from kube32.controllers.placer import Placer
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,4 +24,4 @@ class Tools:
     events: EventRecorder
     limits: Limits
     checkpoints: Informer
-    bookings: Bookings
+    placer: Placer

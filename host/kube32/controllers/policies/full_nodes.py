@@ -14,7 +14,7 @@ from kube32.contract import NAMES
 from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.failure import StepFailed
 from kube32.controllers.checkpoint.replacement import Replacements
-from kube32.controllers.checkpoint.whereabouts import is_on_its_way, memory_missing
+from kube32.controllers.checkpoint.whereabouts import memory_missing
 from kube32.controllers.scheduling import choose
 from kube32.formats.objects import (
     Key,
@@ -40,13 +40,11 @@ class FullNodes:
         replacements: Replacements,
         pods: Informer,
         nodes: Informer,
-        checkpoints: Informer,
         bookings: Bookings,
     ) -> None:
         self._replacements = replacements
         self._pods = pods
         self._nodes = nodes
-        self._checkpoints = checkpoints
         self._bookings = bookings
         self._queue: WorkQueue[Key] = WorkQueue(_RETRY_MAX_S)
         pods.subscribe(self._on_pod)
@@ -63,7 +61,7 @@ class FullNodes:
 
     async def _work(self, key: Key) -> None:
         pod = self._pods.get(*key)
-        if pod is None or not _may_go(pod) or is_on_its_way(pod, self._checkpoints):
+        if pod is None or not _may_go(pod):
             return
         node = self._nodes.get("", node_of(pod))
         if node is not None and not is_true(node, "MemoryPressure"):
@@ -73,7 +71,7 @@ class FullNodes:
         if place.node in (None, node_of(pod)):
             raise NotYet(f"no other node takes the pod: {place.reason}")
         try:
-            await self._replacements.replace(pod, "", restore_from=annotation(pod, NAMES.ann_restore_from))
+            await self._replacements.replace(pod, "", restore_from=None)
         except StepFailed as error:
             raise NotYet(error.message) from None
         except ApiError as error:
@@ -85,4 +83,6 @@ def _may_go(pod: Obj) -> bool:
     owner = controller_of(pod)
     if owner is None or owner.get("kind") == "DaemonSet" or not node_of(pod):
         return False
+    if annotation(pod, NAMES.ann_restore_from) is not None:
+        return False  # the Checkpoint controller finds a node that can restore it
     return memory_missing(pod) is not None and not (has_started(pod) or is_deleting(pod) or is_finished(pod))

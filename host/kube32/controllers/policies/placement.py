@@ -6,10 +6,9 @@ Where such a pod goes in any other move, and where it starts, is the scheduler's
 
 from kube32.client.informer import Informer
 from kube32.contract import Limits
-from kube32.controllers.bookings import Bookings
 from kube32.controllers.deadlines import Deadlines
+from kube32.controllers.placer import Placer
 from kube32.controllers.policies.own_moves import OwnMoves
-from kube32.controllers.scheduling import choose
 from kube32.formats.objects import (
     Key,
     Obj,
@@ -32,11 +31,11 @@ class FastestNode:
     """Follows nodes and pods."""
 
     def __init__(
-        self, pods: Informer, nodes: Informer, bookings: Bookings, moves: OwnMoves, limits: Limits
+        self, pods: Informer, nodes: Informer, placer: Placer, moves: OwnMoves, limits: Limits
     ) -> None:
         self._pods = pods
         self._nodes = nodes
-        self._bookings = bookings
+        self._placer = placer
         self._moves = moves
         self._ratio = limits.faster_node_ratio
         self._due: Deadlines[Key] = Deadlines()
@@ -77,7 +76,7 @@ class FastestNode:
         pod = self._pods.get(*key)
         if pod is None or not self._moves.can_move(pod):
             return
-        target = self._faster(pod)
+        target = await self._faster(pod)
         if target is None:
             return
         rest_s = self._moves.rest_s(pod)
@@ -86,14 +85,16 @@ class FastestNode:
         else:
             await self._moves.move(pod, target, _TRIGGER)
 
-    def _faster(self, pod: Obj) -> str | None:
+    async def _faster(self, pod: Obj) -> str | None:
         here = self._nodes.get("", node_of(pod))
-        nodes = list(self._nodes.items.values())
-        place = choose(pod, nodes, self._bookings.load, exclude=(node_of(pod),), allow_cordoned=False)
+        wanted = self._ratio * mops_of(here or {})
+        if not any(mops_of(node) >= wanted for node in self._nodes.items.values()):
+            return None  # no need to query any node
+        place = await self._placer.elsewhere(pod)
         there = self._nodes.get("", place.node) if place.node is not None else None
         if here is None or there is None or not mops_of(here):
             return None
-        return name_of(there) if mops_of(there) >= self._ratio * mops_of(here) else None
+        return name_of(there) if mops_of(there) >= wanted else None
 
 
 def _offer(node: Obj) -> tuple[object, ...]:

@@ -7,11 +7,10 @@ import asyncio
 
 from kube32.client.informer import Informer
 from kube32.contract import Limits
-from kube32.controllers.bookings import Bookings
 from kube32.controllers.deadlines import Deadlines
+from kube32.controllers.placer import Placer
 from kube32.controllers.policies.own_moves import OwnMoves
 from kube32.controllers.resources import requests
-from kube32.controllers.scheduling import choose
 from kube32.formats.objects import Obj, is_true, key_of, name_of, node_of
 
 _TRIGGER = "memory-pressure"
@@ -21,11 +20,11 @@ class MemoryPressure:
     """Follows nodes."""
 
     def __init__(
-        self, pods: Informer, nodes: Informer, bookings: Bookings, moves: OwnMoves, limits: Limits
+        self, pods: Informer, nodes: Informer, placer: Placer, moves: OwnMoves, limits: Limits
     ) -> None:
         self._pods = pods
         self._nodes = nodes
-        self._bookings = bookings
+        self._placer = placer
         self._moves = moves
         self._pause_s = limits.pressure_move_ms / 1000
         self._moved_at: dict[str, float] = {}
@@ -49,19 +48,18 @@ class MemoryPressure:
         if node is None or not is_true(node, "MemoryPressure"):
             return
         self._due.set(name, self._pause_s)
-        found = self._largest(name)
+        found = await self._largest(name)
         if found is not None:
             await self._moves.move(*found, _TRIGGER)
             self._moved_at[name] = asyncio.get_running_loop().time()
 
-    def _largest(self, node: str) -> tuple[Obj, str] | None:
+    async def _largest(self, node: str) -> tuple[Obj, str] | None:
         """The pod that goes, and where to."""
         pods = [p for p in self._pods.items.values() if node_of(p) == node and self._moves.can_move(p)]
-        nodes = list(self._nodes.items.values())
         for pod in sorted(pods, key=lambda p: (-requests(p).get("memory", 0), key_of(p))):
             if self._moves.rest_s(pod) > 0:
                 continue
-            place = choose(pod, nodes, self._bookings.load, exclude=(node,), allow_cordoned=False)
+            place = await self._placer.elsewhere(pod)
             if place.node is not None:
                 return pod, place.node
         return None

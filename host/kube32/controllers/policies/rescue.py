@@ -16,11 +16,10 @@ from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.queue import NotYet, WorkQueue
 from kube32.contract import text
-from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.failure import StepFailed
 from kube32.controllers.checkpoint.replacement import Replacements
 from kube32.controllers.lost_pods import is_lost
-from kube32.controllers.scheduling import choose
+from kube32.controllers.placer import Placer, saved_footprint
 from kube32.formats.checkpoints import has_failed_eviction, is_open, latest_periodic
 from kube32.formats.objects import (
     Key,
@@ -40,6 +39,8 @@ from kube32.formats.objects import (
 )
 from kube32.formats.policies import saved_every_s
 
+_RETRY_MAX_S = 10.0
+
 
 class Rescue:
     """Follows pods, nodes and Checkpoints."""
@@ -50,16 +51,16 @@ class Rescue:
         pods: Informer,
         nodes: Informer,
         checkpoints: Informer,
-        bookings: Bookings,
+        placer: Placer,
         events: EventRecorder,
     ) -> None:
         self._replacements = replacements
         self._pods = pods
         self._nodes = nodes
         self._checkpoints = checkpoints
-        self._bookings = bookings
+        self._placer = placer
         self._events = events
-        self._queue: WorkQueue[Key] = WorkQueue()
+        self._queue: WorkQueue[Key] = WorkQueue(_RETRY_MAX_S)
         pods.subscribe(self._on_pod)
         nodes.subscribe(self._on_node)
         checkpoints.subscribe(self._on_checkpoint, replay=False)
@@ -101,7 +102,10 @@ class Rescue:
                 await self._replace(pod, "" if self._is_evicted(pod) else node_of(pod))
             elif spec_of(pod).get("restartPolicy", "Always") == "Always":
                 await self._replace(pod, node_of(pod))  # else the kubelet ends it as the restart policy says
-        elif self._has_place(pod):
+        elif (latest := self._latest(pod)) is not None and not _is_daemon(pod):
+            place = await self._placer.elsewhere(pod, saved_footprint(latest), allow_cordoned=True)
+            if place.node is None:
+                raise NotYet(place.reason)
             await self.rescue(pod)
 
     async def rescue(self, pod: Obj) -> bool:
@@ -149,10 +153,6 @@ class Rescue:
             has_failed_eviction(c) and spec_of(c).get("podUID") == uid_of(pod)
             for c in self._checkpoints.items.values()
         )
-
-    def _has_place(self, pod: Obj) -> bool:
-        nodes = list(self._nodes.items.values())
-        return choose(pod, nodes, self._bookings.load, exclude=(node_of(pod),)).node is not None
 
 
 def asks(pod: Obj) -> bool:

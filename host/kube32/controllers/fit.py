@@ -1,0 +1,87 @@
+"""Decides whether a node can restore a pod. Every migration and restore asks `obstacles`, through placer.py.
+
+Pure. What is not known is no obstacle: the node itself checks again, and its refusal sends the pod to the next one.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from kube32.contract import text
+from kube32.formats.blockers import pinned_digest
+from kube32.formats.footprint import Footprint, memory_limit, reserved_bytes
+from kube32.formats.objects import Obj, containers, key_of
+
+_UNITS = {
+    "moduleBytes": "bytes of module code",
+    "filesBytes": "bytes of emptyDir files and paths",
+    "volumeBytes": "bytes in one emptyDir",
+    "volumeFiles": "files in one emptyDir",
+    "configBytes": "bytes of ConfigMap and Secret data",
+    "channels": "open channels",
+    "tableElements": "entries in one table",
+    "eventBytes": "bytes in a pending event",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Capacity:
+    """A node's answer to GET /capacity (contract/kubelet.yaml). None: not known, or not counted there."""
+
+    limits: Mapping[str, int] = field(default_factory=dict)
+    free_bytes: int | None = None
+    largest_bytes: int | None = None
+    pod_overhead_bytes: int = 0
+    pods: Mapping[str, int] = field(default_factory=dict)
+    modules: frozenset[str] | None = None
+    assets: frozenset[str] | None = None
+
+    def held_by(self, pod: Obj) -> int:
+        """The memory that the pod, or its frozen copy, has on the node."""
+        return self.pods.get("/".join(key_of(pod)), 0)
+
+
+def obstacles(
+    pod: Obj, footprint: Footprint, capacity: Capacity, incoming: Sequence[tuple[Obj, Footprint]] = ()
+) -> list[str]:
+    """Returns every reason why the node cannot restore the pod. `incoming` are other pods on their way there."""
+    found = [*_memory(pod, footprint, capacity, incoming)]
+    for name, unit in _UNITS.items():
+        if name in capacity.limits and footprint.get(name, 0) > capacity.limits[name]:
+            found.append(text.fit.limit(found=footprint[name], what=unit, limit=capacity.limits[name]))
+    assets = footprint.get("assets")
+    if assets and capacity.assets is not None and assets not in capacity.assets:
+        found.append(text.fit.assets(name=assets))
+    return found
+
+
+def _memory(
+    pod: Obj, footprint: Footprint, capacity: Capacity, incoming: Sequence[tuple[Obj, Footprint]]
+) -> Iterator[str]:
+    size = footprint.get("memoryBytes", 0)
+    if _limit(pod) is None and size > capacity.limits.get("memoryBytes", size):
+        yield text.fit.default_memory(found=size, limit=capacity.limits["memoryBytes"])
+        return
+    if capacity.free_bytes is None:
+        return
+    promised = sum(max(0, _cost(other, its, capacity) - capacity.held_by(other)) for other, its in incoming)
+    own = capacity.held_by(pod)  # a copy there resumes, or is dropped before the restore
+    free, needed = max(own, capacity.free_bytes + own - promised), _cost(pod, footprint, capacity)
+    block = needed - capacity.pod_overhead_bytes
+    if capacity.modules is not None and pinned_digest(pod) not in capacity.modules:
+        needed += footprint.get("moduleBytes", 0)
+    if needed > free:
+        yield text.fit.free_memory(needed=needed, free=free)
+    elif not own and capacity.largest_bytes is not None and block > capacity.largest_bytes:
+        yield text.fit.fragmented(needed=block, free=capacity.largest_bytes)
+
+
+def _cost(pod: Obj, footprint: Footprint, capacity: Capacity) -> int:
+    size = int(footprint.get("memoryBytes", 0))
+    if not capacity.pod_overhead_bytes:
+        return size
+    reserved = reserved_bytes(_limit(pod), footprint.get("memoryMaxPages"))
+    return max(size, reserved) + capacity.pod_overhead_bytes
+
+
+def _limit(pod: Obj) -> int | None:
+    return memory_limit(containers(pod)[0])

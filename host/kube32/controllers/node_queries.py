@@ -1,0 +1,100 @@
+"""Asks kubelets for their capacity and for the footprints of their pods.
+
+Older kubelets serve neither. Their memory use comes from /stats, and the limits of such a board from its profile.
+"""
+
+import asyncio
+from contextlib import suppress
+from dataclasses import replace
+from http import HTTPStatus
+from urllib.parse import quote
+
+import orjson
+
+from kube32.client.api import ApiClient, ApiError
+from kube32.contract import KUBELET, limits_for, resource_of
+from kube32.controllers.fit import Capacity
+from kube32.controllers.resources import allocatable
+from kube32.formats.footprint import Footprint, ceilings
+from kube32.formats.objects import Obj, key_of, name_of, node_of, status_of
+
+_TIMEOUT_S = 3.0
+# k32s_files_bytes of firmware that does not serve /capacity, by profile.
+_OLDER_FILES_BYTES = {"board": 16384, "board-psram": 65536, "sim": 4194304}
+_NO_ANSWER = (OSError, ApiError, ValueError, KeyError, TypeError, AttributeError)
+
+
+class NodeQueries:
+    """Never raises: what a node does not report stays unknown."""
+
+    def __init__(self, client: ApiClient) -> None:
+        self._client = client
+        # Until when a node that timed out is not asked, so that it delays one decision and not each.
+        self._silent: dict[str, float] = {}
+
+    async def footprint(self, pod: Obj, container: str) -> Footprint:
+        """What a container of the pod holds now."""
+        with suppress(*_NO_ANSWER):
+            found = await self._get(node_of(pod), KUBELET["footprint"].path(*key_of(pod), container))
+            if found is None:
+                return {"memoryBytes": (await self._memory(node_of(pod)))["/".join(key_of(pod))]}
+            return {name: str(value) if name == "assets" else int(value) for name, value in found.items()}
+        return {}
+
+    async def capacity(self, node: Obj) -> Capacity:
+        """What the node can restore now."""
+        profile = _firmware_profile(node)
+        known = Capacity(ceilings(limits_for(profile)), assets=frozenset()) if profile else Capacity()
+        with suppress(*_NO_ANSWER):
+            found = await self._get(name_of(node), "/capacity")
+            if found is not None:
+                return _parse(found)
+            if profile:
+                known = replace(known, limits={**known.limits, "filesBytes": _OLDER_FILES_BYTES[profile]})
+            pods = await self._memory(name_of(node))
+            return replace(known, free_bytes=allocatable(node)["memory"] - sum(pods.values()), pods=pods)
+        return known
+
+    async def _memory(self, node: str) -> dict[str, int]:
+        stats = await self._get(node, "/stats") or {}
+        return {
+            f"{pod['namespace']}/{pod['name']}": sum(int(c["memoryBytes"]) for c in pod["containers"])
+            for pod in stats["pods"]
+        }
+
+    async def _get(self, node: str, path: str) -> Obj | None:
+        """The response body, None for 404."""
+        now = asyncio.get_running_loop().time()
+        self._silent = {name: until for name, until in self._silent.items() if until > now}
+        if node in self._silent:
+            raise TimeoutError
+        proxy = resource_of("Node").object_path("", quote(node, safe=""), "proxy")
+        try:
+            async with asyncio.timeout(_TIMEOUT_S), await self._client.raw("GET", proxy + path) as response:
+                if response.status == HTTPStatus.NOT_FOUND:
+                    return None
+                await self._client.check(response)
+                return dict(orjson.loads(await response.read()))
+        except TimeoutError:
+            self._silent[node] = now + 2 * _TIMEOUT_S
+            raise
+
+
+def _parse(found: Obj) -> Capacity:
+    return Capacity(
+        limits={name: int(value) for name, value in found["limits"].items()},
+        free_bytes=int(found["freeBytes"]),
+        largest_bytes=int(found["largestBytes"]) if "largestBytes" in found else None,
+        pod_overhead_bytes=int(found.get("podOverheadBytes", 0)),
+        pods={name: int(value) for name, value in found["pods"].items()},
+        modules=frozenset(found["modules"]) if "modules" in found else None,
+        assets=frozenset(found.get("assets") or ()),
+    )
+
+
+def _firmware_profile(node: Obj) -> str:
+    """The profile of a node that runs the firmware, recognized by its number of pods. "" for other nodes."""
+    if (status_of(node).get("nodeInfo") or {}).get("kernelVersion") != "k32node":
+        return ""
+    pods = allocatable(node).get("pods")
+    return next((name for name in _OLDER_FILES_BYTES if limits_for(name).node_pods == pods), "")
