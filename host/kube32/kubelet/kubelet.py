@@ -15,8 +15,10 @@ from kube32.client.informer import Informer
 from kube32.client.tasks import Tasks
 from kube32.client.transport import Transport
 from kube32.contract import NAMES, Limits
+from kube32.formats.footprint import pool_overhead
 from kube32.formats.objects import Obj, key_of, spec_of, uid_of
 from kube32.kubelet.calls.threads import NodeThreads
+from kube32.kubelet.endpoints.capacity import CapacityEndpoint
 from kube32.kubelet.endpoints.checkpoint import CheckpointEndpoint
 from kube32.kubelet.endpoints.server import (
     Credentials,
@@ -91,7 +93,7 @@ class Kubelet:
         self._options = options
         self._informer = Informer(client, "Pod", field_selector=f"spec.nodeName={name}")
         self._threads = NodeThreads()
-        self._heap = Heap(options.memory_bytes)
+        self._heap = Heap(options.memory_bytes, pool_overhead(limits))
         self._fence = Fence(self.registry, retire=self._retire, on_gap=lambda: self._held.look_at_all())
         self._lease = LeaseThread(
             name,
@@ -237,6 +239,7 @@ class Kubelet:
             StorageEndpoint(self._storage, self.name, self._limits),
             self.count_held,
             self.called_from,
+            CapacityEndpoint(self.registry, self._heap, self._storage, self._limits),
         )
         await self._server.start(self._host, self._port)
 

@@ -16,6 +16,7 @@ from wasmtime import TrapCode
 
 from kube32.contract import ABI, CONSTANTS, K32S, Limits, text
 from kube32.formats.call_rules import CallRules
+from kube32.formats.footprint import reserved_bytes
 from kube32.formats.k32s import Expectation, HeldEvent, Reader, Snapshot
 from kube32.formats.luggage import SECTIONS
 from kube32.wasm.abi import Interrupted, LegacyAbi, NotOffered, PodAbi, callback
@@ -128,7 +129,8 @@ class Instance:
         pod_memory.attach(self._memory)
         self._let_grow()
         try:
-            self._share = services.heap.open(module.digest, module.info.size, self._memory.size)
+            reserved = reserved_bytes(memory_limit, module.info.memory_maximum)
+            self._share = services.heap.open(module.digest, module.info.size, self._memory.size, reserved)
         except NoMemory:
             self._memory.close()
             self._native.close()
@@ -175,6 +177,11 @@ class Instance:
         """The size of linear memory now."""
         self._memory.refresh()
         return self._memory.size
+
+    @property
+    def heap_bytes(self) -> int:
+        """What it takes of its node's memory for pods, without the module."""
+        return self._share.size
 
     def has(self, export: str) -> bool:
         """Whether the module has an export of the pod ABI."""

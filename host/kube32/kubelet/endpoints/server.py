@@ -23,6 +23,7 @@ from kube32.kubelet.endpoints.answers import (
     not_found,
     text_answer,
 )
+from kube32.kubelet.endpoints.capacity import CapacityEndpoint
 from kube32.kubelet.endpoints.checkpoint import CheckpointEndpoint
 from kube32.kubelet.endpoints.log import answer_logs
 from kube32.kubelet.endpoints.proxy import answer_proxy, read_body
@@ -111,6 +112,7 @@ class KubeletServer:
         storage: StorageEndpoint | None = None,
         count_held: CountHeld = lambda: (0, 0),
         called_from: Callable[[str], None] | None = None,
+        capacity: CapacityEndpoint | None = None,
     ) -> None:
         self.port = 0
         self._take_routes = take_routes
@@ -138,6 +140,8 @@ class KubeletServer:
             "stats": self._stats,
             "claims": self._claims,
         }
+        if capacity is not None:
+            self._routes |= {"capacity": capacity.capacity, "footprint": capacity.footprint}
 
     async def start(self, host: str, port: int) -> None:
         """Binds and serves. Raises OSError if the port is taken."""

@@ -12,12 +12,14 @@ from dataclasses import dataclass, field
 from pathlib import Path, PurePosixPath
 
 from kube32.contract import K32S, NAMES, Limits, text
+from kube32.formats.footprint import Footprint
 from kube32.formats.k32s import SnapshotRefused
 from kube32.formats.k32s.own_sections import Entry, pack, unpack
 from kube32.formats.k32s.records import Buffer
 from kube32.formats.luggage import split_path
 from kube32.formats.objects import Obj, annotation, spec_of
 from kube32.formats.quantity import whole_quantity
+from kube32.wasm.mounts import Quota, VolumeQuotas
 
 _KINDS = K32S.own_entries["FILES"].kinds
 _FILE, _FOLDER = _KINDS["file"], _KINDS["folder"]
@@ -53,6 +55,7 @@ class _Volume:
     root: Path
     size: int = 0
     files: int = 0
+    content_bytes: int = 0
     strange: list[str] = field(default_factory=list)
 
 
@@ -77,7 +80,32 @@ class EmptyDirs:
         """Whether the pod has any."""
         return bool(self._volumes)
 
+    def quotas(self, *, movable: bool) -> dict[str, VolumeQuotas]:
+        """The quotas of each volume. Those of a movable pod share what one snapshot holds. Raises OSError."""
+        limits, volumes = self._limits, [self._measure(name) for name in self._volumes]
+        most = limits.k32s_files_bytes if movable and not self.discard else None
+        snapshot = Quota(most, sum(volume.size for volume in volumes))
+        return {
+            volume.name: VolumeQuotas(
+                Quota(quota_of(self._volumes[volume.name], limits), volume.content_bytes),
+                Quota(limits.pod_empty_dir_files, volume.files),
+                snapshot,
+                volume.root,
+                len(pack("FILES", [(_FILE, f"{volume.name}/", b"")])),
+            )
+            for volume in volumes
+        }
+
     # --- into a snapshot ---
+
+    def footprint(self) -> Footprint:
+        """The sizes of what would get into a snapshot now."""
+        chosen = self._choose()[0]
+        return {
+            "filesBytes": sum(volume.size for volume in chosen),
+            "volumeBytes": max((volume.content_bytes for volume in chosen), default=0),
+            "volumeFiles": max((volume.files for volume in chosen), default=0),
+        }
 
     def blockers(self) -> list[str]:
         """What would not get into a snapshot now, by sizes alone."""
@@ -129,6 +157,7 @@ class EmptyDirs:
                 volume.strange.append(found.shown)
                 continue
             volume.size += _entry_bytes(volume, found) + found.size
+            volume.content_bytes += found.size
             volume.files += found.kind == _FILE
         return volume
 

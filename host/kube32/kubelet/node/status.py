@@ -5,13 +5,14 @@ import logging
 import random
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from http import HTTPStatus
 from pathlib import Path
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.tasks import Backoff
 from kube32.contract import NAMES, Limits, text
+from kube32.formats.footprint import allocatable_bytes
 from kube32.formats.objects import Obj, annotation, condition, metadata_of, status_of
 from kube32.formats.times import now_rfc3339
 from kube32.kubelet.node.info import node_info
@@ -197,7 +198,9 @@ class NodeStatus:
         return found
 
     def _status(self, before: Obj) -> Obj:
-        options = self._options
+        options = replace(
+            self._options, memory_bytes=allocatable_bytes(self._options.memory_bytes, self._limits)
+        )
         return {
             "capacity": options.capacity(),
             "allocatable": options.capacity(),

@@ -8,8 +8,8 @@ import asyncio
 from dataclasses import dataclass, field
 from typing import Protocol
 
-from kube32.contract import text
 from kube32.formats import saved_pod
+from kube32.formats.footprint import Footprint
 from kube32.formats.k32s import Snapshot, SnapshotRefused
 from kube32.formats.luggage import Config, SavedLog, read_config, read_log, write_config, write_log
 from kube32.formats.objects import Obj
@@ -44,21 +44,32 @@ class Luggage:
 
     async def blockers(self) -> list[str]:
         """Why it cannot be packed, as far as that can be said while the container runs."""
-        config = self._config()[1]
         files = self._files()
-        return config if self.stays or files.discard else [*config, *await asyncio.to_thread(files.blockers)]
+        return [] if self.stays or files.discard else await asyncio.to_thread(files.blockers)
+
+    async def footprint(self) -> Footprint:
+        """The sizes of the files and the configuration that a snapshot would hold."""
+        files = self._files()
+        found = await asyncio.to_thread(files.footprint) if files else {}
+        if (config := self._config()) is not None:
+            found["configBytes"] = len(config) if len(config) <= self._limits.k32s_config_bytes else 0
+        return found
 
     async def pack(self) -> tuple[dict[str, bytes], list[str]]:
         """The sections by name, and the blockers. The container must be frozen."""
-        config, blockers = self._config()
+        config, limit = self._config(), self._limits.k32s_config_bytes
         log = asyncio.to_thread(write_log, self._log())
         sections = {"LOG": await log}
-        if config is not None:
+        if config is not None and len(config) > limit:
+            self._context.event(
+                "ConfigLeftBehind", container=self._container.name, found=len(config), limit=limit
+            )
+        elif config is not None:
             sections["CONFIG"] = config
         if self.stays:
-            return sections, blockers
-        more, left = await self.for_elsewhere()
-        return {**sections, **more}, blockers + left
+            return sections, []
+        more, blockers = await self.for_elsewhere()
+        return {**sections, **more}, blockers
 
     async def for_elsewhere(self) -> tuple[dict[str, bytes], list[str]]:
         """What only another node needs, and the blockers. The container must be frozen, or not run."""
@@ -77,12 +88,9 @@ class Luggage:
     def _files(self) -> EmptyDirs:
         return EmptyDirs(self._context.pod, self._context.directory, self._limits)
 
-    def _config(self) -> tuple[bytes | None, list[str]]:
-        found, limit = self._container.config, self._limits.k32s_config_bytes
-        content = None if found is None else write_config(found)
-        if content is None or len(content) <= limit:
-            return content, []
-        return None, [text.blockers.config_bytes(found=len(content), limit=limit)]
+    def _config(self) -> bytes | None:
+        found = self._container.config
+        return None if found is None else write_config(found)
 
     def _log(self) -> SavedLog:
         most, container = self._limits.k32s_log_bytes, self._container

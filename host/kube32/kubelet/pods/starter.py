@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from kube32.contract import NAMES, text
+from kube32.formats.blockers import blockers_of
 from kube32.formats.call_rules import interval_ms, rules_of
 from kube32.formats.grants import grants_of
 from kube32.formats.k32s import HeldEvent
@@ -17,13 +18,14 @@ from kube32.formats.service_call import Caller, ServiceCall
 from kube32.kubelet.calls.calls import RunSettings
 from kube32.kubelet.calls.logs import ContainerLog
 from kube32.kubelet.inputs.config import ConfigError, ConfigSource, SavedSource, arguments, environment
+from kube32.kubelet.inputs.empty_dirs import EmptyDirs
 from kube32.kubelet.inputs.projections import Projections
 from kube32.kubelet.pods.luggage import Unpacked, unpack
 from kube32.kubelet.pods.refresher import Refresher
 from kube32.kubelet.pods.restore import StateSource
 from kube32.kubelet.state.context import PodContext
 from kube32.kubelet.state.node_services import NodeServices
-from kube32.wasm import FileTable, HostServices, Instance, LoadedModule, PodClock
+from kube32.wasm import FileTable, HostServices, Instance, LoadedModule, Mount, PodClock
 
 
 @dataclass(slots=True)
@@ -71,7 +73,7 @@ class Starter:
         found, held = Unpacked(), []
         try:
             if source_of_state is None:
-                surroundings = await self._surround(services, None)
+                surroundings = await self._surround(module, services, None)
             instance = await node.threads.run(
                 self._instantiate, module, services, source_of_state is not None
             )
@@ -83,7 +85,7 @@ class Starter:
                 snapshot = await source_of_state.fill(instance)
                 found, held = await unpack(snapshot, pod, context), snapshot.events
                 log.take_over(found.log.lines)
-                surroundings = await self._surround(services, found.config)
+                surroundings = await self._surround(module, services, found.config)
         except BaseException:
             instance.close()
             raise
@@ -113,7 +115,7 @@ class Starter:
         )
 
     async def _surround(
-        self, services: HostServices, had: Config | None
+        self, module: LoadedModule, services: HostServices, had: Config | None
     ) -> tuple[Refresher, Path | None, Config]:
         """Gives the instance its environment and its files, before its first call. `had` is what it had elsewhere.
 
@@ -128,12 +130,22 @@ class Starter:
         services.args = arguments(container, services.env)
         projections = Projections(context.tokens, node.facts)
         mounts, changing = await node.volumes.mounts(pod, container, source, projections, services.env)
+        await self._share_quotas(module, mounts)
         words = node.volumes.last_words(pod, container)
         # A volume at the same path goes before the last words.
         services.files.mount(mounts if words is None else [words, *mounts])
         context.sandbox_ready()
         refresher = Refresher(context, projections, changing, node.limits, source.fixed, source.given)
         return refresher, None if words is None else words.source, source.given
+
+    async def _share_quotas(self, module: LoadedModule, mounts: list[Mount]) -> None:
+        """Limits the emptyDir mounts together, so that the pod cannot write more than a snapshot holds."""
+        pod = self._context.pod
+        if files := EmptyDirs(pod, self._node.volumes.directory(self._context.uid), self._node.limits):
+            movable = (self._init or module.kind == "request") and not blockers_of(pod)
+            volumes = (await asyncio.to_thread(files.quotas, movable=movable)).values()
+            for mount in mounts:
+                mount.shared = next((v for v in volumes if mount.source.is_relative_to(v.root)), None)
 
     def _call_service(self) -> Callable[[ServiceCall], Future[tuple[int, bytes]]] | None:
         """How the pod's thread asks Services: the node's loop does it."""

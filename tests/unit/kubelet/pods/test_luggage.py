@@ -346,13 +346,19 @@ async def test_a_changed_config_map_reaches_the_files_of_a_moved_pod(bench: Benc
     raise AssertionError("the file has not changed")
 
 
-async def test_a_pod_with_more_configuration_than_a_snapshot_takes_stays(bench: Bench) -> None:
-    node = await bench.node()
-    config_map(bench, big="x" * 3000)
+async def test_configuration_beyond_the_snapshot_limit_is_read_again_after_the_move(bench: Bench) -> None:
+    await bench.node()
+    two = await bench.node("two")
+    config_map(bench, big="x" * 3000, note="here")
     await bench.running("env", READS_ENV, container={"envFrom": [{"configMapRef": {"name": "conf"}}]})
-    assert await refusal(node, "env") == [
-        "what the pod got from ConfigMaps and Secrets has 3010 bytes, a snapshot has room for 2000"
-    ]
+    await moved(bench, "env")
+    await bench.until_ready("env")
+    assert await file_of(two, "note", "env") == b"here"
+    await tools.until(lambda: bench.cluster.events("ConfigLeftBehind"))
+    assert (
+        "3025 bytes of ConfigMap and Secret data (limit 2000)"
+        in bench.cluster.events("ConfigLeftBehind")[0]["message"]
+    )
 
 
 # --- the log ---

@@ -1,0 +1,79 @@
+"""GET /capacity and GET /footprint: what this node can restore, and what one of its containers holds."""
+
+import asyncio
+from contextlib import suppress
+from pathlib import Path
+
+from aiohttp import web
+
+from kube32.contract import Limits
+from kube32.formats.footprint import Footprint, ceilings, pool_overhead
+from kube32.formats.objects import Obj
+from kube32.kubelet.endpoints.answers import json_answer
+from kube32.kubelet.inputs.storage import NodeStorage
+from kube32.kubelet.pods.container import Container
+from kube32.kubelet.pods.luggage import Luggage
+from kube32.kubelet.pods.registry import Registry
+from kube32.wasm import Heap, Instance
+
+
+class CapacityEndpoint:
+    """Reads sizes only: no pod is frozen for it."""
+
+    def __init__(self, registry: Registry, heap: Heap, storage: NodeStorage | None, limits: Limits) -> None:
+        self._registry = registry
+        self._heap = heap
+        self._storage = storage
+        self._limits = limits
+
+    async def capacity(self, request: web.BaseRequest, segments: list[str]) -> web.StreamResponse:
+        """The node's limits, free memory and assets."""
+        assets = [] if self._storage is None else await asyncio.to_thread(_bundles, self._storage.images)
+        found: Obj = {
+            "limits": ceilings(self._limits),
+            "freeBytes": self._heap.free,
+            "pods": {
+                "/".join(worker.key): sum(i.heap_bytes for c in worker.everything if (i := _instance(c)))
+                for worker in self._registry.all()
+            },
+            "assets": assets,
+        }
+        if overhead := pool_overhead(self._limits):
+            return json_answer({**found, "podOverheadBytes": overhead})
+        return json_answer({**found, "modules": self._heap.modules})
+
+    async def footprint(self, request: web.BaseRequest, segments: list[str]) -> web.StreamResponse:
+        """What the container holds. Tables that have grown and pending events show only in its snapshot."""
+        worker, container = self._registry.container(*segments)
+        found: Footprint = await Luggage(worker.context, container).footprint()
+        instance = _instance(container)
+        if instance is None:
+            return json_answer(found)
+        info, bundle = instance.module.info, instance.services.bundle
+        found |= {
+            "memoryBytes": container.memory_bytes,
+            "moduleBytes": info.size,
+            "channels": len(instance.services.channels.snapshot()),
+            "tableElements": max((table.minimum for table in info.tables), default=0),
+        }
+        if info.memory_maximum is not None:
+            found["memoryMaxPages"] = info.memory_maximum
+        serves_assets = any(entry.name == "k32_resp_asset" for entry in info.imports)
+        if serves_assets and bundle is not None and await asyncio.to_thread(_has_files, bundle):
+            found["assets"] = bundle.name
+        return json_answer(found)
+
+
+def _instance(container: Container) -> Instance | None:
+    thread = container.thread
+    return None if thread is None or thread.ended else thread.instance
+
+
+def _bundles(images: Path) -> list[str]:
+    return sorted(folder.name for folder in images.glob("*") if _has_files(folder))
+
+
+def _has_files(folder: Path) -> bool:
+    with suppress(OSError):
+        return any(folder.iterdir())
+    return False
