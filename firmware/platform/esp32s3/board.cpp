@@ -43,8 +43,6 @@ namespace kube32::board {
 namespace {
 
 constexpr uint16_t kubelet_port = 7000;
-constexpr size_t kept_external_bytes = 192 * 1024; // of external RAM, never for pods
-constexpr size_t pod_bytes = 80 * 1024; // without external RAM: a pod with a whole page, and some small ones
 constexpr uint32_t beat_ms = 500;
 
 RTC_NOINIT_ATTR node::SafeBoot safe_boot;
@@ -135,9 +133,7 @@ node::Options options() {
     made.port = kubelet_port;
     made.operating_system = "freertos";
     made.architecture = "xtensa";
-    const size_t free = free_external_bytes();
-    made.memory_bytes =
-        platform::has_external_ram() ? free - std::min(free, kept_external_bytes) : memory::largest_for_pod();
+    made.memory_bytes = pod_memory_bytes();
     return made;
 }
 
@@ -194,7 +190,7 @@ void run() {
         platform::print_error("nothing is kept on this board: " + std::string(error.text()) + "\n");
     }
     if (!platform::has_external_ram()) {
-        memory::open_pod_room(pod_bytes);
+        memory::open_pod_room(pod_memory_bytes());
     }
     memory::hold_back(limits::memory_reserve_bytes);
     const bool is_external = platform::has_external_ram();

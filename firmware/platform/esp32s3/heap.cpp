@@ -1,6 +1,7 @@
 // What is free of the chip's memory.
 #include "heap.hpp"
 
+#include "kube32/generated/limits.hpp"
 #include "kube32/platform/files.hpp"
 
 #include <esp_attr.h>
@@ -8,6 +9,7 @@
 #include <freertos/FreeRTOS.h>
 #include <freertos/task.h>
 
+#include <algorithm>
 #include <vector>
 
 namespace kube32 {
@@ -38,6 +40,13 @@ namespace board {
 
 size_t free_external_bytes() {
     return heap_caps_get_free_size(external);
+}
+
+size_t pod_memory_bytes() {
+    constexpr size_t mebibyte = 1 << 20; // the heap is slightly smaller than the PSRAM
+    const size_t psram = (heap_caps_get_total_size(external) + mebibyte - 1) / mebibyte * mebibyte;
+    const uint64_t most = limits::node_memory_bytes;
+    return size_t(psram == 0 ? most : std::min(most, psram - limits::node_psram_own_bytes));
 }
 
 size_t largest_internal_bytes() {

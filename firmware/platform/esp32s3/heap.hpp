@@ -6,6 +6,8 @@
 namespace kube32::board {
 
 size_t free_external_bytes();
+// The size of the pool for pods. kube32-sim gives a simulated board the same (sim/boards.py).
+size_t pod_memory_bytes();
 size_t largest_internal_bytes();
 kubelet::Facts heap_facts();
 // Each task with what its stack has left at the least, and its processor time.

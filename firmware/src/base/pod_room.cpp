@@ -104,6 +104,57 @@ void *take_for_pod(size_t bytes) {
     return taken == nullptr ? nullptr : std::memset(taken, 0, bytes);
 }
 
+void *grow_for_pod(void *taken, size_t bytes) {
+    const Guard guard(*mutex);
+    if (bytes >= room_bytes) {
+        return nullptr;
+    }
+    Piece *own = static_cast<Piece *>(taken) - 1;
+    const size_t had = own->bytes - sizeof(Piece);
+    const size_t wanted = whole(bytes);
+    // The span of the block with the gaps on both sides.
+    size_t begin = size_t(reinterpret_cast<uint8_t *>(own) - room);
+    size_t end = begin + own->bytes;
+    end += end < room_bytes && !at(end)->is_used ? at(end)->bytes : 0;
+    for (size_t offset = 0; offset < begin; offset += at(offset)->bytes) {
+        begin = !at(offset)->is_used && offset + at(offset)->bytes == begin ? offset : begin;
+    }
+    if (end - begin < wanted) {
+        void *moved = take(bytes, false);
+        if (moved != nullptr) {
+            std::memcpy(moved, taken, had);
+            own->is_used = 0;
+            join_gaps();
+        }
+        return moved;
+    }
+    if (at(begin) != own) {
+        std::memmove(at(begin) + 1, taken, had);
+    }
+    if (const size_t rest = end - begin - wanted; rest >= least_rest) {
+        end -= rest;
+        *at(end) = {uint32_t(rest), 0};
+    }
+    *at(begin) = {uint32_t(end - begin), 1};
+    return at(begin) + 1;
+}
+
+size_t pod_pool_bytes() {
+    return room_bytes;
+}
+
+size_t pod_pool_free_bytes() {
+    if (room == nullptr) {
+        return 0;
+    }
+    const Guard guard(*mutex);
+    size_t sum = 0;
+    for (size_t offset = 0; offset < room_bytes; offset += at(offset)->bytes) {
+        sum += at(offset)->is_used ? 0 : at(offset)->bytes;
+    }
+    return sum;
+}
+
 void *take_in_need(size_t bytes) {
     if (room == nullptr) {
         return nullptr;

@@ -121,7 +121,15 @@ bool put_others(ByteSink &sink, const SnapshotSource &source) {
     bool more = true;
     for (uint32_t place = 0; place < source.others() && more; place++) {
         const Bytes content = source.other(place);
-        more = put_section(sink, source.other_type(place), content.size()) && sink.write(content);
+        const uint32_t parts = source.other_parts(place);
+        uint64_t length = content.size();
+        for (uint32_t part = 0; part < parts; part++) {
+            length += source.other_part(place, part).size();
+        }
+        more = put_section(sink, source.other_type(place), length) && sink.write(content);
+        for (uint32_t part = 0; part < parts && more; part++) {
+            more = sink.write(source.other_part(place, part));
+        }
     }
     return more;
 }

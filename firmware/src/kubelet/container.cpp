@@ -271,6 +271,13 @@ void Container::refresh() {
 
 std::vector<std::string> Container::pack() {
     std::vector<std::string> blockers = run_->blockers();
+    if (!run_->packed.empty()) { // all snapshots of one freeze are the same
+        return blockers;
+    }
+    if (const size_t bytes = config_bytes(config_); bytes > limits::k32s_config_bytes) {
+        pod_.tell(part(), events::ConfigLeftBehind, bytes,
+                  static_cast<unsigned long long>(limits::k32s_config_bytes));
+    }
     std::string left;
     const client::ObjectPtr pod = pod_.pod();
     const Luggage luggage{*pod, record_, pod_.empty_dirs(), config_, log_.get(), previous_log_.get()};
@@ -282,18 +289,14 @@ std::vector<std::string> Container::pack() {
     return blockers;
 }
 
-// Files and configuration are copied twice on their way into the snapshot's sections.
+size_t Container::saved_config_bytes() const {
+    const size_t bytes = config_bytes(config_);
+    return bytes <= limits::k32s_config_bytes ? bytes : 0;
+}
+
+// Files are not copied.
 size_t Container::luggage_bytes() const {
-    uint64_t bytes = 4 * limits::k32s_log_bytes + 2 * pod_.pod()->text().size();
-    for (const auto &[name, volume] : pod_.empty_dirs()) {
-        bytes += 3 * volume->bytes();
-    }
-    for (const auto &[volume, files] : config_.files) {
-        for (const auto &[path, content] : files) {
-            bytes += 3 * content.size();
-        }
-    }
-    return size_t(bytes);
+    return size_t(2 * limits::k32s_log_bytes + pod_.pod()->text().size() + saved_config_bytes());
 }
 
 void Container::become() {

@@ -47,6 +47,10 @@ class Container final : public Patient {
     std::vector<std::string> pack();
     // The memory that this takes at most.
     size_t luggage_bytes() const;
+    size_t saved_config_bytes() const;
+    // Whether its state is only on disk, in `kept_file`: it waits for memory, say.
+    bool is_on_disk() const { return is_kept_ && run_ == nullptr; }
+    std::string kept_file() const;
 
     // --- a held copy ---
     bool has_served() const { return has_served_; }
@@ -68,7 +72,6 @@ class Container final : public Patient {
 
     JsonView spec() const;
     std::string part() const; // of the pod's object, as Events name it
-    std::string kept_file() const;
     std::string mark_file() const;
     std::string reason_file() const;
     async::Task<std::string> save();

@@ -2,6 +2,7 @@
 #include "container.hpp"
 
 #include "exits.hpp"
+#include "files_reader.hpp"
 #include "pod.hpp"
 #include "settings.hpp"
 #include "words.hpp"
@@ -121,6 +122,9 @@ Obstacle Container::room_for(const wasm::Module &module, std::optional<uint64_t>
 
 // Makes `run_`. Without one the status says what is missing, or the Exit how it failed.
 async::Task<std::optional<Exit>> Container::start_run() {
+    if (is_kept_ && pod_.hold) { // its saved state is being handed over
+        co_return std::nullopt;
+    }
     const client::ObjectPtr pod = pod_.pod(); // where `own` lies
     const JsonView own = spec();
     record_.image = own["image"].text();
@@ -158,6 +162,8 @@ async::Task<std::optional<Exit>> Container::start_run() {
     if (!obstacle && !failed) {
         if (const Error error = run->prepare(); error.kind() == ErrorKind::memory) {
             obstacle = short_of(run->wanted_bytes(), memory::largest_for_pod());
+        } else if (error && is_restored) { // a limit of this node: a restart would lose the state
+            obstacle = config_obstacle(std::string(error.text()));
         } else if (error) {
             const bool trapped = error.kind() == ErrorKind::trap;
             failed = Exit{std::string(trapped ? text::reasons::trap.text : text::reasons::start_error.text),
@@ -176,6 +182,9 @@ async::Task<std::optional<Exit>> Container::start_run() {
     }
     if (obstacle) {
         show(obstacle);
+        co_return std::nullopt;
+    }
+    if (is_kept_ && (pod_.hold || pod_.is_stopping())) { // since this start began
         co_return std::nullopt;
     }
     // A pod that goes on has restarted as often as it had where it comes from.
@@ -253,11 +262,13 @@ async::Task<std::optional<Exit>> Container::fill(Run &run, Unpacked &had, Obstac
     std::optional<Exit> failed;
     if (is_kept_) {
         const platform::KeptFile file(kept_file());
-        wasm::StateSink sink(run.instance(), run);
+        FilesReader files(pod_.empty_dirs());
+        wasm::StateSink sink(run.instance(), run, &files);
         const wasm::StateExpectation expectation(run.instance());
         SnapshotReader reader(sink, &expectation.get());
         Error error = reader.feed(file.content());
         error = error ? std::move(error) : reader.finish();
+        error = error ? std::move(error) : files.finish();
         if (error.kind() == ErrorKind::memory) {
             obstacle = {Obstacle::Kind::memory, std::string(error.text()), false, {}};
             co_return std::nullopt;
@@ -272,7 +283,7 @@ async::Task<std::optional<Exit>> Container::fill(Run &run, Unpacked &had, Obstac
         failed = co_await fetch(run, pod_.pod()->annotation(names::ann_restore_from), obstacle);
     }
     if (!failed && !obstacle && !is_cut_off_) {
-        if (const Error error = unpack(run, pod_.empty_dirs(), had)) {
+        if (const Error error = unpack(run, had)) {
             failed = not_restored(error.text());
         }
     }
@@ -287,7 +298,8 @@ async::Task<std::optional<Exit>> Container::fetch(Run &run, std::string checkpoi
         auto opened = co_await async::within(node_.loop, data_stall_ms, node_.api.open("GET", path));
         net::Response *response = opened && *opened ? &**opened : nullptr;
         if (response != nullptr && response->head.status == 200) {
-            wasm::StateSink sink(run.instance(), run);
+            FilesReader files(pod_.empty_dirs());
+            wasm::StateSink sink(run.instance(), run, &files);
             const wasm::StateExpectation expectation(run.instance());
             SnapshotReader reader(sink, &expectation.get());
             std::array<uint8_t, 1024> piece;
@@ -303,6 +315,7 @@ async::Task<std::optional<Exit>> Container::fetch(Run &run, std::string checkpoi
                 co_return std::nullopt;
             }
             error = error ? std::move(error) : reader.finish();
+            error = error ? std::move(error) : files.finish();
             if (!error) {
                 co_return std::nullopt;
             }

@@ -31,6 +31,8 @@ class Endpoints final : public net::Handler {
     async::Task<void> checkpoint(Request request);
     async::Task<void> thaw(Request request);
     async::Task<void> blockers(Request request);
+    async::Task<void> capacity(Request request);
+    async::Task<void> footprint(Request request);
     async::Task<void> events(Request request);
     async::Task<void> stats(Request request);
     async::Task<void> pods(Request request);
@@ -49,6 +51,7 @@ class Endpoints final : public net::Handler {
     };
     // The pod and its container; answered with 404 if the node does not have them.
     async::Task<Found> find(Request &request);
+    async::Task<void> send_from_disk(net::Exchange &exchange, Found found, Hold hold);
     async::Task<void> refuse(net::Exchange &exchange, std::string_view reason, std::string message,
                              std::vector<std::string> blockers = std::vector<std::string>(),
                              std::string checkpoint = std::string());

@@ -9,6 +9,7 @@
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/platform/system.hpp"
 
 namespace kube32::kubelet {
 
@@ -17,12 +18,25 @@ namespace {
 // A snapshot in pieces: what is large where it lies, and what stands between in texts of its own.
 class Pieces final : public ByteSink {
   public:
-    Pieces(Bytes memory, Bytes sections) : memory_(memory), sections_(sections) {}
+    Pieces(Bytes memory, const Run &run) : memory_(memory), sections_(run.section_bytes()) {
+        for (const auto &[type, parts] : run.packed) {
+            for (const wasm::SharedText &part : parts) {
+                if (part->size() > copied_bytes) {
+                    shared_.push_back(part);
+                }
+            }
+        }
+    }
     bool write(Bytes piece) override {
         const auto lies_in = [piece](Bytes place) {
             return piece.data() >= place.data() && piece.data() < place.data() + place.size();
         };
-        if (lies_in(memory_) || lies_in(sections_)) {
+        if (piece.empty()) {
+            return true;
+        }
+        const bool is_shared = next_ < shared_.size() && lies_in(as_bytes(*shared_[next_]));
+        next_ += is_shared;
+        if (is_shared || lies_in(memory_) || lies_in(sections_)) {
             all.push_back({piece, {}});
         } else {
             if (all.empty() || !all.back().memory.empty()) {
@@ -35,13 +49,46 @@ class Pieces final : public ByteSink {
     struct Piece {
         Bytes memory;
         std::string text;
+        Bytes bytes() const { return memory.empty() ? as_bytes(text) : memory; }
     };
     std::vector<Piece> all;
 
   private:
     Bytes memory_;
     Bytes sections_;
+    static constexpr size_t copied_bytes = 128; // smaller parts are not worth a write of their own
+    std::vector<wasm::SharedText> shared_;      // in the snapshot's order
+    size_t next_ = 0;
 };
+
+// Answers with a snapshot whose first piece holds the header and whose last holds the trailer.
+async::Task<bool> send(async::Loop &loop, net::Exchange &exchange, std::span<const Pieces::Piece> pieces) {
+    const Bytes header = pieces.front().bytes();
+    exchange.begin(200);
+    exchange.header("Content-Type", names::k32s_content_type);
+    exchange.header(names::k32s_image_sha256,
+                    hex(header.subspan(k32s::header::image_sha256, sizeof(Digest))));
+    exchange.header(names::k32s_snapshot_sha256, hex(pieces.back().bytes().last(k32s::trailer_bytes)));
+    std::string time;
+    Field(static_cast<unsigned long long>(load_le<uint64_t>(header.data() + k32s::header::pod_time_ms)))
+        .append_to(time);
+    exchange.header(names::k32s_pod_time_ms, time);
+    uint64_t length = 0;
+    for (const Pieces::Piece &piece : pieces) {
+        length += piece.bytes().size();
+    }
+    exchange.body_of(length);
+    for (const Pieces::Piece &piece : pieces) {
+        const auto sent =
+            co_await async::within(loop, limits::snapshot_read_stall_ms, exchange.write(piece.bytes()));
+        if (!sent || !*sent) {
+            exchange.close_after();
+            co_return false;
+        }
+    }
+    const bool ended = co_await exchange.end();
+    co_return ended;
+}
 
 } // namespace
 
@@ -53,30 +100,24 @@ async::Task<void> Endpoints::refuse_held(net::Exchange &exchange, PodPtr pod, st
 async::Task<bool> Endpoints::send_snapshot(net::Exchange &exchange, Run &run) {
     const wasm::StateSource source = run.capture();
     const SnapshotWriter writer(source);
-    Pieces pieces(source.memory(), run.section_bytes());
+    Pieces pieces(source.memory(), run);
     writer.write(pieces);
-    const SnapshotHeader header = source.header();
-    const std::string &last = pieces.all.back().text;
-    exchange.begin(200);
-    exchange.header("Content-Type", names::k32s_content_type);
-    exchange.header(names::k32s_image_sha256, hex(run.module().digest));
-    exchange.header(names::k32s_snapshot_sha256,
-                    hex(as_bytes(std::string_view(last).substr(last.size() - 32))));
-    std::string time;
-    Field(static_cast<unsigned long long>(header.pod_time_ms)).append_to(time);
-    exchange.header(names::k32s_pod_time_ms, time);
-    exchange.body_of(writer.length());
-    for (const Pieces::Piece &piece : pieces.all) {
-        const Bytes bytes = piece.memory.empty() ? as_bytes(piece.text) : piece.memory;
-        const auto sent =
-            co_await async::within(node_.loop, limits::snapshot_read_stall_ms, exchange.write(bytes));
-        if (!sent || !*sent) {
-            exchange.close_after();
-            co_return false;
-        }
+    const bool is_sent = co_await send(node_.loop, exchange, pieces.all);
+    co_return is_sent;
+}
+
+// The state that the node saved when it stopped is a complete snapshot.
+async::Task<void> Endpoints::send_from_disk(net::Exchange &exchange, Found found, Hold hold) {
+    const platform::KeptFile file(found.container->kept_file());
+    const Error error = file.content().size() < k32s::header::bytes + k32s::trailer_bytes
+                            ? Error(ErrorKind::io, "the pod's saved state cannot be read")
+                            : found.pod->hold_on_disk(std::move(hold));
+    if (error) {
+        co_await refuse(exchange, "ServiceUnavailable", std::string(error.text()));
+        co_return;
     }
-    const bool ended = co_await exchange.end();
-    co_return ended;
+    const Pieces::Piece whole{file.content(), {}};
+    co_await send(node_.loop, exchange, std::span(&whole, 1));
 }
 
 async::Task<void> Endpoints::checkpoint(Request request) {
@@ -117,6 +158,10 @@ async::Task<void> Endpoints::checkpoint(Request request) {
             co_await refuse_held(request.exchange, pod, other);
             co_return;
         }
+    }
+    if (!name.empty() && container.is_on_disk() && pod->containers().size() == 1) {
+        co_await send_from_disk(request.exchange, found, hold);
+        co_return;
     }
     if (!memory::has_room(memory::Work::keeps, container.luggage_bytes())) {
         co_await refuse_for_memory(request.exchange);
@@ -195,7 +240,9 @@ async::Task<void> Endpoints::blockers(Request request) {
     json.begin_array();
     Run *run = container.run();
     if (run == nullptr || !run->has_begun() || run->has_ended()) {
-        json.string(words(text::blockers::not_running, container.name()));
+        if (!container.is_on_disk()) {
+            json.string(words(text::blockers::not_running, container.name()));
+        }
     } else if (!run->entry_point().empty()) {
         json.string(words(text::blockers::entry_point, run->entry_point()));
     }

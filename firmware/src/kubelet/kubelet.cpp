@@ -29,14 +29,16 @@ constexpr uint32_t retry_ms = 1000;
 constexpr uint64_t halt_grace_ms = 2000;
 
 Options within_heap(Options options) {
-    uint64_t room = memory::largest_for_pod();
+    uint64_t room = memory::pod_pool_bytes();
     if (room < options.memory_bytes) { // else it is a chip's, which has had it since before its network began
         memory::open_pod_room(0);
         const uint64_t free = platform::heap_largest_free();
-        if (free == 0) { // this heap has no end
+        if (free == 0 && limits::node_memory_virtual != 0) { // this heap has no end
             return options;
         }
-        room = std::min(free - std::min<uint64_t>(free, limits::node_own_bytes), options.memory_bytes);
+        room = free == 0
+                   ? options.memory_bytes
+                   : std::min(free - std::min<uint64_t>(free, limits::node_own_bytes), options.memory_bytes);
         memory::open_pod_room(size_t(room));
     }
     options.memory_bytes =

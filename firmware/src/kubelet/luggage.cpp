@@ -1,6 +1,7 @@
 // The sections FILES, LOG, CONFIG and POD.
 #include "luggage.hpp"
 
+#include "files_reader.hpp"
 #include "words.hpp"
 
 #include "kube32/formats/k32s.hpp"
@@ -18,13 +19,12 @@ template <class Number> void append(std::string &to, Number number) {
     to.append(reinterpret_cast<const char *>(&number), sizeof number); // little-endian, as all our targets
 }
 
-// An entry with a name, as FILES and CONFIG have them.
-void append_named(std::string &to, uint8_t kind, std::string_view name, std::string_view content) {
+// What precedes the content in an entry of FILES or CONFIG.
+void append_header(std::string &to, uint8_t kind, std::string_view name, size_t content_bytes) {
     append(to, kind);
     append(to, uint16_t(name.size()));
     to += name;
-    append(to, uint32_t(content.size()));
-    to += content;
+    append(to, uint32_t(content_bytes));
 }
 
 void append_line(std::string &to, uint8_t kind, uint64_t unix_us, std::string_view content) {
@@ -65,51 +65,47 @@ std::string too_large(const std::string &volume, size_t found, std::string_view 
     return words(text::blockers::empty_dir, volume, found, unit, static_cast<unsigned long long>(limit));
 }
 
-// The volumes that fit, the small ones first, by name; what does not fit is told.
-std::string files_section(const EmptyDirs &empty_dirs, std::vector<std::string> &faults) {
-    std::vector<std::pair<std::string, std::string>> packed; // by content, for its size
-    for (const auto &[name, volume] : empty_dirs) {
-        std::string content;
-        volume->each([&content, &top = name](const std::string &path, const std::string *file) {
-            append_named(content, file == nullptr ? names::k32s_folder : names::k32s_file, top + "/" + path,
-                         file == nullptr ? std::string_view() : std::string_view(*file));
+wasm::SharedText shared(std::string text) {
+    return std::make_shared<std::string>(std::move(text));
+}
+
+std::vector<wasm::SharedText> files_section(const EmptyDirs &empty_dirs, std::vector<std::string> &faults) {
+    std::vector<wasm::SharedText> parts;
+    for (const auto &[name, volume] : volumes_to_save(empty_dirs, faults)) {
+        volume->each([&parts, &top = name](const std::string &path, const wasm::SharedText &file) {
+            std::string header;
+            append_header(header, file ? names::k32s_file : names::k32s_folder, top + "/" + path,
+                          file ? file->size() : 0);
+            parts.push_back(shared(std::move(header)));
+            if (file) {
+                parts.push_back(file);
+            }
         });
-        packed.emplace_back(std::move(content), name);
     }
-    std::sort(packed.begin(), packed.end(), [](const auto &one, const auto &other) {
-        return one.first.size() != other.first.size() ? one.first.size() < other.first.size()
-                                                      : one.second < other.second;
-    });
-    size_t room = limits::k32s_files_bytes;
-    std::map<std::string, std::string> chosen;
-    for (auto &[content, name] : packed) {
-        if (content.size() > room) {
-            faults.push_back(too_large(name, content.size(), "bytes", room));
-        } else {
-            room -= content.size();
-            chosen[name] = std::move(content);
+    return parts;
+}
+
+template <class Found> void each_entry(const Config &config, Found found) {
+    for (const auto &[name, value] : config.env_from) {
+        found(names::k32s_config_env_from, name, value);
+    }
+    for (const auto &[name, value] : config.env) {
+        found(names::k32s_config_env, name, value);
+    }
+    for (const auto &[volume, files] : config.files) {
+        for (const auto &[path, file] : files) {
+            found(names::k32s_config_file, volume + "/" + path, file);
         }
     }
-    std::string whole;
-    for (const auto &[name, content] : chosen) {
-        whole += content;
-    }
-    return whole;
 }
 
 std::string config_section(const Config &config) {
     std::string content;
-    for (const auto &[name, value] : config.env_from) {
-        append_named(content, names::k32s_config_env_from, name, value);
-    }
-    for (const auto &[name, value] : config.env) {
-        append_named(content, names::k32s_config_env, name, value);
-    }
-    for (const auto &[volume, files] : config.files) {
-        for (const auto &[path, file] : files) {
-            append_named(content, names::k32s_config_file, volume + "/" + path, file);
-        }
-    }
+    content.reserve(config_bytes(config));
+    each_entry(config, [&content](uint8_t kind, const std::string &name, const std::string &value) {
+        append_header(content, kind, name, value.size());
+        content += value;
+    });
     return content;
 }
 
@@ -158,53 +154,6 @@ std::string pod_section(const client::Object &pod, const std::string &container)
     return text.take();
 }
 
-Error refuse_path(std::string_view section, std::string_view path) {
-    return Error::of(ErrorKind::refused, text::refusals::file_path, section, path.substr(0, 200));
-}
-
-// "VOLUME/PATH" in two; false for one that could lead elsewhere.
-bool split(std::string_view path, std::string &volume, std::string &below) {
-    const size_t slash = std::min(path.find('/'), path.size());
-    volume = path.substr(0, slash);
-    below = path.substr(std::min(slash + 1, path.size()));
-    std::string_view rest = below;
-    while (!rest.empty()) {
-        const size_t end = std::min(rest.find('/'), rest.size());
-        const std::string_view name = rest.substr(0, end);
-        if (name.empty() || name == "." || name == "..") {
-            return false;
-        }
-        rest.remove_prefix(std::min(end + 1, rest.size()));
-    }
-    return !volume.empty() && !below.empty() && below.back() != '/' && path.find('\0') == path.npos;
-}
-
-Error unpack_files(Entries entries, EmptyDirs &empty_dirs) {
-    for (const auto &[name, volume] : empty_dirs) {
-        volume->clear();
-    }
-    std::map<std::string, uint64_t> sizes;
-    while (entries.more()) {
-        const uint64_t kind = entries.number(1);
-        const std::string_view path = entries.take(entries.number(2));
-        const std::string_view content = entries.take(entries.number(4));
-        std::string name;
-        std::string below;
-        const auto volume = split(path, name, below) ? empty_dirs.find(name) : empty_dirs.end();
-        if (volume == empty_dirs.end()) {
-            return refuse_path("FILES", path);
-        }
-        sizes[name] += content.size();
-        if (sizes[name] > limits::pod_empty_dir_bytes) {
-            return Error::of(ErrorKind::refused, text::refusals::file_room, sizes[name], "bytes", name,
-                             static_cast<unsigned long long>(limits::pod_empty_dir_bytes));
-        }
-        below += kind == names::k32s_folder ? "/" : "";
-        volume->second->put(below, content);
-    }
-    return {};
-}
-
 Error unpack_config(Entries entries, Config &config) {
     while (entries.more()) {
         const uint64_t kind = entries.number(1);
@@ -213,8 +162,8 @@ Error unpack_config(Entries entries, Config &config) {
         if (kind == names::k32s_config_file) {
             std::string volume;
             std::string below;
-            if (!split(name, volume, below)) {
-                return refuse_path("CONFIG", name);
+            if (Error error = split_path("CONFIG", name, volume, below)) {
+                return error;
             }
             config.files[volume][below] = content;
         } else {
@@ -265,10 +214,38 @@ void unpack_log(Entries entries, Unpacked &into) {
 
 } // namespace
 
-std::vector<std::string> Luggage::pack(wasm::Carried &into, std::string &left) const {
+std::map<std::string, const wasm::MemoryVolume *> volumes_to_save(const EmptyDirs &empty_dirs,
+                                                                  std::vector<std::string> &faults) {
+    std::multimap<uint64_t, const EmptyDirs::value_type *> by_size;
+    for (const auto &entry : empty_dirs) {
+        by_size.emplace(entry.second->snapshot_bytes(), &entry);
+    }
+    uint64_t left = limits::k32s_files_bytes;
+    std::map<std::string, const wasm::MemoryVolume *> chosen;
+    for (const auto &[size, entry] : by_size) {
+        if (size > left) {
+            faults.push_back(too_large(entry->first, size_t(size), "bytes", left));
+        } else {
+            left -= size;
+            chosen[entry->first] = entry->second.get();
+        }
+    }
+    return chosen;
+}
+
+size_t config_bytes(const Config &config) {
+    size_t sum = 0;
+    each_entry(config, [&sum](uint8_t, const std::string &name, const std::string &value) {
+        sum += entry_overhead_bytes + name.size() + value.size();
+    });
+    return sum;
+}
+
+std::vector<std::string> Luggage::pack(Run &into, std::string &left) const {
     std::vector<std::string> blockers;
-    const auto put = [&](k32s::Own section, const std::string &content) {
-        if (const Error error = into.put_section(uint16_t(section), as_bytes(content))) {
+    const auto put = [&](k32s::Own section, std::vector<wasm::SharedText> parts) {
+        into.packed[uint16_t(section)] = std::move(parts);
+        if (const Error error = into.put_section(uint16_t(section), {})) {
             blockers.emplace_back(error.text());
         }
     };
@@ -284,26 +261,23 @@ std::vector<std::string> Luggage::pack(wasm::Carried &into, std::string &left) c
             }
         }
     }
-    put(k32s::Own::LOG, log_section(*this));
-    const std::string saved = config_section(config);
-    if (saved.size() > limits::k32s_config_bytes) {
-        blockers.push_back(words(text::blockers::config_bytes, saved.size(),
-                                 static_cast<unsigned long long>(limits::k32s_config_bytes)));
-    } else {
-        put(k32s::Own::CONFIG, saved);
+    put(k32s::Own::LOG, {shared(log_section(*this))});
+    if (config_bytes(config) <= limits::k32s_config_bytes) {
+        put(k32s::Own::CONFIG, {shared(config_section(config))});
     }
-    put(k32s::Own::POD, pod_section(pod, record.container));
+    put(k32s::Own::POD, {shared(pod_section(pod, record.container))});
+    if (!blockers.empty()) {
+        into.packed.clear();
+    }
     return blockers;
 }
 
-Error unpack(const wasm::Carried &from, EmptyDirs &empty_dirs, Unpacked &into) {
+Error unpack(const wasm::Carried &from, Unpacked &into) {
     for (uint32_t place = 0; place < from.sections(); place++) {
         const auto type = k32s::Own(from.section_type(place));
         const Entries entries(as_text(from.section(place)));
         Error error;
-        if (type == k32s::Own::FILES) {
-            error = unpack_files(entries, empty_dirs);
-        } else if (type == k32s::Own::CONFIG) {
+        if (type == k32s::Own::CONFIG) {
             error = unpack_config(entries, into.config.emplace());
         } else if (type == k32s::Own::LOG) {
             unpack_log(entries, into);

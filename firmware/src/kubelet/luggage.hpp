@@ -4,6 +4,7 @@
 #pragma once
 
 #include "log.hpp"
+#include "run.hpp"
 #include "status.hpp"
 #include "volumes.hpp"
 
@@ -20,8 +21,14 @@ struct Luggage {
     const Log *previous_log;
 
     // Puts it beside the state. Returns why it cannot move with all of it; `left` is what it goes without.
-    std::vector<std::string> pack(wasm::Carried &into, std::string &left) const;
+    std::vector<std::string> pack(Run &into, std::string &left) const;
 };
+
+// The volumes that fit into a snapshot, the small ones first. `faults` gets a blocker for each of the others.
+std::map<std::string, const wasm::MemoryVolume *> volumes_to_save(const EmptyDirs &empty_dirs,
+                                                                  std::vector<std::string> &faults);
+// The length of CONFIG. A snapshot omits the section if that exceeds k32s_config_bytes.
+size_t config_bytes(const Config &config);
 
 // What a run begins with. `config` is nothing if nobody knows what it had: it is read anew then.
 struct Unpacked {
@@ -32,7 +39,7 @@ struct Unpacked {
     uint32_t restarts = 0;
 };
 
-// Puts the files in place and returns the rest. Error of kind refused.
-Error unpack(const wasm::Carried &from, EmptyDirs &empty_dirs, Unpacked &into);
+// Reads CONFIG and LOG. Error of kind refused.
+Error unpack(const wasm::Carried &from, Unpacked &into);
 
 } // namespace kube32::kubelet

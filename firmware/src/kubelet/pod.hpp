@@ -55,6 +55,8 @@ class PodWorker {
     // --- moves (docs/internals/moves.md) ---
     std::optional<Hold> hold;
     void hold_for(Hold checkpoint);
+    // Holds a pod whose state is on disk, durably: it must not resume after a power cut either.
+    Error hold_on_disk(Hold checkpoint);
     bool is_away = false; // bound elsewhere; only its copy is here
     async::Turn turn;     // who freezes the pod or looks at it
     enum class Look : uint8_t { unknown, stays, goes_on, dropped };

@@ -18,6 +18,18 @@ void PodWorker::hold_for(Hold checkpoint) {
     }
 }
 
+Error PodWorker::hold_on_disk(Hold checkpoint) {
+    if (hold) {
+        return {};
+    }
+    hold = std::move(checkpoint);
+    Error error = note_hold();
+    if (error) {
+        hold.reset();
+    }
+    return error;
+}
+
 // The pod may be bound elsewhere by now, or come back under another uid: the next life of the node looks
 // before it does anything with the state.
 Error PodWorker::note_hold() {
@@ -142,14 +154,19 @@ async::Task<PodWorker::Look> PodWorker::look() {
     }
     const bool has_served = std::any_of(containers_.begin(), containers_.end(),
                                         [](const auto &container) { return container->has_served(); });
-    if (!is_started_) {
+    if (!is_started_ || containers_.front()->is_on_disk()) {
         if (has_served && !is_over) {
             co_return Look::stays;
         }
         hold.reset();
         is_away = false;
         platform::remove_file(hold_file());
-        start();
+        if (is_started_) {
+            containers_.front()->nudge();
+            changed();
+        } else {
+            start();
+        }
         co_return Look::goes_on;
     }
     if (!has_served) {

@@ -131,6 +131,7 @@ void Run::leave_freeze() {
              {k32s::Own::FILES, k32s::Own::LOG, k32s::Own::CONFIG, k32s::Own::POD}) {
             drop_section(uint16_t(section)); // the next snapshot has them anew
         }
+        packed.clear();
         first_events_ = events_.size();
         next_tick_ms_ = loop_.now_ms() + settings_.tick_ms;
         rest_.clear();

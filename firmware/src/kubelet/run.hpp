@@ -124,6 +124,8 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     const PublisherPtr &publisher() const { return publisher_; }
     // What keeps the frozen pod from moving.
     std::vector<std::string> blockers() const;
+    // The sections FILES, LOG, CONFIG and POD of this freeze, by type; empty until they are packed.
+    std::map<uint16_t, std::vector<wasm::SharedText>> packed;
     // The frozen pod's state. It must be read before the pod goes on.
     wasm::StateSource capture() {
         sealed_ = events();
@@ -178,6 +180,10 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     uint32_t events() const override;
     std::string_view event_topic(uint32_t place) const override { return events_[place].topic; }
     Bytes event_payload(uint32_t place) const override { return as_bytes(events_[place].payload); }
+    std::span<const wasm::SharedText> shared_parts(uint16_t type) const override {
+        const auto found = packed.find(type);
+        return found == packed.end() ? std::span<const wasm::SharedText>() : found->second;
+    }
     void set_times(uint64_t pod_ms, uint64_t unix_ms) override;
     void open_channel(uint32_t handle, std::string_view name) override { channels_.reopen(handle, name); }
     void add_event(std::string_view topic, Bytes payload) override {

@@ -100,6 +100,12 @@ EmptyDirs empty_dirs_of(const client::Object &pod) {
                 limits::pod_empty_dir_files);
         }
     }
+    const auto group = std::make_shared<wasm::MemoryVolume::Group>();
+    group->most_bytes =
+        pod.annotation(names::ann_empty_dir) == "Discard" ? UINT64_MAX : uint64_t(limits::k32s_files_bytes);
+    for (const auto &[name, volume] : found) {
+        volume->join(group, entry_overhead_bytes + name.size() + 1);
+    }
     return found;
 }
 

@@ -13,6 +13,9 @@ namespace kube32::kubelet {
 
 // The emptyDir volumes of a pod. Its containers share them, and they outlast a container's runs.
 using EmptyDirs = std::map<std::string, std::unique_ptr<wasm::MemoryVolume>>;
+// Of an entry of FILES or CONFIG: its kind and two lengths.
+inline constexpr size_t entry_overhead_bytes = 7;
+// Together they hold no more than a snapshot does, unless the pod may move without them.
 EmptyDirs empty_dirs_of(const client::Object &pod);
 
 // The files of one run of a container.

@@ -124,10 +124,13 @@ Error Instance::make(const Module &module, Host &host, const Options &options) {
     }
     const uint64_t most_pages = module.memory.maximum.value_or(65536);
     pages_ = module.has_memory ? (plan_.sub_page ? 1 : module.memory.minimum) : 0;
-    reserved_bytes_ = !module.has_memory ? 0
-                      : plan_.sub_page   ? plan_.limit_bytes
-                                         : std::min(plan_.limit_bytes, most_pages * page_bytes);
-    if (reserved_bytes_ != 0) {
+    most_bytes_ = !module.has_memory ? 0
+                  : plan_.sub_page   ? plan_.limit_bytes
+                                     : std::min(plan_.limit_bytes, most_pages * page_bytes);
+    // A pool reserves only an explicit limit: the default maximum may be more than the whole pool.
+    const bool grows_on_demand = memory::pod_pool_bytes() != 0 && !options.memory_limit;
+    reserved_bytes_ = grows_on_demand ? std::min(most_bytes_, uint64_t(pages_) * page_bytes) : most_bytes_;
+    if (most_bytes_ != 0) {
         memory_ = static_cast<uint8_t *>(reserved_bytes_ <= SIZE_MAX - room_behind
                                              ? memory::take_for_pod(size_t(reserved_bytes_) + room_behind)
                                              : nullptr);
@@ -327,7 +330,7 @@ PodMemory Instance::memory() {
 void Instance::give_memory() {
     memory::give_back(std::exchange(memory_, nullptr));
     memory::give_back(std::exchange(stack_, {}).data());
-    reserved_bytes_ = 0;
+    reserved_bytes_ = most_bytes_ = 0;
     if (execution_ != nullptr) {
         execution_->memory = nullptr;
         execution_->memory_bytes = 0;
@@ -367,8 +370,16 @@ bool Instance::resize_memory(uint32_t pages, uint32_t keep) {
     if (!plan_.sub_page) {
         bytes = uint64_t(pages) * page_bytes;
         // 4 GiB less one byte: sizes are numbers of 32 bits.
-        if (bytes > reserved_bytes_ || bytes > 0xFFFFFFFFu) {
+        if (bytes > most_bytes_ || bytes > 0xFFFFFFFFu) {
             return false;
+        }
+        if (bytes > reserved_bytes_) {
+            void *grown = memory::grow_for_pod(memory_, size_t(bytes) + room_behind);
+            if (grown == nullptr) {
+                return false;
+            }
+            x.memory = memory_ = static_cast<uint8_t *>(grown);
+            reserved_bytes_ = bytes;
         }
         pages_ = pages;
         x.memory_bytes = uint32_t(bytes);

@@ -8,42 +8,91 @@
 
 namespace kube32::wasm {
 
+namespace {
+
+// Files never take the heap's reserve: the node needs it to save them.
+std::shared_ptr<std::string> with_capacity(size_t capacity) {
+    if (!memory::has_room(memory::Work::grows, capacity)) {
+        return nullptr;
+    }
+    auto made = std::make_shared<std::string>();
+    made->reserve(capacity);
+    return made;
+}
+
+} // namespace
+
 class MemoryVolume::Opened final : public File {
   public:
-    Opened(const MemoryVolume &volume, std::shared_ptr<std::string> content)
-        : volume_(volume), content_(std::move(content)) {}
-    uint32_t size() override { return uint32_t(content_->size()); }
+    Opened(const MemoryVolume &volume, std::shared_ptr<Content> file)
+        : volume_(volume), file_(std::move(file)) {}
+    uint32_t size() override { return uint32_t((*file_)->size()); }
     int32_t read(uint32_t at, MutableBytes into) override {
-        return at >= content_->size()
-                   ? 0
-                   : int32_t(content_->copy(reinterpret_cast<char *>(into.data()), into.size(), at));
+        return at >= size() ? 0
+                            : int32_t((*file_)->copy(reinterpret_cast<char *>(into.data()), into.size(), at));
     }
     int32_t write(uint32_t at, Bytes data) override {
-        const size_t size = std::max<size_t>(content_->size(), at + data.size());
-        if (size > content_->size() && volume_.bytes() + size - content_->size() > volume_.most_bytes_) {
+        Content &content = *file_;
+        const size_t size = std::max<size_t>(content->size(), at + data.size());
+        const size_t more = size - content->size();
+        if (more != 0 && (volume_.bytes() + more > volume_.most_bytes_ || !volume_.fits_snapshot(more))) {
             return abi::K32_ERR_NOSPC;
         }
-        if (size > content_->size() && !memory::has_room_for(*content_, size - content_->size())) {
-            return abi::K32_ERR_NOSPC;
+        if (size > content->capacity() || content.use_count() > 1) {
+            Content larger = with_capacity(size + size / 4);
+            if (larger == nullptr) {
+                return abi::K32_ERR_NOSPC;
+            }
+            larger->append(*content);
+            content = std::move(larger);
         }
-        content_->resize(size);
-        std::copy(data.begin(), data.end(), content_->begin() + at);
+        content->resize(size);
+        std::copy(data.begin(), data.end(), content->begin() + at);
         return int32_t(data.size());
     }
     int32_t truncate() override {
-        content_->clear();
+        *file_ = std::make_shared<std::string>();
         return 0;
     }
 
   private:
     const MemoryVolume &volume_;
-    std::shared_ptr<std::string> content_;
+    std::shared_ptr<Content> file_;
 };
+
+void MemoryVolume::join(std::shared_ptr<Group> group, size_t entry_bytes) {
+    group_ = std::move(group);
+    group_->volumes.push_back(this);
+    entry_bytes_ = entry_bytes;
+}
+
+uint64_t MemoryVolume::snapshot_bytes() const {
+    uint64_t sum = bytes();
+    for (const Entry &entry : entries_) {
+        sum += entry_bytes_ + entry.path.size();
+    }
+    return sum;
+}
+
+bool MemoryVolume::fits_snapshot(uint64_t more) const {
+    if (group_ == nullptr) {
+        return true;
+    }
+    for (const MemoryVolume *volume : group_->volumes) {
+        more += volume->snapshot_bytes();
+    }
+    return more <= group_->most_bytes;
+}
+
+size_t MemoryVolume::files() const {
+    return size_t(
+        std::count_if(entries_.begin(), entries_.end(), [](const Entry &entry) { return !entry.directory; }));
+}
 
 uint64_t MemoryVolume::bytes() const {
     uint64_t sum = 0;
     for (const Entry &entry : entries_) {
-        sum += entry.content == nullptr ? 0 : entry.content->size();
+        sum += entry.content == nullptr ? 0 : (*entry.content)->size();
     }
     return sum;
 }
@@ -71,8 +120,7 @@ int32_t MemoryVolume::create(std::string_view path) {
     if (end != std::string_view::npos && look(path.substr(0, end)) != FileKind::directory) {
         return abi::K32_ERR_NOENT;
     }
-    if (size_t(std::count_if(entries_.begin(), entries_.end(),
-                             [](const Entry &entry) { return !entry.directory; })) >= most_files_) {
+    if (files() >= most_files_ || !fits_snapshot(entry_bytes_ + path.size())) {
         return abi::K32_ERR_NOSPC;
     }
     put(path, "");
@@ -115,14 +163,23 @@ void MemoryVolume::put(std::string_view path, std::string_view content) {
     }
     Entry *entry = find(path);
     if (entry == nullptr) {
-        entries_.push_back({std::string(path), false, std::make_shared<std::string>()});
+        entries_.push_back({std::string(path), false, std::make_shared<Content>()});
         entry = &entries_.back();
     }
-    *entry->content = content;
+    *entry->content = std::make_shared<std::string>(content);
+}
+
+std::shared_ptr<std::string> MemoryVolume::put_empty(std::string_view path, size_t capacity) {
+    Content content = with_capacity(capacity);
+    if (content != nullptr) {
+        put(path, "");
+        *find(path)->content = content;
+    }
+    return content;
 }
 
 const std::string *MemoryVolume::content(std::string_view path) {
-    return look(path) == FileKind::file ? find(path)->content.get() : nullptr;
+    return look(path) == FileKind::file ? find(path)->content->get() : nullptr;
 }
 
 } // namespace kube32::wasm

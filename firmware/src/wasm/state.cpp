@@ -1,6 +1,7 @@
 // Capture and restore.
 #include "kube32/wasm/state.hpp"
 
+#include "kube32/base/memory.hpp"
 #include "kube32/generated/messages.hpp"
 
 #include <algorithm>
@@ -62,6 +63,10 @@ StateExpectation::StateExpectation(const Instance &instance) {
 Error StateSink::header(const SnapshotHeader &header) {
     const uint32_t pages = std::max(header.memory_pages, instance_.memory_pages());
     if (!instance_.resize_memory(pages, header.memory_bytes)) {
+        if (uint64_t(pages) * page_bytes <= instance_.most_bytes()) {
+            return Error::of(ErrorKind::memory, text::statuses::no_memory_piece,
+                             uint64_t(kube32::memory::largest_for_pod()), header.memory_bytes);
+        }
         // A pod below one page has its page whatever its module's maximum is; here the maximum counts.
         return Error::of(ErrorKind::refused, text::refusals::memory_maximum, header.memory_pages,
                          instance_.module().memory.maximum.value_or(65536));
@@ -143,12 +148,20 @@ void Carried::drop_section(uint16_t type) {
 }
 
 // POD tells how the pod was when it was saved; whoever saves it the next time writes that anew.
-Error StateSink::section(uint16_t type, uint64_t, uint32_t) {
+Error StateSink::section(uint16_t type, uint64_t, uint32_t length) {
+    in_files_ = files_ != nullptr && type == static_cast<uint16_t>(k32s::Own::FILES);
+    if (in_files_) {
+        files_->begin(length);
+        return {};
+    }
     keeps_ = snapshot_section_name(type).empty() && type != static_cast<uint16_t>(k32s::Own::POD);
     return keeps_ ? carried_.begin_section(type) : Error();
 }
 
 Error StateSink::unknown(Bytes piece) {
+    if (in_files_) {
+        return files_->read(piece);
+    }
     return keeps_ ? carried_.add_to_section(piece) : Error();
 }
 

@@ -56,9 +56,8 @@ def room(board: str, folder: str = "") -> Room | None:
     if not facts.is_esp:
         return None
     limits = limits_for("board-psram" if facts.psram_bytes else "board")
-    free = (
-        facts.external_heap_bytes if facts.psram_bytes else facts.internal_heap_bytes - limits.node_own_bytes
-    )
+    # As the firmware sizes its pool (platform/esp32s3/heap.cpp).
+    free = facts.psram_bytes - limits.node_psram_own_bytes if facts.psram_bytes else limits.node_memory_bytes
     return Room(limits.profile, min(free, limits.node_memory_bytes))
 
 

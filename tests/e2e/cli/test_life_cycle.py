@@ -120,7 +120,7 @@ def test_a_cluster_gets_a_board_that_nobody_has_to_own(home: Home) -> None:
     home.type("kube32-cli", "deploy", "examples/counter/counter.wasm", "--name", "counter")
     home.type("kubectl", "wait", "--for=condition=Ready", "pod/counter", PATIENCE)
     assert json.loads(home.type(*ASK))["count"] == 1
-    assert "Board desk-cardputer is a node of it (cardputer, with 109 KiB for pods)" in home.sim(
+    assert "Board desk-cardputer is a node of it (cardputer, with 80 KiB for pods)" in home.sim(
         "up", "desk", "--board", "cardputer"
     )
     assert "Board" not in home.sim("up", "desk", "--board", "cardputer")

@@ -40,6 +40,10 @@ bool has_room_for(std::string &text, size_t more);
 void open_pod_room(size_t bytes); // 0: closes it
 void *take_for_pod(size_t bytes); // all zero; nullptr without room
 void give_back(void *taken);      // also what `new` took there
+// Enlarges a block of the pool, which may move it. The new bytes are undefined. nullptr: it stays as it is.
+void *grow_for_pod(void *taken, size_t bytes);
+size_t pod_pool_bytes(); // 0: there is no pool
+size_t pod_pool_free_bytes();
 // The largest piece that a pod would get; 0 where nobody knows.
 size_t largest_for_pod();
 

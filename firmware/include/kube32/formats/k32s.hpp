@@ -115,6 +115,9 @@ class SnapshotSource {
     virtual uint32_t others() const { return 0; }
     virtual uint16_t other_type(uint32_t) const { return 0; }
     virtual Bytes other(uint32_t) const { return {}; }
+    // A section's content may continue in further parts that lie elsewhere.
+    virtual uint32_t other_parts(uint32_t) const { return 0; }
+    virtual Bytes other_part(uint32_t, uint32_t) const { return {}; }
 };
 
 // "i32", or "0x42" for a number that is no value type.

@@ -111,6 +111,8 @@ class Instance {
     void set_table_entry(uint32_t index, uint32_t entry, uint32_t function);
     // Gives the memory a size, what is new or past `keep` is zero; false above the limit.
     bool resize_memory(uint32_t pages, uint32_t keep);
+    uint64_t reserved_bytes() const { return reserved_bytes_; } // allocated for linear memory
+    uint64_t most_bytes() const { return most_bytes_; }         // by the limit and the module's maximum
     // Calls `found` with the text of each blocker: dropped segments.
     template <class Found> void blockers(Found found) const {
         for (const bool data : {true, false}) {
@@ -142,6 +144,7 @@ class Instance {
     std::unique_ptr<Execution> execution_;
     uint8_t *memory_ = nullptr; // reserved as a whole at the start
     uint64_t reserved_bytes_ = 0;
+    uint64_t most_bytes_ = 0;
     uint32_t pages_ = 0;
     std::span<uint32_t> stack_;
     Array<uint64_t> globals_;

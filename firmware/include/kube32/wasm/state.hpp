@@ -6,7 +6,21 @@
 #include "kube32/formats/k32s.hpp"
 #include "kube32/wasm/instance.hpp"
 
+#include <memory>
+#include <string>
+
 namespace kube32::wasm {
+
+// Content that a snapshot shares with its owner. A board has no memory for a copy.
+using SharedText = std::shared_ptr<const std::string>;
+
+// Takes a section as it streams in.
+class SectionReader {
+  public:
+    virtual ~SectionReader() = default;
+    virtual void begin(uint32_t length) = 0;
+    virtual Error read(Bytes piece) = 0;
+};
 
 // What a node keeps for a pod and a snapshot carries: clock, open channels, held events, and sections that
 // this node does not read itself (files, log lines, configuration of a laptop's pod). Those are written as
@@ -32,6 +46,8 @@ class Carried {
     Bytes section(uint32_t place) const {
         return {contents_.data() + sections_[place].first, sections_[place].size};
     }
+    // What follows that content in a snapshot.
+    virtual std::span<const SharedText> shared_parts(uint16_t) const { return {}; }
     // A new section, and a piece of it; an Error when there is no memory for it.
     Error begin_section(uint16_t type);
     Error add_to_section(Bytes piece);
@@ -71,6 +87,12 @@ class StateSource final : public SnapshotSource {
     uint32_t others() const override { return carried_.sections(); }
     uint16_t other_type(uint32_t place) const override { return carried_.section_type(place); }
     Bytes other(uint32_t place) const override { return carried_.section(place); }
+    uint32_t other_parts(uint32_t place) const override {
+        return uint32_t(carried_.shared_parts(other_type(place)).size());
+    }
+    Bytes other_part(uint32_t place, uint32_t part) const override {
+        return as_bytes(*carried_.shared_parts(other_type(place))[part]);
+    }
     bool whole() const { return whole_; } // false: there was no memory for the list of globals
 
   private:
@@ -98,7 +120,9 @@ class StateExpectation {
 // After a refusal the instance is of no use.
 class StateSink final : public SnapshotSink {
   public:
-    StateSink(Instance &instance, Carried &carried) : instance_(instance), carried_(carried) {}
+    // FILES goes to `files` if there is one, else to `carried`.
+    StateSink(Instance &instance, Carried &carried, SectionReader *files = nullptr)
+        : instance_(instance), carried_(carried), files_(files) {}
 
     Error header(const SnapshotHeader &header) override;
     void memory(uint32_t offset, Bytes piece) override;
@@ -112,6 +136,8 @@ class StateSink final : public SnapshotSink {
   private:
     Instance &instance_;
     Carried &carried_;
+    SectionReader *files_;
+    bool in_files_ = false;
     bool keeps_ = false; // the section that comes now
 };
 

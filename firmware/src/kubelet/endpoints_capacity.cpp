@@ -1,0 +1,117 @@
+// GET /capacity and GET /footprint: what this node can restore, and what one of its containers holds.
+#include "endpoints.hpp"
+
+#include "query.hpp"
+
+#include "kube32/base/memory.hpp"
+#include "kube32/json/text.hpp"
+
+#include <algorithm>
+
+namespace kube32::kubelet {
+
+namespace {
+
+void put(JsonText &text, std::string_view name, uint64_t value) {
+    text.json.name(name);
+    text.json.number(value);
+}
+
+void put_limits(JsonText &text) {
+    text.begin("limits");
+    put(text, "memoryBytes", limits::pod_memory_default_max_bytes);
+    put(text, "moduleBytes", limits::module_bytes);
+    put(text, "filesBytes", limits::k32s_files_bytes);
+    put(text, "volumeBytes", limits::pod_empty_dir_bytes);
+    put(text, "volumeFiles", limits::pod_empty_dir_files);
+    put(text, "configBytes", limits::k32s_config_bytes);
+    put(text, "channels", limits::pod_channels);
+    put(text, "tableElements", limits::pod_table_elements);
+    put(text, "eventBytes", limits::pod_payload_bytes);
+    text.json.end_object();
+}
+
+uint64_t pool_overhead() {
+    return limits::pod_stack_bytes + limits::pod_pool_overhead_bytes;
+}
+
+uint64_t pool_bytes(const PodWorker &pod) {
+    uint64_t sum = 0;
+    for (const auto &container : pod.containers()) {
+        if (Run *run = container->run()) {
+            sum += (run->instance().reserved_bytes() + 7) / 8 * 8 + pool_overhead();
+        }
+    }
+    return sum;
+}
+
+void put_instance(JsonText &text, Run &run) {
+    const wasm::Module &module = run.module();
+    put(text, "memoryBytes", run.memory_bytes());
+    if (module.memory.maximum) {
+        put(text, "memoryMaxPages", *module.memory.maximum);
+    }
+    put(text, "moduleBytes", module.wasm_bytes);
+    put(text, "channels", run.channels().count());
+    size_t elements = 0;
+    for (uint32_t index = 0; index < module.tables.size(); index++) {
+        elements = std::max(elements, run.instance().table(index).size());
+    }
+    put(text, "tableElements", elements);
+}
+
+void put_files(JsonText &text, const EmptyDirs &volumes) {
+    std::vector<std::string> left;
+    uint64_t all = 0;
+    uint64_t bytes = 0;
+    size_t files = 0;
+    for (const auto &[name, volume] : volumes_to_save(volumes, left)) {
+        all += volume->snapshot_bytes();
+        bytes = std::max(bytes, volume->bytes());
+        files = std::max(files, volume->files());
+    }
+    put(text, "filesBytes", all);
+    put(text, "volumeBytes", bytes);
+    put(text, "volumeFiles", files);
+}
+
+} // namespace
+
+async::Task<void> Endpoints::capacity(Request request) {
+    const bool has_pool = memory::pod_pool_bytes() != 0;
+    JsonText text;
+    text.json.begin_object();
+    put_limits(text);
+    put(text, "freeBytes", has_pool ? memory::pod_pool_free_bytes() : node_.free_bytes());
+    if (has_pool) {
+        put(text, "largestBytes", memory::largest_for_pod());
+        put(text, "podOverheadBytes", pool_overhead());
+    }
+    text.begin("pods");
+    for (const PodPtr &pod : registry_.all()) {
+        put(text, pod->space() + "/" + pod->name(), has_pool ? pool_bytes(*pod) : pod->memory_bytes());
+    }
+    text.json.end_object();
+    text.json.end_object();
+    const std::string body = text.take();
+    co_await request.exchange.answer(200, json_type, body);
+}
+
+async::Task<void> Endpoints::footprint(Request request) {
+    const Found found = co_await find(request);
+    if (found.pod == nullptr) {
+        co_return;
+    }
+    JsonText text;
+    text.json.begin_object();
+    if (Run *run = found.container->run(); run != nullptr && !run->has_ended()) {
+        put_instance(text, *run);
+        put_files(text, found.pod->empty_dirs());
+        put(text, "configBytes", found.container->saved_config_bytes());
+    }
+    text.json.end_object();
+    const std::string body = text.take();
+    co_await request.exchange.answer(200, json_type, body);
+}
+
+} // namespace kube32::kubelet
