@@ -93,7 +93,7 @@ REJECTED = {
     "line 1: exceeded maximum nesting depth": "[" * 100_000,
     "line 1: exceeded maximum nesting depth of 200": '{"a":' * 900 + "1" + "}" * 900,
     "line 201: exceeded maximum nesting depth": chain(300, 1),
-    "line 7: more than 150000 keys and values": chain(10, 9),
+    "line 6: more than 50000 keys and values": chain(10, 9),
     "line 2: aliases expand to more than": f"- &a {'x' * 100_000}\n- [{'*a,' * 1000}]",
     "line 1: undefined or recursive alias": "&a [*a]",
     "line 3: expected one document": "a: 1\n---\nb: 2",

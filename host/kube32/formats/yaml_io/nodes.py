@@ -15,7 +15,7 @@ from kube32.formats.yaml_io import scalars
 FILE_BYTES = 16 << 20
 """The size limit of a manifest or kubeconfig."""
 MAX_DEPTH = 200
-MAX_NODES = 150_000
+MAX_NODES = 50_000
 SEQ, MAP = f"{scalars.PREFIX}seq", f"{scalars.PREFIX}map"
 LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
