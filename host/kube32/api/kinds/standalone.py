@@ -1,11 +1,14 @@
-"""Defaults and validation of single objects, without a cluster. `kube32.api.admission` exports these."""
+"""Defaults and validation of single objects, without a cluster. `kube32.api.admission` exports these.
+
+`limits` defaults to the profile sim.
+"""
 
 from kube32.api.kinds.kinds import Kinds
 from kube32.api.kinds.pods import qos_class
 from kube32.api.kinds.strategy import Strategy
 from kube32.api.kinds.workloads import generate_selector
 from kube32.api.schema.catalog import Catalog
-from kube32.contract import LIMITS, Resource
+from kube32.contract import Limits, Resource, limits_for
 from kube32.formats.objects import Obj
 from kube32.store import Store
 
@@ -17,20 +20,21 @@ class _NoModules:
         return None
 
 
-def _strategy(resource: Resource) -> Strategy:
-    return Kinds(Store(LIMITS), _NoModules(), Catalog(LIMITS.profile), LIMITS).of(resource)
+def _strategy(resource: Resource, limits: Limits | None) -> Strategy:
+    limits = limits or limits_for("sim")
+    return Kinds(Store(limits), _NoModules(), Catalog(limits.profile), limits).of(resource)
 
 
-def default(resource: Resource, obj: Obj) -> None:
+def default(resource: Resource, obj: Obj, limits: Limits | None = None) -> None:
     """Sets the default values of an object that `check_fields` has decoded, in place."""
-    _strategy(resource).default(resource, obj)
+    _strategy(resource, limits).default(resource, obj)
 
 
-def validate_create(resource: Resource, obj: Obj) -> None:
+def validate_create(resource: Resource, obj: Obj, limits: Limits | None = None) -> None:
     """Raises ApiFailure 422 if a new object is invalid. Call `default` first."""
-    _strategy(resource).validate_create(resource, obj)
+    _strategy(resource, limits).validate_create(resource, obj)
 
 
-def validate_update(resource: Resource, old: Obj, new: Obj) -> None:
+def validate_update(resource: Resource, old: Obj, new: Obj, limits: Limits | None = None) -> None:
     """Raises ApiFailure 422 if the changed object is invalid, or the change is not allowed."""
-    _strategy(resource).validate_update(resource, old, new)
+    _strategy(resource, limits).validate_update(resource, old, new)
