@@ -21,7 +21,7 @@ _CONTAINER = {
 _POD = {"metadata": _METADATA, "spec": {"containers": [_CONTAINER], "volumes": [{}]}}
 _OBJECT = {"apiVersion": "", "kind": "", "metadata": _METADATA, "spec": {"template": _POD}}
 _KINDS = {"Pod": _POD, "Service": {"spec": {"ports": [{}]}}}
-_EXPECTED = {
+_EXPECTED: dict[type, str] = {
     dict: "a mapping of keys to values",
     list: 'a list: start each item with "- "',
     str: "a string: put it in quotes",

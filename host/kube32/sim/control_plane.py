@@ -53,7 +53,7 @@ async def run_control_plane(options: SimOptions, offers: list[Offer]) -> None:
         loop = asyncio.get_running_loop()
         measured = loop.run_in_executor(None, interp_mops, engine, limits.interp_mops_ms)
         # If that fails, it fails again when the first node starts, and is reported then.
-        stack.push_async_callback(asyncio.gather, measured, return_exceptions=True)
+        stack.push_async_callback(lambda: asyncio.gather(measured, return_exceptions=True))
         server, credentials, port = await _serve(options, limits, stack)
         if options.console is not None:
             console = Console(options.console, {"STORE": lambda: store_facts(server.cluster.store)}, limits)

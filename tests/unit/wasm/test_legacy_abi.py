@@ -54,9 +54,9 @@ def test_only_an_entry_point_can_exit_and_results_of_other_exports_are_ignored(l
 class Pod:
     """Calls host functions as a module would. A bytes argument becomes pointer and length; `out` is the last one."""
 
-    def __init__(self, lab, request=None, **services):
+    def __init__(self, lab, request=None, **changes):
         self.memory = memoryview(bytearray(4096))
-        services = lab.services(grants=frozenset(), **services)
+        services = lab.services(grants=frozenset(), **changes)
         self.functions = host_functions(services, CallState(request), self, LIMITS, instance_id=7, sleep=None)
 
     def part(self, pointer, length):
