@@ -17,7 +17,7 @@ from kube32.client.api import ApiError
 from kube32.client.polling import states_of
 from kube32.contract import K32S, LIMITS, NAMES, resource_of, text
 from kube32.formats.images import module_of
-from kube32.formats.legacy import embedded_module
+from kube32.formats.legacy import EMBEDDED_IMAGE, embedded_module
 from kube32.formats.objects import Obj, containers, status_of
 from kube32.formats.pins import pin_of
 
@@ -99,7 +99,8 @@ async def _set_module(cluster: Cluster, state: SavedState, pod: Obj) -> bytes | 
     container, annotations = _container(state, pod), pod["metadata"]["annotations"]
     image = str(container.get("image", ""))
     module = module_of(image) or pod["metadata"]["name"]
-    data = embedded_module(pod) or await _download(cluster, module, state.image)
+    embedded = embedded_module(pod) if image == EMBEDDED_IMAGE else None
+    data = embedded or await _download(cluster, module, state.image)
     if not image or data is None:
         modules = (await cluster.client.list("Module")).items
         stored = {m["metadata"]["name"]: status_of(m).get("sha256") for m in modules}

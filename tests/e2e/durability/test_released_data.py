@@ -124,3 +124,12 @@ def test_legacy_pods_stay_off_boards(first):
     _, headers, _ = first.http("POST", PODS, json.dumps(pod).encode(), {"Content-Type": "application/json"})
     assert "kube32.io/topics is deprecated: use kube32.io/event-topics" in headers["Warning"]
     first.until("the scheduler's reason", lambda: REASON in first.http("GET", f"{PODS}/waiting")[2].decode())
+
+
+def test_a_pod_with_an_embedded_module_is_saved_and_restored(first, tmp_path):
+    count = json.loads(ask(first, web_pod(first)))["count"]
+    first.cli("checkpoint", web_pod(first), "-o", str(tmp_path / "web.k32s"))
+    first.kubectl("create", "namespace", "other")
+    first.cli("-n", "other", "restore", str(tmp_path / "web.k32s"), "--name", "copy")
+    restored = first.kubectl("get", "--raw", "/api/v1/namespaces/other/pods/copy/proxy/state")
+    assert json.loads(restored)["count"] == count
