@@ -103,7 +103,9 @@ class Setup:
     def _status(self) -> dict[str, str]:
         """What running firmware reports, without a reset; empty if nothing answers."""
         with opened(whereabouts(self._port)) as console:
-            status = console.ask("STATUS", provisioning.ANSWER_S)
+            # Asked twice: a board that misses the command would be reset, with its pods.
+            timeout_s = provisioning.ANSWER_S / 2
+            status = console.ask("STATUS", timeout_s) or console.ask("STATUS", timeout_s)
             if status is None:
                 return {}
             network = console.ask("NET", provisioning.ANSWER_S)
