@@ -73,6 +73,8 @@ def build(board: boards.Board | str, variant: str = "release", target: str = "al
         raise BuildError(f'unknown variant "{variant}"; the variants are {", ".join(VARIANTS)}')
     if facts.chip == "qemu":
         raise BuildError(f"{facts.id} is built by kube32_build.xtensa")
+    if sys.platform != "linux" and target in ("all", "k32node"):
+        raise BuildError("k32node needs Linux; kube32-build build BOARD builds for a real board")
     capped = facts.chip != "host"
     if variant != "zig":
         need_native(variant)

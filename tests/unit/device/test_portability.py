@@ -3,6 +3,7 @@
 import os
 import subprocess
 import sys
+from types import SimpleNamespace
 
 import pytest
 from tests.patience import PATIENCE_S
@@ -21,6 +22,12 @@ def on_windows(module, *words, **environment):
 def test_the_simulator_points_to_wsl():
     done = on_windows("kube32.sim.main", "up")
     assert done.returncode == 2 and "WSL" in done.stderr and done.stderr.count("\n") == 1
+
+
+def test_the_firmware_as_a_process_needs_linux(run, monkeypatch):
+    monkeypatch.setattr("kube32_build.build.sys", SimpleNamespace(platform="darwin"))
+    ended = run("build", "--target", "k32node")
+    assert ended.code == 2 and "k32node needs Linux" in ended.err
 
 
 @pytest.mark.long
