@@ -78,6 +78,8 @@ def _from_json(file: Path) -> Iterator[Part]:
     try:
         listed = json.loads(_text(file))["parts"]
         entries = [(str(one["path"]), _number(one["offset"]), str(one.get("sha256", ""))) for one in listed]
+    except json.JSONDecodeError as error:
+        raise PartsError(f"{file}:{error.lineno}: invalid JSON: {error.msg}") from None
     except (ValueError, KeyError, TypeError, AttributeError, OverflowError, RecursionError):
         raise PartsError(f"{file}: a list of parts with path and offset is wanted") from None
     for path, offset, digest in entries:

@@ -64,6 +64,11 @@ def test_a_damaged_image_is_no_update(firmware, message):
         firmware_image.read(file)
 
 
+def test_a_syntax_error_in_the_listing(run, usb, firmware):
+    (firmware / "flash.json").write_text('{\n"parts": [,]}', encoding="utf-16")
+    assert "flash.json:2: invalid JSON" in refused(run, usb, "flash", "devkit", "--from", firmware)
+
+
 def test_a_bootloader_at_the_wrong_offset(run, usb, firmware):
     (firmware / "flash_args").write_text((firmware / "flash_args").read_text().replace("0x0 ", "0x1000 "))
     assert "an esp32s3 boots from 0x0" in refused(run, usb, "flash", "devkit", "--from", firmware)
