@@ -15,6 +15,11 @@ from kube32.sdk.rendering import C_HEADER, bindings
 # Cargo.toml may say otherwise, for those who build without us.
 _CARGO = {"CARGO_PROFILE_RELEASE_DEBUG": "1", "CARGO_PROFILE_RELEASE_STRIP": "none"}
 
+# If nothing calls the constructors, wasm-ld runs them before every export, in wrappers with this suffix.
+_WRAPPER = b".command_export"
+_INITIALIZE = """void __wasm_call_ctors(void);
+__attribute__((export_name("_initialize"))) void _initialize(void) { __wasm_call_ctors(); }
+"""
 
 # For an asconfig.json without options, as the public Kube32 has them: it gives these on the command line.
 _ASC = ("--runtime", "stub", "--noAssert", "--use", "abort=", "-O3z")
@@ -49,7 +54,15 @@ def _c(folder: Path, target: Path) -> None:
         header.parent.mkdir()
         header.write_text(bindings(C_HEADER), encoding="utf-8")
         includes = [folder, folder / "include", Path(scratch)]
-        compiler.build(sorted(folder.glob("*.c")), target, includes, debug=True)
+        sources = sorted(folder.glob("*.c"))
+        if compiler.needs_libc(sources, includes):
+            compilers.build_with_libc(sources, target, includes)
+            return
+        compiler.build(sources, target, includes, debug=True)
+        if _WRAPPER in target.read_bytes():
+            initialize = Path(scratch) / "initialize.c"
+            initialize.write_text(_INITIALIZE, encoding="utf-8")
+            compiler.build([*sources, initialize], target, includes, debug=True)
 
 
 def _zig(folder: Path, target: Path) -> None:
@@ -57,24 +70,39 @@ def _zig(folder: Path, target: Path) -> None:
 
 
 def _rust(folder: Path, target: Path) -> None:
-    cargo = compilers.cargo()
+    """A cdylib is built for the pod ABI; without one, a binary crate is built for WASI."""
+    cargo, _ = compilers.rust_tools()
     # Where cargo puts a module, and under which name, is the user's choice.
     asked = [cargo, "metadata", "--format-version", "1", "--no-deps", "--offline"]
     answer = subprocess.run(asked, cwd=folder, capture_output=True, text=True, check=False)
     if answer.returncode:
         raise SdkError(answer.stderr.strip(), 1)
     facts = json.loads(answer.stdout)
-    made = [t["name"] for p in facts["packages"] for t in p["targets"] if "cdylib" in t["crate_types"]]
-    if not made:
-        raise SdkError(f'{folder / "Cargo.toml"}: a pod needs crate-type = ["cdylib"] below [lib]')
-    compilers.run(
-        [cargo, "build", "--release", "--target", compilers.RUST_TARGET],
-        f"{folder} does not compile",
-        folder,
-        _CARGO,
-    )
-    release = Path(facts["target_directory"]) / compilers.RUST_TARGET / "release"
-    shutil.copyfile(release / f"{made[0].replace('-', '_')}.wasm", target)
+    crates = [t for p in facts["packages"] for t in p["targets"]]
+    libraries = [t["name"].replace("-", "_") for t in crates if "cdylib" in t["crate_types"]]
+    programs = [t["name"] for t in crates if t["kind"] == ["bin"]]
+    if not libraries and len(programs) != 1:
+        raise SdkError(
+            f'{folder / "Cargo.toml"}: a pod needs crate-type = ["cdylib"] below [lib], or exactly one binary'
+        )
+    triple = compilers.rust_target((compilers.RUST_TARGET,) if libraries else compilers.RUST_WASI_TARGETS)
+    made = Path(facts["target_directory"]) / triple / "release" / f"{(libraries or programs)[0]}.wasm"
+
+    def run(verb: str, *options: str) -> None:
+        compilers.run(
+            [cargo, verb, "--release", "--target", triple, *options],
+            f"{folder} does not compile",
+            folder,
+            _CARGO,
+        )
+
+    if libraries:
+        run("build")
+        if _WRAPPER in made.read_bytes():
+            run("rustc", "--lib", "--", "-Clink-arg=--export=__wasm_call_ctors")
+    else:
+        run("build", "--bin", programs[0])
+    shutil.copyfile(made, target)
 
 
 def _assemblyscript(folder: Path, target: Path) -> None:

@@ -18,14 +18,16 @@ from pathlib import Path
 from kube32.sdk.errors import SdkError
 
 RUST_TARGET = "wasm32-unknown-unknown"
+# Before Rust 1.78 the target had the second name.
+RUST_WASI_TARGETS = ("wasm32-wasip1", "wasm32-wasi")
 # No feature beyond those that need not be named in a longer encoding (clang's defaults would).
 _FEATURES = "mvp+sign_ext+bulk_memory+mutable_globals"
 _CLANG = ("--target=wasm32", "-mcpu=mvp", "-msign-ext", "-mbulk-memory", "-mmutable-globals")
 _C = ("-std=c17", "-Os", "-Wall", "-Wextra", "-ffreestanding", "-fno-builtin", "-c")
-_C_LIBRARY = re.compile(
-    r"^\s*#\s*include\s*<((?:assert|ctype|errno|math|stdio|stdlib|string|time|unistd)\.h)>", re.MULTILINE
-)
+_SYSTEM_HEADER = re.compile(r"fatal error: '.*' file not found\n.*#\s*include\s*<")
+_MAIN = re.compile(rb"^\s*int\s+main\s*\(", re.MULTILINE)
 STACK_BYTES = 8192
+WASI_STACK_BYTES = 16384  # printf alone takes 8 KiB for a float
 # The stack lies below the data, so that an overflow traps and overwrites nothing.
 _LINK = ("--no-entry", "-z", f"stack-size={STACK_BYTES}", "--stack-first")
 
@@ -83,22 +85,51 @@ class CCompiler:
                         objects[-1],
                         source,
                     ],
-                    f"{source} does not compile{_without_library(source)}",
+                    f"{source} does not compile",
                 )
             strip = [] if debug else ["--strip-all"]
             run([*self.link, *_LINK, *strip, *link, "-o", target, *objects], f"{target} cannot be linked")
         target.chmod(0o644)  # linkers make it executable, which it is not
 
+    def needs_libc(self, sources: Sequence[Path], includes: Sequence[Path]) -> bool:
+        """Whether a source includes a system header that a freestanding build lacks."""
+        command = [*self.compile, "-ffreestanding", "-E", *(f"-I{folder}" for folder in includes)]
+        return any(
+            _SYSTEM_HEADER.search(
+                subprocess.run(
+                    [*command, source], capture_output=True, text=True, errors="replace", check=False
+                ).stderr
+            )
+            for source in sources
+        )
 
-def _without_library(source: Path) -> str:
-    """What to say of a source that counts on a C library, "" of others."""
-    found = _C_LIBRARY.search(source.read_text(encoding="utf-8", errors="replace"))
-    if found is None:
-        return ""
-    return (
-        f": pods have no C library, and so no <{found[1]}>. What they can call, such as k32_log, "
-        "is in k32_app_abi.h"
+
+@cache
+def wasi_compiler() -> tuple[str, ...]:
+    """A clang that has wasi-libc, else zig, whose malloc takes a page for each size class and so needs PSRAM."""
+    if clang := shutil.which("clang"):
+        for sysroot in ((), ("--sysroot=/usr",)):
+            command = (clang, "--target=wasm32-wasi", *sysroot, "-Wl,--stack-first")
+            with tempfile.TemporaryDirectory() as scratch:
+                source = b"#include <stdio.h>\nint main(void) {}"
+                probe = [*command, "-x", "c", "-"]
+                if not subprocess.run(
+                    probe, input=source, cwd=scratch, capture_output=True, check=False
+                ).returncode:
+                    return command
+    return *zig("C with a standard library"), "cc", "-target", "wasm32-wasi"
+
+
+def build_with_libc(sources: Sequence[Path], target: Path, includes: Sequence[Path]) -> None:
+    """Builds C for WASI: a command if a source defines main, else a reactor."""
+    model = "command" if any(_MAIN.search(source.read_bytes()) for source in sources) else "reactor"
+    options = [f"-mexec-model={model}", "-Os", "-g", "-Wall", "-Wextra"]
+    options += [f"-Wl,-z,stack-size={WASI_STACK_BYTES}", *(f"-I{folder}" for folder in includes)]
+    run(
+        [*wasi_compiler(), *options, "-o", target, *sources],
+        f"{sources[0].parent} does not compile",
     )
+    target.chmod(0o644)
 
 
 @cache
@@ -137,19 +168,32 @@ def build_zig(source: Path, target: Path) -> None:
 
 def cargo() -> str:
     """The command cargo, whose compiler has the target that pods need."""
+    rust_target((RUST_TARGET,))
+    return rust_tools()[0]
+
+
+def rust_tools() -> tuple[str, str]:
+    """The commands cargo and rustc."""
     found, compiler = shutil.which("cargo"), shutil.which("rustc")
     if found is None or compiler is None:
         raise SdkError(
             "there is no compiler for Rust here. Install one from https://rustup.rs "
             "(or on Debian and Ubuntu with: apt install cargo libstd-rust-dev-wasm32)"
         )
-    asked = [compiler, "--print", "target-libdir", "--target", RUST_TARGET]
-    answer = subprocess.run(asked, capture_output=True, text=True, check=False)
-    if answer.returncode or not Path(answer.stdout.strip()).is_dir():
-        by_rustup, by_debian = f"rustup target add {RUST_TARGET}", "apt install libstd-rust-dev-wasm32"
-        install = by_rustup if shutil.which("rustup") else by_debian
-        raise SdkError(f"{compiler} cannot make WebAssembly yet. Install the target: {install}")
-    return found
+    return found, compiler
+
+
+def rust_target(names: Sequence[str]) -> str:
+    """The first of these targets that is installed."""
+    _, compiler = rust_tools()
+    for name in names:
+        asked = [compiler, "--print", "target-libdir", "--target", name]
+        answer = subprocess.run(asked, capture_output=True, text=True, check=False)
+        if answer.returncode == 0 and Path(answer.stdout.strip()).is_dir():
+            return name
+    by_rustup, by_debian = f"rustup target add {names[0]}", "apt install libstd-rust-dev-wasm32"
+    install = by_rustup if shutil.which("rustup") else by_debian
+    raise SdkError(f"{compiler} cannot make WebAssembly yet. Install the target: {install}")
 
 
 def npm() -> str:

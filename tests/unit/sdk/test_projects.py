@@ -52,14 +52,14 @@ def test_a_folder_without_a_source_says_how_to_get_one(tmp_path: Path) -> None:
         build(Project(tmp_path))
 
 
-def test_a_source_that_counts_on_a_c_library_says_that_there_is_none(tmp_path: Path) -> None:
+@pytest.mark.long
+def test_a_source_gets_the_c_library_only_if_it_needs_one(tmp_path: Path) -> None:
     new_project(tmp_path / "hello", "c")
     main = tmp_path / "hello" / "main.c"
     main.write_text("#include <string.h>\n" + main.read_text())
-    with pytest.raises(
-        SdkError, match=r"main.c does not compile: pods have no C library, and so no <string.h>"
-    ):
-        build(Project(tmp_path / "hello"))
+    assert b"_initialize" in build(Project(tmp_path / "hello")).read_bytes()
+    (tmp_path / "hello" / "string.h").write_text("")
+    assert b"_initialize" not in build(Project(tmp_path / "hello")).read_bytes()
 
 
 @pytest.mark.parametrize(
