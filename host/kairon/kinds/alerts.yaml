@@ -7,7 +7,7 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "Migration {{ $labels.namespace }}/{{ $labels.name }} waits for a person"
+          summary: "Migration {{ $labels.namespace }}/{{ $labels.name }} needs manual recovery"
           runbook: docs/guide/virtual-machines.md#kaironmigrationneedsrecoverystuck
       - alert: KaironMigrationFailureRateHigh
         expr: sum(increase(kairon_migration_completed_total{result="failed"}[30m])) > 3
