@@ -140,6 +140,14 @@ async def test_a_failed_move_does_not_return_to_a_node_that_was_drained_meanwhil
     await restored_on(cell, "c", "echo")
 
 
+async def test_a_move_does_not_arrive_on_a_node_that_was_drained_meanwhile(cell: Cell) -> None:
+    await cell.add_pod()
+    cell.kubelets.nodes["a"].before_answer = lambda: cordon(cell, "b")
+    await cell.start()
+    assert (await cell.move(None))["status"]["phase"] == "Completed"
+    assert visited(cell) == {"a", "c"}
+
+
 async def test_a_board_with_older_firmware_is_judged_by_its_older_limits(cell: Cell) -> None:
     await cell.add_pod()
     await cell.add_node("card", pods="4")

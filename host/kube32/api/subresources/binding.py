@@ -15,13 +15,13 @@ from kube32.api.status import ApiFailure, Cause, bad_request, conflict, dump, in
 from kube32.api.verbs import writes
 from kube32.contract import NAMES, resource_of, text
 from kube32.formats.checkpoints import is_over, phase_of
-from kube32.formats.objects import Obj, annotation, container_id, former_uids, key_of, node_of
+from kube32.formats.objects import Obj, annotation, container_id, former_uids, key_of, node_of, spec_of
 from kube32.store import Entry
 
 _REPLACEMENT_FIELDS = ("apiVersion", "kind", "metadata", "preconditions", "nodeName", "annotations")
 _FORMER_UIDS = 8
 """More need not be remembered: the garbage collector has what a pod owns name its new uid at once."""
-_PRECONDITIONS = ("uid", "resourceVersion", "containerID", "lostNode")
+_PRECONDITIONS = ("uid", "resourceVersion", "containerID", "lostNode", "schedulableNode")
 
 
 # --- binding ---
@@ -136,6 +136,7 @@ async def replace(call: Call) -> Response:
             raise conflict(call.resource, name, f"pod {name} is being deleted, cannot be replaced")
         _check_run(call, old, preconditions.get("containerID"))
         _check_lost(call, old, preconditions.get("lostNode"))
+        _check_schedulable(call, preconditions.get("schedulableNode"))
         new = _replacement(orjson.loads(current.value), node, body.get("annotations") or {})
         _check_origin(call, new)
         return new
@@ -177,6 +178,13 @@ def _check_lost(call: Call, pod: Obj, node: str | None) -> None:
         )
     if not call.cluster.access.is_lost(node):
         raise conflict(call.resource, name, text.answers.node_heard(node=node))
+
+
+def _check_schedulable(call: Call, node: str | None) -> None:
+    """Raises ApiFailure 409 if that node is cordoned: a drain may have listed its pods already."""
+    found = call.store.get(resource_of("Node").object_key("", node)) if node else None
+    if found is not None and spec_of(found.obj).get("unschedulable"):
+        raise conflict(call.resource, call.info.name, text.failures.target_cordoned(node=node))
 
 
 def _check_origin(call: Call, new: Obj) -> None:

@@ -234,7 +234,9 @@ class Journey:
         self._scattered, self._cause = not home, cause
         await self._record.write(message=message)
         await self._rule_out(pod, cause)
-        back = await self._tools.replacements.replace(pod, home, restore_from=self._record.name)
+        back = await self._tools.replacements.replace(
+            pod, home, restore_from=self._record.name, schedulable=self._may_be_drained()
+        )
         if not home and not self._takes_back(source):
             self._due = (uid_of(back), ""), self._loop.time()  # home as soon as it can be had
         self._tools.events.event(back, "MoveFailed", checkpoint=self._record.name, cause=message)

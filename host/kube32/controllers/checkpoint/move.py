@@ -115,6 +115,8 @@ class Move:
         except ApiError as error:
             if error.is_temporary:
                 raise
+            if error.message.endswith(text.failures.target_cordoned(node=self._target)):
+                return 0  # it is planned again
             self._denials += 1
             if not error.is_outdated or self._denials == _TRIES:
                 await self._fail(pod, StepFailed(text.failures.api(cause=error.message)))
@@ -149,7 +151,7 @@ class Move:
             target = await self._confirm(plan, target)
         # W2: the pod is the target's, or that of the next node with room, and its state comes from this Checkpoint.
         # Refused if the pod is in another run than before the snapshot.
-        await tools.replacements.replace(plan.pod, target, restore_from=record.name)
+        await tools.replacements.replace(plan.pod, target, restore_from=record.name, schedulable=True)
 
     async def _confirm(self, plan: Plan, target: str) -> str:
         """Returns the target, chosen again if the snapshot holds more than was planned for. Raises StepFailed."""

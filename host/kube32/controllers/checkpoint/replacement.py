@@ -13,18 +13,23 @@ class Replacements:
     def __init__(self, client: ApiClient) -> None:
         self._client = client
 
-    async def replace(self, pod: Obj, node: str, *, restore_from: str | None, lost: bool = False) -> Obj:
+    async def replace(
+        self, pod: Obj, node: str, *, restore_from: str | None, lost: bool = False, schedulable: bool = False
+    ) -> Obj:
         """Replaces the pod by one on `node` ("": where the scheduler wants) and returns it.
 
         The server makes the new pod from the newest object, so changes of its metadata by others do not matter.
         Raises ApiError (`is_outdated`) if it is another pod or in another run by now, also if this very write came
         through and only its answer was lost: then the pod has to be looked at again. Raises StepFailed if the new
-        pod is refused. With `lost` the write is refused as well if the pod's node has been heard of.
+        pod is refused. With `lost` the write is refused as well if the pod's node has been heard of, with
+        `schedulable` if `node` is cordoned.
         """
         meta = pod["metadata"]
         preconditions = {"uid": uid_of(pod), "containerID": container_id(pod)}
         if lost:
             preconditions["lostNode"] = node_of(pod)
+        if schedulable and node:
+            preconditions["schedulableNode"] = node
         body = {
             "apiVersion": resource_of("Checkpoint").api_version,
             "kind": "PodReplacement",
