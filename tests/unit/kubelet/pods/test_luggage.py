@@ -239,7 +239,7 @@ async def test_a_full_disk_fails_the_restore_and_leaves_nothing(
     real = os.open
 
     def full(name: Any, flags: int, *rest: Any, **more: Any) -> int:
-        if flags & os.O_CREAT:
+        if flags & os.O_CREAT and "volumes" in Path(name).parts:
             raise OSError(28, "No space left on device")
         return real(name, flags, *rest, **more)
 
