@@ -51,6 +51,7 @@ class Client(threading.Thread):
     seed: int
     answers: list[Answer] = field(default_factory=list)
     last_refusal: str = ""
+    pause_s: float = _PAUSE_S
     stopped: threading.Event = field(default_factory=threading.Event)
 
     def __post_init__(self) -> None:
@@ -79,7 +80,7 @@ class Client(threading.Thread):
                 unknown += not any(words in body for words in _REFUSALS)
                 if not way:
                     self.last_refusal = f"{status} {body.decode(errors='replace')}"
-            self.stopped.wait(_PAUSE_S)
+            self.stopped.wait(self.pause_s)
         connection.close()
 
     def _path(self, way: str) -> str:

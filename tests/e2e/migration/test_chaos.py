@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.conftest import SimCluster
+from tests.e2e.chaos import unequal
 from tests.e2e.chaos.judge import Answer, Loss, complaints
 from tests.e2e.chaos.plan import rounds
 from tests.e2e.chaos.play import Play
@@ -19,6 +20,7 @@ from tests.e2e.support.parties import Parties
 MOVES = int(os.environ.get("KUBE32_CHAOS_MOVES", "100"))
 SEED = int(os.environ.get("KUBE32_CHAOS_SEED", "1"))
 MOVES_OF_A_SEED = 100
+OPERATIONS = int(os.environ.get("KUBE32_CHAOS_MOVES", "15"))
 PODS = tuple(f"pod-{number}" for number in range(12))
 
 
@@ -36,6 +38,25 @@ def test_what_clients_see_of_pods_that_move_while_everything_breaks(tmp_path: Pa
         found = play.end()
         assert not found, "\n".join(found)
         assert play.ends["Completed"]
+    finally:
+        print(f"make chaos SEED={seed}", *play.story, play.summary(), sep="\n")
+        play.end()
+        parties.close()
+
+
+@pytest.mark.parametrize("seed", range(SEED, SEED + max(1, OPERATIONS // MOVES_OF_A_SEED)))
+def test_pods_near_the_limits_of_unequal_nodes_never_lose_their_state(tmp_path: Path, seed: int) -> None:
+    parties = Parties(SimCluster(tmp_path), tuple(unequal.NODES), sizes=unequal.NODES, boards=unequal.BOARDS)
+    play = unequal.UnequalPlay(parties, tuple(unequal.PODS), seed)
+    try:
+        parties.start()
+        play.begin()
+        while play.operations < min(OPERATIONS, MOVES_OF_A_SEED):
+            play.step()
+        found = play.end()
+        assert not found, "\n".join(found)
+        assert all(len({a.life for a in client.answers}) == 1 for client in play.clients.values())
+        assert play.ends["Completed"] > play.ends["drains"] + play.ends["kills"]
     finally:
         print(f"make chaos SEED={seed}", *play.story, play.summary(), sep="\n")
         play.end()

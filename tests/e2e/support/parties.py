@@ -23,7 +23,7 @@ class Parties:
     """What each of them keeps on its disk outlives its death.
 
     If `linked`, each worker reaches the control plane by one of the `links`. All processes get the `options`. With
-    KUBE32_NODE_PROGRAM the second worker is that program.
+    KUBE32_NODE_PROGRAM the `boards` are that program, by default the second worker. `sizes` are options by worker.
     """
 
     cluster: SimCluster
@@ -31,6 +31,8 @@ class Parties:
     options: tuple[str, ...] = ()
     linked: bool = False
     links: dict[str, Link] = field(default_factory=dict)
+    sizes: dict[str, tuple[str, ...]] = field(default_factory=dict)
+    boards: tuple[str, ...] = ()
     world: World = field(init=False)
     _listen: str = ""
 
@@ -66,8 +68,8 @@ class Parties:
             self.cluster.start(CONTROL, "--listen", self._listen, *self.options, keeps=True, wait=False)
             self.cluster.until("the API server answers", lambda: serves(self.cluster))
         else:
-            access = ["--worker", "--kubeconfig", str(self._kubeconfig(name))]
-            if OTHER_PROGRAM and name == self.nodes[1]:
+            access = ["--worker", "--kubeconfig", str(self._kubeconfig(name)), *self.sizes.get(name, ())]
+            if OTHER_PROGRAM and name in (self.boards or self.nodes[1:2]):
                 self.cluster.start(name, *access, keeps=True, program=Path(OTHER_PROGRAM).absolute())
             else:
                 self.cluster.start(name, *access, *self.options, keeps=True)
