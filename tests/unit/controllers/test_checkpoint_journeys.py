@@ -238,6 +238,7 @@ async def test_a_pod_moves_though_somebody_patches_it_all_the_time(cell: Cell) -
         nonlocal patches
         patches += 1
         await cell.client.patch("Pod", "echo", {"metadata": {"labels": {"n": str(patches)}}}, "default")
+        await asyncio.sleep(0)  # in-process requests never yield, and the watches would overflow
 
     cell.transport.before = patch
     assert (await cell.move("b"))["status"]["phase"] == "Completed"
