@@ -168,7 +168,11 @@ inline Single canonical(float x) {
 #else
 using Single = float;
 inline float canonical(float x) {
-    return __builtin_expect(x != x, 0) ? float_of(nan32) : x;
+    if (__builtin_expect(x != x, 0)) {
+        asm volatile(""); // keeps the branch: a conditional move would delay every result
+        return float_of(nan32);
+    }
+    return x;
 }
 #endif
 inline Single sum(float x, float y) {
@@ -209,7 +213,11 @@ inline float single_u(uint32_t x) {
 }
 #endif
 inline double canonical(double x) {
-    return __builtin_expect(x != x, 0) ? double_of(nan64) : x;
+    if (__builtin_expect(x != x, 0)) {
+        asm volatile(""); // keeps the branch, as for float
+        return double_of(nan64);
+    }
+    return x;
 }
 inline double sum(double x, double y) {
     return canonical(x + y);

@@ -139,6 +139,29 @@ bool Emitter::load_from_sum(unsigned first) {
     return false;
 }
 
+bool Emitter::combine_with_shift(unsigned number, uint32_t slot) {
+    // `first` of four ops: from a slot and from the accumulator, each followed by its `to` form.
+    static constexpr struct {
+        uint16_t number, shift, first;
+    } rows[] = {{i32_add, i32_shl, op_add_shl_s},
+                {i32_xor, i32_shl, op_xor_shl_s},
+                {i32_xor, i32_shr_u, op_xor_shr_s}};
+    if (to_end_ != here()) {
+        return false;
+    }
+    for (const auto &row : rows) {
+        const unsigned form = to_op_ - TO - row.shift;
+        if (row.number == number && (form == SI || form == AI)) {
+            const unsigned combined = row.first + (form == AI ? 2u : 0u);
+            code_[start_ + to_at_] = Unit(codes_[combined]);
+            unit(slot);
+            can_write_slot(to_at_, combined + 1);
+            return true;
+        }
+    }
+    return false;
+}
+
 void Emitter::set_slot(uint32_t slot) {
     if (to_end_ == here() && to_end_ != nowhere) {
         if (set_in_place(slot)) {

@@ -60,6 +60,8 @@ class Emitter {
     // Makes it an i32 load, if it adds a constant for the address: `first` is the first of the four ops for
     // that.
     bool load_from_sum(unsigned first);
+    // If it shifts an i32 by a constant, makes it also apply the op `number` to the result and `slot`.
+    bool combine_with_shift(unsigned number, uint32_t slot);
     // It begins at `at`, and as `op` it also writes its result to a slot. `in` does the same to the slot that
     // it names first, or second if it `commutes`.
     void can_write_slot(uint32_t at, unsigned op, unsigned in = none_op, bool commutes = false) {

@@ -458,6 +458,13 @@ offset:
     LOAD_SUM(name, type, aw, ACC_i32 + LONG_i32(1), 3)
     LOAD_SUMS(load_32, uint32_t)
     LOAD_SUMS(load_8, uint8_t)
+    LOAD_SUM(load_32, uint32_t, at, LONG_i32(1), 3)
+#define SHIFTED(name, shift, expression)                                                                     \
+    BOTH(name, s, i32, expression, SLOT_i32(pc[1]) shift pc[2], SLOT_i32(pc[3]), 4)                          \
+    BOTH(name, a, i32, expression, ACC_i32 shift pc[1], SLOT_i32(pc[2]), 3)
+    SHIFTED(add_shl, <<, x + y)
+    SHIFTED(xor_shl, <<, x ^ y)
+    SHIFTED(xor_shr, >>, x ^ y)
 select_32_a:
     SET_i32(ACC_i32 != 0 ? SLOT_i32(pc[1]) : SLOT_i32(pc[2]));
     NEXT(3);

@@ -306,6 +306,19 @@ K32_OP(load_8_si, 3)         // i32.load8_u
 K32_OP(load_8_sw, 4)
 K32_OP(load_8_ai, 2)
 K32_OP(load_8_aw, 3)
+K32_OP(load_32_at, 3)        // constant address
+K32_OP(add_shl_s, 4)         // slot, count, slot: (first << count) + second
+K32_OP(add_shl_s_to, 5)      // the result also goes to a slot
+K32_OP(add_shl_a, 3)         // the same, shifting the accumulator
+K32_OP(add_shl_a_to, 4)
+K32_OP(xor_shl_s, 4)
+K32_OP(xor_shl_s_to, 5)
+K32_OP(xor_shl_a, 3)
+K32_OP(xor_shl_a_to, 4)
+K32_OP(xor_shr_s, 4)
+K32_OP(xor_shr_s_to, 5)
+K32_OP(xor_shr_a, 3)
+K32_OP(xor_shr_a_to, 4)
 K32_OP(select_32_a, 3)       // condition in the accumulator: slot if not 0, slot if 0
 K32_OP(select_64_a, 3)
 K32_OP(select_32_s, 4)       // slot of the condition, slot if not 0, slot if 0

@@ -100,6 +100,8 @@ class FunctionTranslator : private Emitter {
     void move_values(size_t count, uint32_t to);
     void jump(Label &label);
     void branch(Label &label);
+    void repeat_if(const Condition &condition, const Label &loop);
+    Label *take_branch_to_loop();
     bool branch_if();
     bool branch_table();
     void write_table(uint32_t count, size_t first, size_t arity);

@@ -470,6 +470,33 @@ void FunctionTranslator::to_chain(const Condition &condition, uint32_t &chain) {
     link(chain);
 }
 
+void FunctionTranslator::repeat_if(const Condition &condition, const Label &loop) {
+    uint32_t from = step_at_;
+    if (!write_step(condition)) {
+        from = condition.patch_at != nowhere ? condition.patch_at : here();
+        write_condition(condition, true);
+    }
+    const uint32_t at = here();
+    unit(0);
+    if (!no_memory_) {
+        aim(at, loop.head, from);
+    }
+}
+
+// If the next instruction is a `br` to a loop without parameters, consumes it and returns the loop.
+FunctionTranslator::Label *FunctionTranslator::take_branch_to_loop() {
+    if (at_ + 2 > body_.size() || body_[at_] != 0x0C || body_[at_ + 1] >= 0x80 ||
+        body_[at_ + 1] >= labels_.size()) {
+        return nullptr;
+    }
+    Label *loop = label(body_[at_ + 1]);
+    if (loop->kind != Label::loop || !loop->params.empty()) {
+        return nullptr;
+    }
+    at_ += 2;
+    return loop;
+}
+
 bool FunctionTranslator::branch_if() {
     const uint32_t depth = u32();
     Operand operand = pop(i32);
@@ -482,7 +509,15 @@ bool FunctionTranslator::branch_if() {
     }
     const size_t count = target->wanted().size();
     settle_top(count);
-    const Condition condition = condition_of(operand, true);
+    // `br_if out; br loop` becomes `br_unless loop; br out`: one instruction less in each iteration.
+    Label *loop = count == 0 && target->kind == Label::block && !far_ ? take_branch_to_loop() : nullptr;
+    const Condition condition = condition_of(operand, loop == nullptr);
+    if (loop != nullptr) {
+        repeat_if(condition, *loop);
+        jump(*target);
+        dead();
+        return true;
+    }
     const bool in_place = count == 0 || operands_[height() - count].home == target->slots;
     if (target->kind != Label::function && in_place && !far_) {
         if (target->kind != Label::loop) {
@@ -490,16 +525,7 @@ bool FunctionTranslator::branch_if() {
             link(target->ends);
             return true;
         }
-        uint32_t from = step_at_;
-        if (!write_step(condition)) {
-            from = condition.patch_at != nowhere ? condition.patch_at : here();
-            write_condition(condition, true);
-        }
-        const uint32_t at = here();
-        unit(0);
-        if (!no_memory_) {
-            aim(at, target->head, from);
-        }
+        repeat_if(condition, *target);
         return true;
     }
     // The way to the target needs more than a displacement: it gets code of its own, behind a jump over it.

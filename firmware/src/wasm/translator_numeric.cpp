@@ -169,6 +169,10 @@ void FunctionTranslator::binary(const Numeric &row, unsigned number, Operand x, 
             form = AS;
         }
     }
+    if (form == AS && x.kind == Operand::accumulator && combine_with_shift(number, y.place)) {
+        push_accumulator(i32);
+        return;
+    }
     free_accumulator();
     const uint32_t at = here();
     op(number + form);
@@ -282,6 +286,17 @@ bool FunctionTranslator::load(const Numeric &row) {
     const bool plain = row.result == i32 && (row.op == i32_load || row.op == i32_load8_u);
     if (plain && offset == 0 && address.kind == Operand::accumulator &&
         load_from_sum(row.op == i32_load ? op_load_32_si : op_load_8_si)) {
+        if (wanted_ == to_at_) {
+            found_ = uint32_t(instruction_at_); // the load traps, not the addition
+        }
+        push_accumulator(i32);
+        return true;
+    }
+    const uint64_t fixed_address = uint64_t(uint32_t(address.value)) + offset;
+    if (plain && row.op == i32_load && address.kind == Operand::constant && fixed_address <= UINT32_MAX) {
+        free_accumulator();
+        op(op_load_32_at);
+        long_unit(uint32_t(fixed_address));
         push_accumulator(i32);
         return true;
     }

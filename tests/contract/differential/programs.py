@@ -31,7 +31,7 @@ BLOCK, LOOP, IF, ELSE, END, BR, BR_IF, BR_TABLE = 0x02, 0x03, 0x04, 0x05, 0x0B, 
 RETURN, CALL, CALL_INDIRECT, DROP, SELECT = 0x0F, 0x10, 0x11, 0x1A, 0x1B
 GET, SET, TEE, GLOBAL_GET, GLOBAL_SET = range(0x20, 0x25)
 CONST, EQZ, NE, LT_S, LT_U, ADD, SUB, AND, OR = 0x41, 0x45, 0x47, 0x48, 0x49, 0x6A, 0x6B, 0x71, 0x72
-I64_CONST, I64_EQZ, I64_OR, PREFIX = 0x42, 0x50, 0x84, 0xFC
+XOR, I64_CONST, I64_EQZ, I64_OR, PREFIX = 0x73, 0x42, 0x50, 0x84, 0xFC
 
 # Parameter 0 is never written: it is the address where the function stores its locals.
 PARAMS = (I32, I64, F32, I32, F64)
@@ -75,6 +75,7 @@ _CONSTANTS = {
     F32: [b"\x43" + struct.pack("<f", x) for x in _FLOATS],
     F64: [b"\x44" + struct.pack("<d", x) for x in _FLOATS],
 }
+_SHIFTS = (0x74, 0x76)
 _DIVISIONS = {*range(0x6D, 0x71), *range(0x7F, 0x83)}
 _TRUNCATIONS = {*range(0xA8, 0xAC), *range(0xAE, 0xB2)}
 # Conversions for which the translator may emit no instruction.
@@ -173,6 +174,17 @@ class Function:
             self.emit(*((CONST, 1, OR) if kind == I32 else (I64_CONST, 1, I64_OR)))
         self.emit(op)
 
+    def shifted(self, kind: int, depth: int) -> None:
+        """A shift by a constant as either operand of add, sub, or, xor."""
+        if kind != I32:
+            self.binary(kind, depth)
+            return
+        for shifts in self.pick(((True, False), (False, True), (True, True))):
+            self.value(I32, depth - 1)
+            if shifts:
+                self.emit(*constant(self.random, I32), self.opcode(_SHIFTS))
+        self.emit(self.pick((ADD, ADD, XOR, XOR, XOR, SUB, OR)))
+
     def unary(self, kind: int, depth: int) -> None:
         self.value(kind, depth)
         self.emit(self.opcode(UNARY[kind]))
@@ -213,7 +225,9 @@ class Function:
 
     def address(self, depth: int) -> None:
         draw = self.draw()
-        if draw < 0.25:
+        if draw < 0.004:
+            self.code += constant(self.random, I32)
+        elif draw < 0.25:
             self.emit(CONST, *(self.pick(_ADDENDS) if draw < 0.1 else (self.pick(range(64)),)))
         elif draw < 0.45:
             self.emit(GET, 0)
@@ -265,8 +279,8 @@ class Function:
         self.emit(CALL_INDIRECT, TYPE_INDEX[(kind,), (kind,)], 0)
 
     EXPRESSIONS = (
-        *[binary] * 10, *[retype] * 3, *[convert] * 3, *[tee] * 3, *[load] * 3, *[deferred] * 2,
-        unary, select, nested, call,
+        *[binary] * 8, *[retype] * 3, *[convert] * 3, *[tee] * 3, *[load] * 3, *[deferred] * 2,
+        *[shifted] * 3, unary, select, nested, call,
     )  # fmt: skip
 
     # --- statements
@@ -410,10 +424,20 @@ class Function:
         else:
             limit = (CONST, 3 * step) if self.draw() < 0.5 else (GET, self.counter(3 * step))
             test = (*limit, self.pick((NE, NE, LT_S, LT_U)))
+        exits = not results and self.draw() < 0.4
+        if exits:
+            self.begin(BLOCK, (), (), ())
         self.begin(LOOP, params, results, None)
         self.contents(params, results, depth)
         write = self.pick(((TEE, counter), (SET, counter, GET, counter)))
-        self.emit(GET, counter, CONST, step, SUB if down else ADD, *write, *test, BR_IF, 0)
+        self.emit(GET, counter, CONST, step, SUB if down else ADD, *write, *test)
+        self.repeat(exits)
+        if exits:
+            self.end()
+
+    def repeat(self, exits: bool) -> None:
+        """Repeats the loop if the condition holds: directly, or by leaving the enclosing block if it does not."""
+        self.emit(*((EQZ, BR_IF, 1, BR, 0) if exits else (BR_IF, 0)))
 
     def open_loop(self, kinds: tuple[int, ...], depth: int) -> None:
         """A loop that any branch may repeat, because it counts at its head."""
@@ -423,7 +447,7 @@ class Function:
         self.emit(GET, counter, CONST, 1, SUB, TEE, counter, EQZ, BR_IF, 1)
         self.contents(kinds, kinds, depth)
         self.condition(1)
-        self.emit(BR_IF, 0)
+        self.repeat(exits=self.draw() < 0.5)
         self.end()
 
     def force_long_branches(self) -> None:
