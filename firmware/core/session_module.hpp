@@ -36,6 +36,7 @@ struct Session::Loaded {
     wasm::Module module;
     wasm::Instance instance;
     std::optional<wasm::Pod> pod;
+    wasm::Trap last_trap = wasm::Trap::none; // of the command `call`
 };
 
 } // namespace kube32::core

@@ -7,6 +7,7 @@
 
 #include "kube32/generated/messages.hpp"
 #include "kube32/platform/files.hpp"
+#include "kube32/wasm/places.hpp"
 #include "kube32/wasm/symbols.hpp"
 
 #include <algorithm>
@@ -72,6 +73,8 @@ std::span<const Session::Command> Session::commands() {
          &Session::capture},
         {"restore", "FILE", "into a module that was started with restore: ok, refused WHY", 1, 1, true, false,
          &Session::restore},
+        {"places", "", "places [WHERE] ... of the trap of the last call; needs a mapped module", 0, 0, true,
+         false, &Session::places},
         {"blockers", "", "blockers [WHY] ...", 0, 0, true, false, &Session::blockers},
     };
     return all;
@@ -271,12 +274,23 @@ std::string Session::function_returned(Error error, Trap trap) {
         return waits();
     }
     asked_ = Asked::nothing;
+    pod_->last_trap = trap;
     if (error) {
         return trap == Trap::exited ? exited(pod_->host.pod.exit_code()) : failed(error);
     }
     std::string text("values");
     for (const Value &value : results_) {
         text += shown(value);
+    }
+    return text;
+}
+
+std::string Session::places(Words) {
+    std::string text("places");
+    if (pod_->last_trap != Trap::none) {
+        for (const Place &place : places_of(pod_->instance, pod_->last_trap)) {
+            text += " " + percent(place.text());
+        }
     }
     return text;
 }

@@ -76,6 +76,7 @@ class Session {
     std::string file(Words words);
     std::string capture(Words words);
     std::string restore(Words words);
+    std::string places(Words words);
     std::string blockers(Words words);
 
     std::string go_on(const wasm::Outcome &outcome);

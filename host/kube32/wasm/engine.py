@@ -112,9 +112,11 @@ class LoadedModule:
                 self._compiled[sub_page] = self.engine.compile(self._wasm, self.info, self.hidden, sub_page)
             return self._compiled[sub_page]
 
-    def places(self, frames: Sequence[Frame], sub_page: bool) -> tuple[Place, ...]:
+    def places(
+        self, frames: Sequence[Frame], sub_page: bool, trap_code: int | None = None
+    ) -> tuple[Place, ...]:
         """Where in its source the module was, by the frames of a trap."""
-        return places_of(self._wasm, self.info, frames, sub_page)
+        return places_of(self._wasm, self.info, frames, sub_page, trap_code)
 
 
 def _config() -> wasmtime.Config:

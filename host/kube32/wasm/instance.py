@@ -465,7 +465,7 @@ class Instance:
         """The exception for a failed call, with the places where the module was."""
         failed = self._failure(export, trap, timeout_ms)
         if isinstance(failed, Trap) and failed.kind in _TOLD:
-            failed.places = self.module.places(trap.frames, self._plan.sub_page)
+            failed.places = self.module.places(trap.frames, self._plan.sub_page, trap.code)
         return failed
 
     def _failure(self, export: str, trap: NativeTrap, timeout_ms: int | None) -> Exception:

@@ -9,6 +9,7 @@ from itertools import islice
 from kube32.contract import ABI, text
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.wasm.code import bodies, leb
+from kube32.wasm.folded_traps import trapping_offset
 from kube32.wasm.host import Place
 from kube32.wasm.lines import lines_of
 from kube32.wasm.native import Frame
@@ -20,7 +21,9 @@ _FUNCTION_NAMES = 1
 _NAME_CHARACTERS = ABI.limits["symbol_characters"]
 
 
-def places_of(wasm: bytes, info: ModuleInfo, frames: Sequence[Frame], sub_page: bool) -> tuple[Place, ...]:
+def places_of(
+    wasm: bytes, info: ModuleInfo, frames: Sequence[Frame], sub_page: bool, trap_code: int | None = None
+) -> tuple[Place, ...]:
     """The places of a call's frames. `sub_page`: the running code was rewritten for a memory below a page."""
     code = next((s for s in info.sections if s.id == CODE_SECTION), None)
     frames = [f for f in frames if len(info.imports) <= f.function < len(info.functions)]
@@ -31,7 +34,10 @@ def places_of(wasm: bytes, info: ModuleInfo, frames: Sequence[Frame], sub_page: 
     for frame in frames:
         nth = frame.function - len(info.imports)
         body, end = next(islice(bodies(wasm, start, start + code.size), nth, None))
-        where.append(body + original_offset(wasm[body:end], frame.offset, others))
+        offset = original_offset(wasm[body:end], frame.offset, others)
+        if frame is frames[0]:
+            offset = trapping_offset(wasm[body:end], offset, trap_code)
+        where.append(body + offset)
     custom = _custom_sections(wasm, info)
     lines = lines_of({at - start for at in where}, custom)
     names = _function_names(custom.get("name", b""))
