@@ -78,7 +78,8 @@ async::Task<std::string> ask(async::Loop &loop, net::Server &server, std::string
 async::Task<void> talk(World &world, client::ObjectPtr object, std::string_view text, size_t piece,
                        uint8_t facts) {
     LoneNode here(world);
-    Endpoints endpoints(here.node, here.registry, here.services, "", "");
+    Roster roster(here.node, here.registry);
+    Endpoints endpoints(here.node, here.registry, roster, here.services, "", "");
     net::Server server(world.loop, endpoints, nullptr);
     const PodPtr pod = here.start(object);
     const bool has_begun = co_await async::within(world.loop, hour_ms, LoneNode::has_begun(world.loop, pod));

@@ -208,11 +208,12 @@ async::Task<void> Container::end_run(uint64_t grace_ms) {
     }
     run->stop();
     const bool has_entry = !run->entry_point().empty();
+    const auto wait = [](async::Signal &over) -> async::Task<void> { co_await over.wait(); };
     while (run_.get() == run && !run->has_ended()) {
         if (has_entry || node_.loop.now_ms() >= until_ms) {
             run->interrupt();
         }
-        co_await node_.loop.sleep(interrupt_again_ms);
+        co_await async::within(node_.loop, interrupt_again_ms, wait(over_));
     }
 }
 

@@ -1,6 +1,7 @@
 // What the API server asks of the node: contract/kubelet.yaml.
 #pragma once
 
+#include "roster.hpp"
 #include "services.hpp"
 
 #include "kube32/net/server.hpp"
@@ -11,8 +12,9 @@ class Endpoints final : public net::Handler {
   public:
     // `proof`: what the API server proves itself with where there is no TLS; else empty. `update_key` then
     // proves firmware.
-    Endpoints(Node &node, Registry &registry, Services &services, std::string proof, std::string update_key)
-        : node_(node), registry_(registry), services_(services), pods_(services.local()),
+    Endpoints(Node &node, Registry &registry, Roster &roster, Services &services, std::string proof,
+              std::string update_key)
+        : node_(node), registry_(registry), roster_(roster), services_(services), pods_(services.local()),
           authorization_(proof.empty() ? "" : "Bearer " + proof), update_key_(std::move(update_key)) {}
     async::Task<void> handle(net::Exchange &exchange) override;
     bool ends_with_client(const net::RequestHead &request) const override;
@@ -61,6 +63,7 @@ class Endpoints final : public net::Handler {
 
     Node &node_;
     Registry &registry_;
+    Roster &roster_;
     Services &services_;
     LocalPods &pods_;
     const std::string authorization_;

@@ -271,6 +271,9 @@ async::Task<void> Endpoints::thaw(Request request) {
             co_await refuse_held(request.exchange, pod, checkpoint);
             co_return;
         }
+        if (looked == PodWorker::Look::dropped) {
+            roster_.drop_held(pod);
+        }
         thawed = looked == PodWorker::Look::goes_on;
     } else if (pod->run() != nullptr) {
         const client::Answer owner =

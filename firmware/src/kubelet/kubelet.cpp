@@ -66,7 +66,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
                 options_.firmware},
           services_(loop, api, registry_, tokens_, options_.name, options_.listen,
                     options_.folder + "/routes.json"),
-          endpoints_(node_, registry_, services_, options_.proof, options_.update_key),
+          endpoints_(node_, registry_, roster_, services_, options_.proof, options_.update_key),
           server_(loop, endpoints_, tls), lease_(loop, api, options_.name, *this), roster_(node_, registry_),
           fence_(loop, registry_, [this](const PodPtr &pod) { roster_.disown(pod); }),
           departure_(loop, api, registry_, options_.name), registered_(loop), has_changed_(loop),

@@ -302,18 +302,25 @@ async::Task<PodWorker::Written> PodWorker::send_status() {
 // --- its end
 
 async::Task<void> PodWorker::end_all(uint64_t grace_ms) {
+    size_t running = containers_.size() + init_containers_.size();
+    async::Signal ended(node_.loop);
     async::Tasks ends(node_.loop);
-    const auto end = [](Container &container, uint64_t grace) -> async::Task<void> {
+    const auto end = [](Container &container, uint64_t grace, size_t &left,
+                        async::Signal &all) -> async::Task<void> {
         co_await container.end(grace);
+        if (--left == 0) {
+            all.set();
+        }
     };
     for (const auto *part : {&containers_, &init_containers_}) {
         for (const auto &container : *part) {
-            ends.spawn(end(*container, grace_ms));
+            ends.spawn(end(*container, grace_ms, running, ended));
         }
     }
-    while (ends.size() != 0) {
-        co_await node_.loop.sleep(10);
+    if (running != 0) {
+        co_await ended.wait();
     }
+    co_await node_.loop.turn_of_others(); // containers without a run notice that the pod stops
 }
 
 async::Task<void> PodWorker::stop_now(uint64_t grace_ms) {

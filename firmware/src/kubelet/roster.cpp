@@ -186,10 +186,13 @@ async::Task<void> Roster::look_once(PodPtr pod) {
     }
     const PodWorker::Look found = co_await pod->look();
     if (found == PodWorker::Look::dropped) {
-        pod->hold.reset();
-        tasks_.spawn(retire(pod));
-        adopt_other(*pod);
+        drop_held(pod);
     }
+}
+
+void Roster::drop_held(const PodPtr &pod) {
+    pod->hold.reset();
+    disown(pod);
 }
 
 async::Task<void> Roster::look_at_held() {

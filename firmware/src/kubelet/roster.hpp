@@ -20,6 +20,8 @@ class Roster final : public client::Watcher {
     void renew();
     // Drops a pod that is gone, or somebody else's. Another one of its name starts if it is here.
     void disown(const PodPtr &pod);
+    // The same for a frozen copy, once PodWorker::look has found that its migration is over.
+    void drop_held(const PodPtr &pod);
     // Saves the state of the pods for the node's next life; none begins from now on. Returns why one is lost,
     // a line for each container.
     async::Task<std::string> keep();

@@ -238,7 +238,8 @@ TEST_CASE("firmware is not taken while a pod moves away") {
     kubelet::testing::LoneNode here(world);
     here.node.firmware = &life.updates;
     const kubelet::PodPtr pod = here.start(world.pod("counter"));
-    kubelet::Endpoints endpoints(here.node, here.registry, here.services, "proof", "key");
+    kubelet::Roster roster(here.node, here.registry);
+    kubelet::Endpoints endpoints(here.node, here.registry, roster, here.services, "proof", "key");
     net::Server server(world.loop, endpoints, nullptr);
     REQUIRE(!server.open("127.0.0.1", 0));
     const auto test = [&]() -> async::Task<void> {

@@ -54,6 +54,18 @@ def test_a_pod_moves_to_a_board_and_back_with_its_state(cluster: SimCluster, boa
     cluster.kubectl("delete", "pod", "traveller")
 
 
+@pytest.mark.parametrize("source", ["board", "node-a"])
+def test_a_thaw_after_a_migration_frees_the_frozen_copy(
+    cluster: SimCluster, board: Process, source: str
+) -> None:
+    name, kubelet = f"left-{source}", f"/api/v1/nodes/{source}/proxy"
+    deploy(cluster, name, "--node", source)
+    assert "Completed" in cluster.cli("move", name, "--to", "node-b")
+    assert cluster.http("POST", f"{kubelet}/thaw/default/{name}/{name}")[0] == 404
+    assert cluster.http("GET", f"{kubelet}/blockers/default/{name}/{name}")[0] == 404
+    cluster.kubectl("delete", "pod", name)
+
+
 def test_a_drained_board_gives_its_pods_away(cluster: SimCluster, board: Process) -> None:
     deploy(cluster, "guest", "--node", "board")
     count = ask(cluster, "guest", "/")["count"]
