@@ -24,6 +24,8 @@ from kube32_build.build import BuildError
 from tests.conftest import Process, SimCluster
 from tests.e2e.boards.test_board import DIVIDER
 from tests.e2e.migration.test_moves import node_of
+from tests.e2e.support import hoarder
+from tests.e2e.support.world import World
 from tests.patience import PATIENCE, PATIENCE_S
 from tests.wat import serves
 
@@ -163,6 +165,17 @@ def test_a_pod_that_does_not_fit_waits_and_says_how_much_is_missing(
     cluster.kubectl("delete", "pod", "large")
     ready(cluster, "larger")
     cluster.kubectl("delete", "pod", "larger")
+
+
+def test_a_pod_whose_files_fill_the_heap_can_still_be_saved(cluster: SimCluster, tiny: Process) -> None:
+    world = World(cluster)
+    hoarder.create(world, "hoarder", "tiny", config=3000)
+    assert hoarder.count(world, "hoarder") == 1
+    assert sum(hoarder.take(world, "hoarder", volume, 1 << 20) for volume in "ab") > 8192
+    assert world.checkpoint("hoarder")["status"]["phase"] == "Saved"
+    world.moved("hoarder", "laptop")
+    assert hoarder.count(world, "hoarder") == 2
+    cluster.kubectl("delete", "pod", "hoarder")
 
 
 def test_restarts_go_along_to_and_from_the_node(cluster: SimCluster, tiny: Process, tmp_path: Path) -> None:
