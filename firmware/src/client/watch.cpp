@@ -3,7 +3,9 @@
 
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/limits.hpp"
+#include "kube32/platform/files.hpp"
 
+#include <algorithm>
 #include <array>
 
 namespace kube32::client {
@@ -11,6 +13,7 @@ namespace kube32::client {
 namespace {
 
 constexpr uint32_t watch_retry_ms = 1000;
+constexpr uint32_t watch_retry_max_ms = 16000;
 // A server that sends nothing for two bookmarks' time is gone.
 constexpr uint64_t silence_ms = 2 * limits::watch_bookmark_ms + 5000;
 
@@ -31,7 +34,8 @@ ObjectPtr Watch::find(const std::string &space, const std::string &name) const {
 async::Task<void> Watch::run() {
     while (true) {
         co_await follow();
-        co_await loop_.sleep(watch_retry_ms);
+        std::string().swap(pending_);
+        co_await loop_.sleep(std::max(watch_retry_ms, back_off_ms_));
     }
 }
 
@@ -44,6 +48,7 @@ void Watch::end_list() {
         }
     }
     listed_.clear();
+    back_off_ms_ = 0;
     for (const Key &key : gone) {
         drop(key);
     }
@@ -118,7 +123,16 @@ async::Task<bool> Watch::next_line(net::Response &response, std::string &line) {
         }
         looked = pending_.size();
         const int32_t got = co_await response.read(piece);
-        if (got <= 0 || !memory::has_room_for(pending_, size_t(got))) {
+        if (got <= 0) {
+            co_return false;
+        }
+        if (!memory::has_room_for(pending_, size_t(got))) {
+            // Resuming would replay this event even after its object is gone, so the next attempt lists.
+            version_.clear();
+            if (back_off_ms_ == 0) {
+                platform::print_error("a watched object does not fit in memory; retrying with back-off\n");
+            }
+            back_off_ms_ = std::clamp(2 * back_off_ms_, watch_retry_ms, watch_retry_max_ms);
             co_return false;
         }
         pending_.append(reinterpret_cast<const char *>(piece.data()), size_t(got));

@@ -48,6 +48,9 @@ class Watch {
     std::string version_;  // where the watch goes on; empty before the whole list has come
     std::set<Key> listed_; // what has come of it
     std::string pending_;  // of the next event
+
+    // Grows with each event that does not fit in memory; 0 after a complete list.
+    uint32_t back_off_ms_ = 0;
 };
 
 } // namespace kube32::client
