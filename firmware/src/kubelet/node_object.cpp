@@ -150,6 +150,9 @@ std::string node_object(const client::ObjectPtr &before, const Options &options,
     text.put("kubernetes.io/hostname", options.name);
     text.put("kubernetes.io/os", options.operating_system);
     text.put("kubernetes.io/arch", options.architecture);
+    if (!options.labels.contains(std::string(names::label_worker))) {
+        text.put(names::label_worker, "");
+    }
     for (const auto &[name, value] : options.labels) {
         text.put(name, value);
     }
