@@ -9,8 +9,9 @@ import orjson
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.modules import check_name, read_module
+from kube32.client.api import ApiError
 from kube32.contract import resource_of
-from kube32.formats.objects import Obj
+from kube32.formats.objects import Obj, status_of
 
 _IMAGES, _BLOBS = "images", "blobs"
 
@@ -21,6 +22,7 @@ async def push(cluster: Cluster, node: str, path: Path, name: str) -> tuple[str,
     `name` may be NAME:TAG for a module; the files of an image are for all its tags. A folder replaces what was there of
     it: files that it does not have are deleted.
     """
+    await _refuse_board(cluster, node)
     if path.is_dir():
         place = f"{_IMAGES}/{check_name(name)}"
         files = {f"{place}/{file.relative_to(path).as_posix()}": file for file in _files(path)}
@@ -36,6 +38,19 @@ async def push(cluster: Cluster, node: str, path: Path, name: str) -> tuple[str,
     data, _ = read_module(path)
     place = f"{_IMAGES}/{_file_name(name)}.wasm"
     return place, 1, await _Storage(cluster, node).put(place, data)
+
+
+async def _refuse_board(cluster: Cluster, node: str) -> None:
+    try:
+        found = await cluster.client.get("Node", node)
+    except ApiError:
+        return  # the upload needs no permission to read Nodes, and reports a missing one itself
+    if (status_of(found).get("nodeInfo") or {}).get("kernelVersion") == "k32node":
+        raise CliError(
+            f"node {node} is a board, and boards have no storage for assets, blobs or modules. "
+            "Push modules without --node; push assets and blobs to a kube32-sim node that has storage",
+            code=1,
+        )
 
 
 def name_of(path: Path) -> str:
