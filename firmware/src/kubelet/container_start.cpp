@@ -86,6 +86,11 @@ async::Task<Exit> Container::run_once() {
             }
             run_tasks_.spawn(admit(*run_));
             Exit ended = co_await run_->live();
+            // A short entry point returns before `admit` has had its turn.
+            if (run_->has_begun() && !run_->entry_point().empty() && !record_.is_running()) {
+                record_.run(now_text());
+                tell_started();
+            }
             co_return ended;
         }
         if (pod_.is_stopping()) {
