@@ -226,6 +226,14 @@ async::Task<void> Endpoints::logs(Request request) {
 async::Task<void> Endpoints::events(Request request) {
     std::string payload;
     const net::Exchange::Got got = co_await request.exchange.read_all(payload, limits::pod_payload_bytes);
+    const std::string only = net::parameter(request.query, "pod").value_or("");
+    if (got == net::Exchange::Got::no_room || got == net::Exchange::Got::too_large) {
+        const std::string cause =
+            got == net::Exchange::Got::no_room
+                ? words(text::statuses::event_no_memory)
+                : words(text::answers::payload_too_large, unsigned(limits::pod_payload_bytes));
+        registry_.report_dropped(request.segments[1], request.segments[2], only, cause);
+    }
     if (got == net::Exchange::Got::no_room) {
         co_await refuse_for_memory(request.exchange);
         co_return;
@@ -240,7 +248,6 @@ async::Task<void> Endpoints::events(Request request) {
     for (const PodPtr &pod : registry_.all()) {
         pod->stir();
     }
-    const std::string only = net::parameter(request.query, "pod").value_or("");
     const uint32_t delivered = registry_.deliver(request.segments[1], request.segments[2], payload, only);
     std::string text(R"({"delivered":)");
     Field(delivered).append_to(text);

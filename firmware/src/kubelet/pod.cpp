@@ -3,6 +3,7 @@
 
 #include "words.hpp"
 
+#include "kube32/base/memory.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/platform/files.hpp"
@@ -87,9 +88,35 @@ std::vector<Event> PodWorker::take_late_events() {
 bool PodWorker::deliver(const Event &event) {
     bool taken = false;
     for (const auto &container : containers_) {
-        taken = (container->run() != nullptr && container->run()->deliver(event)) || taken;
+        Run *run = container->run();
+        if (run == nullptr || run->has_ended() || !run->takes_events()) {
+            continue;
+        }
+        if (run->deliver(event)) {
+            taken = true;
+        } else if (!memory::has_room(memory::Work::grows, event.payload.size())) {
+            report_dropped(event.topic, text::statuses::event_no_memory.text);
+        } else {
+            report_dropped(event.topic,
+                           words(text::statuses::event_queue_full, unsigned(limits::pod_event_queue),
+                                 unsigned(limits::pod_held_events)));
+        }
     }
     return taken;
+}
+
+bool PodWorker::has_channel(std::string_view name) const {
+    return std::any_of(containers_.begin(), containers_.end(), [name](const auto &container) {
+        return container->run() != nullptr && container->run()->has_channel(name);
+    });
+}
+
+void PodWorker::report_dropped(std::string_view topic, std::string_view cause) {
+    const uint64_t now_ms = node_.loop.now_ms();
+    if (now_ms >= next_drop_report_ms_ && !is_stopping() && !is_away) {
+        next_drop_report_ms_ = now_ms + limits::pod_drop_report_ms;
+        tell(std::string(), events::EventDropped, topic, node_.facts.name, cause);
+    }
 }
 
 void PodWorker::stir() {

@@ -38,6 +38,9 @@ class PodWorker {
     Run *run() const;
     bool takes_events() const;
     bool deliver(const Event &event);
+    bool has_channel(std::string_view name) const;
+    // Records a Warning, at most one in `pod_drop_report_ms`.
+    void report_dropped(std::string_view topic, std::string_view cause);
     std::vector<Event> take_late_events(); // Run::take_late_events
     // A message has come into a channel that a container may wait for.
     void stir();
@@ -140,7 +143,8 @@ class PodWorker {
     bool has_checkpoint_ = false; // a periodic one was taken, perhaps before the watch told of the interval
     bool is_silent_ = false;
     bool is_started_ = false; // not while it is held and lies on disk since the node stopped
-    int64_t deadline_s_ = 0;  // activeDeadlineSeconds, as it is watched
+    uint64_t next_drop_report_ms_ = 0;
+    int64_t deadline_s_ = 0; // activeDeadlineSeconds, as it is watched
 
     std::optional<Digest> sent_; // of the last status that the server has
     bool is_doubted_ = false;    // whether the pod is ours: the status is written also if the server has it

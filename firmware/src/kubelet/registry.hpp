@@ -54,6 +54,17 @@ class Registry {
         }
         return taken;
     }
+    // The node could not take an event: tells the pods that would have got it.
+    void report_dropped(const std::string &space, const std::string &topic, const std::string &only,
+                        std::string_view cause) {
+        for (const auto &[key, pod] : pods_) {
+            const bool wanted =
+                only.empty() ? pod->is_subscribed(topic) || pod->has_channel(topic) : pod->name() == only;
+            if (pod->space() == space && wanted) {
+                pod->report_dropped(topic, cause);
+            }
+        }
+    }
 
   private:
     std::map<Key, PodPtr> pods_;

@@ -104,6 +104,14 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     // Queues it; `call` tells what becomes of it.
     void submit(const CallPtr &call);
     bool deliver(Event event);
+    bool has_channel(std::string_view name) const {
+        for (uint32_t place = 0; place < channels_.count(); place++) {
+            if (channels_.name(place) == name) {
+                return true;
+            }
+        }
+        return false;
+    }
     // A message has come into a channel that the pod may wait for.
     void stir() { stir_.set(); }
 

@@ -249,6 +249,14 @@ class KubeletServer:
         if not topic or len(topic.encode()) > self._limits.pod_topic_bytes:
             rule = f"1 to {self._limits.pod_topic_bytes} bytes"
             raise bad_request(text.answers.query_invalid(name="topic", rule=rule, value=repr(topic[:200])))
-        payload = await read_body(request, self._limits.pod_payload_bytes, self._limits)
-        delivered = self._registry.deliver(namespace, topic, payload, request.query.get("pod", ""))
+        pod, limit = request.query.get("pod", ""), self._limits.pod_payload_bytes
+        try:
+            payload = await read_body(request, limit, self._limits)
+        except Refusal as refusal:
+            if refusal.status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE:
+                self._registry.report_dropped(
+                    namespace, topic, pod, text.answers.payload_too_large(limit=limit)
+                )
+            raise
+        delivered = self._registry.deliver(namespace, topic, payload, pod)
         return json_answer({"delivered": delivered})

@@ -91,6 +91,13 @@ class Registry:
         takers = [w for w in self._by_key.values() if w.key[0] == namespace and topic in w.topics]
         return sum([worker.deliver(event) for worker in takers])
 
+    def report_dropped(self, namespace: str, topic: str, pod: str, cause: str) -> None:
+        """The node could not take an event: tells the pods that would have got it."""
+        for (space, name), worker in self._by_key.items():
+            wanted = name == pod if pod else topic in worker.topics or worker.has_channel(topic)
+            if space == namespace and wanted:
+                worker.report_dropped(topic, cause)
+
     def receivers(self, namespace: str, topic: str) -> int:
         """How many pods of this node would take an event. Any thread."""
         return self._receivers.get((namespace, topic), 0)

@@ -66,6 +66,7 @@ class PodWorker:
         self._deadline: asyncio.TimerHandle | None = None
         self._deadline_s: int | None = None
         self._started = False
+        self._next_drop_report = 0.0
 
     # --- what it is ---
 
@@ -355,8 +356,26 @@ class PodWorker:
         """Delivers an event to the containers; True if one took it. `passed_on`: from the node where the pod was."""
         if self._stopping is not None or self.away:
             return False
+        threads = [c.thread for c in self.containers if c.thread is not None]
+        dropped = sum(thread.dropped_events for thread in threads)
         taken = [container.deliver(event, passed_on=passed_on) for container in self.containers]
+        if sum(thread.dropped_events for thread in threads) > dropped:
+            limits = self._node.limits
+            cause = text.statuses.event_queue_full(limit=limits.pod_event_queue, held=limits.pod_held_events)
+            self.report_dropped(event.topic, cause)
         return any(taken)
+
+    def has_channel(self, name: str) -> bool:
+        """Whether a container has this channel open."""
+        tables = [c.current.prepared.services.channels for c in self.containers if c.current is not None]
+        return any(channel.name == name for table in tables for channel in table.snapshot())
+
+    def report_dropped(self, topic: str, cause: str) -> None:
+        """Records a Warning, at most one in `pod_drop_report_ms`."""
+        now = asyncio.get_running_loop().time()
+        if now >= self._next_drop_report and not self.deleting and not self.away:
+            self._next_drop_report = now + self._node.limits.pod_drop_report_ms / 1000
+            self.context.event("EventDropped", topic=topic, node=self._node.node_name, cause=cause)
 
     # --- freezes ---
 
