@@ -83,7 +83,8 @@ async::Task<std::string> AccountTokens::token_for(client::ObjectPtr pod, std::st
     const client::Answer made = co_await api_.create(path, request_for(*pod, audience, seconds));
     if (!made.ok() || made.object == nullptr) {
         why = made.why;
-        co_return std::string();
+        const auto known = known_.find(key); // it is renewed when the API server is back
+        co_return made.status == 0 && known != known_.end() ? known->second.token : std::string();
     }
     Known known{(*made.object)["status"]["token"].text(),
                 loop_.now_ms() + std::min(seconds * 10 * used_percent, most_ms)};

@@ -44,6 +44,7 @@ async::Task<const ConfigSource::Keys *> ConfigSource::keys(bool is_secret, std::
             co_await api_.get(client::path_of("v1", space_, is_secret ? "secrets" : "configmaps", name));
         if (!answer.is(404) && (!answer.ok() || answer.object == nullptr)) {
             obstacle = config_obstacle(answer.why);
+            is_unanswered = answer.status == 0;
             found_.erase({is_secret, name});
             static const Keys none;
             co_return &none;

@@ -33,6 +33,7 @@ class ConfigSource {
         : given(std::move(had)), api_(api), tokens_(tokens), space_(std::move(space)), is_saved_(true) {}
 
     Config given;
+    bool is_unanswered = false; // the API server could not be reached
 
     // The variables of an entry of envFrom.
     async::Task<Variables> env_from(JsonView entry, Obstacle &obstacle);

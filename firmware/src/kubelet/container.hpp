@@ -109,6 +109,7 @@ class Container final : public Patient {
     bool is_kept_ = false;     // the state lies on disk since the node stopped
     bool has_run_ = false;     // under the pod's uid: the next run is a restart
     bool has_served_ = false;
+    bool has_config_ = false; // of an earlier run
     bool is_lost_ = false;    // the last run, with the node's last life
     bool is_cut_off_ = false; // the connection broke while the state arrived
     bool is_renewing_ = false;

@@ -226,10 +226,14 @@ async::Task<std::optional<Exit>> Container::start_run() {
     co_return failed;
 }
 
-// The environment and the files, before the first call. A restored container has those that it had.
+// The environment and the files, before the first call. A restored container has those that it had, and so
+// has one that restarts while the API server is unreachable.
 async::Task<std::optional<Exit>> Container::surround(Run &run, Unpacked &had, Obstacle &obstacle) {
     const client::ObjectPtr pod = pod_.pod();
     const JsonView own = spec();
+    if (!had.config && has_config_ && !node_.surroundings.lease_is_fresh()) {
+        had.config = config_;
+    }
     ConfigSource source = had.config
                               ? ConfigSource(node_.api, node_.tokens, pod_.space(), std::move(*had.config))
                               : ConfigSource(node_.api, node_.tokens, pod_.space());
@@ -244,7 +248,12 @@ async::Task<std::optional<Exit>> Container::surround(Run &run, Unpacked &had, Ob
     if (!obstacle) {
         run.surround(environment, arguments_of(own, environment), mounted_->table());
         config_ = std::move(source.given);
+        has_config_ = true;
         pod_.has_volumes();
+    } else if (source.is_unanswered && has_config_) {
+        obstacle = Obstacle();
+        had.config = config_;
+        co_await surround(run, had, obstacle);
     }
     co_return std::nullopt;
 }

@@ -51,6 +51,7 @@ class ConfigSource:
         self._client = client
         self.namespace = namespace
         self.given = Config()
+        self.claims: dict[str, str] = {}
         self.fixed: dict[tuple[str, str], Keys] = dict(fixed or {})
         self._seen: dict[tuple[str, str], Keys | None] = dict(self.fixed)
 
@@ -109,6 +110,8 @@ class ConfigSource:
 
     async def volume_of(self, claim: str) -> str:
         """The volume that a claim is bound to. Raises ConfigError while it is missing or not bound."""
+        if claim in self.claims:
+            return self.claims[claim]
         try:
             found = await self._client.get("PersistentVolumeClaim", claim, self.namespace)
         except ApiError as error:
@@ -118,6 +121,7 @@ class ConfigSource:
         volume = spec_of(found).get("volumeName")
         if not volume or (found.get("status") or {}).get("phase") != "Bound":
             raise ConfigError(text.statuses.claim_unbound(name=claim))
+        self.claims[claim] = str(volume)
         return str(volume)
 
     async def _fetch(self, kind: str, name: str) -> Keys | None:

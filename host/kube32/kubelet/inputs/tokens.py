@@ -36,7 +36,12 @@ class AccountTokens:
         now = asyncio.get_running_loop().time()
         known = self._known.get((audience, seconds))
         if known is None or now >= known.renew_at:
-            value = await self._ask(pod, audience, seconds)
+            try:
+                value = await self._ask(pod, audience, seconds)
+            except OSError:
+                if known is None:
+                    raise
+                return known.value  # it is renewed when the API server is back
             known = _Token(value, now + min(seconds * _LIFE_USED, _LIFE_MOST_S))
             self._known[audience, seconds] = known
         return known.value

@@ -20,6 +20,7 @@ from kube32.kubelet.calls.logs import ContainerLog
 from kube32.kubelet.inputs.config import ConfigError, ConfigSource, SavedSource, arguments, environment
 from kube32.kubelet.inputs.empty_dirs import EmptyDirs
 from kube32.kubelet.inputs.projections import Projections
+from kube32.kubelet.inputs.volumes import MountFailed
 from kube32.kubelet.pods.luggage import Unpacked, unpack
 from kube32.kubelet.pods.refresher import Refresher
 from kube32.kubelet.pods.restore import StateSource
@@ -57,6 +58,7 @@ class Starter:
         self._node = node
         self._container = container
         self._init = init
+        self._last: ConfigSource | None = None
 
     async def prepare(self, source_of_state: StateSource | None) -> Prepared:
         """Returns a new instance, restored if there is a `source_of_state`.
@@ -73,7 +75,7 @@ class Starter:
         found, held = Unpacked(), []
         try:
             if source_of_state is None:
-                surroundings = await self._surround(module, services, None)
+                surroundings = await self._surround_fresh(module, services)
             instance = await node.threads.run(
                 self._instantiate, module, services, source_of_state is not None
             )
@@ -114,6 +116,21 @@ class Starter:
             heap=node.heap,
         )
 
+    async def _surround_fresh(
+        self, module: LoadedModule, services: HostServices
+    ) -> tuple[Refresher, Path | None, Config]:
+        """With current ConfigMaps and Secrets, or with those of the last run while the API server is unreachable."""
+        if self._last is None:
+            return await self._surround(module, services, None)
+        if self._node.lease_fresh():
+            try:
+                async with asyncio.timeout(self._node.limits.node_fence_ms / 1000):
+                    return await self._surround(module, services, None)
+            except (OSError, MountFailed) as error:
+                if isinstance(error, MountFailed) and not isinstance(error.__cause__, OSError):
+                    raise
+        return await self._surround(module, services, self._last.given)
+
     async def _surround(
         self, module: LoadedModule, services: HostServices, had: Config | None
     ) -> tuple[Refresher, Path | None, Config]:
@@ -126,6 +143,8 @@ class Starter:
         source = (
             ConfigSource(node.client, namespace) if had is None else SavedSource(node.client, namespace, had)
         )
+        if had is not None and self._last is not None:
+            source.claims = self._last.claims
         services.env = await environment(pod, container, source, node.facts, node.service_links(namespace))
         services.args = arguments(container, services.env)
         projections = Projections(context.tokens, node.facts)
@@ -135,6 +154,7 @@ class Starter:
         # A volume at the same path goes before the last words.
         services.files.mount(mounts if words is None else [words, *mounts])
         context.sandbox_ready()
+        self._last = source
         refresher = Refresher(context, projections, changing, node.limits, source.fixed, source.given)
         return refresher, None if words is None else words.source, source.given
 
