@@ -14,6 +14,7 @@ namespace kube32::node {
 namespace {
 
 constexpr size_t most_ca_bytes = 65536;
+constexpr uint64_t ca_timeout_ms = 30000;
 
 // SHA-256 of a PEM certificate's content, in hex.
 std::string fingerprint(std::string_view pem) {
@@ -83,25 +84,27 @@ std::string body_of(const Options &options, const net::KeyRequest *own, const ne
     return whole.take();
 }
 
-// The token from an earlier join; empty without one.
-std::string kept_token(const std::string &file) {
+std::string credentials_file(const Options &options) {
+    return options.data_dir + "/credentials.json";
+}
+
+// From an earlier join; empty without one.
+std::string stored(const std::string &file, std::string_view field) {
     if (!platform::exists(file)) {
         return {};
     }
     const auto content = platform::read_file(file);
     const client::ObjectPtr kept = content ? client::Object::read(std::string(as_text(*content))) : nullptr;
-    return kept == nullptr ? std::string() : (*kept)["token"].text();
+    return kept == nullptr ? std::string() : (*kept)[field].text();
 }
 
-Error keep_token(const std::string &file, std::string_view token) {
-    std::string text;
-    StringSink sink(text);
-    JsonWriter json(sink);
-    json.begin_object();
-    json.name("token");
-    json.string(token);
-    json.end_object();
-    return platform::keep_file(file, as_bytes(text));
+Error store(const std::string &file, const Credentials &credentials) {
+    JsonText text;
+    text.json.begin_object();
+    text.put("token", credentials.token);
+    text.put("ca", credentials.ca);
+    text.json.end_object();
+    return platform::keep_file(file, as_bytes(text.take()));
 }
 
 // Of kind io if the control plane is away, or not yet ready.
@@ -120,12 +123,25 @@ async::Task<Error> join_plain(async::Loop &loop, const Options &options, Credent
     if (!joined.ok()) {
         co_return refusal(options, joined);
     }
-    into.token = options.secret;
-    into.proof = net::hmac_sha256(options.secret, names::join_proof);
+    into = *stored_credentials(options);
     co_return Error();
 }
 
 } // namespace
+
+std::optional<Credentials> stored_credentials(const Options &options) {
+    Credentials found;
+    if (options.is_plain) {
+        found.token = options.secret;
+        found.proof = net::hmac_sha256(options.secret, names::join_proof);
+        return found;
+    }
+    found.ca = stored(credentials_file(options), "ca");
+    found.token = stored(credentials_file(options), "token");
+    const bool is_same =
+        options.ca.empty() ? fingerprint(found.ca) == options.fingerprint : found.ca == options.ca;
+    return is_same ? std::optional(found) : std::nullopt;
+}
 
 async::Task<Error> join(async::Loop &loop, const Options &options, Credentials &into) {
     if (options.is_plain) {
@@ -134,9 +150,9 @@ async::Task<Error> join(async::Loop &loop, const Options &options, Credentials &
     }
     into.ca = options.ca;
     if (into.ca.empty()) {
-        Error error = co_await ask_ca(loop, options, into.ca);
-        if (error) {
-            co_return error;
+        auto error = co_await async::within(loop, ca_timeout_ms, ask_ca(loop, options, into.ca));
+        if (!error || *error) {
+            co_return error ? std::move(*error) : Error(ErrorKind::io, options.server + " does not answer");
         }
     }
     auto tls = net::Tls::for_client(into.ca, nullptr);
@@ -149,10 +165,10 @@ async::Task<Error> join(async::Loop &loop, const Options &options, Credentials &
     }
     net::Place place = options.place;
     place.tls = tls->get();
-    const std::string file = options.data_dir + "/credentials.json";
+    const std::string file = credentials_file(options);
     const std::string body = body_of(options, &*own, &*serving);
     client::Answer joined;
-    for (const std::string &token : {kept_token(file), options.secret}) {
+    for (const std::string &token : {stored(file, "token"), options.secret}) {
         if (!joined.ok() && !token.empty()) {
             client::Api api(loop, place, token, names::agent_kubelet);
             joined = co_await api.create(std::string(names::path_join), body);
@@ -164,7 +180,7 @@ async::Task<Error> join(async::Loop &loop, const Options &options, Credentials &
     const JsonView status = (*joined.object)["status"];
     into.serving = {status["servingCertificate"].text(), serving->key};
     into.token = status["token"].text();
-    co_return keep_token(file, into.token);
+    co_return store(file, into);
 }
 
 } // namespace kube32::node

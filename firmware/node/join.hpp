@@ -16,4 +16,7 @@ struct Credentials {
 // ours.
 async::Task<Error> join(async::Loop &loop, const Options &options, Credentials &into);
 
+// Those of the last join, without `serving`. Nothing if that was with another cluster.
+std::optional<Credentials> stored_credentials(const Options &options);
+
 } // namespace kube32::node

@@ -23,6 +23,7 @@ constexpr uint32_t worker_look_ms = 50;
 constexpr uint32_t settings_look_ms = 500;
 constexpr uint32_t first_retry_s = 1;
 constexpr uint32_t last_retry_s = 30;
+constexpr uint64_t clock_timeout_ms = 30000;
 
 bool is_over(const Machine &machine, const Commands &commands) {
     return machine.stops() > 0 || commands.is_restart_wanted();
@@ -94,6 +95,9 @@ async::Task<void> run(async::Loop &loop, const Options &options, kubelet::Kubele
     if (machine.stops() > 0 || commands.is_departure_wanted()) { // who starts anew at once keeps its pods
         co_await leave(loop, kubelet, machine);
     }
+}
+
+async::Task<void> shut_down(const Options &options, kubelet::Kubelet &kubelet, Machine &machine) {
     if (options.keeps_pods) {
         const std::string lost = co_await kubelet.keep();
         for (size_t begin = 0, end; (end = lost.find('\n', begin)) != std::string::npos; begin = end + 1) {
@@ -102,6 +106,105 @@ async::Task<void> run(async::Loop &loop, const Options &options, kubelet::Kubele
     }
     co_await kubelet.hand_in();
     co_await kubelet.stop();
+}
+
+// The kubelet and what must outlive it. It can start before the join, with stored credentials.
+class Agent {
+  public:
+    kubelet::Kubelet *running() { return kubelet_.get(); }
+
+    Error start(async::Loop &loop, const Options &options, const Credentials &credentials) {
+        if (!options.is_plain) {
+            auto made = net::Tls::for_client(credentials.ca, nullptr);
+            if (!made) {
+                return made.take_error();
+            }
+            client_ = std::move(*made);
+        }
+        net::Place place = options.place;
+        place.tls = client_.get();
+        api_.emplace(loop, place, credentials.token, names::agent_kubelet);
+        kubelet_ =
+            std::make_unique<kubelet::Kubelet>(loop, *api_, kubelet_options(options, credentials.proof));
+        return kubelet_->start();
+    }
+
+    // Starts the saved pods that may run without the control plane, if there are any.
+    Error resume(async::Loop &loop, const Options &options) {
+        const auto credentials = stored_credentials(options);
+        if (!credentials || !kubelet::Kubelet::has_resumable_pods(options.data_dir, options.name)) {
+            return {};
+        }
+        Error error = start(loop, options, *credentials);
+        if (!error) {
+            kubelet_->resume();
+        }
+        return error;
+    }
+
+    Error connect(const Credentials &credentials) {
+        if (client_ != nullptr) {
+            auto made = net::Tls::for_server(credentials.ca, credentials.serving);
+            if (!made) {
+                return made.take_error();
+            }
+            server_ = std::move(*made);
+        }
+        api_->use_token(credentials.token);
+        return kubelet_->connect(server_.get());
+    }
+
+  private:
+    std::unique_ptr<net::Tls> client_;
+    std::unique_ptr<net::Tls> server_;
+    std::optional<client::Api> api_;
+    std::unique_ptr<kubelet::Kubelet> kubelet_;
+};
+
+async::Task<Error> try_join(async::Loop &loop, const Options &options, Machine &machine, Credentials &into) {
+    if (platform::unix_us() == 0) {
+        const auto now =
+            co_await async::within(loop, clock_timeout_ms, ask_time(loop, options.place, options.is_plain));
+        if (now.value_or(0) != 0) {
+            machine.set_clock(*now);
+        }
+    }
+    Error error = co_await join(loop, options, into);
+    co_return error;
+}
+
+// Joins and connects the agent; meanwhile saved pods run. No error either if the node is asked to stop first.
+async::Task<Error> enter_cluster(async::Loop &loop, const Options &options, Machine &machine,
+                                 Commands &commands, Agent &agent) {
+    Credentials credentials;
+    Error error = co_await try_join(loop, options, machine, credentials);
+    if (is_away(error)) {
+        if (Error failed = agent.resume(loop, options)) {
+            co_return failed;
+        }
+    }
+    const bool has_resumed = agent.running() != nullptr;
+    if (has_resumed) {
+        commands.ask(agent.running());
+        machine.tell(words(text::statuses::resumed_offline, options.name));
+    }
+    for (uint32_t retry_s = first_retry_s; (options.is_patient || has_resumed) && is_away(error);
+         retry_s = std::min(2 * retry_s, last_retry_s)) {
+        const std::string state = words(text::board::again, error.text(), retry_s);
+        commands.note_state(state);
+        if (retry_s == first_retry_s) {
+            machine.tell(state);
+        }
+        co_await pause(loop, retry_s * 1000, machine, commands);
+        if (is_over(machine, commands)) {
+            co_return Error();
+        }
+        error = co_await try_join(loop, options, machine, credentials);
+    }
+    if (!error && !has_resumed) {
+        error = agent.start(loop, options, credentials);
+    }
+    co_return error ? std::move(error) : agent.connect(credentials);
 }
 
 } // namespace
@@ -119,45 +222,14 @@ async::Task<Error> work(async::Loop &loop, Options options, Machine &machine, Co
         co_return Error(ErrorKind::io,
                         network != nullptr ? network->problem() : words(text::board::no_network));
     }
-    if (platform::unix_us() == 0) {
-        if (const uint64_t now = co_await ask_time(loop, options.place, options.is_plain)) {
-            machine.set_clock(now);
+    Agent agent;
+    Error error = co_await enter_cluster(loop, options, machine, commands, agent);
+    if (kubelet::Kubelet *kubelet = agent.running()) {
+        commands.ask(kubelet);
+        if (!error && kubelet->port() != 0) { // it is connected
+            co_await run(loop, options, *kubelet, machine, commands);
         }
-    }
-    Credentials credentials;
-    Error error = co_await join(loop, options, credentials);
-    for (uint32_t retry_s = first_retry_s; options.is_patient && is_away(error);
-         retry_s = std::min(2 * retry_s, last_retry_s)) {
-        if (retry_s == first_retry_s) {
-            machine.tell(words(text::board::again, error.text(), retry_s));
-        }
-        co_await pause(loop, retry_s * 1000, machine, commands);
-        if (is_over(machine, commands)) {
-            co_return Error();
-        }
-        error = co_await join(loop, options, credentials);
-    }
-    if (error) {
-        co_return error;
-    }
-    std::unique_ptr<net::Tls> client;
-    std::unique_ptr<net::Tls> server;
-    if (!options.is_plain) {
-        auto for_client = net::Tls::for_client(credentials.ca, nullptr);
-        auto for_server = net::Tls::for_server(credentials.ca, credentials.serving);
-        if (!for_client || !for_server) {
-            co_return for_client ? for_server.take_error() : for_client.take_error();
-        }
-        client = std::move(*for_client);
-        server = std::move(*for_server);
-    }
-    options.place.tls = client.get();
-    client::Api api(loop, options.place, credentials.token, names::agent_kubelet);
-    kubelet::Kubelet kubelet(loop, api, server.get(), kubelet_options(options, credentials.proof));
-    error = kubelet.start();
-    if (!error) {
-        commands.ask(&kubelet);
-        co_await run(loop, options, kubelet, machine, commands);
+        co_await shut_down(options, *kubelet, machine);
         commands.ask(nullptr);
     }
     co_return error;

@@ -84,8 +84,9 @@ Api::Api(async::Loop &loop, net::Place place, std::string token, std::string_vie
 
 async::Task<Result<net::Response>> Api::open(std::string_view method, std::string path, std::string_view type,
                                              std::string body) {
+    const std::string authorization = authorization_; // `use_token` may replace it while this request waits
     const net::Header headers[] = {
-        {"User-Agent", agent_}, {"Accept", "application/json"}, {"Authorization", authorization_}};
+        {"User-Agent", agent_}, {"Accept", "application/json"}, {"Authorization", authorization}};
     net::Client::Request request;
     request.method = method;
     request.target = path;
@@ -99,8 +100,9 @@ async::Task<Result<net::Response>> Api::open(std::string_view method, std::strin
 async::Task<Result<net::Response>> Api::pass(net::Client::Request request, bool as_node) {
     std::vector<net::Header> headers(request.headers.begin(), request.headers.end());
     headers.push_back({"User-Agent", agent_});
-    if (as_node && !authorization_.empty()) {
-        headers.push_back({"Authorization", authorization_});
+    const std::string authorization = as_node ? authorization_ : std::string();
+    if (!authorization.empty()) {
+        headers.push_back({"Authorization", authorization});
     }
     request.headers = headers;
     auto response = co_await client_.ask(request);

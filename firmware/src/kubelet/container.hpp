@@ -62,6 +62,7 @@ class Container final : public Patient {
     // --- a node that stops ---
     // Saves the state for the node's next life; why not, or nothing.
     async::Task<std::string> keep();
+    bool has_snapshot() const;
 
   private:
     // --- Patient ---

@@ -91,6 +91,10 @@ async::Task<std::string> Container::save() {
     co_return std::string(error.text());
 }
 
+bool Container::has_snapshot() const {
+    return platform::exists(kept_file());
+}
+
 std::string Container::kept_file() const {
     return pod_.folder() + "/" + name() + ".k32s";
 }

@@ -369,8 +369,11 @@ async::Task<void> Container::admit(Run &run) {
     if (run.is_starting()) {
         const bool was_kept = is_kept_;
         record_.name_run(pod_.uid(), hex(run.module().digest), record_.restarts);
-        record_.run(now_text());
-        const bool is_ours = co_await pod_.settle();
+        record_.run(platform::unix_us() == 0 && record_.is_running() ? record_.started_at : now_text());
+        bool is_ours = was_kept && has_served_ && pod_.is_resumed_offline && !pod_.is_silent();
+        if (!is_ours) {
+            is_ours = co_await pod_.settle();
+        }
         if (run.has_ended() ||
             (!is_ours && pod_.is_silent())) { // what is saved now can begin in the next life
             co_return;

@@ -50,7 +50,7 @@ Options within_heap(Options options) {
 
 class Kubelet::State final : public Lease::Listener, public Surroundings {
   public:
-    State(async::Loop &loop, client::Api &api, net::Tls *tls, Options options)
+    State(async::Loop &loop, client::Api &api, Options options)
         : ready(loop), options_(within_heap(std::move(options))), loop_(loop), api_(api),
           modules_(loop, api, options_.folder + "/modules"), events_(loop, api, options_.name),
           tokens_(loop, api),
@@ -67,7 +67,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
           services_(loop, api, registry_, tokens_, options_.name, options_.listen,
                     options_.folder + "/routes.json"),
           endpoints_(node_, registry_, roster_, services_, options_.proof, options_.update_key),
-          server_(loop, endpoints_, tls), lease_(loop, api, options_.name, *this), roster_(node_, registry_),
+          lease_(loop, api, options_.name, *this), roster_(node_, registry_),
           fence_(loop, registry_, [this](const PodPtr &pod) { roster_.disown(pod); }),
           departure_(loop, api, registry_, options_.name), registered_(loop), has_changed_(loop),
           tasks_(loop), publishers_(loop, [this](std::string space, std::string topic, std::string payload) {
@@ -88,7 +88,6 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     Error start() {
         Error error = check_interpreter();
         mops_ = measured_mops();
-        error = error ? std::move(error) : server_.open(options_.listen, options_.port);
         if (!error && !options_.ingress_host.empty()) {
             error = services_.open_ingress(options_.ingress_host, options_.ingress_port);
             options_.ingress_port = services_.listeners().ingress_port();
@@ -98,16 +97,23 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
         }
         if (!error) {
             services_.resume();
+            tasks_.spawn(services_.keep_ports());
+        }
+        return error;
+    }
+    void resume() { roster_.resume(); }
+    Error connect(net::Tls *tls) {
+        Error error = server_.emplace(loop_, endpoints_, tls).open(options_.listen, options_.port);
+        if (!error) {
             tasks_.spawn(lease_.keep());
             tasks_.spawn(lease_.watch());
             tasks_.spawn(keep_status());
             roster_.begin();
-            tasks_.spawn(services_.keep_ports());
             tasks_.spawn(become_ready());
         }
         return error;
     }
-    uint16_t port() const { return server_.port(); }
+    uint16_t port() const { return server_ ? server_->port() : 0; }
     uint16_t pod_port() const { return services_.listeners().pod_port(); }
     uint64_t renewed_ms() const { return lease_.renewed_ms(); }
     Facts facts(std::string_view command) {
@@ -126,7 +132,12 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
         }
         co_await async::within(loop_, halt_grace_ms, events_.written());
         services_.close();
-        server_.close();
+        if (server_) {
+            server_->close();
+        }
+        for (const PodPtr &pod : registry_.all()) {
+            pod->mark_resumable();
+        }
     }
 
     async::Signal ready;
@@ -180,7 +191,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     Node node_;
     Services services_;
     Endpoints endpoints_;
-    net::Server server_;
+    std::optional<net::Server> server_;
     Lease lease_;
     Roster roster_;
     Fence fence_;
@@ -320,13 +331,25 @@ async::Task<void> Kubelet::State::hand_in() {
     }
 }
 
-Kubelet::Kubelet(async::Loop &loop, client::Api &api, net::Tls *server, Options options)
-    : state_(std::make_unique<State>(loop, api, server, std::move(options))) {}
+Kubelet::Kubelet(async::Loop &loop, client::Api &api, Options options)
+    : state_(std::make_unique<State>(loop, api, std::move(options))) {}
 
 Kubelet::~Kubelet() = default;
 
 Error Kubelet::start() {
     return state_->start();
+}
+
+void Kubelet::resume() {
+    state_->resume();
+}
+
+bool Kubelet::has_resumable_pods(const std::string &folder, std::string_view node) {
+    return !PodWorker::resumable_in(folder, node).empty();
+}
+
+Error Kubelet::connect(net::Tls *server) {
+    return state_->connect(server);
 }
 
 async::Signal &Kubelet::ready() {

@@ -36,6 +36,7 @@ PodWorker::PodWorker(Node &node, client::ObjectPtr pod)
     }
     record_.start_time = now_text();
     clean_.set();
+    unmark_resumable();
     if (platform::exists(hold_file())) {
         const auto content = platform::read_file(hold_file());
         const client::ObjectPtr note =

@@ -93,6 +93,13 @@ class PodWorker {
     // The pod that was held when the node stopped, if its folder says so.
     static client::ObjectPtr held_in(const std::string &folder);
 
+    // --- a node that restarts without its control plane (pod_resume.cpp) ---
+    bool is_resumable() const;
+    // Call it after the endpoints have closed, when no move can take hold of the pod any more.
+    void mark_resumable();
+    static std::vector<client::ObjectPtr> resumable_in(const std::string &node_folder, std::string_view node);
+    bool is_resumed_offline = false; // its saved containers serve without asking the API server
+
     // --- for its containers ---
     const std::string &folder() const { return folder_; }
     EmptyDirs &empty_dirs() { return empty_dirs_; }
@@ -129,6 +136,7 @@ class PodWorker {
     void tell_guarded();
     std::string hold_file() const { return folder_ + "/held.json"; }
     Error note_hold();
+    void unmark_resumable();
     void become(client::ObjectPtr pod);
     async::Task<bool> come_back();
 

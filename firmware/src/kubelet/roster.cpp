@@ -23,6 +23,17 @@ Roster::Roster(Node &node, Registry &registry)
       watch_(node.loop, node.api, selector(node.facts.name), *this), tasks_(node.loop), watching_(node.loop) {
 }
 
+void Roster::resume() {
+    for (const client::ObjectPtr &object : PodWorker::resumable_in(node_.folder, node_.facts.name)) {
+        const auto pod = std::make_shared<PodWorker>(node_, object);
+        if (pod->is_resumable() && registry_.find(pod->space(), pod->name()) == nullptr) {
+            pod->is_resumed_offline = true;
+            registry_.put(pod);
+            pod->start();
+        }
+    }
+}
+
 void Roster::begin() {
     watching_.spawn(watch_.run());
     tasks_.spawn(look_at_held());
@@ -79,6 +90,9 @@ void Roster::listed() {
     std::set<std::string> uids;
     for (const PodPtr &pod : registry_.all()) {
         uids.insert(pod->uid());
+        if (pod->is_resumed_offline && watch_.find(pod->space(), pod->name()) == nullptr) {
+            leave(pod); // deleted while the node was away
+        }
     }
     for (const platform::FolderEntry &entry : platform::folder_entries(folder)) {
         if (uids.count(entry.name) != 0) {

@@ -14,6 +14,8 @@ class Roster final : public client::Watcher {
   public:
     Roster(Node &node, Registry &registry);
 
+    // Starts the saved pods that need no control plane, before `begin`.
+    void resume();
     // Follows the cluster from now on.
     void begin();
     // Connections from before may be dead: asks anew.

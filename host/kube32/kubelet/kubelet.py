@@ -34,6 +34,7 @@ from kube32.kubelet.inputs.downward import NodeFacts
 from kube32.kubelet.inputs.images import Images
 from kube32.kubelet.inputs.storage import NodeStorage
 from kube32.kubelet.inputs.volumes import Volumes
+from kube32.kubelet.node import resumable
 from kube32.kubelet.node.clocks import WallClock, boot_seconds
 from kube32.kubelet.node.departure import Departure
 from kube32.kubelet.node.fence import Fence
@@ -87,7 +88,7 @@ class Kubelet:
         self._engine = engine
         self._limits = limits
         self._data_dir = data_dir
-        self._credentials = credentials
+        self.credentials = credentials
         self._host = host
         self._port = port
         self._options = options
@@ -122,6 +123,8 @@ class Kubelet:
         self._node_status: NodeStatus | None = None
         self._services: NodeServices | None = None
         self._leaving: dict[tuple[str, str], PodWorker] = {}
+        # Resumed without the control plane, which has not listed the node's pods since.
+        self._unconfirmed: list[PodWorker] = []
         self._tasks = Tasks()
 
     @property
@@ -145,14 +148,31 @@ class Kubelet:
         if self._node_status is not None:
             self._node_status.send_again()
 
-    async def start(self) -> None:
-        """Listens, then registers and runs pods in the background. Raises OSError if the port is taken."""
+    async def resume(self) -> None:
+        """Starts the saved pods that cannot be running elsewhere. Optional, before `start`."""
+        for pod in await self._open():
+            assert self._services is not None
+            worker = PodWorker(pod, self._services)
+            if resumable.is_resumable(worker) and self.registry.worker(*worker.key) is None:
+                self.registry.add(worker)
+                self._unconfirmed.append(worker)
+                worker.start()
+
+    async def _open(self) -> list[Obj]:
+        """Prepares what pods need on this node. Returns the pods that are marked as resumable."""
         self._data_dir.mkdir(parents=True, exist_ok=True, mode=0o700)
         if self._storage is not None:
             await asyncio.to_thread(self._storage.open)
         self._services = self._make_services()
         self._fence.bind(asyncio.get_running_loop())
         await self._find_held()
+        return await asyncio.to_thread(resumable.take, self._data_dir, self.name)
+
+    async def start(self) -> None:
+        """Listens, then registers and runs pods in the background. Raises OSError if the port is taken."""
+        if self._services is None:
+            await self._open()
+        assert self._services is not None
         await self._listen()
         mops = await asyncio.to_thread(interp_mops, self._engine, self._limits.interp_mops_ms)
         self._node_status = NodeStatus(
@@ -187,6 +207,8 @@ class Kubelet:
         await asyncio.gather(*(w.halt(_HALT_GRACE_S) for w in self.registry.all()), return_exceptions=True)
         if self._server is not None:
             await self._server.stop()
+        if self.keeper.is_saving:
+            await asyncio.to_thread(resumable.mark, self.registry.all())
         await asyncio.to_thread(self._lease.stop)
         await self._events.close()
 
@@ -223,7 +245,7 @@ class Kubelet:
         )
 
     async def _listen(self) -> None:
-        context = server_ssl_context(self._credentials, self._data_dir)
+        context = server_ssl_context(self.credentials, self._data_dir)
         checkpoints = CheckpointEndpoint(
             self.registry, self._freezer, self._held, self._client, self.name, self._limits
         )
@@ -297,8 +319,10 @@ class Kubelet:
             pod = self._informer.get(*worker.key)
             if pod is not None:
                 worker.context.compare(pod)
-            if worker.hold is not None and (pod is None or uid_of(pod) != worker.uid):
+            is_from_disk = worker.hold is not None or worker in self._unconfirmed
+            if is_from_disk and (pod is None or uid_of(pod) != worker.uid):
                 self._left(worker.uid)
+        self._unconfirmed.clear()
         if self._node_status is not None and self.ready.is_set():
             self._node_status.send_again()
 

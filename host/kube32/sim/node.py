@@ -45,6 +45,7 @@ class SimNode:
         self._seat = seat
         self._options = options
         self._offer = offer
+        self._is_open = False
         self._transport = connect()
         self._for_pods = connect(as_node=False)
         self._kubelet = Kubelet(
@@ -78,11 +79,20 @@ class SimNode:
         """The kubelet, and the connection to the API server with the node's credentials."""
         return self._kubelet, self._transport
 
+    async def resume(self) -> None:
+        """Serves the saved pods that may run without the control plane. Optional, before `start`."""
+        await self._open()
+        await self._kubelet.resume()
+
+    async def _open(self) -> None:
+        self._seat.directory.mkdir(parents=True, exist_ok=True, mode=0o700)
+        if self._seat.first and not self._is_open:
+            await start_listeners(self._listeners, self._options, self._offer)
+        self._is_open = True
+
     async def start(self) -> None:
         """Listens, registers the node and runs its pods, in the background. Raises StartError if a port is taken."""
-        self._seat.directory.mkdir(parents=True, exist_ok=True, mode=0o700)
-        if self._seat.first:
-            await start_listeners(self._listeners, self._options, self._offer)
+        await self._open()
         try:
             await self._kubelet.start()
         except OSError as error:

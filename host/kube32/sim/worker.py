@@ -6,13 +6,15 @@ import os
 import socket
 import sys
 from collections.abc import Awaitable, Callable
+from functools import partial
 from typing import TypeVar
 from urllib.parse import urlsplit
 
 from kube32.client.http import HttpTransport
 from kube32.client.kubeconfig import ClusterAccess, KubeconfigError, load_kubeconfig
 from kube32.client.tasks import Backoff, Tasks
-from kube32.contract import NAMES, limits_for
+from kube32.contract import NAMES, limits_for, text
+from kube32.kubelet.node import resumable
 from kube32.kubelet.node.status import NodeOptions
 from kube32.sim import credentials, joining, trust
 from kube32.sim.addresses import own_address_towards
@@ -29,6 +31,8 @@ _JOIN_S = 30.0
 _RETRY_FIRST_S = 0.25
 _RETRY_MOST_S = 5.0
 T = TypeVar("T")
+_Issued = dict[str, credentials.WorkerCredentials]
+"""The current credentials by node name."""
 
 
 async def run_worker(options: SimOptions, offers: list[Offer]) -> None:
@@ -40,13 +44,28 @@ async def run_worker(options: SimOptions, offers: list[Offer]) -> None:
     found = await _patiently(access.server, first, lambda: _own_address(access.server))
     offers = settle(options, offers, found)
     engine = Engine(limits, cache_dir=options.data_dir / "compiled")
-    nodes = [await _join_node(access, control_plane, seat, offer, options, engine) for seat, offer in offers]
+    seats = [seat for seat, _ in offers]
+    issued: _Issued = {}
+    is_offline = await _join_or_go_offline(access, seats, options.node_ip, issued)
+    nodes = [
+        _make_node(access, control_plane, seat, offer, options, engine, issued) for seat, offer in offers
+    ]
     tasks, stop = Tasks(), StopSignal()
+
+    async def connect() -> None:
+        if is_offline:
+            await _join_all(access, seats, options.node_ip, issued)
+            for node in nodes:
+                node.way[0].credentials = issued[node.name]
+        await start_all(nodes)
+        tasks.spawn(_follow, options, nodes, control_plane)
+
     try:
         async with saving_pods(nodes, ephemeral=options.ephemeral):
-            await start_all(nodes)
-            tasks.spawn(_follow, options, nodes, control_plane)
+            await (_resume_all(nodes) if is_offline else connect())
             async with pod_port(nodes, options, limits) as ports:
+                if is_offline and await stop.comes_before(connect()):
+                    return
                 if not await stop.comes_before(all_ready(nodes)):
                     write_ready_file(options.ready_file, {"url": access.server, **facts_of(nodes), **ports})
                     names = ", ".join(node.name for node in nodes)
@@ -99,27 +118,56 @@ async def _follow(options: SimOptions, nodes: list[SimNode], control_plane: Cont
     await follow(options, nodes, find, control_plane=control_plane)
 
 
-async def _join_node(
+async def _join_all(access: ClusterAccess, seats: list[Seat], address: str, issued: _Issued) -> None:
+    for seat in seats:
+        issued[seat.name] = await _patiently(
+            access.server, seat, partial(credentials.join, access, seat, address)
+        )
+
+
+async def _join_or_go_offline(
+    access: ClusterAccess, seats: list[Seat], address: str, issued: _Issued
+) -> bool:
+    """Fills `issued`. True: with stored credentials, because the control plane is away and saved pods can resume."""
+    issued |= {seat.name: stored for seat in seats if (stored := credentials.load(credentials.file_of(seat)))}
+    if len(issued) == len(seats) and any(resumable.exist(seat.directory) for seat in seats):
+        first, *seats = seats
+        try:
+            async with asyncio.timeout(_JOIN_S):
+                issued[first.name] = await credentials.join(access, first, address)
+        except (OSError, TimeoutError):
+            return True
+    await _join_all(access, seats, address, issued)
+    return False
+
+
+async def _resume_all(nodes: list[SimNode]) -> None:
+    for node in nodes:
+        await node.resume()
+        print(f"kube32-sim: {text.statuses.resumed_offline(node=node.name)}", file=sys.stderr, flush=True)
+
+
+def _make_node(
     access: ClusterAccess,
     control_plane: ControlPlaneAddress,
     seat: Seat,
     offer: NodeOptions,
     options: SimOptions,
     engine: Engine,
+    issued: _Issued,
 ) -> SimNode:
-    """Joins as one node, which is not started yet."""
-    own = await _patiently(access.server, seat, lambda: credentials.join(access, seat, options.node_ip))
+    """One node, which is not started yet."""
 
     def connect(*, as_node: bool = True) -> HttpTransport:
         return HttpTransport(
             lambda: control_plane.url,
             ssl_context=access.ssl_context,
-            token=own.token if as_node else None,
+            token=(lambda: issued[seat.name].token) if as_node else None,
             server_hostname=access.server_hostname,
             user_agent=NAMES.agent_kubelet,
         )
 
-    node = SimNode(seat, options, engine=engine, offer=offer, credentials=own, connect=connect)
+    node = SimNode(seat, options, engine=engine, offer=offer, credentials=issued[seat.name], connect=connect)
     node.way[0].called_from = control_plane.called_from
     return node
 

@@ -96,6 +96,7 @@ class Api {
     // The failure that an answer tells, read to its end.
     async::Task<Answer> failure(net::Response &response) { return read(response, true); }
 
+    void use_token(const std::string &token) { authorization_ = token.empty() ? "" : "Bearer " + token; }
     // Connections from before are not used again.
     void renew() { client_.renew(); }
 

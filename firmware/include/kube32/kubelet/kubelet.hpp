@@ -42,13 +42,18 @@ using Facts = std::vector<std::pair<std::string, std::string>>;
 
 class Kubelet {
   public:
-    // `server` asks for certificates of the cluster's CA. Without it the kubelet speaks plain HTTP.
-    Kubelet(async::Loop &loop, client::Api &api, net::Tls *server, Options options);
+    Kubelet(async::Loop &loop, client::Api &api, Options options);
     ~Kubelet();
 
-    // Listens; the rest follows in the background. `ready` is set once the node is registered and its pods
-    // are known.
+    // Opens the ports at which pods are served. It needs no control plane.
     Error start();
+    // Starts the saved pods that cannot be running elsewhere. Optional, between `start` and `connect`.
+    void resume();
+    static bool has_resumable_pods(const std::string &folder, std::string_view node);
+    // Listens for the API server; the rest follows in the background. `ready` is set once the node is
+    // registered and its pods are known. `server` asks for certificates of the cluster's CA; without it the
+    // kubelet speaks plain HTTP.
+    Error connect(net::Tls *server);
     async::Signal &ready();
     bool is_ready() const;
     uint16_t port() const;

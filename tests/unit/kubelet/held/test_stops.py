@@ -7,6 +7,8 @@ from tests.unit.kubelet import tools
 from tests.unit.kubelet.conftest import Bench
 from tests.unit.kubelet.held.holding import RESTORE_FROM, checkpoint, freeze, held, worker_of
 
+from kube32.kubelet.node import resumable
+
 
 async def stopped(bench: Bench, *, moved: bool) -> bytes:
     """A node that was stopped while it held a pod; with `moved` the pod is bound elsewhere. Returns the snapshot."""
@@ -32,6 +34,16 @@ async def test_a_copy_stays_held_over_a_stop_and_gives_the_same_snapshot(bench: 
     again = await freeze(node)
     assert again.status == 200 and again.body == body
     assert again.headers["X-Kube32-Snapshot-Sha256"] == body[-32:].hex()
+
+
+async def test_a_held_copy_does_not_resume_without_the_control_plane(bench: Bench, tmp_path: Path) -> None:
+    node = await held(bench)
+    await bench.running("other")
+    await node.kubelet.keeper.freeze()
+    assert await node.kubelet.keeper.save() == (2, [])
+    await bench.stop("one")
+    assert [pod["metadata"]["name"] for pod in resumable.take(tmp_path / "one", "one")] == ["other"]
+    assert not resumable.exist(tmp_path / "one")
 
 
 async def test_a_pod_whose_move_failed_during_the_stop_goes_on(bench: Bench) -> None:
