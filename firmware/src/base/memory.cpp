@@ -95,7 +95,11 @@ bool has_room_for(std::string &text, size_t more) {
     if (!has_room(Work::keeps, room)) {
         return false;
     }
-    text.reserve(room);
+    // `text.reserve` would double the capacity, which is more than was checked.
+    std::string larger;
+    larger.reserve(room);
+    larger += text;
+    text.swap(larger);
     return true;
 }
 
