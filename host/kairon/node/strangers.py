@@ -13,7 +13,7 @@ import logging
 from collections.abc import Iterable
 
 from kairon.kinds import naming
-from kairon.kinds.machine import has_own_disk, holder_of, machine_of, node_of, runtime_name
+from kairon.kinds.machine import adopts_only, has_own_disk, holder_of, machine_of, node_of, runtime_name
 from kairon.kinds.tables import MACHINE, MIGRATION, phase_of
 from kairon.node.context import Context
 from kairon.node.owners import Owners
@@ -66,7 +66,16 @@ class Strangers:
                     await self._end(record, keeps_disk=True)
                 elif record.session in sessions or not await self._may_be_given(record, machine):
                     owner = self._owners.get(record.id)
-                    await self._end(record, keeps_disk=owner not in ("", uid_of(machine)))
+                    # While the status names this copy, the new node waits for it to release its volumes.
+                    stale = (holder_of(machine), status_of(machine).get("runtimeID")) != (
+                        self._context.node,
+                        record.id,
+                    )
+                    await self._end(
+                        record,
+                        keeps_disk=owner not in ("", uid_of(machine)),
+                        stale=stale or adopts_only(machine),
+                    )
         self._suspects = set(strange)
 
     async def _may_be_given(self, record: Record, machine: Obj) -> bool:
@@ -96,13 +105,13 @@ class Strangers:
             self._awaited = True
             raise
 
-    async def _end(self, record: Record, keeps_disk: bool) -> None:
+    async def _end(self, record: Record, keeps_disk: bool, stale: bool = False) -> None:
         runtime, node = self._context.runtime, self._context.node
         if not keeps_disk:
             _LOG.warning(
                 "machine %s is on another node now: its copy on node %s is deleted", record.name, node
             )
-            await runtime.delete(record, force=True)
+            await runtime.delete(record, force=stale)
         elif record.status not in _OFF:
             _LOG.warning(
                 "the cluster has lost machine %s: it is shut down, and keeps its disk until it is deleted: %s",

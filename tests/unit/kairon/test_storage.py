@@ -5,6 +5,7 @@ import errno
 import itertools
 import os
 from pathlib import Path
+from unittest.mock import AsyncMock
 
 import pytest
 from tests.unit.controllers.peers import Cell, eventually
@@ -14,7 +15,7 @@ from tests.unit.kairon.world import World
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.install import install
 from kairon.kinds import disks
-from kairon.kinds.tables import RESTORE, SNAPSHOT, VOLUME_SNAPSHOT
+from kairon.kinds.tables import MACHINE, RESTORE, SNAPSHOT, VOLUME_SNAPSHOT
 from kairon.storage.snapshots import Storage
 from kube32.client.api import ApiClient
 
@@ -169,3 +170,19 @@ async def test_a_claim_of_other_storage_is_not_replaced_by_an_empty_file(
     await world.machine("db", image=None, volumes=[{"name": "data", "claimName": "data"}])
     assert named in (await world.reach("db", "Error"))["status"]["message"]
     assert list(folder.iterdir()) == []
+
+
+@pytest.mark.parametrize("fenced", [False, True])
+async def test_a_reassigned_guest_shuts_down_unless_it_may_run_elsewhere(world, monkeypatch, fenced):
+    disk = await with_disk(world)
+    await world.node("b", claims=disk.parent)
+    delete = AsyncMock(wraps=world.runtimes["a"].delete)
+    monkeypatch.setattr(world.runtimes["a"], "delete", delete)
+    await world.change("db", nodeName="b")
+    if fenced:
+        await world.reach("db", "Blocked")
+        await world.client.patch(
+            MACHINE, "db", {"status": {"runtimeID": ""}}, "default", subresource="status"
+        )
+    await asyncio.sleep(20)
+    assert world.on("db") == ["b"] and delete.call_args.kwargs == {"force": fenced}
