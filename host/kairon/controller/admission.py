@@ -4,11 +4,21 @@ from kairon.controller.decisions import cluster_without
 from kairon.controller.nodes import Refusal, choose, cores_for
 from kairon.controller.offers import takes_live
 from kairon.controller.view import View
-from kairon.kinds.machine import Impossible, backend_of, has_own_disk, machine_of, node_of, nodes_of, wanted
+from kairon.kinds.machine import (
+    Impossible,
+    backend_of,
+    has_own_disk,
+    machine_of,
+    node_of,
+    nodes_of,
+    refusal_of,
+    wanted,
+)
 from kairon.kinds.tables import MIGRATION, NAMES, TEXTS, moved, phase_of, words
 from kube32.client.objects import (
     Obj,
     annotation,
+    condition,
     is_deleting,
     key_of,
     labels_of,
@@ -149,6 +159,10 @@ class Admission:
             obstacle = found
         if strategy == "auto" and has_own_disk(machine):
             raise Refused(words("why_own_disk", why=obstacle))
+        if (condition(machine, "Scheduled") or {}).get("reason") == TEXTS["over_quota"].reason and refusal_of(
+            machine
+        ):
+            raise Refused(refusal_of(machine))  # it would be stopped and could not restart
         if wanted(machine) == "Paused":
             raise Refused(words("why_paused", machine=name_of(machine)))
         found = self._target(machine, source, only, live=False)
@@ -192,6 +206,8 @@ class Admission:
             "targetNode": target,
             "effectiveStrategy": event,
             "powerState": wanted(machine),
+            "vcpus": status_of(machine).get("appliedVCPUs", 0),
+            "memoryMiB": status_of(machine).get("appliedMemoryMiB", 0),
             "attempt": int(status_of(migration).get("attempt") or 0) + 1,
         }
         if cores is not None:

@@ -14,7 +14,7 @@ from kairon.controller.snapshots import Snapshots
 from kairon.controller.tallies import Tallies
 from kairon.controller.view import Settings, View
 from kairon.kinds.health import Health
-from kairon.kinds.machine import machine_of
+from kairon.kinds.machine import machine_of, refusal_of
 from kairon.kinds.tables import phase_of
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.objects import Key, Obj, is_deleting, key_of, labels_of, spec_of, status_of
@@ -114,7 +114,8 @@ class Controller:
     def _wake_waiting(self) -> None:
         """Something has changed that may help those who wait: for a node, for their turn, for a budget."""
         for machine in self.view.machines():
-            if not spec_of(machine).get("nodeName") or status_of(machine).get("phase") == "Pending":
+            waits = status_of(machine).get("phase") == "Pending" or refusal_of(machine)
+            if waits or not spec_of(machine).get("nodeName"):
                 self._queue.add(("Machine", key_of(machine)))
         for migration in self.view.migrations():
             if phase_of(migration).name == "Blocked":

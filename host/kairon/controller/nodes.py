@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
 from kairon.controller.cores import free_cores
-from kairon.kinds.machine import Impossible, cores, cpus, memory_mib
+from kairon.kinds.machine import Impossible, charged_size, cores, cpus, memory_mib, requested_size
 from kairon.kinds.tables import NAMES, words
 from kube32.client.objects import (
     Obj,
@@ -61,8 +61,9 @@ class Cluster:
     @staticmethod
     def _count(use: Use, machine: Obj) -> None:
         try:
-            use.cpus += cpus(machine)
-            use.mib += memory_mib(machine)
+            vcpus, mib = charged_size(machine)
+            use.cpus += vcpus
+            use.mib += mib
         except Impossible:
             pass  # then it does not run either
 
@@ -87,7 +88,7 @@ def choose(
     if not cluster.nodes:
         return Choice([], words("placement_no_nodes"))
     fitting, refusals = [], Counter[Refusal]()
-    wanted = Use(cpus(machine), memory_mib(machine))
+    wanted = Use(*requested_size(machine))
     for node in cluster.nodes:
         refusal = _first(_refusals(machine, node, cluster, wanted, only, source)) or more(node)
         if refusal is None:

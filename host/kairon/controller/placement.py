@@ -1,10 +1,20 @@
 """Machines without a node get one, and each change of a machine is passed: only then its node carries it out."""
 
+from contextlib import suppress
+
 from kairon.controller.decisions import cluster_without
 from kairon.controller.nodes import choose, cores_for
 from kairon.controller.quotas import refusals
 from kairon.controller.view import View
-from kairon.kinds.machine import Impossible, cores, holder_of, node_of, wanted, wants_power
+from kairon.kinds.machine import (
+    Impossible,
+    cores,
+    holder_of,
+    node_of,
+    requested_size,
+    wanted,
+    wants_power,
+)
 from kairon.kinds.tables import MACHINE, NAMES, TEXTS, action, phase_of, ready_text, words
 from kube32.client.conditions import with_condition
 from kube32.client.finalizers import has_finalizer, remove_finalizer
@@ -61,9 +71,9 @@ class Placement:
                 await remove_finalizer(self._view.written_machines, machine, NAMES.finalizer_runtime)
             return
         if (migration := self._view.migration_of(machine)) is not None:
-            # The migration has chosen the node. What it writes there is passed; quotas count the machine already.
+            # The migration has chosen the node. Quotas count the machine already, unless it has grown.
             if phase_of(migration).name in _ARRIVING and not self._is_passed(machine):
-                await self._pass(machine)
+                await self._admit_arrival(machine, migration)
             return
         try:
             machine = await self._with_resources(machine)
@@ -77,6 +87,15 @@ class Placement:
                 await self._place(machine)
         except Impossible as error:
             await self._refuse(machine, "unscheduled", str(error))
+
+    async def _admit_arrival(self, machine: Obj, migration: Obj) -> None:
+        vcpus, mib = (status_of(migration).get(field, 0) for field in ("vcpus", "memoryMiB"))
+        reason = ""
+        with suppress(Impossible):  # the target node reports it
+            new_vcpus, new_mib = requested_size(machine)
+            if wants_power(machine) and (new_vcpus > vcpus or new_mib > mib):
+                reason = next(refusals(machine, self._view.machines(), self._quotas()), "")
+        await (self._refuse(machine, "over_quota", reason) if reason else self._pass(machine))
 
     def _quotas(self) -> list[Obj]:
         return list(self._view.watches["MachineQuota"].items.values())

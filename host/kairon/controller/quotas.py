@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable, Iterator
 
-from kairon.kinds.machine import Impossible, cpus, memory_mib, node_of, wants_power
+from kairon.kinds.machine import Impossible, charged_size, node_of, requested_size, wants_power
 from kairon.kinds.tables import words
 from kube32.client.objects import Obj, key_of, name_of, namespace_of, spec_of, to_int, to_millis
 
@@ -17,10 +17,10 @@ def used(machines: Iterable[Obj], namespace: str, but: tuple[str, str] = ("", ""
             continue
         if node_of(machine) and wants_power(machine):
             try:
-                cores, mib = cores + cpus(machine), mib + memory_mib(machine)
+                own_cores, own_mib = charged_size(machine)
             except Impossible:
                 continue
-            count += 1
+            count, cores, mib = count + 1, cores + own_cores, mib + own_mib
     return count, cores, mib
 
 
@@ -48,7 +48,8 @@ def refusals(machine: Obj, machines: Iterable[Obj], quotas: Iterable[Obj]) -> It
     if not own:
         return
     count, cores, mib = used(machines, namespace, key_of(machine))
-    would = (count + 1, cores + cpus(machine), mib + memory_mib(machine))
+    own_cores, own_mib = requested_size(machine)
+    would = (count + 1, cores + own_cores, mib + own_mib)
     for quota in own:
         for what, now, limit in zip(("machines", "CPUs", "MiB of memory"), would, most(quota), strict=True):
             if limit is not None and now > limit:

@@ -87,6 +87,30 @@ def memory_mib(machine: Obj, field: str = "memory") -> int:
     return size
 
 
+def refusal_of(machine: Obj) -> str:
+    """Why the controller does not admit the machine's spec, "" if it has not refused it."""
+    scheduled = condition(machine, "Scheduled") or {}
+    refused = wants_power(machine) and scheduled.get("status") == "False"
+    return str(scheduled.get("message") or "") if refused else ""
+
+
+def requested_size(machine: Obj) -> tuple[int, int]:
+    """vCPUs and MiB once the spec is applied. An existing VM never shrinks. Raises Impossible."""
+    return _at_least_applied(machine, cpus(machine), memory_mib(machine))
+
+
+def charged_size(machine: Obj) -> tuple[int, int]:
+    """vCPUs and MiB that count against quota and capacity. Refused growth does not. Raises Impossible."""
+    if refusal_of(machine) and status_of(machine).get("appliedVCPUs"):
+        return _at_least_applied(machine, 0, 0)
+    return requested_size(machine)
+
+
+def _at_least_applied(machine: Obj, vcpus: int, mib: int) -> tuple[int, int]:
+    status = status_of(machine)
+    return max(vcpus, status.get("appliedVCPUs") or 0), max(mib, status.get("appliedMemoryMiB") or 0)
+
+
 def runtime_name(machine: Obj) -> str:
     """The machine's name at every runtime."""
     return naming.runtime_name(*key_of(machine))

@@ -13,6 +13,7 @@ from kairon.kinds.machine import (
     has_own_disk,
     machine_of,
     memory_mib,
+    refusal_of,
     runtime_name,
     wanted,
 )
@@ -271,9 +272,12 @@ class Machines:
             if limits != (applied or {}):
                 await runtime.post(record, "resources", host_limits(limits))
                 applied = limits
-            if (more := cpus(machine) - has_cpus) > 0 and has_cpus:
+            admitted = self._may_run(machine)
+            if admitted and (cpus(machine) < has_cpus or memory_mib(machine) < has_mib):
+                notes.append("spec.resources")
+            if admitted and (more := cpus(machine) - has_cpus) > 0 and has_cpus:
                 has_cpus = int((await runtime.post(record, "hotplug/cpu", {"add_vcpus": more}))["vcpus"])
-            if (more := memory_mib(machine) - has_mib) > 0 and has_mib:
+            if admitted and (more := memory_mib(machine) - has_mib) > 0 and has_mib:
                 answer = await runtime.post(record, "hotplug/memory", {"add_memory_mib": more})
                 has_mib = int(answer["memory_mib"])
         except RuntimeFault as error:
@@ -312,7 +316,9 @@ class Machines:
             "phase": phase,
             "nodeName": self._context.node,
             "runtimeID": record.id,
-            "message": note or ("" if phase == "Running" and reason == "Running" else text),
+            "message": refusal_of(machine)
+            or note
+            or ("" if phase == "Running" and reason == "Running" else text),
             "observedGeneration": generation,
             "guestIP": record.guest_ip,
             "guestIPs": [record.guest_ip] if record.guest_ip else [],

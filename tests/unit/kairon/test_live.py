@@ -12,12 +12,13 @@ from tests.conftest import own_port
 from tests.unit.controllers.clock import Clock
 from tests.unit.controllers.peers import eventually
 from tests.unit.kairon.live import RUNTIME, LiveWorld, Node
+from tests.unit.kairon.test_snapshots import make
 from tests.unit.kairon.world import World, finalizers
 
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.ctl.fencing import fence
-from kairon.kinds.tables import MIGRATION
+from kairon.kinds.tables import MIGRATION, QUOTA
 from kairon.node import move
 from kairon.peer.adapter import Adapter
 from kairon.peer.journal import Journal
@@ -355,3 +356,21 @@ async def test_a_migration_survives_the_death_of_an_agent(
     assert death.happened is not None
     await eventually(lambda: live.a.status == "")
     assert live.running() == ["b"]
+
+
+async def recreate(live, **resources):
+    await live.world.change("web", powerState="Stopped")
+    await live.world.reach("web", "Stopped")
+    await live.world.change("web", powerState="Running", resources=resources)
+    await live.world.reach("web", "Running")
+
+
+async def test_growth_during_a_migration_is_checked_against_the_quota(live):
+    await recreate(live, maxCpu="2")
+    await make(live.world, QUOTA, "q", maxTotalCpu="1")
+    await live.world.migrate("web", "move")
+    await live.world.reach("move", "Starting")
+    await live.world.change("web", resources={"cpu": "2"})
+    await live.world.reach("move", "Succeeded")
+    assert live.world.seen("web")["status"]["appliedVCPUs"] == 1
+    await live.world.until(lambda: "CPUs would be 2" in live.world.seen("web")["status"]["message"])

@@ -57,6 +57,8 @@ spec:
                 attempt: {type: integer, description: "Number of attempts started."}
                 sourceNode: {type: string}
                 targetNode: {type: string}
+                vcpus: {type: integer, description: "vCPUs at the start. Growth beyond this is checked against quotas."}
+                memoryMiB: {type: integer, format: int64, description: "Memory at the start. Growth beyond this is checked against quotas."}
                 targetCpuSet: {type: array, items: {type: integer, format: int64}, description: "Cores reserved on the target for a pinned machine."}
                 effectiveStrategy: {type: string, description: "The strategy chosen: live or cold."}
                 powerState: {type: string, description: "Power state to restore after a cold migration."}
