@@ -153,7 +153,9 @@ class Placement:
             return
         best = node if node in choice.nodes else choice.nodes[0]
         target = next(found for found in cluster.nodes if name_of(found) == best)
-        machine = await self._assign(machine, best, cores_for(machine, target, cluster))
+        # A halted VM restarts on the cores in its runtime's record.
+        kept = cores(machine) if holder_of(machine) == best else []
+        machine = await self._assign(machine, best, kept or cores_for(machine, target, cluster))
         await self._pass(machine)
 
     async def _assign(self, machine: Obj, node: str, pinned: list[int] | None) -> Obj:

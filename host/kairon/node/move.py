@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 
 from kairon.kinds import files
-from kairon.kinds.machine import machine_of, nodes_of
+from kairon.kinds.machine import cores, machine_of, nodes_of
 from kairon.kinds.naming import runtime_name
 from kairon.kinds.tables import MIGRATION, NAMES, phase_of, words
 from kairon.node import assignment
@@ -254,9 +254,15 @@ class Move:
 
     async def _offer(self, record: Record) -> Obj:
         try:
-            return await self._adapter.offer(record.id)
+            offer = await self._adapter.offer(record.id)
         except AdapterFault as fault:
             raise Stays("unsupported" if fault.unsupported else "failed", str(fault)) from None
+        # Dedicated cores are allocated per node.
+        if allocated := status_of(self.migration).get("targetCpuSet"):
+            offer["request"]["cpuset"] = ",".join(map(str, allocated))
+        elif cores(self._context.machines.items.get(machine_of(self.migration)) or {}):
+            offer["request"]["cpuset"] = ""  # cpuPinning was turned off
+        return offer
 
     async def _follow(self, entry: Departure) -> None:
         """Returns when the target has the guest, which then stands still. Raises Stays if it stays here."""

@@ -176,8 +176,7 @@ class Machines:
         """Makes and starts a machine; True if it is new. The same request again finds the same machine."""
         if request.backend not in ("auto", self.vmm.backend):
             raise NotOffered(f"backend {request.backend} is not offered here, only {self.vmm.backend}")
-        if request.cpuset and not parse(request.cpuset) <= os.sched_getaffinity(0):
-            raise NotOffered(f'this node does not have all cores of cpuset "{request.cpuset}"')
+        _check_cpuset(request)
         async with self._making:
             known = self._by_name.get(request.name)
             if known is None:
@@ -374,6 +373,7 @@ class Machines:
     async def receive(self, record: records.Machine) -> tuple[Held, str]:
         """Makes a machine that waits for its guest; the endpoint for that. What it is to be then is `record.wanted`."""
         assert record.hold is not None
+        _check_cpuset(record.request)
         wanted, record.wanted = record.wanted, "creating"
         async with self._making:
             if record.request.name in self._by_name:
@@ -389,6 +389,7 @@ class Machines:
                 record.pid, record.started, record.hold.endpoint = guest.pid, guest.started, endpoint
                 record.wanted = wanted
                 held.write()
+                self._restrict(held)
             except BaseException:
                 await self._forget(held)
                 raise
@@ -413,6 +414,11 @@ class Machines:
     async def turn_off(self, held: Held) -> None:
         """Ends such a process."""
         await self._stop(held, 0)
+
+
+def _check_cpuset(request: VmRequest) -> None:
+    if request.cpuset and not parse(request.cpuset) <= os.sched_getaffinity(0):
+        raise NotOffered(f'this node does not have all cores of cpuset "{request.cpuset}"')
 
 
 def _is_identity(name: str) -> bool:

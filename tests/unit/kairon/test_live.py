@@ -18,7 +18,7 @@ from tests.unit.kairon.world import World, finalizers
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.ctl.fencing import fence
-from kairon.kinds.tables import MIGRATION, QUOTA
+from kairon.kinds.tables import MIGRATION, NAMES, QUOTA
 from kairon.node import move
 from kairon.peer.adapter import Adapter
 from kairon.peer.journal import Journal
@@ -374,3 +374,24 @@ async def test_growth_during_a_migration_is_checked_against_the_quota(live):
     await live.world.reach("move", "Succeeded")
     assert live.world.seen("web")["status"]["appliedVCPUs"] == 1
     await live.world.until(lambda: "CPUs would be 2" in live.world.seen("web")["status"]["message"])
+
+
+async def test_a_pinned_guest_runs_on_the_cores_allocated_on_its_target(live, monkeypatch):
+    world, pinned = live.world, []
+    monkeypatch.setattr("kairon.runtime.machines.pin", lambda pid, cpuset: pinned.append(cpuset))
+    monkeypatch.setattr("os.sched_getaffinity", lambda pid: {0, 1})
+
+    async def offer(node, cores):
+        await world.client.patch("Node", node, {"metadata": {"labels": {NAMES.label_pinnable_cpus: cores}}})
+
+    await offer("a", "0")
+    await recreate(live, cpuPinning=True)
+    await offer("b", "1")
+    await world.migrate("web", "move")
+    await world.reach("move", "Succeeded")
+    await offer("b", "0-1")
+    for power in ("Halted", "Running"):
+        await world.change("web", powerState=power)
+        await world.reach("web", power)
+    assert pinned == ["0", "1", "1"]
+    assert world.seen("web")["spec"]["resources"]["allocatedCpuSet"] == [1]
