@@ -5,6 +5,7 @@ from collections.abc import Awaitable, Callable
 
 from kairon.controller.budgets import Evacuation
 from kairon.controller.claims import Claims
+from kairon.controller.drain import DrainGuards
 from kairon.controller.metrics import Metrics
 from kairon.controller.migrations import Migrations
 from kairon.controller.placement import Placement
@@ -14,7 +15,7 @@ from kairon.controller.snapshots import Snapshots
 from kairon.controller.tallies import Tallies
 from kairon.controller.view import Settings, View
 from kairon.kinds.health import Health
-from kairon.kinds.machine import machine_of, refusal_of
+from kairon.kinds.machine import holder_of, machine_of, refusal_of
 from kairon.kinds.tables import phase_of
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.objects import Key, Obj, is_deleting, key_of, labels_of, spec_of, status_of
@@ -25,6 +26,7 @@ _AGAIN_S = 10.0
 # Counting is not urgent, and one change seldom comes alone.
 _TALLY_S = 1.0
 Task = tuple[str, Key]
+_DRAIN: Task = ("drain", ("", "guards"))
 
 
 class Controller:
@@ -46,6 +48,7 @@ class Controller:
             "MachineSnapshotRestore": Restores(self.view).reconcile,
             "PersistentVolumeClaim": Claims(self.view).reconcile,
             "reach": reach.reconcile,
+            "drain": DrainGuards(self.view).reconcile,
         }
 
     async def run(self) -> None:
@@ -69,6 +72,7 @@ class Controller:
             for kind in ("MachineQuota", "MachineDisruptionBudget", "MachineInstanceType", "MigrationPolicy"):
                 view.watches[kind].subscribe(self._on_rule)
             self._tasks.spawn(self._look_for_ever)
+            self._queue.add(_DRAIN)
             await self._queue.run(self._decide)
         finally:
             await self._tasks.close()
@@ -79,12 +83,16 @@ class Controller:
         for migration in self.view.migrations():
             if machine_of(migration) == key_of(machine) and not phase_of(migration).terminal:
                 self._queue.add(("MachineMigration", key_of(migration)))
+        if kind == "DELETED" or holder_of(machine) != holder_of(old or {}):
+            self._update_drain_guards()
         if kind == "DELETED":
             self._wake_waiting()
         self._tally()
 
     def _on_migration(self, kind: str, migration: Obj, old: Obj | None) -> None:
         self._queue.add(("MachineMigration", key_of(migration)))
+        if kind == "DELETED" or old is None or phase_of(old).active != phase_of(migration).active:
+            self._update_drain_guards()
         if old is None or not phase_of(old).active:
             return
         if kind == "DELETED" or phase_of(migration).name != phase_of(old).name:
@@ -92,6 +100,10 @@ class Controller:
             self._queue.add(("Machine", machine_of(migration)))
         if kind == "DELETED" or not phase_of(migration).active:
             self._wake_waiting()
+
+    def _update_drain_guards(self) -> None:
+        if self.view.settings.evacuate_cordoned:
+            self._queue.add(_DRAIN)
 
     def _on_node(self, kind: str, node: Obj, old: Obj | None) -> None:
         self._queue.add(("Node", key_of(node)))

@@ -41,7 +41,7 @@ _PATH = click.Path(path_type=Path)
 @click.option(
     "--evacuate-cordoned",
     is_flag=True,
-    help="Migrate machines off every cordoned node.",
+    help="Migrate machines off every cordoned node, and make kubectl drain wait for them.",
 )
 @click.option("--health-host", default="127.0.0.1", help="Listen address for /healthz, /readyz and /metrics.")
 @click.option(

@@ -30,3 +30,17 @@
     labels: {rbac.authorization.k8s.io/aggregate-to-edit: "true", rbac.authorization.k8s.io/aggregate-to-admin: "true"}
   rules:
     - {apiGroups: [kairon.zyvor.dev], resources: ["*"], verbs: [get, list, watch, create, update, patch, delete]}
+# Pods get a namespace of their own: in kairon-system, the right to create them would expose its Secrets.
+- apiVersion: v1
+  kind: Namespace
+  metadata: {name: kairon-drain, labels: {pod-security.kubernetes.io/enforce: restricted}}
+- apiVersion: rbac.authorization.k8s.io/v1
+  kind: Role
+  metadata: {name: kairon, namespace: kairon-drain}
+  rules:
+    - {apiGroups: [""], resources: [pods], verbs: [get, list, create, patch, delete]}
+- apiVersion: rbac.authorization.k8s.io/v1
+  kind: RoleBinding
+  metadata: {name: kairon, namespace: kairon-drain}
+  roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: kairon}
+  subjects: [{kind: ServiceAccount, name: kairon, namespace: kairon-system}]

@@ -3,6 +3,9 @@ group: kairon.zyvor.dev
 version: v1alpha1
 # Where the Leases of the controller and of the node agents are.
 system_namespace: kairon-system
+# The placeholder pods that kubectl drain waits for: their namespace, and their label and finalizer.
+drain_namespace: kairon-drain
+drain_guard: kairon.zyvor.dev/drain-guard
 
 # Labels
 label_capable: kairon.zyvor.dev/capable

@@ -78,6 +78,8 @@ class Names:
     evacuation_retry_s: int
     thaw_after_s: int
     freeze_within_s: int
+    drain_namespace: str
+    drain_guard: str
 
 
 NAMES = Names(**read("names.yaml"))

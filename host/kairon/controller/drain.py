@@ -1,0 +1,84 @@
+"""Makes `kubectl drain` wait for machines.
+
+Drain waits until the pods that it evicted are gone. Each node with machines therefore has a placeholder pod, whose
+finalizer is removed when the last machine has left. The pod need not run, so this works without a kubelet.
+"""
+
+from http import HTTPStatus
+
+from kairon.controller.view import View
+from kairon.kinds.machine import holder_of, nodes_of
+from kairon.kinds.tables import NAMES, phase_of
+from kube32.client.api import ApiError
+from kube32.client.finalizers import remove_finalizer
+from kube32.client.objects import Key, Obj, name_of, spec_of, uid_of
+from kube32.client.status import Written
+
+_RESYNC_S = 30.0
+
+
+class DrainGuards:
+    """Keeps the placeholder pods. Without --evacuate-cordoned there are none, since a drain would never end."""
+
+    def __init__(self, view: View) -> None:
+        self._view = view
+
+    async def reconcile(self, key: Key) -> float | None:
+        """Reconciles all nodes. Returns the seconds until the next run."""
+        client, enabled = self._view.client, self._view.settings.evacuate_cordoned
+        try:
+            pods = await client.list("Pod", NAMES.drain_namespace, label_selector=NAMES.drain_guard)
+        except ApiError as error:
+            if enabled or error.code != HTTPStatus.FORBIDDEN:
+                raise
+            return None
+        occupied = self._occupied() if enabled else {}
+        for pod in pods.items:
+            if occupied.pop(spec_of(pod).get("nodeName", ""), None) is None:
+                await client.delete("Pod", name_of(pod), NAMES.drain_namespace, uid=uid_of(pod), grace_s=0)
+                deleted = await client.get("Pod", name_of(pod), NAMES.drain_namespace)
+                await remove_finalizer(Written(client, "Pod"), deleted, NAMES.drain_guard)
+        for node in occupied.values():
+            await client.create("Pod", _placeholder(node), NAMES.drain_namespace)
+        return _RESYNC_S if enabled else None
+
+    def _occupied(self) -> dict[str, Obj]:
+        view = self._view
+        names = set(map(holder_of, view.machines()))
+        names.update(node for m in view.migrations() if phase_of(m).active for node in nodes_of(m))
+        return {name: node for (_, name), node in view.nodes.items.items() if name in names}
+
+
+def _placeholder(node: Obj) -> Obj:
+    # Drain demands --force for a pod without a controller.
+    owner = {
+        "apiVersion": "v1",
+        "kind": "Node",
+        "name": name_of(node),
+        "uid": uid_of(node),
+        "controller": True,
+    }
+    restricted = {
+        "runAsNonRoot": True,
+        "allowPrivilegeEscalation": False,
+        "capabilities": {"drop": ["ALL"]},
+        "seccompProfile": {"type": "RuntimeDefault"},
+    }
+    return {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {
+            "generateName": "machines-",
+            "labels": {NAMES.drain_guard: "true"},
+            "finalizers": [NAMES.drain_guard],
+            "ownerReferences": [owner],
+        },
+        "spec": {
+            "nodeName": name_of(node),
+            "automountServiceAccountToken": False,
+            "tolerations": [{"operator": "Exists"}],
+            "containers": [
+                {"name": "pause", "image": "registry.k8s.io/pause:3.10", "securityContext": restricted}
+            ],
+        },
+    }
