@@ -4,6 +4,7 @@ from kairon.controller.decisions import cluster_without
 from kairon.controller.nodes import Refusal, choose, cores_for
 from kairon.controller.offers import takes_live
 from kairon.controller.view import View
+from kairon.kinds.device_claims import allocated_claims
 from kairon.kinds.machine import (
     Impossible,
     backend_of,
@@ -95,7 +96,7 @@ class Admission:
             raise Refused(words("why_target_missing", node=source_name))
         if not self._view.lives(source_name):
             raise Refused(words("agent_silent", node=source_name))
-        live, target, cores = self._choose(migration, machine, source)
+        live, target, cores = await self._choose(migration, machine, source)
         self._check_node_limit(target)
         await self._start(migration, machine, live, target, cores)
 
@@ -135,7 +136,7 @@ class Admission:
             and all(labels.get(k) == v for k, v in spec_of(policy)["selector"].items())
         ]
 
-    def _choose(self, migration: Obj, machine: Obj, source: Obj) -> tuple[bool, str, list[int] | None]:
+    async def _choose(self, migration: Obj, machine: Obj, source: Obj) -> tuple[bool, str, list[int] | None]:
         """Returns whether the machine moves live, its target, and its cores there. Raises Refused."""
         strategy, only = (
             spec_of(migration).get("strategy") or "auto",
@@ -151,10 +152,10 @@ class Admission:
         if strategy == "auto" and status_of(machine).get("phase") == "Halted" and not has_own_disk(machine):
             strategy = "cold"  # nothing of it is on its node
         if strategy != "cold" and not obstacle:
-            found = self._target(machine, source, only, live=True)
+            found = await self._target(machine, source, only, live=True)
             if isinstance(found, tuple):
                 return True, *found
-            if strategy == "live" or isinstance(self._target(machine, source, only, live=False), str):
+            if strategy == "live" or isinstance(await self._target(machine, source, only, live=False), str):
                 raise Refused(found)  # no node would take it cold either: what follows would be bad advice
             obstacle = found
         if strategy == "auto" and has_own_disk(machine):
@@ -165,12 +166,12 @@ class Admission:
             raise Refused(refusal_of(machine))  # it would be stopped and could not restart
         if wanted(machine) == "Paused":
             raise Refused(words("why_paused", machine=name_of(machine)))
-        found = self._target(machine, source, only, live=False)
+        found = await self._target(machine, source, only, live=False)
         if isinstance(found, tuple):
             return False, *found
         raise Refused(found)
 
-    def _target(
+    async def _target(
         self, machine: Obj, source: Obj, only: str, *, live: bool
     ) -> tuple[str, list[int] | None] | str:
         """Returns the best node and the machine's cores there, or why there is none."""
@@ -181,7 +182,8 @@ class Admission:
                 return "placement_live", ()
             return None if live else _devices(machine, node, source)
 
-        choice = choose(machine, cluster, only=only, source=source, more=more)
+        claims = await allocated_claims(view.client, machine) if wanted(machine) != "Stopped" else []
+        choice = choose(machine, cluster, only=only, source=source, claims=claims, more=more)
         if not choice.nodes:
             return choice.reason
         best = next(node for node in cluster.nodes if name_of(node) == choice.nodes[0])

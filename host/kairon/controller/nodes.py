@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
 from kairon.controller.cores import free_cores
+from kairon.kinds.device_claims import is_available_on
 from kairon.kinds.machine import Impossible, charged_size, cores, cpus, memory_mib, requested_size
 from kairon.kinds.tables import NAMES, words
 from kube32.client.objects import (
@@ -79,11 +80,13 @@ def choose(
     only: str = "",
     source: Obj | None = None,
     device_node: str = "",
+    claims: Sequence[Obj] = (),
     more: Callable[[Obj], Refusal | None] = lambda node: None,
 ) -> Choice:
     """Returns where the machine can go. Raises Impossible if its resources cannot be read.
 
     `only` is the one node asked for, `source` the node that it leaves; `more` is a last check.
+    `claims` are its allocated ResourceClaims.
     """
     if not cluster.nodes:
         return Choice([], words("placement_no_nodes"))
@@ -91,6 +94,8 @@ def choose(
     wanted = Use(*requested_size(machine))
     for node in cluster.nodes:
         refusal = _first(_refusals(machine, node, cluster, wanted, only, source)) or more(node)
+        if refusal is None and not all(is_available_on(claim, node) for claim in claims):
+            refusal = "placement_devices", ()
         if refusal is None:
             fitting.append(node)
         else:

@@ -6,6 +6,7 @@ from kairon.controller.decisions import cluster_without
 from kairon.controller.nodes import choose, cores_for
 from kairon.controller.quotas import refusals
 from kairon.controller.view import View
+from kairon.kinds.device_claims import allocated_claims
 from kairon.kinds.machine import (
     Impossible,
     cores,
@@ -147,7 +148,8 @@ class Placement:
         bound = bool(node) and (
             bool(status_of(machine).get("runtimeID")) or "nodeName" not in status_of(machine)
         )
-        choice = choose(machine, cluster, only=node if bound else "")
+        claims = await allocated_claims(view.client, machine)
+        choice = choose(machine, cluster, only=node if bound else "", claims=claims)
         if not choice.nodes:
             await self._refuse(machine, "unscheduled", choice.reason)
             return

@@ -18,6 +18,7 @@
     - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch, create, update, patch]}
     - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots], verbs: [get, list, watch, create]}
     - {apiGroups: [resource.k8s.io], resources: [resourceclaims], verbs: [get, list, watch]}
+    - {apiGroups: [resource.k8s.io], resources: [resourceslices], verbs: [list]}
 - apiVersion: rbac.authorization.k8s.io/v1
   kind: ClusterRoleBinding
   metadata: {name: kairon}

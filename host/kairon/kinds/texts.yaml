@@ -48,7 +48,9 @@ claim_provisioned: {message: "PersistentVolumeClaim {name} is being provisioned 
 claim_deleting: {message: "PersistentVolumeClaim {name} is being deleted"}
 claim_size: {message: "PersistentVolumeClaim {name} asks for no storage"}
 not_offered: {message: "{field} is not offered by this node's runtime"}
-devices_missing: {message: "ResourceClaim {name} is not allocated"}
+devices_missing: {message: "ResourceClaim {name} is not allocated: Kubernetes allocates a claim when a Pod that names it is scheduled"}
+device_elsewhere: {message: "the devices of ResourceClaim {name} are not on node {node}"}
+device_no_address: {message: "device {device} of ResourceClaim {name} has no attribute {attribute} in a ResourceSlice: annotate the claim with kairon.zyvor.dev/vfio-bdf"}
 device_refused: {message: "PCI device {address} of ResourceClaim {name} is not on the node's list (--vfio-allow)"}
 console_named_users: {message: "machine {machine} is for named users only (annotation kairon.zyvor.dev/console-allowed-users), and this node cannot tell who asks"}
 

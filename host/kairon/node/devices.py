@@ -5,13 +5,15 @@ The list belongs to the node's owner: whoever may edit annotations gets no other
 
 import re
 
-from kairon.kinds.machine import Impossible
+from kairon.kinds.device_claims import allocated_claims, is_available_on
+from kairon.kinds.machine import Impossible, node_of
 from kairon.kinds.tables import NAMES, words
-from kube32.client.api import ApiClient, ApiError
+from kube32.client.api import ApiClient
 from kube32.client.kinds import custom
-from kube32.client.objects import Obj, annotation, namespace_of, spec_of, status_of
+from kube32.client.objects import Obj, annotation, name_of, spec_of, status_of
 
-_CLAIM = custom("resource.k8s.io", "v1", "ResourceClaim", "resourceclaims")
+_SLICE = custom("resource.k8s.io", "v1", "ResourceSlice", "resourceslices", namespaced=False)
+_BUS_ID = "resource.kubernetes.io/pciBusID"
 _ADDRESS = re.compile(r"(?:([0-9a-f]{4}):)?([0-9a-f]{2}):([0-9a-f]{2})\.([0-7])")
 
 
@@ -31,24 +33,37 @@ class Devices:
     async def addresses(self, machine: Obj) -> tuple[str, ...]:
         """Returns the PCI addresses of a machine's claims. Raises Impossible."""
         found: list[str] = []
-        for row in spec_of(machine).get("deviceClaims") or []:
-            found += await self._of(namespace_of(machine), str(row["name"]))
+        for claim in await allocated_claims(self._client, machine):
+            if not is_available_on(claim, await self._client.get("Node", node_of(machine))):
+                raise Impossible(words("device_elsewhere", name=name_of(claim), node=node_of(machine)))
+            found += await self._of(claim, node_of(machine))
         return tuple(found)
 
-    async def _of(self, namespace: str, name: str) -> list[str]:
-        try:
-            claim = await self._client.get(_CLAIM, name, namespace)
-        except ApiError as error:
-            if error.is_not_found:
-                raise Impossible(words("devices_missing", name=name)) from None
-            raise
-        allocation = status_of(claim).get("allocation")
-        if not allocation:
-            raise Impossible(words("devices_missing", name=name))
-        written = annotation(claim, NAMES.ann_vfio_bdf)
-        rows = (allocation.get("devices") or {}).get("results") or []
-        named = written.split(",") if written else [str(row.get("device", "")) for row in rows]
+    async def _of(self, claim: Obj, node: str) -> list[str]:
+        written, name = annotation(claim, NAMES.ann_vfio_bdf), name_of(claim)
+        rows = (status_of(claim)["allocation"].get("devices") or {}).get("results") or []
+        named = written.split(",") if written else [await self._address(row, name, node) for row in rows]
         for address in named or [""]:
             if normal(address) not in self._allowed:
                 raise Impossible(words("device_refused", address=address or "(none)", name=name))
         return [normal(address) for address in named]
+
+    async def _address(self, result: Obj, claim: str, node: str) -> str:
+        """Looks an allocated device up in the newest ResourceSlices of its pool."""
+        name = str(result.get("device", ""))
+        if normal(name):
+            return name
+        slices = map(spec_of, (await self._client.list(_SLICE)).items)
+        pool = [
+            s
+            for s in slices
+            if (s["driver"], s["pool"]["name"]) == (result.get("driver"), result.get("pool"))
+        ]
+        newest = max((s["pool"]["generation"] for s in pool), default=0)
+        for spec in (s for s in pool if s["pool"]["generation"] == newest):
+            for device in (d for d in spec.get("devices") or [] if d["name"] == name):
+                if (device.get("nodeName") or spec.get("nodeName") or node) != node:
+                    raise Impossible(words("device_elsewhere", name=claim, node=node))
+                if address := (device.get("attributes") or {}).get(_BUS_ID, {}).get("string"):
+                    return str(address)
+        raise Impossible(words("device_no_address", device=name, name=claim, attribute=_BUS_ID))
