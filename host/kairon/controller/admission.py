@@ -2,7 +2,7 @@
 
 from kairon.controller.decisions import cluster_without
 from kairon.controller.nodes import Refusal, choose, cores_for
-from kairon.controller.offers import takes_live
+from kairon.controller.offers import missing_hardware, takes_live
 from kairon.controller.view import View
 from kairon.kinds.device_claims import allocated_claims
 from kairon.kinds.machine import (
@@ -180,6 +180,8 @@ class Admission:
         def more(node: Obj) -> Refusal | None:
             if live and not takes_live(view.offers(name_of(source)), view.offers(name_of(node)), machine):
                 return "placement_live", ()
+            if live and (missing := missing_hardware(view.offers(name_of(node)), machine)):
+                return "placement_hardware", (("missing", missing),)
             return None if live else _devices(machine, node, source)
 
         claims = await allocated_claims(view.client, machine) if wanted(machine) != "Stopped" else []

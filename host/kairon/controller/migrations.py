@@ -1,5 +1,7 @@
 """Migrations under way, as far as the controller carries them: cold ones whole, live ones from the cutover on."""
 
+import asyncio
+
 from kairon.controller.admission import Admission
 from kairon.controller.view import View
 from kairon.kinds.machine import machine_of, node_of, nodes_of, wanted
@@ -16,6 +18,9 @@ from kube32.client.objects import (
     status_of,
 )
 
+_BACKOFF_S = (1, 2, 4, 8, 16, 32, 60)
+_TIMER_SLACK_S = 0.01
+
 
 class Migrations:
     """Looks at one migration at a time."""
@@ -23,6 +28,7 @@ class Migrations:
     def __init__(self, view: View) -> None:
         self._view = view
         self._admission = Admission(view)
+        self._retry_at: dict[Key, float] = {}
         self._steps = {
             "Stopping": self._stop,
             "Restarting": self._restart,
@@ -30,17 +36,19 @@ class Migrations:
             "Adopting": self._adopt,
         }
 
-    async def reconcile(self, key: Key) -> None:
-        """Does the next step of the migration, if it is the controller's."""
+    async def reconcile(self, key: Key) -> float | None:
+        """Does the next step of the migration, if it is the controller's. Returns the seconds until a retry."""
         migration = self._view.migration(key)
+        if (pause_s := self._backoff_s(key, migration)) > 0:
+            return pause_s
         if migration is None:
-            return
+            return None
         if phase_of(migration).terminal:
             await remove_finalizer(self._view.written_migrations, migration, NAMES.finalizer_restart)
-            return
+            return None
         # Who has a machine under way keeps a deleted migration until that is over.
         if is_deleting(migration) and not phase_of(migration).active:
-            return
+            return None
         phase = phase_of(migration).name
         machine = self._view.machine(machine_of(migration))
         if machine is not None and _is_taken(migration, machine):
@@ -52,6 +60,19 @@ class Migrations:
                 await self._go(migration, "gone", machine=machine_of(migration)[1])
             else:
                 await self._steps[phase](migration, machine)
+        return None
+
+    def _backoff_s(self, key: Key, migration: Obj | None) -> float:
+        """How long a migration that its target refused still waits. Admission's own refusals have no target."""
+        if migration is None or phase_of(migration).name != "Blocked" or not nodes_of(migration)[1]:
+            self._retry_at.pop(key, None)
+            return 0
+        now, attempt = asyncio.get_running_loop().time(), int(status_of(migration).get("attempt") or 1)
+        left_s = self._retry_at.setdefault(key, now + _BACKOFF_S[min(attempt, len(_BACKOFF_S)) - 1]) - now
+        if left_s < _TIMER_SLACK_S:
+            del self._retry_at[key]
+            return 0
+        return left_s
 
     async def _go(self, migration: Obj, event: str, **values: object) -> None:
         """Writes the next phase, and an Event about it."""

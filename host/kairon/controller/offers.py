@@ -1,7 +1,7 @@
 """Whether two runtimes can hand a running machine over, by what their agents say of them."""
 
 from kairon.kinds.machine import backend_of
-from kube32.client.objects import Obj, spec_of
+from kube32.client.objects import Obj, spec_of, status_of
 
 
 def takes_live(source: Obj, target: Obj, machine: Obj) -> bool:
@@ -13,6 +13,16 @@ def takes_live(source: Obj, target: Obj, machine: Obj) -> bool:
     if ours.get("requiresSharedStorage") and not spec_of(machine).get("volumes"):
         return False
     return bool(set(ours.get("transports") or ()) & set(theirs.get("transports") or ()))
+
+
+def missing_hardware(target: Obj, machine: Obj) -> str:
+    """What the target lacks of the VM's virtual hardware, "" if nothing. Unreported values are left to the target."""
+    machine_type, accelerator = (status_of(machine).get(field) for field in ("machineType", "accelerator"))
+    if machine_type and machine_type not in target.get("machineTypes", [machine_type]):
+        return f"machine type {machine_type}"
+    if accelerator and accelerator != target.get("accelerator", accelerator):
+        return f"accelerator {accelerator}"
+    return ""
 
 
 def _row(offers: Obj, backend: str) -> Obj | None:

@@ -75,6 +75,7 @@ placement_source: {message: "{count} node(s) had the machine already"}
 placement_storage_domain: {message: "{count} node(s) were in another storage domain"}
 placement_network_domain: {message: "{count} node(s) were in another network domain"}
 placement_devices: {message: "{count} node(s) did not offer the machine's devices"}
+placement_hardware: {message: "{count} node(s) did not support {missing}"}
 placement_live: {message: "{count} node(s) could not take the machine while it runs"}
 
 # Migrations

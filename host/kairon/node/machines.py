@@ -50,6 +50,15 @@ _LOOK_S = 3.0
 _WORKERS = 4
 _NEEDS_LEAVE = ("create", "start", "resume")
 _ON = ("Running", "Paused")
+_VM_FIELDS = (
+    "ownDisk",
+    "claims",
+    "appliedVCPUs",
+    "appliedMemoryMiB",
+    "appliedResourceLimits",
+    "machineType",
+    "accelerator",
+)
 _RESTART_FIRST_S = 10.0
 _RESTART_MAX_S = 300.0
 # An image or a claim's disk that is missing may be put there, and nothing tells the agent.
@@ -325,10 +334,11 @@ class Machines:
             "conditions": with_condition(before.get("conditions") or [], "Ready", ready, reason, text),
         }
         if record.request:
+            status |= {"machineType": record.machine_type or None, "accelerator": record.accelerator or None}
             status["ownDisk"] = bool(record.request.get("image"))
             status["claims"] = [disks.claim_of(one["path"]) for one in record.request.get("volumes") or []]
         if not record.id:
-            for field in ("ownDisk", "claims", "appliedVCPUs", "appliedMemoryMiB", "appliedResourceLimits"):
+            for field in _VM_FIELDS:
                 status.pop(field, None)
         status = {key: value for key, value in status.items() if value is not None}
         old = condition(machine, "Ready") or {}

@@ -7,6 +7,7 @@ import os
 import signal
 import socket
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -117,17 +118,28 @@ class Agent:
         waits = self._tasks.spawn(keep_lease, self.context.client, NAMES.system_namespace, name, own, every_s)
         while True:
             try:
-                offers = await self.context.runtime.capabilities()
+                await self._read_capabilities()
                 break
             except (RuntimeFault, OSError) as error:
                 _LOG.warning("the runtime is not there yet: %s", str(error) or type(error).__name__)
                 await asyncio.sleep(1)
-        if not self.context.options.live:
-            offers["migration"] = [{**row, "live": False} for row in offers.get("migration") or []]
-        self.context.told[NAMES.ann_capabilities] = json.dumps(offers, separators=(",", ":"))
+        self._tasks.spawn(self._refresh_capabilities)
         waits.cancel()
         name = f"{NAMES.lease_node_prefix}{self.context.node}"
         await keep_lease(self.context.client, NAMES.system_namespace, name, self.context.told, every_s)
+
+    async def _read_capabilities(self) -> None:
+        offers = await self.context.runtime.capabilities()
+        if not self.context.options.live:
+            offers["migration"] = [{**row, "live": False} for row in offers.get("migration") or []]
+        self.context.told[NAMES.ann_capabilities] = json.dumps(offers, separators=(",", ":"))
+
+    async def _refresh_capabilities(self) -> None:
+        """The runtime may be restarted with another QEMU or accelerator."""
+        while True:
+            await asyncio.sleep(NAMES.agent_lease_s)
+            with suppress(RuntimeFault, OSError, ValueError):
+                await self._read_capabilities()
 
     async def stop(self) -> None:
         """Ends the agent. The machines run on."""

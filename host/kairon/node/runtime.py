@@ -45,6 +45,8 @@ class Record:
     source: str = ""
     vcpus: int = 0
     memory_mib: int = 0
+    machine_type: str = ""
+    accelerator: str = ""
 
     @classmethod
     def of(cls, body: Obj) -> "Record":
@@ -63,6 +65,8 @@ class Record:
             source=str(arrived.get("peer") or ""),
             vcpus=cpus,
             memory_mib=mib,
+            machine_type=str(now.get("machine_type") or ""),
+            accelerator=str(now.get("accelerator") or ""),
         )
 
 

@@ -395,3 +395,11 @@ async def test_a_pinned_guest_runs_on_the_cores_allocated_on_its_target(live, mo
         await world.reach("web", power)
     assert pinned == ["0", "1", "1"]
     assert world.seen("web")["spec"]["resources"]["allocatedCpuSet"] == [1]
+
+
+async def test_a_refused_migration_backs_off(live):
+    live.b.fake.faults.ask("not received", 3)
+    began = asyncio.get_running_loop().time()
+    await live.world.migrate("web", "move")
+    assert (await live.world.reach("move", "Succeeded"))["status"]["attempt"] == 4
+    assert asyncio.get_running_loop().time() - began >= 6.9

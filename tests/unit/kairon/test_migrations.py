@@ -1,7 +1,9 @@
 """Cold migrations, and who may begin when: limits, targets, strategies. Live ones up to where the nodes take over."""
 
+from unittest.mock import AsyncMock
+
 import pytest
-from tests.unit.kairon.world import World
+from tests.unit.kairon.world import MemoryRuntime, World
 
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
@@ -334,3 +336,26 @@ async def test_a_node_without_a_claims_disk_does_not_make_an_empty_one(world: Wo
     await world.migrate("db", "back", strategy="cold", targetNode="a")
     await world.reach("back", "Succeeded")
     await world.reach("db", "Running")
+
+
+@pytest.mark.parametrize(
+    ("offer", "missing"),
+    [({"machineTypes": ["q35-7.2"]}, "machine type q35-10.0"), ({"accelerator": "tcg"}, "accelerator kvm")],
+)
+async def test_a_target_is_skipped_until_it_supports_the_hardware(world, monkeypatch, offer, missing):
+    await world.control()
+    await world.node("a")
+    await running(world, "web")
+    world.runtimes["a"].vms["kairon-default-web"]["hardware"] |= {
+        "machine_type": "q35-10.0",
+        "accelerator": "kvm",
+    }
+    await world.change("web", tenant="reconcile")
+    target = world.runtimes["b"] = MemoryRuntime()
+    monkeypatch.setattr(target, "capabilities", AsyncMock(return_value=await target.capabilities() | offer))
+    await world.node("b")
+    await world.migrate("web", "move", strategy="live")
+    await world.until(lambda: world.phase("move"))
+    assert f"did not support {missing}" in world.seen("move")["status"]["message"]
+    monkeypatch.undo()
+    await world.reach("move", "Starting")

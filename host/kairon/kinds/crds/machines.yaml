@@ -219,6 +219,8 @@ spec:
                 runtimeID: {type: string, description: "ID of the machine in kairon-runtime."}
                 ownDisk: {type: boolean, description: "Whether the machine has a local overlay disk on its node."}
                 claims: {type: array, items: {type: string}, description: "PVCs attached when the machine was created."}
+                machineType: {type: string, description: "QEMU machine type, which the target of a live migration must support."}
+                accelerator: {type: string, description: "kvm or tcg. The target of a live migration must use the same."}
                 guestIP: {type: string}
                 guestIPs: {type: array, items: {type: string}}
                 observedGeneration: {type: integer, format: int64}
