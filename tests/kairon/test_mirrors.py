@@ -80,3 +80,12 @@ async def test_a_cancelled_copy_can_be_repeated_and_finishing_twice_is_harmless(
     await second.finish()
     await second.finish()
     assert (tmp_path / "target").read_bytes() == b"\7" * (64 << 10) + b"\1" * (960 << 10)
+
+
+async def test_a_throttled_copy_is_complete_and_then_unthrottled(copying, tmp_path):
+    monitor, _, port = copying
+    mirrors = Mirrors(monitor, "127.0.0.1", port, "", {"own": "full"})
+    await mirrors.begin(500_000)
+    assert [job["speed"] for job in await monitor.ask("query-block-jobs")] == [0]
+    await mirrors.finish()
+    assert (tmp_path / "target").read_bytes() == (tmp_path / "source").read_bytes()

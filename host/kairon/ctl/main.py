@@ -226,7 +226,7 @@ def execute(target: Target, name: str, command: Sequence[str], timeout: int) -> 
     type=click.IntRange(min=0),
     default=0,
     metavar="MBPS",
-    help="Bandwidth limit for the memory transfer.",
+    help="Bandwidth limit for copying the local disk and memory.",
 )
 @click.option(
     "--max-downtime",

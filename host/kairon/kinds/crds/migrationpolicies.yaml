@@ -28,5 +28,5 @@ spec:
               required: [selector]
               properties:
                 selector: {type: object, additionalProperties: {type: string}, description: "Labels that select machines."}
-                bandwidthMbps: {type: integer, format: int64, minimum: 0, description: "Bandwidth limit for the memory transfer, in Mbit/s."}
+                bandwidthMbps: {type: integer, format: int64, minimum: 0, description: "Bandwidth limit for copying the local disk and memory, in Mbit/s."}
                 maxConcurrent: {type: integer, minimum: 0, description: "Maximum concurrent migrations of the selected machines."}

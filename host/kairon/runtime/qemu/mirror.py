@@ -14,6 +14,8 @@ _FINISH_S = 10.0
 _OPEN_S = 5
 # A target that takes nothing for so long has died without a word, or hangs.
 _STUCK_S = 60.0
+# QEMU's default. It sends a whole buffer before it throttles, which at a low rate would look like a stall.
+_BUFFER_BYTES = 16 << 20
 
 
 class Mirrors:
@@ -24,8 +26,13 @@ class Mirrors:
         self._monitor, self._host, self._port, self._peer = monitor, host, port, peer
         self.finished = False
 
-    async def begin(self) -> None:
-        """Returns when all are equal; what the guest writes from then on follows."""
+    async def begin(self, bytes_per_s: int = 0) -> None:
+        """Returns when all are equal; what the guest writes from then on follows.
+
+        `bytes_per_s` limits the initial copy. Later writes are not throttled: a backlog would add to the downtime.
+        """
+        speed = bytes_per_s // max(1, len(self.copies))
+        throttle = {"speed": speed, "buf-size": min(speed, _BUFFER_BYTES)} if speed else {}
         for name, sync in self.copies.items():
             far = {
                 "driver": "nbd",
@@ -51,9 +58,12 @@ class Mirrors:
                 "copy-mode": "background",
                 # Otherwise a job that ends disappears, and its error with it.
                 "auto-dismiss": False,
+                **throttle,
             }
             await self._monitor.give("blockdev-mirror", order)
         await self._equal()
+        for name in self.copies if speed else ():
+            await self._monitor.ask("block-job-set-speed", device=f"mirror-{name}", speed=0)
 
     async def _equal(self) -> None:
         copied, copied_at = -1, 0.0

@@ -109,7 +109,7 @@ class Transfer:
     async def _send(self) -> None:
         if self._mirrors.copies:
             self.progress.phase = "copying"
-            await self._mirrors.begin()
+            await self._mirrors.begin(self._options.bandwidthMbps * _BYTES_A_MBIT)
         await self._monitor.ask("migrate", uri=self._uri)
         await self._follow()
 

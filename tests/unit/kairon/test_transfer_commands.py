@@ -1,0 +1,50 @@
+"""The QMP commands of a live migration with a copied disk, against a scripted monitor."""
+
+from unittest.mock import Mock
+
+from tests.unit.controllers.peers import eventually
+
+from kairon.runtime.qemu.transfer import Transfer, endpoint
+from kairon.runtime.records import Options
+from kairon.runtime.vmm import ENDED
+
+
+class ScriptedMonitor:
+    def __init__(self, states):
+        self.states, self.commands, self.jobs = iter(states), [], []
+
+    async def give(self, command, arguments):
+        self.commands.append((command, arguments))
+        match command:
+            case "blockdev-mirror":
+                self.jobs = [{"device": arguments["job-id"], "ready": True, "status": "ready"}]
+            case "block-job-cancel":
+                self.jobs[0]["status"] = "concluded"
+            case "job-dismiss":
+                self.jobs = []
+            case "query-migrate":
+                return {"status": next(self.states), "total-time": 1}
+        return self.jobs
+
+    async def ask(self, command, **arguments):
+        return await self.give(command, arguments)
+
+
+async def commands(folder, *states, **options):
+    monitor = ScriptedMonitor([*states, "completed"])
+    transfer = Transfer(monitor, folder, Mock(), endpoint("b", 1, 2, {"own": "top"}), "b", Options(**options))
+    await transfer.begin(lambda: None)
+    await eventually(lambda: transfer.progress.phase in ENDED)
+    assert transfer.progress.phase == "completed", transfer.progress.message
+    return monitor.commands
+
+
+async def test_pre_switchover_reported_twice_is_continued_once(clock, tmp_path):
+    names = [name for name, _ in await commands(tmp_path, "pre-switchover", "pre-switchover")]
+    assert names.count("block-job-cancel") == names.count("migrate-continue") == 1
+
+
+async def test_the_bandwidth_limit_covers_the_disk_copy_but_not_the_last_writes(clock, tmp_path):
+    sent = await commands(tmp_path, "pre-switchover", bandwidthMbps=8)
+    speeds = [(name, given.get("speed")) for name, given in sent if "speed" in given or name == "migrate"]
+    assert speeds == [("blockdev-mirror", 1_000_000), ("block-job-set-speed", 0), ("migrate", None)]
