@@ -242,6 +242,9 @@ def execute(target: Target, name: str, command: Sequence[str], timeout: int) -> 
     help="Number of parallel connections for the memory transfer (multifd).",
 )
 @click.option("--discard-disk", is_flag=True, help="With --strategy cold: delete the machine's local disk.")
+@click.option(
+    "--discard-saved-states", is_flag=True, help="Accept the loss of VM states saved in the local disk."
+)
 @_wait
 @click.pass_obj
 def migrate(
@@ -254,6 +257,7 @@ def migrate(
     channels: int,
     discard_disk: bool,
     wait: float,
+    discard_saved_states: bool = False,
 ) -> None:
     """Live-migrate a machine with its memory and local disk.
 
@@ -266,6 +270,7 @@ def migrate(
         "bandwidthMbps": bandwidth,
         "maxDowntimeMs": max_downtime,
         "multifdChannels": channels,
+        "discardSavedStates": discard_saved_states,
     }
     run(target, lambda cluster: migrations.migrate(cluster, machine, spec, wait, discard_disk))
 

@@ -138,6 +138,7 @@ evacuation_held: {reason: EvacuationHeld, type: Warning, message: "node {node} i
 # Live migration, at the source
 migration_waits: {message: "node {node} waits, and goes on by itself: {why}"}
 why_no_address: {message: "node {target} has no InternalIP, at which its agent could be asked"}
+why_saved_states: {message: "a live migration would lose the machine's saved VM states ({tags}): to accept that, use --discard-saved-states (spec.discardSavedStates)"}
 why_refused: {message: "node {target} refused to take the machine: {why}"}
 why_silent: {message: "node {target} does not answer: {why}"}
 why_stuck: {message: "node {target} has taken nothing of the machine for {limit} s"}

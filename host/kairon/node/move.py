@@ -209,6 +209,8 @@ class Move:
         record = await runtime.find(runtime_name(entry.namespace, entry.machine))
         if record.status not in _SENDABLE and not entry.runtime:
             raise Stays("failed", words("why_not_sendable", phase=record.status))
+        if not entry.runtime and not spec.get("discardSavedStates"):
+            await self._refuse_saved_states(record)
         entry = entry.model_copy(update={"runtime": record.id})
         self._journal.put(entry)
         try:
@@ -251,6 +253,13 @@ class Move:
         self._report.say("transferring", fields | _counters(state))
         self._told = True
         return entry
+
+    async def _refuse_saved_states(self, record: Record) -> None:
+        """Saved VM states are internal snapshots of the local disk, which QEMU does not mirror."""
+        if record.request.get("image"):
+            saved = (await self._context.runtime.get(record, "snapshots")).get("items")
+            if saved:
+                raise Stays("failed", words("why_saved_states", tags=", ".join(one["tag"] for one in saved)))
 
     async def _offer(self, record: Record) -> Obj:
         try:

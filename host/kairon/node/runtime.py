@@ -158,6 +158,15 @@ class Runtime:
                 raise
         return Record()
 
+    async def get(self, record: Record, path: str) -> Obj:
+        """Any other GET about a machine, such as `stats`. Returns {} if the runtime does not offer it."""
+        try:
+            return await self._call("GET", f"/v1/vms/{record.id}/{path}") or {}
+        except RuntimeFault as fault:
+            if fault.status not in (HTTPStatus.NOT_FOUND, HTTPStatus.NOT_IMPLEMENTED):
+                raise
+            return {}
+
     async def post(self, record: Record, path: str, body: Obj | None = None) -> Obj:
         """Any other POST about a machine, such as `resources` or `EXEC`."""
         return await self._call("POST", f"/v1/vms/{record.id}/{path}", body or {}) or {}

@@ -403,3 +403,13 @@ async def test_a_refused_migration_backs_off(live):
     await live.world.migrate("web", "move")
     assert (await live.world.reach("move", "Succeeded"))["status"]["attempt"] == 4
     assert asyncio.get_running_loop().time() - began >= 6.9
+
+
+async def test_saved_vm_states_are_discarded_only_on_request(live):
+    await live.a.machine.save("before-upgrade")
+    await live.world.migrate("web", "move")
+    await live.world.until(lambda: live.world.phase("move") in ("Failed", "Succeeded"))
+    assert "saved VM states (before-upgrade)" in live.world.seen("move")["status"]["message"]
+    await stayed(live, "Failed")
+    await live.world.migrate("web", "again", discardSavedStates=True)
+    await live.world.reach("again", "Succeeded")

@@ -35,6 +35,7 @@ spec:
                 strategy: {type: string, default: auto, enum: [auto, live, cold], description: "auto uses live migration if both nodes support it."}
                 targetNode: {type: string, description: "Target node. If omitted, the controller chooses."}
                 mode: {type: string, default: pre-copy, enum: [pre-copy, post-copy], description: "Only pre-copy is supported."}
+                discardSavedStates: {type: boolean, description: "Live-migrate even if VM states saved in the local disk are lost."}
                 bandwidthMbps: {type: integer, format: int64, minimum: 0, description: "Bandwidth limit for copying the local disk and memory, in Mbit/s."}
                 maxDowntimeMs: {type: integer, format: int64, minimum: 0, description: "Maximum downtime at switchover."}
                 multifdChannels: {type: integer, minimum: 0, maximum: 255, description: "Parallel connections for the memory transfer."}
