@@ -1,5 +1,6 @@
 """A MachineSnapshotRestore: a new claim with what a snapshot's volume holds. It never makes a machine."""
 
+from kairon.controller.snapshot_sources import source_of, why_unusable
 from kairon.controller.view import View
 from kairon.kinds.tables import (
     NAMES,
@@ -74,7 +75,12 @@ class Restores:
                 raise
             await self._go(restore, "failed", why=words("why_saved_gone", name=source))
             return
-        size = spec.get("storageSize") or status_of(volume).get("restoreSize")
+        original = source_of(self._view, volume)
+        sizes = (spec.get("storageSize"), status_of(volume).get("restoreSize"), original.get("size"))
+        size = next((str(one) for one in sizes if one and one != "0"), "")
+        if (why := why_unusable(self._view, volume)) or not size:
+            await self._go(restore, "failed", why=why or words("why_no_size", name=source))
+            return
         claim = str(spec["targetClaimName"])
         body: Obj = {
             "apiVersion": "v1",
@@ -85,7 +91,12 @@ class Restores:
                 "annotations": {NAMES.ann_restore: uid_of(restore)},
             },
             "spec": {
-                "accessModes": ["ReadWriteOnce"],
+                "accessModes": original.get("accessModes") or ["ReadWriteOnce"],
+                **{
+                    field: original[field]
+                    for field in ("storageClassName", "volumeMode")
+                    if field in original
+                },
                 "dataSource": {
                     "apiGroup": VOLUME_SNAPSHOT.group,
                     "kind": VOLUME_SNAPSHOT.kind,

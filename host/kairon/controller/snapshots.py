@@ -6,8 +6,10 @@ minute. `quiesced` is what it says at its thaw: whether it was frozen until then
 
 import asyncio
 import hashlib
+import json
 import re
 
+from kairon.controller.snapshot_sources import source_of, why_unusable
 from kairon.controller.view import View
 from kairon.kinds.machine import machine_of
 from kairon.kinds.tables import NAMES, SNAPSHOT, TEXTS, VOLUME_SNAPSHOT, move, moved, phase_of, words
@@ -31,6 +33,8 @@ from kube32.client.status import Written
 
 _LOOK_S = 0.5
 _LONGEST_NAME = 63
+# A CSI snapshot controller retries after an error, and clears it on success.
+_ERROR_TIMEOUT_S = 300.0
 
 
 def volume_snapshot_name(snapshot: str, volume: str) -> str:
@@ -61,6 +65,7 @@ class Snapshots:
         self._written = Written(view.client, SNAPSHOT)
         # When each began to wait for its guest, by our own clock.
         self._asked: dict[str, float] = {}
+        self._first_error: dict[str, float] = {}
 
     async def reconcile(self, key: Key) -> float | None:
         """Does the next step. Returns in how many seconds to look again, None if news will tell."""
@@ -110,7 +115,7 @@ class Snapshots:
         ready = sum(row["readyToUse"] for row in rows)
         shown = [_shown(row) for row in rows]
         status = {"volumeSnapshots": shown, "readyToUse": False, "quiesced": quiesced}
-        return await self._go(snapshot, "waiting", status, ready=ready, all=len(rows), note="")
+        return await self._go(snapshot, "waiting", status, ready=ready, all=len(rows), note=_errors(rows))
 
     async def _ask(self, snapshot: Obj, machine: Obj) -> float | None:
         """Asks the machine's node to freeze the guest, unless it is busy with another snapshot."""
@@ -131,6 +136,8 @@ class Snapshots:
             return _LOOK_S
         rows = await self._take(snapshot, machine)
         if frozen and not all(row["taken"] for row in rows):
+            message = words("snapshot_freezing") + _errors(rows)
+            await self._written.change_status(snapshot, {**status_of(snapshot), "message": message})
             return _LOOK_S
         await self._mark(machine, None)
         await self._go(snapshot, "taken", {"volumeSnapshots": [_shown(r) for r in rows], "quiesced": frozen})
@@ -152,6 +159,7 @@ class Snapshots:
     async def _release(self, snapshot: Obj, machine: Obj | None) -> float | None:
         """The snapshot is over: its guest must go on before it may be deleted."""
         self._asked.pop(uid_of(snapshot), None)
+        self._first_error.pop(uid_of(snapshot), None)
         if NAMES.finalizer_quiesce not in (metadata_of(snapshot).get("finalizers") or ()):
             return None
         if machine is not None and self._is_ours(snapshot, machine):
@@ -191,17 +199,29 @@ class Snapshots:
             name = volume_snapshot_name(name_of(snapshot), volume["name"])
             found = await self._one(snapshot, machine, name, str(volume["claimName"]))
             status = status_of(found)
-            if error := (status.get("error") or {}).get("message"):
-                raise Failed(f"VolumeSnapshot {name}: {error}")
+            if why := why_unusable(self._view, found):
+                raise Failed(why)
             rows.append(
                 {
                     "volumeName": volume["name"],
                     "volumeSnapshotName": name,
                     "readyToUse": bool(status.get("readyToUse")),
+                    "error": self._retried_error(snapshot, found),
                     "taken": bool(status.get("creationTime") or status.get("readyToUse")),
                 }
             )
         return rows
+
+    def _retried_error(self, snapshot: Obj, volume: Obj) -> str:
+        """Returns the error of a VolumeSnapshot, if any. Raises Failed if it is final or has lasted too long."""
+        error = (status_of(volume).get("error") or {}).get("message")
+        if not error or status_of(volume).get("readyToUse"):
+            return ""
+        message = f"VolumeSnapshot {name_of(volume)}: {error}"
+        since = self._first_error.setdefault(uid_of(snapshot), self._now())
+        if error.startswith(NAMES.storage_error_prefix) or self._now() - since > _ERROR_TIMEOUT_S:
+            raise Failed(message)
+        return message
 
     async def _one(self, snapshot: Obj, machine: Obj, name: str, claim: str) -> Obj:
         client, space = self._view.client, namespace_of(snapshot)
@@ -213,7 +233,7 @@ class Snapshots:
         spec: Obj = {"source": {"persistentVolumeClaimName": claim}}
         if chosen := spec_of(snapshot).get("volumeSnapshotClassName"):
             spec["volumeSnapshotClassName"] = chosen
-        body = {
+        body: Obj = {
             "apiVersion": VOLUME_SNAPSHOT.api_version,
             "kind": VOLUME_SNAPSHOT.kind,
             "metadata": {"name": name, "namespace": space, "labels": labels},
@@ -229,6 +249,7 @@ class Snapshots:
         except ApiError as error:
             if not error.is_not_found:
                 raise
+        body["metadata"]["annotations"] = {NAMES.ann_source_claim: json.dumps(source_of(self._view, body))}
         try:
             return await client.create(VOLUME_SNAPSHOT, body, space)
         except ApiError as error:
@@ -248,7 +269,11 @@ def _request_of(snapshot: Obj) -> str:
 
 
 def _shown(row: Obj) -> Obj:
-    return {key: value for key, value in row.items() if key != "taken"}
+    return {key: value for key, value in row.items() if key not in ("taken", "error")}
+
+
+def _errors(rows: list[Obj]) -> str:
+    return "".join(words("note_retrying", error=row["error"]) for row in rows if row["error"])
 
 
 def _note(snapshot: Obj, machine: Obj) -> str:

@@ -36,6 +36,10 @@ ann_ticket: kairon.zyvor.dev/ticket
 ann_disk_made_by: kairon.zyvor.dev/disk-made-by
 # There too: the uid of the MachineSnapshotRestore that made the claim.
 ann_restore: kairon.zyvor.dev/restore
+# On a VolumeSnapshot: size, class and access modes of its PVC, as JSON. The PVC may be gone by the time of a restore.
+ann_source_claim: kairon.zyvor.dev/source-claim
+# Starts the errors that kairon-storage reports. Unlike those of a CSI driver, they are not retried.
+storage_error_prefix: "kairon-storage: "
 # On a Node: its machines are to move away as long as it is cordoned. On a MachineMigration that was made for that: the node.
 ann_evacuate: kairon.zyvor.dev/evacuate
 # On a node agent's Lease: what the node can do, and where kaironctl reaches it.

@@ -80,6 +80,8 @@ class Names:
     freeze_within_s: int
     drain_namespace: str
     drain_guard: str
+    ann_source_claim: str
+    storage_error_prefix: str
 
 
 NAMES = Names(**read("names.yaml"))

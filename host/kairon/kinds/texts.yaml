@@ -121,7 +121,10 @@ snapshot_failed: {reason: SnapshotFailed, type: Warning, message: "{why}"}
 note_not_frozen: {message: "; but the guest's file systems were not frozen all the while: what it wrote meanwhile may be there in part"}
 why_no_volumes: {message: "machine {machine} has no volumes: its own disk cannot be saved"}
 why_saved_before: {message: "VolumeSnapshot {name} is there already, with what was saved before: delete it, or give this snapshot another name"}
-why_no_storage: {message: "the cluster has no VolumeSnapshots: install a CSI snapshot controller, or kaironctl install --storage"}
+why_wrong_volume: {message: "VolumeSnapshot {name} was taken by a CSI driver and lacks the guest's data, which is in a file of the --claims folder"}
+note_retrying: {message: "; waiting for the storage to retry {error}"}
+why_no_size: {message: "the size of VolumeSnapshot {name} is unknown: set spec.storageSize"}
+why_no_storage: {message: "the cluster has no VolumeSnapshots: run kaironctl install --storage"}
 restore_waiting: {message: "{why}"}
 restore_made: {reason: RestoreMade, message: "PersistentVolumeClaim {claim} has what the snapshot holds"}
 restore_failed: {reason: RestoreFailed, type: Warning, message: "{why}"}

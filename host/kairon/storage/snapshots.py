@@ -106,7 +106,10 @@ class Storage:
         except (ApiError, OSError) as error:
             if isinstance(error, ApiError) and error.is_temporary:
                 raise
-            status: Obj = {"readyToUse": False, "error": {"message": str(error), "time": now_rfc3339()}}
+            status: Obj = {
+                "readyToUse": False,
+                "error": {"message": f"{NAMES.storage_error_prefix}{error}", "time": now_rfc3339()},
+            }
         else:
             status = {"readyToUse": True, "creationTime": taken, "restoreSize": str(size)}
         if uid_of(self._snapshots.items.get(key) or {}) != uid_of(snapshot):
