@@ -6,7 +6,7 @@ from typing import Any
 from kairon.kinds import disks
 from kairon.kinds.machine import Impossible, backend_of, cores, cpus, memory_mib, runtime_name
 from kairon.kinds.tables import words
-from kube32.client.objects import Obj, spec_of
+from kube32.client.objects import Obj, spec_of, uid_of
 
 # Fields of the spec that only other runtimes offer. A machine that needs one is refused, not run without it.
 _NOT_OFFERED = (
@@ -61,6 +61,7 @@ def request_for(machine: Obj, parts: Parts) -> Obj:
     return _kept(
         {
             "name": runtime_name(machine),
+            "uuid": uid_of(machine),
             "tenant": spec.get("tenant"),
             "backend": "" if backend == "auto" else backend,
             "image": parts.image,

@@ -209,7 +209,8 @@ class Migrations:
             created_at=record.created_at,
             proofs=proofs,
         )
-        return records.as_json(offer)  # type: ignore[no-any-return]
+        # Older runtimes refuse unknown fields.
+        return offer.model_dump(mode="json", exclude=None if record.request.uuid else {"request": {"uuid"}})
 
     async def start(self, order: Start) -> dict[str, Any]:
         """Begins to send the guest."""

@@ -108,7 +108,11 @@ def new(request: VmRequest, backend: str) -> Machine:
     identity = str(uuid.uuid4())
     mac = request.network.mac or mac_of(request.name)
     hardware = Hardware(
-        backend=backend, uuid=identity, mac=mac, vcpus=request.vcpus, memory_mib=request.memory_mib
+        backend=backend,
+        uuid=request.uuid or identity,
+        mac=mac,
+        vcpus=request.vcpus,
+        memory_mib=request.memory_mib,
     )
     now = datetime.now(UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
     return Machine(id=identity, created_at=now, request=request, hardware=hardware)

@@ -84,6 +84,8 @@ class VmRequest(Strict):
 
     name: Name
     tenant: str = ""
+    # The firmware UUID; random if empty.
+    uuid: Annotated[str, Field(pattern=r"^([0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})?$")] = ""
     backend: Literal["auto", "qemu", "cloud-hypervisor", "firecracker", "flux-vm"] = "auto"
     image: str = ""
     kernel: str = ""

@@ -1,5 +1,6 @@
 """The small disk from which cloud-init in a guest reads what to set up at the first start (NoCloud)."""
 
+import hashlib
 import io
 import json
 from pathlib import Path
@@ -20,7 +21,8 @@ def write(path: Path, machine: Machine) -> None:
     files = {
         # JSON is YAML too.
         "user-data": "#cloud-config\n" + json.dumps(user_data(wanted), indent=1) + "\n",
-        "meta-data": json.dumps({"instance-id": machine.hardware.uuid, "local-hostname": name}) + "\n",
+        "meta-data": json.dumps({"instance-id": _instance_id(machine, wanted), "local-hostname": name})
+        + "\n",
     }
     disk = pycdlib.PyCdlib()
     disk.new(interchange_level=3, joliet=3, rock_ridge="1.09", vol_ident=_LABEL)
@@ -30,6 +32,14 @@ def write(path: Path, machine: Machine) -> None:
     disk.write(str(path))
     disk.close()
     path.chmod(0o600)
+
+
+def _instance_id(machine: Machine, wanted: CloudInit) -> str:
+    """cloud-init applies its configuration once per ID, so a stable UUID is combined with that configuration."""
+    if not machine.request.uuid:
+        return machine.hardware.uuid
+    digest = hashlib.sha256(wanted.model_dump_json(exclude_defaults=True).encode()).hexdigest()
+    return f"{machine.request.uuid}-{digest[:8]}"
 
 
 def user_data(wanted: CloudInit) -> dict[str, Any]:
