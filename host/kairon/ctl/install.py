@@ -48,7 +48,7 @@ async def install(cluster: Cluster, storage: bool = False) -> None:
     for definition in found:
         await cluster.client.apply(_DEFINITION, definition, manager=_MANAGER)
         print(f"{definition['metadata']['name']} installed")
-    for obj in read("install.yaml"):
+    for obj in read("install.yaml") + (read("storage_rbac.yaml") if storage else []):
         meta = obj["metadata"]
         await cluster.client.apply(obj["kind"], obj, meta.get("namespace", ""), manager=_MANAGER)
         print(f"{obj['kind']} {meta['name']} installed")

@@ -36,7 +36,9 @@ def main(context: click.Context, kubeconfig: Path | None, context_name: str, nam
 
 @main.command()
 @click.option(
-    "--storage", is_flag=True, help="Also install the VolumeSnapshot CRDs, for use with kairon-storage."
+    "--storage",
+    is_flag=True,
+    help="Also install the VolumeSnapshot CRD and the RBAC role for kairon-storage.",
 )
 @click.pass_obj
 def install(target: Target, storage: bool) -> None:

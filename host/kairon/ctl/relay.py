@@ -38,11 +38,13 @@ async def _session(cluster: Cluster, name: str) -> AsyncIterator[tuple[aiohttp.C
         raise CtlError(f"machine {name} is on no node yet")
     try:
         lease = await cluster.client.get("Lease", f"{NAMES.lease_node_prefix}{node}", NAMES.system_namespace)
+        relay = annotation(lease, NAMES.ann_relay)
     except ApiError as error:
-        if not error.is_not_found:
+        if error.code not in (HTTPStatus.NOT_FOUND, HTTPStatus.FORBIDDEN):
             raise
-        lease = {}
-    place, _, fingerprint = (annotation(lease, NAMES.ann_relay) or "").partition(" ")
+        # The users of one namespace cannot read Leases.
+        relay = None if error.is_not_found else status_of(machine).get("relay")
+    place, _, fingerprint = (relay or "").partition(" ")
     if not fingerprint:
         raise CtlError(f"the agent of node {node} is not there: kaironctl doctor")
     word, key = secrets.token_urlsafe(32), f"{NAMES.ann_ticket}-{secrets.token_hex(4)}"

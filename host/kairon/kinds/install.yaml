@@ -30,7 +30,18 @@
     name: kairon-machines
     labels: {rbac.authorization.k8s.io/aggregate-to-edit: "true", rbac.authorization.k8s.io/aggregate-to-admin: "true"}
   rules:
-    - {apiGroups: [kairon.zyvor.dev], resources: ["*"], verbs: [get, list, watch, create, update, patch, delete]}
+    - {apiGroups: [kairon.zyvor.dev], resources: ["*"], verbs: [get, list, watch]}
+    # Neither quotas nor status, in which the controller admits a machine.
+    - apiGroups: [kairon.zyvor.dev]
+      resources: [machines, machinemigrations, machinesnapshots, machinesnapshotrestores, machinedisruptionbudgets, machineinstancetypes, migrationpolicies]
+      verbs: [create, update, patch, delete]
+- apiVersion: rbac.authorization.k8s.io/v1
+  kind: ClusterRole
+  metadata:
+    name: kairon-view
+    labels: {rbac.authorization.k8s.io/aggregate-to-view: "true"}
+  rules:
+    - {apiGroups: [kairon.zyvor.dev], resources: ["*"], verbs: [get, list, watch]}
 # Pods get a namespace of their own: in kairon-system, the right to create them would expose its Secrets.
 - apiVersion: v1
   kind: Namespace

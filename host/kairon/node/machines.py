@@ -325,6 +325,7 @@ class Machines:
             "phase": phase,
             "nodeName": self._context.node,
             "runtimeID": record.id,
+            "relay": self._context.told.get(NAMES.ann_relay),
             "message": refusal_of(machine)
             or note
             or ("" if phase == "Running" and reason == "Running" else text),

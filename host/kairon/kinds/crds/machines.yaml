@@ -221,6 +221,7 @@ spec:
                 claims: {type: array, items: {type: string}, description: "PVCs attached when the machine was created."}
                 machineType: {type: string, description: "QEMU machine type, which the target of a live migration must support."}
                 accelerator: {type: string, description: "kvm or tcg. The target of a live migration must use the same."}
+                relay: {type: string, description: "Address and certificate fingerprint of the node's relay for console and exec."}
                 guestIP: {type: string}
                 guestIPs: {type: array, items: {type: string}}
                 observedGeneration: {type: integer, format: int64}
