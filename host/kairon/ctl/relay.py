@@ -1,6 +1,7 @@
 """kaironctl console and exec: through the agent of the machine's node, with a ticket for one use."""
 
 import asyncio
+import base64
 import hashlib
 import os
 import secrets
@@ -70,9 +71,14 @@ async def execute(cluster: Cluster, name: str, command: Sequence[str], timeout_s
         )
     body = {"path": command[0], "args": list(command[1:]), "timeout_seconds": timeout_s}
     answer = await _heard(cluster, name, body, timeout_s)
-    sys.stdout.write(answer.get("stdout") or "")
-    sys.stderr.write(answer.get("stderr") or "")
-    sys.stdout.flush()
+    for field, stream in (("stdout", sys.stdout), ("stderr", sys.stderr)):
+        if encoded := answer.get(f"{field}_base64"):
+            stream.buffer.write(base64.b64decode(encoded))
+        else:
+            stream.write(answer.get(field) or "")
+        stream.flush()
+        if answer.get(f"{field}_truncated"):
+            print(f"kaironctl: warning: the guest agent truncated {field}", file=sys.stderr)
     return int(answer.get("exit_code") or 0)
 
 

@@ -38,7 +38,7 @@ async def run(guest: Guest, path: str, args: list[str], limits: Limits) -> dict[
     try:
         async with asyncio.timeout(limits.program_s):
             while True:
-                state = await guest.ask_agent("guest-exec-status", {"pid": number}, PATIENCE_S)
+                state = await _exec_status(guest, number)
                 if state["exited"]:
                     break
                 await asyncio.sleep(pause_s)
@@ -47,11 +47,32 @@ async def run(guest: Guest, path: str, args: list[str], limits: Limits) -> dict[
         raise VmmFault(f"{path} still runs in the guest after {limits.program_s:g} s") from None
     # A program that a signal ended has no code: as shells say it.
     code = state.get("exitcode", 128 + state.get("signal", 0))
-    return {"exit_code": code, "stdout": _text(state, "out-data"), "stderr": _text(state, "err-data")}
+    return {"exit_code": code, **_output(state, "out"), **_output(state, "err")}
 
 
-def _text(state: dict[str, Any], name: str) -> str:
-    return base64.b64decode(state.get(name, "")).decode(errors="replace")
+async def _exec_status(guest: Guest, pid: int) -> Any:
+    """The agent is busy during a freeze, and disables this command until the thaw.
+
+    Unheard must not escape: the caller would start the program again.
+    """
+    try:
+        return await guest.ask_agent("guest-exec-status", {"pid": pid}, PATIENCE_S)
+    except VmmFault as error:
+        if isinstance(error, Unheard) or "has been disabled" in str(error):
+            return {"exited": False}
+        raise
+
+
+def _output(state: dict[str, Any], stream: str) -> dict[str, Any]:
+    """One stream as text, and also in base64 if it is not UTF-8."""
+    data = base64.b64decode(state.get(f"{stream}-data", ""))
+    text = data.decode(errors="replace")
+    fields: dict[str, Any] = {f"std{stream}": text}
+    if text.encode() != data:
+        fields[f"std{stream}_base64"] = state[f"{stream}-data"]
+    if state.get(f"{stream}-truncated"):
+        fields[f"std{stream}_truncated"] = True
+    return fields
 
 
 async def freeze(guest: Guest) -> int:

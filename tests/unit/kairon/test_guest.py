@@ -2,9 +2,16 @@
 
 import re
 import uuid
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
+import pytest
+
+from kairon.ctl import relay
+from kairon.ctl.cluster import Cluster
 from kairon.node.request import Parts, request_for
-from kairon.runtime import records, seed
+from kairon.runtime import agent, records, seed
+from kairon.runtime.errors import Unheard, VmmFault
 from kairon.runtime.request import VmRequest, read
 
 
@@ -22,3 +29,25 @@ def test_a_recreated_vm_keeps_its_identity_until_its_cloud_init_changes(tmp_path
     first, changed = identity(1, "a"), identity(1, "b")
     assert identity(1, "a") == first and not set(identity(2, "a")) & set(first)
     assert changed[0] == first[0] and changed[1] != first[1]
+
+
+async def run(*statuses):
+    guest = SimpleNamespace(ask_agent=AsyncMock(side_effect=[{"pid": 1}, *statuses]))
+    return await agent.run(guest, "/bin/sh", [], agent.Limits(30, 30))
+
+
+@pytest.mark.parametrize("error", [VmmFault("Command guest-exec-status has been disabled"), Unheard("busy")])
+async def test_a_command_outlasts_a_freeze(clock, error):
+    assert (await run(error, error, {"exited": True, "exitcode": 3}))["exit_code"] == 3
+
+
+async def test_exec_prints_bytes_and_warns_of_truncation(world, monkeypatch, capsysbinary):
+    result = await run({"exited": True, "exitcode": 0, "out-data": "//4=", "out-truncated": True})
+    monkeypatch.setattr(relay, "_heard", AsyncMock(return_value=result))
+    await world.machine("m", guestAgent={"enabled": True})
+    capsysbinary.readouterr()
+    await relay.execute(Cluster(world.client, "default"), "m", ["printf"], 30)
+    assert capsysbinary.readouterr() == (
+        b"\xff\xfe",
+        b"kaironctl: warning: the guest agent truncated stdout\n",
+    )
