@@ -2,15 +2,18 @@
 
 import asyncio
 import base64
+import time
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
-from kairon.runtime.errors import Unheard, VmmFault
+from kairon.runtime.errors import RuntimeFault, Unheard, VmmFault
 from kairon.runtime.vmm import Guest
 
 PATIENCE_S = 30.0
 # Freezing writes out all that is dirty first.
 _FREEZE_S = 60.0
+_CLOCK_S = 5.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,6 +76,13 @@ def _output(state: dict[str, Any], stream: str) -> dict[str, Any]:
     if state.get(f"{stream}-truncated"):
         fields[f"std{stream}_truncated"] = True
     return fields
+
+
+async def set_clock(guest: Guest) -> None:
+    """Sets the guest's clock to the host's, if it has an agent that allows that."""
+    with suppress(RuntimeFault):
+        await guest.ask_agent("guest-ping", {}, _CLOCK_S)  # the time must not go stale waiting for the agent
+        await guest.ask_agent("guest-set-time", {"time": time.time_ns()}, _CLOCK_S)
 
 
 async def freeze(guest: Guest) -> int:

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from kairon.kinds import files
-from kairon.runtime import records
+from kairon.runtime import agent, records
 from kairon.runtime.cgroups import Groups, parse, pin
 from kairon.runtime.errors import BadRequest, Conflict, NoRoom, NotFound, NotOffered, RuntimeFault, VmmFault
 from kairon.runtime.request import Limits, VmRequest
@@ -239,6 +239,8 @@ class Machines:
             if tag and tag not in await self.vmm.saved(held.record, held.folder):
                 raise NotFound(f"machine {held.record.request.name} has no snapshot {tag}")
             await self._start(held, tag)
+            if tag:
+                self._spawn(_set_clock, held)
 
     async def _start(self, held: Held, tag: str = "") -> None:
         guest = await self.vmm.start(held.record, held.folder, lambda: self._changed(held), tag)
@@ -283,6 +285,7 @@ class Machines:
         """Its processors go on."""
         async with self.changing(held):
             await held.live.resume()
+            self._spawn(_set_clock, held)
             held.record.wanted = "running"
             held.write()
 
@@ -414,6 +417,11 @@ class Machines:
     async def turn_off(self, held: Held) -> None:
         """Ends such a process."""
         await self._stop(held, 0)
+
+
+async def _set_clock(held: Held) -> None:
+    if held.guest is not None and held.record.request.qga.enabled:
+        await agent.set_clock(held.guest)
 
 
 def _check_cpuset(request: VmRequest) -> None:

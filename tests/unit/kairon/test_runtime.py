@@ -5,16 +5,18 @@ import errno
 import json
 import shutil
 import tempfile
+import time
 from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import Any
+from unittest.mock import AsyncMock
 
 import aiohttp
 import pytest
 from tests.unit.controllers.peers import eventually
 
 from kairon.runtime import freezes, machines
-from kairon.runtime.errors import BadRequest
+from kairon.runtime.errors import BadRequest, VmmFault
 from kairon.runtime.fake import Fake
 from kairon.runtime.main import Daemon
 
@@ -242,3 +244,14 @@ def test_a_folder_in_which_no_socket_fits_is_refused(tmp_path: Path) -> None:
 
     with pytest.raises(BadRequest, match="is too long: paths of sockets below it would pass 107 bytes"):
         Machines(tmp_path / ("x" * 60), Fake(), Groups(None))
+
+
+async def test_a_resumed_guest_is_given_the_time_and_may_refuse_it(caller, monkeypatch):
+    asked = AsyncMock(side_effect=[{}, VmmFault("refused")])
+    monkeypatch.setattr("kairon.runtime.fake.FakeGuest.ask_agent", asked)
+    vm = "/v1/vms/" + (await caller.ask("POST", "/v1/vms", WEB | {"qga": {"enabled": True}}, 201))["id"]
+    await caller.ask("POST", f"{vm}/pause")
+    before = time.time_ns()
+    assert (await caller.ask("POST", f"{vm}/resume"))["status"] == "running"
+    command, arguments, _ = asked.call_args.args
+    assert command == "guest-set-time" and arguments["time"] >= before
