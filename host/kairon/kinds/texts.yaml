@@ -46,6 +46,7 @@ claim_source: {message: "the claim is to be made from {kind} {name}, which is no
 claim_bound: {message: "PersistentVolumeClaim {name} is bound to volume {volume} (driver: {driver}), which Kairon cannot attach: use an unbound claim, whose disk is a file in the node's --claims folder"}
 claim_provisioned: {message: "PersistentVolumeClaim {name} is being provisioned by driver {driver}, whose volumes Kairon cannot attach: use a claim with an empty storageClassName"}
 claim_deleting: {message: "PersistentVolumeClaim {name} is being deleted"}
+claim_not_expanded: {message: "the disks cannot be matched to the sizes of their PersistentVolumeClaims: {why}"}
 claim_size: {message: "PersistentVolumeClaim {name} asks for no storage"}
 not_offered: {message: "{field} is not offered by this node's runtime"}
 devices_missing: {message: "ResourceClaim {name} is not allocated: Kubernetes allocates a claim when a Pod that names it is scheduled"}

@@ -63,6 +63,8 @@ _RESTART_FIRST_S = 10.0
 _RESTART_MAX_S = 300.0
 # An image or a claim's disk that is missing may be put there, and nothing tells the agent.
 _TRY_AGAIN_S = 15.0
+# PVCs are polled: a watch would send every PVC of the cluster to every node.
+_EXPAND_S = 30.0
 Facts = tuple[str, str, str]
 
 
@@ -193,6 +195,7 @@ class Machines:
     async def _carry_out(self, machine: Obj) -> None:
         power = wanted(machine)
         record = await self._context.runtime.find(runtime_name(machine))
+        expansion = await self._expand_volumes(machine, record) if power != "Stopped" else ""
         while (todo := action(power, record.status)).call:
             if todo.call == "create" and adopts_only(machine):
                 text = words("ready_incoming_missing", node=self._context.node)
@@ -212,9 +215,19 @@ class Machines:
         status, notes = dict(status_of(machine)), changed_since(machine, record.request) if record.id else []
         if record.status == "running":
             status |= await self._adjust(machine, record, notes)
-        note = words("fixed_after_creation", fields=", ".join(notes)) if notes else ""
+        note = words("fixed_after_creation", fields=", ".join(notes)) if notes else expansion
+        if record.request.get("volumes"):
+            self._queue.add_after(key_of(machine), _EXPAND_S)
         text = words(ready_text(todo.reason), node=self._context.node, error=record.error)
         await self._tell(machine, record, todo.phase, todo.reason, text, status, note)
+
+    async def _expand_volumes(self, machine: Obj, record: Record) -> str:
+        """Returns the reason if that fails, which must not prevent a change of the power state."""
+        try:
+            await self._volumes.expand(namespace_of(machine), self._context.runtime, record)
+        except (RuntimeFault, ApiError, OSError) as error:
+            return words("claim_not_expanded", why=files.why(error))
+        return ""
 
     async def _restarts(self, machine: Obj, record: Record) -> bool:
         """Whether a machine that has ended by itself may be started again now. If not, it comes again later."""

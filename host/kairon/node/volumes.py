@@ -6,6 +6,7 @@ from pathlib import Path
 from kairon.kinds import disks
 from kairon.kinds.machine import Impossible
 from kairon.kinds.tables import NAMES, VOLUME_SNAPSHOT, words
+from kairon.node.runtime import Record, Runtime
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.finalizers import add_finalizer
 from kube32.client.kinds import custom
@@ -27,6 +28,10 @@ _PROVISIONER = "volume.kubernetes.io/storage-provisioner"
 _NO_SOURCE = ("capacity", "claimRef", "nodeAffinity")
 
 
+def _requested(claim: Obj) -> str:
+    return str(((spec_of(claim).get("resources") or {}).get("requests") or {}).get("storage") or "")
+
+
 class Volumes:
     """The claims whose disks are below `folder`; with None the node has no storage for them."""
 
@@ -44,6 +49,17 @@ class Volumes:
             found.append({"name": str(volume["name"]), "path": str(path)})
         return tuple(found)
 
+    async def expand(self, namespace: str, runtime: Runtime, record: Record) -> None:
+        """Enlarges the disks of an existing VM whose PVCs request more than they have."""
+        for volume in record.request.get("volumes") or []:
+            claim = await self._client.get("PersistentVolumeClaim", disks.claim_of(volume["path"]), namespace)
+            path, size = Path(volume["path"]), to_int(_requested(claim) or "0")
+            if (
+                path == disks.disk_of(path.parent, claim)
+                and size > (await asyncio.to_thread(path.stat)).st_size
+            ):
+                await runtime.post(record, "volumes/expand", {"name": volume["name"], "size_bytes": size})
+
     async def _disk(self, namespace: str, name: str) -> Path:
         if self._folder is None:
             raise Impossible(words("claim_elsewhere", node=self._node))
@@ -53,7 +69,7 @@ class Volumes:
             if error.is_not_found:
                 raise Impossible(words("claim_missing", name=name)) from None
             raise
-        asked = ((spec_of(claim).get("resources") or {}).get("requests") or {}).get("storage")
+        asked = _requested(claim)
         if not asked:
             raise Impossible(words("claim_size", name=name))
         if is_deleting(claim):

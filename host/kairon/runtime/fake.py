@@ -138,6 +138,9 @@ class FakeGuest:
     async def plug(self, vcpus: int = 0, memory_mib: int = 0) -> None:
         """Nothing to do: the record has the numbers."""
 
+    async def resize(self, disk: Disk, size: int) -> None:
+        os.truncate(disk.path, size)
+
     async def send(self, endpoint: str, peer: str, options: Options) -> None:
         if options.mode == "post-copy":
             raise NotOffered("post-copy is not offered: it has no way back")

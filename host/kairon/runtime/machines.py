@@ -26,6 +26,7 @@ _LONGEST_PATH = 107
 _LONGEST_SOCKET = "serial.sock"
 _SHUTDOWN_S = 30.0
 _TRIM_S = 60.0
+_SECTOR = 512
 _LARGEST_LOG = 16 << 20
 
 
@@ -313,6 +314,28 @@ class Machines:
             hardware.plugged_memory_mib.append(more)
             held.write()
             return now + more
+
+    async def expand_volume(self, held: Held, name: str, size: int) -> None:
+        """Enlarges a raw volume to at least `size` bytes. It never shrinks."""
+        async with self.changing(held):
+            disk = next(
+                (
+                    d
+                    for d in held.record.hardware.disks
+                    if (d.name, d.kind, d.format) == (name, "volume", "raw")
+                ),
+                None,
+            )
+            if disk is None:
+                raise NotFound(f"machine {held.record.request.name} has no raw volume {name}")
+            size += -size % _SECTOR
+            with _disk_faults(Path(disk.path)):
+                if size <= (await asyncio.to_thread(os.stat, disk.path)).st_size:
+                    return
+                if held.guest is None:
+                    os.truncate(disk.path, size)
+                else:
+                    await held.guest.resize(disk, size)
 
     async def delete(self, identity: str, session: str = "", shutdown_s: float = _SHUTDOWN_S) -> None:
         """Removes process, record and what lies in its folder. `session`: the migration that has it and is done.

@@ -52,6 +52,13 @@ class AddMemory(Strict):
     add_memory_mib: Annotated[int, Field(ge=128, multiple_of=128)]
 
 
+class Expansion(Strict):
+    """The new size of a volume."""
+
+    name: Name
+    size_bytes: Annotated[int, Field(ge=1, le=1 << 62)]
+
+
 class Fault(Strict):
     """What shall go wrong with simulated machines."""
 
@@ -142,6 +149,7 @@ class Routes:
             "resources": self.resources,
             "hotplug/cpu": self.plug_cpu,
             "hotplug/memory": self.plug_memory,
+            "volumes/expand": self.expand_volume,
             "qga/exec": self.run,
             "qga/ping": self.ping,
             "qga/fsfreeze": self.freeze_files,
@@ -275,6 +283,11 @@ class Routes:
     async def plug_memory(self, request: web.Request) -> web.Response:
         held, more = self._held(request), read(AddMemory, await body(request)).add_memory_mib
         return web.json_response({"memory_mib": await self.machines.plug_memory(held, more)})
+
+    async def expand_volume(self, request: web.Request) -> web.Response:
+        held, order = self._held(request), read(Expansion, await body(request))
+        await self.machines.expand_volume(held, order.name, order.size_bytes)
+        return _done()
 
     async def run(self, request: web.Request) -> web.Response:
         order = read(Exec, await body(request))

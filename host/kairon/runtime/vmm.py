@@ -5,7 +5,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any, Protocol
 
-from kairon.runtime.records import Machine, Options
+from kairon.runtime.records import Disk, Machine, Options
 
 Changed = Callable[[], None]
 ENDED = ("completed", "failed", "cancelled")
@@ -74,6 +74,9 @@ class Guest(Protocol):
 
     async def plug(self, vcpus: int = 0, memory_mib: int = 0) -> None:
         """Adds processors and memory."""
+
+    async def resize(self, disk: Disk, size: int) -> None:
+        """Enlarges a disk to `size` bytes and notifies the guest."""
 
     async def send(self, endpoint: str, peer: str, options: Options) -> None:
         """Begins to move the guest to node `peer`. Raises NotOffered for what is not supported."""

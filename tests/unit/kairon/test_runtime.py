@@ -255,3 +255,14 @@ async def test_a_resumed_guest_is_given_the_time_and_may_refuse_it(caller, monke
     assert (await caller.ask("POST", f"{vm}/resume"))["status"] == "running"
     command, arguments, _ = asked.call_args.args
     assert command == "guest-set-time" and arguments["time"] >= before
+
+
+@pytest.mark.parametrize("verb", ["start", "stop"])
+async def test_a_volume_grows_by_whole_sectors_and_never_shrinks(caller, tmp_path, verb):
+    (disk := tmp_path / "disk").write_bytes(b"data")
+    body = WEB | {"volumes": [{"name": "data", "path": str(disk)}]}
+    vm = "/v1/vms/" + (await caller.ask("POST", "/v1/vms", body, 201))["id"]
+    await caller.ask("POST", f"{vm}/{verb}")
+    for name, size, status in (("data", 1000, 204), ("data", 1, 204), ("other", 5000, 404)):
+        await caller.ask("POST", f"{vm}/volumes/expand", {"name": name, "size_bytes": size}, status)
+    assert disk.read_bytes() == b"data".ljust(1024, b"\0")

@@ -186,3 +186,12 @@ async def test_a_reassigned_guest_shuts_down_unless_it_may_run_elsewhere(world, 
         )
     await asyncio.sleep(20)
     assert world.on("db") == ["b"] and delete.call_args.kwargs == {"force": fenced}
+
+
+async def test_a_disk_that_is_smaller_than_its_claim_is_expanded_while_it_is_in_use(world):
+    disk = await with_disk(world)
+    await asyncio.sleep(35)
+    assert world.runtimes["a"].calls["volumes/expand"] == 0
+    disk.write_bytes(b"small")
+    await asyncio.sleep(30)
+    assert world.runtimes["a"].calls["volumes/expand"] == 1

@@ -13,7 +13,7 @@ from kairon.runtime.qemu.guest import Agent
 from kairon.runtime.qemu.host import Host
 from kairon.runtime.qemu.monitor import Monitor
 from kairon.runtime.qemu.transfer import Transfer
-from kairon.runtime.records import Machine, Options
+from kairon.runtime.records import Disk, Machine, Options
 from kairon.runtime.vmm import Changed, Progress
 
 _LOG = logging.getLogger(__name__)
@@ -268,6 +268,9 @@ class QemuGuest:
             await self.monitor.give("object-add", memory)
             dimm = {"driver": "pc-dimm", "id": f"dimm{number}", "memdev": f"memory{number}"}
             await self.monitor.give("device_add", dimm)
+
+    async def resize(self, disk: Disk, size: int) -> None:
+        await self.monitor.give("block_resize", {"node-name": f"disk-{disk.name}", "size": size})
 
     # Live migration.
 
