@@ -351,6 +351,8 @@ class Machines:
             status |= {"machineType": record.machine_type or None, "accelerator": record.accelerator or None}
             status["ownDisk"] = bool(record.request.get("image"))
             status["claims"] = [disks.claim_of(one["path"]) for one in record.request.get("volumes") or []]
+        if phase not in _ON:
+            status.pop("resourceUsage", None)
         if not record.id:
             for field in _VM_FIELDS:
                 status.pop(field, None)

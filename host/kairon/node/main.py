@@ -23,6 +23,7 @@ from kairon.node.quiesce import Quiesce
 from kairon.node.relay import Relay
 from kairon.node.runtime import Runtime, RuntimeFault
 from kairon.node.source import LiveMigrations
+from kairon.node.usage import report_usage
 from kairon.peer.adapter import Adapter
 from kairon.peer.server import PeerServer
 from kairon.peer.tls import Identity
@@ -90,6 +91,7 @@ class Agent:
         self._tasks.spawn(self._be_present)
         self._tasks.spawn(Machines(context).run)
         self._tasks.spawn(Quiesce(context).run)
+        self._tasks.spawn(report_usage, context)
         self._send_guests()
 
     def _expect_guests(self) -> None:

@@ -346,3 +346,21 @@ def test_create_refuses_a_bad_quantity_before_anything_is_made(cpu: str, memory:
 def test_create_refuses_a_bad_forward(text: str) -> None:
     with pytest.raises(CtlError, match="give HOSTPORT:GUESTPORT"):
         manifest("web", "default", NewMachine("disk.img", "1", "1Gi", forwards=[text]))
+
+
+async def test_resource_usage_is_reported_while_a_machine_runs(world):
+    async def stats(record, path):
+        return {"cpu_seconds": asyncio.get_running_loop().time() / 2, "memory_bytes": 7}
+
+    await world.control()
+    await world.node("a")
+    world.runtimes["a"].get = stats
+    await world.machine("web")
+    await world.reach("web", "Running")
+    await asyncio.sleep(125)
+    assert world.seen("web")["status"]["resourceUsage"] == {
+        "cpuPercent": pytest.approx(50, abs=2),
+        "memoryBytes": 7,
+    }
+    await world.change("web", powerState="Halted")
+    assert "resourceUsage" not in (await world.reach("web", "Halted"))["status"]

@@ -237,7 +237,7 @@ spec:
                     pidsMax: {type: integer, format: int64}
                 resourceUsage:
                   type: object
-                  description: "Defined for compatibility with upstream Kairon; never set."
+                  description: "Usage of the QEMU process, updated every minute. A cpuPercent of 100 is one core."
                   properties:
                     cpuPercent: {type: number}
                     memoryBytes: {type: integer, format: int64}
