@@ -15,7 +15,7 @@ from kairon.kinds.machine import (
     refusal_of,
     wanted,
 )
-from kairon.kinds.tables import MIGRATION, NAMES, TEXTS, moved, phase_of, words
+from kairon.kinds.tables import MIGRATION, NAMES, TEXTS, move, moved, phase_of, words
 from kube32.client.objects import (
     Obj,
     annotation,
@@ -57,10 +57,10 @@ class Admission:
             await view.client.delete(MIGRATION, name_of(migration), namespace_of(migration))
             return
         try:
-            if machine is None:
+            if machine is None and phase_of(migration).name == "Pending":
                 await self._write(migration, "impossible", why=words("why_no_machine", machine=name))
-            elif is_deleting(machine):
-                await self._write(migration, "impossible", why=words("why_deleting", machine=name))
+            elif machine is None or is_deleting(machine):
+                await self._write(migration, "gone", machine=name)
             else:
                 await self._begin(migration, machine)
         except Pointless as error:
@@ -83,7 +83,7 @@ class Admission:
             status = {k: v for k, v in status.items() if k not in ("targetNode", "targetCpuSet")}
         written = await self._view.written_migrations.change_status(migration, status)
         if status_of(written).get("message") != before.get("message"):
-            step = "migration_failed" if event == "impossible" else "migration_blocked"
+            step = move(MIGRATION.kind, phase_of(migration).name, event).text
             self._view.events.record(migration, TEXTS[step], **values)
 
     async def _begin(self, migration: Obj, machine: Obj) -> None:

@@ -32,17 +32,19 @@ MachineMigration:
   moves:
     - {from: Pending, event: blocked, to: Blocked, by: controller, text: migration_blocked}
     - {from: Pending, event: impossible, to: Failed, by: controller, text: migration_failed}
+    - {from: Pending, event: gone, to: Cancelled, by: controller, text: migration_machine_gone}
     - {from: Pending, event: cold, to: Stopping, by: controller, text: migration_stopping}
     - {from: Pending, event: live, to: Starting, by: controller, text: migration_starting}
     - {from: Blocked, event: blocked, to: Blocked, by: controller, text: migration_blocked}
     - {from: Blocked, event: impossible, to: Failed, by: controller, text: migration_failed}
+    - {from: Blocked, event: gone, to: Cancelled, by: controller, text: migration_machine_gone}
     - {from: Blocked, event: cold, to: Stopping, by: controller, text: migration_stopping}
     - {from: Blocked, event: live, to: Starting, by: controller, text: migration_starting}
     - {from: Stopping, event: stopped, to: Restarting, by: controller, text: migration_restarting}
-    - {from: Stopping, event: gone, to: Failed, by: controller, text: migration_machine_gone}
+    - {from: Stopping, event: gone, to: Cancelled, by: controller, text: migration_machine_gone}
     - {from: Restarting, event: arrived, to: Succeeded, by: controller, text: migration_succeeded}
     - {from: Restarting, event: no_start, to: Failed, by: controller, text: migration_no_start}
-    - {from: Restarting, event: gone, to: Failed, by: controller, text: migration_machine_gone}
+    - {from: Restarting, event: gone, to: Cancelled, by: controller, text: migration_machine_gone}
     - {from: Restarting, event: fenced, to: Failed, by: controller, text: migration_fenced}
     - {from: Starting, event: fenced, to: Failed, by: controller, text: migration_fenced}
     - {from: Running, event: fenced, to: Failed, by: controller, text: migration_fenced}
@@ -59,9 +61,9 @@ MachineMigration:
     - {from: NeedsRecovery, event: committed, to: Cutover, by: source node, text: migration_cutover}
     - {from: NeedsRecovery, event: failed, to: Failed, by: source node, text: migration_failed}
     - {from: Cutover, event: assigned, to: Adopting, by: controller, text: migration_adopting}
-    - {from: Cutover, event: gone, to: Failed, by: controller, text: migration_machine_gone}
+    - {from: Cutover, event: gone, to: Cancelled, by: controller, text: migration_machine_gone}
     - {from: Adopting, event: arrived, to: Succeeded, by: controller, text: migration_succeeded}
-    - {from: Adopting, event: gone, to: Failed, by: controller, text: migration_machine_gone}
+    - {from: Adopting, event: gone, to: Cancelled, by: controller, text: migration_machine_gone}
 
 MachineSnapshot:
   phases:

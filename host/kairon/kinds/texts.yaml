@@ -94,10 +94,9 @@ migration_cancelled: {reason: MigrationCancelled, message: "cancelled; the machi
 migration_needs_recovery: {reason: MigrationNeedsRecovery, type: Warning, message: "nobody can tell whether node {target} runs the machine: {why}; see kaironctl recover"}
 migration_no_start: {reason: MigrationFailed, type: Warning, message: "the machine is on node {target}, but does not start there: {why}"}
 migration_fenced: {reason: MigrationFailed, type: Warning, message: "the machine was taken from its node, which is off"}
-migration_machine_gone: {reason: MigrationFailed, type: Warning, message: "there is no machine {machine} any more"}
+migration_machine_gone: {reason: MigrationCancelled, message: "there is no machine {machine} any more"}
 
 why_no_machine: {message: "there is no machine {machine}"}
-why_deleting: {message: "machine {machine} is being deleted"}
 why_not_placed: {message: "machine {machine} is on no node yet"}
 why_other_migration: {message: "migration {migration} of the same machine is under way"}
 why_cluster_limit: {message: "{active} migrations are under way, {most} are allowed in the cluster"}

@@ -208,6 +208,9 @@ class Move:
         runtime, spec = self._context.runtime, spec_of(self.migration)
         record = await runtime.find(runtime_name(entry.namespace, entry.machine))
         if record.status not in _SENDABLE and not entry.runtime:
+            machine = self._context.machines.items.get(machine_of(self.migration))
+            if machine is None or is_deleting(machine):
+                raise Stays("cancelled")
             raise Stays("failed", words("why_not_sendable", phase=record.status))
         if not entry.runtime and not spec.get("discardSavedStates"):
             await self._refuse_saved_states(record)

@@ -18,7 +18,7 @@ from tests.unit.kairon.world import World, finalizers
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.ctl.fencing import fence
-from kairon.kinds.tables import MIGRATION, NAMES, QUOTA
+from kairon.kinds.tables import MACHINE, MIGRATION, NAMES, QUOTA, phase_of
 from kairon.node import move
 from kairon.peer.adapter import Adapter
 from kairon.peer.journal import Journal
@@ -413,3 +413,16 @@ async def test_saved_vm_states_are_discarded_only_on_request(live):
     await stayed(live, "Failed")
     await live.world.migrate("web", "again", discardSavedStates=True)
     await live.world.reach("again", "Succeeded")
+
+
+@pytest.mark.parametrize(
+    ("phase", "spec"),
+    [("Starting", {}), ("Stopping", {"strategy": "cold"}), ("Blocked", {"targetNode": "c"})],
+)
+async def test_deleting_a_machine_cancels_its_migration(live, phase, spec):
+    await live.world.migrate("web", "move", **spec)
+    await live.world.reach("move", phase)
+    await live.world.client.delete(MACHINE, "web", "default")
+    await live.world.until(lambda: phase_of(live.world.seen("move")).terminal)
+    assert live.world.phase("move") == "Cancelled"
+    await eventually(lambda: live.a.status == live.b.status == "")
