@@ -51,3 +51,8 @@ async def test_a_machine_over_its_quota_is_not_stopped_for_a_cold_migration(limi
     await resize(limited, "3")
     await limited.migrate("web", "move", strategy="cold")
     assert "CPUs would be 3" in (await limited.reach("move", "Blocked"))["status"]["message"]
+
+
+async def test_quantities_may_be_integers(limited):
+    await limited.client.patch(QUOTA, "q", {"spec": {"maxTotalCpu": 3}}, "default")
+    assert await resize(limited, 3) == (3, 3)

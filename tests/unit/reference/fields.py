@@ -39,7 +39,9 @@ def _crd_rows(schema: dict[str, Any], prefix: str = "") -> Iterator[Row]:
         if prefix + key in ("apiVersion", "kind", "metadata"):
             continue
         item = field.get("items") or field.get("additionalProperties") or field
-        kind = ("" if item is field else "list of " if "items" in field else "map of ") + item["type"]
+        kind = ("" if item is field else "list of " if "items" in field else "map of ") + (
+            "integer or string" if item.get("x-kubernetes-int-or-string") else item["type"]
+        )
         yield _row(prefix + key, kind, key in schema.get("required", ()), field.get("description", ""), field)
         yield from _crd_rows(item, prefix + key + ("[]." if "items" in field else "."))
 

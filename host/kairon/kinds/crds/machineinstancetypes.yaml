@@ -27,10 +27,10 @@ spec:
               type: object
               required: [cpu, memory]
               properties:
-                cpu: {type: string, minLength: 1, description: "Number of vCPUs; fractions are rounded up."}
-                memory: {type: string, minLength: 1, description: "Guest memory, such as 512Mi."}
-                maxCpu: {type: string, description: "Upper bound for CPU hotplug. Fixed at creation."}
-                maxMemory: {type: string, description: "Upper bound for memory hotplug. Fixed at creation."}
+                cpu: {x-kubernetes-int-or-string: true, minLength: 1, description: "Number of vCPUs; fractions are rounded up."}
+                memory: {x-kubernetes-int-or-string: true, minLength: 1, description: "Guest memory, such as 512Mi."}
+                maxCpu: {x-kubernetes-int-or-string: true, description: "Upper bound for CPU hotplug. Fixed at creation."}
+                maxMemory: {x-kubernetes-int-or-string: true, description: "Upper bound for memory hotplug. Fixed at creation."}
                 hugepages: {type: boolean, description: "Back guest memory with huge pages."}
                 numaNode: {type: integer, minimum: 0, description: "Host NUMA node for guest memory."}
                 cpuSet: {type: string, description: "Host cores to run on, such as 2-3,5."}

@@ -27,8 +27,8 @@ spec:
               type: object
               properties:
                 maxMachines: {type: integer, minimum: 0, description: "Maximum number of machines."}
-                maxTotalCpu: {type: string, description: "Maximum total vCPUs."}
-                maxTotalMemory: {type: string, description: "Maximum total memory."}
+                maxTotalCpu: {x-kubernetes-int-or-string: true, description: "Maximum total vCPUs."}
+                maxTotalMemory: {x-kubernetes-int-or-string: true, description: "Maximum total memory."}
             status:
               type: object
               properties:
