@@ -21,6 +21,7 @@ _NOT_OFFERED = (
     ("guestAgent", "console"),
     ("sandbox", "templateName"),
     ("sandbox", "httpProxyPorts"),
+    ("serviceFabric", "services"),
 )
 _CLOUD_INIT = {
     "hostname": "hostname",

@@ -364,3 +364,11 @@ async def test_resource_usage_is_reported_while_a_machine_runs(world):
     }
     await world.change("web", powerState="Halted")
     assert "resourceUsage" not in (await world.reach("web", "Halted"))["status"]
+
+
+async def test_service_fabric_is_refused(world):
+    await world.control()
+    await world.node("a")
+    await world.machine("web", serviceFabric={"services": [{"name": "http", "port": 80}]})
+    await world.until(lambda: world.phase("web") in ("Running", "Error"))
+    assert "spec.serviceFabric.services is not offered" in world.seen("web")["status"]["message"]

@@ -200,7 +200,7 @@ spec:
                     httpProxyPorts: {type: array, items: {type: integer, minimum: 1, maximum: 65535}, description: "Not supported: a machine that sets it is not started."}
                 serviceFabric:
                   type: object
-                  description: "Accepted for compatibility with upstream Kairon; has no effect."
+                  description: "Not supported: a machine that lists services is not started."
                   properties:
                     services:
                       type: array
