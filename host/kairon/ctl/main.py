@@ -8,6 +8,7 @@ import click
 from kairon.ctl import fencing, machines, migrations, relay, snapshots
 from kairon.ctl import install as installing
 from kairon.ctl.cluster import Target, run
+from kairon.ctl.global_options import Subcommand
 
 _PATH = click.Path(path_type=Path)
 _wait = click.option(
@@ -17,6 +18,8 @@ _wait = click.option(
 
 class _InOrder(click.Group):
     """Help lists the verbs in the order of their use."""
+
+    command_class = Subcommand
 
     def list_commands(self, ctx: click.Context) -> list[str]:
         return list(self.commands)
