@@ -8,7 +8,7 @@ from kube32.cli.saved_states import WIDEST_LIMITS, SavedState
 from kube32.client.api import ApiError
 from kube32.contract import text
 from kube32.formats.k32s import Expectation, Reader, SnapshotRefused
-from kube32.formats.legacy import runs_legacy_abi
+from kube32.formats.legacy import runs_legacy_abi, with_legacy_events
 from kube32.formats.wasm_module import ModuleRefused, parse_module
 
 
@@ -26,7 +26,8 @@ async def check_resumable(cluster: Cluster, state: SavedState, module: bytes, no
             function_count=len(info.functions),
             restorable_functions=frozenset(range(len(info.functions))),
         )
-        reader = Reader(limits=WIDEST_LIMITS, expect=expected, keep_memory=False)
+        limits = with_legacy_events(WIDEST_LIMITS) if info.legacy else WIDEST_LIMITS
+        reader = Reader(limits=limits, expect=expected, keep_memory=False)
         reader.feed(state.data)
         reader.finish()
     except (ModuleRefused, SnapshotRefused) as refused:

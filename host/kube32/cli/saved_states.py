@@ -11,6 +11,7 @@ from kube32.cli.words import names_of
 from kube32.client.api import ApiError
 from kube32.contract import limits_for, resource_of, text
 from kube32.formats.k32s import Header, Reader, SnapshotRefused
+from kube32.formats.legacy import with_legacy_events
 from kube32.formats.objects import status_of
 from kube32.formats.saved_pod import SavedPod, read
 
@@ -53,7 +54,7 @@ def parse(shown: str, data: bytes, checkpoint: str = "") -> SavedState:
     """Raises CliError, with the cause, if `data` is not a whole snapshot."""
     if not data:
         raise CliError(f"{shown}: it is empty")
-    reader = Reader(limits=WIDEST_LIMITS, keep_memory=False)
+    reader = Reader(limits=with_legacy_events(WIDEST_LIMITS), keep_memory=False)
     try:
         reader.feed(data)
         reader.finish()

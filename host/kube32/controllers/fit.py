@@ -9,7 +9,8 @@ from dataclasses import dataclass, field
 from kube32.contract import text
 from kube32.formats.blockers import pinned_digest
 from kube32.formats.footprint import Footprint, memory_limit, reserved_bytes
-from kube32.formats.objects import Obj, containers, key_of
+from kube32.formats.legacy import ABI_MARK, payload_limit
+from kube32.formats.objects import Obj, annotation, containers, key_of
 
 _UNITS = {
     "moduleBytes": "bytes of module code",
@@ -46,8 +47,11 @@ def obstacles(
     """Returns every reason why the node cannot restore the pod. `incoming` are other pods on their way there."""
     found = [*_memory(pod, footprint, capacity, incoming)]
     for name, unit in _UNITS.items():
-        if name in capacity.limits and footprint.get(name, 0) > capacity.limits[name]:
-            found.append(text.fit.limit(found=footprint[name], what=unit, limit=capacity.limits[name]))
+        limit = capacity.limits.get(name)
+        if limit and name == "eventBytes" and annotation(pod, ABI_MARK):
+            limit = payload_limit(limit)
+        if limit is not None and footprint.get(name, 0) > limit:
+            found.append(text.fit.limit(found=footprint[name], what=unit, limit=limit))
     assets = footprint.get("assets")
     if assets and capacity.assets is not None and assets not in capacity.assets:
         found.append(text.fit.assets(name=assets))

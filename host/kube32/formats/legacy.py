@@ -2,14 +2,14 @@
 
 import base64
 
-from kube32.contract import NAMES
+from kube32.contract import LIMITS, NAMES, Limits
 from kube32.formats.objects import Obj, annotation, spec_of, status_of
 
 TOPICS, CALL_TIMEOUT, WASM = "kube32.io/topics", "kube32.io/call-timeout", "kube32.io/wasm"
 SUCCESSORS = {TOPICS: NAMES.ann_topics, CALL_TIMEOUT: NAMES.ann_execution_budget, WASM: NAMES.ann_wasm_base64}
 """The deprecated annotations. If a pod also has the successor, the successor applies."""
-TOPIC_BYTES = 128
-"""Stored pods with such a topic stay valid, although only topics of up to pod_topic_bytes can be published."""
+TOPIC_BYTES, PAYLOAD_BYTES = 128, 65536
+"""The largest event of a legacy pod."""
 EMBEDDED_IMAGE = "wasm://embedded"
 ABI_MARK = "kube32.io/legacy-abi"
 """The API server sets this annotation on pods whose module uses the legacy ABI."""
@@ -27,6 +27,18 @@ def embedded_module(pod: Obj) -> bytes | None:
         return base64.b64decode("".join(written.split()), validate=True)
     except ValueError:
         return b""
+
+
+def payload_limit(current: int) -> int:
+    """A legacy pod's limit on a node whose limit is `current`. Board profiles have one limit for both ABIs."""
+    return PAYLOAD_BYTES if current == LIMITS.pod_payload_bytes else current
+
+
+def with_legacy_events(limits: Limits) -> Limits:
+    """The limits for a legacy pod, and for code that passes events or snapshots on without knowing the module."""
+    return limits.replace(
+        pod_topic_bytes=TOPIC_BYTES, pod_payload_bytes=payload_limit(limits.pod_payload_bytes)
+    )
 
 
 def runs_legacy_abi(node: Obj) -> bool:

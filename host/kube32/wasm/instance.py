@@ -18,6 +18,7 @@ from kube32.contract import ABI, CONSTANTS, K32S, Limits, text
 from kube32.formats.call_rules import CallRules
 from kube32.formats.footprint import reserved_bytes
 from kube32.formats.k32s import Expectation, HeldEvent, Reader, Snapshot
+from kube32.formats.legacy import with_legacy_events
 from kube32.formats.luggage import SECTIONS
 from kube32.wasm.abi import Interrupted, LegacyAbi, NotOffered, PodAbi, callback
 from kube32.wasm.abi.wasi import WasiFunctions
@@ -254,6 +255,14 @@ class Instance:
         """
         return self._state.capture(self.services, unix_ms, events)
 
+    def accepts(self, event: HeldEvent) -> bool:
+        """Whether the module handles events of this size. The largest that a node takes are for legacy pods only."""
+        fits = (
+            len(event.payload) <= self._limits.pod_payload_bytes
+            and len(event.topic.encode()) <= self._limits.pod_topic_bytes
+        )
+        return self.takes.events and (fits or self.module.info.legacy)
+
     def expectation(self) -> Expectation:
         """What a snapshot must be to be restored here."""
         return self._state.expectation()
@@ -261,7 +270,7 @@ class Instance:
     def restorer(self) -> Reader:
         """A reader that writes memory into this instance while it is fed. After a refusal, close the instance."""
         return Reader(
-            limits=self._limits,
+            limits=with_legacy_events(self._limits) if self.module.info.legacy else self._limits,
             expect=self._state.expectation(),
             memory_sink=self._state.write_memory,
             on_header=self._state.begin_memory,

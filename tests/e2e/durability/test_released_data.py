@@ -17,7 +17,7 @@ import pytest
 
 from kube32.api.identity.pki import Authority
 from kube32.contract import LIMITS
-from kube32.formats.k32s import decode, encode
+from kube32.formats.k32s import HeldEvent, decode, encode
 from tests.conftest import SimCluster
 from tests.patience import PATIENCE
 
@@ -95,6 +95,29 @@ def test_a_snapshot_of_a57265f_resumes_and_migrates(first):
     first.cli("move", "twin")
     expected = {"count": 3, "global": 3, "mix": 3668339987, "channel": 1, "restored": 2}
     assert expected.items() <= state(first, "twin").items()
+
+
+def test_events_as_large_as_a57265f_allowed_are_restored_and_delivered(first, tmp_path):
+    def received():
+        return json.loads(ask(first, "large"))["received"]
+
+    before, file = json.loads(ask(first, "events"))["received"], tmp_path / "large.k32s"
+    first.cli("checkpoint", "events", "-o", str(file))
+    held = [HeldEvent("t" * 128, b"x" * 65536)] * 8
+    file.write_bytes(bytes(encode(replace(decode(file.read_bytes(), limits=LIMITS), events=held, own={}))))
+    first.cli("inspect", str(file))
+    first.cli("restore", str(file), "--name", "large")
+    first.until("the held events", lambda: received() == before + 8)
+    topic = "t" * 120
+    first.kubectl(
+        "annotate", "--overwrite", "pod/large", f"kube32.io/topics={topic}", "kube32.io/event-topics-"
+    )
+    path = f"/apis/kube32.io/v1/namespaces/default/topics/{topic}"
+    first.until("a delivery", lambda: json.loads(first.http("POST", path, b"x" * 65536)[2])["delivered"])
+    assert first.http("POST", path, b"x" * 65537)[0] == 413
+    ask(first, "events", f"publish?topic={topic}", b"hi")
+    first.until("both events", lambda: received() == before + 10)
+    first.kubectl("delete", "pod/large")
 
 
 def test_restore_refuses_a_state_that_does_not_fit_its_module_before_creating_a_pod(first, tmp_path):

@@ -123,3 +123,10 @@ def test_files_have_the_released_flags_descriptors_and_errors(lab, tmp_path):
     assert (pod("k32_fs_seek", 1, -3, 2), pod("k32_fs_read", 1, b"...."), pod.out) == (1, 3, b"bab.")
     assert [pod("k32_fs_close", fd) for fd in range(65)] == [-9] + [0] * 64
     assert pod("k32_fs_remove", b"/data/a") == 0
+
+
+def test_events_have_the_released_limits(lab):
+    pod = Pod(lab, publish=lambda topic, payload: 1)
+    pod.memory = memoryview(bytearray(70_000))
+    sizes = [(128, 65536), (129, 1), (1, 65537)]
+    assert [pod("k32_publish", b"t" * topic, bytes(payload)) for topic, payload in sizes] == [1, -22, -22]

@@ -13,6 +13,7 @@ from kube32.contract import K32S, Limits, text
 from kube32.formats.disk import atomic_file, is_passing
 from kube32.formats.footprint import Footprint
 from kube32.formats.k32s import Reader, SnapshotRefused
+from kube32.formats.legacy import with_legacy_events
 from kube32.formats.objects import Obj
 
 _SUFFIX, _PART = ".k32s", ".part"
@@ -96,7 +97,7 @@ def read_snapshot(path: Path) -> bytearray:
 
 def read_facts(path: Path, limits: Limits) -> SnapshotFacts:
     """Returns what a file says of itself, from its first and last bytes. Raises SnapshotDamaged, and OSError."""
-    reader = Reader(limits=limits, keep_memory=False)
+    reader = Reader(limits=with_legacy_events(limits), keep_memory=False)
     try:
         with path.open("rb") as file:
             reader.feed(file.read(K32S.header.size))

@@ -17,6 +17,8 @@ from kube32.api.routes import RequestInfo
 from kube32.api.status import ApiFailure, bad_request, not_found, timeout, too_large
 from kube32.contract import K32S, NAMES, Limits, resource_of, text
 from kube32.formats.grants import grants_of
+from kube32.formats.legacy import ABI_MARK, with_legacy_events
+from kube32.formats.objects import annotation
 from kube32.formats.topics import topics_of
 from kube32.store import Store
 
@@ -29,11 +31,12 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
     With ?pod=NAME the event goes to that pod only. A 504 then means that the pod may or may not have got it. A
     publisher that retries only after 0 delivers the event at most once.
     """
-    topic = check_topic(info.name, cluster.limits)
+    limits = _limits_in(cluster, info.namespace)
+    topic = check_topic(info.name, limits)
     if cluster.store.get(resource_of("Namespace").object_key("", info.namespace)) is None:
         raise not_found(resource_of("Namespace"), info.namespace)
     only = request.q("pod")
-    payload = await _payload(request, cluster.limits)
+    payload = await _payload(request, limits)
     nodes = (
         [_node_of_pod(cluster.store, info.namespace, only)]
         if only
@@ -49,6 +52,13 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
     if only and None in counts:
         raise timeout(text.answers.topic_unknown(pod=only))
     return Response(200, orjson.dumps({"delivered": sum(count or 0 for count in counts)}))
+
+
+def _limits_in(cluster: Cluster, namespace: str) -> Limits:
+    """Events may be larger in a namespace that has legacy pods."""
+    pods, _ = cluster.store.scan(resource_of("Pod").object_key(namespace, ""))
+    legacy = any(annotation(entry.obj, ABI_MARK) for entry in pods)
+    return with_legacy_events(cluster.limits) if legacy else cluster.limits
 
 
 def check_topic(topic: str, limits: Limits) -> str:

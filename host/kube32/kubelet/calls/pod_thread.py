@@ -149,7 +149,7 @@ class PodThread:
         """Lets a restored pod serve, once it has begun. `events` came in the meantime and go before other calls."""
         with self._lock:
             for event in events:
-                if self.instance.takes.events:
+                if self.instance.accepts(event):
                     self._backlog.events.add(event, held=False)
             self._release(_START, tick_at_once=True)
 
@@ -182,7 +182,7 @@ class PodThread:
     def deliver(self, event: HeldEvent) -> bool:
         """Queues an event; False if the container does not take it. While it is frozen at most 8 are held."""
         with self._lock:
-            if self._ended or self._stopping or not self.instance.takes.events:
+            if self._ended or self._stopping or not self.instance.accepts(event):
                 return False
             if not self._backlog.events.add(event, held=self._frozen is not None or bool(self._holders)):
                 return False

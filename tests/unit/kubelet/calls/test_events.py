@@ -163,3 +163,11 @@ async def test_an_event_that_is_too_large_is_refused(
     node = await bench.node()
     reply = await node.request("POST", f"/events/default/{topic}", data=b"x" * size)
     assert reply.status == status
+
+
+@pytest.mark.parametrize(("topic", "size"), [("x" * 65, 1), ("news", 16385)])
+async def test_a_current_pod_is_not_given_an_event_that_only_legacy_pods_take(bench, topic, size):
+    node = await bench.node()
+    await bench.running("a", annotations=TOPICS)
+    reply = await node.request("POST", f"/events/default/{topic}?pod=a", data=b"x" * size)
+    assert reply.json == {"delivered": 0}

@@ -7,6 +7,7 @@ from typing import Any
 
 from kube32.contract import Limits
 from kube32.formats.k32s import HeldEvent
+from kube32.formats.legacy import TOPIC_BYTES, payload_limit
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.wasm.abi.callbacks import HostFunction
 from kube32.wasm.abi.legacy.channels import BroadcastChannels
@@ -88,8 +89,8 @@ def host_functions(
         services.log(text.removesuffix("\n").removesuffix("\r"))
 
     def publish(topic: memoryview, payload: memoryview) -> int:
-        name = text_of(topic, limits.pod_topic_bytes)
-        if not name or len(payload) > limits.pod_payload_bytes:
+        name = text_of(topic, TOPIC_BYTES)
+        if not name or len(payload) > payload_limit(limits.pod_payload_bytes):
             return EINVAL
         receivers = services.publish(name, bytes(payload))
         return receivers if receivers >= 0 or receivers == EINVAL else ENOMEM
