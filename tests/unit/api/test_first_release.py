@@ -93,3 +93,21 @@ def test_admission_works_without_a_cluster():
     job = {"metadata": {"name": "a", "uid": "1"}, "spec": {"template": pod()}}
     admission.generate_selector(job)
     assert list(job["spec"]["selector"]["matchLabels"].values()) == ["1"]
+
+
+@pytest.mark.parametrize(("kernel", "explained"), [("k32node", True), ("6.1", False)])
+async def test_a_legacy_pod_that_reached_a_board_reports_why_it_fails(api, kernel, explained):
+    await api.create("/api/v1/nodes", {"metadata": {"name": "n"}})
+    await api.send(
+        "PATCH", "/api/v1/nodes/n/status", {"status": {"nodeInfo": {"kernelVersion": kernel}}}, media=MERGE
+    )
+    late = {"metadata": {"name": "late"}, "spec": {"containers": [{"name": "a", "image": "wasm://old"}]}}
+    for obj in (late, pod()):
+        await api.create(PODS, obj | {"spec": obj["spec"] | {"nodeName": "n"}})
+    pin = {"kube32.io/wasm-sha256": hashlib.sha256(module()).hexdigest()}
+    await api.send("PATCH", f"{PODS}/late", {"metadata": {"annotations": pin}}, media=MERGE)
+    for name in ("a", "late"):
+        reported = await api.send(
+            "PATCH", f"{PODS}/{name}/status", {"status": {"phase": "Pending"}}, media=MERGE
+        )
+        assert ("legacy pod ABI" in reported.json["status"].get("message", "")) == explained

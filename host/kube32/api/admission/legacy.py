@@ -5,11 +5,12 @@ from typing import Protocol, runtime_checkable
 
 from kube32.api.admission.annotations import annotation_path
 from kube32.api.admission.problems import Problems
-from kube32.contract import Limits
-from kube32.formats.legacy import ABI_MARK, WASM, embedded_module
-from kube32.formats.objects import Obj, metadata_of
+from kube32.contract import Limits, resource_of, text
+from kube32.formats.legacy import ABI_MARK, WASM, embedded_module, lacks_abi
+from kube32.formats.objects import Obj, annotation, metadata_of, node_of, status_of
 from kube32.formats.pins import pins
 from kube32.formats.wasm_module import ModuleRefused, parse_module
+from kube32.store import Store
 
 
 @runtime_checkable
@@ -45,3 +46,11 @@ def mark_abi(pod: Obj, modules: AbiLookup, limits: Limits) -> bool:
     others = {name: value for name, value in annotations.items() if name != ABI_MARK}
     pod["metadata"]["annotations"] = others | ({ABI_MARK: "true"} if legacy else {})
     return True
+
+
+def explain_abi(pod: Obj, store: Store) -> None:
+    """Sets status.message of a legacy pod on a board, whose kubelet reports only a bad signature or a trap."""
+    if annotation(pod, ABI_MARK) and node_of(pod):
+        node = store.get(resource_of("Node").object_key("", node_of(pod)))
+        if node is not None and lacks_abi(node.obj, pod):
+            pod["status"] = {**status_of(pod), "message": text.node_refusals.legacy_abi()}

@@ -6,7 +6,7 @@ from kube32.api.admission import names, volumes
 from kube32.api.admission.annotations import check_annotations
 from kube32.api.admission.containers import check_containers
 from kube32.api.admission.fields import fill
-from kube32.api.admission.legacy import AbiLookup, mark_abi
+from kube32.api.admission.legacy import AbiLookup, explain_abi, mark_abi
 from kube32.api.admission.meta import check_annotation_keys, check_labels
 from kube32.api.admission.modules import (
     changed_images,
@@ -396,6 +396,8 @@ class PodStrategy(Strategy):
         pin_changed(old, new, self.modules)
         if not subresource:
             self._mark_abi(new)
+        elif subresource == "status":
+            explain_abi(new, self.store)
 
     def keep(self, old: Obj, new: Obj) -> list[str]:
         """A pod that moves goes on with its state, also if its old manifest, which does not name that, replaces it."""
