@@ -283,6 +283,10 @@ async::Task<bool> PodWorker::settle() {
 // A restored pod that has not started, and one with readiness gates, which others write: only if nobody has
 // changed it since.
 async::Task<PodWorker::Written> PodWorker::send_status() {
+    // The request would be refused, and cancelled when the worker goes, which closes its TLS connection.
+    if (is_away && is_stopping_) {
+        co_return Written::not_ours;
+    }
     const bool is_starting = pod_->has_annotation(names::ann_restore_from) && !record_.is_named();
     const bool is_shared = is_starting || (*pod_)["spec"]["readinessGates"].size() != 0;
     std::string patch = status_patch(*pod_, record_, node_.facts.ip, is_shared);

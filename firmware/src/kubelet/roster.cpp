@@ -181,6 +181,7 @@ async::Task<void> Roster::hand_over(PodPtr pod) {
 
 async::Task<void> Roster::retire(PodPtr pod) {
     tasks_.spawn(hand_over(pod));
+    pod->is_away = true;
     registry_.drop(pod);
     leaving_.insert(pod);
     if (!pod->stopped()
