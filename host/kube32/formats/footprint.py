@@ -3,12 +3,14 @@
 The fields are those of a Checkpoint's status.footprint. A field that is not known is absent.
 """
 
-from kube32.contract import K32S, NAMES, Limits
+from kube32.contract import K32S, NAMES, Limits, limits_for
 from kube32.formats.k32s import Reader
 from kube32.formats.needs import amounts
 from kube32.formats.objects import Obj
 
 Footprint = Obj
+# For reading snapshots in the control plane: a small one also stores those of larger nodes.
+ANY_NODE = limits_for("laptop")
 
 
 def ceilings(limits: Limits) -> dict[str, int]:

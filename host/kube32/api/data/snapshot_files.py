@@ -11,7 +11,7 @@ from pathlib import Path
 
 from kube32.contract import K32S, Limits, text
 from kube32.formats.disk import atomic_file, is_passing
-from kube32.formats.footprint import Footprint
+from kube32.formats.footprint import ANY_NODE, Footprint, of_snapshot
 from kube32.formats.k32s import Reader, SnapshotRefused
 from kube32.formats.legacy import with_legacy_events
 from kube32.formats.objects import Obj
@@ -95,8 +95,11 @@ def read_snapshot(path: Path) -> bytearray:
     return data
 
 
-def read_facts(path: Path, limits: Limits) -> SnapshotFacts:
-    """Returns what a file says of itself, from its first and last bytes. Raises SnapshotDamaged, and OSError."""
+def read_facts(path: Path, limits: Limits, *, measure: bool = False) -> SnapshotFacts:
+    """Returns what a file says of itself, from its first and last bytes. Raises SnapshotDamaged, and OSError.
+
+    With `measure` it reads the whole file for the footprint.
+    """
     reader = Reader(limits=with_legacy_events(limits), keep_memory=False)
     try:
         with path.open("rb") as file:
@@ -113,5 +116,17 @@ def read_facts(path: Path, limits: Limits) -> SnapshotFacts:
         header.image_sha256.hex(),
         header.pod_time_ms,
         header.unix_time_ms,
-        {"memoryBytes": header.memory_bytes},
+        _footprint(path) if measure else {},
     )
+
+
+def _footprint(path: Path) -> Footprint:
+    reader = Reader(limits=ANY_NODE, keep_memory=False)
+    try:
+        with path.open("rb") as file:
+            while chunk := file.read(1 << 20):
+                reader.feed(chunk)
+        reader.finish()
+    except SnapshotRefused:
+        return {}  # damage is reported when the snapshot is loaded
+    return of_snapshot(reader)

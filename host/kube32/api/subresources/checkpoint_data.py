@@ -34,10 +34,10 @@ from kube32.api.status import (
     unsupported_media,
 )
 from kube32.api.subresources.proxy import passed_on
-from kube32.contract import K32S, KUBELET, Limits, limits_for, resource_of, text
+from kube32.contract import K32S, KUBELET, Limits, resource_of, text
 from kube32.formats.checkpoints import awaits, is_import, is_open
 from kube32.formats.disk import is_full
-from kube32.formats.footprint import of_snapshot
+from kube32.formats.footprint import ANY_NODE, of_snapshot
 from kube32.formats.k32s import Reader, SnapshotRefused
 from kube32.formats.legacy import with_legacy_events
 from kube32.formats.objects import (
@@ -54,8 +54,6 @@ from kube32.formats.times import rfc3339
 from kube32.store import Entry, NotFound
 
 _LOG = logging.getLogger(__name__)
-# A small control plane also stores the snapshots of larger nodes.
-_ANY_NODE = limits_for("laptop")
 
 
 async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Response:
@@ -146,7 +144,7 @@ async def _receive(cluster: Cluster, request: Request, entry: Entry, name: str) 
     incoming: Incoming | None = None
     try:
         incoming = cluster.pool.begin(entry.key, size)
-        facts = await _read(request, incoming, size, _ANY_NODE)
+        facts = await _read(request, incoming, size, ANY_NODE)
         await _keep(incoming, entry, facts)
         incoming.make_room()
         updated = _store(cluster, entry, incoming, facts, name)

@@ -74,7 +74,10 @@ async def test_a_snapshot_is_stored_and_the_checkpoint_tells_its_facts(world: Wo
     body = orjson.loads(answer.body)
     trailer = hashlib.sha256(data[:-32]).hexdigest()
     assert (answer.status, body["kind"]) == (200, "Checkpoint")
+    footprint = body["status"]["footprint"]
+    assert footprint["memoryBytes"] == 65536 == sum(footprint.values())
     assert body["status"] == {
+        "footprint": footprint,
         "phase": "Pending",
         "sizeBytes": len(data),
         "snapshotSha256": trailer,
