@@ -9,7 +9,7 @@
 #include "kube32/wasm/symbols.hpp"
 
 #include <algorithm>
-#include <cstdio>
+#include <charconv>
 
 namespace kube32::wasm {
 
@@ -126,9 +126,9 @@ std::string byte_text(const Module &module, const Frame &frame) {
     if (!byte) {
         return {};
     }
-    char number[24];
-    std::snprintf(number, sizeof number, "0x%lx",
-                  static_cast<unsigned long>(content.data() - module.mapped.data() + *byte));
+    char number[24] = "0x";
+    std::to_chars(number + 2, std::end(number) - 1, uint32_t(content.data() - module.mapped.data()) + *byte,
+                  16);
     return filled(text::traps::byte, {Field(std::string_view(number))});
 }
 
