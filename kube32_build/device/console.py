@@ -43,6 +43,8 @@ class Console:
         self._port = port
         self._device = device
         self._pending = b""
+        # By verb. An answer can begin during one `ask` and end during the next.
+        self._partial: dict[str, dict[str, str]] = {}
 
     def send(self, line: str) -> None:
         """Sends one line."""
@@ -66,22 +68,28 @@ class Console:
         """Returns the answer to a command, None if there is none in time. `others` gets all other lines."""
         verb = command.partition(":")[0]
         self.send(f"\nK32_CMD:{command}")
-        answer, ends = Answer(), time.monotonic() + patience_s
+        ends = time.monotonic() + patience_s
         while time.monotonic() < ends:
-            for line in self.read():
-                if line.startswith(f"K32_{verb}:"):
-                    name, _, value = line.removeprefix(f"K32_{verb}:").partition("=")
-                    answer.facts[name] = value
-                elif line.startswith(f"K32_{verb} "):
-                    answer.facts |= {name: value.strip('"') for name, value in _PAIR.findall(line)}
-                    return answer
-                elif (late := _END_OF.match(line)) and late[1] != verb:
-                    continue  # the answer to an earlier command that timed out
-                elif match := _END.match(line):
-                    answer.refused, answer.text = match[1] == "ERR", match[2]
-                    return answer
-                elif others is not None:
-                    others.append(line)
+            if answers := [answer for line in self.read() if (answer := self._parse(line, verb, others))]:
+                return answers[0]
+        return None
+
+    def _parse(self, line: str, verb: str, others: list[str] | None) -> Answer | None:
+        """Returns the answer that this line completes, if any."""
+        if line.startswith(f"K32_{verb}:"):
+            name, _, value = line.removeprefix(f"K32_{verb}:").partition("=")
+            facts = self._partial.setdefault(verb, {})
+            if name == next(iter(facts), None):  # a reset cut the previous answer off
+                facts.clear()
+            facts[name] = value
+        elif line.startswith(f"K32_{verb} "):
+            return Answer({name: value.strip('"') for name, value in _PAIR.findall(line)})
+        elif (late := _END_OF.match(line)) and late[1] != verb:
+            self._partial.pop(late[1], None)  # the answer to an earlier command that timed out
+        elif match := _END.match(line):
+            return Answer(self._partial.pop(verb, {}), match[2], refused=match[1] == "ERR")
+        elif others is not None:
+            others.append(line)
         return None
 
     def _gone(self) -> DeviceError:

@@ -6,6 +6,8 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+from kube32_build.device.console import Console
+from kube32_build.device.ports import Port
 from tests.unit.device.chip import Chip, Mode
 from tests.unit.device.conftest import NODE, Run, Usb, new_chip
 from tests.unit.device.wires import TcpWire, connected
@@ -187,3 +189,33 @@ def test_the_monitor_shows_no_control_characters(run: Run, usb: Usb) -> None:
     ended = run("monitor", "--seconds", "1")
     assert ended.code == 0
     assert "\x1b" not in ended.out
+
+
+class Chunks:
+    """A serial device that delivers one chunk after each command."""
+
+    in_waiting = 0
+
+    def __init__(self, *chunks):
+        self.chunks, self.ready = list(chunks), b""
+
+    def write(self, _):
+        self.ready += self.chunks.pop(0)
+
+    def read(self, _):
+        data, self.ready = self.ready, b""
+        return data
+
+
+HEAD, TAIL = b"K32_STATUS:node=tiny\nK32_STATUS:state=joining\n", b"K32_STATUS:mac=01\nK32_OK:STATUS\n"
+
+
+@pytest.mark.parametrize(
+    "chunks",
+    [(HEAD, TAIL), (HEAD + TAIL + HEAD, TAIL), (HEAD + b"K32_STATUS:uptimeMs=9\n", HEAD + TAIL)],
+    ids=["timeout", "behind another answer", "reset"],
+)
+def test_an_answer_that_spans_two_commands_is_complete(chunks):
+    board = Console(Port("fake"), Chunks(*chunks))
+    board.ask("STATUS", 0.2)
+    assert board.ask("STATUS", 60).facts == {"node": "tiny", "state": "joining", "mac": "01"}
