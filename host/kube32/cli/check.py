@@ -10,6 +10,10 @@ from kube32.formats.wasm_module import ModuleInfo, ModuleRefused, parse_module
 from kube32.wasm import Engine
 from kube32.wasm.plan import plan_memory
 from kube32.wasm.traits import grows_memory, repeats_constructors
+from kube32.wasm.validate import CODE_SECTION
+
+# A board keeps translated code in RAM. A Cardputer's heap takes this much code; about 30 KiB is the most it can.
+_BOARD_CODE_BYTES = 24 * 1024
 
 
 def facts_of(path: Path) -> Obj:
@@ -71,6 +75,11 @@ def _warnings(data: bytes, info: ModuleInfo) -> list[str]:
         plan_memory(parse_module(data, board), None, board)
     except ModuleRefused as refused:
         found.append(f"too large for a board without PSRAM: {refused.cause}")
+    code_bytes = sum(section.size for section in info.sections if section.id == CODE_SECTION)
+    if code_bytes > _BOARD_CODE_BYTES:
+        found.append(
+            f"{code_bytes} bytes of code: more than {_BOARD_CODE_BYTES} may not fit the RAM of a board without PSRAM"
+        )
     return found
 
 

@@ -88,6 +88,9 @@ TICK = '(func (export "k32_tick") (param i32) {})'
 @pytest.mark.parametrize(
     ("wat", "line"),
     [
+        pytest.param(
+            START + f"(func {'nop ' * 30000})", "warning       30009 bytes of code", id="large code"
+        ),
         (imported("fd_close", "i32") + START, "WASI          fd_close\n"),
         (
             imported("sock_shutdown", "i32 i32") + START,
