@@ -59,7 +59,7 @@ stacks:
     - kube32::wasm::FunctionTranslator::fail 144
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::append 32
+    - std::__cxx11::basic_string::push_back 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -72,19 +72,20 @@ stacks:
     from:
     - kube32::wasm::Pod::handle
     - kube32::wasm::PodHost::call
-    bytes: 1488
+    bytes: 1520
     path:
     - kube32::wasm::Pod::handle 160
     - kube32::wasm::Pod::call 176
     - kube32::wasm::Pod::next 48
+    - kube32::wasm::Pod::initialise 48
     - kube32::wasm::Pod::event_placed 96
     - kube32::wasm::Pod::request_placed 80
     - kube32::wasm::Instance::call 112
     - kube32::wasm::Instance::ended 80
-    - kube32::wasm::trap_text 128
+    - kube32::wasm::{anonymous}::out_of_memory_trap 112
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::append 32
+    - std::__cxx11::basic_string::push_back 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -108,7 +109,7 @@ stacks:
     - kube32::SnapshotReader::too_many 192
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::append 32
+    - std::__cxx11::basic_string::push_back 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -129,13 +130,13 @@ stacks:
     - memmove 32
     - memcpy 32
 code:
-  base: 2323
-  formats: 35850
+  base: 2774
+  formats: 35967
   json: 9204
   storage: 83318
-  wasm: 94968
+  wasm: 101856
 static_ram:
-  base: 32
+  base: 33
 functions:
   formats/k32l kube32::k32l::Body::text[abi:cxx11]: 269
   formats/k32l kube32::k32l::Geometry::end_of: 272
@@ -175,7 +176,7 @@ functions:
   formats/k32s_sections kube32::SnapshotReader::read_globals: 675
   formats/k32s_sections kube32::SnapshotReader::read_table: 680
   formats/k32s_sections kube32::SnapshotReader::take_text: 314
-  formats/k32s_writer kube32::SnapshotWriter::emit: 1154
+  formats/k32s_writer kube32::SnapshotWriter::emit: 1271
   json/edits _ZN6kube3212_GLOBAL__N_14Copy3runEm$constprop$0: 378
   json/json kube32::Json::same: 719
   json/json std::__introsort_loop: 308
@@ -280,16 +281,19 @@ functions:
   storage/store_readers kube32::Store::tell_next: 291
   storage/store_readers std::__introsort_loop: 333
   storage/store_readers std::vector::_M_realloc_insert: 478
-  wasm/abi/calls kube32::wasm::HostCall::k32_http_call: 1258
-  wasm/abi/devices kube32::abi::grants: 288
-  wasm/abi/devices kube32::wasm::HostCall::k32_need: 316
+  wasm/abi/calls kube32::wasm::HostCall::k32_http_call: 1250
   wasm/abi/files kube32::wasm::HostCall::path: 771
-  wasm/abi/host kube32::abi::grants: 288
+  wasm/abi/grants kube32::abi::grant_keys: 600
+  wasm/abi/grants kube32::abi::grants: 304
+  wasm/abi/host kube32::abi::grants: 304
   wasm/abi/http kube32::wasm::HostCall::k32_resp_header: 632
   wasm/abi/pod kube32::wasm::Pod::handle: 382
   wasm/abi/pod kube32::wasm::put_request: 410
-  wasm/abi/table kube32::wasm::AbiImports::find: 404
-  wasm/abi/table kube32::wasm::check_exports: 471
+  wasm/abi/table kube32::wasm::AbiImports::find: 847
+  wasm/abi/table kube32::wasm::check_exports: 539
+  wasm/abi/wasi kube32::wasm::HostCall::store_strings: 292
+  wasm/abi/wasi kube32::wasm::HostCall::transfer: 583
+  wasm/abi/wasi kube32::wasm::HostCall::wasi_poll_oneoff: 342
   wasm/channels _ZNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEE10_M_replaceEjjPKcj$isra$0: 321
   wasm/channels std::vector::_M_realloc_insert: 512
   wasm/far kube32::wasm::far: 2373
@@ -299,8 +303,8 @@ functions:
   wasm/files kube32::wasm::FileTable::remove: 328
   wasm/files kube32::wasm::FileTable::resolve: 604
   wasm/instance kube32::wasm::Instance::call: 279
-  wasm/instance kube32::wasm::Instance::ended: 270
-  wasm/instance kube32::wasm::Instance::make: 746
+  wasm/instance kube32::wasm::Instance::ended: 318
+  wasm/instance kube32::wasm::Instance::make: 802
   wasm/instance std::__cxx11::basic_string::_M_replace: 323
   wasm/interpreter kube32::wasm::interpret: 25377
   wasm/loader kube32::wasm::Loader::Loader: 306
@@ -314,19 +318,21 @@ functions:
   wasm/loader_code kube32::wasm::Loader::data: 595
   wasm/loader_code kube32::wasm::Loader::elements: 587
   wasm/loader_types kube32::wasm::Loader::constant: 552
-  wasm/loader_types kube32::wasm::Loader::exports: 680
+  wasm/loader_types kube32::wasm::Loader::exports: 682
   wasm/loader_types kube32::wasm::Loader::globals: 290
-  wasm/loader_types kube32::wasm::Loader::imports: 852
+  wasm/loader_types kube32::wasm::Loader::imports: 996
   wasm/loader_types kube32::wasm::Loader::tables: 530
   wasm/loader_types kube32::wasm::Loader::types: 411
   wasm/loader_types std::__introsort_loop: 322
-  wasm/memory_volume kube32::wasm::MemoryVolume::Opened::write: 262
-  wasm/memory_volume kube32::wasm::MemoryVolume::list: 350
-  wasm/memory_volume kube32::wasm::MemoryVolume::put: 431
-  wasm/memory_volume std::vector::_M_realloc_insert: 380
-  wasm/places kube32::wasm::places_of: 1835
+  wasm/memory_volume kube32::wasm::MemoryVolume::Opened::write: 342
+  wasm/memory_volume kube32::wasm::MemoryVolume::list: 302
+  wasm/memory_volume kube32::wasm::MemoryVolume::put: 308
+  wasm/memory_volume std::vector::_M_realloc_insert: 531
+  wasm/places kube32::wasm::places_of: 1203
   wasm/state kube32::wasm::Carried::put_section: 269
   wasm/state kube32::wasm::StateExpectation::StateExpectation: 784
+  wasm/symbols kube32::wasm::SymbolParser::item: 605
+  wasm/symbols kube32::wasm::demangled[abi:cxx11]: 373
   wasm/translator kube32::wasm::FunctionTranslator::fail: 270
   wasm/translator kube32::wasm::FunctionTranslator::instruction: 701
   wasm/translator kube32::wasm::FunctionTranslator::pass: 481
@@ -340,11 +346,11 @@ functions:
   wasm/translator_control kube32::wasm::FunctionTranslator::branch_table: 275
   wasm/translator_control kube32::wasm::FunctionTranslator::call_indirect: 258
   wasm/translator_control kube32::wasm::FunctionTranslator::condition_of: 319
-  wasm/translator_control kube32::wasm::FunctionTranslator::control: 342
+  wasm/translator_control kube32::wasm::FunctionTranslator::control: 340
   wasm/translator_control kube32::wasm::FunctionTranslator::end: 288
   wasm/translator_control kube32::wasm::FunctionTranslator::write_table: 368
   wasm/translator_numeric kube32::wasm::FunctionTranslator::binary: 615
   wasm/translator_numeric kube32::wasm::FunctionTranslator::load: 326
-  wasm/translator_numeric kube32::wasm::FunctionTranslator::numeric_op: 405
+  wasm/translator_numeric kube32::wasm::FunctionTranslator::numeric_op: 409
   wasm/translator_numeric kube32::wasm::FunctionTranslator::store: 460
   wasm/work kube32::wasm::Work::table: 270
