@@ -14,7 +14,7 @@ def vms(tmp_path_factory: pytest.TempPathFactory) -> Iterator[VmCluster]:
     cluster = SimCluster(tmp_path_factory.mktemp("vms"))
     try:
         found = VmCluster(cluster)
-        found.controller()
+        found.controller("controller", "--evacuate-cordoned")
         found.node("vm-a", 11)
         found.node("vm-b", 12)
         cluster.until("the nodes are there", lambda: "2 nodes can run" in found.ctl("doctor", code=None))
@@ -79,6 +79,19 @@ def test_a_cold_migration_of_a_machine_with_a_claim(vms: VmCluster) -> None:
     assert "machine db is on node" in vms.ctl(
         "migrate", "db", "--to", vms.machine("db")["spec"]["nodeName"], "--wait", "1", code=1
     )
+
+
+def test_drain_returns_after_the_machines_have_left(vms):
+    vms.cluster.kubectl("delete", "machines", "--all")  # they take up the nodes' CPUs
+    vms.ctl("create", "drained", "--image", "disk.img", "--node", "vm-a")
+    kubectl = vms.cluster.kubectl
+    vms.cluster.until(
+        "a placeholder", lambda: "vm-a" in kubectl("get", "pods", "-n", "kairon-drain", "-o", "wide")
+    )
+    assert "evicting pod kairon-drain/" in kubectl("drain", "vm-a")
+    assert vms.machine("drained")["status"]["nodeName"] == "vm-b"
+    kubectl("uncordon", "vm-a")
+    vms.ctl("delete", "drained")
 
 
 def test_the_next_controller_takes_over_when_the_first_is_killed(vms: VmCluster) -> None:
