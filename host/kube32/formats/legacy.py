@@ -2,7 +2,7 @@
 
 import base64
 
-from kube32.contract import LIMITS, NAMES, Limits
+from kube32.contract import ABI, NAMES, Limits
 from kube32.formats.objects import Obj, annotation, spec_of, status_of
 
 TOPICS, CALL_TIMEOUT, WASM = "kube32.io/topics", "kube32.io/call-timeout", "kube32.io/wasm"
@@ -31,7 +31,7 @@ def embedded_module(pod: Obj) -> bytes | None:
 
 def payload_limit(current: int) -> int:
     """A legacy pod's limit on a node whose limit is `current`. Board profiles have one limit for both ABIs."""
-    return PAYLOAD_BYTES if current == LIMITS.pod_payload_bytes else current
+    return PAYLOAD_BYTES if current == ABI.limits["message_bytes"] else current
 
 
 def with_legacy_events(limits: Limits) -> Limits:
