@@ -8,6 +8,8 @@ import pytest
 
 from kube32.contract import limits_for
 from kube32.formats.footprint import ceilings
+from kube32.formats.k32s import decode, encode
+from kube32.formats.k32s.own_sections import pack
 from kube32.formats.objects import node_of
 from kube32.sim.boards import room
 from tests.conftest import SimCluster
@@ -199,3 +201,31 @@ def test_a_saved_pod_that_waits_for_memory_is_drained_with_its_state(board, worl
     assert world.checkpoint("pod", action="Check")["status"]["phase"] == "Completed"
     drain(world, board.name)
     assert (count(world, "pod"), node_of(world.pod("pod"))) == (2, "control")
+
+
+@pytest.mark.parametrize(
+    ("files", "cause"),
+    [
+        (pack("FILES", [(1, "a/f", b"data")])[:-1], "is not well formed"),
+        (pack("FILES", [(1, "a/f", b"data")]) + b"\1\3", "is not well formed"),
+        (pack("FILES", [(1, "a/f", b"data"), (1, "a/../f", b"")]), "which is in no such volume"),
+    ],
+    ids=["cut-content", "cut-header", "path"],
+)
+def test_a_malformed_files_section_is_refused(board, world, files, cause) -> None:
+    board.start()
+    create(world, "pod", "control")
+    spec = {**world.ready("pod")["spec"], "nodeName": board.name}
+    name = world.checkpoint("pod")["metadata"]["name"]
+    data = f"/apis/kube32.io/v1/namespaces/default/checkpoints/{name}/data"
+    snapshot = decode(world.cluster.http("GET", data)[2], limits=limits_for("board"))
+    snapshot.own["FILES"] = files
+    assert world.cluster.http("PUT", data, encode(snapshot))[0] == 200
+    world.json(
+        "POST",
+        PODS,
+        {"metadata": {"name": name, "annotations": {"kube32.io/restore-from": name}}, "spec": spec},
+    )
+    assert count(world, name) == 1
+    events = f"/api/v1/namespaces/default/events?fieldSelector=involvedObject.name={name},reason=MoveFailed"
+    assert cause in world.cluster.until("the event", lambda: world.json("GET", events)["items"])[0]["message"]
