@@ -180,6 +180,11 @@ class Instance:
         return self._memory.size
 
     @property
+    def serves_assets(self) -> bool:
+        """Whether the module can respond with the files of its image."""
+        return any(entry.name == "k32_resp_asset" for entry in self.module.info.imports)
+
+    @property
     def heap_bytes(self) -> int:
         """What it takes of its node's memory for pods, without the module."""
         return self._share.size

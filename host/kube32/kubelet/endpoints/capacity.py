@@ -58,8 +58,7 @@ class CapacityEndpoint:
         }
         if info.memory_maximum is not None:
             found["memoryMaxPages"] = info.memory_maximum
-        serves_assets = any(entry.name == "k32_resp_asset" for entry in info.imports)
-        if serves_assets and bundle is not None and await asyncio.to_thread(_has_files, bundle):
+        if instance.serves_assets and bundle is not None and await asyncio.to_thread(_has_files, bundle):
             found["assets"] = bundle.name
         return json_answer(found)
 
