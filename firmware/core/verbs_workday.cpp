@@ -129,6 +129,11 @@ bool Workday::write() {
     const auto object = size_t(flash_.random(objects));
     const bool removes = stored_[object] != 0 && flash_.random(8) == 0;
     const uint64_t next = removes ? 0 : ++version_;
+    // As a node does for a request's body. Building the text takes up to three times its length.
+    if (!memory::has_room(memory::Work::keeps, 4 * longest_object)) {
+        refused_++;
+        return true;
+    }
     const std::string name = key(object);
     const std::string value = text(next);
     writes_++;
