@@ -59,7 +59,7 @@ stacks:
     - kube32::wasm::FunctionTranslator::fail 144
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::push_back 32
+    - std::__cxx11::basic_string::append 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -85,7 +85,7 @@ stacks:
     - kube32::wasm::{anonymous}::out_of_memory_trap 112
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::push_back 32
+    - std::__cxx11::basic_string::append 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -104,12 +104,12 @@ stacks:
     - kube32::SnapshotReader::step 64
     - kube32::SnapshotReader::read_section_header 96
     - kube32::SnapshotReader::end_section 48
-    - kube32::SnapshotReader::read_channels 144
+    - kube32::SnapshotReader::read_events 144
     - kube32::SnapshotReader::take_text 144
     - kube32::SnapshotReader::too_many 192
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::push_back 32
+    - std::__cxx11::basic_string::append 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -130,14 +130,15 @@ stacks:
     - memmove 32
     - memcpy 32
 code:
-  base: 2774
+  base: 3174
   formats: 35967
   json: 9204
   storage: 83318
-  wasm: 101856
+  wasm: 102922
 static_ram:
   base: 33
 functions:
+  base/memory kube32::memory::has_room_for: 448
   formats/k32l kube32::k32l::Body::text[abi:cxx11]: 269
   formats/k32l kube32::k32l::Geometry::end_of: 272
   formats/k32l kube32::k32l::Placement::extent: 368
@@ -306,7 +307,7 @@ functions:
   wasm/instance kube32::wasm::Instance::ended: 318
   wasm/instance kube32::wasm::Instance::make: 802
   wasm/instance std::__cxx11::basic_string::_M_replace: 323
-  wasm/interpreter kube32::wasm::interpret: 25377
+  wasm/interpreter kube32::wasm::interpret: 25917
   wasm/loader kube32::wasm::Loader::Loader: 306
   wasm/loader kube32::wasm::Loader::finish: 260
   wasm/loader kube32::wasm::Loader::next_section: 476
@@ -328,7 +329,7 @@ functions:
   wasm/memory_volume kube32::wasm::MemoryVolume::list: 302
   wasm/memory_volume kube32::wasm::MemoryVolume::put: 308
   wasm/memory_volume std::vector::_M_realloc_insert: 531
-  wasm/places kube32::wasm::places_of: 1203
+  wasm/places kube32::wasm::places_of: 1303
   wasm/state kube32::wasm::Carried::put_section: 269
   wasm/state kube32::wasm::StateExpectation::StateExpectation: 784
   wasm/symbols kube32::wasm::SymbolParser::item: 605
@@ -342,15 +343,15 @@ functions:
   wasm/translator_bulk kube32::wasm::FunctionTranslator::bulk: 605
   wasm/translator_bulk kube32::wasm::FunctionTranslator::reference: 452
   wasm/translator_control kube32::wasm::FunctionTranslator::begin: 353
-  wasm/translator_control kube32::wasm::FunctionTranslator::branch_if: 408
-  wasm/translator_control kube32::wasm::FunctionTranslator::branch_table: 275
+  wasm/translator_control kube32::wasm::FunctionTranslator::branch_if: 416
+  wasm/translator_control kube32::wasm::FunctionTranslator::branch_table: 271
   wasm/translator_control kube32::wasm::FunctionTranslator::call_indirect: 258
   wasm/translator_control kube32::wasm::FunctionTranslator::condition_of: 319
-  wasm/translator_control kube32::wasm::FunctionTranslator::control: 340
+  wasm/translator_control kube32::wasm::FunctionTranslator::control: 344
   wasm/translator_control kube32::wasm::FunctionTranslator::end: 288
-  wasm/translator_control kube32::wasm::FunctionTranslator::write_table: 368
-  wasm/translator_numeric kube32::wasm::FunctionTranslator::binary: 615
-  wasm/translator_numeric kube32::wasm::FunctionTranslator::load: 326
-  wasm/translator_numeric kube32::wasm::FunctionTranslator::numeric_op: 409
+  wasm/translator_control kube32::wasm::FunctionTranslator::write_table: 372
+  wasm/translator_numeric kube32::wasm::FunctionTranslator::binary: 647
+  wasm/translator_numeric kube32::wasm::FunctionTranslator::load: 398
+  wasm/translator_numeric kube32::wasm::FunctionTranslator::numeric_op: 405
   wasm/translator_numeric kube32::wasm::FunctionTranslator::store: 460
   wasm/work kube32::wasm::Work::table: 270
