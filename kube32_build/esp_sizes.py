@@ -190,10 +190,10 @@ def _libraries(file: Path, regions: dict[str, tuple[int, int]]) -> dict[str, int
 
 
 def _stacks(built: Path, tasks: Path) -> dict[str, Stack]:
-    """The worst path of each task. Empty if the compiler was not asked for call graphs."""
+    """The worst path of each task. Empty if call graphs are missing: ccache restores objects without them."""
     known = stacks.functions(built)
     found: dict[str, Stack] = {}
-    if not known:
+    if not known or not all(one.with_suffix(".ci").exists() for one in built.rglob("*.cpp.obj")):
         return found
     for name, task in firmware.tasks(tasks).items():
         if "from" not in task:
@@ -233,6 +233,8 @@ def report(found: Sizes, changes: dict[str, int] | None) -> str:
     lines += [f"{size:9}  {name}" for name, size in found.regions.items()]
     for task, stack in found.stacks.items():
         lines.append(f"{stack.bytes:9}  stack of {task}, which has {stack.stack_bytes}: {stack.told()}")
+    if not found.stacks:
+        lines.append("stacks are not checked: call graphs are missing; make a clean build without ccache")
     for title, rows in (
         ("libraries", list(found.libraries.items())[:15]),
         ("functions and variables", [(f"{one.name} ({one.region})", one.bytes) for one in found.largest]),

@@ -131,3 +131,12 @@ def test_platformios_build_has_libraries_without_what_is_not_loaded(built: Path,
     found = json.loads(size("--from", tmp_path, "--json").output)
     assert found["libraries"] == {"lwip": 16}
     assert found["regions"].get("flash data", 0) == 0
+
+
+def test_stacks_are_left_out_when_call_graphs_are_missing(built: Path, tmp_path: Path) -> None:
+    folder = shutil.copytree(built, tmp_path / "cached")
+    graph(folder, {"inner": "inner"}, {"inner": 700}, [])
+    (folder / "board.cpp.obj").touch()
+    done = size("--from", folder)
+    assert done.exit_code == 0, done.output
+    assert "60000  image" in done.output and "stacks are not checked" in done.output
