@@ -29,8 +29,8 @@ def zig_definitions(folder: Path) -> list[str]:
     zig = shlex.quote(str(Path(spec.origin).with_name("zig")))
     cache = shlex.quote(str(folder / "cache"))
     folder.mkdir(parents=True, exist_ok=True)
-    # With its own C library, Zig does not depend on the system's headers.
-    target = f" -target {platform.machine()}-linux-musl" if platform.system() == "Linux" else ""
+    # With an explicit target, Zig uses its own C library headers instead of the system's.
+    target = f" -target {platform.machine()}-linux-gnu.2.28" if platform.system() == "Linux" else ""
     for variable, tool in _TOOLS.items():
         command = f"{zig} {tool}{target if variable.endswith('COMPILER') else ''}"
         script = f'#!/bin/sh\nZIG_GLOBAL_CACHE_DIR={cache} ZIG_LOCAL_CACHE_DIR={cache} exec {command} "$@"\n'
