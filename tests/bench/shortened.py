@@ -8,6 +8,8 @@ import sys
 from dataclasses import dataclass
 from typing import Any
 
+import pytest
+
 from tests.conftest import ROOT
 
 FIGURES = ROOT / "build" / "bench" / "short"
@@ -28,10 +30,12 @@ class Outcome:
         missing = [name for name in wanted if not any(what.startswith(name) for what in figures)]
         assert not missing, f"{missing} not in {list(figures)}:\n{self.printed}"
 
-    def has_or_says(self, rival: str, *wanted: str) -> None:
-        """As `has`, unless the bench says that it did without this rival or tool."""
-        if f"no figures of {rival}: " not in self.printed:
-            self.has(*wanted)
+    def has_or_skips(self, rival: str, *wanted: str) -> None:
+        """As `has`, but skips the test if the bench says that it did without this rival or tool."""
+        for line in self.printed.splitlines():
+            if line.startswith(f"no figures of {rival}: "):
+                pytest.skip(line)
+        self.has(*wanted)
 
 
 def start(*arguments: str, **environment: str) -> subprocess.Popen[str]:

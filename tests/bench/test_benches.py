@@ -1,10 +1,14 @@
 """Each bench of `make bench` works, and has the figures that docs/internals/performance.md speaks of."""
 
 import os
+import shutil
 from itertools import product
 from pathlib import Path
 
+import pytest
+
 from tests.bench.shortened import FIGURES, outcome, run
+from tests.unit.build.test_sizes import built  # noqa: F401
 
 
 def names(*parts: tuple[str, ...]) -> list[str]:
@@ -48,14 +52,22 @@ def test_requests() -> None:
     found.has("k32_http_call between two pods of a node", "k32_http_call between pods of two nodes")
 
 
-def test_journal() -> None:
-    found = outcome("journal")
+@pytest.fixture(scope="module")
+def journal():
+    return outcome("journal")
+
+
+def test_journal(journal) -> None:
+    found = journal
     found.has("store, 1 writer", "store, threads, 32 writers", "store, tasks, 32 writers")
     found.has("HTTP, 1 writer", "HTTP, 32 writers", "HTTP, not durable, 32 writers")
     found.has("recovery of a full 4 MiB journal")
     found.has("bytes programmed for each accepted", "most worn sector to the mean")
-    found.has_or_says("SQLite", "store to sqlite, 1 writer", "store to sqlite, 32 writers each")
-    found.has_or_says("etcd", "store to etcd, 32 writers", "HTTP to etcd, 32 writers")
+    found.has_or_skips("SQLite", "store to sqlite, 1 writer", "store to sqlite, 32 writers each")
+
+
+def test_journal_against_etcd(journal):
+    journal.has_or_skips("etcd", "store to etcd, 32 writers", "HTTP to etcd, 32 writers")
 
 
 def test_scale() -> None:
@@ -96,7 +108,7 @@ def test_interpreter() -> None:
     found = outcome("interpreter")
     found.has("interp-mops", "snapshot of 32 KiB", "load of counter.wasm")
     found.has(*names(kernels, ("",)), "translated bytes")
-    found.has_or_says("Xtensa", "text of the interpreter", "text of all three")
+    found.has_or_skips("Xtensa", "text of the interpreter", "text of all three")
 
 
 def test_a_program_that_fails_is_a_sentence_and_the_other_benches_run(tmp_path: Path) -> None:
@@ -109,10 +121,10 @@ def test_a_program_that_fails_is_a_sentence_and_the_other_benches_run(tmp_path: 
     assert "k32_handle of examples/echo" in done.stdout
 
 
-def test_firmware() -> None:
-    """Boards that nothing was built for are left out by name."""
-    found = outcome("firmware")
-    for board in ("devkit", "cardputer"):
-        assert (
-            board in found.document["boards"] or f"no figures of {board}: nothing is built" in found.printed
-        )
+def test_firmware(built, tmp_path):  # noqa: F811
+    """A built board is measured, and the others are left out by name."""
+    shutil.copytree(built, tmp_path / "firmware" / "devkit" / "build")
+    found = outcome("firmware", KUBE32_BUILD_DIR=str(tmp_path))
+    found.has("image, devkit", "static RAM inside the chip, devkit")
+    assert found.document["boards"]["devkit"]["image"] == 60_000
+    assert "no figures of cardputer: nothing is built" in found.printed
