@@ -8,7 +8,10 @@
 namespace kube32::platform {
 
 uint64_t heap_used() {
-#ifdef __GLIBC__
+#if defined(__GLIBC__) && __GLIBC_MINOR__ < 33
+    const auto info = mallinfo();
+    return uint64_t(unsigned(info.uordblks)) + unsigned(info.hblkhd);
+#elif defined(__GLIBC__)
     const auto info = mallinfo2();
     return info.uordblks + info.hblkhd;
 #else
