@@ -70,6 +70,11 @@ class Informer:
         """Returns the object as last seen, None if there is none."""
         return self.items.get((namespace, name))
 
+    @property
+    def client(self) -> ApiClient:
+        """The client that it lists and watches with."""
+        return self._client
+
     def subscribe(self, handler: Handler, *, replay: bool = True) -> Callable[[], None]:
         """Calls `handler` for each change from now on. Returns the function that ends this.
 

@@ -10,7 +10,7 @@ class Bookings:
 
     def __init__(self, pods: Informer) -> None:
         self.load = Load()
-        self._pods = pods
+        self.pods = pods
         # By ticket: the pod that was promised room, as it counts there.
         self._promised: dict[str, Obj] = {}
         pods.subscribe(self._on_pod)
@@ -41,7 +41,7 @@ class Bookings:
         return {key_of(pod) for pod in self._promised.values() if node_of(pod) == node}
 
     def _count(self, ticket: str, promised: Obj) -> None:
-        seen = self._pods.get(*key_of(promised))
+        seen = self.pods.get(*key_of(promised))
         if seen is not None and node_of(seen) == node_of(promised):
             self.load.remove(ticket)
         else:

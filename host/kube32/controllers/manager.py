@@ -58,7 +58,11 @@ class Controllers:
         self._recorders: list[EventRecorder] = []
         self._placer: Placer | None = None
 
-    async def no_target(self, pod: Obj) -> str:
+    def no_target(self, pod: Obj) -> str:
+        """Like `no_restore_target`, by the scheduler's rules alone: it queries no node."""
+        return "" if self._placer is None else self._placer.best_other(pod, {}).reason.rstrip(".")
+
+    async def no_restore_target(self, pod: Obj) -> str:
         """Returns why `pod` could not move to any other node now; "" if it could, or if that is not known yet."""
         return "" if self._placer is None else (await self._placer.elsewhere(pod)).reason.rstrip(".")
 
@@ -162,7 +166,7 @@ class Controllers:
         return [
             MemoryPressure(pods, nodes, placer, moves, self._limits),
             FastestNode(pods, nodes, placer, moves, self._limits),
-            FullNodes(Replacements(self._client), pods, nodes, placer.bookings),
+            FullNodes(Replacements(self._client), pods, nodes, checkpoints, placer.bookings),
             PeriodicSaves(self._client, pods, nodes, checkpoints),
             PeriodicRetention(self._client, pods, checkpoints),
         ]

@@ -6,6 +6,7 @@ Nodes are queried in the scheduler's order, so a choice usually costs one reques
 import asyncio
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 
 from kube32.client.api import ApiClient
 from kube32.client.informer import Informer
@@ -58,6 +59,18 @@ class Placer:
         self._checkpoints = checkpoints
         self._notes: dict[Key, _Notes] = {}
         pods.subscribe(self._on_pod)
+
+    @classmethod
+    def of(
+        cls, bookings: "Bookings | Placer", nodes: Informer | None = None, checkpoints: Informer | None = None
+    ) -> "Placer":
+        """Controllers take a shared Placer, or plain Bookings as in earlier releases, which get one of their own."""
+        if isinstance(bookings, Placer):
+            return bookings
+        client = bookings.pods.client
+        nodes = Informer(client, "Node") if nodes is None else nodes
+        checkpoints = Informer(client, "Checkpoint") if checkpoints is None else checkpoints
+        return cls(client, bookings.pods, nodes, checkpoints, bookings)
 
     def _on_pod(self, kind: str, pod: Obj, old: Obj | None) -> None:
         key = key_of(pod)
@@ -124,17 +137,16 @@ class Placer:
                 break
         return placement
 
+    def best_other(self, pod: Obj, unfit: Unfit, *, allow_cordoned: bool = False) -> Placement:
+        """The scheduler's choice among the nodes that are neither `unfit` nor the pod's own."""
+        nodes, load = [*self._nodes.items.values()], self.bookings.load
+        return choose(pod, nodes, load, exclude=(node_of(pod),), allow_cordoned=allow_cordoned, unfit=unfit)
+
     async def elsewhere(
         self, pod: Obj, footprint: Footprint | None = None, *, allow_cordoned: bool = False
     ) -> Placement:
         """The best node other than the pod's own."""
-
-        def best(unfit: Unfit) -> Placement:
-            nodes, load = [*self._nodes.items.values()], self.bookings.load
-            return choose(
-                pod, nodes, load, exclude=(node_of(pod),), allow_cordoned=allow_cordoned, unfit=unfit
-            )
-
+        best = partial(self.best_other, pod, allow_cordoned=allow_cordoned)
         if (placement := best({})).node is None:
             return placement
         return await self.pick(pod, await self.footprint(pod) if footprint is None else footprint, best)

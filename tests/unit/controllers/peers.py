@@ -374,7 +374,7 @@ class Cell:
         controllers = Controllers(ApiClient(self.transport), limits)
         self._controllers.append(controllers)
         await controllers.start()
-        self.server.cluster.no_target = controllers.no_target
+        self.server.cluster.no_target = controllers.no_restore_target
         return controllers
 
     async def close(self) -> None:

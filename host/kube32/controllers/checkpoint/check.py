@@ -6,6 +6,7 @@ import orjson
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import KUBELET, resource_of, text
+from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.failure import StepFailed, blocked
 from kube32.controllers.checkpoint.preparation import Plan, Preparation
 from kube32.controllers.checkpoint.record import CheckpointRecord, persevere
@@ -19,10 +20,10 @@ _ANSWER_S = 5.0
 class Checks:
     """Carries out Checkpoints with the action Check."""
 
-    def __init__(self, client: ApiClient, preparation: Preparation, placer: Placer) -> None:
+    def __init__(self, client: ApiClient, preparation: Preparation, bookings: Bookings | Placer) -> None:
         self._client = client
         self._preparation = preparation
-        self._placer = placer
+        self._placer = Placer.of(bookings)
 
     async def carry_out(self, record: CheckpointRecord) -> None:
         """Writes what a move would do: Completed with its target, or Failed with its message and every blocker."""

@@ -1,11 +1,12 @@
 """The checks before a pod is touched: does it exist, may it move, and where to ("Moves", step 1)."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from http import HTTPStatus
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.transport import TransportError
 from kube32.contract import resource_of, text
+from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.failure import NoRoom, OtherPod, StepFailed, blocked
 from kube32.controllers.checkpoint.record import CheckpointRecord, persevere
 from kube32.controllers.checkpoint.snapshot import PodPlace
@@ -41,15 +42,15 @@ class Plan:
     pod: Obj
     place: PodPlace
     target: str | None
-    footprint: Footprint
+    footprint: Footprint = field(default_factory=dict)
 
 
 class Preparation:
     """Checks against the API as it is now, since watches may be behind."""
 
-    def __init__(self, client: ApiClient, placer: Placer) -> None:
+    def __init__(self, client: ApiClient, bookings: Bookings | Placer) -> None:
         self._client = client
-        self._placer = placer
+        self._placer = Placer.of(bookings)
 
     async def pod(self, record: CheckpointRecord) -> Obj | None:
         """Returns the pod, None if there is none."""

@@ -40,6 +40,7 @@ class FullNodes:
         replacements: Replacements,
         pods: Informer,
         nodes: Informer,
+        checkpoints: Informer,  # unused; part of the released signature
         bookings: Bookings,
     ) -> None:
         self._replacements = replacements
