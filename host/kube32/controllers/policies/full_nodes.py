@@ -27,6 +27,7 @@ from kube32.formats.objects import (
     is_true,
     key_of,
     node_of,
+    spec_of,
 )
 
 _RETRY_MAX_S = 30.0
@@ -48,9 +49,13 @@ class FullNodes:
         self._nodes = nodes
         self._bookings = bookings
         self._queue: WorkQueue[Key] = WorkQueue(_RETRY_MAX_S)
+        # For each pod, the nodes that had no memory for it without being under pressure.
+        self._too_small: dict[Key, set[str]] = {}
         pods.subscribe(self._on_pod)
 
     def _on_pod(self, kind: str, pod: Obj, old: Obj | None) -> None:
+        if kind == "DELETED" or has_started(pod):
+            self._too_small.pop(key_of(pod), None)
         if kind == "DELETED":
             self._queue.drop(key_of(pod))
         elif _may_go(pod):
@@ -65,14 +70,18 @@ class FullNodes:
         if pod is None or not _may_go(pod):
             return
         node = self._nodes.get("", node_of(pod))
-        if node is not None and not is_true(node, "MemoryPressure"):
-            # Else the pod might go to and fro: the scheduler avoids full nodes only when they say so.
-            raise NotYet("its node does not say yet that it is short of memory")
-        place = choose(pod, list(self._nodes.items.values()), self._bookings.load)
-        if place.node in (None, node_of(pod)):
+        # The scheduler avoids only nodes under pressure. From any other node the pod is bound to its target directly.
+        direct = node is not None and not is_true(node, "MemoryPressure")
+        if direct:
+            if any("persistentVolumeClaim" in volume for volume in spec_of(pod).get("volumes") or ()):
+                raise NotYet("only the scheduler places a pod with a claim")
+            self._too_small.setdefault(key, set()).add(node_of(pod))
+        tried = tuple(self._too_small[key]) if direct else ()
+        place = choose(pod, list(self._nodes.items.values()), self._bookings.load, exclude=tried)
+        if place.node is None or place.node == node_of(pod):
             raise NotYet(f"no other node takes the pod: {place.reason}")
         try:
-            await self._replacements.replace(pod, "", restore_from=None)
+            await self._replacements.replace(pod, place.node if direct else "", restore_from=None)
         except StepFailed as error:
             raise NotYet(error.message) from None
         except ApiError as error:
