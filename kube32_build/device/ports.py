@@ -92,7 +92,7 @@ def choose(path: str = "", mac: str = "", describe: Callable[[Port], str] = lamb
     if not found:
         others = f" (--port takes any: {', '.join(port.path for port in listed)})" if listed else ""
         raise DeviceError(
-            "no board is connected: look whether the cable carries data, not only power, and at kube32-build doctor"
+            "no board is connected: check that the USB cable carries data, not only power, and run kube32-build doctor"
             + others,
             Exit.PORT,
         )
