@@ -79,7 +79,7 @@ def test_a_cluster_lives_in_the_background(home: Home) -> None:
 
     folder = home.folder / ".kube32" / "desk"
     address = json.loads((folder / "cluster.json").read_text())["listen"]
-    assert "1 container is saved" in home.sim("stop")
+    assert "1 container was saved" in home.sim("stop")
     # What does not start changes nothing.
     assert "No such option '--storag'" in home.sim(
         "up", "desk", "--nodes", "3", "--", "--storag", "x", code=2
@@ -132,7 +132,7 @@ def test_a_cluster_gets_a_board_that_nobody_has_to_own(home: Home) -> None:
     assert "node desk-cardputer serves pods" in home.sim("logs", "desk-cardputer")
 
     said = home.sim("stop")  # the cluster, with its board, whose pod is saved
-    assert "Board desk-cardputer is stopped" in said and "1 container is saved" in said
+    assert "Board desk-cardputer is stopped" in said and "1 container was saved" in said
     assert "its cluster desk does not run" in home.sim("start", "desk-cardputer", code=2)
     assert "Board desk-cardputer is a node of it" in home.sim("start")
     home.type("kubectl", "wait", "--for=condition=Ready", "pod/counter", PATIENCE)
