@@ -33,7 +33,7 @@ async def test_a_pod_that_moves_while_the_control_plane_is_deaf_keeps_its_period
         cell.kubelets.nodes[node].on_checkpoint = lambda blocked=blocked: blocked
     bookings = cell._controllers[0]._placer.bookings
     assert bookings is not None
-    pods = bookings._pods
+    pods = bookings.pods
 
     async def cut(method: str, path: str) -> None:
         if path == "/api/v1/pods":
