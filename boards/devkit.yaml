@@ -3,6 +3,7 @@ name: ESP32-S3-DevKitC-1
 chip: esp32s3
 network: wifi
 download_mode: hold BOOT, press and release RST, let go of BOOT
+components: [control-plane]
 flash_bytes: 8388608
 psram_bytes: 2097152
 psram_taken_bytes:
@@ -14,5 +15,5 @@ heap_taken_bytes:
   wifi: 37000
   wifi_buffers: 51200 # 32 received frames of 1,600 bytes
   task_stacks: 30000  # those that must be internal
-# In flash: the same image serves boards without PSRAM, where these 24 KiB of iram are heap that pods need.
+# In flash: this image also boots on boards without PSRAM, where these 24 KiB of iram are heap that pods need.
 interpreter: flash

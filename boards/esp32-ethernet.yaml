@@ -2,6 +2,7 @@
 name: an emulated ESP32 with Ethernet
 chip: esp32
 network: ethernet
+components: [control-plane]
 flash_bytes: 8388608
 flash_mode: dio       # all that QEMU knows
 psram_bytes: 4194304

@@ -12,6 +12,7 @@ from pathlib import Path, PurePosixPath
 
 from kube32 import __version__, caches
 from kube32.contract import paths
+from kube32.formats.components import all_components, is_selected
 from kube32.formats.disk import write_atomic
 from kube32_build import firmware, partitions
 from kube32_build.boards import Board
@@ -131,7 +132,9 @@ def last_change(folder: Path) -> float:
 
 
 def _facts(board: Board) -> dict[str, object]:
-    components = (*COMPONENTS, *COMPONENTS_OF_NETWORK[board.network], *COMPONENTS_OF_CHIP[board.chip])
+    selected = {name: all_components()[name] for name in board.components}
+    components = {*COMPONENTS, *COMPONENTS_OF_NETWORK[board.network], *COMPONENTS_OF_CHIP[board.chip]}
+    components.update(*(component.esp_idf for component in selected.values()))
     return {
         "board": board,
         "version": __version__,
@@ -140,6 +143,11 @@ def _facts(board: Board) -> dict[str, object]:
         "platformio_board": PLATFORMIO_BOARDS[board.chip],
         "flash_mb": board.flash_bytes >> 20,
         "always_internal_bytes": ALWAYS_INTERNAL_BYTES,
+        "component_options": {
+            name: {option: _option(value) for option, value in component.sdkconfig.items()}
+            for name, component in selected.items()
+            if component.sdkconfig
+        },
         "options": {name: _option(value) for name, value in sorted(board.sdkconfig.items())},
     }
 
@@ -170,7 +178,9 @@ def _compiled(board: Board) -> Iterator[str]:
         name = path.relative_to(SOURCES).as_posix()
         if path.suffix != ".cpp" or name == f"platform/esp32s3/{OTHER_NETWORK[board.network]}":
             continue
-        if not (name.startswith("platform/common/") and path.name in own):
+        if is_selected(name, board.components) and not (
+            name.startswith("platform/common/") and path.name in own
+        ):
             yield name
 
 

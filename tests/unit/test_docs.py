@@ -14,6 +14,7 @@ NOT_FOR_PEOPLE = {
     NAMES.ann_wasm_stack,
     NAMES.ann_former_uids,
     NAMES.ann_interp_mops,
+    NAMES.ann_firmware_board,
     NAMES.ann_firmware_kind,
     NAMES.ann_firmware_slot,
     NAMES.ann_firmware_sha256,

@@ -29,6 +29,7 @@ class Names:
     ann_keep: Final = "kube32.io/keep"
     ann_interp_mops: Final = "kube32.io/interp-mops"
     ann_firmware_kind: Final = "kube32.io/firmware-kind"
+    ann_firmware_board: Final = "kube32.io/firmware-board"
     ann_firmware_slot: Final = "kube32.io/firmware-slot"
     ann_firmware_sha256: Final = "kube32.io/firmware-sha256"
     ann_firmware_failed: Final = "kube32.io/firmware-failed"

@@ -724,6 +724,7 @@ names:
   ann_interp_mops: kube32.io/interp-mops
   # Of a Node whose firmware can be updated over the network.
   ann_firmware_kind: kube32.io/firmware-kind     # what images fit: esp32s3, native
+  ann_firmware_board: kube32.io/firmware-board   # the board file that the running image was built from
   ann_firmware_slot: kube32.io/firmware-slot     # where the image lies that runs
   ann_firmware_sha256: kube32.io/firmware-sha256 # of that image
   ann_firmware_failed: kube32.io/firmware-failed # SHA-256.NUMBER: the last image that was given up for the one before, and which trial that was

@@ -16,6 +16,7 @@ import yaml
 
 from kube32.contract import paths
 from kube32.formats import yaml_io
+from kube32.formats.components import all_components
 from kube32.formats.text_files import TextError, read_text
 from kube32.formats.yaml_io import scalars
 
@@ -61,11 +62,17 @@ class Board:
     network: str = ""
     download_mode: str = ""
     sdkconfig: dict[str, bool | int | str] = field(default_factory=dict)
+    components: tuple[str, ...] = ()
 
     @property
     def is_esp(self) -> bool:
         """Whether its firmware is built by ESP-IDF."""
         return self.chip in ESP_CHIPS
+
+    @property
+    def component_flags(self) -> dict[str, bool]:
+        """For every component, whether its firmware has it."""
+        return {name: name in self.components for name in all_components()}
 
     @property
     def profiles(self) -> tuple[str, ...]:
@@ -147,6 +154,10 @@ _OPTIONS = _Rule(
         )
     ),
 )
+_COMPONENTS = _Rule(
+    "a list of component names",
+    lambda value: isinstance(value, list) and all(isinstance(name, str) for name in value),
+)
 _FIELDS = {
     "name": _TEXT,
     "chip": _CHIP,
@@ -162,6 +173,7 @@ _FIELDS = {
     "network": _one_of(*NETWORKS),
     "download_mode": _TEXT,
     "sdkconfig": _OPTIONS,
+    "components": _COMPONENTS,
 }
 _ALWAYS = ("name", "chip", "interpreter")
 _OF_ESP_CHIPS = ("flash_bytes", "psram_bytes", "heap_bytes", "network")
@@ -221,6 +233,8 @@ def read(path: Path) -> Board:
         raise BoardError(
             f"{path}: leave profile out: a board with this chip looks for external RAM when it boots"
         )
+    listed = found.get("components", all_components() if found["chip"] == "host" else ())
+    found["components"] = tuple(sorted(set(listed)))
     made = Board(id=path.stem, **found)
     if made.is_esp and made.internal_heap_bytes <= 0:
         raise BoardError(f"{path}: heap_taken_bytes leaves nothing of heap_bytes {made.heap_bytes}")
@@ -247,6 +261,9 @@ def _fields(path: Path, root: yaml.MappingNode) -> dict[str, Any]:
             raise BoardError(
                 f"{place}: {name} {_culprit(_FIELDS[name], found[name])} is not {_FIELDS[name].what}"
             )
+        if name == "components" and (unknown := sorted(set(found[name]) - set(all_components()))):
+            known = ", ".join(all_components())
+            raise BoardError(f"{place}: unknown component {unknown[0]!r:.200}; the components are {known}")
     if "chip" not in found:
         raise BoardError(f"{path}: chip missing")
     return found

@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -76,18 +77,40 @@ def test_each_option_has_its_reason(devkit: Path) -> None:
     assert all(lines[number - 1] for number, line in enumerate(lines) if line.startswith("CONFIG_"))
 
 
-def test_one_image_serves_devkit_and_cardputer() -> None:
-    """Their projects differ in names that no compiler sees: a board finds out about its PSRAM when it boots."""
+def test_an_image_does_not_depend_on_the_psram_size() -> None:
+    """A board finds out about its PSRAM when it boots, so a devkit image also starts on a Cardputer."""
+    devkit = boards.board("devkit")
+    without, octal = replace(devkit, psram_bytes=0), replace(devkit, psram_mode="octal")
+    assert project.files(without) == project.files(devkit) != project.files(octal)
 
-    def compiled(name: str) -> dict[str, list[bytes]]:
-        files = project.files(boards.board(name))
-        del files["platformio.ini"]  # it has the board's name as that of the build's folder
-        return {
-            path: [line for line in content.splitlines() if not line.startswith(b"# ")]
-            for path, content in files.items()
-        }
 
-    assert compiled("cardputer") == compiled("devkit") != compiled("devkit-octal")
+@pytest.mark.parametrize(
+    ("name", "is_listed"), [("devkit", True), ("devkit-octal", True), ("cardputer", False)]
+)
+def test_an_image_has_only_the_listed_components(name, is_listed, monkeypatch) -> None:
+    sources = [project.SOURCES / path for path in ("src/api/verbs/get.cpp", "src/kubelet/pod.cpp")]
+    monkeypatch.setattr(project, "_all_sources", lambda: sources)
+    files = project.files(boards.board(name), with_sources=False)
+    compiled = files["components/kube32/CMakeLists.txt"]
+    assert b"src/kubelet/pod.cpp" in compiled and (b"src/api/verbs/get.cpp" in compiled) == is_listed
+    assert (b"CONFIG_LWIP_MAX_SOCKETS=56" in files["sdkconfig.defaults"]) == is_listed
+    header = files["components/kube32/generated/kube32/generated/board.hpp"]
+    assert f"has_control_plane = {str(is_listed).lower()};".encode() in header
+
+
+def test_a_board_file_without_components_is_a_worker_and_unknown_ones_are_refused(tmp_path) -> None:
+    path = tmp_path / "attic.yaml"
+    text = "name: a\nchip: esp32s3\nnetwork: wifi\nflash_bytes: 8388608\n"
+    text += "psram_bytes: 0\nheap_bytes: 9\ninterpreter: flash\n"
+    path.write_text(text)
+    assert boards.read(path).components == ()
+    for value, message in (
+        ("[toaster]", ":8: unknown component 'toaster'"),
+        ("[[]]", "not a list of component"),
+    ):
+        path.write_text(f"{text}components: {value}\n")
+        with pytest.raises(boards.BoardError, match=message):
+            boards.read(path)
 
 
 def test_limits_follow_the_ram_that_is_found() -> None:
