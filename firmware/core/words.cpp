@@ -25,8 +25,11 @@ struct TypeName {
     std::string_view name;
     unsigned nibbles;
 };
-constexpr TypeName type_names[] = {
-    {i32, "i32", 8}, {i64, "i64", 16}, {f32, "f32", 8}, {f64, "f64", 16}, {funcref, "funcref", 0}};
+constexpr TypeName type_names[] = {{i32, "i32", 8},
+                                   {i64, "i64", 16},
+                                   {wasm::f32, "f32", 8},
+                                   {wasm::f64, "f64", 16},
+                                   {funcref, "funcref", 0}};
 
 } // namespace
 

@@ -15,8 +15,8 @@ namespace kube32::kubelet {
 
 namespace {
 
-constexpr uint32_t retry_first_ms = 200;
-constexpr uint32_t retry_most_ms = 5000;
+constexpr uint32_t pod_retry_first_ms = 200;
+constexpr uint32_t pod_retry_most_ms = 5000;
 constexpr uint64_t last_write_ms = 2000; // of a node that stops
 
 } // namespace
@@ -254,14 +254,14 @@ void PodWorker::changed() {
 }
 
 async::Task<void> PodWorker::write_status() {
-    uint32_t pause_ms = retry_first_ms;
+    uint32_t pause_ms = pod_retry_first_ms;
     while (is_changed_ && !is_silent_) {
         is_changed_ = false;
         written_ = co_await send_status();
         if (written_ == Written::again) {
             is_changed_ = true;
             co_await node_.loop.sleep(pause_ms);
-            pause_ms = std::min(2 * pause_ms, retry_most_ms);
+            pause_ms = std::min(2 * pause_ms, pod_retry_most_ms);
         }
     }
     is_writing_ = false;
@@ -275,7 +275,7 @@ async::Task<bool> PodWorker::settle() {
         if (written_ != Written::invalid) {
             co_return written_ == Written::yes;
         }
-        co_await node_.loop.sleep(retry_most_ms);
+        co_await node_.loop.sleep(pod_retry_most_ms);
     }
     co_return false;
 }
@@ -378,7 +378,7 @@ async::Task<void> PodWorker::delete_gracefully() {
     }
     co_await stop_now(uint64_t(std::max<int64_t>(grace_s, 0)) * 1000);
     const std::string options = R"({"gracePeriodSeconds":0,"preconditions":{"uid":")" + uid_ + R"("}})";
-    uint32_t pause_ms = retry_first_ms;
+    uint32_t pause_ms = pod_retry_first_ms;
     while (true) {
         const client::Answer answer =
             co_await node_.api.remove(client::path_of("v1", space_, "pods", name_), options);
@@ -386,7 +386,7 @@ async::Task<void> PodWorker::delete_gracefully() {
             co_return;
         }
         co_await node_.loop.sleep(pause_ms);
-        pause_ms = std::min(2 * pause_ms, retry_most_ms);
+        pause_ms = std::min(2 * pause_ms, pod_retry_most_ms);
     }
 }
 

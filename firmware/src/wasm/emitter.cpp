@@ -14,10 +14,6 @@ constexpr uint8_t plain_type(uint8_t type) {
     return type == funcref ? uint8_t(i32) : type;
 }
 
-constexpr bool is_short(uint8_t type, uint64_t value) {
-    return is_wide(type) ? int64_t(value) == int16_t(value) : int32_t(value) == int16_t(value);
-}
-
 unsigned by_type(uint8_t type, unsigned for_i32, unsigned for_i64, unsigned for_f32, unsigned for_f64) {
     switch (type) {
     case i64:

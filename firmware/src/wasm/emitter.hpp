@@ -12,6 +12,11 @@
 
 namespace kube32::wasm {
 
+// Whether a constant fits a 16-bit immediate.
+constexpr bool is_short(uint8_t type, uint64_t value) {
+    return is_wide(type) ? int64_t(value) == int16_t(value) : int32_t(value) == int16_t(value);
+}
+
 struct Operand {
     enum Kind : uint8_t { constant, local, slot, accumulator };
     uint8_t type; // a ValueType, none for one that dead code made up

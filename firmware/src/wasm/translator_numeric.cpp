@@ -7,10 +7,6 @@ namespace kube32::wasm {
 
 namespace {
 
-constexpr bool is_short(uint8_t type, uint64_t value) {
-    return is_wide(type) ? int64_t(value) == int16_t(value) : int32_t(value) == int16_t(value);
-}
-
 constexpr bool is_integer(uint8_t type) {
     return type == i32 || type == i64;
 }
