@@ -12,10 +12,10 @@ from kube32_build.steps import BuildError, alone, run
 class MissingPackages(BuildError):
     """System packages are not installed. The message has the command that installs them."""
 
-    def __init__(self, packages: Sequence[str]) -> None:
-        names = " ".join(packages)
+    def __init__(self, packages: Sequence[str], *, conda: bool = False) -> None:
+        command = "(conda-forge): micromamba install" if conda else "(Debian, Ubuntu): apt install"
         super().__init__(
-            f"missing system packages; run `make deps` in a checkout, or (Debian, Ubuntu): apt install {names}"
+            f"missing system packages; run `make deps` in a checkout, or {command} {' '.join(packages)}"
         )
 
 

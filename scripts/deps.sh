@@ -23,6 +23,19 @@ if [ "${1:-}" = --list ]; then
     printf '%s\n' $packages
     exit 0
 fi
+
+# Upstream Kubernetes and its clients come from conda-forge, into the build folder.
+upstream="kubernetes-server=1.34 etcd kubernetes-helm=4 k9s"
+prefix=${KUBE32_BUILD_DIR:-$PWD/build}/toolchain/kubernetes
+if [ ! -x "$prefix/bin/kube-apiserver" ]; then
+    if conda=$(command -v micromamba || command -v mamba || command -v conda); then
+        echo "Installing: $upstream"
+        "$conda" create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge $upstream
+    else
+        echo "Without micromamba, mamba or conda, the tests that need these are skipped: $upstream" >&2
+    fi
+fi
+
 if ! command -v apt-get >/dev/null; then
     echo "make deps needs apt-get. Install your system's equivalents of these Debian packages:" $packages >&2
     exit 2
@@ -33,19 +46,31 @@ for package in $packages; do
     status=$(dpkg-query --show --showformat='${db:Status-Status}' "$package" 2>/dev/null) || true
     [ "$status" = installed ] || missing="$missing $package"
 done
-if [ -z "$missing" ]; then
+registry=$prefix-registry
+if [ -z "$missing" ] && [ -x "$registry/usr/bin/docker-registry" ]; then
     echo "All system packages are installed."
     exit 0
 fi
 
 sudo=
 if [ "$(id -u)" != 0 ]; then
-    if ! command -v sudo >/dev/null; then
+    if command -v sudo >/dev/null; then
+        sudo=sudo
+    elif [ -n "$missing" ]; then
         echo "make deps needs root or sudo. As root, run: apt install$missing" >&2
         exit 2
     fi
-    sudo=sudo
 fi
-echo "Installing:$missing"
-$sudo apt-get update -qq
-$sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing >/dev/null
+if [ -n "$missing" ]; then
+    echo "Installing:$missing"
+    $sudo apt-get update -qq
+    $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing >/dev/null
+fi
+# Only unpacked: installing this package would start a registry on all interfaces.
+if [ ! -x "$registry/usr/bin/docker-registry" ]; then
+    mkdir -p "$registry"
+    cd "$registry"
+    apt-get download -qq -o APT::Sandbox::User="$(id -un)" docker-registry
+    dpkg-deb --extract docker-registry_*.deb .
+    rm docker-registry_*.deb
+fi
