@@ -26,7 +26,7 @@ from kube32.contract import (
     paths,
 )
 from kube32.contract.data import load
-from kube32.contract.texts import sections
+from kube32.contract.texts import areas, sections
 from kube32_build import boards
 from kube32_build.templating import environment
 
@@ -70,6 +70,8 @@ def render(facts: boards.Board) -> dict[str, str]:
         for name in dict(limits.items())
         if len(set(values := [dict(limits_for(profile).items())[name] for profile in facts.profiles])) > 1
     }
+    texts = {name: [_text(*entry) for entry in entries.items()] for name, entries in sections().items()}
+    of_areas = {area: texts.pop(area) for area in areas()}
     context: dict[str, Any] = {
         "board": facts.id,
         "facts": facts,
@@ -85,7 +87,7 @@ def render(facts: boards.Board) -> dict[str, str]:
         "notes": {
             name: row["note"] for part in ("constants", "limits") for name, row in numbers[part].items()
         },
-        "sections": {s: [_text(n, words) for n, words in texts.items()] for s, texts in sections().items()},
+        "sections": texts,
         "k32s": K32S.raw,
         "k32l": K32L.raw,
         "abi": ABI,
@@ -128,7 +130,10 @@ def render(facts: boards.Board) -> dict[str, str]:
         "abi_table.inc",
         "resource_table.inc",
     )
-    return {name: jinja.get_template(f"{name}.j2").render(**context) for name in names}
+    return {name: jinja.get_template(f"{name}.j2").render(**context) for name in names} | {
+        f"messages_{area}.hpp": jinja.get_template("messages.hpp.j2").render(sections={area: entries})
+        for area, entries in of_areas.items()
+    }
 
 
 def tasks(file: Path = TASKS) -> dict[str, Any]:

@@ -4,6 +4,7 @@ C++ has them under the same names (`text::answers::busy`). texts.pyi tells edito
 `make format` writes it.
 """
 
+from importlib.resources import files
 from types import SimpleNamespace
 from typing import Any
 
@@ -13,9 +14,15 @@ from kube32.contract.data import load
 EventName = str
 
 
+def areas() -> dict[str, dict[str, str]]:
+    """The sections that have a file of their own in messages/, and with it a C++ header of their own."""
+    names = sorted(file.name for file in files("kube32.contract").joinpath("messages").iterdir())
+    return {name.removesuffix(".yaml"): load(f"messages/{name}") for name in names if name.endswith(".yaml")}
+
+
 def sections() -> dict[str, dict[str, str]]:
-    """Section -> name -> text with {fields}: the sections of messages.yaml that hold texts and nothing else."""
-    return {
+    """Section -> name -> text with {fields}: the areas, and the sections of messages.yaml that hold only texts."""
+    return areas() | {
         section: entries
         for section, entries in load("messages.yaml").items()
         if isinstance(entries, dict) and all(isinstance(line, str) for line in entries.values())

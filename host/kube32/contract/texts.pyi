@@ -78,8 +78,23 @@ EventName: TypeAlias = Literal[
     "ProvisioningSucceeded",
 ]
 
+def areas() -> dict[str, dict[str, str]]:
+    """The sections that have a file of their own in messages/, and with it a C++ header of their own."""
+
 def sections() -> dict[str, dict[str, str]]:
-    """Section -> name -> text with {fields}: the sections of messages.yaml that hold texts and nothing else."""
+    """Section -> name -> text with {fields}: the areas, and the sections of messages.yaml that hold only texts."""
+
+class Fit:
+    def limit(self, *, found: object, what: object, limit: object) -> str:
+        """the pod has {found} {what}, the node allows {limit}"""
+    def default_memory(self, *, found: object, limit: object) -> str:
+        """the pod has {found} bytes of memory, the node allows {limit} without limits.memory"""
+    def free_memory(self, *, needed: object, free: object) -> str:
+        """the pod needs {needed} bytes of memory, the node has {free} free"""
+    def fragmented(self, *, needed: object, free: object) -> str:
+        """the pod needs {needed} contiguous bytes of memory, the node's largest free block has {free}"""
+    def assets(self, *, name: object) -> str:
+        """the node lacks the assets of image {name}"""
 
 class Blockers:
     def grant_resource(self, *, resource: object) -> str:
@@ -1647,19 +1662,8 @@ class Firmware:
     def back(self, *, version: object, cause: object) -> str:
         """firmware {version} was given up for the one before: {cause}"""
 
-class Fit:
-    def limit(self, *, found: object, what: object, limit: object) -> str:
-        """the pod has {found} {what}, the node allows {limit}"""
-    def default_memory(self, *, found: object, limit: object) -> str:
-        """the pod has {found} bytes of memory, the node allows {limit} without limits.memory"""
-    def free_memory(self, *, needed: object, free: object) -> str:
-        """the pod needs {needed} bytes of memory, the node has {free} free"""
-    def fragmented(self, *, needed: object, free: object) -> str:
-        """the pod needs {needed} contiguous bytes of memory, the node's largest free block has {free}"""
-    def assets(self, *, name: object) -> str:
-        """the node lacks the assets of image {name}"""
-
 class Texts:
+    fit: Fit
     blockers: Blockers
     refusals: Refusals
     module_refusals: ModuleRefusals
@@ -1687,7 +1691,6 @@ class Texts:
     console: Console
     board: Board
     firmware: Firmware
-    fit: Fit
     def __call__(self, section: str, name: str, /, **fields: object) -> str:
         """A text whose name is known only at run time: mypy cannot check it."""
 

@@ -9,6 +9,7 @@ import pytest
 from kube32.contract import ABI, EVENTS, K32S, LIMITS, NAMES, PROFILES, RESOURCES, limits_for, resource_of
 from kube32.contract.data import load
 from kube32.contract.messages import CHECKPOINT_ACTIONS, CHECKPOINT_PHASES
+from kube32.contract.texts import areas
 
 # Specification and decisions: the name, then the value of sim, board-psram and board.
 NUMBERS = [
@@ -82,9 +83,13 @@ def test_every_text_can_be_filled_in() -> None:
         parts = value.values() if isinstance(value, dict) else value if isinstance(value, list) else []
         return [t for part in parts for t in texts(part)]
 
-    for line in texts(load("messages.yaml")):
+    for line in texts([load("messages.yaml"), areas()]):
         for _, field, _, _ in string.Formatter().parse(line):
             assert field is None or re.fullmatch(r"[a-z_]+", field), line
+
+
+def test_no_area_has_the_name_of_a_section():
+    assert not areas().keys() & load("messages.yaml").keys()
 
 
 KEYS = {
