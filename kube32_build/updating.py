@@ -88,6 +88,7 @@ def meant(name: str, nodes: Sequence[Standing], known: Sequence[Board]) -> Stand
     ending = [node for node in nodes if node.node.endswith(f"-{name}")]
     kind = next((board.firmware_kind for board in known if board.id == name), "")
     alike = [node for node in nodes if kind and node.kind == kind]
+    alike = [node for node in alike if node.board == name] or alike
     if len(ending) == 1 and (not alike or ending[0] in alike):
         return ending[0]
     if len(alike) == 1 and not ending:
@@ -112,6 +113,7 @@ def _built(node: Standing, known: Sequence[Board], name: str) -> Path:
     places: list[Path] = []
     fitting = [board for board in known if board.firmware_kind == node.kind]
     fitting = [board for board in fitting if board.id == name] or fitting
+    fitting = [board for board in fitting if board.id == node.board] or fitting
     for board in fitting:
         if board.is_esp:
             places.append(images.default_folder(board) / _PROGRAM)

@@ -6,11 +6,14 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from kube32.contract import limits_for
+from kube32.formats.components import CONTROL_PLANE
 from kube32_build.device.console import Answer, Console, opened, shown
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, whereabouts
 
 ANSWER_S = 5
+OLD_FIRMWARE = "this board's firmware has no control plane; update it with kube32-build flash BOARD"
+_BOARD_URL = re.compile(r"Boards reach it at (https://\S+)")
 _URL, _TOKEN, _NAME = (
     re.compile(rf"{what}") for what in (r"https?://\S+", r"--token[ =](\S+)", r"--name[ =](\S+)")
 )
@@ -24,6 +27,7 @@ _ATTEMPTS = 3
 _FINAL_STATES = (
     "this board has no memory for TLS",
     "this board was told to be a control plane",
+    "the control plane's storage is unreadable",
     "is not the control plane that the token is of",
 )
 _FINAL_NETWORK_STATES = ("unconfigured", "not-found", "wrong-password", "wrong-security")
@@ -40,6 +44,11 @@ class Settings:
     name: str = ""
     url: str = ""
     token: str = ""
+    control_plane: bool = False
+    plain: int | None = None
+    """The port of a control plane's plaintext listener; 0 disables it."""
+    change_role: bool = False
+    """Whether a role change may delete pods or a cluster."""
 
     def commands(self) -> list[str]:
         """The console commands that store them.
@@ -47,9 +56,12 @@ class Settings:
         Wi-Fi is last: starting the radio writes to flash, and a UART can lose bytes meanwhile.
         """
         return [
+            *([f"ROLE:{CONTROL_PLANE}"] if self.control_plane else []),
+            *([f"PLAIN:{self.plain or ''}"] if self.plain is not None else []),
             *([f"NAME:{self.name}"] if self.name else []),
             *([f"API:{self.url}"] if self.url else []),
             *([f"TOKEN:{self.token}"] if self.token else []),
+            *(["ROLE:worker"] if self.url and self.change_role else []),
             *([_wifi_command(self)] if self.network else []),
         ]
 
@@ -83,6 +95,8 @@ def check(settings: Settings) -> None:
             f'invalid node name "{settings.name}": use at most {limits.node_name_chars} of a-z, 0-9, "-" and ".", '
             "beginning and ending with a letter or digit"
         )
+    if settings.control_plane and settings.url:
+        raise _wrong("a control plane joins no cluster: give either --control-plane or a URL")
     if settings.url or settings.token:
         _check_cluster(settings.url, settings.token)
     for command in settings.commands():
@@ -127,7 +141,8 @@ def read_invitation(text: str) -> Settings:
         raise _wrong(
             "standard input has no URL with a --token, as kube32-sim invite and kube32-cli node add print them"
         )
-    return Settings(url=url[0], token=token[1], name=name[1] if name else "")
+    by_name = _BOARD_URL.search(text)
+    return Settings(url=by_name[1] if by_name else url[0], token=token[1], name=name[1] if name else "")
 
 
 def provision(port: Port, settings: Settings, patience_s: float) -> dict[str, str]:
@@ -137,18 +152,39 @@ def provision(port: Port, settings: Settings, patience_s: float) -> dict[str, st
     """
     check(settings)
     with opened(port) as console:
-        _await(console, ANSWER_S)
+        status = _await(console, ANSWER_S)
+        if (settings.url or settings.control_plane) and not settings.change_role:
+            check_role(settings.control_plane, status)
         _check_firmware(console, settings)
-        _store(console, settings.commands())
+        # The clock survives the restart, so the cluster's first objects have timestamps.
+        _store(console, settings.commands() + [f"TIME:{int(time.time())}"] * settings.control_plane)
         began = time.monotonic()
         with suppress(DeviceError):  # the chip's own USB is gone before it answers
             console.ask("REBOOT", ANSWER_S)
     return _await_result(port, began, patience_s, settings)
 
 
+def check_role(control_plane: bool, status: dict[str, str]) -> None:
+    """Raises DeviceError if the wanted role would delete the cluster or the pods of a board with this STATUS."""
+    if (status.get("role") == CONTROL_PLANE) == control_plane:
+        return
+    if not control_plane:
+        raise DeviceError(
+            "this board is a control plane, and making it a worker deletes its cluster: "
+            "kube32-build provision --change-role does that",
+            Exit.BOARD,
+        )
+    if status.get("pods", "0") != "0":
+        raise DeviceError(
+            f"this board runs pods as a worker: first run kubectl drain {status.get('node', 'NODE')} in its cluster, "
+            "or discard them with kube32-build provision --control-plane --change-role",
+            Exit.BOARD,
+        )
+
+
 def succeeded(settings: Settings, facts: dict[str, str]) -> bool:
     """Whether the board has joined the cluster, or else the Wi-Fi, that it was given. If not, "state" says why."""
-    if settings.url:
+    if settings.url or settings.control_plane:
         return facts.get("state", "ready") == "ready"
     return not settings.network or facts.get("networkState", "up") == "up"
 
@@ -161,24 +197,31 @@ def _ask(console: Console, command: str, timeout_s: float) -> Answer | None:
     return None
 
 
-def _await(console: Console, patience_s: float) -> None:
-    if _ask(console, "STATUS", patience_s) is None:
+def _await(console: Console, patience_s: float) -> dict[str, str]:
+    if (status := _ask(console, "STATUS", patience_s)) is None:
         raise DeviceError(
             "the board does not answer on its console. Does Kube32 run on it? kube32-build flash BOARD writes it",
             Exit.BOARD,
         )
+    return status.facts
 
 
 def _check_firmware(console: Console, settings: Settings) -> None:
-    """Refuses Wi-Fi settings that older firmware cannot store, before anything is written."""
-    if settings.network and (_needs_hex(settings) or _RAW_KEY.fullmatch(settings.password)):
-        known = _ask(console, "?", ANSWER_S)  # the refusal lists all commands
-        if known is None or "K32_CMD:WIFIHEX" not in known.text:
-            raise DeviceError(
-                "this board's firmware cannot store a key of 64 hex digits, or a Wi-Fi name with a colon or "
-                "unprintable bytes; update it with kube32-build flash BOARD",
-                Exit.BOARD,
-            )
+    """Refuses settings that older firmware cannot store, before anything is written."""
+    if settings.control_plane and not _knows(console, "KUBECONFIG"):
+        raise DeviceError(OLD_FIRMWARE, Exit.BOARD)
+    is_unusual = settings.network and (_needs_hex(settings) or _RAW_KEY.fullmatch(settings.password))
+    if is_unusual and not _knows(console, "WIFIHEX"):
+        raise DeviceError(
+            "this board's firmware cannot store a key of 64 hex digits, or a Wi-Fi name with a colon or "
+            "unprintable bytes; update it with kube32-build flash BOARD",
+            Exit.BOARD,
+        )
+
+
+def _knows(console: Console, command: str) -> bool:
+    known = _ask(console, "?", ANSWER_S)  # the refusal lists all commands
+    return known is not None and f"K32_CMD:{command}" in known.text
 
 
 def _store(console: Console, commands: list[str]) -> None:
@@ -205,7 +248,9 @@ def _store(console: Console, commands: list[str]) -> None:
 def _is_final(settings: Settings, facts: dict[str, str]) -> bool:
     if facts.get("networkState") in _FINAL_NETWORK_STATES:
         return True
-    return bool(settings.url) and any(text in facts.get("state", "") for text in _FINAL_STATES)
+    return bool(settings.url or settings.control_plane) and any(
+        text in facts.get("state", "") for text in _FINAL_STATES
+    )
 
 
 def _await_result(port: Port, began: float, patience_s: float, settings: Settings) -> dict[str, str]:

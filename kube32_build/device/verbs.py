@@ -1,4 +1,4 @@
-"""The verbs of kube32-build for boards at this computer: flash, monitor, provision, journal, doctor.
+"""The verbs of kube32-build for boards at this computer: flash, monitor, provision, kubeconfig, journal, doctor.
 
 What they need beyond the rest (esptool, pyserial) is loaded when one of them runs.
 """
@@ -8,7 +8,7 @@ import os
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from functools import wraps
 from getpass import getpass
 from pathlib import Path
@@ -29,6 +29,16 @@ _NEEDED = "pip install 'esptool>=5.7' 'prompt_toolkit>=3' pyelftools"
 _INVITATION_CHARS = 1 << 16
 psram_option = click.option(
     "--ignore-psram", is_flag=True, help="Skip the PSRAM check, for a board with a separate PSRAM chip."
+)
+PLAIN_PORT = 6480
+control_plane_option = click.option(
+    "--control-plane", is_flag=True, help="Make the board the control plane of a new cluster. Needs PSRAM."
+)
+_kubeconfig_option = click.option(
+    "--kubeconfig",
+    "file",
+    type=_PATH,
+    help="Write the context to this file instead of $KUBECONFIG or ~/.kube/config.",
 )
 json_option = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 
@@ -225,23 +235,66 @@ def _explainer(elf: Path | None) -> Callable[[str], list[str]]:
     metavar="SECONDS",
     help="Time to wait for the node to become Ready.",
 )
+@control_plane_option
+@click.option(
+    "--plain",
+    type=click.IntRange(1, 65535),
+    is_flag=False,
+    flag_value=PLAIN_PORT,
+    metavar="[PORT]",
+    help=f"Enable the control plane's plaintext listener for boards without PSRAM (default port: {PLAIN_PORT}).",
+)
+@click.option("--no-plain", is_flag=True, help="Disable the plaintext listener again.")
+@click.option(
+    "--change-role", is_flag=True, help="Change the role even if that deletes the board's pods or cluster."
+)
+@_kubeconfig_option
 @json_option
 @with_port
-def provision(url: str, token: str, network: str, name: str, wait: float, as_json: bool, port: Any) -> None:
+def provision(
+    url: str,
+    token: str,
+    network: str,
+    name: str,
+    wait: float,
+    as_json: bool,
+    port: Any,
+    control_plane: bool = False,
+    plain: int | None = None,
+    no_plain: bool = False,
+    change_role: bool = False,
+    file: Path | None = None,
+) -> None:
     """Configure a board's Wi-Fi and cluster over USB.
 
     URL is the control plane's. With -, the URL and token are read from stdin: kube32-sim invite |
     kube32-build provision - --wifi Home. Set KUBE32_WIFI_PASSWORD to skip the password prompt.
+
+    With --control-plane the board runs its own cluster, which becomes the current kubectl context.
     """
+    from kube32_build.device import kubeconfig as contexts
     from kube32_build.device import provisioning
 
+    if (plain or no_plain or file) and not control_plane:
+        raise DeviceError("--plain, --no-plain and --kubeconfig need --control-plane", Exit.INPUT)
+    if plain and no_plain:
+        raise DeviceError("give either --plain or --no-plain", Exit.INPUT)
+    if change_role and not (url or control_plane):
+        raise DeviceError("--change-role needs --control-plane or the URL of a cluster to join", Exit.INPUT)
+    target = contexts.target_file(file) if control_plane else None
     invited = (
         provisioning.read_invitation(_piped_invitation())
         if url == "-"
         else provisioning.Settings("", "", "", url, token)
     )
-    wanted = provisioning.Settings(
-        network, wifi_password(network) if network else "", name or invited.name, invited.url, invited.token
+    wanted = replace(
+        invited,
+        network=network,
+        password=wifi_password(network) if network else "",
+        name=name or invited.name,
+        control_plane=control_plane,
+        plain=0 if no_plain else plain,
+        change_role=change_role,
     )
     if not wanted.commands():
         raise DeviceError("there is nothing to tell the board: give a URL, --wifi or --name", Exit.INPUT)
@@ -254,6 +307,25 @@ def provision(url: str, token: str, network: str, name: str, wait: float, as_jso
         )
     if not provisioning.succeeded(wanted, facts):
         raise SystemExit(int(Exit.NOT_SEEN))
+    if target is not None:
+        print(
+            contexts.summary(contexts.install(port, target), target),
+            file=sys.stderr if as_json else sys.stdout,
+        )
+
+
+@click.command()
+@_kubeconfig_option
+@with_port
+def kubeconfig(file: Path | None, port: Any) -> None:
+    """Get admin access to a control plane board over USB.
+
+    Adds the context kube32-NODE, makes it current and sets the board's clock. The board keeps running.
+    """
+    from kube32_build.device import kubeconfig as contexts
+
+    target = contexts.target_file(file)
+    print(contexts.summary(contexts.install(port, target), target))
 
 
 def _piped_invitation() -> str:
@@ -360,5 +432,5 @@ def doctor(as_json: bool) -> None:
         raise SystemExit(int(Exit.INPUT))
 
 
-VERBS: tuple[click.Command, ...] = (flash, monitor, provision, journal, doctor)
+VERBS: tuple[click.Command, ...] = (flash, monitor, provision, kubeconfig, journal, doctor)
 """In the order of the help."""

@@ -85,6 +85,12 @@ class CurrentCluster:
         lacks_plain = plain and not self._reaches(invitation["plainServer"])
         if not lacks_network and not lacks_plain:
             return None
+        if local is None and invitation.get("host"):
+            raise DeviceError(
+                "the control plane board has no plaintext listener: connect it by USB and run "
+                "kube32-build provision --control-plane --plain",
+                Exit.INPUT,
+            )
         if local is None:
             flags = ["--network"] * lacks_network + ["--plain HOST:PORT"] * lacks_plain
             raise DeviceError(
@@ -126,7 +132,8 @@ class CurrentCluster:
                 f"a board cannot reach {issued['server']}: connect this computer to its network and run this again",
                 Exit.INPUT,
             )
-        return f"{url.scheme}://{self.address or url.hostname}:{url.port or 443}", issued["token"]
+        host = self.address or nodes.stable_host(issued)
+        return f"{url.scheme}://{host}:{url.port or 443}", issued["token"]
 
     def node(self, name: str) -> nodes.Presence | None:
         """How the cluster sees a node; None if it has none of this name."""

@@ -7,7 +7,8 @@ from typing import Any
 import click
 
 from kube32_build import chosen, failing
-from kube32_build.device.verbs import json_option, psram_option, with_port
+from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.verbs import control_plane_option, json_option, psram_option, with_port
 
 _PATH = click.Path(path_type=Path)
 
@@ -21,6 +22,7 @@ _PATH = click.Path(path_type=Path)
     help="A 2.4 GHz network. Prompts for its password unless KUBE32_WIFI_PASSWORD is set.",
 )
 @click.option("--name", default="", metavar="NAME", help="Node name (default: the name that the board has).")
+@control_plane_option
 @click.option(
     "--yes",
     "-y",
@@ -56,18 +58,36 @@ _PATH = click.Path(path_type=Path)
 @json_option
 @with_port
 def setup(
-    port: Any, as_json: bool, kubeconfig: Path | None, context: str, address: str, **options: Any
+    port: Any,
+    as_json: bool,
+    kubeconfig: Path | None,
+    context: str,
+    address: str,
+    control_plane: bool = False,
+    **options: Any,
 ) -> None:
     """Turn a connected board into a Ready node.
 
     Detects the board, builds and flashes its firmware, provisions it, and waits until it is Ready in the current
     cluster. It is safe to run again: a board that runs pods is never flashed. BOARD overrides the detection.
     """
+    from kube32_build.device.kubeconfig import target_file
     from kube32_build.device.screen import Terminal
+    from kube32_build.setup.board import Options
     from kube32_build.setup.cluster import CurrentCluster
-    from kube32_build.setup.workflow import Options, Setup
+    from kube32_build.setup.control_plane import ControlPlaneSetup
+    from kube32_build.setup.workflow import Setup
 
+    if control_plane and (context or address or options["yes"]):
+        raise DeviceError(
+            "--context, --address and --yes apply to a worker, not to --control-plane", Exit.INPUT
+        )
     with failing.told():
-        cluster = CurrentCluster(kubeconfig, context, address)
-        status = Setup(port, Options(**options), cluster, chosen.known(), Terminal()).run()
+        if control_plane:
+            status = ControlPlaneSetup(port, Options(**options), chosen.known(), Terminal()).run(
+                target_file(kubeconfig)
+            )
+        else:
+            cluster = CurrentCluster(kubeconfig, context, address)
+            status = Setup(port, Options(**options), cluster, chosen.known(), Terminal()).run()
     print(json.dumps(status) if as_json else f"Node {status['node']} is Ready.")

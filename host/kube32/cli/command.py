@@ -11,6 +11,7 @@ from kube32 import __version__
 from kube32.cli import backup_verbs, move_verb, pod_verbs
 from kube32.cli.cluster import Cluster, Target, run_in_cluster, run_verb
 from kube32.cli.errors import CliError
+from kube32.cli.find import find
 from kube32.cli.firmware_verbs import firmware
 from kube32.cli.journal_app import journal_app
 from kube32.cli.output import PATH, InOrder, output_option, print_json, wants_json
@@ -212,7 +213,31 @@ def user_remove(context: click.Context, name: str) -> None:
 
 @app.group("node")
 def nodes_app() -> None:
-    """Manage boards that join without TLS."""
+    """Create join tokens for new nodes."""
+
+
+@nodes_app.command("invite")
+@output_option
+@click.pass_context
+def node_invite(context: click.Context, output: str) -> None:
+    """Print a join command with a token valid for 24 hours.
+
+    Run the command on a computer, or pipe it to kube32-build provision - for a board with PSRAM.
+    """
+    from kube32.cli import nodes
+
+    async def verb(cluster: Cluster) -> int:
+        as_json = wants_json(output)
+        invited = await nodes.invite(cluster, "node")  # the token is not tied to this name
+        if as_json:
+            print_json(invited)
+            return 0
+        print(f"kube32-sim join {invited['server']} --token {invited['token']}")
+        if (url := await nodes.board_url(invited)) != invited["server"]:
+            print(f"# Boards reach it at {url}")
+        return 0
+
+    run_in_cluster(context.obj, verb)
 
 
 @nodes_app.command("add")
@@ -224,7 +249,7 @@ def node_add(context: click.Context, name: str, output: str) -> None:
 
     Prints the join command and revokes the node's previous token. The control plane needs a plaintext HTTP
     listener (--plain HOST:PORT). Anyone on that network can read the board's traffic, including pod requests,
-    snapshots and Secrets. Other nodes join over TLS: see kube32-sim invite.
+    snapshots and Secrets. Other nodes join over TLS: see kube32-cli node invite.
     """
     from kube32.cli import nodes
 
@@ -235,12 +260,14 @@ def node_add(context: click.Context, name: str, output: str) -> None:
             print_json(added)
         else:
             print(f"node {added['node']} may join, without TLS:")
-            print(f"k32node --name {added['node']} --join {added['server']} --token {added['token']}")
+            url = await nodes.board_url(added)
+            print(f"k32node --name {added['node']} --join {url} --token {added['token']}")
         return 0
 
     run_in_cluster(context.obj, verb)
 
 
+app.add_command(find)
 app.add_command(firmware)
 
 # As kube32-sim says it.

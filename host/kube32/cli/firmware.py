@@ -12,6 +12,7 @@ from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
 from kube32.client.transport import TransportError
 from kube32.contract import CONSTANTS, KUBELET, NAMES, resource_of
+from kube32.formats.components import CONTROL_PLANE
 from kube32.formats.firmware_image import FirmwareImage, ImageError, is_older, read
 from kube32.formats.objects import Obj
 
@@ -37,6 +38,9 @@ class Standing:
     state: str
     message: str
     is_ready: bool
+    board: str = ""
+    """The board file that its image was built from; "" for older firmware."""
+    is_control_plane: bool = False
 
     @classmethod
     def of(cls, node: Obj) -> "Standing":
@@ -55,6 +59,8 @@ class Standing:
             state=firmware.get("reason", ""),
             message=firmware.get("message", ""),
             is_ready=conditions.get("Ready", {}).get("status") == "True",
+            board=noted.get(NAMES.ann_firmware_board, ""),
+            is_control_plane=NAMES.label_control_plane in (node["metadata"].get("labels") or {}),
         )
 
     @property
@@ -107,6 +113,8 @@ def why_not(node: Standing, image: FirmwareImage, *, older: bool) -> str:
         return without_firmware(node)
     if node.kind != image.kind:
         return f"node {node.node} is {node.kind}, and {image.path} is for {image.kind}"
+    if node.is_control_plane and CONTROL_PLANE not in image.components:
+        return f"node {node.node} is the control plane, and {image.path} lacks that component"
     if not node.is_ready:
         return f"node {node.node} is not Ready"
     if is_older(image.version, node.version) and not older:
@@ -188,19 +196,30 @@ class Step:
 
 
 def plan(nodes: Iterable[Standing], images: Sequence[FirmwareImage], *, older: bool) -> list[Step]:
-    """One step for each node that has firmware. Raises CliError if two images are for one kind."""
-    by_kind: dict[str, FirmwareImage] = {}
+    """One step for each node that has firmware, the control plane last.
+
+    Raises CliError if two images are for one kind and board.
+    """
+    distinct: dict[tuple[str, str], FirmwareImage] = {}
     for given in images:
-        other = by_kind.setdefault(given.kind, given)
+        other = distinct.setdefault((given.kind, given.board), given)
         if other.sha256 != given.sha256:
             raise CliError(f"{other.path} and {given.path} are both for {given.kind}: give one of them")
     steps = []
-    for node in nodes:
+    for node in sorted(nodes, key=lambda node: node.is_control_plane):
         if not node.kind:
             continue
-        fitting = by_kind.get(node.kind)
-        if fitting is None:
+        alike = [image for image in distinct.values() if image.kind == node.kind]
+        fitting = distinct.get((node.kind, node.board))
+        if len(alike) == 1 and not (node.board and alike[0].board):
+            fitting = alike[0]
+        if not alike:
             steps.append(Step(node, None, f"no image is for {node.kind}"))
+        elif fitting is None:  # another board's image would remove this one's drivers
+            why = f"no image is for the board {node.board}" if node.board else "its board is unknown"
+            steps.append(
+                Step(node, None, f"{why}; kube32-build update {node.node} --image FILE installs any")
+            )
         elif node.sha256 == fitting.sha256 and not node.is_on_trial:
             steps.append(Step(node, None, f"runs this {fitting.version} already"))
         elif why := why_not(node, fitting, older=older):

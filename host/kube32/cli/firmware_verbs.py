@@ -76,7 +76,8 @@ def rollout(
 ) -> None:
     """Roll out an OTA update, one node at a time.
 
-    Updates the named or selected nodes, or all of them. Each must be Ready with the new firmware for 30 s
+    Updates the named or selected nodes, or all of them, and the control plane last.
+    Each must be Ready with the new firmware for 30 s
     before the next starts, and a rollback stops the rollout. Before a node reboots, its pods migrate or are
     saved on the node.
     """

@@ -1,6 +1,7 @@
 """Adding boards to a cluster: their tokens, with or without TLS, and whether they have arrived."""
 
 import asyncio
+from contextlib import suppress
 from dataclasses import dataclass
 from http import HTTPStatus
 from urllib.parse import quote, urlsplit
@@ -8,6 +9,7 @@ from urllib.parse import quote, urlsplit
 from kube32.cli.cluster import Cluster
 from kube32.cli.firmware import Standing
 from kube32.cli.users import ask, server_for_others
+from kube32.client import mdns
 from kube32.client.api import ApiError
 from kube32.contract import JOIN_PATH, KUBELET, resource_of
 from kube32.formats.objects import Obj
@@ -29,14 +31,47 @@ class Presence:
 async def add(cluster: Cluster, name: str) -> Obj:
     """Returns the node's name and token, and the URL where it joins."""
     status = await _join(cluster, {"nodeName": name, "plain": True})
-    return {"node": name, "token": status["token"], "server": await _plain_url(cluster, status["plain"])}
+    return {
+        "node": name,
+        "token": status["token"],
+        "server": await _plain_url(cluster, status["plain"]),
+        **_host(status),
+    }
 
 
 async def invite(cluster: Cluster, name: str) -> Obj:
     """Returns a join token and URL for a node with TLS, and the plaintext listener's URL or "". Changes nothing."""
     status = await _join(cluster, {"nodeName": name, "invite": True})
     plain = await _plain_url(cluster, status["plain"]) if status["plain"] else ""
-    return {"token": status["token"], "server": await server_for_others(cluster), "plainServer": plain}
+    return {
+        "token": status["token"],
+        "server": await server_for_others(cluster),
+        "plainServer": plain,
+        **_host(status),
+    }
+
+
+def _host(status: Obj) -> Obj:
+    """The mDNS name, which only a board has."""
+    return {"host": status["host"]} if status.get("host") else {}
+
+
+def stable_host(issued: Obj) -> str:
+    """The host for a worker board, given the result of `add` or `invite`. It blocks for up to 2 s.
+
+    The mDNS name survives a new DHCP address, but is used only if it resolves here, to this control plane alone.
+    """
+    address = urlsplit(issued["server"]).hostname or ""
+    with suppress(OSError):
+        if "host" in issued and mdns.look_up(issued["host"]) == [address]:
+            return str(issued["host"])
+    return address
+
+
+async def board_url(issued: Obj) -> str:
+    """The URL of `add` or `invite`, with the `stable_host`."""
+    server: str = issued["server"]
+    return server.replace(urlsplit(server).hostname or "", await asyncio.to_thread(stable_host, issued), 1)
 
 
 async def presence(cluster: Cluster, name: str) -> Presence | None:

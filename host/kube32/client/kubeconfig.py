@@ -178,6 +178,13 @@ def server_of(path: Path) -> str:
     return _server(merged.find("cluster", merged.current, ""))
 
 
+def cluster_entry(path: Path | None, context: str) -> tuple[Path, str]:
+    """The file that defines a context's cluster, and the cluster's name. Raises KubeconfigError."""
+    merged = _merged(path)
+    cluster = merged.find("cluster", merged.find("context", context, "").text("cluster"), "")
+    return cluster.file, cluster.name
+
+
 def load_kubeconfig(path: Path | str | None = None, *, context: str | None = None) -> ClusterAccess:
     """Returns the cluster of a kubeconfig: `path`, else the files in KUBECONFIG merged, else ~/.kube/config.
 
@@ -285,6 +292,7 @@ def render_kubeconfig(
     key_pem: str = "",
     namespace: str = "",
     for_people: bool = True,
+    server_name: str = "",
 ) -> str:
     """Returns a kubeconfig with one cluster, one context and one user: as YAML for people, else as JSON, which every
     reader of YAML takes and a board without one as well.
@@ -308,6 +316,7 @@ def render_kubeconfig(
                 "cluster": {
                     "server": server,
                     "certificate-authority-data": base64.b64encode(authority).decode("ascii"),
+                    **({"tls-server-name": server_name} if server_name else {}),
                 },
             }
         ],

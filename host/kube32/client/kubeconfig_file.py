@@ -95,6 +95,18 @@ def drop_context(path: Path, name: str) -> bool:
     return True
 
 
+def set_server(path: Path, cluster: str, server: str) -> None:
+    """Changes the URL of a cluster. Raises KubeconfigError."""
+    with _locked(path):
+        root = _read(path)
+        rows = _parts(path, root)["clusters"].value
+        entry = next((_get(row, "cluster") for row in rows if _text(row, "name") == cluster), None)
+        if not isinstance(entry, MappingNode):
+            raise _cannot(path, f"it does not define the cluster {cluster}")
+        _set(entry, "server", _scalar(server))
+        _write(path, root)
+
+
 def choice(path: Path) -> list[str]:
     """The contexts that are in the file while none of them is the current one; [] if one is. Raises KubeconfigError."""
     root = _read(path)

@@ -1,6 +1,7 @@
 """Images of the firmware: what a file is for, and its version, without starting it.
 
 Each image has a line in it that says so: K32_FIRMWARE:kind=esp32s3;version=v0.1.0;
+Newer ones also name their board file and its components: K32_IMAGE:board=devkit;components=control-plane;
 """
 
 import hashlib
@@ -14,6 +15,7 @@ MAX_BYTES = 128 << 20
 """The largest flash that a board can have."""
 
 _MARK = re.compile(rb"K32_FIRMWARE:kind=([a-z0-9-]{1,32});version=([\x21-\x3a\x3c-\x7e]{1,32});")
+_CONTENTS = re.compile(rb"K32_IMAGE:board=([\w-]{1,255});components=([\w,-]{0,1024});")
 # A program for a chip begins with the first, and has the second behind its headers.
 _CHIP_MAGIC, _DESCRIPTION, _DESCRIPTION_AT = b"\xe9", b"\x32\x54\xcd\xab", 32
 # ESP-IDF's image header: its size, and where it has the segment count and the flag for an appended SHA-256.
@@ -34,6 +36,8 @@ class FirmwareImage:
     version: str
     sha256: str
     content: bytes = field(repr=False)
+    board: str = ""
+    components: tuple[str, ...] = ()
 
 
 def read(path: Path) -> FirmwareImage:
@@ -57,7 +61,10 @@ def read(path: Path) -> FirmwareImage:
     if is_chip and (problem := damage(content)):
         raise ImageError(f"{path} {problem}")
     kind, version = (part.decode() for part in found.groups())
-    return FirmwareImage(path, kind, version, hashlib.sha256(content).hexdigest(), content)
+    contents = _CONTENTS.search(content)
+    board, listed = (contents[1].decode(), contents[2].decode()) if contents else ("", "")
+    components = tuple(filter(None, listed.split(",")))
+    return FirmwareImage(path, kind, version, hashlib.sha256(content).hexdigest(), content, board, components)
 
 
 def kind_of(content: bytes) -> str:

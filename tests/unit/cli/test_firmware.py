@@ -1,5 +1,6 @@
 """What a rollout does with which node, and what a file says of itself. test_updates.py in e2e has real boards."""
 
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -77,3 +78,16 @@ def test_a_file_says_what_it_is_for(tmp_path: Path) -> None:
 
 def test_a_node_of_kube32_sim_is_named_as_one_without_firmware() -> None:
     assert why_not(node("laptop", ""), image(), older=False).startswith("node laptop has no firmware")
+
+
+def test_each_board_gets_its_own_image_and_the_control_plane_is_last():
+    devkit = replace(image(), board="devkit", components=("control-plane",))
+    cardputer = replace(image(sha256="other"), board="cardputer")
+    nodes = [node("a", board="devkit", is_control_plane=True), node("b", board="cardputer"), node("released")]
+
+    def planned(*images):
+        return [(step.node.node, step.image) for step in plan(nodes, images, older=False)]
+
+    assert planned(devkit, cardputer) == [("b", cardputer), ("released", None), ("a", devkit)]
+    assert planned(devkit) == [("b", None), ("released", devkit), ("a", devkit)]
+    assert "lacks that component" in why_not(nodes[0], image(), older=True)

@@ -80,3 +80,38 @@ def test_a_state_that_cannot_change_ends_the_wait(run: Run, usb: Usb, words, fac
 def test_the_state_from_before_the_restart_is_no_result(run: Run, usb: Usb):
     plug(usb, {"STATUS": [status(state=text.board.no_tls())] * 2})
     assert run("provision", *CLUSTER).out == "tiny: ready\n"
+
+
+@pytest.mark.parametrize(
+    ("words", "facts", "code", "message"),
+    [
+        (CLUSTER, {"role": "control-plane"}, 4, "deletes its cluster"),
+        (("--control-plane",), {"role": "worker", "pods": 1, "node": "a"}, 4, "kubectl drain a"),
+        (("--control-plane",), {"role": "worker", "pods": 0}, 4, "firmware has no control plane"),
+        (("--control-plane", *CLUSTER), {}, 2, "either --control-plane or a URL"),
+        (("--plain",), {}, 2, "need --control-plane"),
+        (("--change-role",), {}, 2, "--change-role needs"),
+    ],
+)
+def test_a_refused_role_stores_nothing(run, usb, monkeypatch, tmp_path, words, facts, code, message):
+    monkeypatch.setenv("KUBECONFIG", str(tmp_path / "config"))
+    board = plug(usb, {"STATUS": [status(**facts)] * 3, "?": ["K32_ERR:unknown command\r\n"]})
+    ended = run("provision", *words, "--name", "b")
+    assert (ended.code, board.settings) == (code, {}) and message in ended.err
+
+
+@pytest.mark.parametrize(
+    ("reply", "message"),
+    [
+        (
+            "K32_KUBECONFIG:node=a\nK32_KUBECONFIG:server=b\nK32_KUBECONFIG:token=c\nK32_OK:KUBECONFIG\n",
+            "is damaged",
+        ),
+        ("K32_ERR:unknown command\n", "firmware has no control plane"),
+        ("K32_ERR:KUBECONFIG: it is a worker\n", ": it is a worker"),
+    ],
+)
+def test_only_an_intact_answer_becomes_a_kubeconfig(run, usb, tmp_path, reply, message):
+    plug(usb, {"KUBECONFIG": [reply] * 3})
+    ended = run("kubeconfig", "--kubeconfig", str(tmp_path / "config"))
+    assert ended.code == 4 and message in ended.err and not (tmp_path / "config").exists()

@@ -67,6 +67,8 @@ def test_boards_with_the_same_hardware_are_a_question(refused, tmp_path, monkeyp
         (("devkit",), {"psram_mb": 8}, 4, "use the board devkit-octal"),
         (("--name", "Küche"), {}, 2, "invalid node name"),
         (("--address", "https://desk:1"), {}, 2, "without a port"),
+        (("--control-plane",), {}, 4, "this board has no PSRAM"),
+        (("--control-plane", "--address", "desk"), {}, 2, "apply to a worker"),
         (("--context", "lab"), {}, 2, "no such file"),
     ],
 )

@@ -21,6 +21,7 @@
 #include <cerrno>
 #include <climits>
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
 #include <sstream>
 
@@ -107,7 +108,19 @@ bool Loader::lock() {
     installed_ = realpath(own_program().c_str(), own.data()) != nullptr ? own.data() : words_[0];
     const std::string path = folder_.substr(0, folder_.rfind('/')) + "/lock";
     lock_ = open(path.c_str(), O_CREAT | O_RDWR | O_CLOEXEC, 0600);
-    return lock_ < 0 || flock(lock_, LOCK_EX | LOCK_NB) == 0;
+    if (lock_ < 0) {
+        return true;
+    }
+    // kube32-sim holds the lock for an instant to see whether the node runs.
+    for (int attempts = 10; flock(lock_, LOCK_EX | LOCK_NB) != 0; usleep(20000)) {
+        if (--attempts == 0) {
+            return false;
+        }
+    }
+    if (ftruncate(lock_, 0) == 0) {
+        dprintf(lock_, "%d\n", int(getpid())); // for `kube32-sim stop`
+    }
+    return true;
 }
 
 // --- what is next

@@ -1,0 +1,110 @@
+"""Reads the admin credentials of a control plane board over its console, and adds them to the user's kubeconfig."""
+
+import asyncio
+import hashlib
+import shlex
+import ssl
+import time
+from base64 import b64decode
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from kube32.cli.cluster import Target, connected
+from kube32.cli.errors import CliError
+from kube32.client.api import ApiError
+from kube32.client.kubeconfig import KubeconfigError, render_kubeconfig
+from kube32.client.kubeconfig_file import check_change, file_to_change, put_context
+from kube32.contract import NAMES
+from kube32_build.device import provisioning
+from kube32_build.device.console import Console, opened
+from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.ports import Port, whereabouts
+
+_ATTEMPTS = 3
+
+
+@dataclass(frozen=True, slots=True)
+class Access:
+    """The answer to K32_CMD:KUBECONFIG."""
+
+    node: str
+    server: str
+    ca_pem: str
+    token: str = field(repr=False)
+
+    @property
+    def context(self) -> str:
+        """The name of its kubeconfig context."""
+        return f"kube32-{self.node}"
+
+
+def target_file(given: Path | None) -> Path:
+    """The kubeconfig that gets the context. Raises DeviceError if it cannot be changed."""
+    target = file_to_change(given)
+    try:
+        check_change(target)
+    except KubeconfigError as error:
+        raise DeviceError(str(error), Exit.INPUT) from None
+    return target
+
+
+def install(port: Port, target: Path) -> Access:
+    """Sets the board's clock, adds its context to `target` and tries that. Raises DeviceError."""
+    with opened(whereabouts(port)) as console:
+        access = read(console)
+        console.ask(f"TIME:{int(time.time())}", provisioning.ANSWER_S)
+    config = render_kubeconfig(
+        access.server, access.ca_pem, "admin", access.token, access.context, server_name=NAMES.api_server_name
+    )
+    try:
+        put_context(target, config, access.context)
+        asyncio.run(
+            connected(Target(target, access.context, ""), lambda cluster: cluster.client.list("Node"))
+        )
+    except KubeconfigError as error:
+        raise DeviceError(str(error), Exit.INPUT) from None
+    except (CliError, ApiError) as error:
+        raise DeviceError(
+            f"context {access.context} is in {target}, but a request failed: {error}. "
+            "Check that this computer is on the board's network",
+            Exit.NOT_SEEN,
+        ) from None
+    return access
+
+
+def summary(access: Access, target: Path) -> str:
+    """What to tell the user after `install`."""
+    usage = f"To use it: export KUBECONFIG={shlex.quote(str(target))}"
+    if target == file_to_change(None):
+        usage = f"Switched kubectl to context {access.context} in {target}."
+    return f"Cluster {access.node} runs at {access.server}.\n{usage}"
+
+
+def read(console: Console) -> Access:
+    """Asks until an answer is intact: a UART loses bytes, and log lines interleave. Raises DeviceError."""
+    problem = "the board does not answer on its console"
+    for _ in range(_ATTEMPTS):
+        answer = console.ask("KUBECONFIG", provisioning.ANSWER_S)
+        if answer is None:
+            continue
+        if answer.refused:
+            cause = answer.text.removeprefix("KUBECONFIG: ")
+            raise DeviceError(provisioning.OLD_FIRMWARE if cause == answer.text else cause, Exit.BOARD)
+        if access := _decode(dict(answer.facts)):
+            return access
+        problem = "the board's answer to KUBECONFIG is damaged; check the cable"
+    raise DeviceError(problem, Exit.BOARD)
+
+
+def _decode(facts: dict[str, str]) -> Access | None:
+    checksum = facts.pop("sha256", "")
+    if (
+        hashlib.sha256("".join(f"{name}={value}\n" for name, value in facts.items()).encode()).hexdigest()
+        != checksum
+    ):
+        return None
+    try:
+        ca = b64decode("".join(value for name, value in facts.items() if name.startswith("ca")))
+        return Access(facts["node"], facts["server"], ssl.DER_cert_to_PEM_cert(ca), facts["token"])
+    except (KeyError, ValueError):
+        return None

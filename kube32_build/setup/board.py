@@ -1,0 +1,135 @@
+"""The steps of setup that both roles share: identifying, building and flashing the board."""
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from kube32_build import esp
+from kube32_build.boards import Board
+from kube32_build.device import firmware, flashing, matching, provisioning
+from kube32_build.device.console import opened
+from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.loader import Facts, connected
+from kube32_build.device.ports import Port, whereabouts
+from kube32_build.device.verbs import wifi_password
+from kube32_build.setup import questions
+
+_DOWNLOAD_MODE = "unplug it, hold BOOT (G0 on a Cardputer), plug it in, release the button"
+
+
+@dataclass(frozen=True, slots=True)
+class Options:
+    """The command's arguments."""
+
+    board: Board | None
+    wifi: str
+    name: str
+    yes: bool
+    plain: bool
+    source: Path | None
+    wait_s: float
+    ignore_psram: bool
+
+
+class BoardSetup(ABC):
+    """One run for one board."""
+
+    def __init__(self, port: Port, options: Options, known: Sequence[Board], screen: flashing.Screen) -> None:
+        self._port = port
+        self._options = options
+        self._known = known
+        self._screen = screen
+        self._settings = provisioning.Settings(network=options.wifi, name=options.name)
+        self._plain = False
+
+    @abstractmethod
+    def _prepare(self, board: Board, former_name: str) -> Callable[[], None]:
+        """Checks and asks before the build. Returns what to do between the build and flashing."""
+
+    def _check_arguments(self) -> None:
+        if not self._options.wifi:
+            raise DeviceError("--wifi is empty: give the name of the network", Exit.INPUT)
+        provisioning.check(self._settings)
+
+    def _ask_password(self) -> None:
+        self._settings = replace(self._settings, password=wifi_password(self._options.wifi))
+        provisioning.check(self._settings)
+
+    def _inspect(self) -> dict[str, str]:
+        """The board's status, unless the requested role would delete data."""
+        with self._step(f"Identifying the board at {self._port.path}"):
+            status = self._status()
+        provisioning.check_role(self._settings.control_plane, status)
+        return status
+
+    def _status(self) -> dict[str, str]:
+        """What running firmware reports, without a reset; empty if nothing answers."""
+        with opened(whereabouts(self._port)) as console:
+            # Asked twice: a board that misses the command would be reset, with its pods.
+            timeout_s = provisioning.ANSWER_S / 2
+            status = console.ask("STATUS", timeout_s) or console.ask("STATUS", timeout_s)
+            if status is None:
+                return {}
+            network = console.ask("NET", provisioning.ANSWER_S)
+        return (network.facts if network else {}) | status.facts
+
+    def _flash(self, former_name: str) -> str:
+        """Identifies, builds and flashes. Returns the node name that the board then has."""
+        options, port = self._options, self._port
+        wishes = flashing.Wishes(patience_s=options.wait_s, ignore_psram=options.ignore_psram)
+        recipe = options.board.download_mode if options.board else _DOWNLOAD_MODE
+        # The chip stays in its loader during the build: on some boards it takes a button to get there.
+        with connected(port, recipe, wishes.patience_s) as loader:
+            with flashing.restarted_on_error(loader):
+                board = self._identify(loader.facts, wishes)
+                commit = self._prepare(board, former_name)
+                image = firmware.read_for(board, options.source or self._build(board), self._known)
+                flashing.check_size(image.flash_bytes, loader.facts)
+                commit()
+            self._screen.say("Flashing...")
+            flashing.install(loader, image, port, wishes, self._screen)
+        with self._step("Waiting for the firmware to start"):
+            return flashing.await_firmware(port, wishes).get("node", "")
+
+    def _identify(self, facts: Facts, wishes: flashing.Wishes) -> Board:
+        flashing.check_unlocked(facts)
+        board = self._options.board
+        if board is None:
+            if not (fitting := matching.candidates(facts, self._known)):
+                raise DeviceError(
+                    f"no board fits this hardware ({matching.describe(facts)}); kube32-build boards lists them. "
+                    "Nothing was written",
+                    Exit.BOARD,
+                )
+            board = questions.pick_board(fitting)
+        flashing.check_board(board, facts, wishes, self._known)
+        flashing.check_size(board.flash_bytes, facts)
+        self._screen.say(f"Found {matching.describe(facts)}: using {board.id} ({board.name}).")
+        trusts_board = wishes.ignore_psram or facts.psram_bytes is None
+        self._plain = not (board.psram_bytes if trusts_board else facts.psram_bytes)
+        return board
+
+    def _build(self, board: Board) -> Path:
+        self._screen.say(
+            "Preparing the firmware. A first build downloads its tools and takes several minutes..."
+        )
+        return esp.build(board, if_needed=True)
+
+    @contextmanager
+    def _step(self, text: str) -> Iterator[None]:
+        """One line for logs, and a moving bar on a terminal."""
+        self._screen.say(f"{text}...")
+        with self._screen.progress("", 0):
+            yield
+
+
+def has_joined(status: dict[str, str]) -> bool:
+    """Whether the board's kubelet runs."""
+    return {"node", "version", "tls"} <= status.keys()  # only a running kubelet reports "tls"
+
+
+def has_pods(status: dict[str, str]) -> bool:
+    """Whether a reset would lose pod state."""
+    return has_joined(status) and status.get("pods", "0") != "0"

@@ -1,0 +1,58 @@
+"""setup --control-plane: the board becomes a cluster of its own."""
+
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+
+from kube32 import __version__
+from kube32.formats.components import CONTROL_PLANE
+from kube32.formats.firmware_image import is_older
+from kube32_build.boards import Board
+from kube32_build.device import kubeconfig, provisioning
+from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.ports import whereabouts
+from kube32_build.device.verbs import PLAIN_PORT
+from kube32_build.setup.board import BoardSetup, has_pods
+
+
+class ControlPlaneSetup(BoardSetup):
+    """One run for one board."""
+
+    def run(self, target: Path) -> dict[str, str]:
+        """Returns the board's status once its context in the kubeconfig `target` works.
+
+        Raises DeviceError, BuildError, OSError.
+        """
+        options = self._options
+        self._settings = replace(
+            self._settings, control_plane=True, plain=PLAIN_PORT if options.plain else None
+        )
+        self._check_arguments()
+        status = self._inspect()
+        is_current = (
+            status.get("role") == CONTROL_PLANE
+            and status.get("state") == "ready"
+            and not (options.board or options.source or is_older(status["version"], __version__))
+        )
+        if is_current or has_pods(status):
+            self._screen.say(
+                f"Keeping firmware {status['version']}; kube32-build update {status['node']} replaces it."
+            )
+            self._ask_password()
+        else:
+            self._flash(status.get("node", ""))
+        with self._step("Starting the control plane"):
+            status = provisioning.provision(whereabouts(self._port), self._settings, options.wait_s)
+        if not provisioning.succeeded(self._settings, status):
+            raise DeviceError(
+                f"the control plane has not started. The board reports: {status['state']}", Exit.NOT_SEEN
+            )
+        self._screen.say(kubeconfig.summary(kubeconfig.install(self._port, target), target))
+        return status
+
+    def _prepare(self, board: Board, former_name: str) -> Callable[[], None]:
+        if self._plain or CONTROL_PLANE not in board.components:
+            cause = "this board has no PSRAM" if self._plain else f"{board.id} does not list that component"
+            raise DeviceError(f"it cannot be a control plane: {cause}. Nothing was written", Exit.BOARD)
+        self._ask_password()
+        return lambda: None
