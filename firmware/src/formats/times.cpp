@@ -1,0 +1,154 @@
+#include "kube32/formats/times.hpp"
+
+#include "kube32/formats/strings.hpp"
+#include "kube32/json/writer.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+namespace kube32 {
+namespace {
+
+constexpr int64_t micros_per_second = 1'000'000;
+constexpr size_t duration_chars = 64;
+
+// Reads a number of exactly `width` digits and the separator after it; -1 if either is missing.
+int timestamp_field(std::string_view &text, size_t width, const char *separator) {
+    const std::string_view digits = consume_digits(text);
+    return digits.size() == width && consume(text, separator) ? int(*parse_integer(digits)) : -1;
+}
+
+// The digits after a decimal point, times `scale`, rounded down.
+int64_t scaled_fraction(std::string_view digits, int64_t scale) {
+    int64_t value = 0;
+    for (size_t at = digits.size(); at--;) {
+        value = (value + (digits[at] - '0') * scale) / 10;
+    }
+    return value;
+}
+
+std::optional<int> zone_offset_s(std::string_view zone) {
+    if (zone == "Z") {
+        return 0;
+    }
+    const int sign = consume(zone, "+") ? 1 : consume(zone, "-") ? -1 : 0;
+    const int hours = timestamp_field(zone, 2, ":"), minutes = timestamp_field(zone, 2, "");
+    if (!sign || hours < 0 || minutes < 0 || hours * 60 + minutes >= 24 * 60 || !zone.empty()) {
+        return std::nullopt;
+    }
+    return sign * (hours * 60 + minutes) * 60;
+}
+
+std::string unquoted_time(void (JsonWriter::*write)(int64_t), int64_t time) {
+    std::string quoted;
+    StringSink sink(quoted);
+    JsonWriter writer(sink);
+    (writer.*write)(time);
+    return quoted.substr(1, quoted.size() - 2);
+}
+
+// Reads the unit of a duration; 0 if there is none.
+int64_t duration_unit_ns(std::string_view &text) {
+    static constexpr struct {
+        const char *name;
+        int64_t ns;
+    } units[] = {{"ns", 1},
+                 {"us", 1000},
+                 {"µs", 1000},
+                 {"ms", 1'000'000},
+                 {"s", 1'000'000'000},
+                 {"m", 60'000'000'000},
+                 {"h", 3'600'000'000'000}};
+    for (const auto &unit : units) {
+        if (consume(text, unit.name)) {
+            return unit.ns;
+        }
+    }
+    return 0;
+}
+
+} // namespace
+
+std::optional<int64_t> unix_micros(std::string_view text) {
+    const int year = timestamp_field(text, 4, "-"), month = timestamp_field(text, 2, "-"),
+              day = timestamp_field(text, 2, "T"), hour = timestamp_field(text, 2, ":"),
+              minute = timestamp_field(text, 2, ":"), second = timestamp_field(text, 2, "");
+    const std::string_view fraction = consume(text, ".") ? consume_digits(text) : "0";
+    const auto offset_s = zone_offset_s(text);
+    const auto date = std::chrono::year(year) / month / day;
+    if (year < 1 || !date.ok() || unsigned(hour) > 23 || unsigned(minute) > 59 || unsigned(second) > 59 ||
+        fraction.empty() || fraction.size() > 9 || !offset_s) {
+        return std::nullopt;
+    }
+    const int64_t days = std::chrono::sys_days(date).time_since_epoch().count();
+    const int64_t seconds = days * 86400 + (hour * 3600 + minute * 60 + second - *offset_s);
+    if (!fits_rfc3339(seconds)) {
+        return std::nullopt;
+    }
+    return seconds * micros_per_second + scaled_fraction(fraction, micros_per_second);
+}
+
+std::optional<int64_t> unix_seconds(std::string_view timestamp) {
+    const auto micros = unix_micros(timestamp);
+    return micros ? std::optional(*micros / micros_per_second - (*micros % micros_per_second < 0)) : micros;
+}
+
+std::string rfc3339(int64_t unix_s) {
+    return unquoted_time(&JsonWriter::time, unix_s);
+}
+
+std::string rfc3339_micro(int64_t unix_us) {
+    return unquoted_time(&JsonWriter::micro_time, unix_us);
+}
+
+std::optional<int64_t> parse_duration_ms(std::string_view text) {
+    if (text == "0") {
+        return 0;
+    }
+    if (text.empty() || text.size() > duration_chars) {
+        return std::nullopt;
+    }
+    constexpr int64_t longest_ns = int64_t(1) << 61;
+    int64_t total_ns = 0;
+    while (!text.empty()) {
+        const std::string_view whole = consume_digits(text);
+        const std::string_view fraction = consume(text, ".") ? consume_digits(text) : "";
+        const int64_t unit_ns = duration_unit_ns(text);
+        if (!unit_ns || (whole.empty() && fraction.empty())) {
+            return std::nullopt;
+        }
+        const int64_t count = whole.empty() ? 0 : parse_integer(whole).value_or(longest_ns);
+        total_ns += std::min(count, longest_ns / unit_ns) * unit_ns + scaled_fraction(fraction, unit_ns);
+        total_ns = std::min(total_ns, longest_ns);
+    }
+    return total_ns / 1'000'000;
+}
+
+std::string human_duration(int64_t seconds) {
+    if (seconds < 0) {
+        return seconds < -1 ? "<invalid>" : "0s";
+    }
+    constexpr int32_t minute = 60, hour = 3600, day = 86400, year = 365 * day;
+    // Each unit is used from `from_s` on, together with the next smaller one below `alone_from_s`.
+    static constexpr struct {
+        char name;
+        int32_t size_s, from_s, alone_from_s;
+    } units[] = {{'y', year, 2 * year, 8 * year},
+                 {'d', day, 2 * day, 8 * day},
+                 {'h', hour, 3 * hour, 8 * hour},
+                 {'m', minute, 2 * minute, 10 * minute},
+                 {'s', 1, 0, 0}};
+    const auto *unit = units;
+    while (seconds < unit->from_s) {
+        unit++;
+    }
+    std::string age = decimal(seconds / unit->size_s);
+    age += unit->name;
+    if (seconds < unit->alone_from_s && seconds % unit->size_s >= unit[1].size_s) {
+        age += decimal(seconds % unit->size_s / unit[1].size_s);
+        age += unit[1].name;
+    }
+    return age;
+}
+
+} // namespace kube32
