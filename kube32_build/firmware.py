@@ -34,6 +34,7 @@ TASKS = paths.FIRMWARE / "tasks.yaml"
 # What only builds for this machine read: they have the heap of one board.
 OF_THIS_MACHINE = "board_heap.hpp"
 _PLACE = re.compile(r"\{(\w+)\}")
+_IN_LITERAL = [chr(b) if 32 <= b < 127 and chr(b) not in '"\\?' else f"\\{b:03o}" for b in range(256)]
 # Words of C++ that a text of the contract may have as its name.
 _KEYWORDS = frozenset(
     """and auto bool break case catch char class const continue default delete do double else enum explicit export
@@ -63,6 +64,8 @@ class Place:
 
 def render(facts: boards.Board) -> dict[str, str]:
     """File name -> content, for all headers of a board."""
+    from kube32_build import api_tables  # slow to import, and most commands render nothing
+
     limits, numbers = limits_for(facts.profiles[0]), load("limits.yaml")
     # By name, what each profile has where they differ.
     choices = {
@@ -130,7 +133,11 @@ def render(facts: boards.Board) -> dict[str, str]:
         "abi_table.inc",
         "resource_table.inc",
     )
-    return {name: jinja.get_template(f"{name}.j2").render(**context) for name in names} | {
+    headers = {name: jinja.get_template(f"{name}.j2").render(**context) for name in names}
+    tables = api_tables.context(facts)
+    for name in api_tables.HEADERS:
+        headers[f"api_{name}"] = jinja.get_template(f"api/{name}.j2").render(literal=literal, **tables)
+    return headers | {
         f"messages_{area}.hpp": jinja.get_template("messages.hpp.j2").render(sections={area: entries})
         for area, entries in of_areas.items()
     }
@@ -163,12 +170,10 @@ def fields(layout: list[dict[str, str]]) -> list[Place]:
     return found
 
 
-def literal(text: str) -> str:
+def literal(text: str | bytes) -> str:
     """A C++ string literal. Everything but plain ASCII is written as octal, which ends after three digits."""
-    plain = "".join(
-        chr(b) if 32 <= b < 127 and chr(b) not in '"\\?' else f"\\{b:03o}" for b in text.encode("utf-8")
-    )
-    return f'"{plain}"'
+    data = text.encode("utf-8") if isinstance(text, str) else text
+    return f'"{data.decode("latin-1").translate(_IN_LITERAL)}"'
 
 
 def _event(name: str, row: dict[str, str]) -> dict[str, Any]:
