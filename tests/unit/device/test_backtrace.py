@@ -1,11 +1,13 @@
 """Addresses that a crashed board prints, as functions and lines."""
 
+import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
 from kube32_build.device.backtrace import Program
 from kube32_build.device.errors import DeviceError
+from kube32_build.system_packages import MissingPackages
 
 SOURCE = """int inner(int x) {
     return x * 2;
@@ -18,6 +20,8 @@ int main(void) { return outer(1); }
 
 
 def test_a_backtrace_names_functions_and_lines(tmp_path: Path) -> None:
+    if not (shutil.which("cc") and shutil.which("nm")):
+        raise MissingPackages(["gcc"])
     (tmp_path / "crash.c").write_text(SOURCE)
     program = tmp_path / "crash"
     subprocess.run(["cc", "-g", "-O0", "-no-pie", "-o", program, tmp_path / "crash.c"], check=True)
