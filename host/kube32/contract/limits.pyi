@@ -93,6 +93,56 @@ class Constants(Mapping[str, int]):
     """20000: a worker that is stopped waits so long at most for its pods to leave"""
     save_room_ms: Final[int]
     """60000: a node that stops waits so long for somebody to make room on a full disk: without it its pods lose their state"""
+    api_json_depth: Final[int]
+    """32: nesting levels of a request body"""
+    api_json_values: Final[int]
+    """4096: JSON values in a request body or an object"""
+    cluster_nodes: Final[int]
+    """5: nodes, including the control plane"""
+    cluster_pods: Final[int]
+    """32: pods"""
+    cluster_own_pods: Final[int]
+    """3: pods on the control plane's own node"""
+    cluster_objects: Final[int]
+    """500: stored objects, without Events and Leases"""
+    cluster_events: Final[int]
+    """100: Events; the oldest are dropped first"""
+    cluster_volatile_bytes: Final[int]
+    """98304: total size of Events and Leases"""
+    cluster_request_bytes: Final[int]
+    """163840: request bodies in memory at one time (503 if exceeded)"""
+    cluster_module_bytes: Final[int]
+    """1572864: total size of modules"""
+    cluster_node_ports: Final[int]
+    """4: NodePorts"""
+    cluster_watches: Final[int]
+    """16: concurrent user watches and log streams"""
+    cluster_node_connections: Final[int]
+    """12: API connections reserved for nodes"""
+    cluster_user_connections: Final[int]
+    """20: API connections of users"""
+    cluster_kubelet_connections: Final[int]
+    """8: connections from the control plane to kubelets"""
+    cluster_proxy_requests: Final[int]
+    """4: concurrent requests that the API server forwards to pods"""
+    cluster_sockets: Final[int]
+    """56: lwIP sockets"""
+    cluster_large_psram_bytes: Final[int]
+    """6291456: PSRAM from which the larger limits apply"""
+    cluster_large_pods: Final[int]
+    """64: pods"""
+    cluster_large_own_pods: Final[int]
+    """8: pods on the control plane's own node"""
+    cluster_large_objects: Final[int]
+    """900: stored objects, without Events and Leases"""
+    cluster_large_events: Final[int]
+    """200: Events"""
+    cluster_large_volatile_bytes: Final[int]
+    """262144: total size of Events and Leases"""
+    cluster_large_request_bytes: Final[int]
+    """524288: request bodies in memory at one time"""
+    cluster_large_snapshot_pool_bytes: Final[int]
+    """2097152: total size of Checkpoint data"""
     pod_exit_trap: Final[int]
     """134: exit code of a container whose call trapped, unless one of the next three fits"""
     pod_exit_arithmetic: Final[int]
@@ -482,6 +532,31 @@ class Limits(Constants):
         pod_held_look_ms: int = ...,
         node_leave_ms: int = ...,
         save_room_ms: int = ...,
+        api_json_depth: int = ...,
+        api_json_values: int = ...,
+        cluster_nodes: int = ...,
+        cluster_pods: int = ...,
+        cluster_own_pods: int = ...,
+        cluster_objects: int = ...,
+        cluster_events: int = ...,
+        cluster_volatile_bytes: int = ...,
+        cluster_request_bytes: int = ...,
+        cluster_module_bytes: int = ...,
+        cluster_node_ports: int = ...,
+        cluster_watches: int = ...,
+        cluster_node_connections: int = ...,
+        cluster_user_connections: int = ...,
+        cluster_kubelet_connections: int = ...,
+        cluster_proxy_requests: int = ...,
+        cluster_sockets: int = ...,
+        cluster_large_psram_bytes: int = ...,
+        cluster_large_pods: int = ...,
+        cluster_large_own_pods: int = ...,
+        cluster_large_objects: int = ...,
+        cluster_large_events: int = ...,
+        cluster_large_volatile_bytes: int = ...,
+        cluster_large_request_bytes: int = ...,
+        cluster_large_snapshot_pool_bytes: int = ...,
         pod_exit_trap: int = ...,
         pod_exit_arithmetic: int = ...,
         pod_exit_memory: int = ...,

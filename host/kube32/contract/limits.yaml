@@ -52,6 +52,32 @@ constants:
   pod_held_look_ms:           {value: 5000, note: "a kubelet looks this often whether a pod that it holds for a Checkpoint is still to be held"}
   node_leave_ms:              {value: 20000, note: "a worker that is stopped waits so long at most for its pods to leave"}
   save_room_ms:               {value: 60000, note: "a node that stops waits so long for somebody to make room on a full disk: without it its pods lose their state"}
+  # --- The control plane on a board; cluster_large_* apply from cluster_large_psram_bytes on ---
+  api_json_depth:             {value: 32, note: "nesting levels of a request body"}
+  api_json_values:            {value: 4096, note: "JSON values in a request body or an object"}
+  cluster_nodes:              {value: 5, note: "nodes, including the control plane"}
+  cluster_pods:               {value: 32, note: "pods"}
+  cluster_own_pods:           {value: 3, note: "pods on the control plane's own node"}
+  cluster_objects:            {value: 500, note: "stored objects, without Events and Leases"}
+  cluster_events:             {value: 100, note: "Events; the oldest are dropped first"}
+  cluster_volatile_bytes:     {value: 98304, note: "total size of Events and Leases"}
+  cluster_request_bytes:      {value: 163840, note: "request bodies in memory at one time (503 if exceeded)"}
+  cluster_module_bytes:       {value: 1572864, note: "total size of modules"}
+  cluster_node_ports:         {value: 4, note: "NodePorts"}
+  cluster_watches:            {value: 16, note: "concurrent user watches and log streams"}
+  cluster_node_connections:   {value: 12, note: "API connections reserved for nodes"}
+  cluster_user_connections:   {value: 20, note: "API connections of users"}
+  cluster_kubelet_connections: {value: 8, note: "connections from the control plane to kubelets"}
+  cluster_proxy_requests:     {value: 4, note: "concurrent requests that the API server forwards to pods"}
+  cluster_sockets:            {value: 56, note: "lwIP sockets"}
+  cluster_large_psram_bytes:  {value: 6291456, note: "PSRAM from which the larger limits apply"}
+  cluster_large_pods:         {value: 64, note: "pods"}
+  cluster_large_own_pods:     {value: 8, note: "pods on the control plane's own node"}
+  cluster_large_objects:      {value: 900, note: "stored objects, without Events and Leases"}
+  cluster_large_events:       {value: 200, note: "Events"}
+  cluster_large_volatile_bytes: {value: 262144, note: "total size of Events and Leases"}
+  cluster_large_request_bytes: {value: 524288, note: "request bodies in memory at one time"}
+  cluster_large_snapshot_pool_bytes: {value: 2097152, note: "total size of Checkpoint data"}
   # --- Exit codes ---
   pod_exit_trap:              {value: 134, note: "exit code of a container whose call trapped, unless one of the next three fits"}
   pod_exit_arithmetic:        {value: 136, note: "exit code after a division by zero, an overflow or a bad conversion"}

@@ -84,6 +84,12 @@ def areas() -> dict[str, dict[str, str]]:
 def sections() -> dict[str, dict[str, str]]:
     """Section -> name -> text with {fields}: the areas, and the sections of messages.yaml that hold only texts."""
 
+class Capacity:
+    def exceeded(self, *, limit: object, what: object) -> str:
+        """exceeded the control plane's capacity: it holds at most {limit} {what}"""
+    def memory(self) -> str:
+        """the control plane is low on memory; try again in 1 s"""
+
 class Fit:
     def limit(self, *, found: object, what: object, limit: object) -> str:
         """the pod has {found} {what}, the node allows {limit}"""
@@ -1663,6 +1669,7 @@ class Firmware:
         """firmware {version} was given up for the one before: {cause}"""
 
 class Texts:
+    capacity: Capacity
     fit: Fit
     blockers: Blockers
     refusals: Refusals
