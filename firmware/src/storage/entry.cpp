@@ -100,7 +100,7 @@ EntryPtr Entry::restamped(EntryPtr state, uint64_t revision) {
     const std::string_view head = state->head();
     const std::string_view tail = state->tail();
     const bool is_as_long = head.size() + digits.plain().size() + tail.size() == state->value.size();
-    if (is_as_long && state->users_ == 1) {
+    if (is_as_long && state->users == 1) {
         auto *only = const_cast<Entry *>(state.get());
         std::ranges::copy(digits.plain(), const_cast<char *>(head.data()) + head.size());
         only->revision = revision;
@@ -149,7 +149,7 @@ bool Entry::same_content(const Entry &before, const Entry &after) {
 }
 
 void EntryPtr::give_back() const {
-    if (entry_ != nullptr && entry_->users_.fetch_sub(1, std::memory_order_acq_rel) == 1) {
+    if (entry_ != nullptr && entry_->users.fetch_sub(1, std::memory_order_acq_rel) == 1) {
         entry_->~Entry();
         std::free(const_cast<Entry *>(entry_));
     }

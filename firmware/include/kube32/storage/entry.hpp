@@ -2,6 +2,7 @@
 #pragma once
 
 #include "kube32/json/json.hpp"
+#include "kube32/json/shared_text.hpp"
 
 #include <atomic>
 #include <cstddef>
@@ -15,7 +16,7 @@ class EntryPtr;
 
 // One state of one object: its JSON bytes with metadata.resourceVersion in them, which are sent as they are.
 // It is one piece of memory, with the texts behind it.
-class Entry {
+class Entry : public SharedText {
   public:
     // The state that a checked object gets as `revision`: compact, with that as its resourceVersion. Nothing
     // when memory is short.
@@ -41,7 +42,6 @@ class Entry {
     std::string_view tail() const;
 
     const uint32_t version_at_;
-    mutable std::atomic<uint32_t> users_ = 0;
 };
 
 // States are shared by the tree, the ring and whoever reads them, and are never changed. The last user frees
@@ -68,7 +68,7 @@ class EntryPtr {
   private:
     void take() const {
         if (entry_ != nullptr) {
-            entry_->users_.fetch_add(1, std::memory_order_relaxed);
+            entry_->users.fetch_add(1, std::memory_order_relaxed);
         }
     }
     void give_back() const;
