@@ -165,7 +165,7 @@ exports:
   app_main:     {type: i(),     kind: entry-point, doc: "Entry point that returns its exit code."}
   main:         {type: i(), other_type: i(ii), kind: entry-point, doc: "Entry point that returns its exit code."}
 
-# group: what answers a call. device: -1 without the grant, -19 with it, since a simulated node has no such device.
+# group: what answers a call. device: -1 without the grant, -19 on a node without the device.
 # kernel: traps when it is called. params are for C: i int32_t, u uint32_t, f float; pointers: s text, c text that is written,
 # b bytes, o bytes that are written, w uint32_t, I int32_t, F and G floats that are written or read. waits: a call may take
 # long, and the node does something else meanwhile. extension: only this Kube32 has it; elsewhere a call to it traps.
@@ -284,15 +284,15 @@ functions:
     doc: "Draws textured columns."}
   k32_raster_spans: {type: i(iiiiiii), group: kernel, params: "a:u b:u c:u d:u e:u f:u g:u",
     doc: "Draws textured spans."}
-  k32_display_text: {type: i(iiiiii), group: device, grant: display, params: "x:i y:i text:s len:u fg:u bg:u",
+  k32_display_text: {type: i(iiiiii), waits: true, group: device, grant: display, params: "x:i y:i text:s len:u fg:u bg:u",
     doc: "Writes text; colours are RGB565."}
-  k32_display_rect: {type: i(iiiii), group: device, grant: display, params: "x:i y:i w:i h:i color:u",
+  k32_display_rect: {type: i(iiiii), waits: true, group: device, grant: display, params: "x:i y:i w:i h:i color:u",
     doc: "Fills a rectangle."}
-  k32_display_bar: {type: i(iiiiiii), group: device, grant: display, params: "x:i y:i w:i h:i percent:u fg:u bg:u",
+  k32_display_bar: {type: i(iiiiiii), waits: true, group: device, grant: display, params: "x:i y:i w:i h:i percent:u fg:u bg:u",
     doc: "Draws a bar that is filled to a percentage."}
-  k32_display_blit: {type: i(iiiii), group: device, grant: display, params: "x:i y:i w:i h:i pixels:b",
+  k32_display_blit: {type: i(iiiii), waits: true, group: device, grant: display, params: "x:i y:i w:i h:i pixels:b",
     doc: "Draws an RGB565 bitmap."}
-  k32_display_blit_pal: {type: i(iiiiii), group: device, grant: display, params: "x:i y:i w:i h:i indices:b colors:b",
+  k32_display_blit_pal: {type: i(iiiiii), waits: true, group: device, grant: display, params: "x:i y:i w:i h:i indices:b colors:b",
     doc: "Draws a bitmap with a 256-color palette."}
   k32_display_info: {type: i(iii), group: device, grant: display, params: "width:I height:I format:I",
     doc: "Width, height and pixel format of the display."}
@@ -306,7 +306,7 @@ functions:
     doc: "Plays 16-bit samples. Returns their count."}
   k32_mic_read: {type: i(iii), waits: true, group: device, grant: microphone, params: "out:o max:u timeout_ms:u",
     doc: "Records 16-bit samples at 16 kHz. Returns their count."}
-  k32_led_set: {type: i(ii), group: device, grant: led, params: "led:u color:u",
+  k32_led_set: {type: i(ii), waits: true, group: device, grant: led, params: "led:u color:u",
     doc: "Sets an LED color (0xRRGGBB)."}
   esp32_chip_temp_read: {type: i(i), group: devices, grant: chip-temp, params: "milli_degrees:I",
     doc: "The chip's temperature in thousandths of a degree Celsius."}
@@ -330,11 +330,11 @@ functions:
     doc: "Level of a pin."}
   esp32_adc_read: {type: i(i), group: device, grant: adc, params: "channel:i",
     doc: "Reads a 12-bit ADC sample."}
-  esp32_i2c_write: {type: i(iiii), group: device, grant: i2c, params: "bus:i address:u data:b len:u",
+  esp32_i2c_write: {type: i(iiii), waits: true, group: device, grant: i2c, params: "bus:i address:u data:b len:u",
     doc: "Writes to an I2C device. An empty write probes the address."}
-  esp32_i2c_read: {type: i(iiii), group: device, grant: i2c, params: "bus:i address:u buf:o len:u",
+  esp32_i2c_read: {type: i(iiii), waits: true, group: device, grant: i2c, params: "bus:i address:u buf:o len:u",
     doc: "Reads from an I2C device."}
-  esp32_uart_write: {type: i(iii), group: device, grant: uart, params: "port:i data:b len:u",
+  esp32_uart_write: {type: i(iii), waits: true, group: device, grant: uart, params: "port:i data:b len:u",
     doc: "Sends bytes."}
   esp32_uart_read: {type: i(iii), waits: true, group: device, grant: uart, params: "port:i buf:o len:u",
     doc: "Reads the bytes received within 50 ms."}
@@ -342,3 +342,7 @@ functions:
     doc: "Sends pulses, in microseconds."}
   esp32_rmt_receive: {type: i(ii), group: device, grant: rmt-rx, params: "out:o cap:u",
     doc: "Pulses that were received, in microseconds."}
+  k32_i2c_transfer: {type: i(iiiiii), extension: true, waits: true, group: device, grant: i2c, params: "bus:i address:u data:b len:u out:o out_len:u",
+    doc: "Writes to an I2C device, then reads after a repeated start. Returns out_len."}
+  k32_pwm_set: {type: i(iii), extension: true, group: device, grant: gpio, params: "pin:i hz:u duty:u",
+    doc: "Outputs PWM at 10 to 100,000 Hz; duty is 0 to 65,535. esp32_gpio_set_mode ends it."}

@@ -70,6 +70,15 @@ endpoints:
     note: "answers {\"thawed\": true} when the pod goes on. For a pod that is held it means: look now"
     refusals: [NotFound, Held, ServiceUnavailable]
 
+  # docs/reference/hardware.md has the requests and the format of the state.
+  hardware:
+    methods: [GET, POST, PUT, DELETE]
+    path: ["..."]
+    note: "the state of the board's hardware, and the inputs of a simulated board"
+    parameters:
+      after: "a change number: the response waits until the state has another, for change_wait_ms at most"
+    refusals: [BadRequest, NotFound, Conflict, RequestEntityTooLarge]
+
   # Firmware over the network, for boards and for the firmware as a process. The image goes into the slot that is not in use; the node
   # saves its pods and starts it on trial. It stays once the node has been Ready for board_confirm_ms, else the old one comes back.
   firmware:

@@ -528,6 +528,7 @@ scheduling:
   capability:        "{count} node(s) didn't have capability {name}"
   storage:           "{count} node(s) had no node storage"
   legacy_abi:        "{count} node(s) were boards, which cannot run a module built for the legacy pod ABI"
+  hardware:          "{count} node(s) could not grant the hardware ({cause})"
   cannot_restore:    "{count} node(s) could not restore the pod ({cause})"
   volume_node:       "{count} node(s) had volume node affinity conflict"
   claim_missing:     "persistentvolumeclaim \"{claim}\" not found"
@@ -542,6 +543,7 @@ scheduling:
 # The same reasons about one node, for a Checkpoint with the action Check.
 node_refusals:
   legacy_abi:        "a board cannot run a module built for the legacy pod ABI"
+  hardware:          "{cause}"
   cannot_restore:    "{cause}"
   not_ready:         "not Ready"
   unschedulable:     "cordoned"

@@ -778,11 +778,7 @@ names:
     kube32.io/cluster-telemetry: "ask the API server, as kubectl top does"
     kube32.io/stats-topic: "requests are not counted"
     kube32.io/placement=hardware: "pods do not follow their hardware, so this one needs a node with all its devices"
-    kube32.io/i2c-device: "there are no buses yet; it only grants the I2C calls and blocks migration"
-    kube32.io/i2c-bus-: "there are no pins yet"
-    kube32.io/uart-: "there are no pins yet"
-    kube32.io/rmt-tx: "there are no pins yet"
-    kube32.io/rmt-rx: "there are no pins yet"
+    kube32.io/rmt-rx: "infrared receiving is not supported"
   migration_policies: [OnDrain, Never, Auto]
   placements: [fastest, hardware]
   empty_dir_policies: [Discard]

@@ -102,6 +102,80 @@ class Fit:
     def assets(self, *, name: object) -> str:
         """the node lacks the assets of image {name}"""
 
+class Hardware:
+    def no_device(self, *, device: object) -> str:
+        """the node has no {device}"""
+    def no_pin(self, *, pin: object) -> str:
+        """GPIO {pin} is not available on this board"""
+    def reserved(self, *, pin: object, use: object) -> str:
+        """GPIO {pin} is reserved for the {use}"""
+    def input_only(self, *, pin: object) -> str:
+        """GPIO {pin} is input only: request esp32.io/gpio-input-{pin}"""
+    def twice(self, *, pin: object) -> str:
+        """GPIO {pin} is requested for two purposes"""
+    def in_use(self, *, kind: object, number: object, pod: object) -> str:
+        """{kind} {number} is in use by pod {pod}"""
+    def too_few(self, *, kind: object) -> str:
+        """not enough free {kind}s"""
+    def needs_pins(self, *, annotation: object) -> str:
+        """{annotation} must name the pins, because the board has no default"""
+    def bad_resource(self, *, resource: object) -> str:
+        """{resource} is not a pin, channel or bus of the chip"""
+    def bad_field(self, *, annotation: object, field: object) -> str:
+        """annotation {annotation}: invalid field \"{field}\""""
+    def bad_range(self, *, annotation: object, field: object, least: object, most: object) -> str:
+        """annotation {annotation}: {field} must be {least} to {most}"""
+    def missing_field(self, *, annotation: object, field: object) -> str:
+        """annotation {annotation}: {field} is missing"""
+    def bus_twice(self, *, bus: object) -> str:
+        """I2C bus {bus} is requested both whole and by address"""
+    def driver_failed(self, *, driver: object, error: object) -> str:
+        """the {driver} driver did not start (error {error})"""
+    def not_saved(self) -> str:
+        """pods that hold hardware restart without state"""
+    def rolling_update(self) -> str:
+        """the new pod of a rolling update waits until the old one releases its pins: set spec.strategy.type to Recreate"""
+    def no_hardware(self, *, node: object) -> str:
+        """node {node} has no hardware; start a simulated node with --hardware BOARD"""
+    def not_simulated(self) -> str:
+        """this is a physical board: it only reports its state and accepts keys"""
+    def no_input(self, *, input: object) -> str:
+        """the board has no {input}"""
+    def bad_input(self, *, input: object, rule: object) -> str:
+        """{input} must be {rule}"""
+    def bad_key(self, *, code: object) -> str:
+        """no key produces the code {code}"""
+    def no_listener(self) -> str:
+        """no pod holds the keyboard"""
+    def queue_full(self) -> str:
+        """the key queue is full: no pod reads it"""
+    def bad_part(self, *, field: object) -> str:
+        """invalid part: {field}"""
+    def address_taken(self, *, part: object) -> str:
+        """part {part} already has this address"""
+    def many_parts(self, *, limit: object) -> str:
+        """a board has at most {limit} parts"""
+    def bad_parts(self, *, part: object, parts: object) -> str:
+        """\"{part}\" is not PART[:ADDRESS][@CHANNEL]; the parts are {parts}"""
+    def unknown_board(self, *, boards: object) -> str:
+        """the boards with hardware are {boards}"""
+    def floating(self, *, pin: object) -> str:
+        """GPIO {pin} was read while floating"""
+    def contention(self, *, pin: object) -> str:
+        """GPIO {pin} is driven by the chip and from outside"""
+    def ready(self) -> str:
+        """Ready"""
+    def not_ready(self, *, cause: object) -> str:
+        """NotReady: {cause}"""
+    def unreachable(self) -> str:
+        """the control plane does not respond. Check that it is running and on this network."""
+    def free_memory(self, *, kilobytes: object) -> str:
+        """{kilobytes} KiB free"""
+    def battery(self, *, percent: object) -> str:
+        """battery {percent}%"""
+    def no_pods(self) -> str:
+        """no pods"""
+
 class Blockers:
     def grant_resource(self, *, resource: object) -> str:
         """grant {resource}"""
@@ -943,6 +1017,8 @@ class Scheduling:
         """{count} node(s) had no node storage"""
     def legacy_abi(self, *, count: object) -> str:
         """{count} node(s) were boards, which cannot run a module built for the legacy pod ABI"""
+    def hardware(self, *, count: object, cause: object) -> str:
+        """{count} node(s) could not grant the hardware ({cause})"""
     def cannot_restore(self, *, count: object, cause: object) -> str:
         """{count} node(s) could not restore the pod ({cause})"""
     def volume_node(self, *, count: object) -> str:
@@ -967,6 +1043,8 @@ class Scheduling:
 class NodeRefusals:
     def legacy_abi(self) -> str:
         """a board cannot run a module built for the legacy pod ABI"""
+    def hardware(self, *, cause: object) -> str:
+        """{cause}"""
     def cannot_restore(self, *, cause: object) -> str:
         """{cause}"""
     def not_ready(self) -> str:
@@ -1671,6 +1749,7 @@ class Firmware:
 class Texts:
     capacity: Capacity
     fit: Fit
+    hardware: Hardware
     blockers: Blockers
     refusals: Refusals
     module_refusals: ModuleRefusals

@@ -27,7 +27,7 @@ GROUPS = {
     "files": "Files",
     "blobs": "Blobs",
     "devices": "Devices",
-    "device": "Peripherals (no drivers yet: calls return an error)",
+    "device": "Peripherals",
     "kernel": "Compute kernels (not implemented: calls trap)",
 }
 

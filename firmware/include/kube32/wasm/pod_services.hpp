@@ -55,6 +55,8 @@ struct ServiceCall {
     std::string_view chain; // the pods that the request came through which is served now
 };
 
+struct DeviceCall;
+
 // What a paused call waits for.
 struct Wish {
     enum class Kind : uint8_t {
@@ -63,6 +65,7 @@ struct Wish {
         message, // one in the channel `channel`, `ms` at most
         room,    // the client to read what it has got
         answer,  // that of `call`, `ms` at most
+        device,  // the end of what `call_device` has begun
     };
     Kind kind = Kind::turn;
     uint32_t ms = 0;
@@ -108,7 +111,11 @@ class PodServices {
     virtual FileTable &files() = 0;
     // The largest block of a request.
     virtual uint32_t request_bytes() { return abi::request_bytes; }
-    virtual int32_t chip_milli_degrees() { return abi::chip_milli_degrees; }
+    // Nothing if the sensor fails.
+    virtual std::optional<int32_t> chip_milli_degrees() { return abi::chip_milli_degrees; }
+    virtual bool has_device(abi::Grant) { return false; }
+    // The result of a call to a device that the node has; nothing if the call must wait.
+    virtual std::optional<int32_t> call_device(const DeviceCall &) { return abi::K32_ERR_NODEV; }
     // Looked at every some thousand loop heads and calls: deadline or interrupted end the call, paused lets
     // others run first.
     virtual Trap poll() = 0;

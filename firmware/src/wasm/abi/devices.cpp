@@ -1,14 +1,22 @@
 // Devices of boards and blobs. A node without them says so.
 #include "host_call.hpp"
 
+#include "kube32/wasm/device_call.hpp"
 #include "kube32/wasm/grants.hpp"
 
 namespace kube32::wasm {
 
 using namespace abi;
 
-uint64_t HostCall::no_device() {
-    return result(denied() ? K32_ERR_PERM : K32_ERR_NODEV);
+uint64_t HostCall::device() {
+    if (denied()) {
+        return result(K32_ERR_PERM);
+    }
+    if (!services().has_device(abi_table[number].grant)) {
+        return result(K32_ERR_NODEV);
+    }
+    const std::optional<int32_t> done = services().call_device({AbiFunctionId(number), a, memory});
+    return done ? result(*done) : pause({Wish::Kind::device, 0, 0, {}});
 }
 
 uint64_t HostCall::esp32_chip_temp_read() {
@@ -18,7 +26,11 @@ uint64_t HostCall::esp32_chip_temp_read() {
     if (!memory.holds(a[0], 4)) {
         return result(K32_ERR_FAULT);
     }
-    write_u32(a[0], uint32_t(services().chip_milli_degrees()));
+    const std::optional<int32_t> reading = services().chip_milli_degrees();
+    if (!reading) {
+        return result(K32_ERR_IO);
+    }
+    write_u32(a[0], uint32_t(*reading));
     return 0;
 }
 
@@ -46,7 +58,8 @@ uint64_t HostCall::k32_need() {
             return result(K32_ERR_INVAL);
         }
         all_granted = all_granted && services().has(grant);
-        all_here = all_here && (grant == Grant::ipc || grant == Grant::chip_temp);
+        all_here =
+            all_here && (grant == Grant::ipc || grant == Grant::chip_temp || services().has_device(grant));
     }
     return result(!all_granted ? int32_t(K32_ERR_PERM) : all_here ? 0 : int32_t(K32_ERR_NODEV));
 }

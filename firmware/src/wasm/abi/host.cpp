@@ -15,7 +15,7 @@ using Function = uint64_t (HostCall::*)();
 #define K32_CALL_files(name) &HostCall::name
 #define K32_CALL_blobs(name) &HostCall::name
 #define K32_CALL_devices(name) &HostCall::name
-#define K32_CALL_device(name) &HostCall::no_device
+#define K32_CALL_device(name) &HostCall::device
 #define K32_CALL_kernel(name) nullptr // no module gets a number for these
 constexpr Function functions[] = {
 #define K32_ABI_FUNCTION(name, params, result, group, grant) K32_CALL_##group(name),
@@ -86,6 +86,8 @@ uint64_t HostCall::go_on(const Outcome &outcome) {
         return outcome.late ? result(abi::K32_ERR_IO) : send();
     case Wish::Kind::answer:
         return answered(outcome);
+    case Wish::Kind::device:
+        return result(outcome.status);
     default:
         return host.wish_.random_bytes == 0 ? 0 : fill_random(host.wish_.random_bytes);
     }

@@ -76,7 +76,7 @@ struct HostCall {
     // files
     int32_t path(uint32_t pointer, uint32_t length, bool root, std::string &found) const;
     // device
-    uint64_t no_device();
+    uint64_t device();
     // wasi
     using StringList = std::optional<JoinedString> (PodServices::*)(uint32_t);
     std::pair<uint32_t, uint32_t> sizes_of(StringList list);

@@ -1,0 +1,18 @@
+"""Limits, font, keys and simulated parts of boards, from hardware.yaml."""
+
+from types import SimpleNamespace
+from typing import Any
+
+from kube32.contract.data import load
+
+_DATA = load("hardware.yaml")
+NAMES = SimpleNamespace(**_DATA["names"])
+LIMITS = SimpleNamespace(**_DATA["limits"])
+COLORS = SimpleNamespace(**_DATA["colors"])
+KEYBOARD = SimpleNamespace(**_DATA["keyboard"])
+SETTINGS: dict[str, dict[str, list[int]]] = _DATA["settings"]
+PARTS: dict[str, dict[str, Any]] = _DATA["parts"]
+FONT: dict[int, bytes] = {code: bytes.fromhex(rows) for code, rows in enumerate(_DATA["font"].split(), 32)}
+KEY_CODES: frozenset[int] = frozenset(
+    "".join([KEYBOARD.plain, KEYBOARD.shifted, *KEYBOARD.with_fn.values()]).encode()
+) - {0}

@@ -1,0 +1,103 @@
+# What the firmware's drivers and the simulated board share. Pins belong to boards/*.yaml.
+
+names:
+  annotation: kube32.io/hardware        # of a Node: its pins and buses, as JSON
+  label_simulator: kube32.io/simulator  # "true" on a Node whose hardware is simulated
+  counted_pins: K32_GPIO_PINS           # variable: the pins chosen for `esp32.io/gpio: N`
+  counted_channels: K32_ADC_CHANNELS    # variable: the channels chosen for `esp32.io/adc: N`
+  reason_waiting: HardwareInUse
+  reason_refused: CapabilityAdmissionFailed
+
+limits:
+  pin_count: 49
+  adc_channels: 10           # channel N is GPIO N + 1
+  adc_max: 4095
+  adc_full_scale_mv: 3100    # at 12 dB
+  battery_empty_mv: 3300
+  battery_mv_per_percent: 8
+  pwm_outputs: 4             # each has its own timer
+  pwm_min_hz: 10
+  pwm_max_hz: 100000
+  pwm_max_duty: 65535
+  i2c_buses: 2
+  i2c_bytes: 2048            # in each direction of one transfer
+  i2c_timeout_ms: 100
+  i2c_probe_timeout_ms: 50
+  uart_ports: 3              # port 0 is the console
+  uart_buffer_bytes: 256
+  uart_read_ms: 50
+  infrared_outputs: 3        # the fourth RMT channel is the LED's
+  key_queue: 16
+  text_bytes: 64
+  bitmap_side: 1024
+  cell_width: 6
+  cell_height: 8
+  tone_rate: 16000
+  tone_max_ms: 2000
+  tone_fade_samples: 64
+  tone_history: 8
+  audio_min_rate: 8000
+  audio_max_rate: 48000
+  speaker_wait_ms: 2000
+  grant_retry_ms: 200
+  # The kubelet's `hardware` endpoint.
+  change_wait_ms: 1000       # of GET with `after`
+  input_wait_ms: 1000        # for a pod to read a pin that was set
+  key_wait_ms: 10000         # for a pod to make space in the key queue
+  input_bytes: 2048          # of a request's body
+  part_count: 8
+  simulated_battery: 2642    # ADC reading of a battery at 4 V
+
+# The fields of annotations such as `kube32.io/uart-1: tx=17,rx=18`: [minimum, maximum, default]. -1: no default, or the board's.
+settings:
+  i2c-bus:    {sda: [0, 48, -1], scl: [0, 48, -1], hz: [1000, 1000000, 100000]}
+  uart:       {tx: [0, 48, -1], rx: [0, 48, -1], baud: [300, 5000000, 115200]}
+  rmt-tx:     {pin: [0, 48, -1], duty: [1, 99, 33], carrier: [10000, 500000, 38000]}   # a carrier may also be 0
+  i2c-device: {bus: [0, 1, 0], addr: [8, 119, -1], mux: [112, 119, -1], channel: [0, 7, -1]}
+
+# RGB565 on the screen, 0xRRGGBB on the LED.
+colors:
+  text: 0xFFFF
+  title: 0x0339
+  ready: 0x07E0
+  not_ready: 0xFD20
+  led_ready: 0x000800
+  led_not_ready: 0x100600
+
+# The Cardputer's 14 by 4 keys. \0 gives no code.
+keyboard:
+  columns: 14
+  fn_key: 28
+  shift_key: 29
+  plain:   "`1234567890-=\b\tqwertyuiop[]\\\0\0asdfghjkl;'\n\0\0\0zxcvbnm,./ "
+  shifted: "~!@#$%^&*()_+\b\tQWERTYUIOP{}|\0\0ASDFGHJKL:\"\n\0\0\0ZXCVBNM<>? "
+  with_fn: {"`": "\e", ";": U, ".": D, ",": L, "/": R}
+  named: {Enter: "\n", Backspace: "\b", Tab: "\t", Space: " ", Esc: "\e", Up: U, Down: D, Left: L, Right: R}
+
+# Simulated I2C parts, in the format of `kube32-cli board NODE plug FILE`.
+parts:
+  pahub: {model: pca9548a, address: 0x70}
+  bme688:
+    model: bme688
+    address: 0x77
+    # Chip and variant IDs, and a calibration (T1, T2, P1, H1, H2) under which the data sheet's formulas are linear.
+    registers: {0xD0: [0x61], 0xF0: [1], 0xE9: [0x90, 0x65], 0x8A: [0, 0x64], 0x8E: [0x7C, 0x92], 0xE1: [0x40, 0, 0x32]}
+    values:
+      temperature_c: {register: 0x22, bytes: 3, scale: 52428.8, offset: 6656008, min: -40, max: 85, value: 22}
+      pressure_hpa: {register: 0x1F, bytes: 3, scale: -9600, offset: 16777224, min: 300, max: 1100, value: 1013}
+      humidity_pct: {register: 0x25, bytes: 2, scale: 256, offset: 12800, min: 0, max: 100, value: 45}
+
+# Glyphs of 5 by 7 pixels for the codes 32 to 126: seven rows in hex, from the top. Bit 4 is the left pixel.
+font: >-
+  00000000000000 04040404040004 0a0a0a00000000 0a0a1f0a1f0a0a 040f140e051e04 19190204081313 0c12140815120d 04040400000000
+  02040808080402 08040202020408 0004150e150400 0004041f040400 000000000c0408 0000001f000000 00000000000c0c 01010204081010
+  0e11131519110e 040c040404040e 0e11010608101f 1e01010e01011e 02060a121f0202 1f101e0101110e 0e10101e11110e 1f010204040404
+  0e11110e11110e 0e11110f01010e 000c0c000c0c00 000c0c000c0408 02040810080402 00001f001f0000 08040201020408 0e110102040004
+  0e11171517100e 0e11111f111111 1e11111e11111e 0e11101010110e 1e11111111111e 1f10101e10101f 1f10101e101010 0e11101311110f
+  1111111f111111 0e04040404040e 0101010111110e 11121418141211 1010101010101f 111b1515111111 11191513111111 0e11111111110e
+  1e11111e101010 0e11111115120d 1e11111e121111 0e11100e01110e 1f040404040404 1111111111110e 111111110a0a04 11111115151b11
+  11110a040a1111 11110a04040404 1f01020408101f 0e08080808080e 10100804020101 0e02020202020e 040a1100000000 0000000000001f
+  08040000000000 00000e010f110f 10101e1111111e 00000f1010100f 01010f1111110f 00000e111f100e 06081e08080808 00000f110f010e
+  10101e11111111 04000c0404040e 0200060202120c 101012141c1211 0c040404040406 00001a15151515 00001e11111111 00000e1111110e
+  00001e11111e10 00000f11110f01 00001619101010 00000f100e011e 08081e08080806 0000111111110f 00001111110a04 0000111115150a
+  0000110a040a11 000011110f010e 00001f0204081f 03040408040403 04040404040404 18040402040418 00000815020000
