@@ -52,6 +52,10 @@ SEEDS = {
     "fuzz_k32l": lambda: [
         GOLDEN_GEOMETRY + gzip.decompress(path.read_bytes()) for path in sorted(GOLDEN.glob("*.k32l.gz"))
     ],
+    "fuzz_mdns": lambda: [
+        b"\0\7\0\0\0\2\0\0\0\0\0\0\1x\5local\0\0\1\0\1\6devkit\xc0\x0e\0\1\0\1",
+        b"\0\7\x84\0\0\0\0\1\0\0\0\0\6devkit\5local\0\0\1\0\1\0\0\0\1\0\4abcd",
+    ],
     "fuzz_json": lambda: [
         b'{"metadata":{"name":"a","resourceVersion":"1"},"n":[-0.5e7,18446744073709551615,null,true]}',
         b'{"a":1,"metadata":{"n":{"x":[]},"n":2},"a":"\\ud83d\\ude00\\/\\u0000","":{}}',

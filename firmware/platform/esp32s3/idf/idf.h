@@ -222,6 +222,7 @@ struct esp_netif_config_t {
 enum ip_event_t { IP_EVENT_STA_GOT_IP };
 extern esp_event_base_t const IP_EVENT;
 esp_err_t esp_netif_init();
+esp_err_t esp_netif_tcpip_exec(esp_err_t (*work)(void *), void *argument);
 esp_netif_t *esp_netif_new(const esp_netif_config_t *config);
 esp_err_t esp_netif_attach(esp_netif_t *interface, void *driver);
 esp_err_t esp_netif_set_hostname(esp_netif_t *interface, const char *hostname);
@@ -236,6 +237,26 @@ void *esp_netif_get_netif_impl(esp_netif_t *interface);
 struct netif {
     uint16_t mtu;
 };
+using err_t = int8_t;
+enum { ERR_OK = 0, ERR_INPROGRESS = -5 };
+struct ip4_addr_t {
+    uint32_t addr;
+};
+using ip_addr_t = ip4_addr_t;
+const ip4_addr_t *ip_2_ip4(const ip_addr_t *address);
+const ip4_addr_t *netif_ip4_gw(const netif *interface);
+
+// --- lwip/dns.h
+#define LWIP_DNS_ADDRTYPE_IPV4 0
+err_t dns_gethostbyname_addrtype(const char *host, ip_addr_t *into,
+                                 void (*found)(const char *, const ip_addr_t *, void *), void *argument,
+                                 uint8_t type);
+
+// --- lwip/etharp.h
+struct eth_addr;
+int etharp_find_addr(netif *interface, const ip4_addr_t *address, eth_addr **mac, const ip4_addr_t **found);
+void etharp_cleanup_netif(netif *interface);
+err_t etharp_request(netif *interface, const ip4_addr_t *address);
 
 // --- esp_netif_sntp.h
 struct esp_sntp_config_t {
