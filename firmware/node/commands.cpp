@@ -4,12 +4,15 @@
 #include "settings.hpp"
 
 #include "kube32/base/words.hpp"
+#include "kube32/formats/sha256.hpp"
 #include "kube32/formats/utf8.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_roles.hpp"
 #include "kube32/generated/names.hpp"
 
 #include <algorithm>
+#include <charconv>
 
 namespace kube32::node {
 
@@ -18,6 +21,7 @@ namespace {
 constexpr std::string_view prefix = "K32_CMD:";
 constexpr std::string_view line_end = "\r\n";
 constexpr std::string_view restart = "REBOOT";
+constexpr std::string_view get_kubeconfig = "KUBECONFIG";
 
 // What was typed, with "?" for what would control a terminal.
 std::string printable(std::string_view raw) {
@@ -55,17 +59,46 @@ std::string all_commands() {
     for (const Setting &setting : settings) {
         add(std::string(setting.command) + ":" + std::string(setting.value));
     }
+    add("TIME:<Unix seconds>");
+    add(get_kubeconfig);
     add(restart);
     return known;
+}
+
+std::string fact_lines(std::string_view command, const kubelet::Facts &facts) {
+    std::string lines;
+    for (const auto &[fact, value] : facts) {
+        lines += words(text::console::fact, command, fact, printable(value)); // an SSID may hold any byte
+        lines += line_end;
+    }
+    return lines;
+}
+
+Error set_time(Machine &machine, std::string_view digits) {
+    uint32_t seconds = 0;
+    const char *end = digits.data() + digits.size();
+    if (std::from_chars(digits.data(), end, seconds).ptr != end || seconds < limits::wall_clock_min_s) {
+        return Error::of(ErrorKind::argument, text::roles::bad_time);
+    }
+    machine.set_clock(seconds);
+    return {};
 }
 
 } // namespace
 
 std::string Commands::facts_of(std::string_view command) const {
     kubelet::Facts facts = kubelet_ != nullptr ? kubelet_->facts(command) : kubelet::Facts();
+    if (command == "STORE" && control_plane_ != nullptr) {
+        facts = control_plane_->store_facts();
+    }
     if (command == "STATUS") {
         if (kubelet_ == nullptr) {
-            facts = {{"node", name_}, {"version", std::string(names::version)}};
+            facts = {{"node", name_}, {"role", ""}, {"version", std::string(names::version)}};
+        }
+        for (auto &[name, value] : facts) {
+            if (name == "role") {
+                value = is_control_plane() ? control_plane_role : worker_role;
+            }
         }
         const Network *network = machine_.network();
         const bool is_offline = network != nullptr && network->has_failed();
@@ -79,12 +112,28 @@ std::string Commands::facts_of(std::string_view command) const {
     for (auto &fact : machine_.facts(command)) {
         facts.push_back(std::move(fact));
     }
-    std::string lines;
-    for (const auto &[fact, value] : facts) {
-        lines += words(text::console::fact, command, fact, printable(value)); // an SSID may hold any byte
-        lines += line_end;
+    return fact_lines(command, facts);
+}
+
+// While a change waits for the restart, this is still the running role.
+bool Commands::is_control_plane() const {
+    return control_plane_ != nullptr || (kubelet_ == nullptr && wants_control_plane(machine_));
+}
+
+std::string Commands::kubeconfig() const {
+    kubelet::Facts facts = control_plane_ != nullptr ? control_plane_->kubeconfig_facts() : kubelet::Facts();
+    if (facts.empty()) {
+        return words(text::console::refused, get_kubeconfig,
+                     is_control_plane() ? words(text::roles::not_serving, printable(state_))
+                                        : words(text::roles::is_worker));
     }
-    return lines;
+    facts.emplace_back("node", name_);
+    Sha256 hash;
+    for (const auto &[name, value] : facts) {
+        hash.update(as_bytes(name + "=" + value + "\n"));
+    }
+    facts.emplace_back("sha256", hex(hash.finish().value_or(Digest{})));
+    return fact_lines(get_kubeconfig, facts) + words(text::console::ok, get_kubeconfig);
 }
 
 std::string Commands::greeting() const {
@@ -93,7 +142,11 @@ std::string Commands::greeting() const {
 
 // Keeps a setting. Its value is not repeated: it may be a password.
 std::string Commands::store(std::string_view command, std::string_view value) {
-    const Error error = keep_setting(machine_, command, value);
+    if (command == "ROLE" && is_on_trial_ && (value == control_plane_role) != wants_control_plane(machine_)) {
+        return words(text::console::refused, command, text::roles::on_trial.text);
+    }
+    const Error error =
+        command == "TIME" ? set_time(machine_, value) : keep_setting(machine_, command, value);
     return error ? words(text::console::refused, command, error.text()) : words(text::console::ok, command);
 }
 
@@ -112,13 +165,16 @@ std::string Commands::answer(std::string_view line) {
     if (only_asks(command)) {
         return facts_of(command) + words(text::console::ok, command);
     }
+    if (command == get_kubeconfig) {
+        return kubeconfig();
+    }
     if (command == restart) {
         restarts_ = true;
         return words(text::console::ok, command);
     }
     const size_t colon = command.find(':');
     const std::string_view name = command.substr(0, colon);
-    if (colon != command.npos && is_setting(name)) {
+    if (colon != command.npos && (is_setting(name) || name == "TIME")) {
         // Up to the end of the line: a password may end with a blank.
         return store(name, line.substr(size_t(command.data() - line.data()) + colon + 1));
     }

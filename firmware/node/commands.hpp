@@ -4,6 +4,7 @@
 
 #include "improv.hpp"
 #include "machine.hpp"
+#include "role.hpp"
 
 #include <string>
 
@@ -21,6 +22,11 @@ class Commands {
     // Who is asked while the node is part of a cluster; nullptr before and after.
     void ask(const kubelet::Kubelet *kubelet) { kubelet_ = kubelet; }
     const kubelet::Kubelet *asked() const { return kubelet_; }
+    // The same for the control plane, in that role.
+    void note_control_plane(const ControlPlaneStatus *status) { control_plane_ = status; }
+    const ControlPlaneStatus *control_plane() const { return control_plane_; }
+    // A rollback could boot firmware that lacks the new role, so the role is fixed during a trial.
+    void note_trial(bool is_on_trial) { is_on_trial_ = is_on_trial; }
     void note_name(std::string name) { name_ = std::move(name); }
     const std::string &name() const { return name_; }
     // What a console says first after a start, for programs that wait for the board.
@@ -36,11 +42,15 @@ class Commands {
 
   private:
     std::string store(std::string_view command, std::string_view value);
+    std::string kubeconfig() const;
+    bool is_control_plane() const;
     std::string facts_of(std::string_view command) const;
 
     Machine &machine_;
     improv::Service improv_;
     const kubelet::Kubelet *kubelet_ = nullptr;
+    const ControlPlaneStatus *control_plane_ = nullptr;
+    bool is_on_trial_ = false;
     std::string name_;
     std::string state_;
     bool restarts_ = false;

@@ -24,6 +24,8 @@ class Machine {
     virtual void is_ready(const Options &options, uint16_t port) = 0;
     // Whether there is memory for TLS.
     virtual bool has_tls() const { return true; }
+    // Whether its firmware has the control plane.
+    virtual bool can_be_control_plane() const { return false; }
     // The time, in seconds since 1970, for a machine that does not know it.
     virtual void set_clock(uint64_t) {}
     // When its control plane last answered, on the clock of `platform::boot_ms`; 0: not yet.

@@ -35,14 +35,13 @@ Network::State failure_of(uint8_t reason) {
     }
 }
 
-// A single DNS label.
+} // namespace
+
 std::string hostname_of(std::string_view node_name) {
     std::string name(node_name.substr(0, max_hostname_bytes));
     std::replace(name.begin(), name.end(), '.', '-');
     return name.substr(0, name.find_last_not_of('-') + 1);
 }
-
-} // namespace
 
 std::string_view Network::name_of(State state) {
     constexpr std::string_view names[] = {"unconfigured",      "connecting",     "up",

@@ -17,6 +17,9 @@ struct WifiCredentials {
     bool operator==(const WifiCredentials &) const = default;
 };
 
+// The node's name as one DNS label, for DHCP and mDNS.
+std::string hostname_of(std::string_view node_name);
+
 class Network;
 
 class NetworkDriver {
@@ -30,6 +33,8 @@ class NetworkDriver {
     // Begins one attempt, which ends in `on_connected` or `on_disconnected`. False: it did not begin.
     virtual bool connect() = 0;
     virtual bool has_address() const = 0;
+    // Sends a probe to the gateway. Returns whether the previous one was answered.
+    virtual bool probe_gateway() { return has_address(); }
 };
 
 class Network {
@@ -71,6 +76,7 @@ class Network {
 
     void tick(uint64_t now_ms);
     void restart();
+    bool probe_gateway() { return state() == State::up && driver_.probe_gateway(); }
 
   private:
     // Of one run of the driver.

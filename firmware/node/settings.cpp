@@ -1,8 +1,11 @@
 // Settings: their rules, and what they mean for a node.
 #include "settings.hpp"
 
+#include "role.hpp"
+
 #include "kube32/base/words.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_roles.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -15,7 +18,7 @@ constexpr size_t most_network_bytes = 32;
 constexpr size_t least_password_bytes = 8;
 constexpr size_t most_password_bytes = 63;
 constexpr size_t raw_key_digits = 64;
-constexpr std::string_view worker = "worker";
+constexpr uint16_t own_ports[] = {6443, 7000}; // API server and kubelet
 
 template <size_t Fields, class... Values> Error wrong(const Text<Fields> &text, const Values &...values) {
     return Error::of(ErrorKind::argument, text, values...);
@@ -42,6 +45,14 @@ bool read_address(std::string_view text, std::string &ip, uint16_t &port) {
            (digits.empty() || (read.ec == std::errc() && read.ptr == digits.data() + digits.size()));
 }
 
+std::optional<uint16_t> read_plain_port(std::string_view text) {
+    std::string ip;
+    uint16_t port = 0;
+    const bool is_port = read_address(":" + std::string(text), ip, port) && port != 0;
+    return is_port && std::count(std::begin(own_ports), std::end(own_ports), port) == 0 ? std::optional(port)
+                                                                                        : std::nullopt;
+}
+
 Error check(std::string_view command, std::string_view value) {
     if (value.empty()) {
         return {};
@@ -56,8 +67,8 @@ Error check(std::string_view command, std::string_view value) {
     if (command == "TOKEN" && !is_printable(value)) {
         return wrong(text::console::setting_token);
     }
-    if (command == "ROLE" && value != worker) {
-        return wrong(text::console::setting_role);
+    if (command == "PLAIN" && !read_plain_port(value)) {
+        return wrong(text::roles::bad_port);
     }
     std::string ip;
     uint16_t port = 0;
@@ -132,6 +143,9 @@ Error keep_setting(Machine &machine, std::string_view command, std::string_view 
     if (command == "WIFI" || command == "WIFIHEX") {
         return keep_wifi(machine, value, command == "WIFIHEX");
     }
+    if (command == "ROLE") {
+        return set_role(machine, value);
+    }
     if (Error error = check(command, value)) {
         return error;
     }
@@ -148,16 +162,25 @@ std::string name_of(const Machine &machine, const Options &options) {
     return name.empty() ? options.name : name;
 }
 
-Error read_settings(const Machine &machine, Options &into) {
+std::optional<uint16_t> plain_port(const Machine &machine) {
+    return read_plain_port(machine.setting("plain"));
+}
+
+void read_identity(const Machine &machine, Options &into) {
     into.name = name_of(machine, into);
-    if (machine.setting("role") == "control-plane") {
-        return wrong(text::board::control_plane);
-    }
     std::string ip;
     uint16_t port = 0;
     if (read_address(machine.setting("node_ip"), ip, port)) {
         into.node_ip = ip.empty() ? into.node_ip : ip;
         into.port = port == 0 ? into.port : port;
+    }
+}
+
+Error read_settings(const Machine &machine, Options &into) {
+    read_identity(machine, into);
+    if (wants_control_plane(machine)) {
+        return check_control_plane(machine) ? wrong(text::board::control_plane)
+                                            : wrong(text::roles::needs_restart);
     }
     const std::string server = machine.setting("api");
     const std::string token = machine.setting("token");

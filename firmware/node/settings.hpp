@@ -18,7 +18,8 @@ inline constexpr Setting settings[] = {
     {"NAME", "<name>", "name"},
     {"API", "<url>", "api"},
     {"TOKEN", "<token>", "token"},
-    {"ROLE", "worker", "role"},
+    {"ROLE", "<worker|control-plane>", "role"},
+    {"PLAIN", "<port>", "plain"},
     {"ADDRESS", "<ip>:<port>", "node_ip"},
 };
 inline constexpr std::string_view wifi_password = "wifi_pass";
@@ -34,6 +35,11 @@ WifiCredentials stored_wifi(const Machine &machine);
 bool is_valid(const WifiCredentials &wifi);
 // Stores both values or neither, and connects with them. An open network has no password.
 Error keep_network(Machine &machine, const WifiCredentials &wifi);
+
+// Of a control plane's plaintext listener.
+std::optional<uint16_t> plain_port(const Machine &machine);
+// The node's name and advertised address, which both roles have.
+void read_identity(const Machine &machine, Options &into);
 
 // What the settings say. Error of kind argument: what is missing or wrong, and the command that mends it.
 Error read_settings(const Machine &machine, Options &into);

@@ -5,6 +5,7 @@
 #include "kube32/base/time.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_roles.hpp"
 
 #include <algorithm>
 
@@ -16,6 +17,17 @@ void Supervisor::heartbeat() {
 }
 
 void Supervisor::heard(uint64_t ms) {
+    if (!is_control_plane_) {
+        note_traffic(ms);
+    }
+}
+
+void Supervisor::served(uint64_t ms) {
+    is_control_plane_ = true;
+    note_traffic(ms);
+}
+
+void Supervisor::note_traffic(uint64_t ms) {
     heard_s_ = std::max(heard_s_.load(), uint32_t((ms + 999) / 1000));
     has_control_plane_ = true;
 }
@@ -55,9 +67,19 @@ void Supervisor::tick() {
     }
 }
 
+uint64_t Supervisor::last_traffic_ms(uint64_t now_ms) {
+    constexpr uint64_t probe_ms = limits::board_silence_ms / 5;
+    const uint64_t heard_ms = uint64_t(heard_s_) * 1000;
+    if (is_control_plane_ && time_between(std::max(heard_ms, probed_ms_), now_ms) >= probe_ms) {
+        probed_ms_ = now_ms;
+        gateway_heard_ms_ = network_.probe_gateway() ? now_ms : gateway_heard_ms_;
+    }
+    return std::max(heard_ms, gateway_heard_ms_);
+}
+
 void Supervisor::recover_link() {
     const uint64_t now_ms = system_.uptime_ms();
-    const uint64_t heard_ms = uint64_t(heard_s_) * 1000;
+    const uint64_t heard_ms = last_traffic_ms(now_ms);
     const Network::State state = network_.state();
     const Link::Cure cure = link_.look(now_ms, heard_ms);
     if (cure == Link::Cure::none || !has_control_plane_ || wants_restart_ ||
@@ -79,7 +101,7 @@ void Supervisor::recover_link() {
         wants_restart_ = true;
         return;
     }
-    system_.log(text::board::silent_driver.text);
+    system_.log(is_control_plane_ ? text::roles::silent_gateway.text : text::board::silent_driver.text);
     driver_restarted_ms_ = now_ms;
     network_.restart();
 }

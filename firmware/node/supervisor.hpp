@@ -33,6 +33,9 @@ class Supervisor {
     void heartbeat();
     // It has a control plane, which last answered at this uptime; 0: not yet.
     void heard(uint64_t ms);
+    // It is the control plane, and last had a request from the network at this uptime. From now on only such
+    // requests and the gateway prove the link: its own kubelet needs no network.
+    void served(uint64_t ms);
     // Its current address, if any. The cluster knows the first one, so a change needs a restart.
     void note_address(const std::string &address);
     // Shares the memory reserve with the network driver for a while after an allocation of it has failed.
@@ -46,6 +49,8 @@ class Supervisor {
     bool wants_restart() const { return wants_restart_; }
 
   private:
+    void note_traffic(uint64_t ms);
+    uint64_t last_traffic_ms(uint64_t now_ms);
     void recover_link();
 
     System &system_;
@@ -58,12 +63,15 @@ class Supervisor {
     uint64_t share_until_ms_ = 0;
 
     Link link_;
+    uint64_t probed_ms_ = 0;
+    uint64_t gateway_heard_ms_ = 0;
     std::optional<uint64_t> driver_restarted_ms_;
     uint32_t failed_restarts_ = 0; // in a row, after which the network was still down
 
     // In seconds, because a chip has no lock-free 64-bit atomics.
     std::atomic<uint32_t> heartbeat_s_ = 0;
     std::atomic<uint32_t> heard_s_ = 0;
+    std::atomic<bool> is_control_plane_ = false;
     std::atomic<bool> has_console_ = false;
     std::atomic<bool> has_control_plane_ = false;
     std::atomic<bool> has_started_network_ = false;

@@ -4,6 +4,7 @@
 #include "kube32/base/words.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_roles.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/platform/system.hpp"
 
@@ -34,8 +35,14 @@ constexpr std::string_view mark_version = ";version=";
 constexpr std::string_view mark_end = ";";
 constexpr size_t mark_bytes =
     mark_kind.size() + board::firmware_kind.size() + mark_version.size() + names::version.size() + 1;
-constexpr std::array<char, mark_bytes> mark =
-    joined<mark_bytes>({mark_kind, board::firmware_kind, mark_version, names::version, mark_end});
+// Followed by K32_IMAGE:board=devkit;components=control-plane;
+constexpr std::string_view mark_board = "K32_IMAGE:board=";
+constexpr std::string_view mark_components = ";components=";
+constexpr size_t contents_bytes =
+    mark_board.size() + board::id.size() + mark_components.size() + board::components.size() + 1;
+constexpr auto mark = joined<mark_bytes + contents_bytes>({mark_kind, board::firmware_kind, mark_version,
+                                                           names::version, mark_end, mark_board, board::id,
+                                                           mark_components, board::components, mark_end});
 
 // What the own mark says behind `name`.
 std::string_view marked(std::string_view name) {
@@ -63,7 +70,7 @@ kubelet::Image next_image(std::string_view &text) {
 } // namespace
 
 std::string_view image_mark() {
-    return {mark.data(), mark.size()};
+    return {mark.data(), mark_bytes};
 }
 
 Updates::Updates(Machine &machine, Slots &slots, Commands &commands, Trial trial)
@@ -73,6 +80,7 @@ Updates::Updates(Machine &machine, Slots &slots, Commands &commands, Trial trial
     state_.running = {std::string(marked(mark_version)), slots.sha256()};
     state_.slot = slots.running();
     state_.is_on_trial = slots.is_on_trial();
+    commands_.note_trial(state_.is_on_trial);
     look_back();
 }
 
@@ -186,6 +194,11 @@ void Updates::drop() {
 
 // --- the trial
 
+// A control plane's own kubelet is Ready even if the new firmware cannot serve the network.
+bool Updates::is_unreached() const {
+    return commands_.control_plane() != nullptr && commands_.control_plane()->last_request_ms() == 0;
+}
+
 bool Updates::is_ready() const {
     const kubelet::Kubelet *kubelet = commands_.asked();
     return kubelet != nullptr && kubelet->is_ready() &&
@@ -194,7 +207,7 @@ bool Updates::is_ready() const {
 
 async::Task<void> Updates::judge(async::Loop &loop) {
     while (state_.is_on_trial) {
-        switch (trial_.look(loop.now_ms(), is_ready())) {
+        switch (trial_.look(loop.now_ms(), is_ready() && !is_unreached())) {
         case Trial::Verdict::stays:
             confirm();
             break;
@@ -215,6 +228,7 @@ void Updates::confirm() {
     }
     remember({}, "", false);
     state_.is_on_trial = false;
+    commands_.note_trial(false);
     state_.news = kubelet::FirmwareState::News::stays;
     machine_.tell(words(text::firmware::good, state_.running.version, state_.slot));
     if (listener_) {
@@ -223,9 +237,11 @@ void Updates::confirm() {
 }
 
 void Updates::give_up() {
-    const std::string cause =
-        words(text::firmware::never_ready, static_cast<unsigned long long>(trial_.times().confirm_ms / 1000),
-              static_cast<unsigned long long>(trial_.times().most_ms / 60000));
+    const std::string cause = is_ready() && is_unreached()
+                                  ? words(text::roles::no_requests)
+                                  : words(text::firmware::never_ready,
+                                          static_cast<unsigned long long>(trial_.times().confirm_ms / 1000),
+                                          static_cast<unsigned long long>(trial_.times().most_ms / 60000));
     machine_.tell(words(text::firmware::back, state_.running.version, cause));
     const std::string kept = machine_.setting(setting);
     std::string_view rest(kept);

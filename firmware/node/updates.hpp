@@ -38,6 +38,7 @@ class Updates final : public kubelet::Firmware {
     void remember(const kubelet::Image &image, std::string_view cause, bool is_told);
     void look_back();
     bool is_ready() const;
+    bool is_unreached() const;
     void confirm();
     void give_up();
 

@@ -103,6 +103,8 @@ def test_kube32_build_knows_the_contract_its_bindings_and_the_formats_alone() ->
             allowed += ["api"]  # its PKI
         if path.name in ("api_tables.py", "documents.py"):  # they embed its schemas and documents
             allowed += ["api"]
+        if path.match("device/kubeconfig.py"):
+            allowed += ["cli", "client"]
         if path.match("setup/cluster.py"):
             allowed += ["cli", "client", "sim"]
         for module, line in imports(path):

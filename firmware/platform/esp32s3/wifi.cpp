@@ -11,6 +11,7 @@
 #include <esp_wifi.h>
 #include <freertos/FreeRTOS.h>
 #include <freertos/task.h>
+#include <lwip/etharp.h>
 #include <lwip/netif.h>
 
 #include <algorithm>
@@ -61,6 +62,22 @@ bool configure(const node::WifiCredentials &credentials) {
     return code == ESP_OK;
 }
 
+// On the TCP/IP task. It uses ARP, because gateways may ignore pings. Only an answer refills the emptied
+// cache.
+esp_err_t ask_gateway(void *) {
+    auto *interface = static_cast<netif *>(esp_netif_get_netif_impl(station));
+    const ip4_addr_t *gateway = netif_ip4_gw(interface);
+    if (gateway->addr == 0) {
+        return ESP_OK;
+    }
+    eth_addr *hardware = nullptr;
+    const ip4_addr_t *found = nullptr;
+    const bool has_answered = etharp_find_addr(interface, gateway, &hardware, &found) >= 0;
+    etharp_cleanup_netif(interface);
+    etharp_request(interface, gateway);
+    return has_answered ? ESP_OK : ESP_FAIL;
+}
+
 class Wifi final : public node::NetworkDriver {
   public:
     bool is_wireless() const override { return true; }
@@ -94,6 +111,7 @@ class Wifi final : public node::NetworkDriver {
     }
     bool connect() override { return esp_wifi_connect() == ESP_OK; }
     bool has_address() const override { return !own_address().empty(); }
+    bool probe_gateway() override { return esp_netif_tcpip_exec(ask_gateway, nullptr) == ESP_OK; }
 };
 
 } // namespace

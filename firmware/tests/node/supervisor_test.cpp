@@ -62,6 +62,7 @@ struct FakeBoard final : Desk, node::Supervisor::System, node::NetworkDriver {
         return true;
     }
     bool has_address() const override { return is_associated && has_dhcp; }
+    bool probe_gateway() override { return !is_forgotten; }
 
     void disconnect(uint8_t reason) {
         is_associated = false;
@@ -126,6 +127,20 @@ TEST_CASE("a slow driver does not make a running node look hung or its link sile
         CHECK(board.aborts == 0);
     }
     CHECK(node::Link().look(1000, 2000) == node::Link::Cure::none);
+}
+
+TEST_CASE("an idle control plane judges its link by the gateway, not by its own kubelet") {
+    FakeBoard board;
+    board.supervisor.served(0);
+    board.run(3600);
+    CHECK(board.starts == 1);
+    board.is_forgotten = true;
+    for (int second = 0; second < 90; second++) {
+        board.supervisor.heard(board.now_ms);
+        board.run(1);
+    }
+    CHECK(board.starts == 2);
+    CHECK(!board.supervisor.wants_restart());
 }
 
 TEST_CASE("a hung node is aborted") {

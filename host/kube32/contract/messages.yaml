@@ -908,7 +908,6 @@ console:
   setting_name: "a name has at most {limit} lower case letters, digits, '-' and '.', and begins and ends with a letter or digit"
   setting_wifi: "expected <network>:<password>: a name of at most 32 bytes, and a password of 8 to 63 bytes or 64 hex digits (none for an open network), without zero bytes; K32_CMD:WIFIHEX takes both in hex, for a name with ':'"
   setting_token: "a token is what `kube32-sim invite` or `kube32-cli node add` prints, without spaces"
-  setting_role: "this firmware can only be a worker so far; the control plane is a kube32-sim"
   setting_address: "<ip>:<port> is wanted, such as 192.168.1.5:7000"
 
 # What a board waits for, told on its console.

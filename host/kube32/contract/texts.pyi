@@ -176,6 +176,32 @@ class Hardware:
     def no_pods(self) -> str:
         """no pods"""
 
+class Roles:
+    def unknown(self) -> str:
+        """the roles are worker and control-plane"""
+    def no_psram(self) -> str:
+        """a control plane needs PSRAM, and none was found"""
+    def no_component(self) -> str:
+        """this image has no control plane: flash one whose board file lists the component control-plane"""
+    def on_trial(self) -> str:
+        """the role cannot change until the firmware update is confirmed or rolled back"""
+    def needs_restart(self) -> str:
+        """the role has changed: K32_CMD:REBOOT applies it"""
+    def is_worker(self) -> str:
+        """this board is a worker; kube32-build provision --control-plane makes it a control plane"""
+    def not_serving(self, *, state: object) -> str:
+        """the control plane is not serving: {state}"""
+    def unreadable(self, *, cause: object) -> str:
+        """the control plane's storage is unreadable, so nothing is written to it: {cause}"""
+    def bad_time(self) -> str:
+        """expected the current Unix time in seconds"""
+    def bad_port(self) -> str:
+        """expected a port other than the API server's and the kubelet's, such as 6480"""
+    def no_requests(self) -> str:
+        """the API server received no authenticated request from the network"""
+    def silent_gateway(self) -> str:
+        """the gateway does not answer: restarting the network driver"""
+
 class Blockers:
     def grant_resource(self, *, resource: object) -> str:
         """grant {resource}"""
@@ -1647,8 +1673,6 @@ class Console:
         """expected <network>:<password>: a name of at most 32 bytes, and a password of 8 to 63 bytes or 64 hex digits (none for an open network), without zero bytes; K32_CMD:WIFIHEX takes both in hex, for a name with ':'"""
     def setting_token(self) -> str:
         """a token is what `kube32-sim invite` or `kube32-cli node add` prints, without spaces"""
-    def setting_role(self) -> str:
-        """this firmware can only be a worker so far; the control plane is a kube32-sim"""
     def setting_address(self) -> str:
         """<ip>:<port> is wanted, such as 192.168.1.5:7000"""
 
@@ -1750,6 +1774,7 @@ class Texts:
     capacity: Capacity
     fit: Fit
     hardware: Hardware
+    roles: Roles
     blockers: Blockers
     refusals: Refusals
     module_refusals: ModuleRefusals

@@ -1,0 +1,64 @@
+// The role setting, and the console commands of a control plane.
+#include "node/commands.hpp"
+
+#include "../testing.hpp"
+#include "desk.hpp"
+
+using namespace kube32;
+
+namespace {
+
+struct Devkit final : tests::Desk {
+    bool has_tls() const override { return has_psram; }
+    bool can_be_control_plane() const override { return true; }
+    void set_clock(uint64_t seconds) override { clock_s = seconds; }
+    bool answers(const std::string &command, std::string_view text) {
+        return commands.answer("K32_CMD:" + command).find(text) != text.npos;
+    }
+
+    bool has_psram = true;
+    uint64_t clock_s = 0;
+    node::Commands commands{*this};
+};
+
+} // namespace
+
+TEST_CASE("the role is refused without PSRAM, during a firmware trial, and if it is unknown") {
+    Devkit board;
+    CHECK(board.answers("ROLE:master", "the roles are"));
+    board.commands.note_trial(true);
+    CHECK(board.answers("ROLE:control-plane", "firmware update"));
+    board.commands.note_trial(false);
+    board.has_psram = false;
+    CHECK(board.answers("ROLE:control-plane", "needs PSRAM"));
+    CHECK(board.answers("KUBECONFIG", "is a worker"));
+    CHECK(board.kept.empty());
+}
+
+TEST_CASE("only a role change that reaches the next boot deletes data, however often that boot is cut") {
+    Devkit board;
+    board.kept["role"] = "control-plane";
+    CHECK(board.answers("ROLE:control-plane", "K32_OK"));
+    CHECK(!node::has_changed_role(board));
+    CHECK((board.answers("ROLE:worker", "K32_OK") && board.answers("ROLE:control-plane", "K32_OK")));
+    CHECK(!node::has_changed_role(board));
+    board.unwritable = "role";
+    CHECK(board.answers("ROLE:worker", "K32_ERR"));
+    CHECK(!node::has_changed_role(board));
+    board.unwritable = "";
+    CHECK(board.answers("ROLE:worker", "K32_OK"));
+    CHECK((node::has_changed_role(board) && node::has_changed_role(board)));
+    CHECK(!node::forget_control_plane(board, nullptr));
+    CHECK(!node::has_changed_role(board));
+}
+
+TEST_CASE("TIME and PLAIN take only plausible numbers") {
+    Devkit board;
+    for (const char *wrong : {"TIME:", "TIME:5", "TIME:1800000000000", "TIME:1800000000x", "PLAIN:0",
+                              "PLAIN:6443", "PLAIN:65536", "PLAIN:on"}) {
+        CHECK_MESSAGE(board.answers(wrong, "K32_ERR"), wrong);
+    }
+    CHECK(board.clock_s == 0);
+    CHECK(board.answers("TIME:1800000000", "K32_OK:TIME"));
+    CHECK(board.clock_s == 1800000000);
+}

@@ -1,0 +1,13 @@
+# A board's role, and the console commands of a control plane.
+unknown: "the roles are worker and control-plane"
+no_psram: "a control plane needs PSRAM, and none was found"
+no_component: "this image has no control plane: flash one whose board file lists the component control-plane"
+on_trial: "the role cannot change until the firmware update is confirmed or rolled back"
+needs_restart: "the role has changed: K32_CMD:REBOOT applies it"
+is_worker: "this board is a worker; kube32-build provision --control-plane makes it a control plane"
+not_serving: "the control plane is not serving: {state}"
+unreadable: "the control plane's storage is unreadable, so nothing is written to it: {cause}"
+bad_time: "expected the current Unix time in seconds"
+bad_port: "expected a port other than the API server's and the kubelet's, such as 6480"
+no_requests: "the API server received no authenticated request from the network"
+silent_gateway: "the gateway does not answer: restarting the network driver"
