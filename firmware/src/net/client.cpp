@@ -8,12 +8,6 @@
 
 namespace kube32::net {
 
-namespace {
-
-constexpr size_t most_idle = 4; // each keeps a TLS session
-
-} // namespace
-
 struct Response::Connection {
     Connection(std::unique_ptr<Stream> opened, size_t most_head)
         : stream(std::move(opened)), reader(*stream, most_head) {}
@@ -29,7 +23,7 @@ Response::Response(Client &client, std::unique_ptr<Connection> connection)
 Response::Response(Response &&) noexcept = default;
 
 Response::~Response() {
-    const bool is_wanted = client_->idle_.size() < most_idle;
+    const bool is_wanted = client_->idle_.size() < client_->place_.most_idle;
     if (connection_ && is_wanted && head.keep && connection_->reader.body_is_read()) {
         connection_->reader.rest();
         std::string().swap(connection_->head);
@@ -69,7 +63,19 @@ void Client::renew() {
 }
 
 async::Task<Result<std::unique_ptr<Response::Connection>>> Client::connect() {
-    Result<Socket> socket = co_await net::connect(loop_, place_.host, place_.port);
+    if (place_.pipe != nullptr) {
+        auto piped = net::connect(loop_, *place_.pipe);
+        if (!piped) {
+            co_return piped.take_error();
+        }
+        co_return std::make_unique<Response::Connection>(std::move(*piped), limits::api_header_bytes);
+    }
+    auto dialed =
+        co_await async::within(loop_, place_.connect_ms, net::connect(loop_, place_.host, place_.port));
+    if (!dialed) {
+        co_return Error(ErrorKind::io, "connection timed out");
+    }
+    Result<Socket> &socket = *dialed;
     if (!socket) {
         co_return socket.take_error();
     }
@@ -86,7 +92,22 @@ async::Task<Result<std::unique_ptr<Response::Connection>>> Client::connect() {
     co_return std::make_unique<Response::Connection>(std::move(stream), limits::api_header_bytes);
 }
 
-async::Task<bool> Client::send(Response::Connection &connection, const Request &request) {
+async::Task<Client::Sent> Client::pump(BodySource &source, Writer &writer) {
+    std::array<uint8_t, 2048> piece;
+    while (true) {
+        const int32_t got = co_await source.read(piece);
+        if (got < 0) {
+            co_return Sent::source_failed;
+        }
+        async::Task<bool> step = got == 0 ? writer.end() : writer.write(Bytes(piece).first(size_t(got)));
+        const bool is_taken = co_await step;
+        if (!is_taken || got == 0) {
+            co_return is_taken ? Sent::whole : Sent::refused;
+        }
+    }
+}
+
+async::Task<Client::Sent> Client::send(Response::Connection &connection, const Request &request) {
     Writer writer(*connection.stream);
     std::string line(request.method);
     line += ' ';
@@ -103,6 +124,15 @@ async::Task<bool> Client::send(Response::Connection &connection, const Request &
     if (!request.type.empty()) {
         writer.header("Content-Type", request.type);
     }
+    if (request.source != nullptr) {
+        if (request.source_bytes) {
+            writer.body_of(*request.source_bytes);
+        } else {
+            writer.body_in_chunks();
+        }
+        const Sent streamed = co_await pump(*request.source, writer);
+        co_return streamed;
+    }
     if (!request.type.empty() || !request.body.empty()) {
         writer.body_of(request.body.size());
     } else {
@@ -110,7 +140,7 @@ async::Task<bool> Client::send(Response::Connection &connection, const Request &
     }
     const bool written = co_await writer.write(as_bytes(request.body));
     const bool sent = written && co_await writer.end();
-    co_return sent;
+    co_return sent ? Sent::whole : Sent::refused;
 }
 
 async::Task<bool> Client::receive(Response::Connection &connection, const Request &request,
@@ -145,15 +175,20 @@ async::Task<Result<Response>> Client::ask(Request request) {
             connection = std::move(*made);
         }
         Response response(*this, std::move(connection));
-        const bool sent = co_await send(*response.connection_, request);
-        const bool answered = sent && co_await receive(*response.connection_, request, response.head);
+        const Sent sent = co_await send(*response.connection_, request);
+        // A server that refuses a body may have said why before it closed the connection.
+        const bool may_answer =
+            sent == Sent::whole || (sent == Sent::refused && !response.connection_->stream->is_quiet());
+        const bool answered = may_answer && co_await receive(*response.connection_, request, response.head);
         if (answered) {
+            response.head.keep = response.head.keep && sent == Sent::whole;
             co_return response;
         }
         response.connection_.reset();
         // A server may close a kept connection at the moment when it is used again. Only what may be done
         // twice is sent again.
-        const bool is_safe = !request.is_sent_once && (request.method == "GET" || request.method == "PUT");
+        const bool is_safe = !request.is_sent_once && request.source == nullptr &&
+                             (request.method == "GET" || request.method == "PUT");
         if (!kept || !is_safe) {
             std::string text(place_.host);
             text += ": the connection ended before an answer came";

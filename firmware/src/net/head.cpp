@@ -2,6 +2,8 @@
 #include "kube32/net/head.hpp"
 
 #include <algorithm>
+#include <cstdio>
+#include <ctime>
 
 namespace kube32::net {
 
@@ -252,6 +254,18 @@ std::string escaped(std::string_view text) {
     return found;
 }
 
+std::string http_date(uint64_t unix_s) {
+    const auto time = time_t(unix_s);
+    tm parts{};
+    gmtime_r(&time, &parts);
+    char text[80];
+    std::snprintf(text, sizeof text, "%.3s, %02d %.3s %d %02d:%02d:%02d GMT",
+                  &"SunMonTueWedThuFriSat"[3 * parts.tm_wday], parts.tm_mday,
+                  &"JanFebMarAprMayJunJulAugSepOctNovDec"[3 * parts.tm_mon], 1900 + parts.tm_year,
+                  parts.tm_hour, parts.tm_min, parts.tm_sec);
+    return text;
+}
+
 std::string_view reason_phrase(uint32_t status) {
     struct Phrase {
         uint32_t status;
@@ -260,6 +274,7 @@ std::string_view reason_phrase(uint32_t status) {
     static constexpr Phrase phrases[] = {
         {200, "OK"},
         {201, "Created"},
+        {202, "Accepted"},
         {204, "No Content"},
         {301, "Moved Permanently"},
         {302, "Found"},
@@ -269,8 +284,12 @@ std::string_view reason_phrase(uint32_t status) {
         {403, "Forbidden"},
         {404, "Not Found"},
         {405, "Method Not Allowed"},
+        {406, "Not Acceptable"},
         {409, "Conflict"},
+        {410, "Gone"},
         {413, "Payload Too Large"},
+        {415, "Unsupported Media Type"},
+        {422, "Unprocessable Entity"},
         {429, "Too Many Requests"},
         {431, "Request Header Fields Too Large"},
         {500, "Internal Server Error"},

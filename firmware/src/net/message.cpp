@@ -238,6 +238,12 @@ async::Task<bool> Writer::write(Bytes piece) {
     co_return ended;
 }
 
+async::Task<bool> Writer::flush() {
+    const std::string head = std::exchange(head_, {});
+    const bool sent = co_await stream_.write(as_bytes(head));
+    co_return sent;
+}
+
 async::Task<bool> Writer::end() {
     std::string rest = std::exchange(head_, {});
     rest += chunked_ ? "0\r\n\r\n" : "";

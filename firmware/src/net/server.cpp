@@ -4,6 +4,7 @@
 #include "kube32/async/signal.hpp"
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/limits.hpp"
+#include "kube32/platform/system.hpp"
 
 #include <array>
 
@@ -36,6 +37,11 @@ async::Task<int32_t> Exchange::read(MutableBytes into) {
         continued_ = true;
         const bool sent = co_await stream_.write(as_bytes("HTTP/1.1 100 Continue\r\n\r\n"));
         gone_ = gone_ || !sent;
+    }
+    if (connection_ != nullptr && !reader_.body_is_read()) {
+        const auto in_time = co_await async::within(*loop_, limits::api_read_stall_ms, reader_.body(into));
+        has_stalled_ = !in_time;
+        co_return in_time.value_or(-1);
     }
     const int32_t got = co_await reader_.body(into);
     co_return got;
@@ -76,6 +82,9 @@ void Exchange::begin(uint32_t status) {
     line += ' ';
     line += reason_phrase(status);
     writer_.begin(line);
+    if (const uint64_t now_us = connection_ == nullptr ? 0 : platform::unix_us()) {
+        writer_.header("Date", http_date(now_us / 1000000));
+    }
 }
 
 // A body that nobody has read ends the connection: what follows it cannot be told from it.
@@ -112,6 +121,12 @@ async::Task<bool> Exchange::write(Bytes piece) {
     co_return !gone_;
 }
 
+async::Task<bool> Exchange::flush() {
+    const bool sent = !gone_ && co_await writer_.flush();
+    gone_ = !sent;
+    co_return sent;
+}
+
 async::Task<bool> Exchange::end() {
     const bool sent = !gone_ && co_await writer_.end();
     gone_ = !sent;
@@ -130,6 +145,23 @@ async::Task<bool> Exchange::answer(uint32_t status, std::string_view type, std::
     co_return sent;
 }
 
+async::Task<void> Handler::refuse(Exchange &exchange, uint32_t status) {
+    co_await exchange.answer(status, "text/plain", reason_phrase(status));
+}
+
+void Server::open(PipePort &port) {
+    pipe_ = &port;
+    port.server = this;
+}
+
+void Server::close() {
+    if (pipe_ != nullptr) {
+        std::exchange(pipe_, nullptr)->server = nullptr;
+    }
+    tasks_.close();
+    listener_.close();
+}
+
 Error Server::open(const std::string &host, uint16_t port) {
     Error error = listener_.open(host, port);
     if (!error) {
@@ -141,14 +173,24 @@ Error Server::open(const std::string &host, uint16_t port) {
 async::Task<void> Server::accept() {
     while (true) {
         co_await listener_.called();
-        // Where memory is short one client at a time learns that.
-        while (tasks_.size() > (memory::has_room(memory::Work::keeps, 0) ? connections_ : 1)) {
-            make_room();
+        while (!admits()) {
             co_await loop_.sleep(full_ms);
         }
         Socket socket = co_await listener_.accept();
         tasks_.spawn(serve(std::move(socket)));
     }
+}
+
+bool Server::admits() {
+    if (budget_ != nullptr) {
+        return budget_->admits();
+    }
+    // Where memory is short one client at a time learns that.
+    const bool is_full = tasks_.size() > (memory::has_room(memory::Work::keeps, 0) ? connections_ : 1);
+    if (is_full) {
+        make_room();
+    }
+    return !is_full;
 }
 
 // Others want in: the client that has been silent for the longest time connects again when it has something
@@ -173,6 +215,12 @@ async::Task<bool> Server::wait_for(Stream &stream, uint64_t most_ms) {
 }
 
 async::Task<void> Server::serve(Socket socket) {
+    SocketBudget::Connection connection;
+    connection.socket = socket.number();
+    connection.idle_since_ms = loop_.now_ms();
+    if (budget_ != nullptr) {
+        budget_->add(connection);
+    }
     auto plain = std::make_unique<TcpStream>(loop_, std::move(socket));
     std::unique_ptr<Stream> stream;
     if (tls_ == nullptr) {
@@ -182,6 +230,7 @@ async::Task<void> Server::serve(Socket socket) {
         if (!speaks) {
             co_return;
         }
+        connection.idle_since_ms.reset();
         auto opened =
             co_await async::within(loop_, limits::api_handshake_ms, tls_->open(loop_, plain->take(), {}));
         if (!opened || !*opened) {
@@ -189,10 +238,24 @@ async::Task<void> Server::serve(Socket socket) {
         }
         stream = std::move(**opened);
     }
-    Reader reader(*stream, limits::api_header_bytes);
+    if (budget_ != nullptr) {
+        stream->set_write_deadline(limits::stream_write_stall_ms);
+    }
+    co_await serve_all(*stream, connection);
+}
+
+async::Task<void> Server::serve_pipe(std::unique_ptr<Stream> stream) {
+    SocketBudget::Connection connection;
+    connection.owner = SocketBudget::Owner::local;
+    co_await serve_all(*stream, connection);
+    stream.reset(); // a parameter would live until the loop's next turn
+}
+
+async::Task<void> Server::serve_all(Stream &stream, SocketBudget::Connection &connection) {
+    Reader reader(stream, limits::api_header_bytes);
     bool more = true;
-    while (more) {
-        more = co_await serve_one(*stream, reader);
+    while (more && connection.owner != SocketBudget::Owner::evicted) {
+        more = co_await serve_one(stream, reader, budget_ == nullptr ? nullptr : &connection);
     }
 }
 
@@ -209,12 +272,26 @@ async::Task<void> Server::handle(Exchange &exchange) {
     };
     const auto wait = [](async::Signal &signal) -> async::Task<void> { co_await signal.wait(); };
     work.spawn(answer(handler_, exchange, done));
+    if (budget_ != nullptr && exchange.reader_.body_is_read() && !done.is_set()) {
+        // A watch frees its slot as soon as its client leaves, and costs nothing until then.
+        const auto departure = [](Exchange &of, async::Signal &signal) -> async::Task<void> {
+            while (of.is_awaited()) {
+                co_await of.stream_.readable();
+            }
+            signal.set();
+        };
+        work.spawn(departure(exchange, done));
+        co_await done.wait();
+    }
     while (!done.is_set() && exchange.is_awaited()) {
         co_await async::within(loop_, look_ms, wait(done));
     }
 }
 
-async::Task<bool> Server::serve_one(Stream &stream, Reader &reader) {
+async::Task<bool> Server::serve_one(Stream &stream, Reader &reader, SocketBudget::Connection *connection) {
+    if (connection != nullptr) {
+        connection->idle_since_ms = loop_.now_ms();
+    }
     reader.rest();
     if (!reader.has_more()) {
         const bool comes = co_await wait_for(stream, idle_ms_ == 0 ? forever_ms : idle_ms_);
@@ -232,10 +309,14 @@ async::Task<bool> Server::serve_one(Stream &stream, Reader &reader) {
     const Fault fault = whole ? read_request(text, limits::api_header_count, request) : Fault::headers;
     reader.begin_body(fault == Fault::none ? request.body : Framing());
     Exchange exchange(stream, reader, request);
+    if (connection != nullptr) {
+        connection->idle_since_ms.reset();
+        exchange.connection_ = connection;
+        exchange.loop_ = &loop_;
+    }
     if (fault != Fault::none) {
         exchange.close_after();
-        const uint32_t status = status_of(fault);
-        co_await exchange.answer(status, "text/plain", reason_phrase(status));
+        co_await handler_.refuse(exchange, status_of(fault));
     } else {
         co_await handle(exchange);
         if (!exchange.has_begun() && exchange.is_awaited()) {

@@ -82,6 +82,14 @@ Socket::~Socket() {
     }
 }
 
+async::Task<bool> Stream::until_writable(async::Loop &loop, int socket) const {
+    const auto writable = [](async::Loop &on, int number) -> async::Task<void> {
+        co_await on.writable(number);
+    };
+    const bool is_in_time = co_await async::within(loop, write_deadline_ms_, writable(loop, socket));
+    co_return is_in_time;
+}
+
 async::Task<void> TcpStream::readable() {
     co_await loop_.readable(socket_.number());
 }
@@ -106,7 +114,10 @@ async::Task<bool> TcpStream::write(Bytes data) {
         } else if (!would_block()) {
             co_return false;
         } else {
-            co_await loop_.writable(socket_.number());
+            const bool is_in_time = co_await until_writable(loop_, socket_.number());
+            if (!is_in_time) {
+                co_return false;
+            }
         }
     }
     co_return true;

@@ -4,11 +4,13 @@
 #include "tls_records.hpp"
 
 #include "kube32/async/signal.hpp"
+#include "kube32/formats/sha256.hpp"
 #include "kube32/generated/limits.hpp"
+#include "kube32/net/crypto_task.hpp"
+#include "kube32/net/tls_support.hpp"
+#include "kube32/platform/heap.hpp"
 
 #include <arpa/inet.h>
-#include <mbedtls/ctr_drbg.h>
-#include <mbedtls/entropy.h>
 #include <mbedtls/error.h>
 #include <mbedtls/oid.h>
 #include <mbedtls/pem.h>
@@ -49,41 +51,33 @@ Error failed(std::string_view what, int code) {
     return Error(ErrorKind::io, std::move(text));
 }
 
-// PEM is read with its closing zero.
-const unsigned char *bytes_of(const std::string &pem) {
-    return reinterpret_cast<const unsigned char *>(pem.c_str());
+// Left to itself mbedTLS picks P-521, which costs several times as much.
+void restrict_to_p256_and_gcm(mbedtls_ssl_config &config) {
+    static constexpr int suites[] = {MBEDTLS_TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,
+                                     MBEDTLS_TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384, 0};
+    mbedtls_ssl_conf_ciphersuites(&config, suites);
+#if MBEDTLS_VERSION_MAJOR >= 3
+    static constexpr uint16_t groups[] = {MBEDTLS_SSL_IANA_TLS_GROUP_SECP256R1, 0};
+    mbedtls_ssl_conf_groups(&config, groups);
+    mbedtls_ssl_conf_max_tls_version(&config, MBEDTLS_SSL_VERSION_TLS1_2);
+#else
+    static constexpr mbedtls_ecp_group_id curves[] = {MBEDTLS_ECP_DP_SECP256R1, MBEDTLS_ECP_DP_NONE};
+    mbedtls_ssl_conf_curves(&config, curves);
+#endif
 }
 
-// Random numbers from the system.
-class Random {
-  public:
-    Random() {
-        mbedtls_entropy_init(&entropy_);
-        mbedtls_ctr_drbg_init(&generator_);
-        seeded_ = mbedtls_ctr_drbg_seed(&generator_, mbedtls_entropy_func, &entropy_, nullptr, 0);
+PeerCertificate subject_of(const mbedtls_x509_crt &certificate) {
+    PeerCertificate peer;
+    size_t common_names = 0;
+    for (const mbedtls_x509_name *part = &certificate.subject; part != nullptr; part = part->next) {
+        const std::string_view value = as_text({part->val.p, part->val.len});
+        if (MBEDTLS_OID_CMP(MBEDTLS_OID_AT_CN, &part->oid) == 0) {
+            peer.name = value;
+            common_names++;
+        }
     }
-    ~Random() {
-        mbedtls_ctr_drbg_free(&generator_);
-        mbedtls_entropy_free(&entropy_);
-    }
-    Random(const Random &) = delete;
-    Random &operator=(const Random &) = delete;
-    int seeded() const { return seeded_; }
-    mbedtls_ctr_drbg_context *generator() { return &generator_; }
-
-  private:
-    mbedtls_entropy_context entropy_;
-    mbedtls_ctr_drbg_context generator_;
-    int seeded_ = 0;
-};
-
-int parse_key(mbedtls_pk_context &key, const std::string &pem, [[maybe_unused]] Random &random) {
-#if MBEDTLS_VERSION_MAJOR >= 3
-    return mbedtls_pk_parse_key(&key, bytes_of(pem), pem.size() + 1, nullptr, 0, mbedtls_ctr_drbg_random,
-                                random.generator());
-#else
-    return mbedtls_pk_parse_key(&key, bytes_of(pem), pem.size() + 1, nullptr, 0);
-#endif
+    peer.serial = hex(Bytes(certificate.serial.p, certificate.serial.len));
+    return common_names == 1 ? peer : PeerCertificate();
 }
 
 // Or newer.
@@ -113,7 +107,6 @@ struct Tls::State {
     State(const State &) = delete;
     State &operator=(const State &) = delete;
 
-    Random random;
     mbedtls_ssl_config config;
     mbedtls_x509_crt trusted;
     mbedtls_x509_crt own;
@@ -123,20 +116,59 @@ struct Tls::State {
     size_t greeted = 0;
 };
 
+// What a handshake step needs. The crypto task shares it, because the session may be dropped meanwhile.
+struct Tls::Context {
+    Context(std::shared_ptr<State> its_state, Socket its_socket)
+        : state(std::move(its_state)), socket(std::move(its_socket)) {
+        mbedtls_ssl_init(&ssl);
+        mbedtls_ssl_set_bio(&ssl, this, send, receive, nullptr);
+    }
+    ~Context() {
+        mbedtls_ssl_close_notify(&ssl);
+        mbedtls_ssl_free(&ssl);
+    }
+    Context(const Context &) = delete;
+    Context &operator=(const Context &) = delete;
+
+    int set_up() {
+        // Debian's mbedTLS allocates 33 KB of record buffers here; ESP-IDF's holds them only while in use.
+        const heap::OffBoard record_buffers;
+        return mbedtls_ssl_setup(&ssl, &state->config);
+    }
+    static int send(void *self, const unsigned char *data, size_t size) {
+        const ssize_t sent =
+            ::send(static_cast<Context *>(self)->socket.number(), data, size, MSG_DONTWAIT | MSG_NOSIGNAL);
+        return result(sent, MBEDTLS_ERR_SSL_WANT_WRITE);
+    }
+    static int receive(void *self, unsigned char *into, size_t size) {
+        Context &context = *static_cast<Context *>(self);
+        return context.records.read({into, size}, [&context](MutableBytes part) {
+            const ssize_t got = recv(context.socket.number(), part.data(), part.size(), MSG_DONTWAIT);
+            context.received += size_t(std::max<ssize_t>(got, 0));
+            return result(got, MBEDTLS_ERR_SSL_WANT_READ);
+        });
+    }
+    static int result(ssize_t size, int wait) {
+        const bool blocked = errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR;
+        return size >= 0 ? int(size) : blocked ? wait : MBEDTLS_ERR_SSL_INTERNAL_ERROR;
+    }
+
+    const std::shared_ptr<State> state;
+    Socket socket;
+    mbedtls_ssl_context ssl;
+    RecordReader records;
+    size_t received = 0; // bytes
+    int step_result = 0;
+};
+
 class Tls::Session final : public Stream {
   public:
-    Session(async::Loop &loop, Socket socket) : loop_(loop), socket_(std::move(socket)) {
-        mbedtls_ssl_init(&ssl_);
-        mbedtls_ssl_set_bio(&ssl_, this, send, receive, nullptr);
-    }
-    ~Session() override {
-        mbedtls_ssl_close_notify(&ssl_);
-        mbedtls_ssl_free(&ssl_);
-    }
+    Session(async::Loop &loop, std::shared_ptr<Context> context)
+        : loop_(loop), context_(std::move(context)) {}
 
     // The handshake. `turns`: who computes for one.
     async::Task<Error> greet(const Tls &tls, async::Turn &turns, std::string server_name) {
-        int code = mbedtls_ssl_setup(&ssl_, &tls.state_->config);
+        int code = context_->set_up();
         if (code == 0 && !server_name.empty()) {
             code = mbedtls_ssl_set_hostname(&ssl_, server_name.c_str());
         }
@@ -146,13 +178,14 @@ class Tls::Session final : public Stream {
                 async::Turn::Taken taken = co_await turns.take();
                 mine.emplace(std::move(taken));
             }
-            code = mbedtls_ssl_handshake(&ssl_);
+            co_await handshake_step();
+            code = context_->step_result;
             if (code == 0) {
                 remember_peer();
                 co_return Error();
             }
             if (waits(code)) {
-                const bool has_greeted = !tls.state_->is_server || received_ >= least_greeting;
+                const bool has_greeted = !tls.state_->is_server || context_->received >= least_greeting;
                 const bool answers =
                     co_await async::within(loop_, has_greeted ? thinks_ms : greets_ms, peer(code));
                 if (!answers) {
@@ -191,10 +224,13 @@ class Tls::Session final : public Stream {
             const int sent = mbedtls_ssl_write(&ssl_, data.data(), data.size());
             if (sent > 0) {
                 data = data.subspan(size_t(sent));
-            } else if (!waits(sent)) {
+            } else if (sent != MBEDTLS_ERR_SSL_WANT_WRITE) {
                 co_return false;
             } else {
-                co_await turn(sent);
+                const bool is_in_time = co_await until_writable(loop_, socket_.number());
+                if (!is_in_time) {
+                    co_return false;
+                }
             }
         }
         co_return true;
@@ -208,7 +244,8 @@ class Tls::Session final : public Stream {
                (errno == EAGAIN || errno == EWOULDBLOCK);
     }
 
-    std::string_view peer_name() const override { return peer_; }
+    std::string_view peer_name() const override { return peer_ ? std::string_view(peer_->name) : ""; }
+    const PeerCertificate *peer_certificate() const override { return peer_ ? &*peer_ : nullptr; }
     std::string peer_address() const override { return socket_.peer_address(); }
 
   private:
@@ -220,42 +257,25 @@ class Tls::Session final : public Stream {
                                                   : loop_.readable(socket_.number());
     }
     async::Task<void> peer(int code) { co_await turn(code); }
-    static int send(void *self, const unsigned char *data, size_t size) {
-        const ssize_t sent =
-            ::send(static_cast<Session *>(self)->socket_.number(), data, size, MSG_DONTWAIT | MSG_NOSIGNAL);
-        return result(sent, MBEDTLS_ERR_SSL_WANT_WRITE);
+    async::Task<void> handshake_step() {
+        return off_loop(
+            loop_, [context = context_] { context->step_result = mbedtls_ssl_handshake(&context->ssl); });
     }
-    static int receive(void *self, unsigned char *into, size_t size) {
-        Session &session = *static_cast<Session *>(self);
-        return session.records_.read({into, size}, [&session](MutableBytes part) {
-            const ssize_t got = recv(session.socket_.number(), part.data(), part.size(), MSG_DONTWAIT);
-            session.received_ += size_t(std::max<ssize_t>(got, 0));
-            return result(got, MBEDTLS_ERR_SSL_WANT_READ);
-        });
-    }
-    static int result(ssize_t size, int wait) {
-        const bool blocked = errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR;
-        return size >= 0 ? int(size) : blocked ? wait : MBEDTLS_ERR_SSL_INTERNAL_ERROR;
-    }
+    // Where certificates are optional, the handshake succeeds even with one that failed verification.
     void remember_peer() {
-        const mbedtls_x509_crt *certificate = mbedtls_ssl_get_peer_cert(&ssl_);
-        const mbedtls_x509_name *part = certificate == nullptr ? nullptr : &certificate->subject;
-        for (; part != nullptr; part = part->next) {
-            if (MBEDTLS_OID_CMP(MBEDTLS_OID_AT_CN, &part->oid) == 0) {
-                peer_.assign(reinterpret_cast<const char *>(part->val.p), part->val.len);
-            }
+        if (const mbedtls_x509_crt *certificate = mbedtls_ssl_get_peer_cert(&ssl_)) {
+            peer_ = mbedtls_ssl_get_verify_result(&ssl_) == 0 ? subject_of(*certificate) : PeerCertificate();
         }
     }
 
     async::Loop &loop_;
-    Socket socket_;
-    mbedtls_ssl_context ssl_;
-    RecordReader records_;
-    size_t received_ = 0; // bytes
-    std::string peer_;
+    const std::shared_ptr<Context> context_;
+    Socket &socket_ = context_->socket;
+    mbedtls_ssl_context &ssl_ = context_->ssl;
+    std::optional<PeerCertificate> peer_;
 };
 
-Tls::Tls() : state_(std::make_unique<State>()) {}
+Tls::Tls() : state_(std::make_shared<State>()) {}
 
 Tls::~Tls() = default;
 
@@ -263,28 +283,25 @@ Result<std::unique_ptr<Tls>> Tls::make(const std::string &ca, const Identity *id
     std::unique_ptr<Tls> made(new Tls);
     State &state = *made->state_;
     state.is_server = server;
-    int code = state.random.seeded();
-    const char *what = "random numbers";
-    if (code == 0) {
-        what = "settings";
-        code =
-            mbedtls_ssl_config_defaults(&state.config, server ? MBEDTLS_SSL_IS_SERVER : MBEDTLS_SSL_IS_CLIENT,
-                                        MBEDTLS_SSL_TRANSPORT_STREAM, MBEDTLS_SSL_PRESET_DEFAULT);
-        mbedtls_ssl_conf_rng(&state.config, mbedtls_ctr_drbg_random, state.random.generator());
-        want_tls_1_2(state.config);
-        mbedtls_ssl_conf_authmode(&state.config,
-                                  ca.empty() ? MBEDTLS_SSL_VERIFY_NONE : MBEDTLS_SSL_VERIFY_REQUIRED);
-    }
+    const char *what = "settings";
+    int code =
+        mbedtls_ssl_config_defaults(&state.config, server ? MBEDTLS_SSL_IS_SERVER : MBEDTLS_SSL_IS_CLIENT,
+                                    MBEDTLS_SSL_TRANSPORT_STREAM, MBEDTLS_SSL_PRESET_DEFAULT);
+    mbedtls_ssl_conf_rng(&state.config, tls_random, nullptr);
+    want_tls_1_2(state.config);
+    mbedtls_ssl_conf_authmode(&state.config,
+                              ca.empty() ? MBEDTLS_SSL_VERIFY_NONE : MBEDTLS_SSL_VERIFY_REQUIRED);
     if (code == 0 && !ca.empty()) {
         what = "the cluster's CA";
-        code = mbedtls_x509_crt_parse(&state.trusted, bytes_of(ca), ca.size() + 1);
+        code = mbedtls_x509_crt_parse(&state.trusted, pem_data(ca), ca.size() + 1);
         mbedtls_ssl_conf_ca_chain(&state.config, &state.trusted, nullptr);
     }
     if (code == 0 && identity != nullptr) {
         what = "the own certificate";
-        code = mbedtls_x509_crt_parse(&state.own, bytes_of(identity->certificate),
+        restrict_to_p256_and_gcm(state.config);
+        code = mbedtls_x509_crt_parse(&state.own, pem_data(identity->certificate),
                                       identity->certificate.size() + 1);
-        code = code != 0 ? code : parse_key(state.key, identity->key, state.random);
+        code = code != 0 ? code : parse_key(state.key, identity->key);
         code = code != 0 ? code : mbedtls_ssl_conf_own_cert(&state.config, &state.own, &state.key);
     }
     if (code != 0) {
@@ -301,6 +318,14 @@ Result<std::unique_ptr<Tls>> Tls::for_server(const std::string &ca, const Identi
     return make(ca, &identity, true);
 }
 
+Result<std::unique_ptr<Tls>> Tls::for_api_server(const std::string &ca, const Identity &identity) {
+    auto made = for_server(ca, identity);
+    if (made) {
+        mbedtls_ssl_conf_authmode(&(*made)->state_->config, MBEDTLS_SSL_VERIFY_OPTIONAL);
+    }
+    return made;
+}
+
 async::Task<Result<std::unique_ptr<Stream>>> Tls::open(async::Loop &loop, Socket socket,
                                                        std::string server_name) {
     // A handshake takes a chip a second of arithmetic, and a busy computer too. A few at a time get through;
@@ -309,7 +334,7 @@ async::Task<Result<std::unique_ptr<Stream>>> Tls::open(async::Loop &loop, Socket
     if (!greets) {
         greets.emplace(loop);
     }
-    auto session = std::make_unique<Session>(loop, std::move(socket));
+    auto session = std::make_unique<Session>(loop, std::make_shared<Context>(state_, std::move(socket)));
     auto greeted = co_await async::within(loop, limits::api_handshake_ms,
                                           session->greet(*this, *greets, std::move(server_name)));
     if (!greeted || *greeted) {
@@ -373,17 +398,12 @@ std::vector<uint8_t> without_null(Bytes der) {
 
 Result<KeyRequest> request_certificate(std::string_view group, std::string_view name,
                                        const std::string &address) {
-    Random random;
     Request made;
     std::string subject("O=");
     subject += group;
     subject += ",CN=";
     subject += name;
-    int code = random.seeded();
-    code = code != 0 ? code : mbedtls_pk_setup(&made.key, mbedtls_pk_info_from_type(MBEDTLS_PK_ECKEY));
-    code = code != 0 ? code
-                     : mbedtls_ecp_gen_key(MBEDTLS_ECP_DP_SECP256R1, mbedtls_pk_ec(made.key),
-                                           mbedtls_ctr_drbg_random, random.generator());
+    int code = generate_key(made.key);
     mbedtls_x509write_csr_set_md_alg(&made.csr, MBEDTLS_MD_SHA256);
     mbedtls_x509write_csr_set_key(&made.csr, &made.key);
     code = code != 0 ? code : mbedtls_x509write_csr_set_subject_name(&made.csr, subject.c_str());
@@ -393,9 +413,8 @@ Result<KeyRequest> request_certificate(std::string_view group, std::string_view 
     std::vector<uint8_t> request(pem_bytes);
     code = code != 0 ? code : mbedtls_pk_write_key_pem(&made.key, key.data(), key.size());
     // How many bytes lie at the end of `der`.
-    const int size = code != 0 ? code
-                               : mbedtls_x509write_csr_der(&made.csr, der.data(), der.size(),
-                                                           mbedtls_ctr_drbg_random, random.generator());
+    const int size =
+        code != 0 ? code : mbedtls_x509write_csr_der(&made.csr, der.data(), der.size(), tls_random, nullptr);
     code = std::min(size, 0);
     if (code == 0) {
         const std::vector<uint8_t> content = without_null(Bytes(der).last(size_t(size)));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "kube32/net/message.hpp"
+#include "kube32/net/pipe.hpp"
 #include "kube32/net/tls.hpp"
 
 #include <span>
@@ -13,18 +14,21 @@ struct Place {
     std::string host;
     uint16_t port = 0;
     Tls *tls = nullptr;
-    std::string server_name; // what its certificate must say
+    std::string server_name;          // what its certificate must say
+    const PipePort *pipe = nullptr;   // instead of a socket
+    uint32_t most_idle = 4;           // connections that are kept; each holds a TLS session
+    uint32_t connect_ms = UINT32_MAX; // timeout for TCP; the TLS handshake has its own
 };
 
 class Client;
 
 // An answer whose head is there. Its body is read from the connection, which goes back to the client
 // afterwards.
-class Response {
+class Response final : public BodySource {
   public:
     ResponseHead head;
     // The next piece of the body; 0 at its end, below zero when it does not come.
-    async::Task<int32_t> read(MutableBytes into);
+    async::Task<int32_t> read(MutableBytes into) override;
     // The whole body; false when it does not come, has more than `most` bytes, or there is no
     // memory for it.
     async::Task<bool> read_all(std::string &into, size_t most);
@@ -54,6 +58,9 @@ class Client {
         std::string_view body = {};
         // Not sent again where a kept connection ends without an answer, as GET and PUT are.
         bool is_sent_once = false;
+        // Streamed instead of `body`, and never sent twice. Chunked unless its length is given.
+        BodySource *source = nullptr;
+        std::optional<uint64_t> source_bytes = {};
     };
     // Error of kind io when there is no connection, of kind cut when it ends without an answer. What the
     // request leads to stays until it is there.
@@ -64,7 +71,9 @@ class Client {
   private:
     friend class Response;
     async::Task<Result<std::unique_ptr<Response::Connection>>> connect();
-    async::Task<bool> send(Response::Connection &connection, const Request &request);
+    enum class Sent : uint8_t { whole, refused, source_failed };
+    static async::Task<Sent> pump(BodySource &source, Writer &writer);
+    async::Task<Sent> send(Response::Connection &connection, const Request &request);
     async::Task<bool> receive(Response::Connection &connection, const Request &request, ResponseHead &head);
 
     async::Loop &loop_;

@@ -84,6 +84,9 @@ std::optional<std::string> parameter(std::string_view query, std::string_view na
 // A segment of a path with everything in it escaped that may not stand there.
 std::string escaped(std::string_view text);
 
+// The value of a `Date` header: "Sun, 20 Dec 2026 09:10:13 GMT".
+std::string http_date(uint64_t unix_s);
+
 // The usual words behind a status: "Not Found".
 std::string_view reason_phrase(uint32_t status);
 

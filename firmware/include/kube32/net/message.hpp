@@ -6,6 +6,16 @@
 
 namespace kube32::net {
 
+// A body that is read piece by piece.
+class BodySource {
+  public:
+    // Fills the front of `into`. Returns how many bytes; 0 at the end, below zero if the rest does not come.
+    virtual async::Task<int32_t> read(MutableBytes into) = 0;
+
+  protected:
+    ~BodySource() = default;
+};
+
 // Reads what a peer sends. The buffer is there only between the first byte of a head and the end of its
 // message.
 class Reader {
@@ -62,6 +72,8 @@ class Writer {
     void body_to_the_end();
 
     async::Task<bool> write(Bytes piece);
+    // Sends the head without waiting for the first piece.
+    async::Task<bool> flush();
     async::Task<bool> end();
 
   private:

@@ -4,12 +4,14 @@
 #include "kube32/async/tasks.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/net/message.hpp"
+#include "kube32/net/pipe.hpp"
+#include "kube32/net/socket_budget.hpp"
 #include "kube32/net/tls.hpp"
 
 namespace kube32::net {
 
 // A request and its answer.
-class Exchange {
+class Exchange final : public BodySource {
   public:
     Exchange(Stream &stream, Reader &reader, const RequestHead &head)
         : request(head), stream_(stream), reader_(reader), writer_(stream) {}
@@ -18,9 +20,20 @@ class Exchange {
     // The common name of the client's certificate.
     std::string_view client_name() const { return stream_.peer_name(); }
     std::string client_address() const { return stream_.peer_address(); }
+    const PeerCertificate *client_certificate() const { return stream_.peer_certificate(); }
+    // On a server with a socket budget: counts the connection for its owner. False if that share is used up.
+    bool count_for(SocketBudget::Owner owner) {
+        return connection_ == nullptr || is_local() || connection_->budget->assign(*connection_, owner);
+    }
+    // Whether the request came to such a server through a pipe.
+    bool is_local() const {
+        return connection_ != nullptr && connection_->owner == SocketBudget::Owner::local;
+    }
 
     // The next piece of the body; 0 at its end, below zero when it does not come.
-    async::Task<int32_t> read(MutableBytes into);
+    async::Task<int32_t> read(MutableBytes into) override;
+    // Whether `read` failed because the client stopped sending.
+    bool has_stalled() const { return has_stalled_; }
     enum class Got : uint8_t { whole, too_large, broken, no_room };
     // The whole body. `no_room`: the node has no memory for it now.
     async::Task<Got> read_all(std::string &into, size_t most);
@@ -31,6 +44,8 @@ class Exchange {
     void body_of(uint64_t length);
     void body_in_pieces();
     async::Task<bool> write(Bytes piece);
+    // Sends the head without waiting for the first piece.
+    async::Task<bool> flush();
     async::Task<bool> end();
     // All at once.
     async::Task<bool> answer(uint32_t status, std::string_view type, std::string_view body);
@@ -44,8 +59,12 @@ class Exchange {
     bool keeps() const { return keeps_ && ended_ && !gone_; }
 
   private:
+    friend class Server;
     void end_head();
 
+    async::Loop *loop_ = nullptr; // set together with `connection_`
+    SocketBudget::Connection *connection_ = nullptr;
+    bool has_stalled_ = false;
     Stream &stream_;
     Reader &reader_;
     Writer writer_;
@@ -65,6 +84,8 @@ class Handler {
     // Whether nothing is to be done for the request any more once its client has gone: then `handle` is
     // dropped.
     virtual bool ends_with_client(const RequestHead &) const { return false; }
+    // Answers a request whose head is malformed or too large.
+    virtual async::Task<void> refuse(Exchange &exchange, uint32_t status);
 };
 
 class Server {
@@ -75,15 +96,22 @@ class Server {
            size_t connections = limits::api_connections)
         : loop_(loop), handler_(handler), tls_(tls), idle_ms_(idle_ms), connections_(connections),
           listener_(loop), tasks_(loop) {}
-    Error open(const std::string &host, uint16_t port);
-    uint16_t port() const { return listener_.port(); }
-    void close() {
-        tasks_.close();
-        listener_.close();
+    // For the API server. Its answers have a `Date`, and clients that stall lose their connection.
+    Server(async::Loop &loop, Handler &handler, Tls *tls, SocketBudget &budget) : Server(loop, handler, tls) {
+        budget_ = &budget;
     }
+    ~Server() { close(); }
 
+    Error open(const std::string &host, uint16_t port);
+    void open(PipePort &port);
+    uint16_t port() const { return listener_.port(); }
+    void close();
+
+    // Serves the end of a pipe.
+    void adopt(std::unique_ptr<Stream> stream) { tasks_.spawn(serve_pipe(std::move(stream))); }
     // Answers the next request of a connection; whether it goes on.
-    async::Task<bool> serve_one(Stream &stream, Reader &reader);
+    async::Task<bool> serve_one(Stream &stream, Reader &reader,
+                                SocketBudget::Connection *connection = nullptr);
 
   private:
     // A connection whose client says nothing. The one that is silent for the longest time is first.
@@ -93,7 +121,10 @@ class Server {
         const uint64_t since_ms;
     };
     async::Task<void> accept();
+    bool admits();
     void make_room();
+    async::Task<void> serve_pipe(std::unique_ptr<Stream> stream);
+    async::Task<void> serve_all(Stream &stream, SocketBudget::Connection &connection);
     async::Task<void> serve(Socket socket);
     async::Task<bool> wait_for(Stream &stream, uint64_t most_ms);
     async::Task<void> handle(Exchange &exchange);
@@ -102,7 +133,9 @@ class Server {
     Handler &handler_;
     Tls *tls_;
     const uint32_t idle_ms_;
-    const size_t connections_; // at a time
+    const size_t connections_;       // at a time
+    SocketBudget *budget_ = nullptr; // instead of `connections_`
+    PipePort *pipe_ = nullptr;
     Listener listener_;
     async::Waiters silent_;
     async::Tasks tasks_;

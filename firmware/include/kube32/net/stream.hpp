@@ -11,6 +11,12 @@
 
 namespace kube32::net {
 
+// The certificate that a peer presented. Its fields are empty unless the cluster's CA signed it for this use.
+struct PeerCertificate {
+    std::string name;   // the only common name
+    std::string serial; // in hex
+};
+
 class Stream {
   public:
     virtual ~Stream() = default;
@@ -29,6 +35,17 @@ class Stream {
     virtual std::string_view peer_name() const { return {}; }
     // Its address, as a number.
     virtual std::string peer_address() const = 0;
+    // nullptr if the peer presented none.
+    virtual const PeerCertificate *peer_certificate() const { return nullptr; }
+    // From now on a write fails if the peer takes nothing for this long.
+    void set_write_deadline(uint32_t ms) { write_deadline_ms_ = ms; }
+
+  protected:
+    // False if the write deadline passes first.
+    async::Task<bool> until_writable(async::Loop &loop, int socket) const;
+
+  private:
+    uint32_t write_deadline_ms_ = UINT32_MAX;
 };
 
 // A TCP connection, closed with its owner.

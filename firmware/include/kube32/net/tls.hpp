@@ -22,6 +22,8 @@ class Tls {
     static Result<std::unique_ptr<Tls>> for_client(const std::string &ca, const Identity *identity);
     // For a server whose clients must have certificates of `ca`.
     static Result<std::unique_ptr<Tls>> for_server(const std::string &ca, const Identity &identity);
+    // The same, but clients need no certificate. The caller must judge `Stream::peer_certificate`.
+    static Result<std::unique_ptr<Tls>> for_api_server(const std::string &ca, const Identity &identity);
     ~Tls();
 
     // The handshake. `server_name` is what the peer's certificate must say, for a client.
@@ -30,10 +32,11 @@ class Tls {
 
   private:
     struct State;
+    struct Context;
     class Session;
     Tls();
     static Result<std::unique_ptr<Tls>> make(const std::string &ca, const Identity *identity, bool server);
-    std::unique_ptr<State> state_;
+    std::shared_ptr<State> state_;
 };
 
 // A P-256 key, PEM. `request` is a request for a certificate for "O=group, CN=name", with an IPv4 address as
