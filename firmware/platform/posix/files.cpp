@@ -1,6 +1,8 @@
 // Files of a Linux or macOS process.
 #include "kube32/platform/files.hpp"
 
+#include "board.hpp"
+
 #include "kube32/platform/heap.hpp"
 
 #include <unistd.h>
@@ -23,10 +25,34 @@ Error failed(std::string_view path, const char *what) {
     return Error(ErrorKind::io, std::move(text));
 }
 
+FlashFiles *mounted_files = nullptr;
+
 } // namespace
+
+void mount(FlashFiles *files) {
+    mounted_files = files;
+}
+
+FlashFiles *mounted() {
+    return mounted_files;
+}
+
+std::optional<std::string_view> on_flash(std::string_view path) {
+    if (mounted_files == nullptr || !path.starts_with(flash_folder)) {
+        return std::nullopt;
+    }
+    return path.substr(flash_folder.size());
+}
 
 // What was read lies in the machine's memory, as a board has it in mapped flash.
 Result<std::vector<uint8_t>> read_file(std::string_view path) {
+    if (const auto inner = on_flash(path)) {
+        auto content = mounted()->read(*inner);
+        if (!content) {
+            return Error(ErrorKind::io, std::string(path) + ": there is no such file, or it is damaged");
+        }
+        return std::move(*content);
+    }
     const heap::OffBoard machine;
     const std::string name(path);
     std::FILE *file = path == "-" ? stdin : std::fopen(name.c_str(), "rb");
@@ -59,7 +85,8 @@ bool read_line(std::string &line) {
 }
 
 bool exists(std::string_view path) {
-    return access(std::string(path).c_str(), R_OK) == 0;
+    const auto inner = on_flash(path);
+    return inner ? mounted()->exists(*inner) : access(std::string(path).c_str(), R_OK) == 0;
 }
 
 Error write_file(std::string_view path, Bytes content) {

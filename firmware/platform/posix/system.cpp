@@ -1,6 +1,8 @@
 // Clocks, random numbers and folders of a Linux or macOS process.
 #include "kube32/platform/system.hpp"
 
+#include "board.hpp"
+
 #include "kube32/generated/limits.hpp"
 
 #include <dirent.h>
@@ -21,6 +23,8 @@
 namespace kube32::platform {
 
 namespace {
+
+uint64_t booted_unix_us = 0; // by `set_clock`
 
 uint64_t ns_of(clockid_t clock) {
     timespec now{};
@@ -57,19 +61,28 @@ Error not_kept(const std::string &path, int cause) {
 } // namespace
 
 NewFile::NewFile(std::string place) : place_(std::move(place)) {
+    if (on_flash(place_)) {
+        file_ = int(mounted()->begin());
+        return;
+    }
     make_folders(place_);
     file_ = open(place_.c_str(), O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600);
     fault_ = errno;
 }
 
 NewFile::~NewFile() {
-    if (file_ >= 0) {
+    if (file_ >= 0 && on_flash(place_)) {
+        mounted()->drop(size_t(file_));
+    } else if (file_ >= 0) {
         close(file_);
         unlink(place_.c_str());
     }
 }
 
 Error NewFile::write(Bytes piece) {
+    if (on_flash(place_)) {
+        return mounted()->append(size_t(file_), piece);
+    }
     while (!piece.empty()) {
         const ssize_t written = file_ < 0 ? -1 : ::write(file_, piece.data(), piece.size());
         if (written < 0 && (file_ < 0 || errno != EINTR)) {
@@ -81,6 +94,9 @@ Error NewFile::write(Bytes piece) {
 }
 
 Error NewFile::keep(const std::string &path) {
+    if (const auto inner = on_flash(path)) {
+        return mounted()->keep(size_t(std::exchange(file_, -1)), *inner);
+    }
     make_folders(path);
     if (file_ < 0 || fsync(file_) != 0 || rename(place_.c_str(), path.c_str()) != 0) {
         return not_kept(path, file_ < 0 ? fault_ : errno);
@@ -97,6 +113,11 @@ Error keep_file(const std::string &path, Bytes content) {
 }
 
 KeptFile::KeptFile(const std::string &path) {
+    if (const auto inner = on_flash(path)) {
+        content_ = mounted()->open(*inner);
+        is_on_flash_ = true;
+        return;
+    }
     const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC);
     struct stat facts{};
     if (file >= 0 && fstat(file, &facts) == 0 && facts.st_size > 0) {
@@ -111,21 +132,29 @@ KeptFile::KeptFile(const std::string &path) {
 }
 
 KeptFile::~KeptFile() {
-    if (!content_.empty()) {
+    if (is_on_flash_) {
+        mounted()->close(content_);
+    } else if (!content_.empty()) {
         munmap(const_cast<uint8_t *>(content_.data()), content_.size());
     }
 }
 
 bool others_make_room() {
-    return true;
+    return mounted() == nullptr;
 }
 
 bool remove_file(const std::string &path) {
+    if (const auto inner = on_flash(path)) {
+        return !mounted()->remove(*inner);
+    }
     const bool gone = unlink(path.c_str()) == 0 || errno == ENOENT;
     return gone && (sync(folder_of(path)) || errno == ENOENT);
 }
 
 std::vector<FolderEntry> folder_entries(const std::string &path) {
+    if (const auto inner = on_flash(path)) {
+        return mounted()->entries(*inner);
+    }
     std::vector<FolderEntry> found;
     DIR *folder = opendir(path.c_str());
     while (const dirent *entry = folder == nullptr ? nullptr : readdir(folder)) {
@@ -142,6 +171,9 @@ std::vector<FolderEntry> folder_entries(const std::string &path) {
 }
 
 void remove_folder(const std::string &path) {
+    if (const auto inner = on_flash(path)) {
+        return mounted()->remove_folder(*inner);
+    }
     for (const FolderEntry &entry : folder_entries(path)) {
         const std::string inner = path + "/" + entry.name;
         if (unlink(inner.c_str()) != 0) {
@@ -152,12 +184,22 @@ void remove_folder(const std::string &path) {
 }
 
 bool move_folder(const std::string &path, const std::string &to) {
+    if (on_flash(path) && on_flash(to)) {
+        return mounted()->move_folder(*on_flash(path), *on_flash(to));
+    }
     return rename(path.c_str(), to.c_str()) == 0 && sync(folder_of(to));
 }
 
 uint64_t unix_us() {
     const uint64_t now = ns_of(CLOCK_REALTIME) / 1000;
-    return now / 1000000 >= limits::wall_clock_min_s ? now : 0;
+    if (now / 1000000 >= limits::wall_clock_min_s) {
+        return now;
+    }
+    return booted_unix_us == 0 ? 0 : booted_unix_us + boot_ms() * 1000;
+}
+
+void set_clock(uint64_t unix_s) {
+    booted_unix_us = unix_s * 1000000 - boot_ms() * 1000;
 }
 
 uint64_t boot_ms() {

@@ -4,13 +4,13 @@
 #include "kube32/formats/crc32.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 
 namespace kube32 {
 
 namespace {
 
-// Keys of the log: a control plane's objects are below /registry.
-constexpr std::string_view prefix = "/files";
+constexpr std::string_view prefix = file_key_prefix.substr(0, file_key_prefix.size() - 1);
 // The first byte of a record.
 constexpr char is_content = 0; // the rest is the file
 constexpr char is_place = 1;
@@ -20,11 +20,19 @@ std::string key_of(std::string_view path) {
     return std::string(prefix) + std::string(path);
 }
 
+std::string_view without_trailing_slash(std::string_view path) {
+    return path.substr(0, path.find_last_not_of('/') + 1);
+}
+
 } // namespace
 
-FlashFiles::FlashFiles(FlashLog &log, Flash &space)
-    : log_(log), space_(space), sectors_(space.geometry().sectors, Use::dirty),
-      revision_(log.next_revision()) {
+FlashFiles::FlashFiles(FlashLog &log, Flash &space) : FlashFiles(&log, nullptr, space) {}
+
+FlashFiles::FlashFiles(SharedLog &shared, Flash &space) : FlashFiles(nullptr, &shared, space) {}
+
+FlashFiles::FlashFiles(FlashLog *own, SharedLog *shared, Flash &space)
+    : own_log_(own), shared_log_(shared), log_(own != nullptr ? *own : shared->log()), space_(space),
+      sectors_(space.geometry().sectors, Use::dirty), revision_(log_.next_revision()) {
     for (const Found &file : below("")) {
         const auto record = log_.read(key_of(file.path));
         if (const auto place = record ? place_of(*record) : std::nullopt) {
@@ -121,6 +129,60 @@ std::vector<FlashFiles::Found> FlashFiles::below(std::string_view folder) const 
         found.push_back({key.substr(prefix.size()), place ? place->bytes : record.size() - 1});
     });
     return found;
+}
+
+Bytes FlashFiles::open(std::string_view path) {
+    const Bytes held = hold(path);
+    const auto content = held.empty() ? read(path) : std::nullopt;
+    auto *copy =
+        static_cast<uint8_t *>(content && !content->empty() ? std::malloc(content->size()) : nullptr);
+    if (copy == nullptr) {
+        return held;
+    }
+    std::copy(content->begin(), content->end(), copy);
+    return {copy, content->size()};
+}
+
+void FlashFiles::close(Bytes content) {
+    if (is_here(content)) {
+        release(content);
+    } else {
+        std::free(const_cast<uint8_t *>(content.data()));
+    }
+}
+
+// --- folders
+
+std::vector<platform::FolderEntry> FlashFiles::entries(std::string_view folder) const {
+    std::vector<platform::FolderEntry> found;
+    folder = without_trailing_slash(folder);
+    for (const Found &file : below(folder)) {
+        const std::string_view rest = std::string_view(file.path).substr(folder.size() + 1);
+        const std::string name(rest.substr(0, rest.find('/')));
+        const auto known =
+            std::find_if(found.begin(), found.end(), [&](const auto &e) { return e.name == name; });
+        if (known == found.end()) {
+            found.push_back({name, file.bytes});
+        } else {
+            known->bytes += file.bytes;
+        }
+    }
+    return found;
+}
+
+void FlashFiles::remove_folder(std::string_view folder) {
+    for (const Found &file : below(without_trailing_slash(folder))) {
+        static_cast<void>(remove(file.path));
+    }
+}
+
+bool FlashFiles::move_folder(std::string_view folder, std::string_view to) {
+    folder = without_trailing_slash(folder);
+    bool is_moved = true;
+    for (const Found &file : below(folder)) {
+        is_moved = !move(file.path, std::string(to) + file.path.substr(folder.size())) && is_moved;
+    }
+    return is_moved;
 }
 
 // --- writing
@@ -278,7 +340,8 @@ Error FlashFiles::note(std::string_view path, std::optional<std::string_view> re
     const std::string key = key_of(path);
     const auto before = log_.read(key);
     const LogChange change{key, record, revision_};
-    if (Error error = log_.commit({&change, 1})) {
+    if (Error error =
+            own_log_ != nullptr ? own_log_->commit({&change, 1}) : shared_log_->commit_file(key, record)) {
         return error;
     }
     revision_++;
@@ -302,7 +365,7 @@ Result<bool> FlashFiles::work_ahead() {
             return true;
         }
     }
-    return log_.work_ahead();
+    return own_log_ != nullptr ? own_log_->work_ahead() : shared_log_->work_ahead();
 }
 
 } // namespace kube32

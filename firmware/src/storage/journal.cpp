@@ -61,6 +61,19 @@ std::vector<std::string> Journal::faults() const {
     return faults_;
 }
 
+size_t Journal::pending_keys() const {
+    const Guard guard(mutex_);
+    return pending_.size();
+}
+
+std::optional<LogWrite> Journal::next_recovered() {
+    std::optional<LogWrite> write = log_.next_recovered();
+    while (write && write->key.starts_with(file_key_prefix)) {
+        write = log_.next_recovered();
+    }
+    return write;
+}
+
 void Journal::add_fault(std::string line) {
     const Guard guard(mutex_);
     faults_.push_back(std::move(line));
@@ -315,6 +328,24 @@ Result<bool> Journal::work_ahead() {
         return check_open();
     }
     return more;
+}
+
+Error Journal::commit_file(std::string_view key, std::optional<std::string_view> record) {
+    const Guard turn(committing_);
+    const uint64_t wanted = record ? k32l::stored_bytes(key.size(), record->size()) : 0;
+    // Near the capacity, pending objects go first: they were promised their space.
+    Error error = std::max(live_, log_.live_bytes()) + wanted > log_.capacity() ? flush() : check_open();
+    if (error) {
+        return error;
+    }
+    const LogChange change{key, record, first_revision_};
+    error = log_.commit({&change, 1});
+    const Guard guard(mutex_);
+    count_live();
+    if (error.kind() == ErrorKind::io) {
+        failure_ = filled(text::journal::failed, {Field(error.text())});
+    }
+    return error;
 }
 
 Error Journal::reserve_now() {

@@ -47,9 +47,10 @@ class KeptFile {
     KeptFile() = default;
     // Nothing is in it when there is no such file.
     explicit KeptFile(const std::string &path);
-    KeptFile(KeptFile &&other) noexcept { std::swap(content_, other.content_); }
+    KeptFile(KeptFile &&other) noexcept { *this = std::move(other); }
     KeptFile &operator=(KeptFile &&other) noexcept {
         std::swap(content_, other.content_);
+        std::swap(is_on_flash_, other.is_on_flash_);
         return *this;
     }
     ~KeptFile();
@@ -57,6 +58,7 @@ class KeptFile {
 
   private:
     Bytes content_;
+    bool is_on_flash_ = false; // where a platform has a file system as well
 };
 
 // Whether somebody can make room on a full disk while a node waits for it.

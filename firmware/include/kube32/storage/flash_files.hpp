@@ -6,6 +6,7 @@
 // Not thread-safe.
 #pragma once
 
+#include "kube32/platform/system.hpp"
 #include "kube32/storage/flash_log.hpp"
 
 #include <string>
@@ -14,10 +15,26 @@
 
 namespace kube32 {
 
+// Keys of files in the log. A control plane's objects are below /registry.
+inline constexpr std::string_view file_key_prefix = "/files/";
+
+// The owner of a log that files share with objects.
+class SharedLog {
+  public:
+    virtual const FlashLog &log() const = 0;
+    // Durable when it returns. Without a record the file is deleted.
+    virtual Error commit_file(std::string_view key, std::optional<std::string_view> record) = 0;
+    virtual Result<bool> work_ahead() = 0;
+
+  protected:
+    ~SharedLog() = default;
+};
+
 class FlashFiles {
   public:
     // Both outlive the files. What else is in the log stays there.
     FlashFiles(FlashLog &log, Flash &space);
+    FlashFiles(SharedLog &shared, Flash &space);
 
     bool exists(std::string_view path) const;
     // Nothing when there is no such file, or it is damaged.
@@ -39,6 +56,10 @@ class FlashFiles {
     Bytes hold(std::string_view path);
     void release(Bytes content);
     bool is_here(Bytes content) const;
+    // The content of any file until `close`: a longer one is held, a short one copied. Empty if it is
+    // missing.
+    Bytes open(std::string_view path);
+    void close(Bytes content);
 
     // A file below a folder, however deep.
     struct Found {
@@ -46,6 +67,10 @@ class FlashFiles {
         uint64_t bytes;
     };
     std::vector<Found> below(std::string_view folder) const;
+    // As in kube32/platform/system.hpp.
+    std::vector<platform::FolderEntry> entries(std::string_view folder) const;
+    void remove_folder(std::string_view folder);
+    bool move_folder(std::string_view folder, std::string_view to);
 
     // Erases a sector that is written next, so that nobody has to wait for it; false: there is nothing to do.
     // For idle time.
@@ -70,6 +95,7 @@ class FlashFiles {
     };
     enum class Use : uint8_t { dirty, erased, taken };
 
+    FlashFiles(FlashLog *own, SharedLog *shared, Flash &space);
     std::optional<Place> place_of(std::string_view record) const;
     uint32_t sectors_of(uint64_t bytes) const;
     uint32_t start_of_room() const;
@@ -79,7 +105,9 @@ class FlashFiles {
     Error flush(Draft &draft);
     Error note(std::string_view path, std::optional<std::string_view> record);
 
-    FlashLog &log_;
+    FlashLog *own_log_; // one of these two is written to
+    SharedLog *shared_log_;
+    const FlashLog &log_;
     Flash &space_;
     std::vector<Use> sectors_;
     std::vector<Draft> drafts_;

@@ -8,7 +8,7 @@
 
 #include "kube32/platform/mutex.hpp"
 #include "kube32/storage/entry.hpp"
-#include "kube32/storage/flash_log.hpp"
+#include "kube32/storage/flash_files.hpp"
 #include "kube32/storage/persist_policy.hpp"
 
 namespace kube32 {
@@ -19,7 +19,7 @@ class Clock {
     virtual uint64_t now_ms() = 0; // never goes back
 };
 
-class Journal final : public Rescue {
+class Journal final : public Rescue, public SharedLog {
   public:
     Journal(FlashLog log, Clock &clock);
     // The sizes of a log: how much may live follows from the partition that is there, what a record may have
@@ -42,7 +42,9 @@ class Journal final : public Rescue {
     // Makes everything durable that waits, due or not.
     Error flush();
     // One step of what later commits would have to do; false: nothing is left. For idle time, until then.
-    Result<bool> work_ahead();
+    Result<bool> work_ahead() override;
+    // Files may use the whole reserve, so that a full store cannot block a move.
+    Error commit_file(std::string_view key, std::optional<std::string_view> record) override;
     // Reserves a further block of revisions before it returns.
     Error reserve_now();
 
@@ -53,12 +55,15 @@ class Journal final : public Rescue {
     // Up to this revision all is durable that has to be.
     uint64_t durable_upto() const;
     // The objects that the log had at boot, one with each call; nothing after the last.
-    std::optional<LogWrite> next_recovered() { return log_.next_recovered(); }
+    std::optional<LogWrite> next_recovered();
     // What recovery found damaged, and what the store could not use of it, a line each.
     std::vector<std::string> faults() const;
     void add_fault(std::string line);
     // For its figures; nobody commits meanwhile.
-    const FlashLog &log() const { return log_; }
+    const FlashLog &log() const override { return log_; }
+    // What objects may take without the reserve, and how many keys wait for a commit.
+    uint64_t capacity() const { return log_.capacity() - reserve_bytes_; }
+    size_t pending_keys() const;
     // Who is asked for the state of a key whose record the flash no longer has.
     void rescue_with(Rescue *newest) { newest_ = newest; }
     std::optional<LogWrite> rescue(uint32_t key_hash) override;
