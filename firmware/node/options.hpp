@@ -5,6 +5,7 @@
 #include "kube32/kubelet/firmware.hpp"
 #include "kube32/net/client.hpp"
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -23,6 +24,7 @@ struct Options {
     uint16_t ingress_port = 0;
     std::optional<uint16_t> pod_port; // where programs on this machine ask for pods by name
     uint64_t memory_bytes = limits::node_memory_bytes;
+    uint32_t pods = limits::node_pods;
     std::map<std::string, std::string> labels;
     std::string operating_system;
     std::string architecture;
@@ -37,6 +39,10 @@ struct Options {
     bool is_plain = false;   // without TLS; `secret` is the node's own token
     std::string update_key;  // then proves firmware; it never travels
     bool is_patient = false; // it waits for a control plane that is away
+
+    // Only on the control plane's own node, which does not join: `secret` is its token.
+    net::PipePort *kubelet_pipe = nullptr;
+    std::function<async::Task<void>()> before_stop;
 };
 
 // "https://HOST:PORT"; scheme and port may be left out. Without TLS "http://HOST:PORT".

@@ -69,6 +69,8 @@ kubelet::Options kubelet_options(const Options &options, std::string proof) {
     made.pod_port = options.pod_port;
     made.folder = options.data_dir;
     made.memory_bytes = options.memory_bytes;
+    made.pods = options.pods;
+    made.pipe = options.kubelet_pipe;
     made.labels = options.labels;
     made.operating_system = options.operating_system;
     made.architecture = options.architecture;
@@ -86,14 +88,19 @@ async::Task<void> run(async::Loop &loop, const Options &options, kubelet::Kubele
         commands.note_state(std::string(text::board::ready.text));
         Options now = options;
         now.pod_port = options.pod_port ? std::optional(kubelet.pod_port()) : std::nullopt;
+        now.ingress_port = kubelet.ingress_port();
         machine.is_ready(now, kubelet.port());
     }
     while (!is_over(machine, commands)) {
         machine.heard(kubelet.renewed_ms());
         co_await loop.sleep(worker_look_ms);
     }
-    if (machine.stops() > 0 || commands.is_departure_wanted()) { // who starts anew at once keeps its pods
+    // Pods stay on a node that restarts at once, and on one whose control plane stops with it.
+    if ((machine.stops() > 0 && options.kubelet_pipe == nullptr) || commands.is_departure_wanted()) {
         co_await leave(loop, kubelet, machine);
+    }
+    if (options.before_stop) {
+        co_await options.before_stop();
     }
 }
 
@@ -104,7 +111,9 @@ async::Task<void> shut_down(const Options &options, kubelet::Kubelet &kubelet, M
             machine.tell(std::string_view(lost).substr(begin, end - begin));
         }
     }
-    co_await kubelet.hand_in();
+    if (options.kubelet_pipe == nullptr) { // else the snapshot pool is about to be lost
+        co_await kubelet.hand_in();
+    }
     co_await kubelet.stop();
 }
 
@@ -162,6 +171,10 @@ class Agent {
 };
 
 async::Task<Error> try_join(async::Loop &loop, const Options &options, Machine &machine, Credentials &into) {
+    if (options.kubelet_pipe != nullptr) {
+        into.token = options.secret;
+        co_return Error();
+    }
     if (platform::unix_us() == 0) {
         const auto now =
             co_await async::within(loop, clock_timeout_ms, ask_time(loop, options.place, options.is_plain));

@@ -52,8 +52,8 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
   public:
     State(async::Loop &loop, client::Api &api, Options options)
         : ready(loop), options_(within_heap(std::move(options))), loop_(loop), api_(api),
-          modules_(loop, api, options_.folder + "/modules"), events_(loop, api, options_.name),
-          tokens_(loop, api),
+          modules_(loop, api, options_.folder + "/modules", options_.pipe != nullptr),
+          events_(loop, api, options_.name), tokens_(loop, api),
           node_{loop,
                 api,
                 modules_,
@@ -103,7 +103,14 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     }
     void resume() { roster_.resume(); }
     Error connect(net::Tls *tls) {
-        Error error = server_.emplace(loop_, endpoints_, tls).open(options_.listen, options_.port);
+        server_.emplace(loop_, endpoints_, tls);
+        Error error;
+        if (options_.pipe != nullptr) {
+            server_->open(*options_.pipe);
+        } else {
+            error = server_->open(options_.listen, options_.port);
+            options_.port = server_->port();
+        }
         if (!error) {
             tasks_.spawn(lease_.keep());
             tasks_.spawn(lease_.watch());
@@ -113,7 +120,8 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
         }
         return error;
     }
-    uint16_t port() const { return server_ ? server_->port() : 0; }
+    uint16_t port() const { return server_ ? options_.port : 0; }
+    uint16_t ingress_port() const { return options_.ingress_port; }
     uint16_t pod_port() const { return services_.listeners().pod_port(); }
     uint64_t renewed_ms() const { return lease_.renewed_ms(); }
     Facts facts(std::string_view command) {
@@ -362,6 +370,10 @@ bool Kubelet::is_ready() const {
 
 uint16_t Kubelet::port() const {
     return state_->port();
+}
+
+uint16_t Kubelet::ingress_port() const {
+    return state_->ingress_port();
 }
 
 uint16_t Kubelet::pod_port() const {

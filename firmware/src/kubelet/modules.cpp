@@ -93,7 +93,8 @@ async::Task<bool> Modules::receive(net::Response &response, std::string &digest,
         Error error = size > limits::module_bytes
                           ? Error::of(ErrorKind::refused, text::module_refusals::too_large, size,
                                       static_cast<unsigned long long>(limits::module_bytes))
-                          : file.write(bytes);
+                      : is_shared_ ? Error()
+                                   : file.write(bytes);
         if (error) {
             obstacle = error.kind() == ErrorKind::refused ? refused(error.text())
                                                           : missing(std::string(error.text()));
@@ -109,7 +110,7 @@ async::Task<bool> Modules::receive(net::Response &response, std::string &digest,
         co_return false;
     }
     digest = found;
-    if (const Error error = file.keep(file_of(digest))) {
+    if (const Error error = is_shared_ ? Error() : file.keep(file_of(digest))) {
         obstacle = missing(std::string(error.text()));
         make_room(std::string());
         co_return false;
@@ -214,7 +215,9 @@ async::Task<ModulePtr> Modules::load(std::string name, std::string &digest, Obst
         co_return nullptr;
     }
     if (error || hex(loaded->module.digest) != digest) { // a damaged file is fetched anew next time
-        platform::remove_file(file_of(digest));
+        if (!is_shared_) {
+            platform::remove_file(file_of(digest));
+        }
         obstacle = config_obstacle(
             error ? std::string(error.text())
                   : words(text::module_refusals::prefix,
@@ -245,6 +248,9 @@ async::Task<Obstacle> Modules::pin(client::ObjectPtr pod, std::string annotation
 // Those that no pod has go when there are too many; all of them when there was no room for a new one, which
 // has no digest yet: a board's flash may be full of a few large ones.
 void Modules::make_room(const std::string &digest) {
+    if (is_shared_) {
+        return;
+    }
     const auto all = platform::folder_entries(folder_);
     size_t left = all.size();
     for (const platform::FolderEntry &entry : all) {
@@ -266,6 +272,10 @@ bool Modules::make_room() {
 }
 
 void Modules::note(const std::string &image, const std::string &digest) {
+    if (is_shared_) { // the API server deletes files without notice
+        std::erase_if(loaded_, [](const auto &entry) { return entry.second.expired(); });
+        std::erase_if(names_, [this](const auto &entry) { return !platform::exists(file_of(entry.first)); });
+    }
     std::vector<std::string> &names = names_[digest];
     names.erase(std::remove(names.begin(), names.end(), image), names.end());
     names.insert(names.begin(), image);

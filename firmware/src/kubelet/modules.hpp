@@ -18,8 +18,9 @@ using ModulePtr = std::shared_ptr<const wasm::Module>;
 
 class Modules {
   public:
-    Modules(async::Loop &loop, client::Api &api, std::string folder)
-        : loop_(loop), api_(api), folder_(std::move(folder)), turn_(loop) {}
+    // `is_shared`: the files belong to the API server of this board, and are only read.
+    Modules(async::Loop &loop, client::Api &api, std::string folder, bool is_shared = false)
+        : loop_(loop), api_(api), folder_(std::move(folder)), is_shared_(is_shared), turn_(loop) {}
 
     // The module of a container. `obstacle` says why there is none. A pod that names no digest gets one.
     async::Task<ModulePtr> load(client::ObjectPtr pod, JsonView container, Obstacle &obstacle);
@@ -47,6 +48,7 @@ class Modules {
     async::Loop &loop_;
     client::Api &api_;
     const std::string folder_;
+    const bool is_shared_;
     async::Turn turn_; // one module is fetched and translated at a time
     std::map<std::string, std::weak_ptr<const wasm::Module>> loaded_;
     std::map<std::string, std::vector<std::string>> names_; // of images, by digest: the latest first

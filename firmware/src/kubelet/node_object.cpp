@@ -34,7 +34,7 @@ void write_status(JsonText &text, const client::ObjectPtr &before, const Options
         Field(static_cast<unsigned long long>(options.memory_bytes / 1024)).append_to(memory);
         text.put("memory", memory + "Ki");
         std::string pods;
-        Field(static_cast<unsigned long long>(limits::node_pods)).append_to(pods);
+        Field(options.pods).append_to(pods);
         text.put("pods", pods);
         text.put("hardware.kube32.io/ipc", pods);
         text.put("hardware.kube32.io/chip-temp", pods);
@@ -150,8 +150,9 @@ std::string node_object(const client::ObjectPtr &before, const Options &options,
     text.put("kubernetes.io/hostname", options.name);
     text.put("kubernetes.io/os", options.operating_system);
     text.put("kubernetes.io/arch", options.architecture);
-    if (!options.labels.contains(std::string(names::label_worker))) {
-        text.put(names::label_worker, "");
+    const std::string_view role = options.pipe != nullptr ? names::label_control_plane : names::label_worker;
+    if (!options.labels.contains(std::string(role))) {
+        text.put(role, "");
     }
     for (const auto &[name, value] : options.labels) {
         text.put(name, value);

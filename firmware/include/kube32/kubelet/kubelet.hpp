@@ -3,6 +3,7 @@
 
 #include "kube32/async/signal.hpp"
 #include "kube32/client/api.hpp"
+#include "kube32/generated/limits.hpp"
 #include "kube32/kubelet/firmware.hpp"
 #include "kube32/net/tls.hpp"
 
@@ -27,6 +28,7 @@ struct Options {
     // Where programs on this machine ask for pods by name; nowhere without one, 0: any.
     std::optional<uint16_t> pod_port;
     uint64_t memory_bytes = 0;
+    uint32_t pods = limits::node_pods;
     std::map<std::string, std::string> labels;
     std::string operating_system;
     std::string architecture;
@@ -34,6 +36,9 @@ struct Options {
     std::string proof;
     std::string update_key; // and what proves firmware there: it never travels
     Firmware *firmware = nullptr;
+    // On the control plane's own node: it listens here instead of on `port`, and reads the API server's
+    // module files.
+    net::PipePort *pipe = nullptr;
 };
 
 // What the console can be asked for, and what it answers: names and values.
@@ -58,6 +63,7 @@ class Kubelet {
     bool is_ready() const;
     uint16_t port() const;
     uint16_t pod_port() const; // 0: none
+    uint16_t ingress_port() const;
     Facts facts(std::string_view command) const;
     // When its Lease was last renewed, on the clock of `platform::boot_ms`; 0: not yet.
     uint64_t renewed_ms() const;
