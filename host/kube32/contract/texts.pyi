@@ -176,6 +176,34 @@ class Hardware:
     def no_pods(self) -> str:
         """no pods"""
 
+class Identity:
+    def request_malformed(self) -> str:
+        """not a PEM certificate request"""
+    def request_signature(self) -> str:
+        """its signature does not match its key"""
+    def request_key(self) -> str:
+        """its key is not ECDSA P-256"""
+    def request_subject(self, *, subject: object) -> str:
+        """its subject must be {subject} and nothing else"""
+    def request_client_names(self) -> str:
+        """a client certificate must not have subject alternative names"""
+    def request_foreign_name(self, *, name: object) -> str:
+        """subject alternative name {name} is not one of the node's addresses"""
+    def invite_who(self) -> str:
+        """only users may request a join token"""
+    def other_name(self, *, own: object, node: object) -> str:
+        """node \"{own}\" is not allowed to join as node \"{node}\""""
+    def damaged(self, *, path: object) -> str:
+        """{path} is damaged: restore the journal from a copy, or erase the flash and let every node join again"""
+    def no_clock(self) -> str:
+        """invitations expire, and the control plane's clock is not set: give it a time server, or send K32_CMD:TIME on its console"""
+    def plain_off(self, *, node: object) -> str:
+        """the plaintext listener is disabled: provision the control plane with --plain (k32node: --plain HOST:PORT), then add node {node}"""
+    def user_connections(self, *, limit: object) -> str:
+        """users have {limit} open connections to the API server, which is the limit"""
+    def name_taken(self, *, name: object) -> str:
+        """a worker has joined as node \"{name}\": choose another name, or free it with kubectl delete node {name}"""
+
 class Roles:
     def unknown(self) -> str:
         """the roles are worker and control-plane"""
@@ -1774,6 +1802,7 @@ class Texts:
     capacity: Capacity
     fit: Fit
     hardware: Hardware
+    identity: Identity
     roles: Roles
     blockers: Blockers
     refusals: Refusals

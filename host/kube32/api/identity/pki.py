@@ -19,7 +19,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from kube32.api.nodes.names import node_server_name
-from kube32.contract import NAMES, Limits
+from kube32.contract import NAMES, Limits, text
 from kube32.formats.disk import write_atomic
 
 CA_FILE = "ca.pem"
@@ -193,9 +193,9 @@ class Authority:
         asked = [str(part.value) for part in request.subject if part.oid == NameOID.ORGANIZATION_NAME]
         if names != [user] or len(list(request.subject)) != 1 + len(asked) or set(asked) != set(groups):
             told = ", ".join([*(f"O={group}" for group in groups), f"CN={user}"])
-            raise RequestRefused(f"its subject must be {told} and nothing else")
+            raise RequestRefused(text.identity.request_subject(subject=told))
         if _requested_names(request):
-            raise RequestRefused("a client certificate must not have subject alternative names")
+            raise RequestRefused(text.identity.request_client_names())
         return self.issue(_request_key(request), user, groups)
 
     def client_pair(self, path: Path, user: str) -> Pair:
@@ -225,7 +225,7 @@ class Authority:
         """Signs a node's request for a client certificate. Raises RequestRefused if it names another node."""
         request = read_request(request_pem, node)
         if _requested_names(request):
-            raise RequestRefused("a client certificate must not have subject alternative names")
+            raise RequestRefused(text.identity.request_client_names())
         return self.issue(_request_key(request), f"{NAMES.user_node_prefix}{node}", (NAMES.group_nodes,))
 
     def sign_serving(self, request_pem: str, node: str, addresses: Iterable[str]) -> x509.Certificate:
@@ -238,9 +238,7 @@ class Authority:
         allowed = set(general_names(names))
         for name in _requested_names(request):
             if name not in allowed:
-                raise RequestRefused(
-                    f"subject alternative name {name.value} is not one of the node's addresses"
-                )
+                raise RequestRefused(text.identity.request_foreign_name(name=name.value))
         user = f"{NAMES.user_node_prefix}{node}"
         return self.issue(_request_key(request), user, (NAMES.group_nodes,), names=names, server=True)
 
@@ -252,7 +250,7 @@ def read_request(pem: str, node: str) -> x509.CertificateSigningRequest:
     user = f"{NAMES.user_node_prefix}{node}"
     wanted = {NameOID.COMMON_NAME: user, NameOID.ORGANIZATION_NAME: NAMES.group_nodes}
     if subject != sorted((oid.dotted_string, value) for oid, value in wanted.items()):
-        raise RequestRefused(f"its subject must be O={NAMES.group_nodes}, CN={user} and nothing else")
+        raise RequestRefused(text.identity.request_subject(subject=f"O={NAMES.group_nodes}, CN={user}"))
     return request
 
 
@@ -264,11 +262,11 @@ def checked_request(pem: str) -> x509.CertificateSigningRequest:
         key = request.public_key()
         list(request.subject)
     except (ValueError, UnsupportedAlgorithm, InvalidSignature) as error:
-        raise RequestRefused("not a PEM certificate request") from error
+        raise RequestRefused(text.identity.request_malformed()) from error
     if not signed:
-        raise RequestRefused("its signature does not match its key")
+        raise RequestRefused(text.identity.request_signature())
     if not isinstance(key, ec.EllipticCurvePublicKey) or not isinstance(key.curve, ec.SECP256R1):
-        raise RequestRefused("its key is not ECDSA P-256")
+        raise RequestRefused(text.identity.request_key())
     return request
 
 

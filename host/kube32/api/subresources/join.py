@@ -97,7 +97,7 @@ def _answer(node: str, status: dict[str, str]) -> Response:
 def _invite(cluster: Cluster, user: UserInfo, node: str) -> Response:
     """Issues a join token, to users only: otherwise a join token could renew itself, and a node take any name."""
     if user.name == NAMES.user_join or node_of(user) is not None:
-        raise forbidden_because(resource_of("Node"), node, "only users may request a join token")
+        raise forbidden_because(resource_of("Node"), node, text.identity.invite_who())
     secret = join_secret(cluster.credentials.join_token, int(time.time()) + _INVITATION_S)
     return _answer(
         node, {"token": f"{ca_fingerprint(cluster.credentials.ca_pem)}.{secret}", "plain": cluster.plain}
@@ -189,7 +189,7 @@ def check_name_free(cluster: Cluster, user: UserInfo, node: str) -> None:
     own = node_of(user)
     if own is not None:
         if own != node or cluster.credentials.is_local(node):
-            why = f'node "{own}" is not allowed to join as node "{node}"'
+            why = text.identity.other_name(own=own, node=node)
             raise forbidden_because(resource_of("Node"), node, why)
         return
     if cluster.access.is_alive(node):

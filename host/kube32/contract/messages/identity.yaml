@@ -1,0 +1,15 @@
+# Certificate requests, joins and credentials.
+request_malformed:    "not a PEM certificate request"
+request_signature:    "its signature does not match its key"
+request_key:          "its key is not ECDSA P-256"
+request_subject:      "its subject must be {subject} and nothing else"
+request_client_names: "a client certificate must not have subject alternative names"
+request_foreign_name: "subject alternative name {name} is not one of the node's addresses"
+invite_who:           "only users may request a join token"
+other_name:           "node \"{own}\" is not allowed to join as node \"{node}\""
+# Only the firmware.
+damaged:              "{path} is damaged: restore the journal from a copy, or erase the flash and let every node join again"
+no_clock:             "invitations expire, and the control plane's clock is not set: give it a time server, or send K32_CMD:TIME on its console"
+plain_off:            "the plaintext listener is disabled: provision the control plane with --plain (k32node: --plain HOST:PORT), then add node {node}"
+user_connections:     "users have {limit} open connections to the API server, which is the limit"
+name_taken:           "a worker has joined as node \"{name}\": choose another name, or free it with kubectl delete node {name}"
