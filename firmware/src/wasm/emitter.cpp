@@ -120,39 +120,70 @@ bool Emitter::set_in_place(uint32_t slot) {
     return true;
 }
 
-bool Emitter::load_from_sum(unsigned first) {
-    static constexpr unsigned forms[] = {SI, SW, AI, AW}; // in the order of the ops
-    if (to_end_ != here()) {
-        return false;
-    }
-    for (unsigned i = 0; i < std::size(forms); i++) {
-        if (to_op_ == unsigned(i32_add) + forms[i] + TO) {
-            code_[start_ + to_at_] = Unit(codes_[first + i]);
-            forget_newest();
-            return true;
-        }
-    }
-    return false;
+// Replaces the op of the newest instruction with `fused`, which is followed by its form with a result slot.
+bool Emitter::fuse(unsigned fused) {
+    code_[start_ + to_at_] = Unit(codes_[fused]);
+    can_write_slot(to_at_, fused + 1);
+    return true;
 }
 
-bool Emitter::combine_with_shift(unsigned number, uint32_t slot) {
-    // `first` of four ops: from a slot and from the accumulator, each followed by its `to` form.
+bool Emitter::load_from_sum(unsigned first) {
+    static constexpr unsigned forms[] = {SI, SW, AI, AW}; // in the order of the ops
+    for (unsigned i = 0; i < std::size(forms); i++) {
+        if (newest_is(i32_add, forms[i])) {
+            return fuse(first + 2 * i);
+        }
+    }
+    const bool indexes = to_end_ == here() && (to_op_ == op_index_s_to || to_op_ == op_index_a_to);
+    return indexes && first == op_load_32_si &&
+           fuse(to_op_ == op_index_s_to ? op_load_index_s : op_load_index_a);
+}
+
+bool Emitter::store_to_sum(unsigned fused, uint32_t value) {
+    if (!newest_is(i32_add, SI)) {
+        return false;
+    }
+    code_[start_ + to_at_] = Unit(codes_[fused]);
+    unit(value);
+    forget();
+    return true;
+}
+
+bool Emitter::add_to_shifted(uint32_t constant) {
+    const bool from_slot = newest_is(i32_shl, SI);
+    if (!from_slot && !newest_is(i32_shl, AI)) {
+        return false;
+    }
+    long_unit(constant);
+    return fuse(from_slot ? op_index_s : op_index_a);
+}
+
+bool Emitter::combine(unsigned number, uint32_t slot) {
+    if (number == i32_xor && slot == source_ && (newest_is(i32_shl, AI) || newest_is(i32_shr_u, AI))) {
+        return fuse(newest_is(i32_shl, AI) ? op_xorshift_left : op_xorshift_right);
+    }
+    // From `first` on there are two ops for each of the producer's `forms`: plain, and with a result slot.
+    static constexpr uint8_t by_constant = bit(SI) | bit(AI);
     static constexpr struct {
-        uint16_t number, shift, first;
-    } rows[] = {{i32_add, i32_shl, op_add_shl_s},
-                {i32_xor, i32_shl, op_xor_shl_s},
-                {i32_xor, i32_shr_u, op_xor_shr_s}};
+        uint16_t number, producer, first;
+        uint8_t forms;
+    } rows[] = {{i32_add, i32_shl, op_add_shl_s, by_constant},
+                {i32_xor, i32_shl, op_xor_shl_s, by_constant},
+                {i32_xor, i32_shr_u, op_xor_shr_s, by_constant},
+                {i32_add, i32_mul, op_mul_add_i32_ss, forms_C},
+                {f32_add, f32_mul, op_mul_add_f32_ss, forms_F}};
     if (to_end_ != here()) {
         return false;
     }
     for (const auto &row : rows) {
-        const unsigned form = to_op_ - TO - row.shift;
-        if (row.number == number && (form == SI || form == AI)) {
-            const unsigned combined = row.first + (form == AI ? 2u : 0u);
-            code_[start_ + to_at_] = Unit(codes_[combined]);
+        const unsigned form = to_op_ - TO - row.producer;
+        if (row.number == number && form < FORMS && (row.forms & bit(Form(form)))) {
+            unsigned combined = row.first;
+            for (unsigned earlier = 0; earlier < form; earlier++) {
+                combined += row.forms & bit(Form(earlier)) ? 2 : 0;
+            }
             unit(slot);
-            can_write_slot(to_at_, combined + 1);
-            return true;
+            return fuse(combined);
         }
     }
     return false;
@@ -204,6 +235,19 @@ void Emitter::settle(Operand &operand) {
     operand.place = operand.home;
 }
 
+void Emitter::copy(uint32_t slot, const Operand &operand) {
+    const bool narrow = live_ && !is_wide(operand.type);
+    const bool second = narrow && copy_end_ == here() && !no_memory_;
+    if (second) {
+        code_[start_ + here() - 3] = Unit(codes_[op_copy_32_twice]);
+    } else {
+        op(narrow ? op_copy_32 : op_copy_64);
+    }
+    unit(slot);
+    unit(operand.place);
+    copy_end_ = narrow && !second ? here() : nowhere;
+}
+
 void Emitter::write(uint32_t slot, Operand &operand) {
     switch (operand.kind) {
     case Operand::constant:
@@ -221,9 +265,7 @@ void Emitter::write(uint32_t slot, Operand &operand) {
             set_slot(slot);
             return;
         }
-        op(is_wide(operand.type) ? op_copy_64 : op_copy_32);
-        unit(slot);
-        unit(operand.place);
+        copy(slot, operand);
     }
     if (twin_ == slot) {
         twin_ = nowhere;
@@ -311,6 +353,7 @@ void Emitter::forget() {
 
 void Emitter::forget_newest() {
     to_end_ = nowhere;
+    copy_end_ = nowhere;
     compare_end_ = nowhere;
     step_end_ = nowhere;
 }

@@ -62,11 +62,14 @@ class Emitter {
     void forget_newest();                        // the newest instruction cannot be changed any more
 
     // --- the newest instruction
-    // Makes it an i32 load, if it adds a constant for the address: `first` is the first of the four ops for
-    // that.
+    // Makes it an i32 load, if it adds a constant for the address: `first` is the first of the ops for that.
     bool load_from_sum(unsigned first);
-    // If it shifts an i32 by a constant, makes it also apply the op `number` to the result and `slot`.
-    bool combine_with_shift(unsigned number, uint32_t slot);
+    // Makes it the store `fused`, if it adds a 16-bit constant to a slot for the address.
+    bool store_to_sum(unsigned fused, uint32_t value);
+    // If it shifts an i32 left by a constant, makes it also add `constant`.
+    bool add_to_shifted(uint32_t constant);
+    // If it multiplies or shifts by a constant, makes it also apply the op `number` to the result and `slot`.
+    bool combine(unsigned number, uint32_t slot);
     // It begins at `at`, and as `op` it also writes its result to a slot. `in` does the same to the slot that
     // it names first, or second if it `commutes`.
     void can_write_slot(uint32_t at, unsigned op, unsigned in = none_op, bool commutes = false) {
@@ -87,6 +90,11 @@ class Emitter {
     static constexpr uint32_t nowhere = 0xFFFFFFFFu;
 
   protected:
+    bool newest_is(unsigned number, unsigned form) const {
+        return to_end_ == here() && to_op_ == number + form + TO;
+    }
+    bool fuse(unsigned fused);
+    void copy(uint32_t slot, const Operand &operand);
     void set_slot(uint32_t slot);
     bool set_in_place(uint32_t slot);
     void write_constant(uint32_t slot, uint8_t type, uint64_t value);
@@ -108,7 +116,9 @@ class Emitter {
     unsigned to_op_ = 0;        // as the op that writes
     unsigned in_op_ = none_op;  // as the op that writes to its own operand
     bool in_commutes_ = false;
-    uint32_t step_at_ = 0; // the newest addition of a constant to a slot
+    uint32_t source_ = nowhere;   // the slot that holds the first operand of the newest binary instruction
+    uint32_t copy_end_ = nowhere; // a single copy_32 ends here
+    uint32_t step_at_ = 0;        // the newest addition of a constant to a slot
     uint32_t step_end_ = nowhere;
     uint32_t compare_at_ = 0;
     uint32_t compare_end_ = nowhere;

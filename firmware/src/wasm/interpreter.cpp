@@ -407,6 +407,10 @@ set_f64:
 copy_32:
     PUT_i32(pc[1], SLOT_i32(pc[2]));
     NEXT(3);
+copy_32_twice:
+    PUT_i32(pc[1], SLOT_i32(pc[2]));
+    PUT_i32(pc[3], SLOT_i32(pc[4]));
+    NEXT(5);
 copy_64:
     PUT_i64(pc[1], SLOT_i64(pc[2]));
     NEXT(3);
@@ -450,6 +454,13 @@ offset:
         INSIDE(sizeof(type))                                                                                 \
         SET_i32(from_memory<type>(memory + at));                                                             \
         NEXT(units);                                                                                         \
+    }                                                                                                        \
+    name##_##form##_to : {                                                                                   \
+        const uint32_t at = (address);                                                                       \
+        INSIDE(sizeof(type))                                                                                 \
+        SET_i32(from_memory<type>(memory + at));                                                             \
+        PUT_i32(pc[units], ACC_i32);                                                                         \
+        NEXT(units + 1);                                                                                     \
     }
 #define LOAD_SUMS(name, type)                                                                                \
     LOAD_SUM(name, type, si, frame[pc[1]] + SHORT_i32(2), 3)                                                 \
@@ -459,12 +470,36 @@ offset:
     LOAD_SUMS(load_32, uint32_t)
     LOAD_SUMS(load_8, uint8_t)
     LOAD_SUM(load_32, uint32_t, at, LONG_i32(1), 3)
+    BOTH(index, s, i32, x + y, SLOT_i32(pc[1]) << pc[2], LONG_i32(3), 5)
+    BOTH(index, a, i32, x + y, ACC_i32 << pc[1], LONG_i32(2), 4)
+    LOAD_SUM(load_index, uint32_t, s, (SLOT_i32(pc[1]) << pc[2]) + LONG_i32(3), 5)
+    LOAD_SUM(load_index, uint32_t, a, (ACC_i32 << pc[1]) + LONG_i32(2), 4)
+    BOTH(xorshift, left, i32, x ^ y, ACC_i32, x << pc[1], 2)
+    BOTH(xorshift, right, i32, x ^ y, ACC_i32, x >> pc[1], 2)
+#define STORE_SUM(name, type, value)                                                                         \
+    name:                                                                                                    \
+    {                                                                                                        \
+        const uint32_t at = frame[pc[1]] + SHORT_i32(2);                                                     \
+        INSIDE(sizeof(type))                                                                                 \
+        to_memory<type>(memory + at, type(value));                                                           \
+        NEXT(4);                                                                                             \
+    }
+    STORE_SUM(store_32_sum_s, uint32_t, SLOT_i32(pc[3]))
+    STORE_SUM(store_32_sum_i, uint32_t, SHORT_i32(3))
+    STORE_SUM(store_8_sum_s, uint8_t, SLOT_i32(pc[3]))
+    STORE_SUM(store_8_sum_i, uint8_t, SHORT_i32(3))
 #define SHIFTED(name, shift, expression)                                                                     \
     BOTH(name, s, i32, expression, SLOT_i32(pc[1]) shift pc[2], SLOT_i32(pc[3]), 4)                          \
     BOTH(name, a, i32, expression, ACC_i32 shift pc[1], SLOT_i32(pc[2]), 3)
     SHIFTED(add_shl, <<, x + y)
     SHIFTED(xor_shl, <<, x ^ y)
     SHIFTED(xor_shr, >>, x ^ y)
+#define PRODUCT_i32(x, y) ((x) * (y))
+#define PRODUCT_f32(x, y) float_of(bits_of(product(x, y)))
+#define MUL_ADD(name, form, cls, expression, xs, ys, units)                                                  \
+    BOTH(name, form, cls, expression, PRODUCT_##cls(xs, ys), SLOT_##cls(pc[units]), units + 1)
+    FORMS_C(MUL_ADD, mul_add_i32, i32, x + y)
+    FORMS_F(MUL_ADD, mul_add_f32, f32, sum(x, y))
 select_32_a:
     SET_i32(ACC_i32 != 0 ? SLOT_i32(pc[1]) : SLOT_i32(pc[2]));
     NEXT(3);

@@ -290,6 +290,7 @@ K32_OP(set_64, 2)
 K32_OP(set_f32, 2)
 K32_OP(set_f64, 2)
 K32_OP(copy_32, 3)           // to, from; the accumulator stays
+K32_OP(copy_32_twice, 5)
 K32_OP(copy_64, 3)
 K32_OP(copy_n, 4)            // to, from, slots
 K32_OP(const_32, 4)          // to, constant
@@ -299,14 +300,39 @@ K32_OP(const_64_i, 3)
 K32_OP(const_a_i, 2)         // 16-bit constant -> accumulator
 K32_OP(offset, 4)            // address slot, constant: the sum, which must not wrap, to the accumulator
 K32_OP(load_32_si, 3)        // slot, 16-bit constant: i32.load from their sum, which may wrap
+K32_OP(load_32_si_to, 4)
 K32_OP(load_32_sw, 4)        // slot, constant
+K32_OP(load_32_sw_to, 5)
 K32_OP(load_32_ai, 2)        // the same with the accumulator
+K32_OP(load_32_ai_to, 3)
 K32_OP(load_32_aw, 3)
+K32_OP(load_32_aw_to, 4)
 K32_OP(load_8_si, 3)         // i32.load8_u
+K32_OP(load_8_si_to, 4)
 K32_OP(load_8_sw, 4)
+K32_OP(load_8_sw_to, 5)
 K32_OP(load_8_ai, 2)
+K32_OP(load_8_ai_to, 3)
 K32_OP(load_8_aw, 3)
+K32_OP(load_8_aw_to, 4)
 K32_OP(load_32_at, 3)        // constant address
+K32_OP(load_32_at_to, 4)
+K32_OP(index_s, 5)           // slot, count, constant: (slot << count) + constant
+K32_OP(index_s_to, 6)
+K32_OP(index_a, 4)
+K32_OP(index_a_to, 5)
+K32_OP(load_index_s, 5)      // i32.load from there
+K32_OP(load_index_s_to, 6)
+K32_OP(load_index_a, 4)
+K32_OP(load_index_a_to, 5)
+K32_OP(xorshift_left, 2)     // count: accumulator ^ (accumulator << count)
+K32_OP(xorshift_left_to, 3)
+K32_OP(xorshift_right, 2)
+K32_OP(xorshift_right_to, 3)
+K32_OP(store_32_sum_s, 4)    // slot, 16-bit constant, slot: i32.store of the last to the sum of the others
+K32_OP(store_32_sum_i, 4)    // the value is a 16-bit constant
+K32_OP(store_8_sum_s, 4)
+K32_OP(store_8_sum_i, 4)
 K32_OP(add_shl_s, 4)         // slot, count, slot: (first << count) + second
 K32_OP(add_shl_s_to, 5)      // the result also goes to a slot
 K32_OP(add_shl_a, 3)         // the same, shifting the accumulator
@@ -319,6 +345,27 @@ K32_OP(xor_shr_s, 4)
 K32_OP(xor_shr_s_to, 5)
 K32_OP(xor_shr_a, 3)
 K32_OP(xor_shr_a_to, 4)
+// The operands of a multiplication, then a slot that is added. The f32 product is rounded first.
+K32_OP(mul_add_i32_ss, 4)
+K32_OP(mul_add_i32_ss_to, 5)
+K32_OP(mul_add_i32_as, 3)
+K32_OP(mul_add_i32_as_to, 4)
+K32_OP(mul_add_i32_si, 4)
+K32_OP(mul_add_i32_si_to, 5)
+K32_OP(mul_add_i32_ai, 3)
+K32_OP(mul_add_i32_ai_to, 4)
+K32_OP(mul_add_i32_sw, 5)
+K32_OP(mul_add_i32_sw_to, 6)
+K32_OP(mul_add_i32_aw, 4)
+K32_OP(mul_add_i32_aw_to, 5)
+K32_OP(mul_add_f32_ss, 4)
+K32_OP(mul_add_f32_ss_to, 5)
+K32_OP(mul_add_f32_as, 3)
+K32_OP(mul_add_f32_as_to, 4)
+K32_OP(mul_add_f32_sw, 5)
+K32_OP(mul_add_f32_sw_to, 6)
+K32_OP(mul_add_f32_aw, 4)
+K32_OP(mul_add_f32_aw_to, 5)
 K32_OP(select_32_a, 3)       // condition in the accumulator: slot if not 0, slot if 0
 K32_OP(select_64_a, 3)
 K32_OP(select_32_s, 4)       // slot of the condition, slot if not 0, slot if 0

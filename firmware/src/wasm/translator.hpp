@@ -126,6 +126,7 @@ class FunctionTranslator : private Emitter {
     void simplify(unsigned &number, Operand &y);
     bool unary(const Numeric &row);
     bool memory_argument(unsigned bytes, uint32_t &offset);
+    void claim_trap();
     bool load(const Numeric &row);
     bool store(const Numeric &row);
     bool put_address(Operand &address, uint32_t &offset);

@@ -165,11 +165,17 @@ void FunctionTranslator::binary(const Numeric &row, unsigned number, Operand x, 
             form = AS;
         }
     }
-    if (form == AS && x.kind == Operand::accumulator && combine_with_shift(number, y.place)) {
+    if (form == AS && x.kind == Operand::accumulator && combine(number, y.place)) {
+        push_accumulator(row.result);
+        return;
+    }
+    if (number == i32_add && (short_y || long_y) && x.kind == Operand::accumulator &&
+        add_to_shifted(uint32_t(y.value))) {
         push_accumulator(i32);
         return;
     }
     free_accumulator();
+    source_ = x.kind == Operand::accumulator ? nowhere : x.place;
     const uint32_t at = here();
     op(number + form);
     if (form == SS || form == SA || form == SI || form == SW) {
@@ -266,6 +272,13 @@ bool FunctionTranslator::put_address(Operand &address, uint32_t &offset) {
     return true;
 }
 
+// A memory access that was fused with the computation of its address is the one that traps.
+void FunctionTranslator::claim_trap() {
+    if (wanted_ == to_at_) {
+        found_ = uint32_t(instruction_at_);
+    }
+}
+
 bool FunctionTranslator::load(const Numeric &row) {
     uint32_t offset = 0;
     if (!memory_argument(row.bytes, offset)) {
@@ -282,17 +295,17 @@ bool FunctionTranslator::load(const Numeric &row) {
     const bool plain = row.result == i32 && (row.op == i32_load || row.op == i32_load8_u);
     if (plain && offset == 0 && address.kind == Operand::accumulator &&
         load_from_sum(row.op == i32_load ? op_load_32_si : op_load_8_si)) {
-        if (wanted_ == to_at_) {
-            found_ = uint32_t(instruction_at_); // the load traps, not the addition
-        }
+        claim_trap();
         push_accumulator(i32);
         return true;
     }
     const uint64_t fixed_address = uint64_t(uint32_t(address.value)) + offset;
     if (plain && row.op == i32_load && address.kind == Operand::constant && fixed_address <= UINT32_MAX) {
         free_accumulator();
+        const uint32_t at = here();
         op(op_load_32_at);
         long_unit(uint32_t(fixed_address));
+        can_write_slot(at, op_load_32_at_to);
         push_accumulator(i32);
         return true;
     }
@@ -332,6 +345,13 @@ bool FunctionTranslator::store(const Numeric &row) {
     const bool floating = row.operand == f32 || row.operand == f64;
     if (value.kind == Operand::constant && !short_value) {
         settle(value);
+    }
+    if (offset == 0 && address.kind == Operand::accumulator && (row.bytes == 1 || row.bytes == 4)) {
+        const unsigned fused = row.bytes == 4 ? op_store_32_sum_s : op_store_8_sum_s;
+        if (store_to_sum(fused + short_value, short_value ? uint32_t(value.value) & 0xFFFF : value.place)) {
+            claim_trap();
+            return true;
+        }
     }
     const bool makes_address =
         offset > 0xFFFF || (address.kind == Operand::constant && !in_accumulator(value));

@@ -185,6 +185,22 @@ class Function:
                 self.emit(*constant(self.random, I32), self.opcode(_SHIFTS))
         self.emit(self.pick((ADD, ADD, XOR, XOR, XOR, SUB, OR)))
 
+    def xorshift(self, kind: int, depth: int) -> None:
+        """x ^ (x << n) or x ^ (x >> n), where x has just been computed."""
+        self.tee(kind, depth - 1)
+        if kind == I32:
+            self.emit(GET, self.local(I32), *constant(self.random, I32), self.opcode(_SHIFTS), XOR)
+
+    def multiplied(self, kind: int, depth: int) -> None:
+        """A product as either operand of add or sub."""
+        add = BINARY[kind][0]  # followed by sub and mul
+        for multiplies in self.pick(((True, False), (False, True), (True, True))):
+            self.value(kind, depth - 1)
+            if multiplies:
+                self.value(kind, depth - 1)
+                self.emit(add + 2)
+        self.emit(self.pick((add, add, add, add + 1)))
+
     def unary(self, kind: int, depth: int) -> None:
         self.value(kind, depth)
         self.emit(self.opcode(UNARY[kind]))
@@ -237,7 +253,9 @@ class Function:
                 self.emit(CONST, 63, AND)
             if draw < 0.6:
                 self.emit(TEE, self.local(I32))
-        if draw >= 0.25 and self.draw() < 0.3:
+        if draw >= 0.25 and self.draw() < 0.4:
+            if self.draw() < 0.3:
+                self.emit(CONST, self.pick((0, 1, 2)), _SHIFTS[0])
             self.emit(CONST, *self.pick(_ADDENDS), ADD)
 
     def access(self, choices: list[tuple[int, int]]) -> None:
@@ -280,7 +298,7 @@ class Function:
 
     EXPRESSIONS = (
         *[binary] * 8, *[retype] * 3, *[convert] * 3, *[tee] * 3, *[load] * 3, *[deferred] * 2,
-        *[shifted] * 3, unary, select, nested, call,
+        *[shifted] * 3, *[multiplied] * 3, xorshift, unary, select, nested, call,
     )  # fmt: skip
 
     # --- statements
