@@ -111,7 +111,7 @@ function(count_heap program)
 endfunction()
 
 # Each folder is one translation unit, which takes a third of the time, so file-local names must be unique in their
-# folder. `make includes` compiles each file alone, as ESP-IDF does.
+# folder. `make includes` compiles each file alone.
 function(compile_together target)
   if(NOT KUBE32_ALONE)
     get_target_property(kind ${target} TYPE)

@@ -62,6 +62,7 @@ COMPONENTS_OF_CHIP = {
     "esp32": ("esp_driver_uart",),
 }
 OTHER_NETWORK = {"wifi": "ethernet.cpp", "ethernet": "wifi.cpp"}
+COMPILED_ALONE = ("platform/", "src/wasm/interpreter.cpp")
 ALWAYS_INTERNAL_BYTES = 256
 
 
@@ -88,6 +89,8 @@ def files(board: Board, with_sources: bool = True) -> dict[str, bytes]:
     found = {name: jinja.get_template(f"project/{name}.j2").render(**facts).encode() for name in TEMPLATES}
     found["partitions.csv"] = partitions.FILE.read_bytes()
     found[f"{COMPONENT}/flags.cmake"] = (SOURCES / "flags.cmake").read_bytes()
+    for name, sources in _unity_files(board).items():
+        found[f"{COMPONENT}/{name}"] = "".join(f'#include "../{source}"\n' for source in sources).encode()
     # PlatformIO runs CMake again when the top file changes, but does not watch a component's files.
     component = _digest(found[f"{COMPONENT}/CMakeLists.txt"] + found[f"{COMPONENT}/flags.cmake"])
     found["CMakeLists.txt"] += f"# Digest of the component's CMake files: {component}\n".encode()
@@ -138,7 +141,8 @@ def _facts(board: Board) -> dict[str, object]:
     return {
         "board": board,
         "version": __version__,
-        "sources": list(_compiled(board)),
+        "sources": [source for source in _compiled(board) if source.startswith(COMPILED_ALONE)],
+        "unity_files": _unity_files(board),
         "components": sorted(components),
         "platformio_board": PLATFORMIO_BOARDS[board.chip],
         "flash_mb": board.flash_bytes >> 20,
@@ -182,6 +186,17 @@ def _compiled(board: Board) -> Iterator[str]:
             name.startswith("platform/common/") and path.name in own
         ):
             yield name
+
+
+def _unity_files(board: Board) -> dict[str, list[str]]:
+    """One translation unit per folder, which compiles several times faster. They are rendered, because PlatformIO
+    takes only the list of sources from CMake.
+    """
+    found: dict[str, list[str]] = {}
+    for source in _compiled(board):
+        if not source.startswith(COMPILED_ALONE):
+            found.setdefault(f"unity/{'-'.join(source.split('/')[:-1])}.cpp", []).append(source)
+    return found
 
 
 # --- what is there already ---
