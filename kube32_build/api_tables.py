@@ -8,10 +8,11 @@ from typing import Any
 from kube32.api.schema import protobuf, scalars
 from kube32.api.schema.schemas import Field, Type, shapes
 from kube32.contract.data import load
+from kube32.formats.wasm_module import legacy_abi
 from kube32_build import documents
 from kube32_build.boards import Board
 
-HEADERS = ("kinds.hpp", "resources.inc", "schemas.inc", "columns.inc", "documents.inc")
+HEADERS = ("kinds.hpp", "resources.inc", "schemas.inc", "columns.inc", "documents.inc", "workloads.hpp")
 # Request bodies that are neither a kind nor the kind of a subresource.
 _OTHER_BODIES = ("DeleteOptions",)
 
@@ -52,6 +53,9 @@ def context(board: Board) -> dict[str, Any]:
         "go_types": scalars.GO_TYPES.values(),
         "zeros": [scalars.ZEROS.get(name) for name in scalars.GO_TYPES],
         "protobuf_types": load("protobuf.yaml")["types"],
+        "workload_conditions": load("messages.yaml")["workload_conditions"],
+        "namespace_conditions": load("messages.yaml")["namespace_conditions"],
+        "legacy_imports": legacy_abi.IMPORTS,
         "pool": StringPool(),
         "word_list": word_list,
         **_schemas(),

@@ -136,7 +136,9 @@ def render(facts: boards.Board) -> dict[str, str]:
     headers = {name: jinja.get_template(f"{name}.j2").render(**context) for name in names}
     tables = api_tables.context(facts)
     for name in api_tables.HEADERS:
-        headers[f"api_{name}"] = jinja.get_template(f"api/{name}.j2").render(literal=literal, **tables)
+        headers[f"api_{name}"] = jinja.get_template(f"api/{name}.j2").render(
+            literal=literal, text_of=_text, names=NAMES, **tables
+        )
     return headers | {
         f"messages_{area}.hpp": jinja.get_template("messages.hpp.j2").render(sections={area: entries})
         for area, entries in of_areas.items()

@@ -61,6 +61,10 @@ bool Loader::code() {
         return fail("functions that are declared and bodies differ in number");
     }
     module_.code_bytes = left();
+    if (!options_.translates) {
+        body_ = bodies_;
+        return take(nullptr, size_t(left()));
+    }
     if (!module_.function_code.resize(defined)) {
         return out_of_memory();
     }

@@ -113,6 +113,8 @@ class Constants(Mapping[str, int]):
     """163840: request bodies in memory at one time (503 if exceeded)"""
     cluster_module_bytes: Final[int]
     """1572864: total size of modules"""
+    cluster_computed_bytes: Final[int]
+    """98304: total size of Endpoints, EndpointSlices and ReplicaSets; grows in proportion to the pod limit"""
     cluster_node_ports: Final[int]
     """4: NodePorts"""
     cluster_watches: Final[int]
@@ -542,6 +544,7 @@ class Limits(Constants):
         cluster_volatile_bytes: int = ...,
         cluster_request_bytes: int = ...,
         cluster_module_bytes: int = ...,
+        cluster_computed_bytes: int = ...,
         cluster_node_ports: int = ...,
         cluster_watches: int = ...,
         cluster_node_connections: int = ...,

@@ -63,6 +63,7 @@ constants:
   cluster_volatile_bytes:     {value: 98304, note: "total size of Events and Leases"}
   cluster_request_bytes:      {value: 163840, note: "request bodies in memory at one time (503 if exceeded)"}
   cluster_module_bytes:       {value: 1572864, note: "total size of modules"}
+  cluster_computed_bytes:     {value: 98304, note: "total size of Endpoints, EndpointSlices and ReplicaSets; grows in proportion to the pod limit"}
   cluster_node_ports:         {value: 4, note: "NodePorts"}
   cluster_watches:            {value: 16, note: "concurrent user watches and log streams"}
   cluster_node_connections:   {value: 12, note: "API connections reserved for nodes"}

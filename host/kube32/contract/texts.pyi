@@ -230,6 +230,36 @@ class Roles:
     def silent_gateway(self) -> str:
         """the gateway does not answer: restarting the network driver"""
 
+class Workloads:
+    def base64_excess(self) -> str:
+        """there is more after its end"""
+    def base64_cut(self) -> str:
+        """its end is missing"""
+    def connection_lost(self) -> str:
+        """the connection was lost"""
+    def module_replaced(self) -> str:
+        """the module was replaced while its data was received"""
+    def module_differs(self) -> str:
+        """the module's file differs from the data that was received"""
+    def modules_full(self, *, limit: object) -> str:
+        """all modules together may have {limit} bytes (cluster_module_bytes); delete unused Modules, or lower the revisionHistoryLimit of Deployments"""
+    def kubelet_status(self, *, status: object) -> str:
+        """the kubelet returned status {status}"""
+    def firmware_silent(self, *, node: object, cause: object) -> str:
+        """node {node} says nothing of its firmware: {cause}"""
+    def service_request(self, *, name: object) -> str:
+        """invalid service request \"{name}\""""
+    def service_port(self, *, port: object, service: object) -> str:
+        """no service port {port} found for service \"{service}\""""
+    def proxy_busy(self, *, limit: object) -> str:
+        """{limit} requests to pods on other nodes are in progress, which is the limit (cluster_proxy_requests)"""
+    def claim_elsewhere(self, *, namespace: object, name: object, node: object) -> str:
+        """claim {namespace}/{name} belongs to node {node}"""
+    def computed_full(self, *, kind: object, name: object, limit: object) -> str:
+        """{kind} {name} is not listed: Endpoints, EndpointSlices and ReplicaSets together may have {limit} bytes (cluster_computed_bytes). Pods and traffic are not affected"""
+    def routes_full(self, *, kind: object, limit: object) -> str:
+        """Requests are not routed to this {kind}: the route table may have {limit} bytes (routes_bytes)"""
+
 class Blockers:
     def grant_resource(self, *, resource: object) -> str:
         """grant {resource}"""
@@ -1804,6 +1834,7 @@ class Texts:
     hardware: Hardware
     identity: Identity
     roles: Roles
+    workloads: Workloads
     blockers: Blockers
     refusals: Refusals
     module_refusals: ModuleRefusals

@@ -114,6 +114,7 @@ struct LoadOptions {
     bool pod_rules = true; // memory, exports and imports as the pod ABI wants them
     const Imports *imports = nullptr;
     uint64_t module_bytes = 0; // 0: the contract's
+    bool translates = true;    // false skips the function bodies: the module can be inspected, but not run
 };
 
 class Module {

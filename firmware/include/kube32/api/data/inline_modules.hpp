@@ -1,0 +1,40 @@
+// Extracts the modules that pods and pod templates carry in base64 (kube32.io/wasm-base64).
+//
+// The bytes go to the ModuleStore, and "sha256:<digest>" takes their place. kubectl sends each module a
+// second time inside last-applied-configuration; both copies are extracted.
+#pragma once
+
+#include "kube32/api/data/module_store.hpp"
+
+namespace kube32::net {
+class Exchange;
+}
+
+namespace kube32::api {
+
+// The modules of one request. Destroy it once the object is stored or refused.
+class InlineModules {
+  public:
+    explicit InlineModules(ModuleStore &modules);
+
+    static bool is_carrier(Kind kind) {
+        return kind == Kind::Pod || kind == Kind::Deployment || kind == Kind::DaemonSet || kind == Kind::Job;
+    }
+
+    // Reads a body, streaming the long modules of JSON to flash. api_body_bytes limits the rest.
+    async::Task<Failure> body(net::Exchange &exchange, std::string &into);
+    // Extracts the other modules from the decoded object or patch. Call it after body().
+    Failure take(Value &value);
+    // Whether the request had modules.
+    bool held() const { return !hold_.is_empty(); }
+
+  private:
+    Failure take_from(Value &value, bool is_quoted);
+    Failure take_quoted(Value &written);
+    Failure replace(Value &written);
+
+    ModuleStore::Hold hold_;
+    bool has_any_ = false;
+};
+
+} // namespace kube32::api
