@@ -2,6 +2,7 @@
 #include "kube32/net/stream.hpp"
 
 #include "kube32/generated/limits.hpp"
+#include "kube32/net/resolver.hpp"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -143,16 +144,20 @@ std::string Socket::peer_address() const {
 }
 
 async::Task<Result<Socket>> connect(async::Loop &loop, std::string host, uint16_t port) {
-    const auto address = address_of(host, port);
-    if (!address) {
-        co_return Error(address.error().kind(), std::string(address.error().text()));
+    const auto found = co_await resolve(loop, host);
+    if (!found) {
+        co_return failed(host, port, "no such host");
     }
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_port = htons(port);
+    address.sin_addr.s_addr = *found;
     Socket made(socket(AF_INET, SOCK_STREAM, 0));
     if (!made) {
         co_return failed(host, port, std::strerror(errno));
     }
     prepare(made.number());
-    if (::connect(made.number(), reinterpret_cast<const sockaddr *>(&*address), sizeof *address) != 0) {
+    if (::connect(made.number(), reinterpret_cast<const sockaddr *>(&address), sizeof address) != 0) {
         if (errno != EINPROGRESS) {
             co_return failed(host, port, std::strerror(errno));
         }
