@@ -4,6 +4,7 @@
 #include "status.hpp"
 
 #include "kube32/base/words.hpp"
+#include "kube32/generated/board.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
@@ -167,6 +168,7 @@ std::string node_object(const client::ObjectPtr &before, const Options &options,
     if (options.firmware != nullptr) {
         const FirmwareState &state = options.firmware->state();
         text.put(names::ann_firmware_kind, state.kind);
+        text.put(names::ann_firmware_board, board::id);
         text.put(names::ann_firmware_slot, state.slot);
         text.put(names::ann_firmware_sha256, state.running.sha256);
         if (!state.failed.sha256.empty()) {
