@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from random import SystemRandom
 
-from kube32.sim import boards, plaintext
+from kube32.sim import boards, firmware_control_plane, plaintext
 from kube32.sim.addresses import is_free
 from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.options import LARGEST_PORT, StartError, parse_listen, prepare_data_dir
@@ -67,13 +67,18 @@ def _start(cluster: ClusterFolder, record: Record, then: Callable[[], None]) -> 
 
 
 def _spawn(cluster: ClusterFolder, record: Record, log: int, environment: Mapping[str, str]) -> Process:
+    options = ["--data-dir", str(cluster.path), "--ready-file", str(cluster.ready_file)]
+    options += ["--plain", plaintext.address(record)] if record.plain else []
+    options += [*_ingress(record), *record.options]
+    if record.control_plane:
+        return firmware_control_plane.spawn(cluster, record, options, log, environment)
     command = ["--name", cluster.name, "--nodes", str(record.nodes)]
-    command += ["--data-dir", str(cluster.path), "--ready-file", str(cluster.ready_file)]
-    command += ["--worker", "--join", record.join] if record.join else ["--listen", record.listen]
+    if record.cluster:
+        command += ["--worker", "--kubeconfig", str(ClusterFolder(record.cluster).path / "worker.kubeconfig")]
+    else:
+        command += ["--worker", "--join", record.join] if record.join else ["--listen", record.listen]
     command += ["--network"] if record.network else []
-    command += ["--plain", plaintext.address(record)] if record.plain else []
-    command += _ingress(record)
-    return spawn([*command, *record.options], cluster.path, log, environment)
+    return spawn([*command, *options], cluster.path, log, environment)
 
 
 def _environment(record: Record) -> dict[str, str]:

@@ -30,12 +30,13 @@ class Room:
     memory_bytes: int
 
 
-def _read(name: str, folder: str) -> boards.Board:
+def read(name: str, folder: str, flag: str = "--board") -> boards.Board:
+    """The board that `flag` names; `folder` is as for `room`. Raises StartError."""
     own = boards.user_folder() or (Path(folder) if folder else None)
     try:
         known = [each for each in boards.names(own) if each != _EMULATED_CORE]
         if name not in known and (own is None or own.is_dir()):
-            raise StartError(f'--board "{name}": the boards are {", ".join(known)}')
+            raise StartError(f'{flag} "{name}": the boards are {", ".join(known)}')
         return boards.board(name, own)
     except boards.BoardError as error:
         raise StartError(str(error)) from None
@@ -52,7 +53,7 @@ def room(board: str, folder: str = "") -> Room | None:
 
     `folder` has the user's boards if KUBE32_BOARDS is not set.
     """
-    facts = _read(board, folder)
+    facts = read(board, folder)
     if not facts.is_esp:
         return None
     limits = limits_for("board-psram" if facts.psram_bytes else "board")

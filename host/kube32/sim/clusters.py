@@ -44,6 +44,8 @@ class Record:
     # Where a user-defined board is described, so that it restarts without KUBE32_BOARDS.
     boards_folder: str = ""
     plain: str = ""  # see sim/plaintext.py
+    # The board whose firmware is the control plane. Further nodes are then workers with folders of their own.
+    control_plane: str = ""
 
 
 class ClusterFolder:

@@ -13,7 +13,7 @@ import click
 
 from kube32.client.kubeconfig import KubeconfigError
 from kube32.client.kubeconfig_file import check_change, choice, drop_context, file_to_change, put_context
-from kube32.sim import background, boards, plaintext
+from kube32.sim import background, boards, firmware_control_plane, plaintext
 from kube32.sim.clusters import ClusterFolder, Record, all_clusters, changing, find_cluster
 from kube32.sim.interrupts import tidy_end
 from kube32.sim.joining import DEFAULT_TTL, Invitation, JoinToken, server_url
@@ -112,6 +112,13 @@ def _told(verb: Callable[P, None]) -> Callable[P, None]:
     "board name such as cardputer applies that board's capacity; native does not.",
 )
 @click.option(
+    "--control-plane",
+    default="",
+    metavar="BOARD",
+    help="Run the firmware as the control plane, with the limits of a board such as devkit. Options after -- "
+    "are then those of k32node.",
+)
+@click.option(
     "--kubeconfig",
     type=click.Path(path_type=Path),
     help="Write the context to this file instead of $KUBECONFIG or ~/.kube/config.",
@@ -127,6 +134,7 @@ def up(
     no_plain: bool,
     board: Sequence[str],
     kubeconfig: Path | None,
+    control_plane: str = "",
 ) -> None:
     """Start a cluster in the background.
 
@@ -141,7 +149,9 @@ def up(
     target = file_to_change(kubeconfig)
     for kind in sorted(set(board)):
         boards.room(kind)
-    if board:
+    if control_plane:
+        firmware_control_plane.check(cluster, control_plane)
+    if board or control_plane:
         boards.program(fresh=True)
     with changing():
         if cluster.is_worker:
@@ -153,7 +163,7 @@ def up(
             value is not None for value in (nodes, ingress, network, plain)
         )
         if cluster.pid() is not None:
-            if asked:
+            if asked or control_plane not in ("", before and before.control_plane):
                 raise StartError(
                     f"cluster {cluster.name} runs already; to change it: kube32-sim stop {cluster.name}, then up again"
                 )
@@ -168,6 +178,9 @@ def up(
         record = before or Record(1, _API, ingress=_INGRESS)
         nodes_before = record.nodes
         record.nodes = check_nodes(record.nodes if nodes is None else nodes, cluster.name, 0)
+        if control_plane:
+            record.control_plane, record.boards_folder = control_plane, boards.folder_of(control_plane)
+        firmware_control_plane.check_size(record, len(board))
         if listen:
             record.listen, record.fixed = listen, True
         if ingress is not None:
@@ -187,7 +200,8 @@ def up(
 
 def _start_boards(cluster: ClusterFolder, wanted: Sequence[str] = ()) -> None:
     """Starts the boards that a running cluster has, and those of the `wanted` that it does not have yet."""
-    there = {one.name: one for one in cluster.boards()}
+    _start_simulated_workers(cluster)
+    there = {one.name: one for one in cluster.boards() if _is_board(one)}
     for place, kind in enumerate(wanted):
         number = wanted[:place].count(kind) + 1
         name = check_name(
@@ -209,6 +223,24 @@ def _start_boards(cluster: ClusterFolder, wanted: Sequence[str] = ()) -> None:
             record.join = cluster.server
             background.start(one, record)
             _tell_board(one, record)
+
+
+def _is_board(member: ClusterFolder) -> bool:
+    record = member.record
+    return bool(record and record.board)
+
+
+def _start_simulated_workers(cluster: ClusterFolder) -> None:
+    """The firmware is a single node, so each further one of --nodes is a process of its own."""
+    record = cluster.record
+    if record is None or not record.control_plane:
+        return
+    for number in range(2, record.nodes + 1):
+        worker = ClusterFolder(f"{cluster.name}-{number}")
+        if worker.exists and worker.owner != cluster.name:
+            raise StartError(f"{worker.path} exists, and is not a node of {cluster.name}: kube32-sim ls")
+        if not worker.runs:
+            background.start(worker, Record(1, join=cluster.server, cluster=cluster.name))
 
 
 def _tell_board(board: ClusterFolder, record: Record) -> None:
@@ -293,6 +325,8 @@ def _put_context(cluster: ClusterFolder, record: Record, target: Path) -> None:
 def _tell(cluster: ClusterFolder, record: Record, target: Path) -> None:
     count = "1 node" if record.nodes == 1 else f"{record.nodes} nodes"
     print(f"Cluster {cluster.name} runs at {cluster.server} with {count}.")
+    if record.control_plane:
+        print(f"Its control plane is the firmware ({record.control_plane}).")
     if found := cluster.facts().get("ingress"):
         print(f"Ingresses are at http://{found}.")
     if address := plaintext.address(record):
@@ -419,7 +453,7 @@ def stop(name: str) -> None:
         cluster = find_cluster(name, lambda one: one.runs)
         for board in cluster.boards():  # first: its pods go on in the cluster, and are saved there
             if background.stop(board, lambda line: print(line, flush=True)):
-                print(f"Board {board.name} is stopped.", flush=True)
+                print(f"{'Board' if _is_board(board) else 'Worker'} {board.name} is stopped.", flush=True)
         ran = background.stop(cluster, lambda line: print(line, flush=True))
     kind = "Worker" if cluster.is_worker else "Cluster"
     print(f"{kind} {cluster.name} {'is stopped' if ran else 'did not run'}.")
