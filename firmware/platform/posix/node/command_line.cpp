@@ -4,8 +4,12 @@
 #include "../../common/profile.hpp"
 
 #include "kube32/client/api.hpp"
+#include "kube32/formats/strings.hpp"
+#include "kube32/generated/board_heap.hpp"
 #include "kube32/platform/files.hpp"
+#include "kube32/platform/profile.hpp"
 
+#include <algorithm>
 #include <cstdlib>
 #include <map>
 
@@ -16,21 +20,30 @@ const std::string_view usage =
     "       k32node --join URL --token TOKEN [OPTION ...]\n"
     "       k32node --join http://HOST:PORT --token TOKEN --name NAME [OPTION ...]\n"
     "       k32node --console PATH [OPTION ...]\n"
-    "Run the board firmware as a worker node. FILE is the control plane's worker.kubeconfig.\n"
+    "       k32node --control-plane [OPTION ...]\n"
+    "Run the board firmware as a process. FILE is the control plane's worker.kubeconfig.\n"
     "`kube32-sim invite` prints URL and TOKEN. `kube32-cli node add NAME` prints the http://\n"
     "form, whose traffic is not encrypted.\n"
     "With only --console, the node waits to be provisioned, like a new board.\n"
     "  --name NAME          node name (default: board)\n"
     "  --data-dir DIR       directory for modules, credentials and saved pods (default: kube32-board)\n"
-    "  --ephemeral          do not save pod state on shutdown\n"
+    "  --ephemeral          do not save pod state on shutdown, nor the cluster of a control plane\n"
     "  --profile NAME       limits profile: sim, board-psram or board\n"
     "  --memory SIZE        pod memory capacity, such as 320Ki\n"
+    "  --pods COUNT         pod capacity\n"
     "  --label NAME=VALUE   Node label; repeatable\n"
     "  --node-ip ADDRESS    address at which the control plane reaches the node\n"
     "  --ingress HOST:PORT  Ingress listen address\n"
     "  --pod-port PORT      serve pods on 127.0.0.1; select one with 'X-Kube32-Pod: NAMESPACE/NAME'\n"
     "  --console PATH       serve the serial console (K32_CMD) on a new Unix socket or a terminal\n"
-    "  --ready-file FILE    write this file once the node is Ready\n";
+    "  --ready-file FILE    write this file once the node is Ready\n"
+    "A control plane has a devkit's limits, and writes kubeconfig and worker.kubeconfig to DIR.\n"
+    "  --listen HOST:PORT   API server address (default: 127.0.0.1:6443)\n"
+    "  --plain HOST:PORT    also serve boards without TLS\n"
+    "  --advertise NAME     name or address for the kubeconfig and the certificate; repeatable\n"
+    "  --psram SIZE         use the limits of a board with this much PSRAM (default: 2Mi)\n"
+    "  --no-ingress         disable the Ingress listener (default: port 8080, or any free port)\n"
+    "  --enable-flash       store the cluster in flash images; this is the default\n";
 
 namespace {
 
@@ -46,6 +59,52 @@ std::optional<uint16_t> read_port(const std::string &text) {
         !text.empty() && text.size() <= 5 && text.find_first_not_of("0123456789") == text.npos;
     const unsigned long port = is_number ? std::strtoul(text.c_str(), nullptr, 10) : UINT32_MAX;
     return port <= UINT16_MAX ? std::optional(uint16_t(port)) : std::nullopt;
+}
+
+// An empty `text` changes nothing.
+Error read_address(std::string_view option, const std::string &text, std::string &host, uint16_t &port) {
+    if (text.empty()) {
+        return {};
+    }
+    const size_t colon = std::min(text.rfind(':'), text.size());
+    const auto number = read_port(text.substr(std::min(colon + 1, text.size())));
+    if (colon == 0 || !number) {
+        return wrong(option, "HOST:PORT is wanted, such as 127.0.0.1:8080");
+    }
+    host = text.substr(0, colon);
+    port = *number;
+    return {};
+}
+
+// The words of a control plane's options.
+struct ServerWords {
+    std::string listen, plain, advertise, psram;
+    bool has_flash = false;
+};
+
+Error read_server_options(const ServerWords &words, CommandLine &into) {
+    if (board::profiles[platform::profile()] == "board") {
+        return wrong("--control-plane", "needs a board with PSRAM");
+    }
+    if (words.has_flash && !into.options.keeps_pods) {
+        return wrong("--enable-flash", "cannot be combined with --ephemeral");
+    }
+    if (!into.has_ingress && !into.options.ingress_host.empty()) {
+        return wrong("--ingress", "cannot be combined with --no-ingress");
+    }
+    const auto psram = words.psram.empty() ? board::external_heap_bytes : client::quantity(words.psram);
+    if (!psram || *psram > UINT32_MAX / 4) {
+        return wrong("--psram", "a size is wanted, such as 8Mi");
+    }
+    ServerOptions &server = into.server;
+    server.psram_bytes = size_t(*psram);
+    if (limits::node_memory_virtual == 0) {
+        size_own_node(into.options, server.psram_bytes);
+    }
+    Error error = read_address("--listen", words.listen, server.host, server.port);
+    return error || words.plain.empty()
+               ? std::move(error)
+               : read_address("--plain", words.plain, server.plain_host, server.plain_port.emplace());
 }
 
 // JSON, as a control plane writes it for workers.
@@ -78,6 +137,8 @@ Error read_command_line(int count, char **words, CommandLine &into) {
     std::string label;
     std::string ingress;
     std::string pod_port;
+    std::string pods;
+    ServerWords server;
     const std::map<std::string_view, std::string *> known{{"--join", &join},
                                                           {"--token", &token},
                                                           {"--kubeconfig", &kubeconfig},
@@ -90,11 +151,26 @@ Error read_command_line(int count, char **words, CommandLine &into) {
                                                           {"--ready-file", &into.ready_file},
                                                           {"--console", &into.console},
                                                           {"--ingress", &ingress},
+                                                          {"--pods", &pods},
+                                                          {"--listen", &server.listen},
+                                                          {"--plain", &server.plain},
+                                                          {"--advertise", &server.advertise},
+                                                          {"--psram", &server.psram},
                                                           {"--pod-port", &pod_port}};
+    into.is_control_plane = std::count(words + 1, words + count, std::string_view("--control-plane")) != 0;
+    const WordList misplaced(into.is_control_plane
+                                 ? "--worker --join --token --kubeconfig"
+                                 : "--listen --plain --advertise --psram --enable-flash --no-ingress");
     for (int i = 1; i < count; i++) {
         const std::string_view word(words[i]);
         into.options.keeps_pods = into.options.keeps_pods && word != "--ephemeral";
-        if (word == "--worker" || word == "--ephemeral") {
+        into.has_ingress = into.has_ingress && word != "--no-ingress";
+        server.has_flash = server.has_flash || word == "--enable-flash";
+        if (misplaced.has(word)) {
+            return wrong(word, into.is_control_plane ? "cannot be combined with --control-plane"
+                                                     : "needs --control-plane");
+        }
+        if (WordList("--worker --control-plane --ephemeral --enable-flash --no-ingress").has(word)) {
             continue;
         }
         const auto found = known.find(word);
@@ -105,6 +181,9 @@ Error read_command_line(int count, char **words, CommandLine &into) {
             return wrong(word, "needs a value");
         }
         *found->second = words[i];
+        if (word == "--advertise") {
+            into.server.advertise.push_back(server.advertise);
+        }
         if (word == "--label") {
             const size_t equals = label.find('=');
             if (equals == label.npos || equals == 0) {
@@ -113,14 +192,9 @@ Error read_command_line(int count, char **words, CommandLine &into) {
             into.options.labels[label.substr(0, equals)] = label.substr(equals + 1);
         }
     }
-    if (!ingress.empty()) {
-        const size_t colon = std::min(ingress.rfind(':'), ingress.size());
-        const auto port = read_port(ingress.substr(std::min(colon + 1, ingress.size())));
-        if (colon == 0 || !port) {
-            return wrong("--ingress", "HOST:PORT is wanted, such as 127.0.0.1:8080");
-        }
-        into.options.ingress_host = ingress.substr(0, colon);
-        into.options.ingress_port = *port;
+    if (Error error =
+            read_address("--ingress", ingress, into.options.ingress_host, into.options.ingress_port)) {
+        return error;
     }
     if (!pod_port.empty()) {
         into.options.pod_port = read_port(pod_port);
@@ -133,6 +207,19 @@ Error read_command_line(int count, char **words, CommandLine &into) {
             return wrong("--profile", "board, board-psram or sim is wanted");
         }
         into.options.memory_bytes = limits::node_memory_bytes;
+        into.options.pods = limits::node_pods;
+    } else if (into.is_control_plane) {
+        platform::choose_profile("board-psram");
+    }
+    if (Error error = into.is_control_plane ? read_server_options(server, into) : Error()) {
+        return error;
+    }
+    if (!pods.empty()) {
+        const auto number = parse_integer(pods);
+        if (!number || *number < 0 || *number > UINT16_MAX) {
+            return wrong("--pods", "a number is wanted, such as 8");
+        }
+        into.options.pods = uint32_t(*number);
     }
     if (!memory.empty()) {
         const auto bytes = client::quantity(memory);
@@ -140,6 +227,9 @@ Error read_command_line(int count, char **words, CommandLine &into) {
             return wrong("--memory", "a size is wanted, such as 320Ki");
         }
         into.options.memory_bytes = *bytes;
+    }
+    if (into.is_control_plane) {
+        return {};
     }
     if (!kubeconfig.empty()) {
         return read_kubeconfig(kubeconfig, into.options);

@@ -1,17 +1,24 @@
-// The command line of k32node: that of `kube32-sim --worker`, as far as a board has it.
+// The command line of k32node: that of `kube32-sim`, as far as a board has it.
 #pragma once
 
-#include "node/options.hpp"
+#include "node/control_plane.hpp"
 
 namespace kube32::node {
 
 struct CommandLine {
-    CommandLine() { options.data_dir = "kube32-board"; }
+    CommandLine() {
+        options.data_dir = "kube32-board";
+        server.host = "127.0.0.1";
+    }
 
     Options options;
     std::string ready_file;
     std::string console;
     bool is_told_on_console = false; // where its control plane is
+
+    bool is_control_plane = false;
+    ServerOptions server;
+    bool has_ingress = true; // on a control plane, also without --ingress
 };
 
 extern const std::string_view usage;

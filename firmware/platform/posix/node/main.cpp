@@ -1,6 +1,8 @@
 // k32node: the firmware of the boards as a node of a cluster, in a process.
+#include "../board.hpp"
 #include "command_line.hpp"
 #include "console.hpp"
+#include "control_plane_process.hpp"
 #include "program_slots.hpp"
 
 #include "node/settings.hpp"
@@ -36,6 +38,14 @@ void on_signal(int) {
     signals = signals + 1;
 }
 
+// For tests: SIGUSR1 starts the count to the flash operation at which KUBE32_POWER_CUT cuts the power.
+void prepare_power_cut() {
+    if (const char *told = std::getenv("KUBE32_POWER_CUT")) {
+        static const int operation = std::atoi(told);
+        std::signal(SIGUSR1, [](int) { node::FileFlash::cut_power_at(operation); });
+    }
+}
+
 int fail(std::string_view text, int code = 1) {
     platform::print_error("k32node: " + std::string(text) + "\n");
     return code;
@@ -61,7 +71,10 @@ std::string own_address(const net::Place &place) {
 // Settings are files in the data folder.
 class Process final : public node::Machine {
   public:
-    Process(const node::CommandLine &line, const node::Loader &loader) : line_(line), loader_(loader) {}
+    Process(const node::CommandLine &line, const node::Loader &loader)
+        : control_plane(line), line_(line), loader_(loader) {}
+
+    node::ControlPlaneProcess control_plane;
 
     std::string setting(std::string_view name) const override {
         const std::string file = file_of(name);
@@ -82,6 +95,7 @@ class Process final : public node::Machine {
         }
         return {{"k32_node", std::to_string(platform::processor_ns() / 1000000) + " ms"}};
     }
+    void set_clock(uint64_t seconds) override { platform::set_clock(seconds); }
     void tell(std::string_view line) override { fail(line); }
     int stops() const override { return signals; }
 
@@ -112,12 +126,11 @@ class Process final : public node::Machine {
         text.json.begin_array();
         text.json.string(options.name);
         text.json.end_array();
+        control_plane.describe(text, options);
         text.json.end_object();
-        const std::string part = line_.ready_file + ".part"; // who waits for the file finds it whole
-        if (const Error error = platform::write_file(part, as_bytes(text.take()))) {
+        if (const Error error = platform::keep_file(line_.ready_file, as_bytes(text.take()))) {
             fail(error.text());
         }
-        rename(part.c_str(), line_.ready_file.c_str());
     }
 
   private:
@@ -159,7 +172,10 @@ async::Task<void> live(async::Loop &loop, const node::CommandLine &line, Process
         co_await node::work_by_settings(loop, line.options, process, commands);
         co_return;
     }
-    const Error error = co_await node::work(loop, line.options, process, commands);
+    async::Task<Error> life =
+        line.is_control_plane ? process.control_plane.run(loop, line.options, line.server, process, commands)
+                              : node::work(loop, line.options, process, commands);
+    const Error error = co_await life;
     code = error ? fail(error.text()) : 0;
 }
 
@@ -183,6 +199,7 @@ int main(int count, char **words) {
     std::signal(SIGINT, on_signal);
     std::signal(SIGTERM, on_signal);
     std::signal(SIGPIPE, SIG_IGN);
+    prepare_power_cut();
     memory::hold_back(limits::memory_reserve_bytes);
     mkdir(options.data_dir.c_str(), 0700);
     mkdir((options.data_dir + "/modules").c_str(), 0700);

@@ -63,6 +63,10 @@ class Credentials {
     // Held while credentials are issued, so that two requests cannot get the same name or the last slot.
     async::Turn issuing;
     net::PipePort own_kubelet;
+    // The name that joining workers are told to use for the server; "" without one.
+    std::string mdns_name;
+    // The last authenticated request from the network, by `platform::boot_ms`; 0: none yet.
+    uint64_t last_request_ms = 0;
 
   private:
     Error load_tokens();

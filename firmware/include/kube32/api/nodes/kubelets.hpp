@@ -1,0 +1,67 @@
+// Requests from the control plane to kubelets, including its own.
+//
+// The address comes from the Node's status, but the kubelet has to prove its identity with its certificate.
+#pragma once
+
+#include "kube32/api/cluster.hpp"
+#include "kube32/net/client.hpp"
+
+namespace kube32::api {
+
+struct KubeletLink;
+
+// A kubelet's response, whose body is read as it arrives. It can be used for one request after another.
+class KubeletStream final : public net::BodySource {
+  public:
+    KubeletStream();
+    ~KubeletStream();
+
+    // How long the kubelet may be silent; kubelet_answer_ms by default.
+    uint32_t answer_ms;
+    // Whether that limit ends when the head has arrived.
+    bool is_endless = false;
+
+    const net::ResponseHead &head() const { return response_->head; }
+    uint32_t status() const { return head().status; }
+    // 0 at the end; negative if the connection breaks or stalls.
+    async::Task<int32_t> read(MutableBytes into) override;
+    // Null if the body is incomplete, longer than `most` bytes or not JSON.
+    async::Task<Value> read_json(size_t most);
+    void close();
+
+  private:
+    friend class Kubelets;
+    std::shared_ptr<KubeletLink> link_;
+    std::optional<net::Response> response_;
+};
+
+// The status of a response, or of the failure to get one, and its body or Status.
+struct KubeletAnswer {
+    uint32_t status = 0;
+    Value body;
+};
+
+class Kubelets final : public Component {
+  public:
+    explicit Kubelets(Cluster &cluster);
+    ~Kubelets() override;
+
+    // 404 for an unknown node, 502 if the peer is not its kubelet, 503 if it is unreachable, 504 if it does
+    // not respond in time. If nothing was sent, the failure has the header names::header_not_delivered.
+    // The arguments must outlive the task. Set `is_sent_once` in requests for pods.
+    async::Task<Failure> request(std::string_view node, net::Client::Request request, KubeletStream &into);
+    // A request without a body, whose response is a small JSON document.
+    async::Task<KubeletAnswer> ask(std::string_view node, const char *method, std::string_view target,
+                                   uint32_t answer_ms);
+
+    void changed(Kind kind, const Value &old, const Value &now) override;
+
+  private:
+    Failure link_to(std::string_view node, std::shared_ptr<KubeletLink> &into);
+    void unlink(std::string_view node);
+
+    Cluster &cluster_;
+    std::vector<std::shared_ptr<KubeletLink>> links_;
+};
+
+} // namespace kube32::api

@@ -1,0 +1,30 @@
+// The control plane in a process: image files are its flash, and a thread is its crypto task.
+#pragma once
+
+#include "command_line.hpp"
+#include "file_flash.hpp"
+
+#include "kube32/json/text.hpp"
+
+namespace kube32::node {
+
+class ControlPlaneProcess {
+  public:
+    explicit ControlPlaneProcess(const CommandLine &line) : line_(line) {}
+
+    // Serves until the machine is asked to stop, and writes the kubeconfigs into the data directory.
+    async::Task<Error> run(async::Loop &loop, Options options, ServerOptions server, Machine &machine,
+                           Commands &commands);
+    // Adds what kube32-sim's ready file says of a control plane, while it is serving.
+    void describe(JsonText &ready, const Options &node) const;
+
+  private:
+    Error open_flash(FileFlash &journal, FileFlash &modules) const;
+    Error announce(std::string_view name) const;
+    std::string file(const char *name) const;
+
+    const CommandLine &line_;
+    const ControlPlane *plane_ = nullptr;
+};
+
+} // namespace kube32::node
