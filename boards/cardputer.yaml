@@ -14,3 +14,23 @@ heap_taken_bytes:
   task_stacks: 36896
 # Where the interpreter's loop lies: in flash, or in iram, which is quicker and is heap otherwise.
 interpreter: flash
+hardware:
+  console: [usb]      # the pins of UART0 drive the speaker and the infrared LED
+  pins: {free: [1, 2], input: [0]}   # the Grove port, and the G0 button
+  i2c: {0: {sda: 2, scl: 1}}
+  uart: {1: {tx: 2, rx: 1}}
+  led: {chip: ws2812, pin: 21}
+  display: {chip: st7789, spi: 2, mosi: 35, sclk: 36, cs: 37, dc: 34, reset: 33, backlight: 38, size: [240, 135], offset: [40, 53]}
+  keyboard: {chip: matrix, select: [8, 9, 11], rows: [13, 15, 3, 4, 5, 6, 7]}
+  speaker: {chip: ns4168, bclk: 41, data: 42, ws: 43}
+  sd: {spi: 3, mosi: 14, miso: 39, sclk: 40, cs: 12}
+  infrared: {pin: 44}
+  battery: {pin: 10, factor: 2}
+  variants:
+    cardputer-adv:
+      detect: [8, 9]  # the pull-ups of its internal I2C bus
+      # GPIO 5 selects a LoRa cap, which shares the card's bus.
+      pins: {free: [1, 2, 3, 4, 5, 6, 13, 15], input: [0], pulled_up: [5]}
+      internal_i2c: {sda: 8, scl: 9}
+      keyboard: {chip: tca8418, interrupt: 11}
+      speaker: {chip: es8311, bclk: 41, data: 42, ws: 43}

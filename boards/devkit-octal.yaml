@@ -18,3 +18,10 @@ heap_taken_bytes:
   task_stacks: 30000  # those that must be internal
   interpreter: 24576
 interpreter: iram
+hardware:
+  pins:
+    free: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 21, 39, 40, 41, 42, 45, 46, 47, 48]
+    input: [0]        # the BOOT button, low while pressed
+  i2c: {0: {sda: 8, scl: 9}, 1: {}}
+  uart: {1: {tx: 17, rx: 18}, 2: {}}
+  led: {chip: ws2812, pin: 38}   # revision 1.1; revision 1.0 has it on GPIO 48

@@ -17,3 +17,10 @@ heap_taken_bytes:
   task_stacks: 30000  # those that must be internal
 # In flash: this image also boots on boards without PSRAM, where these 24 KiB of iram are heap that pods need.
 interpreter: flash
+hardware:
+  pins:
+    free: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 21, 35, 36, 37, 39, 40, 41, 42, 45, 46, 47, 48]
+    input: [0]        # the BOOT button, low while pressed
+  i2c: {0: {sda: 8, scl: 9}, 1: {}}
+  uart: {1: {tx: 17, rx: 18}, 2: {}}
+  led: {chip: ws2812, pin: 38}   # revision 1.1; revision 1.0 has it on GPIO 48

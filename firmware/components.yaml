@@ -11,3 +11,27 @@ control-plane:
     # 32 for the API, 8 to kubelets, 10 for listeners and UDP, 6 for clients of pods.
     CONFIG_LWIP_MAX_SOCKETS: 56
     CONFIG_LWIP_MAX_ACTIVE_TCP: 56
+
+# The `hardware` section of a board file selects these. Handlers stay in flash, because code in IRAM takes heap.
+pins:
+  note: GPIO, ADC, PWM, I2C, UART, LED and infrared
+  sources: [platform/esp32s3/driver_pins.cpp, platform/esp32s3/driver_buses.cpp, platform/esp32s3/driver_pulses.cpp]
+  esp_idf: [esp_adc, esp_driver_gpio, esp_driver_i2c, esp_driver_ledc, esp_driver_rmt]
+  sdkconfig:
+    CONFIG_I2C_MASTER_ISR_HANDLER_IN_IRAM: false
+    CONFIG_RMT_TX_ISR_HANDLER_IN_IRAM: false
+    CONFIG_RMT_RX_ISR_HANDLER_IN_IRAM: false
+    CONFIG_RMT_ENCODER_FUNC_IN_IRAM: false
+display:
+  note: ST7789 display and status screen
+  sources: [src/hardware/display.cpp, src/hardware/status_screen.cpp, platform/esp32s3/driver_panel.cpp]
+  esp_idf: [esp_driver_spi, esp_lcd]
+  sdkconfig:
+    CONFIG_SPI_MASTER_ISR_IN_IRAM: false
+keyboard:
+  note: key matrix and TCA8418
+  sources: [src/hardware/keyboard.cpp]
+speaker:
+  note: NS4168 and ES8311 on I2S
+  sources: [src/hardware/speaker.cpp, platform/esp32s3/driver_audio.cpp]
+  esp_idf: [esp_driver_i2s]

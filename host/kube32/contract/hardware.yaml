@@ -1,7 +1,6 @@
 # What the firmware's drivers and the simulated board share. Pins belong to boards/*.yaml.
 
 names:
-  annotation: kube32.io/hardware        # of a Node: its pins and buses, as JSON
   label_simulator: kube32.io/simulator  # "true" on a Node whose hardware is simulated
   counted_pins: K32_GPIO_PINS           # variable: the pins chosen for `esp32.io/gpio: N`
   counted_channels: K32_ADC_CHANNELS    # variable: the channels chosen for `esp32.io/adc: N`

@@ -734,6 +734,13 @@ names:
   ann_may_wait: kube32.io/may-wait               # "true", of the move that an eviction has made: budgets allow that its pod waits for a node
   ann_drained: kube32.io/drained                 # "true", of the move that an eviction has made: the pod's node was cordoned
   ann_capabilities: kube32.io/capabilities
+  ann_hardware: kube32.io/hardware               # of a Node: its pins and buses, as JSON
+  ann_i2c_device: kube32.io/i2c-device           # of a pod; hardware.yaml has the fields of these
+  ann_i2c_bus_0: kube32.io/i2c-bus-0
+  ann_i2c_bus_1: kube32.io/i2c-bus-1
+  ann_uart_1: kube32.io/uart-1
+  ann_uart_2: kube32.io/uart-2
+  ann_rmt_tx: kube32.io/rmt-tx
   ann_storage: kube32.io/storage
   label_trigger: kube32.io/trigger
   label_control_plane: node-role.kubernetes.io/control-plane

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
 from kube32.controllers.resources import requests
+from kube32.formats.hardware.requests import Request, request_of
 from kube32.formats.needs import Amounts
 from kube32.formats.objects import Obj, is_finished, labels_of, namespace_of, node_of, spec_of, uid_of
 
@@ -31,6 +32,7 @@ class _Share:
     amounts: Amounts
     family: _Family | None
     tenant: Tenant
+    hardware: Request | None
 
 
 def _family(pod: Obj) -> _Family | None:
@@ -59,7 +61,7 @@ class Load:
         affinity = (spec_of(pod).get("affinity") or {}).get("podAntiAffinity") or {}
         repels = tuple(affinity.get("requiredDuringSchedulingIgnoredDuringExecution") or ())
         tenant = Tenant(node, namespace_of(pod), labels_of(pod), repels)
-        share = _Share(node, requests(pod), _family(pod), tenant)
+        share = _Share(node, requests(pod), _family(pod), tenant, request_of(pod))
         if self._shares.get(uid) == share:
             return
         self.remove(uid)
@@ -98,6 +100,12 @@ class Load:
     def tenants(self, besides: Obj) -> Iterator[Tenant]:
         """Returns the pods on all nodes, without the pod `besides`."""
         return (share.tenant for uid, share in self._shares.items() if uid != uid_of(besides))
+
+    def hardware(self, node: str, besides: Obj) -> Iterator[Request]:
+        """Yields the hardware requests of the pods on a node, without the pod `besides`."""
+        for uid, share in self._shares.items():
+            if share.hardware is not None and share.node == node and uid != uid_of(besides):
+                yield share.hardware
 
     @property
     def repelling(self) -> int:

@@ -21,6 +21,8 @@ from kube32.controllers.node_match import (
     untolerated_taints,
 )
 from kube32.controllers.resources import allocatable, requests
+from kube32.formats.hardware import allocation
+from kube32.formats.hardware.requests import Request, is_pin_resource, request_of
 from kube32.formats.legacy import lacks_abi
 from kube32.formats.needs import Amounts
 from kube32.formats.objects import Obj, is_true, name_of, spec_of
@@ -65,13 +67,15 @@ def choose(
     if not nodes:
         return Placement(None, text.scheduling.no_nodes())
     load = pods if isinstance(pods, Load) else Load(pods)
-    wanted = requests(pod)
+    wanted, hardware = requests(pod), request_of(pod)
     near = Neighbours(pod, nodes, load) if matters(pod, load) else None
     limits = _Limits(extra_selector, exclude, allow_cordoned, volumes_on, near)
     fitting, refusals = [], Counter[Refusal]()
     for node in nodes:
-        found = list(_refusals(node, pod, wanted, load.used(name_of(node), pod), limits)) or _unfit(
-            node, unfit
+        found = (
+            list(_refusals(node, pod, wanted, load.used(name_of(node), pod), limits))
+            or _hardware(node, pod, hardware, load)
+            or _unfit(node, unfit)
         )
         if found:
             refusals.update(found)
@@ -156,6 +160,11 @@ def _unfit(node: Obj, unfit: Unfit | None) -> list[Refusal]:
     return [(text.scheduling.cannot_restore, (("cause", cause),)) for cause in causes]
 
 
+def _hardware(node: Obj, pod: Obj, request: Request | None, load: Load) -> list[Refusal]:
+    cause = request and allocation.refusal(node, load.hardware(name_of(node), pod), request)
+    return [(text.scheduling.hardware, (("cause", cause),))] if cause else []
+
+
 def _shortages(node: Obj, wanted: Amounts, used: Amounts) -> Iterator[Refusal]:
     offered = allocatable(node)
     for name, amount in wanted.items():
@@ -164,7 +173,7 @@ def _shortages(node: Obj, wanted: Amounts, used: Amounts) -> Iterator[Refusal]:
         if amount > offered.get(name, 0) - used.get(name, 0):
             if name == "pods":
                 yield text.scheduling.too_many_pods, ()
-            else:
+            elif not (is_pin_resource(name) and allocation.offer_of(node)):
                 yield text.scheduling.insufficient, (("resource", name),)
 
 

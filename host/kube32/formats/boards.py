@@ -17,6 +17,7 @@ import yaml
 from kube32.contract import paths
 from kube32.formats import yaml_io
 from kube32.formats.components import all_components
+from kube32.formats.hardware.layout import Layout, LayoutError, read_layouts
 from kube32.formats.text_files import TextError, read_text
 from kube32.formats.yaml_io import scalars
 
@@ -63,6 +64,7 @@ class Board:
     download_mode: str = ""
     sdkconfig: dict[str, bool | int | str] = field(default_factory=dict)
     components: tuple[str, ...] = ()
+    hardware: tuple[Layout, ...] = ()  # its own layout, then those of its variants
 
     @property
     def is_esp(self) -> bool:
@@ -174,6 +176,7 @@ _FIELDS = {
     "download_mode": _TEXT,
     "sdkconfig": _OPTIONS,
     "components": _COMPONENTS,
+    "hardware": _Rule("a map of parts and pins", lambda value: isinstance(value, dict)),
 }
 _ALWAYS = ("name", "chip", "interpreter")
 _OF_ESP_CHIPS = ("flash_bytes", "psram_bytes", "heap_bytes", "network")
@@ -206,6 +209,11 @@ def board(name: str, own: Path | None = None) -> Board:
     return read(files[name])
 
 
+def layouts(own: Path | None = None) -> dict[str, Layout]:
+    """The hardware of all boards and their variants, by name. Raises BoardError."""
+    return {layout.name: layout for name in names(own) for layout in board(name, own).hardware}
+
+
 def _files(own: Path | None) -> dict[str, Path]:
     """The file of each board by its id."""
     return {path.stem: path for folder in (FOLDER, own) if folder for path in folder.glob("*.y*ml")}
@@ -234,13 +242,27 @@ def read(path: Path) -> Board:
             f"{path}: leave profile out: a board with this chip looks for external RAM when it boots"
         )
     listed = found.get("components", all_components() if found["chip"] == "host" else ())
-    found["components"] = tuple(sorted(set(listed)))
+    found["hardware"] = _hardware(path, root, found)
+    drivers = [name for layout in found["hardware"] for name in layout.components]
+    found["components"] = tuple(sorted({*listed, *drivers}))
     made = Board(id=path.stem, **found)
     if made.is_esp and made.internal_heap_bytes <= 0:
         raise BoardError(f"{path}: heap_taken_bytes leaves nothing of heap_bytes {made.heap_bytes}")
     if made.external_heap_bytes < 0:
         raise BoardError(f"{path}: psram_taken_bytes is more than psram_bytes {made.psram_bytes}")
     return made
+
+
+def _hardware(path: Path, root: yaml.MappingNode, found: dict[str, Any]) -> tuple[Layout, ...]:
+    if "hardware" not in found:
+        return ()
+    line = next(key.start_mark.line + 1 for key, _ in root.value if key.value == "hardware")
+    if found["chip"] != "esp32s3":
+        raise BoardError(f"{path}:{line}: hardware needs the chip esp32s3")
+    try:
+        return read_layouts(path.stem, found["hardware"], octal_psram=found.get("psram_mode") == "octal")
+    except LayoutError as error:
+        raise BoardError(f"{path}:{line}: {error}") from None
 
 
 def _fields(path: Path, root: yaml.MappingNode) -> dict[str, Any]:

@@ -10,6 +10,7 @@ from typing import Any
 from kube32.api.schema.schemas import Field, Type, dotted, shapes
 from kube32.contract import NAMES, Resource, text
 from kube32.formats import legacy
+from kube32.formats.hardware.requests import request_of
 from kube32.formats.objects import Obj
 from kube32.formats.pins import is_pin
 from kube32.formats.policies import NEVER
@@ -28,6 +29,12 @@ _FOR_PODS = frozenset(
         NAMES.ann_checkpoint_interval,
         NAMES.ann_empty_dir,
         NAMES.ann_restore_from,
+        NAMES.ann_i2c_device,
+        NAMES.ann_i2c_bus_0,
+        NAMES.ann_i2c_bus_1,
+        NAMES.ann_uart_1,
+        NAMES.ann_uart_2,
+        NAMES.ann_rmt_tx,
     )
 )
 _POD_SECURITY = "pod-security.kubernetes.io/"
@@ -47,6 +54,8 @@ def warnings(resource: Resource, obj: Obj) -> list[str]:
     carriers = (
         [obj, template] if isinstance(template, dict) and resource.group in ("apps", "batch") else [obj]
     )
+    if resource.kind == "Deployment" and len(carriers) > 1 and _waits_for_own_pins(obj["spec"]):
+        found.append(text.hardware.rolling_update())
     for carrier in carriers:
         annotations = (carrier.get("metadata") or {}).get("annotations") or {}
         if NAMES.ann_checkpoint_interval in annotations and annotations.get(NAMES.ann_migration) == NEVER:
@@ -130,3 +139,14 @@ def _inner(kind: Type) -> str:
     while kind.kind == "list" and kind.item is not None:
         kind = kind.item
     return kind.name if kind.kind == "object" else ""
+
+
+def _waits_for_own_pins(spec: Obj) -> bool:
+    strategy = spec.get("strategy") or {}
+    if strategy.get("type") == "Recreate" or (strategy.get("rollingUpdate") or {}).get("maxSurge") in (
+        0,
+        "0%",
+    ):
+        return False
+    request = request_of(spec["template"])
+    return request is not None and request.needs_pins

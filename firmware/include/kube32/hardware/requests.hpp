@@ -1,0 +1,67 @@
+// The pins, buses and devices that a pod requests. formats/hardware/requests.py is the same in Python.
+#pragma once
+
+#include "kube32/generated/abi.hpp"
+#include "kube32/generated/hardware.hpp"
+#include "kube32/json/view.hpp"
+
+#include <optional>
+
+namespace kube32::hardware {
+
+// SDA and SCL with hertz, or TX and RX with baud. A pin of -1 means the board's default.
+struct BusSettings {
+    std::array<int8_t, 2> pins{-1, -1};
+    uint32_t speed = 0;
+};
+struct InfraredSettings {
+    int8_t pin;
+    uint8_t duty;
+    uint32_t carrier;
+};
+// A device on a shared bus; `mux` and `channel` are -1 if it is on the bus itself.
+struct I2cDevice {
+    int8_t bus, address, mux, channel;
+};
+
+// I2C buses and UARTs are numbered together: UART N is bus `first_uart + N`.
+inline constexpr uint32_t first_uart = i2c_buses;
+inline constexpr uint32_t bus_count = i2c_buses + uart_ports;
+// "kube32.io/uart-1".
+std::string bus_annotation(uint32_t bus);
+
+// The devices that pods share.
+inline constexpr abi::Grant shared_devices[] = {abi::Grant::display, abi::Grant::keyboard,
+                                                abi::Grant::speaker, abi::Grant::led};
+
+struct Request {
+    enum Counted : uint8_t { gpio, adc, i2c, uart, rmt_tx, counted_kinds };
+    using Counts = std::array<uint16_t, counted_kinds>;
+
+    std::string owner; // NAMESPACE/NAME
+    std::string error; // why it cannot be granted anywhere
+    Bits devices = 0;  // by abi::Grant
+    Bits outputs = 0, inputs = 0, channels = 0, buses = 0;
+    Counts counted{};
+    std::array<BusSettings, bus_count> settings;
+    std::optional<InfraredSettings> infrared;
+    std::optional<I2cDevice> device;
+
+    // Whether it asks for anything that has only one owner.
+    bool needs_pins() const;
+    bool empty() const { return devices == 0 && !needs_pins(); }
+};
+
+// What all containers of a pod or pod template request together.
+Request request_of(JsonView pod);
+
+// Whether a node with the annotation kube32.io/hardware grants this resource by pin, not by count.
+bool is_pin_resource(std::string_view name);
+
+// A decimal or 0x number of at most seven digits; -1 for anything else.
+int32_t parse_number(std::string_view digits);
+std::string decimal(int64_t value);
+// Returns `text` up to the first `separator`, and removes both from it.
+std::string_view take_until(std::string_view &text, char separator);
+
+} // namespace kube32::hardware

@@ -1,0 +1,243 @@
+"""The `hardware` section of a board file: which parts an ESP32-S3 board has, and on which pins."""
+
+import json
+import re
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from typing import Any
+
+from kube32.contract import ABI
+from kube32.contract.hardware import LIMITS
+
+_ABSENT = range(22, 26)
+_STRAPPING = (3, 45, 46)  # read at reset, so granted by name only
+_NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?")
+_PANEL_SIZE = (320, 240)  # of an ST7789 in landscape
+_USES = {"led": "LED", "sd": "microSD card", "infrared": "infrared LED", "internal_i2c": "internal I2C bus"}
+
+
+class LayoutError(ValueError):
+    """str() names the field and the rule."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Rule:
+    what: str
+    holds: Callable[[Any], bool]
+    is_pin: bool = False
+
+
+def _is_pin(value: Any) -> bool:
+    return type(value) is int and 0 <= value < LIMITS.pin_count and value not in _ABSENT
+
+
+def _pins(count: int | None = None) -> _Rule:
+    return _Rule(
+        f"a list of {count} GPIO numbers" if count else "a list of GPIO numbers",
+        lambda value: isinstance(value, list) and all(map(_is_pin, value)) and count in (None, len(value)),
+        is_pin=True,
+    )
+
+
+def _number(least: int, most: int, *, is_pin: bool = False) -> _Rule:
+    return _Rule(f"{least} to {most}", lambda value: type(value) is int and least <= value <= most, is_pin)
+
+
+_PIN = _Rule("a GPIO number", _is_pin, is_pin=True)
+_PAIR = _Rule(
+    "two numbers of pixels",
+    lambda value: isinstance(value, list) and len(value) == 2 and all(map(_number(0, 320).holds, value)),
+)
+_I2C = {"sda": _PIN, "scl": _PIN}
+_I2S = {"bclk": _PIN, "data": _PIN, "ws": _PIN}
+_SPI = {"spi": _number(2, 3), "mosi": _PIN, "sclk": _PIN, "cs": _PIN}
+# The fields of each part, by its `chip`.
+_PARTS: dict[str, dict[str, dict[str, _Rule]]] = {
+    "led": {"ws2812": {"pin": _PIN}},
+    "display": {
+        "st7789": {**_SPI, "dc": _PIN, "reset": _PIN, "backlight": _PIN, "size": _PAIR, "offset": _PAIR}
+    },
+    "keyboard": {"matrix": {"select": _pins(3), "rows": _pins(7)}, "tca8418": {"interrupt": _PIN}},
+    "speaker": {"ns4168": _I2S, "es8311": _I2S},
+    "internal_i2c": {"": _I2C},
+    "sd": {"": {**_SPI, "miso": _PIN}},
+    "infrared": {"": {"pin": _PIN}},
+    "battery": {"": {"pin": _number(1, LIMITS.adc_channels, is_pin=True), "factor": _number(1, 10)}},
+}
+_BUSES = {"i2c": (("0", "1"), _I2C), "uart": (("1", "2"), {"tx": _PIN, "rx": _PIN})}
+_PIN_LISTS = ("free", "input", "pulled_up")
+_FIELDS = ("label", "console", "pins", *_BUSES, *_PARTS)
+
+
+@dataclass(frozen=True, slots=True)
+class Layout:
+    """One board or variant. `i2c` and `uart` have the default pins of each bus, or none."""
+
+    name: str
+    label: str
+    uart_console: bool
+    free: list[int]
+    input: list[int]
+    pulled_up: list[int]
+    detect: list[int]
+    i2c: dict[str, list[int]]
+    uart: dict[str, list[int]]
+    parts: dict[str, dict[str, Any]]
+    reserved: dict[str, list[int]]
+
+    @property
+    def devices(self) -> list[str]:
+        """The grants that pods share."""
+        return [name for name in ("display", "keyboard", "speaker", "led") if name in self.parts]
+
+    @property
+    def capabilities(self) -> list[str]:
+        """For the Node's annotation kube32.io/capabilities."""
+        return [ABI.grants[name].capabilities[0] for name in (*self.devices, "chip-temp")]
+
+    @property
+    def components(self) -> set[str]:
+        """The firmware components that drive it."""
+        return {"pins"} | {"display", "keyboard", "speaker"} & self.parts.keys()
+
+    @property
+    def offer(self) -> str:
+        """The Node's annotation kube32.io/hardware."""
+        found = {
+            "pins": self.free,
+            "byName": [pin for pin in self.free if pin in _STRAPPING],
+            "input": self.input,
+            "i2c": self.i2c,
+            "uart": self.uart,
+            **{name: self.parts[name]["pin"] for name in ("infrared", "battery") if name in self.parts},
+            "reserved": self.reserved,
+        }
+        return json.dumps(found, separators=(",", ":"))
+
+    def capacity(self, shares: int) -> dict[str, int]:
+        """The Node's extended resources. Each device is offered `shares` times."""
+        counts = {
+            "gpio": len(self.free),
+            "adc": sum(1 <= pin <= LIMITS.adc_channels for pin in self.free),
+            "i2c": len(self.i2c),
+            "uart": len(self.uart),
+            "rmt-tx": min(LIMITS.infrared_outputs, len(self.free) + ("infrared" in self.parts)),
+            **dict.fromkeys(self.devices, shares),
+        }
+        return {ABI.grants[name].resources[0]: count for name, count in counts.items() if count}
+
+
+def read_layouts(name: str, section: Any, *, octal_psram: bool = False) -> tuple[Layout, ...]:
+    """The board's layout, then those of its variants. Raises LayoutError."""
+    base = {"label": name.strip("_-"), **_map("hardware", section, (*_FIELDS, "variants"))}
+    found = [_layout("hardware", name, base, octal_psram)]
+    for variant, changes in _map("hardware.variants", base.get("variants", {})).items():
+        path = f"hardware.variants.{variant}"
+        if not _NAME.fullmatch(variant) or variant == name:
+            raise LayoutError(
+                f"hardware.variants: {variant!r:.80} is not a new name of letters, digits, - and _"
+            )
+        own = _map(path, changes, ("detect", *(field for field in _FIELDS if field != "console")))
+        found.append(_layout(path, variant, base | own, octal_psram))
+    return tuple(found)
+
+
+def _map(path: str, value: Any, known: tuple[str, ...] | None = None) -> dict[str, Any]:
+    if not isinstance(value, dict):
+        raise LayoutError(f"{path} is not a map")
+    found = {str(key): each for key, each in value.items()}
+    for key in found:
+        if known is not None and key not in known:
+            raise LayoutError(f"{path}: unknown field {key!r:.80}; the fields are {', '.join(known)}")
+    return found
+
+
+def _checked(path: str, value: Any, rule: _Rule) -> Any:
+    if not rule.holds(value):
+        raise LayoutError(
+            f"{path} is missing" if value is None else f"{path} {value!r:.80} is not {rule.what}"
+        )
+    return value
+
+
+def _record(path: str, value: Any, rules: dict[str, _Rule]) -> dict[str, Any]:
+    found = _map(path, value, tuple(rules))
+    return {key: _checked(f"{path}.{key}", found.get(key), rule) for key, rule in rules.items()}
+
+
+def _part(path: str, value: Any, chips: dict[str, dict[str, _Rule]]) -> dict[str, Any]:
+    if "" in chips:
+        return _record(path, value, chips[""])
+    rule = _Rule(f"one of {', '.join(chips)}", lambda chip: chip in tuple(chips))
+    chip = _checked(f"{path}.chip", _map(path, value).get("chip"), rule)
+    return _record(path, value, {"chip": rule, **chips[chip]})
+
+
+def _pins_of(name: str, part: dict[str, Any]) -> Iterator[int]:
+    for key, rule in _PARTS[name][part.get("chip", "")].items():
+        if rule.is_pin:
+            yield from part[key] if isinstance(part[key], list) else [part[key]]
+
+
+def _buses(path: str, fields: dict[str, Any], kind: str) -> dict[str, list[int]]:
+    numbers, rules = _BUSES[kind]
+    return {
+        number: [] if pins == {} else list(_record(f"{path}.{kind}.{number}", pins, rules).values())
+        for number, pins in _map(f"{path}.{kind}", fields.get(kind, {}), numbers).items()
+    }
+
+
+def _layout(path: str, name: str, fields: dict[str, Any], octal_psram: bool) -> Layout:
+    label = _Rule("a label value", lambda value: isinstance(value, str) and bool(_NAME.fullmatch(value)))
+    ports = _Rule("[usb] or [usb, uart]", lambda value: value in (["usb"], ["usb", "uart"], ["uart", "usb"]))
+    uart_console = "uart" in _checked(f"{path}.console", fields.get("console", ["usb", "uart"]), ports)
+    lists = _map(f"{path}.pins", fields.get("pins", {}), _PIN_LISTS)
+    parts = {
+        part: _part(f"{path}.{part}", fields[part], chips)
+        for part, chips in _PARTS.items()
+        if fields.get(part) is not None
+    }
+    made = Layout(
+        name=name,
+        label=_checked(f"{path}.label", fields["label"], label),
+        uart_console=uart_console,
+        **{key: sorted(_checked(f"{path}.pins.{key}", lists.get(key, []), _pins())) for key in _PIN_LISTS},
+        detect=_checked(f"{path}.detect", fields.get("detect", []), _pins()),
+        i2c=_buses(path, fields, "i2c"),
+        uart=_buses(path, fields, "uart"),
+        parts=parts,
+        reserved={
+            "USB port": [19, 20],
+            "flash and PSRAM": list(range(26, 38 if octal_psram else 33)),
+            **({"console": [43, 44]} if uart_console else {}),
+            **{_USES.get(part, part): sorted(_pins_of(part, values)) for part, values in parts.items()},
+        },
+    )
+    for conflict in _conflicts(made):
+        raise LayoutError(f"{path}: {conflict}")
+    return made
+
+
+def _conflicts(layout: Layout) -> Iterator[str]:
+    uses: dict[int, str] = {}
+    for use, pins in {**layout.reserved, "pins.free": layout.free, "pins.input": layout.input}.items():
+        for pin in pins:
+            if pin in uses:
+                yield f"GPIO {pin} has two uses: {uses[pin]} and {use}"
+            uses[pin] = use
+    for pins in (*layout.i2c.values(), *layout.uart.values(), layout.pulled_up):
+        if len(set(pins) & set(layout.free)) != len(pins):
+            yield f"{pins} are not distinct pins of pins.free"
+    if any(uses.get(pin) in ("USB port", "flash and PSRAM") for pin in layout.detect):
+        yield "detect names a pin of the USB port or the flash"
+    parts = layout.parts
+    if "internal_i2c" not in parts and {"tca8418", "es8311"} & {part.get("chip") for part in parts.values()}:
+        yield "a tca8418 or es8311 needs internal_i2c"
+    if "internal_i2c" in parts and "1" in layout.i2c:
+        yield "internal_i2c uses I2C bus 1"
+    if display := parts.get("display"):
+        sides = zip(display["size"], display["offset"], _PANEL_SIZE, strict=True)
+        if any(size < 64 or size + offset > most for size, offset, most in sides):
+            yield "display.size must be at least 64 by 64, and with its offset at most 320 by 240"
+        if display["spi"] == parts.get("sd", {}).get("spi"):
+            yield "display and sd need different SPI controllers"

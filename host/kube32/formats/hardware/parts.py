@@ -1,0 +1,82 @@
+"""Definitions of simulated I2C parts: a table of 256 registers, and named values that are stored in some of them."""
+
+import re
+from typing import Any
+
+from kube32.contract import text
+from kube32.contract.hardware import PARTS
+from kube32.formats.objects import Obj
+
+REGISTERS = 256
+_MODELS = ("registers", "pca9548a", "bme688")
+_NAME = re.compile(r"[A-Za-z0-9_-]{1,32}")
+_OPTION = re.compile(r"([a-z0-9]+)(?::(0x[0-9a-fA-F]{2}))?(?:@([0-7]))?")
+_VALUE_DEFAULTS = {"register": -1, "bytes": 1, "scale": 1, "offset": 0, "min": -1e9, "max": 1e9, "value": 0}
+
+
+def _require(holds: object, field: object) -> None:
+    if not holds:
+        raise ValueError(text.hardware.bad_part(field=f"{field!s:.80}"))
+
+
+def _within(value: Any, least: int, most: int) -> bool:
+    return type(value) is int and least <= value <= most
+
+
+def normalized(name: str, definition: Any) -> Obj:
+    """The form that nodes accept: every field set, and the registers as one hex string. Raises ValueError."""
+    _require(_NAME.fullmatch(name), "name")
+    _require(isinstance(definition, dict), "not a map")
+    part: Obj = {"model": _MODELS[0], "address": -1, "channel": -1, "registers": {}, "values": {}}
+    for key, value in definition.items():
+        _require(key in part, key)
+        part[key] = value
+    _require(part["model"] in _MODELS, "model")
+    _require(_within(part["address"], 0x08, 0x77), "address")
+    _require(_within(part["channel"], -1, -1 if part["model"] == "pca9548a" else 7), "channel")
+    _require(isinstance(part["values"], dict), "values")
+    values = {key: _value(key, value) for key, value in part["values"].items()}
+    return part | {"registers": _registers(part["registers"]), "values": values}
+
+
+def _registers(given: Any) -> str:
+    if isinstance(given, str):
+        _require(re.fullmatch(r"([0-9a-fA-F]{2}){0,256}", given), "registers")
+        return given
+    _require(isinstance(given, dict), "registers")
+    table = bytearray(REGISTERS)
+    for key, content in given.items():
+        _require(re.fullmatch(r"0|[1-9][0-9]{0,2}|0x[0-9a-fA-F]{1,2}", str(key)), f"registers.{key}")
+        first, data = int(str(key), 0), content if isinstance(content, list) else [content]
+        _require(first + len(data) <= REGISTERS and all(_within(b, 0, 255) for b in data), f"registers.{key}")
+        table[first : first + len(data)] = data
+    return table.rstrip(b"\0").hex()
+
+
+def _value(name: Any, given: Any) -> Obj:
+    path = f"values.{name}"
+    _require(isinstance(name, str) and _NAME.fullmatch(name) and name != "state", path)
+    _require(isinstance(given, dict) and given.keys() <= _VALUE_DEFAULTS.keys(), path)
+    value: Obj = _VALUE_DEFAULTS | given
+    _require(all(type(number) in (int, float) and abs(number) <= 1e9 for number in value.values()), path)
+    _require(
+        _within(value["bytes"], 1, 4) and _within(value["register"], 0, REGISTERS - value["bytes"]), path
+    )
+    _require(value["min"] <= value["value"] <= value["max"], path)
+    return value
+
+
+def from_option(option: str) -> dict[str, Obj]:
+    """The parts of `--sim-i2c pahub,bme688@2` by name. A second bme688 is bme688-2. Raises ValueError."""
+    found: dict[str, Obj] = {}
+    kinds: list[str] = []
+    for entry in filter(None, option.split(",")):
+        match = _OPTION.fullmatch(entry)
+        if match is None or match[1] not in PARTS:
+            raise ValueError(text.hardware.bad_parts(part=entry, parts=", ".join(PARTS)))
+        kind, address, channel = match.groups()
+        kinds.append(kind)
+        name = f"{kind}-{kinds.count(kind)}" if kind in found else kind
+        place = {key: int(value, 0) for key, value in (("address", address), ("channel", channel)) if value}
+        found[name] = normalized(name, PARTS[kind] | place)
+    return found
