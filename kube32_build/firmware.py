@@ -27,7 +27,7 @@ from kube32.contract import (
 )
 from kube32.contract.data import load
 from kube32.contract.texts import areas, sections
-from kube32_build import boards
+from kube32_build import boards, hardware
 from kube32_build.templating import environment
 
 TASKS = paths.FIRMWARE / "tasks.yaml"
@@ -134,6 +134,7 @@ def render(facts: boards.Board) -> dict[str, str]:
         "resource_table.inc",
     )
     headers = {name: jinja.get_template(f"{name}.j2").render(**context) for name in names}
+    headers |= hardware.render(facts, literal)
     tables = api_tables.context(facts)
     for name in api_tables.HEADERS:
         headers[f"api_{name}"] = jinja.get_template(f"api/{name}.j2").render(

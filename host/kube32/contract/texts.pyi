@@ -175,6 +175,14 @@ class Hardware:
         """battery {percent}%"""
     def no_pods(self) -> str:
         """no pods"""
+    def no_board(self, *, boards: object) -> str:
+        """this board's type is not set, so no pin is driven. Send K32_CMD:BOARD:<name> and K32_CMD:REBOOT; this image drives: {boards}"""
+    def self_test_busy(self, *, pod: object) -> str:
+        """pod {pod} holds a built-in device; delete it first"""
+    def self_test_led(self) -> str:
+        """the LED turns red, green, blue for 30 s. Press the button on GPIO 0, then repeat this command for the results."""
+    def self_test_screen(self) -> str:
+        """a white frame on all four edges, four bars in their named colors, a beep, and the LED in red, green, blue for 30 s. Type and press G0, then repeat this command for the results."""
 
 class Identity:
     def request_malformed(self) -> str:

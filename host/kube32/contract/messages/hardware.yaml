@@ -41,3 +41,9 @@ unreachable:    "the control plane does not respond. Check that it is running an
 free_memory:    "{kilobytes} KiB free"
 battery:        "battery {percent}%"
 no_pods:        "no pods"
+
+# The console.
+no_board:       "this board's type is not set, so no pin is driven. Send K32_CMD:BOARD:<name> and K32_CMD:REBOOT; this image drives: {boards}"
+self_test_busy: "pod {pod} holds a built-in device; delete it first"
+self_test_led:  "the LED turns red, green, blue for 30 s. Press the button on GPIO 0, then repeat this command for the results."
+self_test_screen: "a white frame on all four edges, four bars in their named colors, a beep, and the LED in red, green, blue for 30 s. Type and press G0, then repeat this command for the results."

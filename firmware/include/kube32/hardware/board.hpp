@@ -1,0 +1,86 @@
+// The board's hardware as the node uses it: pods claim parts of it, and the node shows its state on the rest.
+#pragma once
+
+#include "kube32/async/loop.hpp"
+#include "kube32/hardware/allocation.hpp"
+#include "kube32/hardware/seam.hpp"
+#include "kube32/wasm/device_call.hpp"
+
+#include <functional>
+
+namespace kube32::hardware {
+
+class Simulation;
+struct Drivers;
+struct Holding;
+
+using Facts = std::vector<std::pair<std::string, std::string>>;
+
+// For the status screen and the LED.
+struct NodeStatus {
+    std::string name;
+    std::string problem; // empty if the node is Ready
+    std::string network;
+    uint64_t free_bytes = 0;
+    Facts pods; // name and state
+};
+
+// What one pod holds, until this is destroyed.
+class Claim {
+  public:
+    Claim(Drivers &drivers, Holding &holding) : drivers_(drivers), holding_(holding) {}
+    ~Claim();
+    Claim(const Claim &) = delete;
+    Claim &operator=(const Claim &) = delete;
+
+    const Allocation &allocation() const;
+    bool has(abi::Grant grant) const;
+    // The result of a host function; or nothing, and `rest` is the task that yields it.
+    std::optional<int32_t> call(const wasm::DeviceCall &call, async::Task<int32_t> &rest);
+
+  private:
+    Drivers &drivers_;
+    Holding &holding_;
+};
+
+// The layout of this build that has the name, or nullptr. "generic" is upstream's name for "devkit".
+const Layout *find_layout(std::string_view name);
+// With commas.
+std::string layout_names();
+// The variant of `board` that the pins show; it drives none of them.
+const Layout &detect_variant(const Layout &board, Pins &pins);
+
+// It must outlive its claims, and its arguments must outlive it.
+class Board {
+  public:
+    Board(async::Loop &loop, const Layout &layout, const Seam &seam, std::function<NodeStatus()> status,
+          Simulation *simulation = nullptr);
+    ~Board();
+
+    const Layout &layout() const;
+    // False if the board's type is unknown. Only its thermometer works then.
+    bool has_layout() const { return !layout().name.empty(); }
+    const Seam &seam() const;
+    Simulation *simulation() const;
+    std::optional<int32_t> battery_percent() const;
+
+    // As `allocate`; it also starts the drivers.
+    Error claim(const Request &request, Bits preferred, std::unique_ptr<Claim> &into);
+
+    // --- the kubelet's `hardware` endpoint ---
+    std::string state();
+    async::Task<void> wait_for_change(uint32_t after);
+    void note_change();
+    // Waits until each key is queued. A simulated board gets them through its keyboard's model.
+    async::Task<Error> type(std::string_view codes);
+
+    // --- the console ---
+    Error queue_keys(std::string_view codes);
+    // Starts the self-test unless it runs, and reports what it has seen.
+    Error self_test(Facts &report);
+
+  private:
+    std::unique_ptr<Drivers> drivers_;
+};
+
+} // namespace kube32::hardware

@@ -1,0 +1,240 @@
+// The host functions for hardware. Each checks its own pin, channel or address, then its pointers, then its
+// values. hardware/calls.py gives the same results.
+#include "drivers.hpp"
+
+#include <algorithm>
+
+namespace kube32::hardware {
+
+namespace {
+
+using Id = wasm::AbiFunctionId;
+using CallResult = std::optional<int32_t>;
+constexpr int32_t denied = abi::K32_ERR_PERM, bad_pointer = abi::K32_ERR_FAULT, invalid = abi::K32_ERR_INVAL;
+
+async::Task<int32_t> noting_change(Drivers &drivers, async::Task<int32_t> work) {
+    const int32_t result = co_await work;
+    drivers.note_change();
+    co_return result;
+}
+
+struct Call {
+    Drivers &drivers;
+    const Holding &held;
+    const Id id;
+    const uint32_t *a;
+    const wasm::PodMemory memory;
+    async::Task<int32_t> &rest;
+
+    MutableBytes at(uint32_t pointer, uint32_t length) const { return {memory.bytes + pointer, length}; }
+    CallResult input(async::Task<int32_t> work) {
+        rest = std::move(work);
+        return std::nullopt;
+    }
+    CallResult output(async::Task<int32_t> work) { return input(noting_change(drivers, std::move(work))); }
+
+    int32_t gpio();
+    CallResult i2c(uint32_t out, uint32_t out_bytes, uint32_t in, uint32_t in_bytes);
+    CallResult uart();
+    CallResult infrared();
+    int32_t display_info();
+    CallResult draw();
+    CallResult sound();
+};
+
+int32_t Call::gpio() {
+    const uint32_t pin = a[0];
+    const bool only_reads =
+        id == Id::esp32_gpio_read || (id == Id::esp32_gpio_set_mode && a[1] != uint32_t(PinMode::output));
+    if (!contains(held.outputs | (only_reads ? held.inputs : 0), pin)) {
+        return denied;
+    }
+    if (id == Id::esp32_gpio_read) {
+        return drivers.seam.pins->read(pin);
+    }
+    drivers.note_change();
+    if (id == Id::k32_pwm_set) {
+        return drivers.gpio.set_pwm(pin, a[1], a[2]);
+    }
+    if (id == Id::esp32_gpio_write) {
+        drivers.seam.pins->write(pin, a[1] != 0);
+    } else if (a[1] <= uint32_t(PinMode::pull_down)) {
+        drivers.gpio.set_mode(pin, PinMode(a[1]));
+    } else {
+        return invalid;
+    }
+    return 0;
+}
+
+CallResult Call::i2c(uint32_t out, uint32_t out_bytes, uint32_t in, uint32_t in_bytes) {
+    const uint32_t bus = a[0], address = a[1];
+    const bool is_shared = held.device && uint32_t(held.device->bus) == bus;
+    if (bus >= i2c_buses || !contains(held.buses, bus) ||
+        (is_shared && address != uint32_t(held.device->address))) {
+        return denied;
+    }
+    if (!memory.holds(out, out_bytes) || !memory.holds(in, in_bytes)) {
+        return bad_pointer;
+    }
+    if (address > 0x7F || std::max(out_bytes, in_bytes) > i2c_bytes) {
+        return invalid;
+    }
+    // ESP-IDF's timeout applies to each FIFO load, so a long transfer on a slow bus would hold up other pods.
+    if ((out_bytes + in_bytes) * 9 * 1000 > i2c_timeout_ms * held.settings[bus].speed) {
+        return abi::K32_ERR_TIMEOUT;
+    }
+    const I2cDevice device = is_shared ? *held.device : I2cDevice{int8_t(bus), int8_t(address), -1, -1};
+    return input(drivers.i2c.transfer(device, at(out, out_bytes), at(in, in_bytes)));
+}
+
+CallResult Call::uart() {
+    if (a[0] >= uart_ports || !contains(held.buses, first_uart + a[0])) {
+        return denied;
+    }
+    if (!memory.holds(a[1], a[2])) {
+        return bad_pointer;
+    }
+    return id == Id::esp32_uart_write
+               ? output(write_uart(drivers.loop, *drivers.seam.serial, a[0], at(a[1], a[2])))
+               : input(read_uart(drivers.loop, *drivers.seam.serial, a[0], at(a[1], a[2])));
+}
+
+CallResult Call::infrared() {
+    if (a[1] == 0 || a[1] > uint32_t(abi::K32_RMT_MAX_DURATIONS)) {
+        return invalid;
+    }
+    if (!memory.holds(a[0], 2 * a[1])) {
+        return bad_pointer;
+    }
+    return output(
+        send_infrared(drivers.loop, *drivers.seam.pulses, uint32_t(held.infrared->pin), at(a[0], 2 * a[1])));
+}
+
+int32_t Call::display_info() {
+    constexpr int32_t rgb565 = 1;
+    if (!memory.holds(std::max({a[0], a[1], a[2]}), 4)) {
+        return bad_pointer;
+    }
+    store_le<int32_t>(memory.bytes + a[0], drivers.display.width());
+    store_le<int32_t>(memory.bytes + a[1], drivers.display.height());
+    store_le<int32_t>(memory.bytes + a[2], rgb565);
+    return 0;
+}
+
+CallResult Call::draw() {
+    if constexpr (board::has_display) {
+        Drawing drawing =
+            Drawing::rectangle(int32_t(a[0]), int32_t(a[1]), int32_t(a[2]), int32_t(a[3]), a[4]);
+        if (id == Id::k32_display_text) {
+            if (a[3] > text_bytes || !memory.holds(a[2], a[3])) {
+                return bad_pointer;
+            }
+            drawing = Drawing::text(drawing.x, drawing.y, as_text(at(a[2], a[3])), a[4], a[5]);
+        } else if (id == Id::k32_display_bar) {
+            drawing.length = uint32_t(uint64_t(a[2]) * std::min<uint32_t>(a[4], 100) / 100);
+            drawing.foreground = uint16_t(a[5]);
+            drawing.background = uint16_t(a[6]);
+        } else if (id != Id::k32_display_rect) {
+            const bool is_indexed = id == Id::k32_display_blit_pal;
+            if (a[2] - 1 >= bitmap_side || a[3] - 1 >= bitmap_side) {
+                return invalid;
+            }
+            if (!memory.holds(a[4], a[2] * a[3] * (is_indexed ? 1 : 2)) ||
+                (is_indexed && !memory.holds(a[5], 2 * 256))) {
+                return bad_pointer;
+            }
+            drawing.kind = is_indexed ? Drawing::Kind::indexed : Drawing::Kind::pixels;
+            drawing.data = memory.bytes + a[4];
+            drawing.palette = is_indexed ? memory.bytes + a[5] : nullptr;
+        }
+        return output(drivers.display.draw(drawing));
+    }
+    return abi::K32_ERR_NODEV;
+}
+
+CallResult Call::sound() {
+    if constexpr (board::has_speaker) {
+        if (id == Id::k32_tone) {
+            return output(drivers.speaker.tone(a[0], a[1], a[2]));
+        }
+        if (a[1] > audio_max_rate || !memory.holds(a[0], 2 * a[1])) {
+            return bad_pointer;
+        }
+        return a[2] < audio_min_rate || a[2] > audio_max_rate
+                   ? invalid
+                   : output(drivers.speaker.play(at(a[0], 2 * a[1]), a[2], a[3]));
+    }
+    return abi::K32_ERR_NODEV;
+}
+
+} // namespace
+
+Claim::~Claim() {
+    drivers_.tasks.spawn(drivers_.release(holding_));
+}
+
+const Allocation &Claim::allocation() const {
+    return holding_;
+}
+
+bool Claim::has(abi::Grant grant) const {
+    switch (grant) {
+    case abi::Grant::gpio:
+    case abi::Grant::adc:
+    case abi::Grant::i2c:
+    case abi::Grant::uart:
+        return true;
+    case abi::Grant::rmt_tx:
+        return holding_.infrared.has_value();
+    default:
+        return contains(holding_.devices, uint32_t(grant));
+    }
+}
+
+std::optional<int32_t> Claim::call(const wasm::DeviceCall &call, async::Task<int32_t> &rest) {
+    const uint32_t *a = call.arguments;
+    Call on{drivers_, holding_, call.function, a, call.memory, rest};
+    switch (call.function) {
+    case Id::esp32_gpio_set_mode:
+    case Id::esp32_gpio_write:
+    case Id::esp32_gpio_read:
+    case Id::k32_pwm_set:
+        return on.gpio();
+    case Id::esp32_adc_read:
+        return contains(holding_.channels, a[0]) ? drivers_.seam.pins->read_adc(a[0]) : denied;
+    case Id::esp32_i2c_write:
+        return on.i2c(a[2], a[3], 0, 0);
+    case Id::esp32_i2c_read:
+        return on.i2c(0, 0, a[2], a[3]);
+    case Id::k32_i2c_transfer:
+        return on.i2c(a[2], a[3], a[4], a[5]);
+    case Id::esp32_uart_write:
+    case Id::esp32_uart_read:
+        return on.uart();
+    case Id::esp32_rmt_send:
+        return on.infrared();
+    case Id::k32_led_set:
+        drivers_.has_lent_led |= a[0] == 0;
+        return a[0] != 0 ? invalid : on.output(drivers_.led.set(a[1]));
+    case Id::k32_display_info:
+        return on.display_info();
+    case Id::k32_display_text:
+    case Id::k32_display_rect:
+    case Id::k32_display_bar:
+    case Id::k32_display_blit:
+    case Id::k32_display_blit_pal:
+        return on.draw();
+    case Id::k32_tone:
+    case Id::k32_audio_play:
+        return on.sound();
+    case Id::k32_key_read:
+        if constexpr (board::has_keyboard) {
+            return drivers_.keyboard.pop();
+        }
+        [[fallthrough]];
+    default:
+        return abi::K32_ERR_NODEV;
+    }
+}
+
+} // namespace kube32::hardware

@@ -1,0 +1,67 @@
+// The drivers of one board, and who holds what. An image lacks the code of parts that its board does not
+// have, so every use of display, keyboard and speaker stands under `if constexpr`.
+#pragma once
+
+#include "display.hpp"
+#include "gpio.hpp"
+#include "keyboard.hpp"
+#include "speaker.hpp"
+#include "transmitters.hpp"
+
+#include "kube32/generated/board.hpp"
+#include "kube32/hardware/board.hpp"
+
+#include <list>
+
+namespace kube32::hardware {
+
+struct Holding : Allocation {
+    Bits devices = 0;
+};
+
+struct Drivers {
+    Drivers(async::Loop &, const Layout &, const Seam &, std::function<NodeStatus()>, Simulation *);
+    void start();
+    bool has(abi::Grant device) const;
+    bool is_held(abi::Grant device) const { return contains(held_devices, uint32_t(device)); }
+    Error claim(const Request &request, Bits preferred, std::unique_ptr<Claim> &into);
+    async::Task<void> release(Holding &holding);
+    std::optional<int32_t> battery_percent();
+    void note_change();
+
+    async::Loop &loop;
+    const Layout &layout;
+    const Seam seam;
+    const std::function<NodeStatus()> status;
+    Simulation *const simulation;
+    Gpio gpio;
+    I2c i2c;
+    Led led;
+    Display display;
+    Keyboard keyboard;
+    Speaker speaker;
+
+    std::list<Holding> holdings;
+    Bits held_devices = 0;
+    bool has_lent_led = false; // a pod has set it, and it keeps that color
+    uint32_t change = 1;
+    async::Signal changed;
+    async::Turn typing;
+    Facts report; // what each driver took of the heap, and what the self-test has seen
+    void record(std::string_view name, std::string value);
+    async::Tasks tasks, status_task, keyboard_task;
+    async::Tasks self_test_task; // last: it holds a claim
+
+  private:
+    Error open(const Holding &holding);
+    Error opened(std::string_view driver, int32_t error);
+    Bits shared_buses(const Holding &holding) const;
+    void follow_holders();
+    Bits open_buses_ = 0;
+    uint64_t heap_before_ = 0;
+};
+
+// Shows the node's state until cancelled.
+async::Task<void> show_status_screen(Drivers &drivers);
+
+} // namespace kube32::hardware

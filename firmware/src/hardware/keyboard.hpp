@@ -1,0 +1,41 @@
+// The Cardputer's 56 keys, behind a 74HC138 matrix or a TCA8418, and the node's queue of key codes.
+#pragma once
+
+#include "i2c.hpp"
+
+namespace kube32::hardware {
+
+// The code of a key while the keys `down` are held; 0 for none.
+char key_code(uint32_t key, Bits down);
+
+class Keyboard {
+  public:
+    Keyboard(async::Loop &loop, Pins *pins, I2c &i2c, const Layout::Keyboard &wiring)
+        : loop_(loop), pins_(pins), i2c_(i2c), wiring_(wiring) {}
+    // Empties the queue, then fills it until cancelled.
+    async::Task<void> scan();
+    // Whether the controller is configured, so that a press is noticed.
+    bool is_scanning() const { return is_scanning_; }
+
+    uint32_t space() const { return key_queue - count_; }
+    // A full queue loses the new key.
+    void push(char code);
+    int32_t pop();
+
+  private:
+    async::Task<void> scan_matrix();
+    Bits read_matrix();
+    async::Task<void> scan_tca8418();
+    async::Task<bool> read_events();
+
+    async::Loop &loop_;
+    Pins *pins_;
+    I2c &i2c_;
+    const Layout::Keyboard &wiring_;
+    Bits down_ = 0;
+    std::array<char, key_queue> queue_{};
+    uint32_t first_ = 0, count_ = 0;
+    bool is_scanning_ = false;
+};
+
+} // namespace kube32::hardware
