@@ -111,6 +111,8 @@ class Constants(Mapping[str, int]):
     """98304: total size of Events and Leases"""
     cluster_request_bytes: Final[int]
     """163840: request bodies in memory at one time (503 if exceeded)"""
+    cluster_diagnostic_bytes: Final[int]
+    """6144: validation errors or warnings in one answer; further ones are only counted"""
     cluster_module_bytes: Final[int]
     """1572864: total size of modules"""
     cluster_computed_bytes: Final[int]
@@ -543,6 +545,7 @@ class Limits(Constants):
         cluster_events: int = ...,
         cluster_volatile_bytes: int = ...,
         cluster_request_bytes: int = ...,
+        cluster_diagnostic_bytes: int = ...,
         cluster_module_bytes: int = ...,
         cluster_computed_bytes: int = ...,
         cluster_node_ports: int = ...,

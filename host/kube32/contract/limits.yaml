@@ -62,6 +62,7 @@ constants:
   cluster_events:             {value: 100, note: "Events; the oldest are dropped first"}
   cluster_volatile_bytes:     {value: 98304, note: "total size of Events and Leases"}
   cluster_request_bytes:      {value: 163840, note: "request bodies in memory at one time (503 if exceeded)"}
+  cluster_diagnostic_bytes:   {value: 6144, note: "validation errors or warnings in one answer; further ones are only counted"}
   cluster_module_bytes:       {value: 1572864, note: "total size of modules"}
   cluster_computed_bytes:     {value: 98304, note: "total size of Endpoints, EndpointSlices and ReplicaSets; grows in proportion to the pod limit"}
   cluster_node_ports:         {value: 4, note: "NodePorts"}
