@@ -1,18 +1,30 @@
 # The stacks of the tasks on boards with a chip, rendered to kube32/generated/tasks.hpp. `kube32-build size BOARD` holds the
 # worst path through a built program against them: from the function in which the task begins (`from`, in `file`), and for
-# a task that `runs: coroutines` through any of those.
+# a task that `runs: coroutines` through any of those, except where the mangled name contains an entry of `never`.
 node:
   stack_bytes: 20480
   note: in external RAM
   from: kube32::board::{anonymous}::live
   file: board.cpp
   runs: coroutines
+  never: &control_plane [kube323api, kube3211controllers, 3api7Cluster, ControlPlane, serve_cluster]
 node_small:
   stack_bytes: 14336
   note: the same task inside the chip, without TLS
   from: kube32::board::{anonymous}::live
   file: board.cpp
   runs: coroutines
+  never: *control_plane
+control_plane:
+  stack_bytes: 32768
+  note: the same task with the API server, whose JSON functions recurse; in external RAM
+  from: kube32::board::{anonymous}::live
+  file: board.cpp
+  runs: coroutines
+  component: control-plane
+crypto:
+  stack_bytes: 8192
+  note: TLS handshakes and signatures of a control plane
 console:
   stack_bytes: 3072
   from: kube32::board::{anonymous}::serve

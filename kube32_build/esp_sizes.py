@@ -127,7 +127,7 @@ def measured(board: Board, built: Path, tasks: Path = firmware.TASKS) -> Sizes:
         static_ram=sum(regions.get(name, 0) for name in _INTERNAL),
         regions=regions,
         libraries=_libraries(_map_file(program), _REGIONS[board.chip]),
-        stacks=_stacks(built, tasks),
+        stacks=_stacks(board, built, tasks),
         largest=tuple(_with_names(sorted(symbols, key=lambda one: (-one.bytes, one.name))[:LARGEST])),
     )
 
@@ -189,14 +189,14 @@ def _libraries(file: Path, regions: dict[str, tuple[int, int]]) -> dict[str, int
     return dict(found.most_common())
 
 
-def _stacks(built: Path, tasks: Path) -> dict[str, Stack]:
+def _stacks(board: Board, built: Path, tasks: Path) -> dict[str, Stack]:
     """The worst path of each task. Empty if call graphs are missing: ccache restores objects without them."""
     known = stacks.functions(built)
     found: dict[str, Stack] = {}
     if not known or not all(one.with_suffix(".ci").exists() for one in built.rglob("*.cpp.obj")):
         return found
     for name, task in firmware.tasks(tasks).items():
-        if "from" not in task:
+        if "from" not in task or task.get("component") not in (None, *board.components):
             continue
         starts = [key for key, one in known.items() if one.name == task["from"] and task["file"] in key]
         if not starts:
@@ -204,7 +204,9 @@ def _stacks(built: Path, tasks: Path) -> dict[str, Stack]:
                 f"{tasks.name}: {name}: {task['file']} has no function {task['from']} in this program"
             )
         way = stacks.worst_of(known, starts)
-        if task.get("runs") == "coroutines" and (deepest := stacks.worst_coroutine(known)):
+        if task.get("runs") == "coroutines" and (
+            deepest := stacks.worst_coroutine(known, task.get("never", ()))
+        ):
             own = known[starts[0]].frame
             way = stacks.Worst(own + deepest.bytes, (f"{task['from']} {own}", *deepest.path))
         found[name] = Stack(way.bytes, task["stack_bytes"], way.path)

@@ -88,9 +88,14 @@ def worst(known: dict[str, Function], entry: str) -> Worst | None:
     return worst_of(known, starts) if starts else None
 
 
-def worst_coroutine(known: dict[str, Function]) -> Worst | None:
-    """The deepest way down from any coroutine's body: a loop calls them all by pointer. None if there are none."""
-    bodies = [key for key in known if coroutine(key)]
+def worst_coroutine(known: dict[str, Function], never: Sequence[str] = ()) -> Worst | None:
+    """The deepest way down from any coroutine's body: a loop calls them all by pointer. None if there are none.
+
+    Coroutines whose symbol contains one of `never` are not started.
+    """
+    bodies = [
+        key for key in known if (symbol := coroutine(key)) and not any(part in symbol for part in never)
+    ]
     return worst_of(known, bodies) if bodies else None
 
 

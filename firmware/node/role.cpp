@@ -24,7 +24,7 @@ bool wants_control_plane(const Machine &machine) {
 }
 
 Error check_control_plane(const Machine &machine) {
-    if (!machine.has_tls()) {
+    if (!machine.has_psram()) {
         return Error::of(ErrorKind::argument, text::roles::no_psram);
     }
     return machine.can_be_control_plane() ? Error()

@@ -5,6 +5,7 @@
 
 #include "app_slots.hpp"
 #include "console.hpp"
+#include "control_plane.hpp"
 #include "files.hpp"
 #include "heap.hpp"
 #include "network.hpp"
@@ -21,6 +22,7 @@
 #include "kube32/async/tasks.hpp"
 #include "kube32/base/memory.hpp"
 #include "kube32/formats/sha256.hpp"
+#include "kube32/generated/board.hpp"
 #include "kube32/platform/external_ram.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/system.hpp"
@@ -47,6 +49,7 @@ constexpr uint32_t beat_ms = 500;
 
 RTC_NOINIT_ATTR node::SafeBoot safe_boot;
 
+bool is_control_plane;        // for this boot
 std::atomic<bool> has_tcp_ip; // the node's task may begin
 
 // In hex; the last six digits tell boards of one kind apart.
@@ -82,6 +85,7 @@ class Chip final : public node::Machine, node::Supervisor::System {
         tell_heap("ready");
     }
     bool has_tls() const override { return platform::has_external_ram(); }
+    bool can_be_control_plane() const override { return has_control_plane; }
     void set_clock(uint64_t seconds) override {
         const timeval now{time_t(seconds), 0};
         settimeofday(&now, nullptr);
@@ -114,6 +118,9 @@ class Chip final : public node::Machine, node::Supervisor::System {
 async::Task<void> beat(async::Loop &loop, node::Supervisor &supervisor, node::Commands &commands) {
     while (true) {
         supervisor.heartbeat();
+        if (const node::ControlPlaneStatus *plane = commands.control_plane()) {
+            supervisor.served(plane->last_request_ms());
+        }
         supervisor.note_driver_memory(driver_lacked_memory());
         work_ahead();
         write_console(commands.improv().poll(loop.now_ms()));
@@ -137,6 +144,33 @@ node::Options options() {
     return made;
 }
 
+async::Task<void> run_role(async::Loop &loop, node::Options &&told, Chip &chip, node::Commands &commands) {
+    if constexpr (has_control_plane) {
+        if (is_control_plane) {
+            return serve_cluster(loop, std::move(told), chip, commands, chip.supervisor().is_safe_boot());
+        }
+    }
+    return node::work_supervised(loop, std::move(told), chip, commands, chip.supervisor());
+}
+
+// A control plane opens its flash later, on the node's larger stack.
+Error prepare_role(Chip &chip) {
+    if constexpr (has_control_plane) {
+        is_control_plane = node::wants_control_plane(chip) && !node::check_control_plane(chip);
+        if (is_control_plane) {
+            start_crypto_task();
+            return {};
+        }
+    }
+    if (!node::wants_control_plane(chip) && node::has_changed_role(chip)) {
+        auto flash = open_partitions();
+        if (Error error = flash ? node::forget_control_plane(chip, flash->journal) : flash.take_error()) {
+            return error;
+        }
+    }
+    return open_files();
+}
+
 // The task `k32_node`.
 void live(void *argument) {
     while (!has_tcp_ip) {
@@ -158,7 +192,7 @@ void live(void *argument) {
     async::Tasks background(loop);
     background.spawn(beat(loop, chip.supervisor(), commands));
     background.spawn(updates.judge(loop));
-    loop.run(node::work_supervised(loop, std::move(told), chip, commands, chip.supervisor()));
+    loop.run(run_role(loop, std::move(told), chip, commands));
     vTaskDelay(pdMS_TO_TICKS(200)); // the console's last answer
     esp_restart();
 }
@@ -186,7 +220,7 @@ void run() {
     if (platform::has_external_ram()) {
         start_storage();
     }
-    if (const Error error = open_files()) {
+    if (const Error error = prepare_role(chip)) {
         platform::print_error("nothing is kept on this board: " + std::string(error.text()) + "\n");
     }
     if (!platform::has_external_ram()) {
@@ -194,8 +228,10 @@ void run() {
     }
     memory::hold_back(limits::memory_reserve_bytes);
     const bool is_external = platform::has_external_ram();
-    start_task({"k32_node", is_external ? node_stack_bytes : node_small_stack_bytes, 5, 1, is_external}, live,
-               &chip);
+    const uint32_t worker_stack_bytes = is_external ? node_stack_bytes : node_small_stack_bytes;
+    start_task(
+        {"k32_node", is_control_plane ? control_plane_stack_bytes : worker_stack_bytes, 5, 1, is_external},
+        live, &chip);
     tell_heap("flash");
     start_tcp_ip();
     has_tcp_ip = true;

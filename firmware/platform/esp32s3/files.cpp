@@ -2,15 +2,14 @@
 #include "files.hpp"
 
 #include "partition.hpp"
+#include "storage.hpp"
 
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/system.hpp"
 #include "kube32/storage/flash_files.hpp"
 #include "kube32/storage/journal.hpp"
 
-#include <algorithm>
 #include <cstdio>
-#include <cstdlib>
 #include <optional>
 #include <utility>
 
@@ -21,25 +20,38 @@ namespace {
 board::Partition journal;
 board::Partition modules;
 std::optional<FlashLog> log;
-std::optional<FlashFiles> files;
+std::optional<FlashFiles> worker_files;
+FlashFiles *files;
 
 Error no_files(std::string_view path) {
     return Error(ErrorKind::io, std::string(path) + ": this board has no flash for files");
-}
-
-std::string_view without_end(std::string_view path) {
-    return path.substr(0, path.find_last_not_of('/') + 1);
 }
 
 } // namespace
 
 namespace board {
 
-Error open_files() {
-    Error error = journal.open("journal");
-    error = error ? std::move(error) : modules.open("modules");
+Result<Partitions> open_partitions() {
+    Error error;
+    if (modules.image().empty()) {
+        in_storage([&error] {
+            error = journal.open("journal");
+            error = error ? std::move(error) : modules.open("modules");
+        });
+    }
     if (error) {
         return error;
+    }
+    return Partitions{&journal, &modules};
+}
+
+void use_files(FlashFiles &shared) {
+    files = &shared;
+}
+
+Error open_files() {
+    if (auto flash = open_partitions(); !flash) {
+        return flash.take_error();
     }
     auto opened = FlashLog::open(journal, Journal::options(journal.geometry()));
     if (!opened) {
@@ -48,7 +60,7 @@ Error open_files() {
     log.emplace(std::move(*opened));
     while (log->next_recovered()) { // files are read when they are wanted
     }
-    files.emplace(*log, modules);
+    files = &worker_files.emplace(*log, modules);
     return {};
 }
 
@@ -104,24 +116,11 @@ Error NewFile::keep(const std::string &path) {
     return file_ < 0 ? no_files(path) : files->keep(size_t(std::exchange(file_, -1)), path);
 }
 
-// A short file has no place of its own on the flash: it is copied.
-KeptFile::KeptFile(const std::string &path) {
-    content_ = files ? files->hold(path) : Bytes();
-    const auto copy = files && content_.empty() ? files->read(path) : std::nullopt;
-    if (copy && !copy->empty()) {
-        auto *place = static_cast<uint8_t *>(std::malloc(copy->size()));
-        if (place != nullptr) {
-            std::copy(copy->begin(), copy->end(), place);
-            content_ = {place, copy->size()};
-        }
-    }
-}
+KeptFile::KeptFile(const std::string &path) : content_(files ? files->open(path) : Bytes()) {}
 
 KeptFile::~KeptFile() {
-    if (files && files->is_here(content_)) {
-        files->release(content_);
-    } else {
-        std::free(const_cast<uint8_t *>(content_.data()));
+    if (files) {
+        files->close(content_);
     }
 }
 
@@ -135,36 +134,16 @@ bool remove_file(const std::string &path) {
 
 void remove_folder(const std::string &path) {
     if (files) {
-        for (const FlashFiles::Found &file : files->below(without_end(path))) {
-            remove_file(file.path);
-        }
+        files->remove_folder(path);
     }
 }
 
 bool move_folder(const std::string &path, const std::string &to) {
-    const std::string_view folder = without_end(path);
-    bool is_moved = files.has_value();
-    for (const FlashFiles::Found &file : files ? files->below(folder) : std::vector<FlashFiles::Found>()) {
-        is_moved = !files->move(file.path, std::string(to) + file.path.substr(folder.size())) && is_moved;
-    }
-    return is_moved;
+    return files && files->move_folder(path, to);
 }
 
 std::vector<FolderEntry> folder_entries(const std::string &path) {
-    std::vector<FolderEntry> found;
-    const std::string_view folder = without_end(path);
-    for (const FlashFiles::Found &file : files ? files->below(folder) : std::vector<FlashFiles::Found>()) {
-        const std::string_view rest = std::string_view(file.path).substr(folder.size() + 1);
-        const std::string name(rest.substr(0, rest.find('/')));
-        const auto known =
-            std::find_if(found.begin(), found.end(), [&](const auto &e) { return e.name == name; });
-        if (known == found.end()) {
-            found.push_back({name, file.bytes});
-        } else {
-            known->bytes += file.bytes;
-        }
-    }
-    return found;
+    return files ? files->entries(path) : std::vector<FolderEntry>();
 }
 
 void print(std::string_view text) {

@@ -2,9 +2,17 @@
 // `modules`.
 #pragma once
 
-#include "kube32/base/result.hpp"
+#include "kube32/storage/flash_files.hpp"
 
 namespace kube32::board {
+
+struct Partitions {
+    Flash *journal;
+    Flash *modules;
+};
+Result<Partitions> open_partitions();
+// In place of `open_files`, for a control plane, whose log also has the cluster's objects.
+void use_files(FlashFiles &shared);
 
 // Before the first file is wanted. After an Error there are no files, and none can be written; a node works
 // without.

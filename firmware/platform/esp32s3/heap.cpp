@@ -42,9 +42,13 @@ size_t free_external_bytes() {
     return heap_caps_get_free_size(external);
 }
 
-size_t pod_memory_bytes() {
+size_t psram_bytes() {
     constexpr size_t mebibyte = 1 << 20; // the heap is slightly smaller than the PSRAM
-    const size_t psram = (heap_caps_get_total_size(external) + mebibyte - 1) / mebibyte * mebibyte;
+    return (heap_caps_get_total_size(external) + mebibyte - 1) / mebibyte * mebibyte;
+}
+
+size_t pod_memory_bytes() {
+    const size_t psram = psram_bytes();
     const uint64_t most = limits::node_memory_bytes;
     return size_t(psram == 0 ? most : std::min(most, psram - limits::node_psram_own_bytes));
 }
@@ -59,6 +63,7 @@ kubelet::Facts heap_facts() {
                          {"internalLargestBytes", number(largest_internal_bytes())}};
     if (heap_caps_get_total_size(external) != 0) {
         facts.emplace_back("externalFreeBytes", number(free_external_bytes()));
+        facts.emplace_back("externalLeastFreeBytes", number(heap_caps_get_minimum_free_size(external)));
         facts.emplace_back("externalLargestBytes", number(heap_caps_get_largest_free_block(external)));
     }
     return facts;

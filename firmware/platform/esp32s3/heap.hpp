@@ -5,6 +5,7 @@
 
 namespace kube32::board {
 
+size_t psram_bytes();
 size_t free_external_bytes();
 // The size of the pool for pods. kube32-sim gives a simulated board the same (sim/boards.py).
 size_t pod_memory_bytes();

@@ -9,14 +9,14 @@ using namespace kube32;
 namespace {
 
 struct Devkit final : tests::Desk {
-    bool has_tls() const override { return has_psram; }
+    bool has_tls() const override { return is_large; }
     bool can_be_control_plane() const override { return true; }
     void set_clock(uint64_t seconds) override { clock_s = seconds; }
     bool answers(const std::string &command, std::string_view text) {
         return commands.answer("K32_CMD:" + command).find(text) != text.npos;
     }
 
-    bool has_psram = true;
+    bool is_large = true;
     uint64_t clock_s = 0;
     node::Commands commands{*this};
 };
@@ -29,7 +29,7 @@ TEST_CASE("the role is refused without PSRAM, during a firmware trial, and if it
     board.commands.note_trial(true);
     CHECK(board.answers("ROLE:control-plane", "firmware update"));
     board.commands.note_trial(false);
-    board.has_psram = false;
+    board.is_large = false;
     CHECK(board.answers("ROLE:control-plane", "needs PSRAM"));
     CHECK(board.answers("KUBECONFIG", "is a worker"));
     CHECK(board.kept.empty());

@@ -225,6 +225,8 @@ class Roles:
         """the role has changed: K32_CMD:REBOOT applies it"""
     def is_worker(self) -> str:
         """this board is a worker; kube32-build provision --control-plane makes it a control plane"""
+    def starting(self) -> str:
+        """starting the control plane"""
     def not_serving(self, *, state: object) -> str:
         """the control plane is not serving: {state}"""
     def unreadable(self, *, cause: object) -> str:

@@ -24,7 +24,7 @@ const std::string_view usage =
     "Run the board firmware as a process. FILE is the control plane's worker.kubeconfig.\n"
     "`kube32-sim invite` prints URL and TOKEN. `kube32-cli node add NAME` prints the http://\n"
     "form, whose traffic is not encrypted.\n"
-    "With only --console, the node waits to be provisioned, like a new board.\n"
+    "With only --console, the node waits to be provisioned for either role, like a new board.\n"
     "  --name NAME          node name (default: board)\n"
     "  --data-dir DIR       directory for modules, credentials and saved pods (default: kube32-board)\n"
     "  --ephemeral          do not save pod state on shutdown, nor the cluster of a control plane\n"
@@ -157,9 +157,13 @@ Error read_command_line(int count, char **words, CommandLine &into) {
                                                           {"--advertise", &server.advertise},
                                                           {"--psram", &server.psram},
                                                           {"--pod-port", &pod_port}};
-    into.is_control_plane = std::count(words + 1, words + count, std::string_view("--control-plane")) != 0;
-    const WordList misplaced(into.is_control_plane
-                                 ? "--worker --join --token --kubeconfig"
+    const auto has = [&](std::string_view word) { return std::count(words + 1, words + count, word) != 0; };
+    into.is_control_plane = has("--control-plane");
+    into.is_told_on_console = has("--console") && !into.is_control_plane && !has("--join") &&
+                              !has("--token") && !has("--kubeconfig");
+    const WordList misplaced(into.is_control_plane ? "--worker --join --token --kubeconfig"
+                             : into.is_told_on_console
+                                 ? "--plain"
                                  : "--listen --plain --advertise --psram --enable-flash --no-ingress");
     for (int i = 1; i < count; i++) {
         const std::string_view word(words[i]);
@@ -201,6 +205,10 @@ Error read_command_line(int count, char **words, CommandLine &into) {
         if (!into.options.pod_port) {
             return wrong("--pod-port", "a port is wanted, 0 for any that is free");
         }
+    }
+    if (into.is_told_on_console && profile != "board") { // the stored role selects the limits
+        const auto role = platform::read_file(into.options.data_dir + "/settings/role");
+        into.is_control_plane = role && as_text(*role) == control_plane_role;
     }
     if (!profile.empty()) {
         if (!platform::choose_profile(profile)) {

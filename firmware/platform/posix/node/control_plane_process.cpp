@@ -39,7 +39,8 @@ class CryptoThread {
     std::thread thread_{[this] { task_.run(); }};
 };
 
-// Where others reach a server that listens on `host`.
+} // namespace
+
 std::string reachable_address(const std::string &host) {
     const heap::OffBoard machine;
     char text[INET_ADDRSTRLEN] = "127.0.0.1";
@@ -60,8 +61,6 @@ std::string reachable_address(const std::string &host) {
     return text;
 }
 
-} // namespace
-
 std::string ControlPlaneProcess::file(const char *name) const {
     char absolute[PATH_MAX];
     const char *folder = line_.options.data_dir.c_str();
@@ -71,8 +70,8 @@ std::string ControlPlaneProcess::file(const char *name) const {
 Error ControlPlaneProcess::open_flash(FileFlash &journal, FileFlash &modules) const {
     const bool is_ephemeral = !line_.options.keeps_pods;
     if (is_ephemeral && platform::exists(file(journal_file))) {
-        return Error(ErrorKind::argument,
-                     line_.options.data_dir + " has the objects of a cluster, which --ephemeral would not "
+        return Error(ErrorKind::argument, line_.options.data_dir +
+                                              " has the objects of a cluster, which --ephemeral would not "
                                               "serve: start without it, or choose another --data-dir");
     }
     if (Error error = journal.open(file(journal_file), limits::journal_bytes)) {
@@ -92,6 +91,15 @@ Error ControlPlaneProcess::open_flash(FileFlash &journal, FileFlash &modules) co
         modules.make_volatile();
     }
     return error;
+}
+
+Error ControlPlaneProcess::forget(Machine &machine) const {
+    for (const char *name : {journal_file, modules_file, "kubeconfig", "worker.kubeconfig"}) {
+        if (!platform::remove_file(file(name))) {
+            return Error(ErrorKind::io, file(name) + " cannot be deleted");
+        }
+    }
+    return forget_control_plane(machine, nullptr);
 }
 
 Error ControlPlaneProcess::announce(std::string_view name) const {

@@ -8,6 +8,9 @@
 
 namespace kube32::node {
 
+// Where others reach a server that listens on `host`.
+std::string reachable_address(const std::string &host);
+
 class ControlPlaneProcess {
   public:
     explicit ControlPlaneProcess(const CommandLine &line) : line_(line) {}
@@ -15,6 +18,8 @@ class ControlPlaneProcess {
     // Serves until the machine is asked to stop, and writes the kubeconfigs into the data directory.
     async::Task<Error> run(async::Loop &loop, Options options, ServerOptions server, Machine &machine,
                            Commands &commands);
+    // Deletes the cluster, after a change of role.
+    Error forget(Machine &machine) const;
     // Adds what kube32-sim's ready file says of a control plane, while it is serving.
     void describe(JsonText &ready, const Options &node) const;
 

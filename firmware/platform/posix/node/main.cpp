@@ -5,15 +5,19 @@
 #include "control_plane_process.hpp"
 #include "program_slots.hpp"
 
+#include "node/control_plane_boot.hpp"
 #include "node/settings.hpp"
 #include "node/updates.hpp"
 #include "node/worker.hpp"
 
 #include "kube32/async/tasks.hpp"
 #include "kube32/base/memory.hpp"
+#include "kube32/generated/board.hpp"
+#include "kube32/generated/board_heap.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/json/text.hpp"
 #include "kube32/platform/files.hpp"
+#include "kube32/platform/profile.hpp"
 #include "kube32/platform/system.hpp"
 
 #include <arpa/inet.h>
@@ -95,6 +99,8 @@ class Process final : public node::Machine {
         }
         return {{"k32_node", std::to_string(platform::processor_ns() / 1000000) + " ms"}};
     }
+    bool has_psram() const override { return board::profiles[platform::profile()] != "board"; }
+    bool can_be_control_plane() const override { return board::has_control_plane; }
     void set_clock(uint64_t seconds) override { platform::set_clock(seconds); }
     void tell(std::string_view line) override { fail(line); }
     int stops() const override { return signals; }
@@ -154,6 +160,33 @@ node::Trial::Times trial_times() {
     return times;
 }
 
+// As a chip boots: deletes what a former role has left, and runs the stored one.
+async::Task<Error> run_stored_role(async::Loop &loop, const node::CommandLine &line, Process &process,
+                                   node::Commands &commands) {
+    const std::string &folder = line.options.data_dir;
+    if (node::has_changed_role(process)) {
+        Error error = node::wants_control_plane(process) ? node::forget_worker(process, folder)
+                                                         : process.control_plane.forget(process);
+        if (error) {
+            co_return error;
+        }
+    }
+    if (!line.is_control_plane) {
+        co_await node::work_by_settings(loop, line.options, process, commands);
+        co_return Error();
+    }
+    node::Options options = line.options;
+    if (options.node_ip.empty()) {
+        options.node_ip = node::reachable_address(line.server.host);
+        options.listen = line.server.host;
+    }
+    const node::RunControlPlane run = [&](const node::Options &own, const node::ServerOptions &server) {
+        return process.control_plane.run(loop, own, server, process, commands);
+    };
+    co_await node::serve_by_settings(loop, options, line.server, process, commands, run);
+    co_return Error();
+}
+
 async::Task<void> live(async::Loop &loop, const node::CommandLine &line, Process &process,
                        node::Commands &commands, node::Updates &updates, int &code) {
     async::Tasks background(loop);
@@ -168,13 +201,11 @@ async::Task<void> live(async::Loop &loop, const node::CommandLine &line, Process
             co_return;
         }
     }
-    if (line.is_told_on_console) {
-        co_await node::work_by_settings(loop, line.options, process, commands);
-        co_return;
-    }
     async::Task<Error> life =
-        line.is_control_plane ? process.control_plane.run(loop, line.options, line.server, process, commands)
-                              : node::work(loop, line.options, process, commands);
+        line.is_told_on_console ? run_stored_role(loop, line, process, commands)
+        : line.is_control_plane
+            ? process.control_plane.run(loop, line.options, line.server, process, commands)
+            : node::work(loop, line.options, process, commands);
     const Error error = co_await life;
     code = error ? fail(error.text()) : 0;
 }

@@ -5,6 +5,7 @@ no_component: "this image has no control plane: flash one whose board file lists
 on_trial: "the role cannot change until the firmware update is confirmed or rolled back"
 needs_restart: "the role has changed: K32_CMD:REBOOT applies it"
 is_worker: "this board is a worker; kube32-build provision --control-plane makes it a control plane"
+starting: "starting the control plane"
 not_serving: "the control plane is not serving: {state}"
 unreadable: "the control plane's storage is unreadable, so nothing is written to it: {cause}"
 bad_time: "expected the current Unix time in seconds"
