@@ -15,12 +15,10 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.contract import KUBELET, limits_for, resource_of
 from kube32.controllers.fit import Capacity
 from kube32.controllers.resources import allocatable
-from kube32.formats.footprint import Footprint, ceilings
+from kube32.formats.footprint import OLDER_FILES_BYTES, Footprint, ceilings
 from kube32.formats.objects import Obj, key_of, name_of, node_of, status_of
 
 _TIMEOUT_S = 3.0
-# k32s_files_bytes of firmware that does not serve /capacity, by profile.
-_OLDER_FILES_BYTES = {"board": 16384, "board-psram": 65536, "sim": 4194304}
 _NO_ANSWER = (OSError, ApiError, ValueError, KeyError, TypeError, AttributeError)
 
 
@@ -50,7 +48,7 @@ class NodeQueries:
             if found is not None:
                 return _parse(found)
             if profile:
-                known = replace(known, limits={**known.limits, "filesBytes": _OLDER_FILES_BYTES[profile]})
+                known = replace(known, limits={**known.limits, "filesBytes": OLDER_FILES_BYTES[profile]})
             pods = await self._memory(name_of(node))
             return replace(known, free_bytes=allocatable(node)["memory"] - sum(pods.values()), pods=pods)
         return known
@@ -97,4 +95,4 @@ def _firmware_profile(node: Obj) -> str:
     if (status_of(node).get("nodeInfo") or {}).get("kernelVersion") != "k32node":
         return ""
     pods = allocatable(node).get("pods")
-    return next((name for name in _OLDER_FILES_BYTES if limits_for(name).node_pods == pods), "")
+    return next((name for name in OLDER_FILES_BYTES if limits_for(name).node_pods == pods), "")

@@ -11,6 +11,8 @@ from kube32.formats.objects import Obj
 Footprint = Obj
 # For reading snapshots in the control plane: a small one also stores those of larger nodes.
 ANY_NODE = limits_for("laptop")
+# k32s_files_bytes of firmware that does not serve /capacity, by profile.
+OLDER_FILES_BYTES = {"board": 16384, "board-psram": 65536, "sim": 4194304}
 
 
 def ceilings(limits: Limits) -> dict[str, int]:

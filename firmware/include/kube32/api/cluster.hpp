@@ -27,6 +27,7 @@ namespace kube32::api {
 struct Answer;
 struct Call;
 class Credentials;
+class Evictor;
 class Kubelets;
 class ModuleStore;
 class NodeLiveness;
@@ -109,6 +110,7 @@ class Cluster {
 
     // Set by whoever installs the part.
     Credentials *credentials = nullptr;
+    Evictor *evictor = nullptr;
     Kubelets *kubelets = nullptr;
     ModuleStore *modules = nullptr;
     NodeLiveness *liveness = nullptr;

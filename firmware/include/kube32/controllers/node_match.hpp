@@ -1,0 +1,31 @@
+// Whether a pod can run on a node: node affinity, taints and tolerations, capabilities and storage.
+// A pod template works in place of a pod. For a nodeSelector, see api::has_labels.
+#pragma once
+
+#include "kube32/api/objects.hpp"
+
+namespace kube32::controllers {
+
+bool matches_required_affinity(const Value &node, const Value &pod);
+// The sum of the weights of the preferred terms that the node matches.
+int preferred_weight(const Value &node, const Value &pod);
+// The pod's first toleration of the taint; null if it has none.
+const Value &toleration_of(const Value &pod, const Value &taint);
+bool tolerated(const Value &pod, const Value &taint);
+// An array of the NoSchedule and NoExecute taints that keep the pod off the node.
+Value untolerated_taints(const Value &node, const Value &pod);
+// The number of PreferNoSchedule taints that the pod does not tolerate.
+int soft_taints(const Value &node, const Value &pod);
+// The first capability that the pod adds and the node lacks; "" if it has all.
+std::string_view missing_capability(const Value &node, const Value &pod);
+bool lacks_storage(const Value &node, const Value &pod);
+bool runs_firmware(const Value &node);
+bool uses_legacy_abi(const Value &pod);
+// Whether the pod uses the legacy ABI, which the node cannot run.
+bool lacks_abi(const Value &node, const Value &pod);
+// Whether a node has changed in a way that matters to scheduling. Heartbeats do not.
+bool offer_changed(const Value &old, const Value &now);
+// Whether the node's Lease has expired. Only the control plane sets Ready to Unknown.
+bool is_lost(const Value &node);
+
+} // namespace kube32::controllers
