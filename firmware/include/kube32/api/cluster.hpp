@@ -28,6 +28,7 @@ struct Answer;
 struct Call;
 class Credentials;
 class Evictor;
+class Forwarding;
 class Kubelets;
 class ModuleStore;
 class NodeLiveness;
@@ -111,6 +112,7 @@ class Cluster {
     // Set by whoever installs the part.
     Credentials *credentials = nullptr;
     Evictor *evictor = nullptr;
+    Forwarding *forwarding = nullptr;
     Kubelets *kubelets = nullptr;
     ModuleStore *modules = nullptr;
     NodeLiveness *liveness = nullptr;
