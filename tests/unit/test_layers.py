@@ -15,14 +15,16 @@ MAY_KNOW = {
     "store": {"contract", "formats"},
     "api": {"contract", "formats", "store"},
     "client": {"contract", "formats"},
-    "controllers": {"contract", "formats", "client"},
+    "oci": {"contract", "formats", "client"},
+    "controllers": {"contract", "formats", "client", "oci"},
+    "bridge": {"contract", "formats", "client", "oci", "controllers"},
     "wasm": {"contract", "formats"},
     "kubelet": {"contract", "formats", "client", "wasm"},
     "proxy": {"contract", "formats", "client"},
     "sim": {"contract", "formats", "store", "api", "client", "controllers", "kubelet", "wasm", "proxy"},
     "sdk": {"contract", "formats"},
     "ui": {"contract", "formats", "client"},
-    "cli": {"contract", "formats", "store", "client", "wasm", "sdk", "ui"},
+    "cli": {"contract", "formats", "store", "client", "wasm", "sdk", "ui", "oci", "bridge"},
 }
 
 KAIRON_MAY_KNOW = {

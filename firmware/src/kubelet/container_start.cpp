@@ -46,6 +46,7 @@ void Container::show(const Obstacle &obstacle) {
         reason = text::reasons::image_backoff.text;
         message = words(text::statuses::image_backoff, record_.image, obstacle.message);
         break;
+    case Obstacle::Kind::pull:
     case Obstacle::Kind::mount:
         reason = text::reasons::container_creating.text;
         break;
@@ -67,7 +68,7 @@ void Container::show(const Obstacle &obstacle) {
     } else if (obstacle.kind == Obstacle::Kind::image) {
         pod_.tell(part(), events::Failed,
                   std::string(text::reasons::image_pull.text) + ": " + obstacle.message);
-    } else {
+    } else if (obstacle.kind != Obstacle::Kind::pull) {
         pod_.tell(part(), events::Failed, "Error: " + obstacle.message);
     }
 }

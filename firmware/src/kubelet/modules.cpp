@@ -6,6 +6,7 @@
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_oci.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/json/text.hpp"
 #include "kube32/platform/files.hpp"
@@ -43,7 +44,7 @@ std::string module_of(std::string_view image) {
     constexpr std::string_view prefix = names::image_prefix;
     const bool named = image.substr(0, prefix.size()) == prefix;
     if (!named && image.find("://") != image.npos) {
-        return {};
+        return std::string(image.starts_with(names::image_oci) ? names::module_oci : "");
     }
     image.remove_prefix(named ? prefix.size() : image.rfind('/') + 1);
     image = image.substr(0, image.find('@'));
@@ -177,6 +178,13 @@ async::Task<ModulePtr> Modules::load(client::ObjectPtr pod, JsonView container, 
     }
     const std::string annotation = pin_of(*pod, container);
     const std::string pinned = pod->annotation(annotation);
+    if (pinned.empty() && image.starts_with(names::image_oci)) {
+        obstacle = missing(pod->annotation(names::ann_pull_error));
+        if (obstacle.message.empty()) {
+            obstacle = {Obstacle::Kind::pull, words(text::oci::awaiting_pull, image), false, {}};
+        }
+        co_return nullptr;
+    }
     const async::Turn::Taken turn = co_await turn_.take();
     std::string digest = pinned;
     ModulePtr module = find(digest);

@@ -16,6 +16,7 @@ struct Obstacle {
         none,
         name,   // the image is the name of no module
         image,  // the module is missing
+        pull,   // the control plane has yet to pull it
         config, // what the spec names is missing, or refused
         mount,  // so is `volume`
         memory, // the node has no room

@@ -49,9 +49,14 @@ for _verb in (pod_verbs.new, pod_verbs.build, pod_verbs.check, pod_verbs.deploy,
     default="",
     help="Upload to this node's storage instead of creating a Module.",
 )
+@click.option(
+    "--to", metavar="oci://REGISTRY/REPO:TAG", help="Publish the module to an OCI registry instead."
+)
 @output_option
 @click.pass_context
-def push(context: click.Context, file: Path, name: str, node: str, output: str) -> None:
+def push(
+    context: click.Context, file: Path, name: str, node: str, output: str, to: str | None = None
+) -> None:
     """Upload a module, static assets or a blob.
 
     FILE.wasm becomes a Module, available on all nodes as the image wasm://NAME.
@@ -61,6 +66,13 @@ def push(context: click.Context, file: Path, name: str, node: str, output: str) 
     (k32_blob_open).
     """
     from kube32.cli import modules, storage
+
+    if to is not None:
+        from kube32.cli.registry import publish
+
+        if name or node:
+            raise click.UsageError("--to cannot be combined with --name or --node")
+        run_verb(lambda: publish(file, to, wants_json(output)))
 
     async def verb(cluster: Cluster) -> int:
         as_json = wants_json(output)

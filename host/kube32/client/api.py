@@ -158,6 +158,15 @@ class ApiClient:
         """Returns an object."""
         return await self._call("GET", _object_path(kind, namespace, name))
 
+    async def find(self, kind: str | Resource, name: str, namespace: str = "") -> Obj | None:
+        """Returns an object, or None if the API server says that it does not exist. A proxy's 404 is an error."""
+        try:
+            return await self.get(kind, name, namespace)
+        except ApiError as error:
+            if error.is_not_found and (error.body.get("details") or {}).get("name") == name:
+                return None
+            raise
+
     async def list(
         self,
         kind: str | Resource,

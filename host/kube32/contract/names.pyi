@@ -9,6 +9,9 @@ class Names:
     image_prefix: Final = "wasm://"
     image_inline: Final = "wasm://inline/"
     image_stored: Final = "wasm://sd/"
+    image_oci: Final = "oci://"
+    module_oci: Final = "oci-artifact"
+    ann_pull_error: Final = "kube32.io/pull-error"
     image_places: Final[list[str]]
     """['embedded', 'sd', 'inline']"""
     ann_wasm_base64: Final = "kube32.io/wasm-base64"

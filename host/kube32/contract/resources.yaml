@@ -704,6 +704,9 @@ names:
   image_prefix: "wasm://"
   image_inline: "wasm://inline/"                 # the module that came with the object, in ann_wasm_base64
   image_stored: "wasm://sd/"                     # a file of the node's storage, else a Module
+  image_oci: "oci://"                            # an artifact in a registry, which the control plane pulls and pins
+  module_oci: oci-artifact                       # stands for its Module in requests by digest
+  ann_pull_error: kube32.io/pull-error           # why that pull failed
   image_places: [embedded, sd, inline]           # wasm://PLACE/NAME:TAG is the Module NAME too
   ann_wasm_base64: kube32.io/wasm-base64         # the API server keeps the module and leaves "sha256:<digest>" here
   ann_wasm_sha256: kube32.io/wasm-sha256

@@ -212,6 +212,10 @@ class Identity:
     def name_taken(self, *, name: object) -> str:
         """a worker has joined as node \"{name}\": choose another name, or free it with kubectl delete node {name}"""
 
+class Oci:
+    def awaiting_pull(self, *, image: object) -> str:
+        """waiting for the control plane to pull {image}; a board cannot, and needs kube32-cli push or kube32-cli bridge"""
+
 class Roles:
     def unknown(self) -> str:
         """the roles are worker and control-plane"""
@@ -1843,6 +1847,7 @@ class Texts:
     fit: Fit
     hardware: Hardware
     identity: Identity
+    oci: Oci
     roles: Roles
     workloads: Workloads
     blockers: Blockers

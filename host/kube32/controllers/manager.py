@@ -17,6 +17,7 @@ from kube32.controllers.disruption import DisruptionController
 from kube32.controllers.events_ttl import EventsTtl
 from kube32.controllers.evictions import Evictions
 from kube32.controllers.garbage.collector import GarbageCollector
+from kube32.controllers.image_pulls import ImagePulls
 from kube32.controllers.lost_pods import LostPods
 from kube32.controllers.namespace_objects import root_certificates, service_accounts
 from kube32.controllers.namespaces import Namespaces
@@ -107,6 +108,7 @@ class Controllers:
                 self._recorder(NAMES.event_component_controller),
             ),
             EventsTtl(client, watches["Event"], limits),
+            ImagePulls(pods, limits),
             rescue,
             PodGc(client, pods, nodes, watches["Checkpoint"], rescue, limits),
             TaintEviction(

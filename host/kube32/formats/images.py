@@ -11,7 +11,7 @@ _DIGEST = re.compile(r".+@sha256:([0-9a-f]{64})")
 def digest_in(image: str) -> str:
     """Returns the digest that an image names (echo@sha256:...), "" if it names none."""
     found = _DIGEST.fullmatch(image)
-    return "" if found is None else found[1]
+    return "" if found is None or image.startswith(NAMES.image_oci) else found[1]
 
 
 def module_of(image: str) -> str:
@@ -26,6 +26,8 @@ def module_of(image: str) -> str:
         place, slash, named = name.partition("/")
         if slash and place in NAMES.image_places:
             name = named.partition(":")[0]
+    elif image.startswith(NAMES.image_oci):
+        return NAMES.module_oci
     elif "://" in image:
         return ""
     else:

@@ -13,6 +13,8 @@ DESCRIPTIONS = {
     "IDF_PYTHON_ENV_PATH": "ESP-IDF's Python environment, as set by its export script.",
     "KUBE32_BUILD_DIR": "Directory for firmware builds; see [Installation](../guide/install.md#files).",
     "KUBE32_FAILING_ALLOCATIONS": "For tests: fail one in every N to 2N allocations in builds with a simulated heap.",
+    "KUBE32_REGISTRY_PASSWORD": "Password or token of `KUBE32_REGISTRY_USER`.",
+    "KUBE32_REGISTRY_USER": "User for `kube32-cli push --to`. Default: the login in `~/.docker/config.json`.",
     "KUBE32_SLOT": "Internal: passes the active OTA slot to a `k32node` child process.",
     "KUBE32_TRIAL_MS": "For tests: `k32node`'s OTA verification period and deadline, such as `1500 12000`.",
     "KUBE32_WIFI_PASSWORD": "Wi-Fi password for provisioning a board. Replaces the prompt.",

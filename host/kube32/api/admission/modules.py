@@ -163,6 +163,8 @@ def _digest(pod: Obj, image: str, modules: ModuleLookup) -> str | None:
     """
     if image.startswith((NAMES.image_inline, NAMES.image_stored)):
         return _inline(pod)
+    if image.startswith(NAMES.image_oci):
+        return None
     if image == legacy.EMBEDDED_IMAGE and (embedded := legacy.embedded_module(pod)):
         return digest(embedded)
     name = module_of(image)

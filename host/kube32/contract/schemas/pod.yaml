@@ -28,7 +28,7 @@ types:
       hostUsers: {type: bool, doc: "Use the node's users. Without effect."}
       hostname: {type: string, doc: Hostname of the pod.}
       hostnameOverride: {type: string, idle: "set hostname"}
-      imagePullSecrets: {type: "[LocalObjectReference]", merge: name, doc: Credentials for images., idle: "modules come from the cluster"}
+      imagePullSecrets: {type: "[LocalObjectReference]", merge: name, doc: "Registry credentials for oci:// images."}
       initContainers: {type: "[Container]", merge: name, doc: "Containers that run before the others, one after the other, each to its end."}
       nodeName: {type: string, doc: "Node that runs the pod. Empty: the scheduler chooses one. A move sets it to the target."}
       nodeSelector: {type: "{string}", atomic: true, doc: "Labels that the node must have. A move adds its target's nodeSelector to these."}

@@ -107,7 +107,7 @@ types:
       kind: {type: string, doc: Kind of the object.}
       metadata: {type: ObjectMeta, doc: "Name, labels and the other data that every object has."}
       automountServiceAccountToken: {type: bool, doc: Whether pods get a token of it.}
-      imagePullSecrets: {type: "[LocalObjectReference]", list: atomic, doc: Credentials for images. Kube32 modules need none.}
+      imagePullSecrets: {type: "[LocalObjectReference]", list: atomic, doc: Not applied to pods. Name the Secrets in the pod.}
       secrets: {type: "[ObjectReference]", merge: name, doc: Secrets that its pods may use.}
   PersistentVolumeClaim:
     doc: A claim on the storage of a node.

@@ -69,6 +69,12 @@ class Images:
         pinned = (annotation(pod, pin) or "").lower()
         if pinned and not _DIGEST.fullmatch(pinned):
             raise _refused(text.module_refusals.digest(found="unknown", expected=pinned))
+        if not pinned and image.startswith(NAMES.image_oci):
+            if cause := annotation(pod, NAMES.ann_pull_error):
+                raise ImageError(text.reasons.image_pull(), cause, pull=True)
+            raise ImageError(
+                text.reasons.container_creating(), text.oci.awaiting_pull(image=image), pull=False
+            )
         if pinned in self._loaded:
             self._note(image, pinned)
             return self._loaded[pinned]

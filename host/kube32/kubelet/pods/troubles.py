@@ -57,6 +57,9 @@ class StartTroubles:
             if self._wait(text.reasons.image_backoff(), message, tell=False):
                 self._event("Failed", cause=f"{error.reason}: {error.message}")
             return
+        if error.reason == text.reasons.container_creating():
+            self._wait(error.reason, error.message, tell=False)
+            return
         invalid = error.reason == text.reasons.image_invalid()
         if self._wait(error.reason, error.message, tell=not invalid) and invalid:
             self._event("InspectFailed", image=image, cause=error.message)

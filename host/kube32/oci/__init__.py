@@ -1,0 +1,1 @@
+"""WebAssembly modules in OCI registries."""
