@@ -1,7 +1,7 @@
 // FlashFiles: what is kept is there, whole, also after the power was cut at any moment.
 #include "kube32/storage/flash_files.hpp"
 #include "kube32/storage/flash_memory.hpp"
-#include "kube32/storage/journal.hpp"
+#include "kube32/storage/store.hpp"
 
 #include "testing.hpp"
 
@@ -147,4 +147,33 @@ TEST_CASE("a power cut leaves the old file or the new one") {
             CHECK(board.space.misuse() == "");
         }
     }
+}
+
+TEST_CASE("files fit beside a full store, and are not taken for objects") {
+    struct Stopped final : Clock {
+        uint64_t now_ms() override { return 1; }
+    } clock;
+    Board board;
+    const std::string object = R"({"metadata":{},"data":")" + std::string(900, 'x') + R"("})";
+    size_t objects = 0;
+    size_t written = 0;
+    for (int boot = 0; boot < 2; boot++) {
+        board.start();
+        Journal journal(std::move(*board.log), clock);
+        Store store(&journal);
+        FlashFiles files(journal, board.space);
+        CHECK(journal.faults().empty());
+        CHECK(store.count("") == objects);
+        CHECK(files.entries("/pods").size() == written);
+        // A controller's writes, which wait for their commit while the files take what is left.
+        while (store.put_extended("/registry/configmaps/a/" + std::to_string(objects), object, 0, true)) {
+            objects++;
+        }
+        while (!files.write("/pods/" + std::to_string(written), content(1000, 1))) {
+            written++;
+        }
+        CHECK(!journal.flush());
+    }
+    CHECK(objects > 400);
+    CHECK(written > 25);
 }

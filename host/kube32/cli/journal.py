@@ -17,6 +17,7 @@ from kube32.cli.errors import CliError
 from kube32.contract import K32L, LIMITS, PROFILES, limits_for
 from kube32.formats.disk import sync_directory
 from kube32.formats.k32l import (
+    FILES_PREFIX,
     HEADER_BYTES,
     Fault,
     Geometry,
@@ -40,7 +41,8 @@ _FEWEST_SECTORS = 4
 _MOST_SEQUENCE = (1 << 32) - 1
 _MOST_REVISION = (1 << 63) - 1
 _KEY_BYTES = 1024
-_SECRETS = "/registry/secrets/"
+# A board's files include its keys and tokens.
+_SECRETS = ("/registry/secrets/", FILES_PREFIX.decode())
 _BIGGEST = 3
 _TYPE_NAMES = {number: name for name, number in K32L.types.items()}
 # Stamps that span less than this say nothing about years.
@@ -79,9 +81,14 @@ class Image:
     def _line(self, fault: Fault) -> str:
         return f"{self.scan.place(fault.address)}: {fault.cause}"
 
+    @property
+    def object_records(self) -> dict[bytes, Record]:
+        """The live records by key, without a board's files."""
+        return {key: record for key, record in self.says.live.items() if not key.startswith(FILES_PREFIX)}
+
     def objects(self) -> dict[str, bytes]:
         """Returns the live objects by key, as they are stored."""
-        return {_text(key): self.scan.value(record) for key, record in sorted(self.says.live.items())}
+        return {_text(key): self.scan.value(record) for key, record in sorted(self.object_records.items())}
 
 
 def _read(path: Path) -> bytes:
@@ -100,7 +107,7 @@ def dump(image: Image, *, live: bool, keys_only: bool, show_secrets: bool) -> It
     """Yields each record as a line of JSON, the oldest first; with `live` only the records of live objects."""
     for record in image.scan.records:
         state = image.says.state(record)
-        if live and state != "live":
+        if live and (state != "live" or record.key.startswith(FILES_PREFIX)):
             continue
         sequence, offset = divmod(record.address, image.scan.geometry.sector_bytes)
         line: Obj = {
@@ -159,7 +166,7 @@ def _shown(key: bytes) -> str:
 def check(image: Image) -> list[str]:
     """Returns what is wrong with the image, one line for each fault, in order."""
     broken = []
-    for key, record in sorted(image.says.live.items()):
+    for key, record in sorted(image.object_records.items()):
         if not _is_object(image.scan.value(record)):
             broken.append(f"{image.scan.place(record.address)}: the record of {_shown(key)} holds no object")
     return image.faults + broken
@@ -176,14 +183,14 @@ def stats(image: Image) -> Obj:
     """Returns facts about the image: what is live, how full and how worn the ring is, how long the flash will last."""
     scanned, says = image.scan, image.says
     sectors = scanned.geometry.sectors
-    sizes = {_shown(key): record.stored_bytes for key, record in says.live.items()}
+    sizes = {_shown(key): record.stored_bytes for key, record in image.object_records.items()}
     by_size = {limits_for(p).journal_bytes: limits_for(p).journal_live_bytes for p in PROFILES}
     used = max(0, scanned.head - says.tail + 1)
     rounds, further = divmod(scanned.head + 1, sectors)
     return {
         "file": str(image.path),
         "liveKeys": len(sizes),
-        "liveBytes": sum(sizes.values()),
+        "liveBytes": sum(record.stored_bytes for record in says.live.values()),
         "capacityBytes": by_size.get(scanned.geometry.size),
         "sectors": sectors,
         "sectorsUsed": used,
@@ -245,10 +252,10 @@ def _newest_stamp(value: bytes) -> float | None:
 
 
 def salvage(path: Path, new: Path, profile: str = "") -> tuple[int, str]:
-    """Writes every object that can still be read from `path` into the new journal `new`.
+    """Writes every object and board file that can still be read from `path` into the new journal `new`.
 
-    Returns their number and the profile whose journal size `new` has: `profile`, else the one with a journal as large
-    as `path`, else the simulator's.
+    Returns the number of objects and the profile whose journal size `new` has: `profile`, else the one with a
+    journal as large as `path`, else the simulator's.
     """
     if profile and profile not in PROFILES:
         raise CliError(f'--profile "{profile}": the profiles are {", ".join(PROFILES)}')
@@ -275,7 +282,7 @@ def salvage(path: Path, new: Path, profile: str = "") -> tuple[int, str]:
     if reserve > _MOST_REVISION - block:
         raise CliError(f"{path} claims that revision {reserve} was given out, which is impossible", 1)
     _write_new(new, geometry, writes, reserve)
-    return len(writes), profile
+    return sum(not write.key.startswith(FILES_PREFIX) for write in writes), profile
 
 
 def _profile_of(size: int) -> str:
@@ -303,7 +310,11 @@ def _is_sound(found: Scan, record: Record) -> bool:
         return False
     if len(record.key) > _KEY_BYTES or record.value_bytes > LIMITS.store_value_bytes:
         return False
-    return record.type == RecordType.DELETE or _is_object(found.value(record))
+    return (
+        record.type == RecordType.DELETE
+        or record.key.startswith(FILES_PREFIX)
+        or _is_object(found.value(record))
+    )
 
 
 def _runs(data: bytes) -> list[Scan]:

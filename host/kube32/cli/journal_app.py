@@ -44,7 +44,7 @@ def _print(lines: Iterable[str]) -> None:
 @_file
 @click.option("--live", is_flag=True, help="Print live objects only.")
 @click.option("--keys", is_flag=True, help="Print keys without values.")
-@click.option("--show-secrets", is_flag=True, help="Print the values of Secrets.")
+@click.option("--show-secrets", is_flag=True, help="Print the values of Secrets and of a board's files.")
 def dump(file: Path, live: bool, keys: bool, show_secrets: bool) -> None:
     """Print each record as a line of JSON.
 
@@ -78,7 +78,7 @@ def check(file: Path) -> None:
             return 0
         faults = journal.check(image)
         torn = (f"an unfinished commit, which was never acknowledged: {line}" for line in image.torn)
-        counts = f"{len(image.says.live)} live objects, {len(image.scan.records)} records"
+        counts = f"{len(image.object_records)} live objects, {len(image.scan.records)} records"
         total = f"{counts}, {len(faults) or 'no'} fault{'' if len(faults) == 1 else 's'}"
         _print(f"{file}: {line}" for line in (*faults, *torn, total))
         return 1 if faults else 0

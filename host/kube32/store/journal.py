@@ -13,7 +13,7 @@ from heapq import nsmallest
 from threading import Condition, Lock, Thread
 
 from kube32.contract import K32L, NAMES, Limits, text
-from kube32.formats.k32l import stored_bytes
+from kube32.formats.k32l import FILES_PREFIX, stored_bytes
 from kube32.store.entry import Change, Entry, parsed_if_as_long, same_content
 from kube32.store.errors import JournalFailed, StorageFull
 from kube32.store.flash import Flash, FlashError
@@ -190,7 +190,7 @@ class Journal:
 
     def take_recovered(self) -> list[Write]:
         """Returns the objects that the log had at boot, once: they are not kept here."""
-        return self._log.take_recovered()
+        return [write for write in self._log.take_recovered() if not write.key.startswith(FILES_PREFIX)]
 
     @property
     def faults(self) -> list[str]:

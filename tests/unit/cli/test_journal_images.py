@@ -300,3 +300,17 @@ def test_output_that_nobody_takes(worn: Path, verb: str) -> None:
         timeout=PATIENCE_S,
     )
     assert (closed.returncode, closed.stderr) == (0, "")
+
+
+def test_the_files_of_a_board_are_hidden_but_salvaged(tmp_path):
+    path, key = tmp_path / "journal.img", "/registry/configmaps/default/c"
+    write(path, [Write(b"/files/pki/ca.pem", b"\0private", 0), Write(key.encode(), b"{}", 1)])
+    image = journal.Image(path)
+    assert journal.check(image) == []
+    assert list(image.objects()) == [key]
+    assert journal.stats(image)["resources"] == {"configmaps": 1}
+    assert "shown with --show-secrets" in "".join(
+        journal.dump(image, live=False, keys_only=False, show_secrets=False)
+    )
+    assert journal.salvage(path, tmp_path / "new.img")[0] == 1
+    assert live(tmp_path / "new.img") == live(path)

@@ -17,7 +17,11 @@ from kube32.formats.k32l.records import (
 from kube32.formats.k32l.resolve import Resolution, resolve
 from kube32.formats.k32l.scan import Fault, Scan, join, scan
 
+# Keys of a board's files, which share its journal with the objects.
+FILES_PREFIX = b"/files/"
+
 __all__ = [
+    "FILES_PREFIX",
     "HEADER_BYTES",
     "LAST_SEQUENCE",
     "RECORD_BYTES",
