@@ -14,6 +14,7 @@
 #include "kube32/formats/k32l_resolve.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/platform/files.hpp"
+#include "kube32/storage/journal.hpp"
 
 namespace kube32::core {
 
@@ -312,6 +313,36 @@ int power_cut(Arguments arguments) {
     return 0;
 }
 
+// Opens a copy of the two partitions as a worker does at boot.
+int flash_files(Arguments arguments) {
+    if (arguments.size() != 2) {
+        return bad_use("flash-files JOURNAL MODULES");
+    }
+    std::optional<MemoryFlash> partitions[2];
+    for (size_t i = 0; i < 2; i++) {
+        Options options;
+        std::vector<uint8_t> image;
+        if (const Error error = read_image(arguments[i], options, image)) {
+            return fail(error.text());
+        }
+        std::copy(image.begin(), image.end(),
+                  partitions[i].emplace(options.geometry, options.mode, options.seed).content().begin());
+    }
+    auto log = FlashLog::open(*partitions[0], Journal::options(partitions[0]->geometry()));
+    if (!log) {
+        return fail(log.error().text());
+    }
+    const FlashFiles files(*log, *partitions[1]);
+    for (const FlashFiles::Found &file : files.below("")) {
+        const auto content = files.read(file.path);
+        if (!content) {
+            return fail(file.path + " is damaged");
+        }
+        say(file.path, crc32(*content));
+    }
+    return 0;
+}
+
 } // namespace
 
 std::span<const Verb> storage_verbs() {
@@ -320,6 +351,8 @@ std::span<const Verb> storage_verbs() {
          "boots a journal, applies commits, cuts the power when told to", journal_apply},
         {"journal-dump", "IMAGE [OPTION VALUE ...]",
          "prints what a journal holds, without writing; 1 when it is damaged", journal_dump},
+        {"flash-files", "JOURNAL MODULES", "prints path and CRC-32 of each file in a board's two partitions",
+         flash_files},
         {"powercut", "WORKLOADS", "cuts the power in every operation near the end of workloads", power_cut},
     };
     return verbs;

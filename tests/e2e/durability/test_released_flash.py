@@ -1,0 +1,30 @@
+"""A worker's flash from a released commit opens whole.
+
+releases/15019590-flash.tar.gz has the partitions that this commit's FlashFiles wrote: the modules and saved pods in
+data/node of 15019590.tar.gz, deleted files until the ring had wrapped, and a write that a power cut tore. Never
+regenerate it.
+"""
+
+import subprocess
+from pathlib import Path
+from zlib import crc32
+
+from kube32_build.build import build
+
+from kube32.cli import journal
+
+
+def test_every_file_of_a_15019590_worker_is_read_back(tmp_path):
+    for archive in ("15019590", "15019590-flash"):
+        subprocess.run(
+            ["tar", "xf", Path(__file__).parent / f"releases/{archive}.tar.gz"], cwd=tmp_path, check=True
+        )
+    node = tmp_path / "data/node"
+    expected = {
+        f"/{file.relative_to(node)} {crc32(file.read_bytes())}" for file in node.rglob("*") if file.is_file()
+    }
+    command = [build("native", target="k32core") / "k32core", "flash-files", "journal.img", "modules.img"]
+    assert set(subprocess.check_output(command, cwd=tmp_path, text=True).splitlines()) == expected
+    image = journal.Image(tmp_path / "journal.img")
+    assert len(expected) == 7 and image.torn and image.scan.head > image.scan.geometry.sectors
+    assert journal.check(image) == []
