@@ -12,7 +12,15 @@ from kube32.formats.wasm_module import legacy_abi
 from kube32_build import documents
 from kube32_build.boards import Board
 
-HEADERS = ("kinds.hpp", "resources.inc", "schemas.inc", "columns.inc", "documents.inc", "workloads.hpp")
+HEADERS = (
+    "kinds.hpp",
+    "rbac.hpp",
+    "resources.inc",
+    "schemas.inc",
+    "columns.inc",
+    "documents.inc",
+    "workloads.hpp",
+)
 # Request bodies that are neither a kind nor the kind of a subresource.
 _OTHER_BODIES = ("DeleteOptions",)
 
@@ -56,6 +64,7 @@ def context(board: Board) -> dict[str, Any]:
         "workload_conditions": load("messages.yaml")["workload_conditions"],
         "namespace_conditions": load("messages.yaml")["namespace_conditions"],
         "legacy_imports": legacy_abi.IMPORTS,
+        "grants": documents.grants_by_group(),
         "pool": StringPool(),
         "word_list": word_list,
         **_schemas(),

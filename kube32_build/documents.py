@@ -10,7 +10,9 @@ import orjson
 from kube32.api.discovery import discovery, openapi, openapi_protobuf
 from kube32.api.discovery.documents import Document, document
 from kube32.api.http import Request
+from kube32.api.rbac import aggregation
 from kube32.api.schema.catalog import Catalog
+from kube32.contract.rbac import builtin_bindings, builtin_roles
 
 # The firmware answers reviews only about the caller.
 _NOT_SERVED = ("SubjectAccessReview", "LocalSubjectAccessReview", "TokenReview")
@@ -40,6 +42,19 @@ def embedded(platform: str | None) -> list[Embedded]:
     """All documents. `platform` is shown by /version; None is this machine."""
     version = document(discovery.version_info() | ({"platform": platform} if platform else {}))
     return [Embedded("/version", _JSON, version.etag, version.body), *_of_kinds()]
+
+
+@cache
+def grants_by_group() -> str:
+    """JSON with the built-in RBAC bindings of each group, and the aggregated rules of their roles."""
+    rules = {role["metadata"]["name"]: role["rules"] for role in aggregation.filled(builtin_roles())}
+    grants: dict[str, list[object]] = {}
+    for binding in builtin_bindings():
+        role = binding["roleRef"]["name"]
+        for group in binding["subjects"]:
+            grant = {"binding": binding["metadata"]["name"], "role": role, "rules": rules[role]}
+            grants.setdefault(group["name"], []).append(grant)
+    return orjson.dumps(grants).decode()
 
 
 @cache

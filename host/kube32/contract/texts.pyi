@@ -216,6 +216,218 @@ class Oci:
     def awaiting_pull(self, *, image: object) -> str:
         """waiting for the control plane to pull {image}; a board cannot, and needs kube32-cli push or kube32-cli bridge"""
 
+class Requests:
+    def path_forbidden(self, *, user: object, verb: object, path: object) -> str:
+        """forbidden: User \"{user}\" cannot {verb} path \"{path}\""""
+    def cluster_scope(self) -> str:
+        """at the cluster scope"""
+    def namespace_scope(self, *, namespace: object) -> str:
+        """in the namespace \"{namespace}\""""
+    def resource_forbidden(self, *, user: object, verb: object, target: object, group: object, where: object) -> str:
+        """User \"{user}\" cannot {verb} resource \"{target}\" in API group \"{group}\" {where}"""
+    def node_unrelated(self, *, node: object) -> str:
+        """no relationship found between node '{node}' and this object"""
+    def node_proxy(self) -> str:
+        """can only reach pods that a Service selects"""
+    def node_pod_list(self) -> str:
+        """can only list/watch pods with spec.nodeName field selector"""
+    def node_list(self) -> str:
+        """can only read individual objects"""
+    def node_leases(self, *, namespace: object) -> str:
+        """can only access leases in the \"{namespace}\" system namespace"""
+    def node_deletes(self, *, node: object) -> str:
+        """node \"{node}\" is not allowed to delete its Node"""
+    def node_taints(self, *, node: object) -> str:
+        """node \"{node}\" is not allowed to modify taints"""
+    def node_labels(self, *, node: object, prefix: object) -> str:
+        """node \"{node}\" is not allowed to modify labels of {prefix}"""
+    def node_creates_pod(self, *, node: object) -> str:
+        """node \"{node}\" is not allowed to create pods"""
+    def node_other_pod(self, *, node: object) -> str:
+        """node \"{node}\" can only change pods with spec.nodeName set to itself"""
+    def node_binds(self, *, node: object) -> str:
+        """node \"{node}\" is not allowed to bind pods"""
+    def node_changes_pod(self, *, node: object, name: object) -> str:
+        """node \"{node}\" may only change the annotation {name}"""
+    def node_changes_pin(self, *, node: object, name: object) -> str:
+        """node \"{node}\" is not allowed to change the annotation {name} after it has been set"""
+    def node_other_object(self, *, node: object, kind: object, name: object) -> str:
+        """node \"{node}\" is not allowed to modify {kind} \"{name}\""""
+    def review_no_attributes(self) -> str:
+        """exactly one of nonResourceAttributes or resourceAttributes must be specified"""
+    def review_both_attributes(self) -> str:
+        """cannot be specified in combination with resourceAttributes"""
+    def review_no_namespace(self) -> str:
+        """no namespace on request"""
+    def review_node_rules(self) -> str:
+        """node authorizer does not support user rule resolution"""
+    def encoded_slash(self) -> str:
+        """a path segment contains an encoded slash"""
+    def bad_query(self, *, cause: object) -> str:
+        """cannot parse the query: {cause}"""
+    def relative_path(self) -> str:
+        """the path must start with /"""
+    def from_deployments(self) -> str:
+        """the Deployments that they are made from"""
+    def from_services(self) -> str:
+        """the Services that they are made from"""
+    def selector_syntax(self, *, what: object) -> str:
+        """unable to parse requirement: {what}"""
+    def selector_value(self, *, token: object) -> str:
+        """unable to parse requirement: values[0][{token}]: Invalid value: \"{token}\": a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character"""
+    def selector_key(self, *, token: object) -> str:
+        """unable to parse requirement: <nil>: Invalid value: \"{token}\": name part must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character"""
+    def selector_integer(self, *, value: object) -> str:
+        """unable to parse requirement: values[0]: Invalid value: \"{value}\": for 'Gt', 'Lt' operators, the value must be an integer"""
+    def selector_term(self, *, term: object) -> str:
+        """invalid selector: '{term}'; can't understand '{term}'"""
+    def selector_escape(self) -> str:
+        """invalid field selector: invalid escape sequence"""
+    def selector_field(self, *, field: object) -> str:
+        """field label not supported: {field}"""
+    def head_too_long(self) -> str:
+        """the URL or the headers are too long"""
+    def bad_head(self, *, cause: object) -> str:
+        """cannot parse the request: {cause}"""
+    def forbidden(self, *, subject: object, why: object) -> str:
+        """{subject} is forbidden: {why}"""
+    def not_found(self, *, resource: object, name: object) -> str:
+        """{resource} \"{name}\" not found"""
+    def no_such_path(self) -> str:
+        """the server could not find the requested resource"""
+    def method_not_allowed(self) -> str:
+        """the server does not allow this method on the requested resource"""
+    def not_acceptable(self) -> str:
+        """only the following media types are accepted: application/json, application/json;stream=watch"""
+    def already_exists(self, *, resource: object, name: object) -> str:
+        """{resource} \"{name}\" already exists"""
+    def modified(self) -> str:
+        """the object has been modified; please apply your changes to the latest version and try again"""
+    def conflict(self, *, resource: object, name: object, why: object) -> str:
+        """Operation cannot be fulfilled on {resource} \"{name}\": {why}"""
+    def body_too_large(self, *, limit: object) -> str:
+        """Request entity too large: limit is {limit}"""
+    def unknown_format(self) -> str:
+        """the body of the request was in an unknown format - accepted media types include: application/json, application/yaml"""
+    def internal(self, *, message: object) -> str:
+        """Internal error occurred: {message}"""
+    def include_object(self, *, value: object) -> str:
+        """includeObject must be one of None, Metadata or Object, not \"{value}\""""
+    def bad_grace(self, *, value: object) -> str:
+        """invalid gracePeriodSeconds \"{value}\": must be a number of seconds"""
+    def options_syntax(self, *, cause: object) -> str:
+        """couldn't get version/kind; json parse error: {cause}"""
+    def options_type(self, *, found: object) -> str:
+        """json: cannot unmarshal {found} into DeleteOptions"""
+    def options_kind(self, *, kind: object) -> str:
+        """decoded object cannot be converted to DeleteOptions: it is a {kind}"""
+    def two_policies(self, *, policy: object) -> str:
+        """Invalid value: \"{policy}\": orphanDependents and deletionPropagation cannot be both set"""
+    def unsupported_value(self, *, value: object, supported: object) -> str:
+        """Unsupported value: \"{value}\": supported values: {supported}"""
+    def version_with_continue(self) -> str:
+        """specifying resource version is not allowed when using continue"""
+    def match_with_continue(self) -> str:
+        """resourceVersionMatch is forbidden when continue is provided"""
+    def match_without_version(self) -> str:
+        """resourceVersionMatch is forbidden unless resourceVersion is provided"""
+    def exact_zero(self) -> str:
+        """resourceVersionMatch \"Exact\" is forbidden for resourceVersion \"0\""""
+    def initial_events_in_list(self) -> str:
+        """sendInitialEvents is forbidden for list"""
+    def bad_continue(self) -> str:
+        """continue key is not valid: this server did not issue it"""
+    def bad_version(self, *, value: object) -> str:
+        """invalid resource version \"{value}\": must be a number"""
+    def bad_limit(self, *, value: object) -> str:
+        """invalid limit \"{value}\": must be a number of objects"""
+    def unknown_patch_format(self) -> str:
+        """the body of the request was in an unknown format - accepted media types include: """
+    def patch_syntax(self, *, cause: object) -> str:
+        """error decoding patch: {cause}"""
+    def patch_type(self, *, found: object, wanted: object) -> str:
+        """error decoding patch: json: cannot unmarshal {found} into {wanted}"""
+    def patch_result(self) -> str:
+        """the result of the patch is not an object"""
+    def patch_kind(self) -> str:
+        """a patch must not change kind or apiVersion"""
+    def operation_type(self, *, index: object) -> str:
+        """operation {index} of the JSON patch is not an object"""
+    def operation_unknown(self, *, index: object, op: object) -> str:
+        """operation {index} of the JSON patch: unknown op {op}"""
+    def test_failed(self) -> str:
+        """the value is different"""
+    def operation(self, *, op: object, index: object) -> str:
+        """{op} operation {index} of the JSON patch"""
+    def operand_missing(self, *, step: object, name: object) -> str:
+        """{step}: {name} is missing"""
+    def patch_rejected(self, *, cause: object) -> str:
+        """the server rejected our request due to an error in our request: {cause}"""
+    def operation_failed(self, *, step: object, why: object) -> str:
+        """{step} does not apply: {why}"""
+    def pointer_syntax(self, *, step: object, name: object, pointer: object) -> str:
+        """{step}: {name} \"{pointer}\" does not start with /"""
+    def pointer_missing(self, *, token: object) -> str:
+        """there is no \"{token}\""""
+    def pointer_scalar(self, *, token: object) -> str:
+        """\"{token}\" points into a value that is neither an object nor an array"""
+    def pointer_index(self, *, token: object) -> str:
+        """\"{token}\" is not an array index"""
+    def pointer_range(self, *, token: object) -> str:
+        """index {token} is past the end of the array"""
+    def remove_root(self) -> str:
+        """cannot remove the whole object"""
+    def copies_too_large(self, *, step: object, limit: object) -> str:
+        """{step}: the copied values exceed {limit} bytes"""
+    def move_into_itself(self) -> str:
+        """cannot move a value into itself"""
+    def directive_type(self, *, where: object, directive: object, key: object) -> str:
+        """{where}: {directive}{key} is not a list"""
+    def merge_key_missing(self, *, where: object, key: object) -> str:
+        """{where}: an item does not contain the declared merge key: {key}"""
+    def merge_item_type(self, *, where: object, key: object) -> str:
+        """{where}: the items of this list must be objects with the merge key {key}"""
+    def not_retained(self, *, where: object, key: object, directive: object) -> str:
+        """{where}: {key} is patched but not in {directive}"""
+    def directive_unknown(self, *, where: object, key: object) -> str:
+        """{where}: unknown directive {key}"""
+    def match_in_watch(self) -> str:
+        """resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided"""
+    def initial_events_match(self) -> str:
+        """sendInitialEvents requires setting resourceVersionMatch to NotOlderThan"""
+    def initial_events_bookmarks(self) -> str:
+        """sendInitialEvents requires allowWatchBookmarks"""
+    def bad_timeout(self, *, value: object) -> str:
+        """invalid timeoutSeconds \"{value}\": must be a number of seconds"""
+    def object_too_large(self, *, plural: object, name: object, cause: object) -> str:
+        """{plural} \"{name}\" is too large: {cause}"""
+    def manager_too_long(self, *, limit: object) -> str:
+        """Too long: may not be more than {limit} bytes"""
+    def manager_unprintable(self, *, value: object) -> str:
+        """Invalid value: {value}: should only contain printable characters"""
+    def manager_required(self) -> str:
+        """Required value: is required for apply patch"""
+    def bad_force(self, *, value: object) -> str:
+        """Invalid value: \"{value}\": must be true or false"""
+    def apply_syntax(self, *, cause: object) -> str:
+        """error decoding YAML: {cause}"""
+    def apply_managed_fields(self) -> str:
+        """metadata.managedFields must be nil"""
+    def apply_untyped(self, *, where: object, errors: object) -> str:
+        """failed to create typed patch object ({where}): {errors}"""
+    def apply_conflicts(self, *, conflicts: object) -> str:
+        """Apply failed with {conflicts}"""
+    def apply_uid(self, *, uid: object) -> str:
+        """uid mismatch: the provided object specified uid {uid}, and no existing object was found"""
+    def apply_name(self, *, name: object) -> str:
+        """the name of the object ({name} based on URL) was undeterminable: name must be provided"""
+    def apply_item_type(self) -> str:
+        """associative list with keys may not have non-map elements"""
+    def apply_item_keys(self, *, names: object) -> str:
+        """associative list with keys has an element that omits all key fields [{names}] (and doesn't have default value for any key field)"""
+    def apply_unknown_field(self, *, path: object, key: object) -> str:
+        """{path}.{key}: field not declared in schema"""
+
 class Roles:
     def unknown(self) -> str:
         """the roles are worker and control-plane"""
@@ -1848,6 +2060,7 @@ class Texts:
     hardware: Hardware
     identity: Identity
     oci: Oci
+    requests: Requests
     roles: Roles
     workloads: Workloads
     blockers: Blockers

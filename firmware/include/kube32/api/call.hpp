@@ -9,6 +9,8 @@ class Exchange;
 
 namespace kube32::api {
 
+class InlineModules;
+
 // Who sent a request.
 struct UserInfo {
     std::string name;
@@ -77,6 +79,19 @@ struct Call {
     Failure object(Value &into);
     // Sets `dry_run` from the query. 422.
     Failure read_dry_run();
+
+    // Like read_body(api_body_bytes), but long modules in a pod or template go to flash and do not count.
+    async::Task<Failure> read_object_body();
+    // Extracts the remaining modules from what was decoded of such a body.
+    Failure take_modules(Value &decoded);
+    // The 400 after a failed read from `exchange`.
+    Failure incomplete_body() const;
+
+  private:
+    Failure reserve_body(size_t limit);
+
+    size_t reserved_bytes_ = 0; // of Capacity::request_bytes
+    std::unique_ptr<InlineModules> modules_;
 };
 
 // What a handler returns; the server adds the call's warnings and sends it.
@@ -97,6 +112,8 @@ struct Answer {
     Value headers; // an object
 };
 
+// Parses an Accept header into an array of {media, q and other parameters}, the preferred one first. 406.
+Failure accepted(std::string_view accept, Value &clauses);
 // One object of the call's kind as the Accept header asks: JSON, a Table or its metadata.
 Answer answer(Call &call, uint32_t status, const Value &object);
 // 201 with an object that is never stored, such as a review.

@@ -13,6 +13,8 @@ Failure create(Call &call, Value &object, const Value &server_annotations = Valu
 Failure replace(Call &call, const Value &current, Value &object);
 // Stores `object` without admission. `current` is null for a new one.
 Failure put(Call &call, const Value &current, Value &object);
+// 413 if an object of `bytes` is too large to store.
+Failure check_size(const Call &call, std::string_view name, size_t bytes);
 // Takes a stored object out of the store, without admission.
 Failure erase(Call &call, Value &object);
 // Deletes a stored object, or marks it as deleted if it has finalizers or a grace period.
