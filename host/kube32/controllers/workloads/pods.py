@@ -83,6 +83,8 @@ class PodControl:
         self._tells = tells
         # By owner: the keys of pods that may or may not have been created.
         self._unsure: dict[str, set[Key]] = {}
+        # By owner: the name suffix of a refused pod. The retry reuses it, so that the refusal's text stays the same.
+        self._refused: dict[str, str] = {}
 
     def pod_of(self, owner: Obj, template: Obj, prefix: str, labels: dict[str, str]) -> Obj:
         """Returns a new pod for `create`."""
@@ -108,7 +110,8 @@ class PodControl:
         meta, prefix = pod["metadata"], pod["metadata"]["generateName"][:_PREFIX]
         unsure = self._unsure.setdefault(uid_of(owner), set())
         for attempt in range(1, _NAMES + 1):
-            meta["name"] = prefix + "".join(random.choices(_ALPHABET, k=_SUFFIX))
+            suffix = self._refused.pop(uid_of(owner), "") or "".join(random.choices(_ALPHABET, k=_SUFFIX))
+            meta["name"] = prefix + suffix
             key = meta["namespace"], meta["name"]
             unsure.add(key)
             try:
@@ -117,6 +120,7 @@ class PodControl:
                 if error.code < HTTPStatus.INTERNAL_SERVER_ERROR:
                     unsure.discard(key)
                 if error.reason != "AlreadyExists" or attempt == _NAMES:
+                    self._refused[uid_of(owner)] = suffix
                     raise
             else:
                 unsure.discard(key)
@@ -142,6 +146,7 @@ class PodControl:
     def forget(self, owner: Obj) -> None:
         """The owner is gone."""
         self._unsure.pop(uid_of(owner), None)
+        self._refused.pop(uid_of(owner), None)
 
     async def delete(self, owner: Obj, pod: Obj) -> bool:
         """Deletes the pod. Returns False if it was replaced meanwhile; then the new one is left alone."""

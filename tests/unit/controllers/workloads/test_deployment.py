@@ -1,11 +1,12 @@
 """Deployments: their pods, rollouts, scaling, pauses and rollbacks, against the real API server."""
 
+import asyncio
 from typing import Any
 
 import orjson
 import pytest
-from tests.unit.controllers.peers import Obj, running
-from tests.unit.controllers.workloads.world import World, deployment, job
+from tests.unit.controllers.peers import Obj, eventually, running
+from tests.unit.controllers.workloads.world import World, deployment, job, template
 
 from kube32.client.api import ApiError
 from kube32.contract import LIMITS
@@ -295,3 +296,28 @@ async def test_a_job_makes_no_more_pods_than_may_wait(world: World) -> None:
     await world.until(lambda: len(world.alive()) == 330 + LIMITS.workload_waiting_pods)
     await world.patch("Job", {"spec": {"suspend": True}}, "work")
     await world.until(lambda: not world.alive())
+
+
+async def test_the_progress_deadline_starts_with_the_rollout(world):
+    await world.create(deployment(replicas=1, progressDeadlineSeconds=5))
+    await world.rolled_out()
+    reasons = set()
+    world.watched["Deployment"].subscribe(lambda *_: reasons.add(world.condition("Progressing")["reason"]))
+    await asyncio.sleep(6)
+    await world.set_image("wasm://n")
+    await world.rolled_out()
+    assert "NewReplicaSetCreated" in reasons and "ProgressDeadlineExceeded" not in reasons
+
+
+async def test_a_repeated_refusal_changes_no_status(world):
+    made = await world.create(deployment(replicas=1, template=template(serviceAccountName="missing")))
+    await world.until(lambda: world.condition("ReplicaFailure"))
+    settled = world.get("Deployment")
+
+    async def retried():
+        events = (await world.client.list("Event", "default", field_selector="reason=FailedCreate")).items
+        assert [event["involvedObject"]["uid"] for event in events] in ([], [made["metadata"]["uid"]])
+        return events and events[0]["count"] >= 5
+
+    await eventually(retried)
+    assert await world.client.get("Deployment", "echo", "default") == settled

@@ -224,14 +224,16 @@ class DeploymentController:
         uid, now = uid_of(deployment), asyncio.get_running_loop().time()
         paused = bool(spec_of(deployment).get("paused"))
         deadline, since = deployment_status.deadline_of(deployment), self._progress.setdefault(uid, now)
-        late = deadline is not None and since + deadline <= now
+        late = deadline is not None and since + deadline <= now and not begun
         facts = Facts(past.hash, pods, late=late, begun=begun, failure=self._failure(deployment, pods))
         status = deployment_status.make(deployment, facts, past, self._limits, rolls=not paused)
         complete = deployment_status.is_complete(deployment, facts)
         progressed = begun or deployment_status.has_progressed(status_of(deployment), status)
-        if paused or complete or progressed or any(self._held.holds(p) for p in pods.all):
+        if progressed or any(self._held.holds(p) for p in pods.all):
             self._progress[uid] = since = now
-        if deadline is not None and not paused and not complete:
+        if paused or complete:
+            del self._progress[uid]  # the deadline starts with the next rollout
+        elif deadline is not None:
             pods.waits.append(max(since + deadline - now, 0.0))
         self._later.set(key_of(deployment), pods.waits)
         if status == status_of(deployment):

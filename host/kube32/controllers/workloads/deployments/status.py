@@ -72,7 +72,8 @@ def make(deployment: Obj, facts: Facts, history: History, limits: Limits, *, rol
     conditions.put("Available", "True" if enough else "False", "available" if enough else "not_available")
     if rolls:
         _say_progress(deployment, facts, status, conditions)
-        conditions.drop("ReplicaFailure")
+        if facts.failure is None or facts.failure[1] != conditions.message("ReplicaFailure"):
+            conditions.drop("ReplicaFailure")
         if facts.failure is not None:
             words, cause = facts.failure
             conditions.put("ReplicaFailure", "True", words, {"cause": cause})
