@@ -201,7 +201,7 @@ class _Decoder:
         whole = len(written) - len(written) % 4
         self._rest = written[whole:]
         if written and self._padded:
-            raise _refused(text.module_refusals.inline_base64(what="there is more after its end"))
+            raise _refused(text.module_refusals.inline_base64(what=text.workloads.base64_excess()))
         self._padded = written[:whole].endswith(b"=")
         try:
             return binascii.a2b_base64(written[:whole], strict_mode=True)
@@ -211,7 +211,7 @@ class _Decoder:
     def end(self) -> None:
         """Raises ApiFailure if the last group is cut."""
         if self._rest:
-            raise _refused(text.module_refusals.inline_base64(what="its end is missing"))
+            raise _refused(text.module_refusals.inline_base64(what=text.workloads.base64_cut()))
 
 
 async def _decoded(written: bytes) -> AsyncIterator[bytes]:

@@ -200,7 +200,7 @@ class ModuleStore:
             except ModuleRefused as refusal:
                 raise unprocessable(str(refusal)) from None
         if info.digest != digest:
-            raise internal("the module's file differs from the data that was received")
+            raise internal(text.workloads.module_differs())
         return info
 
     def _settle(self, temporary: Path, digest: str) -> None:
@@ -212,7 +212,7 @@ class ModuleStore:
 
         def note(module: dict[str, Any]) -> dict[str, Any]:
             if module["metadata"].get("uid") != entry.obj["metadata"].get("uid"):
-                raise conflict(resource, name, "the module was replaced while its data was received")
+                raise conflict(resource, name, text.workloads.module_replaced())
             module["status"] = {
                 **(module.get("status") or {}),
                 "sha256": info.digest,

@@ -5,7 +5,7 @@ import orjson
 from kube32.api.cluster import Cluster
 from kube32.api.http import BodyCut
 from kube32.api.status import unavailable
-from kube32.contract import KUBELET, NAMES
+from kube32.contract import KUBELET, NAMES, text
 
 _ANSWER_BYTES = 65536
 # A board answers when all of an image is on its flash, and says nothing before. Long after a request for a pod would
@@ -24,6 +24,6 @@ async def signed(cluster: Cluster, node: str, sha256: str) -> dict[str, str]:
     try:
         facts = orjson.loads(await stream.read(_ANSWER_BYTES))
     except (BodyCut, orjson.JSONDecodeError) as error:
-        raise unavailable(f"node {node} says nothing of its firmware: {error}", 1) from None
+        raise unavailable(text.workloads.firmware_silent(node=node, cause=error), 1) from None
     challenge = str(facts.get("challenge", "")) if isinstance(facts, dict) else ""
     return {NAMES.header_signature: cluster.credentials.signature(node, challenge, sha256)}

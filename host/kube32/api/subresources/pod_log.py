@@ -160,7 +160,7 @@ async def _refused(stream: KubeletStream) -> ApiFailure:
         body = await stream.read(_ERROR_BYTES)
         message = orjson.loads(body)["message"]
     except (BodyCut, orjson.JSONDecodeError, TypeError, KeyError):
-        message = f"the kubelet returned status {stream.status}"
+        message = text.workloads.kubelet_status(status=stream.status)
     return ApiFailure(stream.status if stream.status >= 400 else 502, str(message))
 
 

@@ -77,7 +77,7 @@ def _asked(asked: str) -> tuple[str, str]:
     if scheme == "https":
         raise bad_request(text.answers.proxy_https(name=asked))
     if len(parts) > 2 or scheme not in ("", "http") or not parts[0]:
-        raise bad_request(f'invalid service request "{asked}"')
+        raise bad_request(text.workloads.service_request(name=asked))
     return parts[0], parts[1] if len(parts) == 2 else ""
 
 
@@ -89,7 +89,7 @@ def _port_name(service: Obj, name: str, port: str) -> str:
     if port.isascii() and port.isdigit():
         found = next((p for p in ports if p.get("port") == int(port[:6])), None)
         if found is None:
-            raise unavailable(f'no service port {port[:6]} found for service "{name}"')
+            raise unavailable(text.workloads.service_port(port=port[:6], service=name))
         return str(found.get("name") or "")
     return port
 

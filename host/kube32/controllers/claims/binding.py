@@ -80,7 +80,7 @@ class ClaimBinding:
         namespace, name = key_of(seen)
         claim = await self._client.get(_KIND, name, namespace)
         if holder_of(claim) not in ("", node):
-            cause = f"claim {namespace}/{name} belongs to node {holder_of(claim)}"
+            cause = text.workloads.claim_elsewhere(namespace=namespace, name=name, node=holder_of(claim))
             raise ApiError(HTTPStatus.CONFLICT, "Conflict", cause)
         meta, volume = claim["metadata"], volume_name(claim, node)
         # The node comes first: if the rest fails, the next try finds the same node.
