@@ -668,7 +668,8 @@ resources:
 
 # Features that not every profile has.
 features:
-  server_side_apply: {profiles: [laptop, sim], note: "PATCH with application/apply-patch+yaml, managedFields"}
+  server_side_apply: {profiles: [laptop, sim, board-psram], note: "PATCH with application/apply-patch+yaml, managedFields"}
+  update_managers:   {profiles: [laptop, sim], note: "managedFields also for writes other than applies"}
   port_forward:      {profiles: [laptop, sim], note: "pods/portforward by WebSocket and SPDY"}
   compression:       {profiles: [laptop, sim], note: "gzip of large answers"}
   metrics:           {profiles: [laptop, sim], note: "/metrics of the API server, for Prometheus"}

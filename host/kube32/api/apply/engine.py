@@ -5,8 +5,9 @@ which fields a request can change: those of the object, or those of a subresourc
 """
 
 from dataclasses import dataclass, replace
+from functools import reduce
 
-from kube32.api.apply import field_sets, merge, object_fields
+from kube32.api.apply import field_sets, merge, object_fields, reduced
 from kube32.api.apply.field_sets import FieldSet
 from kube32.api.apply.nodes import Node
 from kube32.api.apply.owners import APPLY, UPDATE, Owner, Owners, capped
@@ -123,11 +124,19 @@ def _without(owners: Owners, lost: FieldSet) -> Owners:
 
 
 def apply(
-    node: Node, live: Obj, config: Obj, scope: Scope, writer: Writer, owners: Owners, *, force: bool
+    node: Node,
+    live: Obj,
+    config: Obj,
+    scope: Scope,
+    writer: Writer,
+    owners: Owners,
+    *,
+    force: bool,
+    is_reduced: bool = False,
 ) -> tuple[Obj, Owners]:
     """Applies `config` and returns the new object and its owners. Raises Conflicts, NotTyped.
 
-    The returned object equals `live` if the apply changes nothing.
+    The returned object equals `live` if the apply changes nothing. `is_reduced`: see reduced.py.
     """
     config = scope.of(config)
     everything = object_fields.applied(config, node)
@@ -137,7 +146,11 @@ def apply(
     others = {key: owner for key, owner in owners.items() if key != me.key}
     new: Obj = merge.merge(live, config, node)
     if before is not None and before.fields:
-        new = _pruned(node, new, before.fields, [everything, *(owner.fields for owner in others.values())])
+        wanted = [everything, *(owner.fields for owner in others.values())]
+        if is_reduced:
+            new = reduced.pruned(new, before.fields, reduce(field_sets.union, wanted), node)
+        else:
+            new = _pruned(node, new, before.fields, wanted)
     taken, removed = object_fields.compare(live, new, node)
     taken, removed = owned(taken), owned(removed)
     if not force and taken:

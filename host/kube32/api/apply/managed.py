@@ -2,7 +2,7 @@
 
 Status writes of nodes and the control plane are not tracked: they are frequent, and nobody else writes these
 fields. Binding and deletion do not change owners, as in Kubernetes. Profiles without server-side apply keep no
-managedFields.
+managedFields; with the reduced apply of boards, other writes leave them as they are.
 """
 
 from collections.abc import Callable
@@ -28,6 +28,11 @@ def is_offered(limits: Limits) -> bool:
     return offers(limits.profile, "server_side_apply")
 
 
+def tracks_updates(limits: Limits) -> bool:
+    """Whether writes other than applies own fields too."""
+    return offers(limits.profile, "update_managers")
+
+
 def scope_of(resource: Resource, subresource: str) -> Scope:
     """Returns the fields that a write to the object, or to this subresource, can change."""
     if subresource == "status":
@@ -51,6 +56,8 @@ def track_create(call: Call, obj: Obj) -> None:
     if call.applied is not None:
         _set(meta, call.applied)
         return
+    if not tracks_updates(call.limits):
+        return
     scope, writer = scope_of(call.resource, call.info.subresource), writer_of(call, options.manager_of(call))
     before = (_given(given, call.limits) if given else None) or {}
     node = nodes.of(call.resource, call.cluster.catalog)
@@ -69,6 +76,9 @@ def track_update(call: Call, old: Obj, new: Obj) -> None:
         _set(meta, call.applied)
         return
     subresource, stored = call.info.subresource, old["metadata"].get(_FIELD) or []
+    if not tracks_updates(call.limits):
+        _set(meta, stored)
+        return
     manager = options.manager_of(call)
     if subresource == "status" and call.user.name.startswith(_UNTRACKED):
         _set(meta, stored)

@@ -83,6 +83,7 @@ class _Apply:
         self._call = call
         self._sent = sent
         self._force = force
+        self._is_reduced = not managed.tracks_updates(call.limits)
         self._node: Node = nodes.of(call.resource, call.cluster.catalog)
         self._scope: Scope = managed.scope_of(call.resource, call.info.subresource)
         self._writer: Writer = managed.writer_of(call, manager)
@@ -135,7 +136,10 @@ class _Apply:
         """Returns the stored object with the sent one applied. The new managedFields are left in `call.applied`."""
         live: Obj = orjson.loads(current.value)
         entries = live["metadata"].pop("managedFields", None)
-        before = owners.stored(entries) if entries else self._before_first(live)
+        if self._is_reduced:
+            before = owners.stored(entry for entry in entries or () if entry["operation"] == owners.APPLY)
+        else:
+            before = owners.stored(entries) if entries else self._before_first(live)
         if not self._call.resource.builtin:
             before = reconcile.reconciled(before, live, self._node)
         config: Obj = orjson.loads(self._config)
@@ -154,9 +158,11 @@ class _Apply:
     def _merge(self, live: Obj, config: Obj, before: Owners) -> tuple[Obj, Owners]:
         node, scope, writer = self._node, self._scope, self._writer
         try:
-            return engine.apply(node, live, config, scope, writer, before, force=self._force)
+            return engine.apply(
+                node, live, config, scope, writer, before, force=self._force, is_reduced=self._is_reduced
+            )
         except Conflicts as conflicts:
-            if writer.manager == last_applied.KUBECTL:
+            if writer.manager == last_applied.KUBECTL and not self._is_reduced:
                 conflicts = conflicts.without(self._client_side(live))
             if conflicts.found:
                 raise _refused(conflicts) from None

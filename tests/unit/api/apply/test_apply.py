@@ -391,6 +391,29 @@ async def test_kubectls_annotation_allows_and_follows_its_server_side_apply(api:
     assert orjson.loads(taken["metadata"]["annotations"][key])["data"] == {"k": "2"}
 
 
+class TestReducedApply:
+    @pytest.fixture
+    def limits(self):
+        return limits_for("board-psram")
+
+    async def test_an_update_owns_nothing_and_is_overwritten(self, api, apply):
+        created = await api.create(f"{CORE}/configmaps", config_map(data={"k": "0"}))
+        assert "managedFields" not in created["metadata"]
+        owners = (await apply(MAP, config_map(data={"k": "1"}))).json["metadata"]["managedFields"]
+        assert (await api.patch(MAP, {"data": {"k": "2"}})).json["metadata"]["managedFields"] == owners
+        assert (await apply(MAP, config_map(data={"k": "1"}))).json["data"] == {"k": "1"}
+
+    async def test_appliers_conflict(self, apply):
+        await apply(MAP, config_map(data={"k": "1"}), "one")
+        refused = await apply(MAP, config_map(data={"k": "2"}), "two")
+        assert refused.message == 'Apply failed with 1 conflict: conflict with "one": .data.k'
+
+    async def test_a_dropped_map_keeps_what_an_update_added(self, api, apply):
+        await apply(MAP, config_map(data={"applied": "1"}))
+        await api.patch(MAP, {"data": {"added": "2"}})
+        assert (await apply(MAP, config_map())).json["data"] == {"added": "2"}
+
+
 class TestProfileWithoutServerSideApply:
     @pytest.fixture
     def limits(self) -> Limits:
