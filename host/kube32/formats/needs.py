@@ -47,3 +47,25 @@ def volume_claims(pod: Obj) -> Iterator[str]:
             yield f"{name_of(pod)}-{name}"
         elif driver.get("driver") == NAMES.volume_driver_sd:
             yield name
+
+
+def config_names(pod: Obj, kind: str) -> Iterator[str]:
+    """Yields the names of the ConfigMaps or Secrets that the pod refers to, among empty strings."""
+    volume, name, reference = {
+        "ConfigMap": ("configMap", "name", "configMapKeyRef"),
+        "Secret": ("secret", "secretName", "secretKeyRef"),
+    }[kind]
+    source = reference.replace("Key", "")
+    spec = pod.get("spec") or {}
+    for row in spec.get("volumes") or []:
+        yield (row.get(volume) or {}).get(name, "")
+        for part in (row.get("projected") or {}).get("sources") or []:
+            yield (part.get(volume) or {}).get("name", "")
+    for container in [*(spec.get("containers") or []), *(spec.get("initContainers") or [])]:
+        for row in container.get("env") or []:
+            yield ((row.get("valueFrom") or {}).get(reference) or {}).get("name", "")
+        for row in container.get("envFrom") or []:
+            yield (row.get(source) or {}).get("name", "")
+    if kind == "Secret":
+        for row in spec.get("imagePullSecrets") or []:
+            yield row.get("name", "")

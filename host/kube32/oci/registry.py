@@ -74,6 +74,8 @@ class _Client(Registry):  # type: ignore[misc]
             response = self.session.request(method, url, headers=headers, **options)
         if not response.ok and method != "HEAD":
             response.close()
+            if response.status_code == HTTPStatus.NOT_FOUND and "/manifests/" in url:
+                raise OciError(f"the repository has no manifest {url.rpartition('/')[2]}")
             raise OciError(f"{self.container.registry} answered {response.status_code} {response.reason}")
         return response
 

@@ -1,0 +1,73 @@
+"""The two clusters of a bridge, and the watches that its controllers share."""
+
+from collections.abc import Sequence
+from typing import Self
+
+from kube32.bridge import names
+from kube32.client.api import ApiClient
+from kube32.client.events import EventRecorder
+from kube32.client.informer import Informer
+from kube32.client.ownership import Owner
+from kube32.contract import EventText, Resource
+from kube32.formats.objects import Key, Obj, uid_of
+
+
+class BridgeError(Exception):
+    """The bridge cannot start. str() names the cause."""
+
+
+async def _identity(client: ApiClient) -> str:
+    return uid_of(await client.get("Namespace", "kube-system"))
+
+
+def _lean(obj: Obj) -> Obj:
+    obj["metadata"].pop("managedFields", None)
+    return obj
+
+
+class Clusters:
+    """Kubernetes (`upstream`) and the Kube32 cluster (`site`) that is its Node `name`."""
+
+    def __init__(self, name: str, upstream: ApiClient, site: ApiClient, identities: Sequence[str]) -> None:
+        self.name = name
+        self.upstream = upstream
+        self.site = site
+        self.site_owner, self.upstream_owner = (
+            Owner(f"the bridge of site {name}", {names.SITE: name, names.PEER: peer}) for peer in identities
+        )
+        self.events = EventRecorder(upstream, names.COMPONENT, name)
+        self.informers: list[Informer] = []
+        self.pods = self.watch(upstream, "Pod", fields=f"spec.nodeName={name}")
+        self.site_pods = self.watch(site, "Pod")
+
+    @classmethod
+    async def connect(cls, name: str, upstream: ApiClient, site: ApiClient) -> Self:
+        """Identifies both clusters. Raises BridgeError, ApiError or OSError."""
+        identities = await _identity(upstream), await _identity(site)
+        if identities[0] == identities[1]:
+            raise BridgeError("--to names the current cluster; the current cluster must be the Kube32 site")
+        return cls(name, upstream, site, identities)
+
+    def watch(
+        self, client: ApiClient, kind: str | Resource, *, fields: str = "", labels: str = ""
+    ) -> Informer:
+        """Returns an informer that runs as long as the bridge. It polls if a board has no watch left."""
+        informer = Informer(
+            client, kind, field_selector=fields, label_selector=labels, transform=_lean, poll_s=5
+        )
+        self.informers.append(informer)
+        return informer
+
+    def copy_of(self, key: Key) -> Obj | None:
+        """Returns the bridge's copy of the Kubernetes pod of this name, as last seen."""
+        found = self.site_pods.items.get(names.site_key(key))
+        return found if found is not None and self.site_owner.owns(found) else None
+
+    async def check_upstream(self) -> None:
+        """Raises ConnectionError if another cluster now answers, whose missing objects prove nothing."""
+        if await _identity(self.upstream) != self.site_owner.labels[names.PEER]:
+            raise ConnectionError("a different Kubernetes cluster answers at this address")
+
+    def record(self, obj: Obj, reason: str, message: str, kind: str = "Warning") -> None:
+        """Records an Event about a Kubernetes object."""
+        self.events.record(obj, EventText(reason, kind, "{message}"), message=message)

@@ -1,0 +1,98 @@
+"""Creates and updates the copies of pods in the site, with their namespaces, configuration and modules."""
+
+import re
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import orjson
+
+from kube32.bridge import names, translate
+from kube32.bridge.clusters import Clusters
+from kube32.bridge.configs import Configs
+from kube32.bridge.translate import Refused
+from kube32.client.api import ApiError
+from kube32.contract import NAMES, resource_of, text
+from kube32.formats.images import module_of
+from kube32.formats.objects import Obj, annotation, containers, name_of, namespace_of, spec_of, uid_of
+from kube32.oci.cache import ModuleCache
+from kube32.oci.reference import OciError
+
+_WARNING = re.compile(r'299 - "((?:[^"\\]|\\.)*)"')
+
+
+@contextmanager
+def _refusals() -> Iterator[None]:
+    """Turns refusals into Refused, for the pod's status. The work queue retries conflicts and lost connections."""
+    try:
+        yield
+    except OciError as error:
+        raise Refused(str(error), text.reasons.image_pull()) from None
+    except ApiError as error:
+        if error.is_conflict:
+            raise
+        raise Refused(str(error)) from None
+
+
+class Copies:
+    """Both methods raise Refused, ApiError (a conflict) or OSError."""
+
+    def __init__(self, clusters: Clusters, configs: Configs, modules: ModuleCache) -> None:
+        self._clusters = clusters
+        self._site = clusters.site
+        self._owner = clusters.site_owner
+        self._configs = configs
+        self._modules = modules
+
+    async def create(self, pod: Obj) -> None:
+        """Creates the copy."""
+        copy = translate.site_pod(pod, self._owner)
+        with _refusals():
+            await self._owner.ensure(self._site, "Namespace", namespace_of(copy))
+            warnings = [line for line in await self._dry_run(copy) if names.PREFIX not in line]
+            if ignored := [line for line in warnings if line.startswith("spec.")]:
+                raise Refused(f"the site cannot honour this pod: {'; '.join(ignored)}")
+            await self._resolve_images(pod, copy)
+            await self._configs.provide(copy)
+            await self._site.create("Pod", copy)
+        if spec_of(pod).get("runtimeClassName") != names.RUNTIME_CLASS:
+            warnings.append(
+                f"without runtimeClassName: {names.RUNTIME_CLASS}, an outage may get the pod evicted"
+            )
+        for line in warnings:
+            self._clusters.record(pod, "SiteWarning", line)
+
+    async def update(self, pod: Obj, copy: Obj) -> None:
+        """Applies changed labels, annotations, images and deadline."""
+        if patch := translate.changes(pod, copy, self._owner):
+            patch.setdefault("metadata", {})["uid"] = uid_of(copy)
+            with _refusals():
+                await self._resolve_images(pod, patch)
+                await self._site.patch("Pod", name_of(copy), patch, namespace_of(copy), type="strategic")
+
+    async def _dry_run(self, copy: Obj) -> list[str]:
+        """Returns the site's warnings, which name each field that would have no effect."""
+        async with await self._site.raw(
+            "POST",
+            resource_of("Pod").collection_path(namespace_of(copy)),
+            query={"dryRun": "All", "fieldValidation": "Strict"},
+            headers={"Content-Type": "application/json"},
+            body=orjson.dumps(copy),
+        ) as response:
+            await self._site.check(response)
+            await response.read()
+            return _WARNING.findall(", ".join(response.headers.getall("Warning", ())))
+
+    async def _resolve_images(self, pod: Obj, copy: Obj) -> None:
+        for container in containers(copy, init=True):
+            image = container["image"]
+            if image.startswith(NAMES.image_oci):
+                sha256 = await self._modules.pull(self._clusters.upstream, pod, container)
+                container["image"] = f"{NAMES.image_prefix}{self._modules.name(sha256)}@sha256:{sha256}"
+            elif "://" not in image and not annotation(pod, NAMES.ann_wasm_base64):
+                name = module_of(image)
+                if not name or await self._site.find("Module", name) is None:
+                    raise Refused(
+                        f'"{image}" is no Module of the site, which cannot run a container image: '
+                        "use oci://REGISTRY/repository:TAG for a WebAssembly module",
+                        text.reasons.image_pull(),
+                    )

@@ -1,0 +1,100 @@
+"""The part of the kubelet API that `kubectl logs` needs. It admits only the API server's client certificate."""
+
+import datetime
+import ssl
+import tempfile
+from collections.abc import Collection
+from pathlib import Path
+
+from aiohttp import web
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec
+
+from kube32.bridge.clusters import BridgeError, Clusters
+from kube32.bridge.relay import relay
+from kube32.client.api import ApiClient, ApiError
+from kube32.contract import resource_of
+from kube32.formats.objects import key_of
+from kube32.formats.text_files import TextError, read_text
+
+_OPTIONS = ("follow", "limitBytes", "previous", "sinceSeconds", "sinceTime", "tailLines", "timestamps")
+_PEM_BYTES = 1 << 20
+
+
+async def tls_context(
+    upstream: ApiClient, certificate: Path | None, client_ca: Path | None
+) -> ssl.SSLContext:
+    """Returns a server context that requires a client certificate. Raises BridgeError or ApiError."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.verify_mode = ssl.CERT_REQUIRED
+    published = (
+        {}
+        if client_ca
+        else await upstream.get("ConfigMap", "extension-apiserver-authentication", "kube-system")
+    )
+    try:
+        ca = read_text(client_ca, _PEM_BYTES) if client_ca else published["data"]["client-ca-file"]
+        context.load_verify_locations(cadata=ca.encode("ascii", "ignore").decode())
+    except KeyError:
+        raise BridgeError("Kubernetes publishes no client CA: name it with --client-ca") from None
+    except (OSError, TextError, ValueError) as error:
+        raise BridgeError(f"{client_ca or 'the client CA'} is not a PEM certificate: {error}") from None
+    with tempfile.TemporaryDirectory() as folder:  # ssl reads keys only from files
+        pem = Path(folder) / "serving.pem"
+        try:
+            pem.write_bytes(read_text(certificate, _PEM_BYTES).encode() if certificate else _self_signed())
+            context.load_cert_chain(pem, password="")
+        except (OSError, TextError) as error:
+            raise BridgeError(
+                f"{certificate} must hold a PEM certificate and its unencrypted key: {error}"
+            ) from None
+    return context
+
+
+def _self_signed() -> bytes:
+    key, now = ec.generate_private_key(ec.SECP256R1()), datetime.datetime.now(datetime.UTC)
+    name = x509.Name.from_rfc4514_string("CN=kube32-bridge")
+    certificate = x509.CertificateBuilder(
+        name, name, key.public_key(), x509.random_serial_number(), now, now + datetime.timedelta(days=3650)
+    ).sign(key, hashes.SHA256())
+    pem = serialization.Encoding.PEM
+    private = key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
+    return private + certificate.public_bytes(pem)
+
+
+class Logs:
+    """The request handler. The same CA signs users and kubelets, so the common name must be among `callers`."""
+
+    def __init__(self, clusters: Clusters, callers: Collection[str]) -> None:
+        self._clusters = clusters
+        self._callers = callers
+
+    async def handle(self, request: web.BaseRequest) -> web.StreamResponse:
+        """Serves /containerLogs/NAMESPACE/POD/CONTAINER."""
+        subject = (request.get_extra_info("peercert") or {}).get("subject", ())
+        caller = ",".join(value for part in subject for key, value in part if key == "commonName")
+        if caller not in self._callers:
+            raise web.HTTPForbidden(
+                text=f'"{caller}" is not the API server; see the bridge\'s --apiserver-name'
+            )
+        parts = request.path.split("/")
+        if request.method != "GET" or len(parts) != 5 or parts[1] != "containerLogs":
+            raise web.HTTPNotImplemented(
+                text="a Kube32 site serves logs only: no exec, attach, port-forward or metrics"
+            )
+        copy = self._clusters.copy_of((parts[2], parts[3]))
+        if copy is None:
+            raise web.HTTPBadRequest(text=f'pod "{parts[3]}" is not in the site; its status names the cause')
+        query = {name: request.query[name] for name in _OPTIONS if name in request.query} | {
+            "container": parts[4]
+        }
+        site, path = self._clusters.site, resource_of("Pod").object_path(*key_of(copy), "log")
+        try:
+            async with await site.raw("GET", path, query=query, timeout_s=None) as response:
+                await site.check(response)
+                return await relay(request, response)
+        except ApiError as error:
+            return web.Response(status=error.code, text=str(error))
+        except OSError as error:
+            raise web.HTTPBadGateway(text=f"the site does not answer: {error}") from None

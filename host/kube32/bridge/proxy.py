@@ -1,0 +1,62 @@
+"""Forwards the HTTP requests for one Service to its pods, through the site's API server."""
+
+import asyncio
+import socket
+from collections import deque
+
+from aiohttp import web
+
+from kube32.bridge import names
+from kube32.bridge.clusters import Clusters
+from kube32.bridge.relay import relay
+from kube32.contract import NAMES, resource_of
+from kube32.formats.headers import FOR_PODS
+from kube32.formats.objects import Key
+from kube32.formats.urls import path_fault
+
+_TIMEOUT_S = 120
+
+
+class ServiceProxy:
+    """A listener that takes `pods` in turn. `slots` limits the requests that all proxies send at once."""
+
+    def __init__(self, clusters: Clusters, listener: socket.socket, slots: asyncio.Semaphore) -> None:
+        self.port: int = listener.getsockname()[1]
+        self.pods: deque[Key] = deque()
+        self._clusters = clusters
+        self._listener = listener
+        self._slots = slots
+        self._runner = web.ServerRunner(web.Server(self._handle, access_log=None), shutdown_timeout=1)
+
+    async def start(self) -> None:
+        """Accepts connections."""
+        await self._runner.setup()
+        await web.SockSite(self._runner, self._listener).start()
+
+    async def close(self) -> None:
+        """Closes the listener and its connections."""
+        await self._runner.cleanup()
+
+    async def _handle(self, request: web.BaseRequest) -> web.StreamResponse:
+        # Requests travel with the bridge's credentials: no path or header may reach beyond the pod.
+        target = request.rel_url.raw_path_qs
+        if fault := path_fault(request.rel_url.raw_path) or ("" if target.startswith("/") else "not a path"):
+            raise web.HTTPBadRequest(text=fault)
+        headers = {name: request.headers[name] for name in FOR_PODS if name in request.headers}
+        body = await request.read() or None
+        self.pods.rotate()
+        for pod in filter(self._clusters.copy_of, tuple(self.pods)):
+            path = resource_of("Pod").object_path(*names.site_key(pod), "proxy") + target
+            try:
+                async with self._slots:
+                    response = await self._clusters.site.raw(
+                        request.method, path, headers=headers, body=body, timeout_s=_TIMEOUT_S
+                    )
+            except OSError:
+                raise web.HTTPBadGateway(text="the site does not answer") from None
+            async with response:
+                if NAMES.header_not_delivered not in response.headers:
+                    return await relay(request, response)
+        raise web.HTTPServiceUnavailable(
+            text="no pod of this Service is ready in the site", headers={"Retry-After": "1"}
+        )

@@ -1,0 +1,169 @@
+"""Publishes an EndpointSlice that points at the bridge for each Service that selects pods of the site."""
+
+import asyncio
+import hashlib
+import ipaddress
+from collections import deque
+from contextlib import suppress
+
+from kube32.bridge import names
+from kube32.bridge.clusters import Clusters
+from kube32.bridge.proxy import ServiceProxy
+from kube32.bridge.relay import listen
+from kube32.client.api import ApiError
+from kube32.client.queue import NotYet, WorkQueue
+from kube32.formats.objects import (
+    Key,
+    Obj,
+    is_deleting,
+    is_finished,
+    is_true,
+    key_of,
+    labels_of,
+    name_of,
+    namespace_of,
+    spec_of,
+    uid_of,
+)
+
+_SERVICE = "kubernetes.io/service-name"
+# A board's API server accepts 20 connections of users.
+_CONCURRENT_REQUESTS = 8
+
+
+def _selects(service: Obj, pod: Obj) -> bool:
+    selector = spec_of(service).get("selector") or {}
+    return (
+        bool(selector)
+        and namespace_of(service) == namespace_of(pod)
+        and selector.items() <= labels_of(pod).items()
+    )
+
+
+def _routing(pod: Obj) -> object:
+    return labels_of(pod), is_true(pod, "Ready"), is_deleting(pod), is_finished(pod)
+
+
+class Services:
+    """The controller. Proxies listen on `address` and one of `ports`; EndpointSlices name `published`."""
+
+    def __init__(self, clusters: Clusters, address: str, published: str, ports: range) -> None:
+        self._clusters = clusters
+        self._address = address
+        self._published = published
+        self._ports = ports
+        self._suffix = f"-kube32-{hashlib.sha256(clusters.name.encode()).hexdigest()[:10]}"
+        self._proxies: dict[Key, ServiceProxy] = {}
+        self._warned: dict[Key, str] = {}
+        self._slots = asyncio.Semaphore(_CONCURRENT_REQUESTS)
+        self._queue: WorkQueue[Key] = WorkQueue()
+        self._services = clusters.watch(clusters.upstream, "Service")
+        self._slices = clusters.watch(
+            clusters.upstream, "EndpointSlice", labels=clusters.upstream_owner.selector
+        )
+        for informer in (self._services, self._slices):
+            informer.subscribe(self._on_service_or_slice)
+        clusters.pods.subscribe(self._on_pod)
+
+    async def run(self) -> None:
+        """Works until cancelled."""
+        try:
+            await self._queue.run(self._reconcile)
+        finally:
+            await asyncio.gather(*(proxy.close() for proxy in self._proxies.values()))
+
+    def _on_service_or_slice(self, _change: str, obj: Obj, _old: Obj | None) -> None:
+        self._queue.add((namespace_of(obj), name_of(obj).removesuffix(self._suffix)))
+
+    def _on_pod(self, change: str, pod: Obj, old: Obj | None) -> None:
+        if old is None or change == "DELETED" or _routing(old) != _routing(pod):
+            for key, service in self._services.items.items():
+                if _selects(service, pod) or _selects(service, old or pod):
+                    self._queue.add(key)
+
+    async def _reconcile(self, key: Key) -> None:
+        service, existing = self._services.items.get(key, {}), self._slices.get(key[0], key[1] + self._suffix)
+        pods = [
+            pod
+            for pod in self._clusters.pods.items.values()
+            if _selects(service, pod) and not is_finished(pod)
+        ]
+        ports = self._usable_ports(service) if pods else []
+        if not pods:
+            self._warned.pop(key, None)
+        if ports:
+            try:
+                await self._publish(service, pods, ports, existing)
+            except (ApiError, NotYet) as error:
+                if not (isinstance(error, ApiError) and error.is_outdated):
+                    self._warn(service, str(error))
+                raise
+            return
+        if existing is not None:
+            await self._clusters.upstream.delete(
+                "EndpointSlice", name_of(existing), key[0], uid=uid_of(existing)
+            )
+        if key in self._proxies:
+            await self._proxies.pop(key).close()
+
+    def _warn(self, service: Obj, cause: str) -> None:
+        if self._warned.get(key_of(service)) != cause:
+            self._warned[key_of(service)] = cause
+            self._clusters.record(service, "SiteEndpoints", f"site {self._clusters.name}: {cause}")
+
+    def _usable_ports(self, service: Obj) -> list[str]:
+        ports = spec_of(service).get("ports") or []
+        if spec_of(service).get("clusterIP") in (None, "None"):
+            self._warn(
+                service, "its pods have no addresses, so only a Service with a cluster IP reaches them"
+            )
+            return []
+        if ipaddress.ip_address(self._published).is_loopback:
+            self._warn(service, "an endpoint cannot be a loopback address; see the bridge's --address")
+            return []
+        if any(port["protocol"] != "TCP" for port in ports):
+            self._warn(service, "only TCP ports reach its pods")
+        return [port.get("name", "") for port in ports if port["protocol"] == "TCP"]
+
+    async def _publish(self, service: Obj, pods: list[Obj], ports: list[str], existing: Obj | None) -> None:
+        clusters, (namespace, name) = self._clusters, key_of(service)
+        proxy = self._proxies.get((namespace, name)) or await self._open((namespace, name), existing)
+        always = spec_of(service).get("publishNotReadyAddresses")
+        proxy.pods = deque(
+            key_of(pod) for pod in pods if always or (is_true(pod, "Ready") and not is_deleting(pod))
+        )
+        content: Obj = {
+            "addressType": f"IPv{ipaddress.ip_address(self._published).version}",
+            "endpoints": [
+                {
+                    "addresses": [self._published],
+                    "conditions": {"ready": bool(proxy.pods)},
+                    "nodeName": clusters.name,
+                }
+            ],
+            "ports": [{"name": port, "port": proxy.port, "protocol": "TCP"} for port in ports],
+        }
+        if existing is None:
+            made = clusters.upstream_owner.new("EndpointSlice", name + self._suffix, namespace)
+            made["metadata"]["labels"] |= {
+                _SERVICE: name,
+                "endpointslice.kubernetes.io/managed-by": names.COMPONENT,
+            }
+            made["metadata"]["ownerReferences"] = [
+                {"apiVersion": "v1", "kind": "Service", "name": name, "uid": uid_of(service)}
+            ]
+            await clusters.upstream.create("EndpointSlice", made | content)
+        elif existing | content != existing:
+            await clusters.upstream.update("EndpointSlice", existing | content)
+
+    async def _open(self, key: Key, existing: Obj | None) -> ServiceProxy:
+        """After a restart, each Service keeps its published port, so no request reaches another Service's pods."""
+        own = [row["port"] for row in (existing or {}).get("ports") or () if row["port"] in self._ports]
+        taken = {row["port"] for obj in self._slices.items.values() for row in obj.get("ports") or ()}
+        for port in (*own, *(port for port in self._ports if port not in taken)):
+            with suppress(OSError):
+                proxy = ServiceProxy(self._clusters, listen(self._address, port), self._slots)
+                await proxy.start()
+                self._proxies[key] = proxy
+                return proxy
+        raise NotYet("no port of the bridge's --service-ports is free")

@@ -1,0 +1,186 @@
+"""`kube32-cli bridge`: joins the current cluster to Kubernetes as one virtual node."""
+
+import asyncio
+import ipaddress
+import logging
+import re
+import signal
+import socket
+from contextlib import suppress
+from pathlib import Path
+from urllib.parse import urlsplit
+
+import click
+from click.core import ParameterSource
+
+from kube32.cli.cluster import Cluster, run_in_cluster
+from kube32.cli.errors import CliError
+from kube32.cli.output import PATH
+from kube32.client.kubeconfig import load_kubeconfig
+from kube32.contract import LIMITS
+from kube32.formats.names import is_dns_label
+
+_FOR_MANIFESTS = ("name", "to", "print_manifests", "allow_namespace")
+
+
+def _label(value: str) -> str:
+    if not is_dns_label(value):
+        raise click.BadParameter(f'"{value}": use lower-case letters, digits and "-", at most 63 characters')
+    return value
+
+
+def _address(value: str) -> str:
+    with suppress(ValueError):
+        if not (address := ipaddress.ip_address(value)).is_unspecified:
+            return str(address)
+    raise click.BadParameter(f'"{value}" is not the IP address of one interface')
+
+
+def _ports(value: str) -> range:
+    found = re.fullmatch(r"([0-9]{1,5})-([0-9]{1,5})", value)
+    if found is None or not 0 < int(found[1]) <= int(found[2]) < 65536:
+        raise click.BadParameter(f'"{value}" is not a range such as 28000-28999')
+    return range(int(found[1]), int(found[2]) + 1)
+
+
+def _address_toward(server: str) -> str:
+    family, *_, target = socket.getaddrinfo(urlsplit(server).hostname, 443, type=socket.SOCK_DGRAM)[0]
+    with socket.socket(family, socket.SOCK_DGRAM) as probe:
+        probe.connect(target)  # selects a route and sends nothing
+        return str(probe.getsockname()[0])
+
+
+@click.command()
+@click.option("--to", type=PATH, metavar="KUBECONFIG", help="Kubeconfig of the Kubernetes cluster.")
+@click.option("--name", type=_label, required=True, metavar="SITE", help="Name of the Node in Kubernetes.")
+@click.option(
+    "--print-manifests", is_flag=True, help="Print the RBAC objects and the RuntimeClass, and exit."
+)
+@click.option(
+    "--allow-namespace",
+    type=_label,
+    multiple=True,
+    metavar="NS",
+    help="With --print-manifests: a namespace whose ConfigMaps, Secrets and Services the site may use; "
+    "repeatable (default: default).",
+)
+@click.option(
+    "--address",
+    type=_address,
+    metavar="IP",
+    help="Local address at which Kubernetes reaches the bridge (default: that of the route to it).",
+)
+@click.option(
+    "--port",
+    type=click.IntRange(0, 65535),
+    default=0,
+    metavar="PORT",
+    help="Port of the log endpoint (default: a free one).",
+)
+@click.option(
+    "--service-address",
+    type=_address,
+    metavar="IP",
+    help="Address to publish in EndpointSlices, behind NAT (default: --address).",
+)
+@click.option(
+    "--service-ports",
+    type=_ports,
+    default="28000-28999",
+    show_default=True,
+    metavar="FIRST-LAST",
+    help="Ports to listen on, one for each Service.",
+)
+@click.option(
+    "--apiserver-name",
+    multiple=True,
+    default=("kube-apiserver-kubelet-client", "system:apiserver"),
+    metavar="CN",
+    help="Common name of the API server's client certificate; repeatable (default: those of kubeadm and k3s).",
+)
+@click.option("--client-ca", type=PATH, help="CA of that certificate (default: the cluster's client CA).")
+@click.option(
+    "--tls-cert",
+    type=PATH,
+    help="PEM file with the log endpoint's certificate and key (default: self-signed).",
+)
+@click.pass_context
+def bridge(
+    context: click.Context,
+    to: Path | None,
+    name: str,
+    print_manifests: bool,
+    allow_namespace: tuple[str, ...],
+    address: str | None,
+    port: int,
+    service_address: str | None,
+    service_ports: range,
+    apiserver_name: tuple[str, ...],
+    client_ca: Path | None,
+    tls_cert: Path | None,
+) -> None:
+    """Join the current cluster to Kubernetes as one virtual node.
+
+    Pods that Kubernetes binds to the Node SITE run in this cluster. They keep running when the bridge stops.
+    """
+    if context.obj.namespace:
+        raise click.UsageError("the bridge serves all namespaces; --allow-namespace limits its permissions")
+    if print_manifests:
+        _print_manifests(context, name, allow_namespace or ("default",))
+        return
+    if allow_namespace:
+        raise click.UsageError("--allow-namespace needs --print-manifests")
+    if to is None:
+        raise click.UsageError("--to KUBECONFIG is required, unless you pass --print-manifests")
+    from kube32.bridge.bridge import Options, run
+    from kube32.bridge.clusters import BridgeError
+    from kube32.client.connect import connect
+
+    async def verb(site: Cluster) -> int:
+        server, (upstream, _) = load_kubeconfig(to).server, connect(to)
+
+        def started(bound: int) -> None:
+            print(
+                f"site {name} ({site.server}) is a Node of {server}; logs on {own} port {bound}", flush=True
+            )
+
+        try:
+            own = address or _address_toward(server)
+            options = Options(
+                name,
+                own,
+                port,
+                service_address or own,
+                service_ports,
+                apiserver_name,
+                tls_cert,
+                client_ca,
+                LIMITS.module_bytes,
+            )
+            work = asyncio.create_task(run(upstream, site.client, options, started))
+            with suppress(NotImplementedError):  # Windows
+                asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, work.cancel)
+            with suppress(asyncio.CancelledError):
+                await work
+        except BridgeError as error:
+            raise CliError(str(error), 1) from None
+        except OSError as error:
+            raise CliError(f"cannot bridge {site.server} to {server}: {str(error) or 'timed out'}") from None
+        finally:
+            await upstream.transport.close()
+        return 0
+
+    logging.basicConfig(format="%(asctime)s %(message)s")
+    run_in_cluster(context.obj, verb)
+
+
+def _print_manifests(context: click.Context, name: str, namespaces: tuple[str, ...]) -> None:
+    from kube32.bridge.manifests import render
+
+    for option in context.params:
+        if (
+            option not in _FOR_MANIFESTS
+            and context.get_parameter_source(option) == ParameterSource.COMMANDLINE
+        ):
+            raise click.UsageError(f"--{option.replace('_', '-')} has no effect with --print-manifests")
+    print(render(name, namespaces))
