@@ -31,7 +31,12 @@ from tests.patience import PATIENCE, PATIENCE_S
 
 ROOT = Path(__file__).resolve().parents[1]
 BIN = Path(sys.executable).parent
-pytest_plugins = ["tests.plugins.cpu_time", "tests.plugins.skips", "tests.plugins.tiers"]
+pytest_plugins = [
+    "tests.plugins.control_planes",
+    "tests.plugins.cpu_time",
+    "tests.plugins.skips",
+    "tests.plugins.tiers",
+]
 # Such as build/native/k32node: then clusters have nodes of both kinds.
 OTHER_PROGRAM = os.environ.get("KUBE32_NODE_PROGRAM", "")
 
@@ -67,6 +72,11 @@ def own_port() -> int:
     raise RuntimeError("no port is free")
 
 
+def node_program() -> Path:
+    """The firmware as a Linux program."""
+    return Path(OTHER_PROGRAM or build("native", target="k32node") / "k32node").absolute()
+
+
 @dataclass
 class Process:
     """One kube32-sim: its ready file's facts, its log, its end."""
@@ -96,6 +106,8 @@ class SimCluster:
     processes: dict[str, Process] = field(default_factory=dict)
     workers: dict[str, int] = field(default_factory=dict)
     long_leases: bool = field(default_factory=leases.long_by_default)
+    control_plane_kind: str = os.environ.get("KUBE32_CONTROL_PLANE") or "simulator"
+    control_plane_name: str = "control"
 
     def start(
         self,
@@ -109,6 +121,11 @@ class SimCluster:
         """Starts kube32-sim --name NAME and waits until it is Ready. Only if it `keeps` or has --enable-flash it comes
         again as it was: most tests need that as little as the time for it.
         """
+        if "--worker" not in arguments and program.name in ("kube32-sim", "k32node"):
+            if name == "control" or not self.kubeconfig.exists():
+                self.control_plane_name = name
+            if self.control_plane_kind == "firmware" and program.name == "kube32-sim":
+                program, arguments = node_program(), ("--control-plane", *arguments)
         folder = self.folder / name
         folder.mkdir(parents=True, exist_ok=True)
         ready = folder / "ready.json"
@@ -142,8 +159,8 @@ class SimCluster:
         return self.start(name, "--listen", f"127.0.0.1:{own_port()}", *arguments, keeps=keeps)
 
     def worker(self, name: str, *arguments: str) -> Process:
-        """A worker of the control plane "control": kube32-sim, or for each second name KUBE32_NODE_PROGRAM."""
-        kubeconfig = self.folder / "control" / "worker.kubeconfig"
+        """A worker of the control plane: kube32-sim, or for each second name KUBE32_NODE_PROGRAM."""
+        kubeconfig = self.kubeconfig.with_name("worker.kubeconfig")
         self.workers.setdefault(name, len(self.workers))
         options = {word for word in arguments if word.startswith("--")}
         program = BIN / "kube32-sim"
@@ -154,14 +171,13 @@ class SimCluster:
     def board(self, name: str, *arguments: str, keeps: bool = False) -> Process:
         """A worker with the firmware of the boards, which joins by worker.kubeconfig unless --join is given."""
         if "--join" not in arguments:
-            arguments = ("--kubeconfig", str(self.folder / "control" / "worker.kubeconfig"), *arguments)
-        program = Path(OTHER_PROGRAM or build("native", target="k32node") / "k32node").absolute()
-        return self.start(name, "--worker", *arguments, program=program, keeps=keeps)
+            arguments = ("--kubeconfig", str(self.kubeconfig.with_name("worker.kubeconfig")), *arguments)
+        return self.start(name, "--worker", *arguments, program=node_program(), keeps=keeps)
 
     @property
     def kubeconfig(self) -> Path:
         """The admin's kubeconfig."""
-        return self.folder / "control" / "kubeconfig"
+        return self.folder / self.control_plane_name / "kubeconfig"
 
     @property
     def environment(self) -> dict[str, str]:
@@ -181,6 +197,8 @@ class SimCluster:
         self, *command: str, code: int | None = 0, stdin: str | None = None, timeout_s: float = 2 * PATIENCE_S
     ) -> str:
         """Runs a command; its stdout (and stderr, when another code than 0 is expected). `code` None: any."""
+        if Path(command[0]).name in ("kubectl", "helm") and not any("--kubeconfig" in w for w in command):
+            assert self.kubeconfig.exists(), "without a kubeconfig the client would use localhost:8080"
         done = warm.run(command, self.environment, ROOT, stdin, timeout_s)
         assert code is None or done.returncode == code, (
             f"{' '.join(command)}: exit code {done.returncode}\n{done.stdout}{done.stderr}"
@@ -295,9 +313,9 @@ def _cluster(folder: Path, *arguments: str) -> Iterator[SimCluster]:
 
 
 @pytest.fixture
-def own_cluster(tmp_path: Path) -> Iterator[SimCluster]:
+def own_cluster(tmp_path: Path, control_plane_kind: str) -> Iterator[SimCluster]:
     """An empty cluster folder for a test that starts and breaks processes of its own."""
-    found = SimCluster(tmp_path)
+    found = SimCluster(tmp_path, control_plane_kind=control_plane_kind)
     try:
         yield found
     finally:

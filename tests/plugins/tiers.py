@@ -42,6 +42,8 @@ def is_unit(item):
 def is_fast(item):
     if "xtensa" in item.name.partition("[")[2]:  # a parameter: needs the cross toolchain
         return False
+    if getattr(item, "callspec", None) and item.callspec.params.get("control_plane_kind") == "firmware":
+        return False
     slow = item.get_closest_marker("long") or hasattr(getattr(item, "obj", None), "hypothesis")
     return item.nodeid.startswith(MAIN_JOB) or (is_unit(item) and not slow)
 
