@@ -86,6 +86,16 @@ mixed: $(VENV)/.test
 	$(BIN)/kube32-build build --target k32node
 	KUBE32_NODE_PROGRAM=build/native/k32node $(PYTEST) $(SIDE_BY_SIDE) $(or $(ARGS),$(MIXED:%=tests/e2e/migration/test_%.py) tests/e2e/cluster/test_processes.py tests/e2e/durability/test_journal_moves.py)
 
+# Compares the firmware's control plane with the simulator. ARGS="--only migration" selects scenarios.
+.PHONY: conformance
+conformance: $(VENV)/.test
+	$(BIN)/python scripts/conformance.py --junit build/conformance.xml $(ARGS)
+
+# The end-to-end tests of migration, drains, policies and workloads, with the firmware as control plane.
+.PHONY: test-control-plane
+test-control-plane: $(VENV)/.test
+	KUBE32_CONTROL_PLANE=firmware $(PYTEST) $(SIDE_BY_SIDE) $(or $(ARGS),tests/e2e/migration tests/e2e/pods/test_workloads.py)
+
 load: $(VENV)/.test
 	KUBE32_LOAD_SECONDS=$(or $(SECONDS),60) $(PYTEST) tests/e2e/api/test_load.py
 

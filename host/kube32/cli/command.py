@@ -10,6 +10,7 @@ import click
 from kube32 import __version__
 from kube32.cli import backup_verbs, move_verb, pod_verbs
 from kube32.cli.cluster import Cluster, Target, run_in_cluster, run_verb
+from kube32.cli.conformance import conformance
 from kube32.cli.errors import CliError
 from kube32.cli.find import find
 from kube32.cli.firmware_verbs import firmware
@@ -281,6 +282,7 @@ def node_add(context: click.Context, name: str, output: str) -> None:
 
 app.add_command(find)
 app.add_command(firmware)
+app.add_command(conformance)
 
 # As kube32-sim says it.
 for _alias, _verb in (("ls", user_list), ("rm", user_remove)):

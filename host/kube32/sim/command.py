@@ -60,6 +60,7 @@ _OF_CLI = (
     "node",
     "firmware",
     "journal",
+    "conformance",
 )
 
 

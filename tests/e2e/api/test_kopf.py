@@ -16,7 +16,7 @@ from tests.e2e.api.test_official_client import CuttingProxy
 from tests.patience import PATIENCE, PATIENCE_S
 
 SPACE = "kopf"
-CRD = ROOT / "tests/conformance/manifests/crontab-crd.yaml"
+CRD = ROOT / "host/kube32/conformance/data/manifests/crontab-crd.yaml"
 
 
 class Operator:

@@ -101,7 +101,7 @@ async def test_a_deployment_scales_and_its_service_finds_its_pods(api: Any) -> N
 
 
 async def test_custom_resources_are_used_like_any_other(api: Any, cluster: SimCluster) -> None:
-    crd = ROOT / "tests/conformance/manifests/crontab-crd.yaml"
+    crd = ROOT / "host/kube32/conformance/data/manifests/crontab-crd.yaml"
     cluster.kubectl("apply", "-f", str(crd))
     try:
         cluster.kubectl("wait", "--for=condition=Established", "crd/crontabs.stable.example.com")

@@ -1,8 +1,9 @@
-# Everyday kubectl commands, in the order in which they run, in a namespace of their own. docs/guide/kubectl.md is made from this
-# file by test_commands.py. says: a regular expression for what is printed; refused: the same, and the exit code is not 0;
-# again: the command is repeated until it says so; meanwhile: run beside the command, which is ended afterwards; needs: only
-# where discovery has this resource; edit: what stands for the editor (a sed script). {node} is a worker's name, {namespace}
-# the namespace, {port} a free port, {manifests} the folder beside this file.
+# Everyday kubectl commands, in the order in which they run. Each area is a scenario, and a table of docs/guide/kubectl.md.
+# Of a command: `says` is a regular expression for the output; `refused` is the same, with a nonzero exit code; `again` repeats
+# the command until it matches; `get` is a path to request through a forwarded port; `edit` is what the editor replaces.
+# Of an area: `pods` is the capacity it needs, and `creates` names cluster-scoped objects. `needs` is a kind, subresource or feature.
+# {node} is a worker, {namespace} the namespace, {port} a free port, {manifests} the folder beside this file, and {prefix}
+# the start of this run's module names.
 - area: The cluster
   commands:
     - {run: kubectl version, says: "Server Version: v1\\.36"}
@@ -15,18 +16,19 @@
     - {run: kubectl get nodes -o wide, says: "NAME +STATUS +ROLES +AGE +VERSION +INTERNAL-IP.*\\n.*Ready"}
     - {run: "kubectl describe node {node}", says: "(?s)Capacity:.*Allocatable:.*Allocated resources:"}
     - {run: kubectl top nodes, says: "NAME +CPU\\(cores\\) +CPU.* +MEMORY\\(bytes\\)", again: true}
-    - {run: "kubectl label node {node} disk=flash", says: "labeled"}
-    - {run: kubectl get nodes -l disk=flash -o name, says: "node/{node}"}
-    - {run: "kubectl label node {node} disk-", says: "unlabeled"}
-    - {run: "kubectl annotate node {node} example.com/room=kitchen", says: "annotated"}
-    - {run: "kubectl taint node {node} example.com/only=demo:NoSchedule", says: "tainted"}
-    - {run: "kubectl taint node {node} example.com/only-", says: "untainted"}
-    - {run: "kubectl cordon {node}", says: "cordoned"}
-    - {run: "kubectl uncordon {node}", says: "uncordoned"}
+    - {run: "kubectl label node {node} disk=flash", says: "labeled", disruptive: true}
+    - {run: kubectl get nodes -l disk=flash -o name, says: "node/{node}", disruptive: true}
+    - {run: "kubectl label node {node} disk-", says: "unlabeled", disruptive: true}
+    - {run: "kubectl annotate node {node} example.com/room=kitchen", says: "annotated", disruptive: true}
+    - {run: "kubectl taint node {node} example.com/only=demo:NoSchedule", says: "tainted", disruptive: true}
+    - {run: "kubectl taint node {node} example.com/only-", says: "untainted", disruptive: true}
+    - {run: "kubectl cordon {node}", says: "cordoned", disruptive: true}
+    - {run: "kubectl uncordon {node}", says: "uncordoned", disruptive: true}
     - {run: kubectl get leases -n kube-node-lease, says: "{node}"}
     - {run: kubectl get componentstatuses, refused: "the server doesn't have a resource type", why: "there are no separate components; use `kubectl get --raw /readyz`"}
 
 - area: Namespaces
+  creates: {Namespace: "{namespace}-two"}
   commands:
     - {run: "kubectl create namespace {namespace}-two", says: "created"}
     - {run: kubectl get namespaces, says: "{namespace}-two +Active"}
@@ -36,6 +38,7 @@
     - {run: "kubectl get namespace {namespace}-two", refused: "NotFound", why: "the namespace was deleted"}
 
 - area: Pods
+  pods: 1
   commands:
     - {run: "kubectl apply -f {manifests}/pod.yaml", says: "pod/echo created"}
     - {run: kubectl wait --for=condition=Ready pod/echo --timeout=60s, says: "condition met"}
@@ -47,7 +50,7 @@
     - {run: kubectl get pods -A --field-selector=status.phase=Running, says: "{namespace} +echo"}
     - {run: kubectl get pods -l app=echo --show-labels, says: "app=echo"}
     - {run: kubectl get pods -L app --sort-by=.metadata.creationTimestamp, says: "APP"}
-    - {run: kubectl describe pod echo, says: "(?s)Conditions:.*Events:.*Started"}
+    - {run: kubectl describe pod echo, says: "(?s)Conditions:.*Events:.*Started", again: true}
     - {run: "kubectl get --raw /api/v1/namespaces/{namespace}/pods/echo/proxy/", says: "."}
     - {run: kubectl logs echo, says: ""}
     - {run: kubectl logs echo --tail=5 --timestamps --since=1h, says: ""}
@@ -55,29 +58,30 @@
     - {run: kubectl top pod echo --containers, says: "POD +NAME +CPU\\(cores\\) +MEMORY\\(bytes\\)", again: true}
     - {run: kubectl label pod echo tier=demo, says: "labeled"}
     - {run: kubectl annotate pod echo example.com/note=hello, says: "annotated"}
-    - {run: kubectl edit pod echo, edit: "s/tier: demo/tier: edited/", says: "edited"}
+    - {run: kubectl edit pod echo, edit: ["tier: demo", "tier: edited"], says: "edited"}
     - {run: 'kubectl patch pod echo -p ''{"metadata":{"labels":{"tier":"patched"}}}''', says: "patched"}
-    - {run: "kubectl port-forward pod/echo {port}:80", needs: portforward, meanwhile: "curl -s http://127.0.0.1:{port}/x", says: "/x"}
-    - {run: kubectl events --for pod/echo, says: "Scheduled"}
+    - {run: "kubectl port-forward pod/echo {port}:80", needs: Pod/portforward, get: /x, says: "/x"}
+    - {run: kubectl events --for pod/echo, says: "Scheduled", again: true}
     - {run: kubectl get events, says: "LAST SEEN +TYPE +REASON +OBJECT +MESSAGE"}
     - {run: kubectl exec echo -- ls, refused: "WebAssembly modules without processes", why: "WebAssembly pods have no processes"}
     - {run: kubectl attach echo, refused: "WebAssembly modules without processes", why: "WebAssembly pods have no processes; use `kubectl logs -f`"}
-    - {run: "kubectl cp echo:/etc/hosts hosts", refused: "WebAssembly modules without processes", why: "it depends on exec; use a ConfigMap, Secret or PVC"}
+    - {run: "kubectl cp echo:/etc/hosts {manifests}/hosts", refused: "WebAssembly modules without processes", why: "it depends on exec; use a ConfigMap, Secret or PVC"}
     - {run: kubectl debug echo --image=wasm://echo, refused: ".", why: "there are no ephemeral containers"}
     - {run: kubectl run echo2 --image=wasm://echo, refused: "invalid image name", why: "kubectl itself rejects image names containing ://; use `--image=echo`"}
     - {run: "kubectl delete pod echo", says: "deleted"}
     - {run: kubectl wait --for=delete pod/echo --timeout=60s, says: ""}
 
 - area: Deployments
+  pods: 4
   commands:
     - {run: kubectl create deployment web --image=wasm://echo --replicas=2 --port=80, says: "created"}
     - {run: kubectl rollout status deployment/web --timeout=60s, says: "successfully rolled out"}
-    - {run: kubectl get deployment web -o wide, says: "web +2/2 +2 +2 +\\S+ +echo +wasm://echo +app=web"}
+    - {run: kubectl get deployment web -o wide, says: "web +2/2 +2 +2 +\\S+ +{prefix}echo +wasm://echo +app=web"}
     - {run: kubectl get all, says: "(?s)pod/web-.*deployment.apps/web.*replicaset.apps/web-"}
     - {run: kubectl describe deployment web, says: "(?s)StrategyType: +RollingUpdate.*NewReplicaSet: +web-\\S+ \\(2/2 replicas created\\)"}
     - {run: kubectl scale deployment web --replicas=3, says: "scaled"}
     - {run: kubectl rollout status deployment/web --timeout=60s, says: "successfully rolled out"}
-    - {run: kubectl set image deployment/web echo=wasm://counter, says: "image updated"}
+    - {run: "kubectl set image deployment/web {prefix}echo=wasm://counter", says: "image updated"}
     - {run: kubectl rollout status deployment/web --timeout=60s, says: "successfully rolled out"}
     - {run: kubectl rollout history deployment/web, says: "(?s)REVISION.*1 .*2 "}
     - {run: kubectl rollout history deployment/web --revision=2, says: "wasm://counter"}
@@ -95,6 +99,7 @@
     - {run: kubectl autoscale deployment web --max=5, refused: ".", why: "there is no HorizontalPodAutoscaler"}
 
 - area: Services and Ingresses
+  pods: 2
   commands:
     - {run: kubectl create deployment web --image=wasm://echo --replicas=2 --port=80, says: "created"}
     - {run: kubectl rollout status deployment/web --timeout=60s, says: "successfully rolled out"}
@@ -106,7 +111,7 @@
     - {run: "kubectl get --raw /api/v1/namespaces/{namespace}/services/web:80/proxy/", says: "."}
     - {run: "kubectl create service nodeport web2 --tcp=80:80", says: "created"}
     - {run: kubectl get service web2, says: "web2 +NodePort +[0-9.]+ +<none> +80:3[0-2][0-9]{3}/TCP"}
-    - {run: "kubectl port-forward service/web {port}:80", needs: portforward, meanwhile: "curl -s http://127.0.0.1:{port}/y", says: "/y"}
+    - {run: "kubectl port-forward service/web {port}:80", needs: Pod/portforward, get: /y, says: "/y"}
     - {run: "kubectl create ingress web --rule=web.example/*=web:80", says: "created"}
     - {run: kubectl get ingress web, says: "NAME +CLASS +HOSTS +ADDRESS +PORTS +AGE\\nweb +kube32 +web.example"}
     - {run: kubectl describe ingress web, says: "(?s)web.example.*web:80 \\([0-9.]+:80"}
@@ -138,6 +143,7 @@
     - {run: "kubectl delete configmap,secret --all", says: "deleted"}
 
 - area: Jobs and DaemonSets
+  pods: 1
   commands:
     - {run: kubectl create job once --image=wasm://hello, says: "created"}
     - {run: kubectl wait --for=condition=complete job/once --timeout=60s, says: "condition met"}
@@ -151,13 +157,13 @@
     - {run: kubectl create poddisruptionbudget calm --selector=app=web --min-available=50%, says: "created"}
     - {run: kubectl get pdb, says: "NAME +MIN AVAILABLE +MAX UNAVAILABLE +ALLOWED DISRUPTIONS +AGE\\ncalm +50%"}
     - {run: kubectl delete pdb calm, says: "deleted"}
-    - {run: "kubectl drain {node} --ignore-daemonsets --force --delete-emptydir-data --timeout=60s", says: "drained"}
-    - {run: "kubectl uncordon {node}", says: "uncordoned"}
+    - {run: "kubectl drain {node} --pod-selector=conformance={namespace} --ignore-daemonsets --force --delete-emptydir-data --timeout=60s", says: "drained", disruptive: true}
+    - {run: "kubectl uncordon {node}", says: "uncordoned", disruptive: true}
     - {run: kubectl delete daemonset everywhere, says: "deleted"}
     - {run: "kubectl create cronjob nightly --image=wasm://entry --schedule='0 3 * * *'", refused: ".", why: "there is no CronJob; create Jobs from an external scheduler"}
 
 - area: Access
-  needs: roles.rbac.authorization.k8s.io
+  needs: Role
   commands:
     - {run: kubectl auth whoami, says: "Username"}
     - {run: kubectl auth can-i create pods, says: "^yes"}
@@ -173,7 +179,8 @@
     - {run: kubectl describe rolebinding robot, says: "reader"}
 
 - area: Custom resources
-  needs: customresourcedefinitions.apiextensions.k8s.io
+  needs: CustomResourceDefinition
+  creates: {CustomResourceDefinition: crontabs.stable.example.com}
   commands:
     - {run: "kubectl apply -f {manifests}/crontab-crd.yaml", says: "created"}
     - {run: kubectl wait --for=condition=Established crd/crontabs.stable.example.com --timeout=60s, says: "condition met"}

@@ -10,6 +10,7 @@ spec:
     metadata:
       labels:
         app: everywhere
+        conformance: NAMESPACE
     spec:
       containers:
         - name: echo

@@ -1,0 +1,133 @@
+"""The verb `conformance`: its options, signals, report file and exit code."""
+
+import asyncio
+import signal
+import sys
+from collections.abc import Awaitable, Sequence
+from contextlib import suppress
+from pathlib import Path
+
+import click
+
+from kube32.cli.cluster import run_verb
+from kube32.cli.errors import CliError
+from kube32.cli.output import PATH
+from kube32.client.kubeconfig import KubeconfigError
+from kube32.formats.disk import write_atomic
+
+
+@click.command()
+@click.option(
+    "--against",
+    type=PATH,
+    metavar="KUBECONFIG",
+    help="Reference cluster (default: a temporary simulator with the same profiles and nodes).",
+)
+@click.option("--junit", type=PATH, metavar="FILE", help="Write a JUnit XML report.")
+@click.option(
+    "--only", multiple=True, metavar="PATTERN", help="Run an area, a scenario or a shell pattern; repeatable."
+)
+@click.option("--node", default="", metavar="NAME", help="Compare this node with a simulated node.")
+@click.option("--strict", is_flag=True, help="Fail if a scenario is skipped.")
+@click.option(
+    "--disruptive", is_flag=True, help="Also change, drain and add nodes, and fill the cluster to its limits."
+)
+@click.option(
+    "--power-cycle",
+    default="",
+    metavar="COMMAND",
+    help="Also test power loss. The shell command turns the control plane off and on.",
+)
+@click.option(
+    "--timeout",
+    type=click.IntRange(1),
+    default=120,
+    show_default=True,
+    metavar="SECONDS",
+    help="Time limit for each request or awaited condition.",
+)
+@click.option("--list", "list_only", is_flag=True, help="List the scenarios without running them.")
+@click.pass_context
+def conformance(
+    context: click.Context,
+    /,
+    *,
+    against: Path | None,
+    junit: Path | None,
+    only: Sequence[str],
+    node: str,
+    strict: bool,
+    disruptive: bool,
+    power_cycle: str,
+    timeout: int,
+    list_only: bool,
+) -> None:
+    """Compare the cluster with the simulator.
+
+    Runs the same scenarios on both, in temporary namespaces, and prints each difference. Exits with 0 if they
+    are alike, 1 if they differ, and 2 if the comparison could not run.
+    """
+    from kube32.conformance import report, suite
+    from kube32.conformance.errors import CannotRun
+    from kube32.conformance.runner import Result
+
+    target = context.obj
+    options = suite.Options(
+        target.kubeconfig, target.context, against, only, node, strict, disruptive, power_cycle, timeout
+    )
+
+    def verb() -> int:
+        if target.namespace:
+            raise CliError("conformance creates its own namespaces: omit --namespace")
+        if list_only and junit:
+            raise CliError("--list runs nothing: omit --junit")
+        results: list[Result] = []
+        error = "the run was interrupted"
+        _write(junit, report.junit(results, error))  # fails early, and replaces the report of an earlier run
+        try:
+            if list_only:
+                for one in suite.matching(options):
+                    print(f"{one.name} {suite.missing_flag(one, options)}".rstrip())
+            elif number := asyncio.run(_until_signal(suite.run(options, results))):
+                return 128 + number
+            error = ""
+        except (CannotRun, KubeconfigError) as cause:
+            error = str(cause)
+            raise CliError(error) from None
+        finally:
+            _write(junit, report.junit(results, error))
+        return int(any(result.problems for result in results))
+
+    run_verb(verb)
+
+
+def _write(junit: Path | None, content: bytes) -> None:
+    if junit is None:
+        return
+    if junit.exists() and not junit.is_file():
+        raise CliError(f"--junit {junit}: not a regular file")
+    try:
+        write_atomic(junit, content, mode=0o644, durable=False)
+    except OSError as error:
+        raise CliError(f"--junit {junit}: {error.strerror}") from None
+
+
+async def _until_signal(work: Awaitable[None]) -> int:
+    """Cancels `work` at a signal, so that it cleans up. Returns the signal's number, or 0."""
+    task, received = asyncio.ensure_future(work), 0
+
+    def interrupt(number: int) -> None:
+        nonlocal received
+        if received and number != signal.SIGINT:  # supervisors signal both the process and its group
+            return
+        received = number
+        task.cancel()
+        with suppress(OSError):  # the terminal may be gone
+            print("\nInterrupted: cleaning up. Press Ctrl-C again to skip that.", file=sys.stderr)
+
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
+            asyncio.get_running_loop().add_signal_handler(number, interrupt, number)
+    with suppress(asyncio.CancelledError):
+        await task
+    return received

@@ -1,0 +1,1 @@
+"""`kube32-cli conformance`: runs the same scenarios against two clusters and compares the results."""

@@ -1,0 +1,80 @@
+"""Runs kubectl in a scenario's namespace."""
+
+import asyncio
+import os
+import shutil
+import signal
+import sys
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager, suppress
+from pathlib import Path
+
+from kube32.conformance.errors import CannotRun, Unmet
+from kube32.conformance.session import Session
+
+
+def find_kubectl() -> str:
+    """kubectl on PATH, or else in this Python environment. Raises CannotRun."""
+    found = shutil.which("kubectl") or shutil.which("kubectl", path=Path(sys.executable).parent)
+    if found is None:
+        raise CannotRun(
+            "kubectl is not on PATH: install it, or select scenarios that do not use it with --only"
+        )
+    return found
+
+
+@asynccontextmanager
+async def started(s: Session, *words: str, editor: str = "") -> AsyncIterator[asyncio.subprocess.Process]:
+    """A kubectl process whose stdout includes its errors. It is killed when the block ends."""
+    options = [f"--context={s.side.access.context}", f"--namespace={s.namespace}"]
+    options.append(f"--cache-dir={s.folder.parent / 'cache'}")
+    if s.side.kubeconfig:
+        options.append(f"--kubeconfig={s.side.kubeconfig}")
+    # The user's preferences would change the output. Garbage collection only slows a short-lived process.
+    fixed = {
+        "KUBERC": "off",
+        "KUBECTL_EXTERNAL_DIFF": "",
+        "LC_ALL": "C",
+        "KUBE_EDITOR": editor,
+        "GOGC": "400",
+    }
+    process = await asyncio.create_subprocess_exec(
+        find_kubectl(),
+        *options,
+        *words,
+        stdin=asyncio.subprocess.DEVNULL,
+        stdout=asyncio.subprocess.PIPE,
+        stderr=asyncio.subprocess.STDOUT,
+        env=os.environ | fixed,
+        start_new_session=True,
+    )
+    try:
+        async with asyncio.timeout(2 * s.settings.timeout_s):
+            yield process
+    except TimeoutError:
+        raise Unmet(f"kubectl {' '.join(words)} timed out") from None
+    finally:
+        if process.returncode is None:
+            with suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGKILL)
+        await process.communicate()
+
+
+async def attempt(s: Session, *words: str, editor: str = "") -> tuple[int, str]:
+    """The exit code and output of a command."""
+    async with started(s, *words, editor=editor) as process:
+        output, _ = await process.communicate()
+        return await process.wait(), output.decode(errors="replace")
+
+
+async def kubectl(s: Session, *words: str, code: int = 0) -> str:
+    """The output of a command that must exit with `code`."""
+    found, output = await attempt(s, *words)
+    if found != code:
+        raise Unmet(f"kubectl {' '.join(words)}: expected exit code {code}, got {found}\n{output:.1500}")
+    return output
+
+
+def timeout_flag(s: Session) -> str:
+    """The run's time limit for commands that wait."""
+    return f"--timeout={s.settings.timeout_s:.0f}s"

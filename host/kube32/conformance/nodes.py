@@ -1,0 +1,49 @@
+"""Steps of disruptive scenarios that change nodes. Each registers its own undoing."""
+
+from typing import Any
+
+from kube32.conformance.session import Session
+from kube32.conformance.simulator import NodeProcess
+from kube32.contract import JOIN_PATH, NAMES
+from kube32.formats.objects import Obj, metadata_of, spec_of
+
+
+async def restore_afterwards(s: Session, name: str) -> None:
+    """After the scenario a schedulable node gets its labels and annotations back, and is schedulable again."""
+    before = metadata_of(await s.get("Node", name))
+
+    async def restore() -> None:
+        now = metadata_of(await s.get("Node", name))
+        metadata = {
+            key: dict.fromkeys(now.get(key, {})) | before.get(key, {}) for key in ("labels", "annotations")
+        }
+        await s.patch("Node", name, metadata=metadata, spec={"unschedulable": None, "taints": None})
+        await untainted(s, name)
+
+    s.cleanup.push_async_callback(restore)
+
+
+async def untainted(s: Session, name: str) -> None:
+    await s.wait("Node", name, "to have no taints", lambda node: not spec_of(node).get("taints"))
+
+
+async def set_speed(s: Session, name: str, mops: int) -> None:
+    await s.patch("Node", name, metadata={"annotations": {NAMES.ann_interp_mops: str(mops)}})
+
+
+def join_request(**spec: Any) -> Obj:
+    return {"apiVersion": "kube32.io/v1", "kind": "Join", "spec": spec}
+
+
+async def temporary_worker(s: Session) -> NodeProcess:
+    """Joins a simulated worker from this computer. Its taint keeps the user's pods away."""
+    worker = NodeProcess(s.namespace, s.folder)
+    invitation = await s.call("POST", JOIN_PATH, join_request(nodeName=worker.name, invite=True))
+    lease = f"/apis/coordination.k8s.io/v1/namespaces/{NAMES.lease_namespace}/leases/{worker.name}"
+    s.cleanup.push_async_callback(s.send, "DELETE", lease)
+    s.cleanup.push_async_callback(s.delete, "Node", worker.name)
+    s.cleanup.push_async_callback(worker.stop)
+    options = ("--worker", "--ephemeral", "--profile", s.side.limits.profile, "--join", s.side.access.server)
+    await worker.start(*options, token=invitation["status"]["token"])
+    await s.patch("Node", worker.name, spec={"taints": [{"key": s.settings.run, "effect": "NoSchedule"}]})
+    return worker

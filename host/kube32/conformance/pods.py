@@ -1,0 +1,169 @@
+"""Steps that scenarios share: uploading modules, running the probe pod, checkpoints and migrations."""
+
+import struct
+from functools import cache
+from typing import Any, NamedTuple
+
+import wasmtime
+
+from kube32.conformance.errors import Unmet
+from kube32.conformance.normalize import without, without_numbers
+from kube32.conformance.session import DATA, OCTETS, Session, manifest
+from kube32.contract import NAMES, paths
+from kube32.formats.objects import Obj, is_true
+
+_STATE = struct.Struct("<9iq")
+
+
+class State(NamedTuple):
+    """The response of data/probe.wat."""
+
+    counter: int
+    global_counter: int
+    table_set: int
+    inits: int
+    restores: int
+    events: int
+    channel: int
+    sent: int
+    ticks: int
+    time_ms: int
+
+
+@cache
+def module_bytes(name: str) -> bytes:
+    """A module of data/, or one of the examples."""
+    source = DATA / f"{name}.wat"
+    if source.exists():
+        return bytes(wasmtime.wat2wasm(source.read_text(encoding="utf-8")))
+    return (paths.ROOT / "examples" / name / f"{name}.wasm").read_bytes()
+
+
+async def image(s: Session, module: str = "probe") -> str:
+    """Uploads a module once per run, under a name that cannot replace one of the user's."""
+    name = f"{s.settings.run}-{module}"
+    if name not in s.side.modules:
+        s.side.modules.add(name)
+        await s.call("POST", s.path("Module"), manifest("Module", name))
+        await s.call("PUT", s.path("Module", name, "data"), module_bytes(module), OCTETS)
+    return f"{NAMES.image_prefix}{name}"
+
+
+async def template(
+    s: Session,
+    app: str,
+    module: str = "probe",
+    memory: str = "4Ki",
+    container: Obj | None = None,
+    **spec: Any,
+) -> Obj:
+    """A pod template with the labels app and conformance."""
+    limits = {"memory": memory, NAMES.resource_hardware_ipc: "1"}
+    main = {
+        "name": "main",
+        "image": await image(s, module),
+        "resources": {"limits": limits},
+        **(container or {}),
+    }
+    return {
+        "metadata": {"labels": {"app": app, "conformance": s.namespace}},
+        "spec": {"containers": [main], "terminationGracePeriodSeconds": 1, **spec},
+    }
+
+
+async def create_pod(s: Session, name: str, annotations: Obj | None = None, **options: Any) -> Any:
+    """Creates a pod, on the first node unless nodeName is given. `options` are those of `template`."""
+    pod = await template(s, name, **{"nodeName": s.nodes[0], **options})
+    if annotations:
+        pod["metadata"]["annotations"] = annotations
+    return await s.create("Pod", name, **pod)
+
+
+async def ready(s: Session, name: str) -> Any:
+    return await s.wait("Pod", name, "to be Ready", lambda pod: is_true(pod, "Ready"))
+
+
+async def in_phase(s: Session, kind: str, name: str, *phases: str) -> Any:
+    return await s.wait(
+        kind, name, f"to be {' or '.join(phases)}", lambda obj: obj["status"]["phase"] in phases
+    )
+
+
+async def run_pod(s: Session, name: str, annotations: Obj | None = None, **options: Any) -> Any:
+    """Creates a pod and returns it once it is Ready."""
+    await create_pod(s, name, annotations, **options)
+    return await ready(s, name)
+
+
+async def run_deployment(s: Session, name: str, replicas: int, **options: Any) -> Any:
+    """Creates a Deployment of probes and returns it once it is rolled out."""
+    spec = {"replicas": replicas, "selector": {"matchLabels": {"app": name}}}
+    await s.create("Deployment", name, spec={**spec, "template": await template(s, name, **options)})
+    return await rolled_out(s, name)
+
+
+async def rolled_out(s: Session, name: str) -> Any:
+    def is_complete(obj: Obj) -> bool:
+        status = obj["status"]
+        counts = {status.get(key, 0) for key in ("replicas", "updatedReplicas", "availableReplicas")}
+        is_current = status["observedGeneration"] == obj["metadata"]["generation"]
+        return is_current and counts == {obj["spec"]["replicas"]} and not status.get("terminatingReplicas")
+
+    return await s.wait("Deployment", name, "to be rolled out", is_complete)
+
+
+async def probe(s: Session, name: str, command: str = "count", kind: str = "Pod") -> State:
+    """Sends a command to a probe pod, or to a Service of probe pods."""
+    response = await s.send("GET", s.path(kind, name, f"proxy/{command}"))
+    if response.code != 200 or len(response.data) != _STATE.size:
+        raise Unmet(f"GET /{command} of {kind} {name}: {response}")
+    return State(*_STATE.unpack(response.data))
+
+
+async def checkpoint(s: Session, name: str, pod: str, phase: str, **spec: Any) -> Any:
+    """Creates a Checkpoint, waits for its result, which must be `phase`, and observes and returns its status."""
+    await s.create("Checkpoint", name, spec={"podName": pod, **spec})
+    status = (await in_phase(s, "Checkpoint", name, phase, "Completed", "Failed"))["status"]
+    if status["phase"] != phase:
+        raise Unmet(f"Checkpoint {name}: expected {phase}, got {status['phase']}: {status.get('message')}")
+    # The size depends on the timestamps in the pod's log. The expiry is added later.
+    seen = without(status, "snapshotSha256", "sizeBytes", "expiresAt", "dataGone", "dataLasts", "nodes")
+    s.observe(f"Checkpoint {name}", {**seen, "message": without_numbers(status.get("message", ""))})
+    return status
+
+
+async def move(s: Session, name: str, pod: str, node: str, phase: str = "Completed") -> Any:
+    return await checkpoint(s, name, pod, phase, action="Move", target={"nodeName": node})
+
+
+async def triggered(s: Session, trigger: str, phase: str) -> Any:
+    """Waits until the control plane has one Checkpoint with this trigger label, in `phase`."""
+    found = await s.until(
+        f"a {phase} Checkpoint with the trigger {trigger}",
+        lambda: s.items("Checkpoint", f"?labelSelector={NAMES.label_trigger}={trigger}"),
+        lambda items: [item["status"]["phase"] for item in items] == [phase],
+    )
+    s.normalize.generated(found[0]["metadata"]["name"], "")
+    return found[0]
+
+
+async def import_snapshot(s: Session, name: str, data: bytes | None = None) -> str:
+    """Creates a Checkpoint for an upload. Returns the path of its data."""
+    await s.create(
+        "Checkpoint", name, metadata={"labels": {NAMES.label_trigger: "import"}}, spec={"podName": name}
+    )
+    path = s.path("Checkpoint", name, "data")
+    if data is not None:
+        await s.call("PUT", path, data, OCTETS)
+    return path
+
+
+async def observe_event(s: Session, name: str, reason: str) -> None:
+    event = await s.event(name, reason)
+    seen = [event["type"], event["source"].get("component"), without_numbers(event["message"])]
+    s.observe(f"Event {reason} of {name}", seen)
+
+
+def kubelet_path(s: Session, endpoint: str, pod: str) -> str:
+    """An endpoint of the first node's kubelet for a pod's container."""
+    return s.path("Node", s.nodes[0], f"proxy/{endpoint}/{s.namespace}/{pod}/main")

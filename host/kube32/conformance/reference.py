@@ -1,0 +1,71 @@
+"""Starts the reference: a simulated cluster with the tested cluster's profiles, node names and capacities."""
+
+from collections.abc import AsyncIterator
+from contextlib import AsyncExitStack, asynccontextmanager
+from pathlib import Path
+from urllib.parse import urlsplit
+
+from kube32.conformance.side import Node, Side, connected
+from kube32.conformance.simulator import NodeProcess
+from kube32.contract import NAMES
+from kube32.formats.objects import annotation, spec_of, status_of
+from kube32.formats.quantity import parse as parse_quantity
+
+
+@asynccontextmanager
+async def reference_for(tested: Side, folder: Path) -> AsyncIterator[Side]:
+    """Yields the running reference. Raises CannotRun."""
+    first, *workers = tested.nodes
+    options = [*_node_options(first), "--ingress", "127.0.0.1:0"]
+    if tested.limits.profile != "laptop":
+        options.append("--enable-flash")
+    async with AsyncExitStack() as stack:
+        control_plane = NodeProcess(first.name, folder)
+        stack.push_async_callback(control_plane.stop)
+        facts = await control_plane.start("--listen", "127.0.0.1:0", *options)
+        for node in workers:
+            if node.capacity:
+                worker = NodeProcess(node.name, folder)
+                stack.push_async_callback(worker.stop)
+                join = ("--worker", "--ephemeral", "--kubeconfig", facts["workerKubeconfig"])
+                await worker.start(*join, *_node_options(node))
+
+        async def power_cycle() -> None:
+            await control_plane.stop()
+            await control_plane.start("--listen", urlsplit(facts["url"]).netloc, *options)
+
+        side = await stack.enter_async_context(connected("reference", Path(facts["kubeconfig"])))
+        await _copy_unavailable_nodes(tested, side)
+        side.power_cycle = power_cycle
+        side.has_cluster_limits = tested.has_cluster_limits
+        yield side
+
+
+def _node_options(node: Node) -> list[str]:
+    limits, offered = node.limits, status_of(node.obj)["allocatable"]
+    # A node with a fixed pool reports its size less one stack.
+    memory = int(parse_quantity(offered["memory"])) + (
+        0 if limits.node_memory_virtual else limits.pod_stack_bytes
+    )
+    options = ["--profile", limits.profile, "--memory", str(memory)]
+    options += ["--cpu", offered["cpu"], "--pods", offered["pods"]]
+    for name, amount in offered.items():
+        if name.startswith((NAMES.resource_hardware_prefix, NAMES.resource_esp32_prefix)) and amount != "0":
+            options += ["--resource", f"{name}={amount}"]
+    for name in (annotation(node.obj, NAMES.ann_capabilities) or "").split(","):
+        if name in NAMES.grant_capabilities:
+            options += ["--capability", name]
+    return options
+
+
+async def _copy_unavailable_nodes(tested: Side, reference: Side) -> None:
+    """Cordoned, tainted and offline nodes take no pods, but they appear in the scheduler's messages."""
+    for node in tested.nodes:
+        spec = spec_of(node.obj)
+        if not node.capacity:
+            copy = {"metadata": {"name": node.name}, "spec": spec, "status": status_of(node.obj)}
+            copy["status"] = {key: value for key, value in copy["status"].items() if key != "addresses"}
+            await reference.client.create("Node", copy)
+        elif not node.is_schedulable:
+            await reference.client.patch("Node", node.name, {"spec": spec})
+    await reference.survey()

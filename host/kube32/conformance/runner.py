@@ -1,0 +1,129 @@
+"""Runs one scenario on both clusters, cleans up after it, and gives the verdict."""
+
+import asyncio
+import time
+import traceback
+from collections.abc import Awaitable, Sequence
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+
+from kube32.client.api import ApiError
+from kube32.conformance.compare import accepted_reason, differences
+from kube32.conformance.errors import CannotRun, Skipped, Unmet
+from kube32.conformance.scenario import Scenario
+from kube32.conformance.session import Session, Settings, manifest
+from kube32.conformance.side import Side
+
+
+@dataclass(slots=True)
+class Result:
+    """`problems` are differences and unmet expectations; `accepted` the reasons of accepted differences."""
+
+    name: str
+    seconds: float = 0.0
+    compared: int = 0
+    problems: list[str] = field(default_factory=list)
+    accepted: set[str] = field(default_factory=set)
+    skipped: str = ""
+    error: CannotRun | None = None
+
+
+async def run_scenario(scenario: Scenario, sides: Sequence[Side], settings: Settings, number: int) -> Result:
+    """`sides` are the tested cluster and the reference. With only one, only the expectations are checked."""
+    result = Result(scenario.name, skipped=next(filter(None, map(scenario.lacking, sides)), ""))
+    if result.skipped:
+        return result
+    started = time.monotonic()
+    sessions = [Session(side, settings, f"{settings.run}-{number}") for side in sides]
+    try:
+        async with asyncio.TaskGroup() as group:
+            for session in sessions:
+                group.create_task(_run_steps(scenario, session, result))
+    finally:
+        await uninterrupted(asyncio.gather(*map(_clean_up, sessions)))
+    if result.error:
+        raise result.error
+    for session in sessions:
+        result.problems += [f"{session.side.label} cluster: {failure}" for failure in session.failures]
+    if len(sessions) == 2 and not result.skipped:
+        _compare(sessions[0], sessions[1], result)
+    result.seconds = time.monotonic() - started
+    return result
+
+
+async def uninterrupted(work: Awaitable[object]) -> None:
+    """Completes `work` even if the caller is cancelled meanwhile. A further cancellation aborts it."""
+    task = asyncio.ensure_future(work)
+    try:
+        await asyncio.shield(task)
+    except asyncio.CancelledError:
+        caller = asyncio.current_task()
+        if caller is not None and caller.cancelling() > 1:
+            task.cancel()
+        await task
+        raise
+
+
+async def _run_steps(scenario: Scenario, session: Session, result: Result) -> None:
+    try:
+        session.folder.mkdir(parents=True)
+        await uninterrupted(session.create("Namespace", session.namespace))
+        await scenario.steps(session)
+    except Skipped as reason:
+        result.skipped = str(reason)
+    except CannotRun as error:
+        result.error = error
+    except (Unmet, ApiError) as error:
+        session.failures.append(str(error))
+    except Exception as error:  # a response of an unexpected shape, or a broken stream
+        frames = traceback.extract_tb(error.__traceback__)
+        frame = next((f for f in reversed(frames) if Path(f.filename).parent.name == "scenarios"), frames[-1])
+        session.failures.append(f"{error!r} at {Path(frame.filename).name}:{frame.lineno}: {frame.line}")
+
+
+async def _clean_up(session: Session) -> None:
+    try:
+        await session.cleanup.aclose()
+    except Unmet as error:
+        session.failures.append(f"cleanup of {session.namespace}: {error}")
+
+
+def _compare(tested: Session, reference: Session, result: Result) -> None:
+    pairs = list(zip(tested.side.nodes, reference.side.nodes, strict=False))
+    nodes = {ours.name: theirs.name for ours, theirs in pairs}
+    tests_firmware = any(ours.is_firmware and not theirs.is_firmware for ours, theirs in pairs)
+    against_firmware = any(theirs.is_firmware and not ours.is_firmware for ours, theirs in pairs)
+    ended_early = bool(result.problems)
+    for step in tested.observations | reference.observations:
+        if ended_early and not (step in tested.observations and step in reference.observations):
+            continue
+        result.compared += 1
+        for found in differences(
+            step, tested.observations.get(step), reference.observations.get(step), nodes
+        ):
+            mirrored = replace(found, tested=found.reference, reference=found.tested)
+            views = [found] * tests_firmware + [mirrored] * against_firmware
+            if reason := next(filter(None, (accepted_reason(result.name, view) for view in views)), ""):
+                result.accepted.add(reason)
+            else:
+                result.problems.append(str(found))
+
+
+async def check_usable(side: Side, settings: Settings) -> None:
+    """Raises CannotRun if the cluster does not respond, or if this user may not create namespaces."""
+    try:
+        namespace = manifest("Namespace", settings.run)
+        await Session(side, settings, "").call("POST", "/api/v1/namespaces?dryRun=All", namespace)
+    except Unmet as error:
+        raise CannotRun(f"cannot use the {side.label} cluster: {error}") from None
+
+
+async def remove_modules(side: Side, settings: Settings) -> None:
+    """Deletes the Modules of this run. Raises CannotRun."""
+    try:
+        for name in sorted(side.modules):
+            await Session(side, settings, "").delete("Module", name)
+    except Unmet as error:
+        raise CannotRun(
+            f"objects named {settings.run}-* remain in the {side.label} cluster: {error}"
+        ) from None

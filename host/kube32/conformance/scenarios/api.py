@@ -1,0 +1,186 @@
+"""The API server's general behaviour: discovery, request lists, invalid HTTP, authentication and deletion."""
+
+import asyncio
+import gzip
+import hashlib
+from functools import partial
+from typing import Any
+
+import orjson
+
+from kube32.conformance.nodes import join_request
+from kube32.conformance.raw import anonymous, raw_status
+from kube32.conformance.scenario import Scenario, scenario
+from kube32.conformance.session import DATA, Session
+from kube32.conformance.side import Side
+from kube32.contract import JOIN_PATH, RESOURCES, offers
+from kube32.formats import yaml_io
+
+_AGGREGATED = {"Accept": "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"}
+_USERS = "/apis/kube32.io/v1/users"
+
+
+async def _requests(rows: list[list[Any]], s: Session) -> None:
+    for number, row in enumerate(rows, 1):
+        code, method, path, body, headers = [*row, None, None][:5]
+        full = path if path.startswith("/") else f"/api/v1/namespaces/{s.namespace}/{path}"
+        data = body.encode() if isinstance(body, str) else body
+        await s.compare(f"{number}. {method} {path}", code, method, full, data, headers)
+
+
+def _has_apply(side: Side) -> bool:
+    return offers(side.limits.profile, "server_side_apply")
+
+
+SCENARIOS = [
+    Scenario(f"api/{name}", partial(_requests, rows), only_if=_has_apply if name == "apply" else None)
+    for name, rows in yaml_io.load((DATA / "requests.yaml").read_text(encoding="utf-8")).items()
+]
+
+
+@scenario()
+async def discovery(s: Session) -> None:
+    await s.compare("version", 200, "GET", "/version", ignore=("platform",))
+    await s.compare("core versions", 200, "GET", "/api")
+    built_in = {resource.group for resource in RESOURCES}
+    for root in ("/api", "/apis"):
+        response = await s.send("GET", root, headers=_AGGREGATED)
+        cached = await s.send("GET", root, headers={**_AGGREGATED, "If-None-Match": response.headers["ETag"]})
+        s.expect(f"{root} with its ETag", cached.code, 304)
+        for group in response.body["items"]:
+            name, version = group["metadata"].get("name", ""), group["versions"][0]
+            if name in built_in:
+                path = "/".join(filter(None, (root, name, version["version"])))
+                for row in version["resources"]:
+                    s.observe(f"aggregated {path} {row['resource']}", row)
+                for row in (await s.call("GET", path))["resources"]:
+                    s.observe(f"{path} {row['name']}", row)
+
+
+@scenario()
+async def openapi(s: Session) -> None:
+    async def document(path: str) -> bytes:
+        response = await s.send("GET", path, headers={"Accept-Encoding": "gzip"})
+        return gzip.decompress(response.data) if "Content-Encoding" in response.headers else response.data
+
+    index = orjson.loads(await document("/openapi/v3"))["paths"]
+    for name in ("api/v1", "apis/apps/v1", "apis/kube32.io/v1"):
+        s.observe(name, hashlib.sha256(await document(index[name]["serverRelativeURL"])).hexdigest())
+
+
+@scenario()
+async def optional_features(s: Session) -> None:
+    path, yaml = s.path("Secret"), "application/yaml"
+    requests: dict[str, tuple[str, str, Any, dict[str, str]]] = {
+        "YAML request": ("POST", path, b"metadata:\n  name: a\n", {"Content-Type": yaml}),
+        "YAML response": ("GET", path, None, {"Accept": yaml}),
+        "impersonation": (
+            "GET",
+            path,
+            None,
+            {"Impersonate-User": "a", "Impersonate-Group": "system:masters"},
+        ),
+        "OpenAPI v2 as JSON": ("GET", "/openapi/v2", None, {"Accept": "application/json"}),
+        "OpenAPI v3 uncompressed": ("GET", "/openapi/v3/apis/policy/v1", None, {}),
+        "metrics": ("GET", "/metrics", None, {}),
+    }
+    for step, request in requests.items():
+        s.observe(step, (await s.send(*request)).code)
+    upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+    key = f"Sec-WebSocket-Key: {'A' * 22}==\r\n"
+    s.observe("WebSocket watch", await raw_status(s, f"GET {path}?watch=1 HTTP/1.1", upgrade + key))
+
+
+@scenario()
+async def invalid_http(s: Session) -> None:
+    limits, path = s.side.limits, s.path("ConfigMap")
+    post = f"POST {path} HTTP/1.1"
+    many = "".join(f"X-{number}: a\r\n" for number in range(limits.api_header_count + 1))
+    for step, line, headers in (
+        ("no request line", "nonsense", ""),
+        ("header without a colon", post, "nonsense\r\n"),
+        ("negative length", post, "Content-Length: -1\r\n"),
+        ("length and chunks", post, "Content-Length: 1\r\nTransfer-Encoding: chunked\r\n"),
+        ("long URL", f"GET /{'a' * limits.api_url_bytes} HTTP/1.1", ""),
+        ("long header", post, f"X-Long: {'a' * limits.api_header_bytes}\r\n"),
+        ("many headers", post, many),
+    ):
+        code = await raw_status(s, line, headers)
+        s.expect(f"{step}: status class", code // 100, 4)
+        s.observe(step, code)
+    await s.compare("large body", 413, "POST", path, b" " * (limits.api_body_bytes + 1))
+    await s.compare("deep nesting", 400, "POST", path, b'{"data":' + b"[" * 5000 + b"]" * 5000 + b"}")
+    await s.compare("afterwards", 200, "GET", "/readyz")
+
+
+@scenario()
+async def slow_request(s: Session) -> None:
+    """A body that stalls does not hold up other clients."""
+    proceed = asyncio.Event()
+
+    async def chunks() -> Any:
+        yield b'{"metadata":'
+        await proceed.wait()
+        yield b'{"name":"slow"}}'
+
+    async def meanwhile() -> None:
+        await s.create("ConfigMap", "fast")
+        proceed.set()
+
+    json = {"Content-Type": "application/json"}
+    slow = s.side.client.raw(
+        "POST", s.path("ConfigMap"), headers=json, body=chunks(), timeout_s=s.settings.timeout_s
+    )
+    response, _ = await asyncio.gather(slow, meanwhile())
+    async with response:
+        s.expect("status", response.status, 201)
+        s.observe("created", orjson.loads(await response.read()))
+
+
+@scenario()
+async def authentication(s: Session) -> None:
+    async with anonymous(s) as nobody:
+        for code, path in ((200, "/healthz"), (403, "/api"), (403, s.path("Secret")), (403, "/nothing")):
+            s.observe_response(f"anonymous {path}", code, await nobody.send("GET", path))
+        for value in ("Bearer invalid", "Basic YTpi", "Bearer"):
+            s.observe_response(value, 401, await nobody.send("GET", "/api", None, {"Authorization": value}))
+        s.expect("CA certificate", "BEGIN CERTIFICATE" in await nobody.call("GET", "/cacerts"))
+    await s.compare("join without a request", 400, "POST", JOIN_PATH, join_request(nodeName=s.namespace))
+    await s.compare("join with an invalid name", 422, "POST", JOIN_PATH, join_request(nodeName="Not valid"))
+
+
+@scenario("SelfSubjectReview", "SelfSubjectAccessReview", "SelfSubjectRulesReview")
+async def read_only_user(s: Session) -> None:
+    """Also: snapshots have the access rules of Secrets."""
+    user = {"apiVersion": "kube32.io/v1", "kind": "User", "metadata": {"name": s.namespace}}
+    s.cleanup.push_async_callback(s.send, "DELETE", f"{_USERS}/{s.namespace}")
+    added = await s.compare("add", 201, "POST", _USERS, {**user, "spec": {"groups": ["kube32:view"]}})
+    bearer = {"Authorization": f"Bearer {added['status']['token']}"}
+    question = {"spec": {"resourceAttributes": {"verb": "delete", "resource": "pods"}}}
+    async with anonymous(s) as viewer:
+        for code, method, path, body in (
+            (200, "GET", s.path("Pod"), None),
+            (403, "POST", s.path("ConfigMap"), {"metadata": {"name": "a"}}),
+            (403, "GET", s.path("Secret"), None),
+            (403, "GET", s.path("Checkpoint", "a", "data"), None),
+            (403, "GET", _USERS, None),
+            (201, "POST", s.path("SelfSubjectReview"), {}),
+            (201, "POST", s.path("SelfSubjectAccessReview"), question),
+            (201, "POST", s.path("SelfSubjectRulesReview"), {"spec": {"namespace": s.namespace}}),
+        ):
+            s.observe_response(f"{method} {path}", code, await viewer.send(method, path, body, bearer))
+        await s.compare("remove", 200, "DELETE", f"{_USERS}/{s.namespace}")
+        s.observe_response("revoked", 401, await viewer.send("GET", s.path("Pod"), None, bearer))
+
+
+@scenario()
+async def finalizers(s: Session) -> None:
+    path, release = s.path("ConfigMap", "held"), {"metadata": {"finalizers": None}}
+    s.cleanup.push_async_callback(s.send, "PATCH", path, release)
+    await s.create("ConfigMap", "held", metadata={"finalizers": ["example.com/hold"]})
+    await s.compare("delete", 200, "DELETE", path)
+    await s.compare("add a finalizer", 422, "PATCH", path, {"metadata": {"finalizers": ["example.com/more"]}})
+    await s.compare("delete the namespace", 200, "DELETE", s.path("Namespace", s.namespace))
+    await s.compare("create in it", 403, "POST", s.path("Secret"), {"metadata": {"name": "late"}})
+    await s.compare("release", 200, "PATCH", path, release)
+    await s.gone("Namespace", s.namespace)

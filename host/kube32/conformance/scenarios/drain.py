@@ -1,0 +1,143 @@
+"""Evictions and `kubectl drain`: pods that can migrate do, with their state. Only the scenario's pods are evicted."""
+
+import signal
+
+from kube32.conformance import nodes, pods
+from kube32.conformance.errors import Unmet
+from kube32.conformance.kubectl import kubectl, started, timeout_flag
+from kube32.conformance.scenario import scenario
+from kube32.conformance.session import Session
+from kube32.contract import NAMES
+from kube32.formats.objects import annotation, name_of, node_of
+
+_NEVER = {NAMES.ann_migration: "Never"}
+
+
+async def _drain_command(s: Session) -> list[str]:
+    await nodes.restore_afterwards(s, s.nodes[0])
+    return ["drain", s.nodes[0], f"--pod-selector=conformance={s.namespace}", timeout_flag(s)]
+
+
+async def _evict(s: Session, name: str, code: int = 201) -> None:
+    body = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}}
+    await s.compare(f"evict {name}", code, "POST", s.path("Pod", name, "eviction"), body)
+
+
+async def _places(s: Session) -> dict[str, str]:
+    return {name_of(pod): node_of(pod) for pod in await s.items("Pod")}
+
+
+@scenario(nodes=2)
+async def evictions(s: Session) -> None:
+    await _evict(s, "absent", 404)
+    await pods.run_pod(s, "never", _NEVER)
+    await _evict(s, "never")
+    await s.gone("Pod", "never")
+    await pods.run_pod(s, "probe")
+    await pods.probe(s, "probe")
+    await _evict(s, "probe")
+    await pods.triggered(s, "eviction", "Completed")
+    s.expect("count", (await pods.probe(s, "probe")).counter, 2)
+
+
+@scenario(nodes=2)
+async def failed_migration_deletes(s: Session) -> None:
+    mount = {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}
+    await pods.run_pod(s, "probe", container=mount, volumes=[{"name": "data", "emptyDir": {}}])
+    await pods.probe(s, "probe", "open")
+    await _evict(s, "probe")
+    await s.gone("Pod", "probe")
+    await pods.triggered(s, "eviction", "Failed")
+    await pods.observe_event(s, "probe", "MoveFailed")
+
+
+@scenario(nodes=2, kubectl=True, disruptive=True)
+async def pods_without_owner(s: Session) -> None:
+    drain, node = await _drain_command(s), s.nodes[0]
+    await pods.run_pod(s, "moves")
+    await pods.run_pod(s, "stays", _NEVER)
+    await pods.probe(s, "moves")
+    output = await kubectl(s, *drain, code=1)
+    s.expect("kubectl asks for --force", "cannot delete" in output and "--force" in output)
+    s.expect("dry run", "evicting pod" in await kubectl(s, *drain, "--force", "--dry-run=server"))
+    s.expect("after the dry run", await _places(s), {"moves": node, "stays": node})
+    output = await kubectl(s, *drain, "--force", "--grace-period=1")
+    s.expect("both are evicted", "pod/moves evicted" in output and "pod/stays evicted" in output)
+    await pods.triggered(s, "eviction", "Completed")
+    s.expect("remaining pods", {name: at != node for name, at in (await _places(s)).items()}, {"moves": True})
+    state = await pods.probe(s, "moves")
+    s.expect("count and restores", (state.counter, state.restores), (2, 1))
+    await pods.move(s, "to-cordoned", "moves", node, "Failed")
+
+
+@scenario("Deployment", nodes=2, kubectl=True, disruptive=True)
+async def deployment(s: Session) -> None:
+    here = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": s.nodes[:1]}]}
+    preferred = {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "preference": here}]}
+    await pods.run_deployment(s, "web", 2, affinity={"nodeAffinity": preferred})
+    before = await _places(s)
+    s.expect("a pod is on the drained node", s.nodes[0] in before.values())
+    for name in before:
+        await pods.probe(s, name)
+    await kubectl(s, *await _drain_command(s))
+    s.expect("names", list(await _places(s)), list(before))
+    for name in before:
+        s.expect("the pod has left", node_of(await pods.ready(s, name)) != s.nodes[0])
+        s.expect("count", (await pods.probe(s, name)).counter, 2)
+
+
+@scenario(kubectl=True, disruptive=True)
+async def without_eviction(s: Session) -> None:
+    await pods.run_pod(s, "gone")
+    output = await kubectl(s, *await _drain_command(s), "--force", "--disable-eviction")
+    s.expect("kubectl reports a deletion", "pod/gone deleted" in output)
+    s.expect("pods", await _places(s), {})
+
+
+@scenario("PodDisruptionBudget", nodes=2, kubectl=True, disruptive=True)
+async def disruption_budget(s: Session) -> None:
+    """kubectl evicts by name. If the pod migrates while kubectl waits, it is not evicted from its new node."""
+    await pods.run_pod(s, "calm", _NEVER)
+    await s.create(
+        "PodDisruptionBudget", "calm", spec={"selector": {"matchLabels": {"app": "calm"}}, "minAvailable": 1}
+    )
+    budget = await s.wait(
+        "PodDisruptionBudget", "calm", "to count", lambda obj: obj["status"]["currentHealthy"]
+    )
+    s.observe("budget", budget["status"])
+    async with started(s, *await _drain_command(s), "--force") as drain:
+        assert drain.stdout is not None
+        while "will retry" not in (line := (await drain.stdout.readline()).decode()):
+            if not line:
+                raise Unmet("the budget did not hold up the drain")
+        s.observe("refusal", line)
+        s.expect(
+            "it names the budget",
+            "The disruption budget calm needs 1 healthy pods and has 1 currently" in line,
+        )
+        s.expect("it names the blocker", "cannot move instead: annotation kube32.io/migration: Never" in line)
+        # Otherwise kubectl's next attempt could come between these steps, and start the migration itself.
+        drain.send_signal(signal.SIGSTOP)
+        await s.patch("Pod", "calm", metadata={"annotations": {NAMES.ann_migration: None}})
+        await pods.move(s, "move", "calm", s.nodes[1])
+        drain.send_signal(signal.SIGCONT)
+        await drain.communicate()
+        s.expect("exit code", drain.returncode, 0)
+    s.expect("pods", await _places(s), {"calm": s.nodes[1]})
+    s.expect("Checkpoints", [name_of(item) for item in await s.items("Checkpoint")], ["move"])
+
+
+@scenario(disruptive=True)
+async def stopped_worker(s: Session) -> None:
+    worker = await nodes.temporary_worker(s)
+    await pods.run_pod(s, "probe", nodeName=worker.name)
+    await pods.probe(s, "probe")
+    await worker.stop(signal.SIGTERM)
+    node = await s.get("Node", worker.name)
+    s.expect(
+        "cordon and mark",
+        (node["spec"].get("unschedulable"), annotation(node, NAMES.ann_left)),
+        (True, "true"),
+    )
+    await pods.triggered(s, "eviction", "Completed")
+    s.expect("count", (await pods.probe(s, "probe")).counter, 2)

@@ -1,0 +1,157 @@
+"""Checkpoint data: the K32S format, uploads and downloads, restores, and the snapshot pool."""
+
+import hashlib
+import struct
+from dataclasses import replace
+
+from kube32.conformance import pods
+from kube32.conformance.normalize import without
+from kube32.conformance.scenario import scenario
+from kube32.conformance.session import DATA, OCTETS, Session, manifest
+from kube32.conformance.tables import observe_table
+from kube32.contract import K32S, LIMITS, NAMES
+from kube32.formats import k32s
+
+_GOLDEN = DATA / "snapshots"
+
+
+def _sealed(content: bytes) -> bytes:
+    return content + hashlib.sha256(content).digest()
+
+
+async def _round_trip(s: Session, name: str) -> None:
+    data = (_GOLDEN / f"{name}.k32s").read_bytes()
+    path = await pods.import_snapshot(s, name)
+    stored = await s.compare(f"upload {name}", 200, "PUT", path, data, OCTETS, ignore=("managedFields",))
+    facts = [stored["status"].get(key, 0) for key in ("sizeBytes", "snapshotSha256", "podTimeMs")]
+    s.expect(
+        f"facts of {name}",
+        facts,
+        [len(data), data[-K32S.trailer_bytes :].hex(), k32s.decode(data, limits=LIMITS).pod_time_ms],
+    )
+    download = await s.send("GET", path)
+    s.expect(f"download of {name}", download.data == data)
+    s.observe(f"headers of {name}", [download.headers.get(header) for header in K32S.headers.values()])
+    await s.delete("Checkpoint", name)
+    await s.compare(f"{name} after its deletion", 404, "GET", await pods.import_snapshot(s, name))
+
+
+@scenario()
+async def golden_files(s: Session) -> None:
+    for file in sorted(_GOLDEN.glob("*.k32s")):
+        await _round_trip(s, file.stem)
+
+
+@scenario()
+async def damaged(s: Session) -> None:
+    data = (_GOLDEN / "tables-and-globals.k32s").read_bytes()
+    content, path = data[: -K32S.trailer_bytes], await pods.import_snapshot(s, "kept", data)
+    for step, bad in {
+        "magic": _sealed(b"NOPE" + content[4:]),
+        "version": _sealed(content[:4] + b"\x09" + content[5:]),
+        "flags": _sealed(content[:6] + b"\x01" + content[7:]),
+        "trailer": content + bytes(K32S.trailer_bytes),
+        "truncated": data[:-40],
+        "extended": data + b"x",
+        "empty": b"",
+    }.items():
+        await s.compare(step, 422, "PUT", path, bad, OCTETS)
+    await s.compare("content type", 415, "PUT", path, data)
+    await s.compare("unknown Checkpoint", 404, "PUT", s.path("Checkpoint", "absent", "data"), data, OCTETS)
+    s.expect("the earlier data remains", (await s.send("GET", path)).data == data)
+
+
+@scenario()
+async def status_subresource(s: Session) -> None:
+    path, labels = s.path("Checkpoint", "a"), {"labels": {NAMES.label_trigger: "import"}}
+    obj = manifest("Checkpoint", "a", metadata=labels, spec={"podName": "a"}, status={"message": "create"})
+    created = await s.compare("create", 201, "POST", s.path("Checkpoint"), obj)
+    patched = await s.compare("patch", 200, "PATCH", path, {"status": {"message": "patch"}})
+    s.expect(
+        "ignored messages", [o.get("status", {}).get("message") for o in (created, patched)], [None, None]
+    )
+    change = {"spec": {"podName": "b"}, "status": {"message": "status"}}
+    found = await s.compare("patch the status", 200, "PATCH", f"{path}/status", change)
+    s.expect("spec and status", (found["spec"]["podName"], found["status"]["message"]), ("a", "status"))
+
+
+async def _saved_probe(s: Session) -> k32s.Snapshot:
+    await pods.run_pod(s, "probe")
+    await pods.probe(s, "probe")
+    await pods.checkpoint(s, "saved", "probe", "Saved")
+    return k32s.decode((await s.send("GET", s.path("Checkpoint", "saved", "data"))).data, limits=LIMITS)
+
+
+@scenario(on_node=True)
+async def save_and_restore(s: Session) -> None:
+    snapshot = await _saved_probe(s)
+    await pods.observe_event(s, "probe", "Checkpointed")
+    cells = await observe_table(s, "Checkpoint", "saved", "Size", "Message")
+    s.expect("row", [cells[title] for title in ("Pod", "Action", "Phase")], ["probe", "Save", "Saved"])
+    s.expect("count of the original", (await pods.probe(s, "probe")).counter, 2)
+
+    edited = replace(snapshot, pod_time_ms=10**9, events=[k32s.HeldEvent("news", b"held")])
+    await pods.import_snapshot(s, "copy", _with_unknown_section(k32s.encode(edited)))
+    await pods.run_pod(s, "copy", {NAMES.ann_restore_from: "copy", NAMES.ann_topics: "news"})
+    state = await pods.probe(s, "copy")
+    s.expect(
+        "count, inits, restores, events",
+        (state.counter, state.inits, state.restores, state.events),
+        (2, 1, 1, 1),
+    )
+    s.expect("the clock continues", state.time_ms >= edited.pod_time_ms)
+    await pods.observe_event(s, "copy", "Restored")
+
+
+def _with_unknown_section(data: bytes) -> bytes:
+    content, count_at = bytearray(data[: -K32S.trailer_bytes]), K32S.header.size - 4
+    struct.pack_into("<I", content, count_at, struct.unpack_from("<I", content, count_at)[0] + 1)
+    return _sealed(bytes(content) + K32S.section_header.pack(99, 1) + b"x")
+
+
+@scenario(on_node=True)
+async def failed_restores(s: Session) -> None:
+    """The pod fails with RestoreError, and is then replaced by one that starts afresh."""
+    snapshot = await _saved_probe(s)
+    for name, unfit in {
+        "other-module": replace(snapshot, image_sha256=bytes(32)),
+        "more-memory": replace(snapshot, memory_bytes=8192, memory=bytes(8192)),
+        "other-globals": replace(snapshot, globals=snapshot.globals[:1]),
+        "other-tables": replace(snapshot, tables=[]),
+        "no-data": None,
+    }.items():
+        await pods.import_snapshot(s, name, unfit and k32s.encode(unfit))
+        async with s.watch(f"{s.path('Pod')}?watch=1&fieldSelector=metadata.name={name}") as events:
+            await pods.create_pod(s, name, {NAMES.ann_restore_from: name})
+            while (status := (await anext(events))["object"]["status"])["phase"] == "Pending":
+                pass
+        ended = status["containerStatuses"][0]["state"]["terminated"]
+        s.expect(name, (status["phase"], ended["reason"]), ("Failed", "RestoreError"))
+        s.observe(name, without(ended, "containerID", "startedAt"))
+        await pods.ready(s, name)
+        state = await pods.probe(s, name)
+        s.expect(f"{name}: count and restores", (state.counter, state.restores), (1, 0))
+        await pods.observe_event(s, name, "MoveFailed")
+        await s.delete("Pod", name)
+        await s.delete("Checkpoint", name)
+
+
+def _blank(pages: int) -> bytes:
+    size = pages * K32S.page_bytes
+    return k32s.encode(k32s.Snapshot(bytes(32), size, pages, 0, 0, bytes(size)))
+
+
+@scenario(disruptive=True, only_if=lambda side: side.limits.profile != "laptop")
+async def full_pool(s: Session) -> None:
+    pages = s.side.limits.snapshot_pool_bytes // K32S.page_bytes
+    stored = [await pods.import_snapshot(s, f"quarter-{number}", _blank(pages // 4)) for number in range(4)]
+    await s.compare(
+        "larger than the pool", 413, "PUT", await pods.import_snapshot(s, "large"), _blank(pages), OCTETS
+    )
+    s.expect(
+        "the oldest is dropped", [(await s.send("GET", path)).code for path in stored], [404, 200, 200, 200]
+    )
+    dropped = await s.wait(
+        "Checkpoint", "quarter-0", "to report its loss", lambda obj: obj["status"]["dataGone"]
+    )
+    s.observe("dataGone", dropped["status"]["dataGone"])

@@ -1,0 +1,187 @@
+"""The object store as clients see it: versions, lists, watches and durability."""
+
+import asyncio
+from functools import partial
+from typing import Any
+from urllib.parse import quote
+
+from kube32.conformance import pods
+from kube32.conformance.errors import Unmet
+from kube32.conformance.normalize import without_numbers
+from kube32.conformance.samples import sample
+from kube32.conformance.scenario import scenario
+from kube32.conformance.session import TABLE, Session, manifest
+from kube32.formats.objects import is_true, name_of, version_of
+
+
+@scenario()
+async def versions(s: Session) -> None:
+    first, other = await s.create("Secret", "a"), await s.create("ConfigMap", "b")
+    changed = await s.patch("Secret", "a", stringData={"a": "1"})
+    s.expect("one counter for all kinds", version_of(first) < version_of(other) < version_of(changed))
+    same = await s.patch("Secret", "a", stringData={"a": "1"})
+    s.expect("version after a write without a change", version_of(same), version_of(changed))
+    path = s.path("Secret", "a")
+    await s.compare("update of an old version", 409, "PUT", path, first)
+    last = await s.compare("update without a version", 200, "PUT", path, manifest("Secret", "a"))
+    await s.delete("Secret", "a")
+    s.expect("a deletion counts", version_of(await s.call("GET", s.path("Secret"))) > version_of(last))
+
+
+@scenario()
+async def concurrent_writes(s: Session) -> None:
+    await s.create("ConfigMap", "shared")
+    written = await asyncio.gather(*(s.patch("ConfigMap", "shared", data={key: key}) for key in "abcd"))
+    s.expect("distinct versions", len({version_of(obj) for obj in written}), 4)
+    found = await s.compare("result", 200, "GET", s.path("ConfigMap", "shared"))
+    s.expect("keys", sorted(found["data"]), list("abcd"))
+
+
+@scenario()
+async def lists(s: Session) -> None:
+    """A list covers exactly one namespace, even if its name is a prefix of another."""
+    await s.create("Namespace", f"{s.namespace}-b")
+    await s.call("POST", f"/api/v1/namespaces/{s.namespace}-b/secrets", manifest("Secret", "elsewhere"))
+    for name in ("b", "ab", "a"):
+        await s.create("Secret", name)
+    first = await s.compare("first page", 200, "GET", f"{s.path('Secret')}?limit=2")
+    path = f"{s.path('Secret')}?limit=2&continue={quote(first['metadata']['continue'])}"
+    rest = await s.compare("last page", 200, "GET", path)
+    s.expect("names", [name_of(item) for item in first["items"] + rest["items"]], ["a", "ab", "b"])
+    await s.compare(
+        "all namespaces", 200, "GET", f"/api/v1/secrets?fieldSelector=metadata.namespace={s.namespace}-b"
+    )
+
+
+@scenario()
+async def object_size(s: Session) -> None:
+    most = s.side.limits.store_value_bytes
+    # Unlike the data of a ConfigMap, this field has no limit of its own.
+    large = manifest("ServiceAccount", "large", secrets=[{"name": "x" * most}])
+    await s.compare("above the limit", 413, "POST", s.path("ServiceAccount"), large, ignore=("message",))
+    await s.create("ConfigMap", "fits", data={"a": "x" * 60_000})
+    s.expect("stored length", len((await s.get("ConfigMap", "fits"))["data"]["a"]), 60_000)
+
+
+async def _next_events(s: Session, step: str, events: Any, *types: str) -> list[Any]:
+    found = [await anext(events) for _ in types]
+    s.expect(step, tuple(event["type"] for event in found), types)
+    s.observe(step, found)
+    return found
+
+
+@scenario()
+async def watch(s: Session) -> None:
+    path = f"{s.path('Secret')}?watch=1"
+    first = await s.create("Secret", "a")
+    async with s.watch(path) as events, s.watch(f"{path}&labelSelector=tier") as selected:
+        await _next_events(s, "current objects", events, "ADDED")
+        await s.patch("Secret", "a", metadata={"labels": {"tier": "web"}})
+        await s.patch("Secret", "a", metadata={"labels": None})
+        await s.delete("Secret", "a")
+        seen = await _next_events(s, "changes", events, "MODIFIED", "MODIFIED", "DELETED")
+        order = [version_of(event["object"]) for event in seen]
+        s.expect("versions rise", order, sorted(set(order)))
+        await _next_events(s, "entering and leaving a selection", selected, "ADDED", "DELETED")
+    async with s.watch(f"{path}&resourceVersion={version_of(first)}") as events:
+        await _next_events(s, "replay", events, "MODIFIED", "MODIFIED", "DELETED")
+    await s.create("Secret", "b")
+    initial = "sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true"
+    async with s.watch(f"{path}&{initial}") as events:
+        _, end = await _next_events(s, "initial events", events, "ADDED", "BOOKMARK")
+        s.expect("bookmark", end["object"]["metadata"]["annotations"], {"k8s.io/initial-events-end": "true"})
+    async with s.watch(f"{path}&resourceVersion=0&timeoutSeconds=1", TABLE) as events:
+        s.expect("events until the timeout", [event["object"]["kind"] async for event in events], ["Table"])
+
+
+async def _expired(s: Session, step: str, kind: str, version: int) -> None:
+    async with s.watch(f"{s.path(kind)}?watch=1&resourceVersion={version}") as events:
+        event = await anext(events)
+        status = event["object"]
+        s.expect(step, (event["type"], status.get("code"), status.get("reason")), ("ERROR", 410, "Expired"))
+        s.observe(step, {**status, "message": without_numbers(status["message"])})
+        s.expect(f"{step}: next event", await anext(events, None), None)
+
+
+@scenario()
+async def watch_from_the_future(s: Session) -> None:
+    await _expired(s, "watch", "Secret", 2**62)
+    await s.compare("list", 504, "GET", f"{s.path('Secret')}?resourceVersion={2**62}", ignore=("message",))
+
+
+@scenario(only_if=lambda side: side.limits.profile != "laptop")
+async def watch_history(s: Session) -> None:
+    """Uses Leases, which cause no flash wear."""
+    count = s.side.limits.watch_ring_events + 2
+    created = [await s.create("Lease", f"lease-{number}") for number in range(count)]
+    await _expired(s, "evicted version", "Lease", version_of(created[0]))
+    async with s.watch(f"{s.path('Lease')}?watch=1") as events:
+        await _next_events(s, "more current objects than a stream buffers", events, *["ADDED"] * count)
+
+
+@scenario()
+async def periodic_bookmark(s: Session) -> None:
+    async with s.watch(f"{s.path('Secret')}?watch=1&allowWatchBookmarks=true") as events:
+        await _next_events(s, "idle watch", events, "BOOKMARK")
+
+
+@scenario(power_cycle=True)
+async def power_loss(s: Session) -> None:
+    await pods.create_pod(s, "finished", module="job", restartPolicy="Never")
+    finished = await pods.in_phase(s, "Pod", "finished", "Succeeded")
+    placed = {f"probe-{index}": node for index, node in enumerate(s.nodes[:2])}
+    for name, node in placed.items():
+        await pods.run_pod(s, name, nodeName=node)
+        await pods.probe(s, name)
+    await pods.checkpoint(s, "saved", "probe-0", "Saved")
+    await asyncio.sleep(
+        2 * s.side.limits.journal_controller_flush_ms / 1000
+    )  # what controller writes are promised
+    volatile = [await s.call("POST", s.path(kind), sample(s, kind)) for kind in ("Lease", "Event")]
+    await s.create("Secret", "deleted")
+    await s.create("Secret", "kept")
+    await s.delete("Secret", "deleted")
+    kept = await s.patch("Secret", "kept", stringData={"last": "write"})
+
+    await _power_cycle(s)
+
+    s.expect("acknowledged writes", await s.get("Secret", "kept"), kept)
+    await s.compare("deleted object", 404, "GET", s.path("Secret", "deleted"))
+    for obj in volatile:
+        await s.compare(obj["kind"], 404, "GET", s.path(obj["kind"], name_of(obj)))
+    s.expect("versions continue", version_of(await s.create("Secret", "new")) > version_of(kept))
+    await _expired(s, "watch from before", "Secret", version_of(kept))
+    await s.get("Checkpoint", "saved")
+    data = await s.send("GET", s.path("Checkpoint", "saved", "data"))
+    s.expect("snapshot", data.code, 200 if s.side.limits.profile == "laptop" else 404)
+    await _check_pods(s, placed)
+    s.expect("finished pod", (await s.get("Pod", "finished"))["status"], finished["status"])
+
+
+async def _power_cycle(s: Session) -> None:
+    async def responds(path: str, code: int) -> bool:
+        try:
+            return (await s.send("GET", path)).code == code
+        except Unmet:
+            return False
+
+    is_ready = partial(responds, "/readyz", 200)
+    assert s.side.power_cycle is not None
+    s.cleanup.push_async_callback(s.until, "the control plane", is_ready)
+    await s.side.power_cycle()
+    await s.side.client.transport.renew()
+    await s.until(
+        "a restart of the control plane, which discards Leases",
+        partial(responds, s.path("Lease", "sample"), 404),
+    )
+    await s.until("the control plane", is_ready)
+
+
+async def _check_pods(s: Session, placed: dict[str, str]) -> None:
+    """Pods on the control plane's node start afresh; those on workers keep their state."""
+    for name, node in placed.items():
+        read = partial(s.send, "GET", s.path("Pod", name, "proxy/state"))
+        await s.until(f"a response of {name}", read, lambda response: response.code == 200)
+        await s.wait("Node", node, "to be Ready", lambda obj: is_true(obj, "Ready"))
+        expected = 1 if node == s.side.nodes[0].name else 2
+        s.expect(f"count of {name}", (await pods.probe(s, name)).counter, expected)

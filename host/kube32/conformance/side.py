@@ -1,0 +1,146 @@
+"""One of the two compared clusters: its connection, and its nodes and API resources at the start of the run."""
+
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import orjson
+
+from kube32.client.api import ApiClient, ApiError
+from kube32.client.http import HttpTransport
+from kube32.client.kubeconfig import ClusterAccess, load_kubeconfig
+from kube32.conformance.errors import CannotRun
+from kube32.contract import K32S, NAMES, PROFILES, RESOURCES, Limits, limits_for
+from kube32.formats.footprint import ceilings
+from kube32.formats.objects import Obj, is_true, labels_of, name_of, spec_of, status_of, uid_of
+
+
+@dataclass(frozen=True, slots=True)
+class Node:
+    """A Node and its kubelet's /capacity, which is empty if the node is not Ready."""
+
+    obj: Obj
+    capacity: Obj
+
+    @property
+    def name(self) -> str:
+        return name_of(self.obj)
+
+    @property
+    def is_control_plane(self) -> bool:
+        return NAMES.label_control_plane in labels_of(self.obj)
+
+    @property
+    def is_firmware(self) -> bool:
+        runtime: str = status_of(self.obj).get("nodeInfo", {}).get("containerRuntimeVersion", "wasmtime")
+        return not runtime.startswith("wasmtime")
+
+    @property
+    def is_schedulable(self) -> bool:
+        spec = spec_of(self.obj)
+        return bool(self.capacity) and not spec.get("unschedulable") and not spec.get("taints")
+
+    @property
+    def limits(self) -> Limits:
+        """The profile that is closest to the limits that the kubelet reports."""
+        reported = self.capacity.get("limits", {}).items()
+        return max(map(limits_for, PROFILES), key=lambda limits: len(ceilings(limits).items() & reported))
+
+    @property
+    def free_pods(self) -> int:
+        """How many more pods with one page of memory fit."""
+        by_memory = self.capacity["freeBytes"] // (K32S.page_bytes + self.capacity.get("podOverheadBytes", 0))
+        by_count = int(status_of(self.obj)["allocatable"]["pods"]) - len(self.capacity["pods"])
+        return int(min(by_memory, by_count))
+
+
+@dataclass(slots=True)
+class Side:
+    """`nodes` are in the order of their roles: the control plane, then the workers by name."""
+
+    label: str
+    kubeconfig: Path | None
+    access: ClusterAccess
+    client: ApiClient
+    identity: str = ""
+    nodes: list[Node] = field(default_factory=list)
+    served: set[str] = field(default_factory=set)
+    subject: str = ""
+    """The node that --node names, or its counterpart."""
+    has_cluster_limits: bool = False
+    power_cycle: Callable[[], Awaitable[None]] | None = None
+    modules: set[str] = field(default_factory=set)
+    """The Modules that this run has uploaded."""
+
+    @property
+    def limits(self) -> Limits:
+        """The limits of the control plane."""
+        return self.nodes[0].limits
+
+    @property
+    def schedulable(self) -> list[Node]:
+        """The nodes that take pods, starting with the subject."""
+        return sorted((n for n in self.nodes if n.is_schedulable), key=lambda n: n.name != self.subject)
+
+    def should_serve(self, name: str) -> bool:
+        """Whether the control plane's profile has a kind ("Pod") or a subresource ("Pod/log")."""
+        kind, _, subresource = name.partition("/")
+        resource = next(r for r in RESOURCES if r.kind == kind)
+        return (
+            self.limits.profile in (resource.subresources[subresource] if subresource else resource).profiles
+        )
+
+    async def survey(self) -> None:
+        """Reads the nodes and discovery. Raises CannotRun."""
+        try:
+            self.identity = uid_of(await self.client.get("Namespace", "kube-system"))
+            nodes = [await self._node(obj) for obj in (await self.client.list("Node")).items]
+            self.served = await self._served()
+        except (ApiError, OSError, ValueError) as error:
+            cause = str(error).removeprefix(f"{self.access.server}: ") or "no response"
+            raise CannotRun(f"cannot use the {self.label} cluster at {self.access.server}: {cause}") from None
+        self.nodes = sorted(nodes, key=lambda node: (not node.is_control_plane, node.name))
+        if not nodes or not self.nodes[0].capacity:
+            raise CannotRun(f"the {self.label} cluster has no Ready control plane node")
+        self.has_cluster_limits = self.nodes[0].is_firmware
+
+    async def _node(self, obj: Obj) -> Node:
+        if not is_true(obj, "Ready"):
+            return Node(obj, {})
+        return Node(obj, await self._get(f"/api/v1/nodes/{name_of(obj)}/proxy/capacity"))
+
+    async def _served(self) -> set[str]:
+        groups = [group["preferredVersion"]["groupVersion"] for group in (await self._get("/apis"))["groups"]]
+        served = set()
+        for path in ("/api/v1", *(f"/apis/{group}" for group in groups)):
+            kinds = {row["name"]: row["kind"] for row in (await self._get(path))["resources"]}
+            for name in kinds:
+                plural, slash, subresource = name.partition("/")
+                served.add(f"{kinds.get(plural)}{slash}{subresource}")
+        return served
+
+    async def _get(self, path: str) -> Obj:
+        async with await self.client.raw("GET", path) as response:
+            await self.client.check(response)
+            found: Obj = orjson.loads(await response.read())
+            return found
+
+
+@asynccontextmanager
+async def connected(label: str, kubeconfig: Path | None, context: str = "") -> AsyncIterator[Side]:
+    """Connects to a cluster and surveys it. Raises CannotRun, KubeconfigError."""
+    access = load_kubeconfig(kubeconfig, context=context or None)
+    transport = HttpTransport(
+        access.server,
+        ssl_context=access.ssl_context,
+        token=access.token,
+        server_hostname=access.server_hostname,
+        user_agent="kube32-conformance",
+    )
+    try:
+        side = Side(label, kubeconfig and kubeconfig.absolute(), access, ApiClient(transport))
+        await side.survey()
+        yield side
+    finally:
+        await transport.close()

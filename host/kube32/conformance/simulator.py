@@ -1,0 +1,61 @@
+"""A kube32-sim child process, for the reference cluster and for temporary workers."""
+
+import asyncio
+import os
+import signal
+import sys
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+
+import orjson
+
+from kube32.conformance.errors import CannotRun
+from kube32.formats.objects import Obj
+
+SIMULATOR = (sys.executable, "-P", "-m", "kube32.sim")
+_START_S = 300
+# They would override the options that are given here.
+_VARIABLES = ("KUBE32_NETWORK", "KUBE32_TOKEN")
+
+
+class NodeProcess:
+    """Runs `program`, which takes kube32-sim's options, with its data in `parent`/`name`."""
+
+    def __init__(self, name: str, parent: Path, program: Sequence[str] = SIMULATOR) -> None:
+        self.name = name
+        self.folder = parent / name
+        self._program = program
+        self._process: asyncio.subprocess.Process | None = None
+
+    async def start(self, *options: str, token: str = "") -> Obj:
+        """Waits until the node is Ready, and returns the content of its ready file. Raises CannotRun."""
+        self.folder.mkdir(parents=True, exist_ok=True)
+        ready, log = self.folder / "ready.json", self.folder / "log.txt"
+        ready.unlink(missing_ok=True)
+        environment = {name: value for name, value in os.environ.items() if name not in _VARIABLES}
+        with log.open("wb") as output:
+            self._process = await asyncio.create_subprocess_exec(
+                *self._program,
+                *("--name", self.name, "--data-dir", self.folder, "--ready-file", ready, *options),
+                stdin=asyncio.subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+                env=environment | ({"KUBE32_TOKEN": token} if token else {}),
+                start_new_session=True,  # it must outlive Ctrl-C until the cleanup is complete
+            )
+        deadline = asyncio.get_running_loop().time() + _START_S
+        while not ready.exists():
+            if self._process.returncode is not None or asyncio.get_running_loop().time() > deadline:
+                last = log.read_text(errors="replace").strip().rpartition("\n")[2]
+                raise CannotRun(f"the simulated node {self.name} did not start: {last}")
+            await asyncio.sleep(0.05)
+        facts: Obj = orjson.loads(ready.read_bytes())
+        return facts
+
+    async def stop(self, number: signal.Signals = signal.SIGKILL) -> None:
+        """Sends a signal and waits for the exit. The default is like a power cut."""
+        if self._process is not None:
+            with suppress(ProcessLookupError):
+                self._process.send_signal(number)
+            await self._process.wait()

@@ -1,0 +1,149 @@
+"""A whole run: selects the scenarios, connects to both clusters and prints the progress."""
+
+import asyncio
+import os
+import secrets
+import signal
+import tempfile
+from collections.abc import Sequence
+from contextlib import AsyncExitStack, suppress
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+
+from kube32.conformance import report
+from kube32.conformance.errors import CannotRun
+from kube32.conformance.kubectl import find_kubectl
+from kube32.conformance.reference import reference_for
+from kube32.conformance.runner import Result, check_usable, remove_modules, run_scenario, uninterrupted
+from kube32.conformance.scenario import Scenario, all_scenarios
+from kube32.conformance.session import Settings
+from kube32.conformance.side import Side, connected
+
+
+@dataclass(frozen=True, slots=True)
+class Options:
+    """The options of `kube32-cli conformance`."""
+
+    kubeconfig: Path | None = None
+    context: str = ""
+    against: Path | None = None
+    only: Sequence[str] = ()
+    node: str = ""
+    strict: bool = False
+    disruptive: bool = False
+    power_cycle: str = ""
+    timeout_s: float = 120
+
+
+def matching(options: Options) -> list[Scenario]:
+    """The scenarios that --only and --node name. Raises CannotRun for a pattern without a match."""
+    found = [one for one in all_scenarios() if one.on_node or not options.node]
+    for pattern in options.only:
+        if not any(one.matches(pattern) for one in found):
+            raise CannotRun(f'--only "{pattern}" matches no scenario; --list prints their names')
+    return [one for one in found if not options.only or any(map(one.matches, options.only))]
+
+
+def missing_flag(scenario: Scenario, options: Options) -> str:
+    """The option without which the scenario is not run; "" if none is missing."""
+    if scenario.power_cycle and not options.power_cycle:
+        return "--power-cycle"
+    return "--disruptive" if scenario.disruptive and not options.disruptive else ""
+
+
+async def run(options: Options, results: list[Result]) -> None:
+    """Adds each scenario's result to `results`. Raises CannotRun, KubeconfigError."""
+    named = matching(options)
+    chosen = [one for one in named if not missing_flag(one, options)]
+    flags = " or ".join(sorted({missing_flag(one, options) for one in named} - {""}))
+    if not chosen:
+        raise CannotRun(f"the selected scenarios need {flags}")
+    if any(one.kubectl for one in chosen):
+        find_kubectl()
+    async with AsyncExitStack() as stack:
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kube32-conformance-")))
+        settings = Settings(
+            f"conformance-{secrets.token_hex(3)}", folder, options.timeout_s, options.disruptive
+        )
+        sides = await _connect(options, settings, stack)
+        applicable = [one for one in chosen if one.applies_to(sides[0])]
+        if not applicable:
+            raise CannotRun("none of the selected scenarios applies to this cluster's profile")
+        for side in sides:
+            stack.push_async_callback(_finish, side, settings)
+        for number, scenario in enumerate(applicable, 1):
+            print(f"[{number}/{len(applicable)}] {scenario.name} ... ", end="", flush=True)
+            able = [side for side in sides if _takes_part(side, scenario)]
+            result = await run_scenario(scenario, able, settings, number)
+            if options.strict and result.skipped:
+                result.problems.append(f"skipped with --strict: {result.skipped}")
+            results.append(result)
+            print(report.verdict(result), flush=True)
+            for side in sides if result.problems else ():
+                await check_usable(side, settings)
+    if flags:
+        print(f"Not selected: {len(named) - len(chosen)} that need {flags}")
+    print(report.summary(results))
+
+
+def _takes_part(side: Side, scenario: Scenario) -> bool:
+    """A reference given with --against cannot be restarted, and may lack a board's limits."""
+    if scenario.power_cycle and side.power_cycle is None:
+        return False
+    return scenario.only_if is None or scenario.only_if(side)
+
+
+async def _finish(side: Side, settings: Settings) -> None:
+    await uninterrupted(remove_modules(side, settings))
+
+
+async def _connect(options: Options, settings: Settings, stack: AsyncExitStack) -> tuple[Side, Side]:
+    tested = await stack.enter_async_context(connected("tested", options.kubeconfig, options.context))
+    await check_usable(tested, settings)
+    names = [node.name for node in tested.schedulable]
+    if options.node and options.node not in names:
+        raise CannotRun(
+            f'--node "{options.node}": the Ready, schedulable nodes are {", ".join(names) or "none"}'
+        )
+    if options.power_cycle:
+        tested.power_cycle = partial(_power_cycle, options.power_cycle, options.timeout_s)
+    _introduce(tested)
+    if options.against is None:
+        reference = await stack.enter_async_context(reference_for(tested, settings.folder / "nodes"))
+    else:
+        reference = await stack.enter_async_context(connected("reference", options.against))
+        await check_usable(reference, settings)
+    if reference.identity == tested.identity:
+        raise CannotRun(f"--against {options.against} is the tested cluster itself")
+    if options.node and reference.schedulable:
+        role = min(names.index(options.node), len(reference.schedulable) - 1)
+        tested.subject, reference.subject = options.node, reference.schedulable[role].name
+    _introduce(reference)
+    return tested, reference
+
+
+def _introduce(side: Side) -> None:
+    nodes = ", ".join(
+        f"{node.name} ({'firmware' if node.is_firmware else 'simulator'}, {node.limits.profile})"
+        for node in side.nodes
+        if node.capacity
+    )
+    print(f"{side.label.capitalize() + ':':10} {side.access.server} with {nodes}", flush=True)
+
+
+async def _power_cycle(command: str, timeout_s: float) -> None:
+    """Errors do not repeat the command, which may contain a password."""
+    process = await asyncio.create_subprocess_shell(
+        command, stdin=asyncio.subprocess.DEVNULL, start_new_session=True
+    )
+    try:
+        # Interrupting it could leave the power off.
+        await uninterrupted(asyncio.wait_for(process.wait(), timeout_s))
+    except TimeoutError:
+        with suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGKILL)
+        await process.wait()
+        raise CannotRun(f"the --power-cycle command did not finish within {timeout_s:g} s") from None
+    if process.returncode:
+        raise CannotRun(f"the --power-cycle command exited with {process.returncode}")

@@ -1,0 +1,16 @@
+"""Observes what `kubectl get -o wide` prints."""
+
+from kube32.conformance.session import TABLE, Session
+from kube32.formats.objects import Obj
+
+_VOLATILE = ("Age", "Last Seen", "First Seen", "Duration", "Expires")
+
+
+async def observe_table(s: Session, kind: str, name: str, *ignored: str) -> Obj:
+    """Observes the columns and an object's row, except for durations and `ignored`. Returns the cells by column."""
+    table = await s.call("GET", s.path(kind, name), headers=TABLE)
+    columns = table["columnDefinitions"]
+    cells = {column["name"]: cell for column, cell in zip(columns, table["rows"][0]["cells"], strict=True)}
+    stable = {title: cell for title, cell in cells.items() if title not in (*_VOLATILE, *ignored)}
+    s.observe(f"table of {kind}", {"columns": columns, "cells": stable})
+    return cells

@@ -1,0 +1,134 @@
+"""kube32-cli conformance as a user runs it: verdicts, reports, and what it leaves behind."""
+
+import json
+import os
+import signal
+from xml.etree import ElementTree
+
+import pytest
+
+from tests import warm
+from tests.conftest import BIN, ROOT, SimCluster, own_port
+from tests.patience import PATIENCE_S
+
+
+@pytest.fixture(scope="module")
+def tested(tmp_path_factory):
+    cluster = SimCluster(tmp_path_factory.mktemp("tested"))
+    try:
+        cluster.control_plane("control", "--profile", "board-psram", "--enable-flash")
+        cluster.worker("tiny", "--profile", "board")
+        cluster.cli("push", str(ROOT / "examples/counter/counter.wasm"), "--name", "probe")
+        yield cluster
+    finally:
+        cluster.close()
+
+
+@pytest.fixture(scope="module")
+def smaller(tmp_path_factory):
+    """One node, with another name and a lower limit for request bodies."""
+    cluster = SimCluster(tmp_path_factory.mktemp("smaller"))
+    try:
+        cluster.control_plane("other", "--profile", "board")
+        yield cluster
+    finally:
+        cluster.close()
+
+
+def listed(cluster, path):
+    return json.loads(cluster.http("GET", path)[2])["items"]
+
+
+def inventory(cluster):
+    paths = ("/api/v1/namespaces", "/api/v1/pods", "/api/v1/nodes", "/apis/kube32.io/v1/modules")
+    return [
+        (*map(item["metadata"].get, ("uid", "labels", "annotations")), item.get("spec"))
+        for path in paths
+        for item in listed(cluster, path)
+    ]
+
+
+def test_a_node_is_alike_to_its_own_reference_and_the_cluster_is_left_as_it_was(tested, tmp_path):
+    before, report = inventory(tested), tmp_path / "report.xml"
+    output = tested.cli(
+        "conformance", "--node=tiny", "--only=request-pod", "--only=*/keeps-*", f"--junit={report}"
+    )
+    assert output.count("tiny (simulator, board)") == 2
+    assert "[1/2] migration/keeps-state ... ok" in output and "2 alike, 0 different, 0 skipped" in output
+    suites = ElementTree.parse(report).getroot()
+    assert [(suite.get("name"), suite.get("failures")) for suite in suites] == [
+        ("migration", "0"),
+        ("node", "0"),
+    ]
+    assert inventory(tested) == before
+
+
+def test_a_planted_difference_is_found_although_both_clusters_meet_the_expectations(
+    tested, smaller, tmp_path
+):
+    report = tmp_path / "report.xml"
+    only = ("--only=invalid-http", "--only=request-pod")
+    output = tested.cli("conformance", f"--against={smaller.kubeconfig}", *only, f"--junit={report}", code=1)
+    assert "1 alike, 1 different" in output and "expected" not in output
+    (failure,) = ElementTree.parse(report).iter("failure")
+    for text in (output, failure.text):
+        assert "large body: .body.message" in text and "131072" in text and "98304" in text
+        assert tested.access[2] not in text
+
+
+def test_a_missing_node_is_a_skip_and_with_strict_a_failure(tested, smaller):
+    command = ("conformance", f"--against={smaller.kubeconfig}", "--only=rollback")
+    assert "skipped: needs 2 schedulable nodes; the reference cluster has 1" in tested.cli(*command)
+    assert "skipped with --strict" in tested.cli(*command, "--strict", code=1)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        (["--only=nothing"], '--only "nothing" matches no scenario'),
+        (["--only=full-store"], "need --disruptive"),
+        (["--only=custom-resources"], "applies to this cluster's profile"),
+        (["--node=absent"], "nodes are control, tiny"),
+        (["--against={folder}/absent"], "No such file"),
+        (["--against={folder}/control/kubeconfig"], "is the tested cluster itself"),
+        (["--against={folder}/control/worker.kubeconfig"], "forbidden"),
+        (["--junit={folder}/absent/report.xml"], "No such file"),
+        (["--only=power-loss", "--power-cycle=exit 3", "--against={other}"], "command exited with 3"),
+    ],
+)
+def test_a_run_without_a_verdict_exits_with_2(tested, smaller, arguments, message):
+    words = [word.format(folder=tested.folder, other=smaller.kubeconfig) for word in arguments]
+    output = tested.cli("conformance", *words, code=2)
+    assert message in output and "Traceback" not in output
+
+
+def test_an_unreachable_cluster_is_an_error_in_the_report(tested, tmp_path):
+    kubeconfig, report = tmp_path / "kubeconfig", tmp_path / "report.xml"
+    kubeconfig.write_text(tested.kubeconfig.read_text().replace(f":{tested.access[1]}", f":{own_port()}"))
+    assert "refused" in tested.cli(f"--kubeconfig={kubeconfig}", "conformance", f"--junit={report}", code=2)
+    assert ElementTree.parse(report).getroot().get("errors") == "1"
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_an_interrupted_drain_is_undone(tested, tmp_path, number):
+    before, log, temporary = inventory(tested), tmp_path / "log", tmp_path / "tmp"
+    temporary.mkdir()
+    command = [str(BIN / "kube32-cli"), "conformance", "--disruptive", "--only=disruption-budget"]
+    process = warm.Process(
+        command, {**tested.environment, "TMPDIR": str(temporary)}, ROOT, (os.devnull, log, log)
+    )
+    tested.until(
+        "a cordon", lambda: any(n["spec"].get("unschedulable") for n in listed(tested, "/api/v1/nodes"))
+    )
+    assert list(temporary.glob("kube32-conformance-*"))
+    os.killpg(process.pid, number)
+    assert process.wait(PATIENCE_S) == 128 + number, log.read_text()
+    assert "Traceback" not in log.read_text()
+    assert inventory(tested) == before
+    assert not list(temporary.glob("kube32-conformance-*"))
+
+
+def test_the_fixture_gives_kubectl_only_its_own_cluster(smaller, own_cluster):
+    assert smaller.kubectl("get", "nodes", "-o", "name") == "node/other\n"
+    with pytest.raises(AssertionError, match="without a kubeconfig"):
+        own_cluster.kubectl("version", "--client")

@@ -1,0 +1,47 @@
+"""Each scenario's expectations, on the cluster in KUBE32_CONFORMANCE_KUBECONFIG or else a simulator with two nodes.
+
+`make conformance` runs them with a board's profile, and compares the simulator with the firmware.
+"""
+
+import os
+import secrets
+from pathlib import Path
+
+import pytest
+
+from kube32.conformance.runner import remove_modules, run_scenario
+from kube32.conformance.scenario import all_scenarios
+from kube32.conformance.session import Settings
+from kube32.conformance.side import connected
+from tests.conftest import BIN, SimCluster
+from tests.patience import PATIENCE_S
+
+# These wait for half a minute, or need production lease timers.
+ONLY_IN_MAKE_CONFORMANCE = ("store/periodic-bookmark", "policies/node-loss", "store/power-loss")
+SCENARIOS = [one for one in all_scenarios() if one.name not in ONLY_IN_MAKE_CONFORMANCE and not one.only_if]
+
+
+@pytest.fixture(scope="module")
+def kubeconfig(tmp_path_factory):
+    if given := os.environ.get("KUBE32_CONFORMANCE_KUBECONFIG"):
+        yield Path(given)
+        return
+    cluster = SimCluster(tmp_path_factory.mktemp("conformance"))
+    try:
+        cluster.control_plane()
+        cluster.worker("worker")
+        yield cluster.kubeconfig
+    finally:
+        cluster.close()
+
+
+@pytest.mark.parametrize("scenario", SCENARIOS, ids=lambda one: one.name)
+async def test_the_cluster_meets_the_expectations(scenario, kubeconfig, tmp_path, monkeypatch):
+    monkeypatch.setenv("PATH", str(BIN), prepend=os.pathsep)
+    settings = Settings(f"conformance-{secrets.token_hex(3)}", tmp_path, PATIENCE_S, disruptive=True)
+    async with connected("tested", kubeconfig) as side:
+        result = await run_scenario(scenario, [side], settings, 1)
+        await remove_modules(side, settings)
+    assert not result.problems, "\n".join(result.problems)
+    if result.skipped:
+        pytest.skip(result.skipped)
