@@ -32,6 +32,14 @@ $(VENV)/.bench: $(VENV)/.test scripts/wasm3.sh
 demo: $(VENV)/.demo
 	@$(BIN)/python examples/demo.py $(if $(STATE),--state "$(STATE)") $(if $(KEEP),--keep)
 
+# Two sites join upstream Kubernetes (make deps). fleet-outage cuts an uplink for ten minutes.
+.PHONY: fleet-demo fleet-outage
+fleet-demo: $(VENV)/.demo
+	@$(BIN)/python examples/fleet_demo.py
+
+fleet-outage: $(VENV)/.test
+	KUBE32_OUTAGE_SECONDS=600 $(PYTEST) tests/fleet/test_outages.py
+
 # Virtual machines: a Linux guest moves between two nodes while it is asked. Needs QEMU (make deps).
 .PHONY: kairon-demo
 kairon-demo: $(VENV)/.vms

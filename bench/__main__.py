@@ -17,6 +17,7 @@ from bench import (
     board,
     compare,
     firmware,
+    fleet,
     interpreter,
     journal,
     machines,
@@ -41,6 +42,7 @@ BENCHES: dict[str, Callable[[], Path]] = {
     "start": start.run,
     "board": lambda: asyncio.run(board.run()),
     "firmware": firmware.run,
+    "fleet": lambda: asyncio.run(fleet.run()),
     "machines": lambda: asyncio.run(machines.run()),
 }
 

@@ -6,6 +6,7 @@ from itertools import product
 from pathlib import Path
 
 import pytest
+from kube32_build.kubernetes import program
 
 from tests.bench.shortened import FIGURES, outcome, run
 from tests.unit.build.test_sizes import built  # noqa: F401
@@ -128,3 +129,9 @@ def test_firmware(built, tmp_path):  # noqa: F811
     found.has("image, devkit", "static RAM inside the chip, devkit")
     assert found.document["boards"]["devkit"]["image"] == 60_000
     assert "no figures of cardputer: nothing is built" in found.printed
+
+
+def test_fleet():
+    for name in ("kube-apiserver", "docker-registry"):
+        program(name)
+    outcome("fleet").has("growth of time", "growth of memory", "binding to Running", "heartbeats")

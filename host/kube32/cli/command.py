@@ -9,6 +9,7 @@ import click
 
 from kube32 import __version__
 from kube32.cli import backup_verbs, move_verb, pod_verbs
+from kube32.cli.bridge import bridge
 from kube32.cli.cluster import Cluster, Target, run_in_cluster, run_verb
 from kube32.cli.conformance import conformance
 from kube32.cli.errors import CliError
@@ -282,6 +283,7 @@ def node_add(context: click.Context, name: str, output: str) -> None:
 
 app.add_command(find)
 app.add_command(firmware)
+app.add_command(bridge)
 app.add_command(conformance)
 
 # As kube32-sim says it.

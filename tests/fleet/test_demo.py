@@ -1,0 +1,18 @@
+"""`make fleet-demo`, which has a site with the firmware as its control plane."""
+
+import subprocess
+import sys
+
+from kube32_build.build import need_native
+from kube32_build.kubernetes import program
+
+from tests.conftest import ROOT
+
+
+def test_the_demo_keeps_the_state_in_both_sites():
+    need_native()
+    for name in ("kube-apiserver", "docker-registry"):
+        program(name)
+    done = subprocess.run([sys.executable, ROOT / "examples/fleet_demo.py"], capture_output=True, text=True)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert done.stdout.endswith("The counter in office answers 3.\nThe counter in shed answers 3.\n")
