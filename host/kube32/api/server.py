@@ -12,6 +12,7 @@ from kube32.api.call import Call
 from kube32.api.cluster import Cluster
 from kube32.api.discovery import discovery, openapi
 from kube32.api.http import Request, Response, failure_response
+from kube32.api.nodes.drains import note_listing
 from kube32.api.routes import RequestInfo
 from kube32.api.schema.catalog import Catalog
 from kube32.api.status import ApiFailure, internal, method_not_allowed, no_such_path, storage_full
@@ -188,6 +189,7 @@ class ApiServer:
         if verb == "get":
             return get.handle(call)
         if verb == "list":
+            await note_listing(call)
             return lists.handle(call)
         if verb == "watch":
             return as_messages(request, watch.handle(call), events=True)

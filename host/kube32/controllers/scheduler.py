@@ -15,7 +15,7 @@ from kube32.controllers.claims.binding import ClaimBinding
 from kube32.controllers.neighbours import wants_company
 from kube32.controllers.placer import Placer, saved_footprint
 from kube32.controllers.scheduling import Placement, Unfit, choose, nowhere
-from kube32.formats.checkpoints import is_eviction
+from kube32.formats.checkpoints import is_eviction, was_drained
 from kube32.formats.objects import (
     Key,
     Obj,
@@ -207,7 +207,9 @@ class Scheduler:
 
         def best(unfit: Unfit) -> Placement:
             # An evicted pod stays off the drained node even if it tolerates the cordon.
-            found = self._choose(pod, unfit, allow_cordoned=not is_eviction(checkpoint))
+            found = self._choose(
+                pod, unfit, allow_cordoned=not (is_eviction(checkpoint) or was_drained(checkpoint))
+            )
             if found.node is None and unfit and key not in self._polls:
                 self._polls[key] = asyncio.get_running_loop().call_later(_CAPACITY_POLL_S, self._poll, key)
             return found

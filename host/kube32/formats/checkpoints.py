@@ -93,6 +93,12 @@ def has_failed_eviction(checkpoint: Obj) -> bool:
     return is_eviction(checkpoint) and phase_of(checkpoint) == "Failed" and not wanted
 
 
+def was_drained(checkpoint: Obj) -> bool:
+    """Whether a drain has passed over its pod, which then must not return to the cordoned source."""
+    is_cancelled = bool(spec_of(checkpoint).get("cancel")) or is_deleting(checkpoint)
+    return annotation(checkpoint, NAMES.ann_drained) == "true" and not is_cancelled
+
+
 def is_kept(checkpoint: Obj) -> bool:
     """Whether it stays until somebody deletes it."""
     return annotation(checkpoint, NAMES.ann_keep) == "true"

@@ -14,7 +14,7 @@ from kube32.api.schema import bodies
 from kube32.api.status import ApiFailure, Cause, bad_request, conflict, dump, invalid, success
 from kube32.api.verbs import writes
 from kube32.contract import NAMES, resource_of, text
-from kube32.formats.checkpoints import is_over, phase_of
+from kube32.formats.checkpoints import is_over, phase_of, was_drained
 from kube32.formats.objects import Obj, annotation, container_id, former_uids, key_of, node_of, spec_of
 from kube32.store import Entry
 
@@ -198,6 +198,8 @@ def _check_origin(call: Call, new: Obj) -> None:
         raise conflict(call.resource, pod, text.answers.checkpoint_gone(name=name))
     if is_over(found.obj):
         raise conflict(call.resource, pod, text.answers.checkpoint_over(name=name, phase=phase_of(found.obj)))
+    if was_drained(found.obj):
+        _check_schedulable(call, node_of(new))
 
 
 def _check_replacement(body: Obj) -> None:

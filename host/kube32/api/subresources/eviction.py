@@ -13,6 +13,7 @@ from kube32.api.admission import metadata
 from kube32.api.admission.fields import check_fields
 from kube32.api.call import Call, warning_headers
 from kube32.api.http import Response
+from kube32.api.nodes.drains import mark_drained
 from kube32.api.routes import RequestInfo
 from kube32.api.schema import bodies
 from kube32.api.status import ApiFailure, dump, object_details, success
@@ -38,6 +39,7 @@ from kube32.formats.objects import (
     namespace_of,
     node_of,
     spec_of,
+    status_of,
     uid_of,
 )
 from kube32.formats.times import now_rfc3339
@@ -65,13 +67,18 @@ async def handle(call: Call) -> Response:
         options.uid or not node_of(pod) or node_of(call.existing().obj) == node_of(pod)
     ):  # else it has just left
         _evict(call, options, obstacle, moves=moves)
+    elif not options.dry_run:
+        mark_drained(call.store, node_of(pod))
     return Response(201, dump(success()), warning_headers(call.warnings))
 
 
 def _evict(call: Call, options: Options, obstacle: str, *, moves: bool) -> None:
     pod = call.existing().obj
     metadata.check_preconditions(call.resource, pod, options.uid, options.resource_version)
-    on_its_way = any(awaits(pod, checkpoint) for checkpoint in _open_moves(call, pod))
+    awaited = next((checkpoint for checkpoint in _open_moves(call, pod) if awaits(pod, checkpoint)), None)
+    on_its_way = awaited is not None
+    if awaited is not None and not options.dry_run:
+        mark_drained(call.store, str(status_of(awaited).get("nodeName") or ""))
     is_drained = _is_cordoned(_node(call, node_of(pod)))
     if not is_drained and not options.uid:
         _check_meant(call, pod)

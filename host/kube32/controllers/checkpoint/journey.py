@@ -17,7 +17,7 @@ from kube32.controllers.checkpoint.snapshot import PodPlace
 from kube32.controllers.checkpoint.tools import Tools
 from kube32.controllers.checkpoint.whereabouts import memory_missing, restore_error, without_state
 from kube32.controllers.scheduling import is_cordoned
-from kube32.formats.checkpoints import is_eviction, is_open, is_stored
+from kube32.formats.checkpoints import is_eviction, is_open, is_stored, was_drained
 from kube32.formats.objects import Obj, annotation, is_finished, is_true, node_of, spec_of, status_of, uid_of
 
 # The longest time between two looks, for what no watch tells.
@@ -111,7 +111,11 @@ class Journey:
     def _may_be_drained(self) -> bool:
         """Whether a drain of the cordoned source may have returned. A drain does not see pods on their way."""
         record = self._record
-        if is_eviction(record.obj) or not (self._was_cordoned or record.is_cancelled):
+        if (
+            is_eviction(record.obj)
+            or was_drained(record.obj)
+            or not (self._was_cordoned or record.is_cancelled)
+        ):
             return True
         return any(
             (key[0], spec_of(other).get("podName")) == record.pod_key
