@@ -7,7 +7,10 @@ from typing import Any
 
 from kube32.api.schema import protobuf, scalars
 from kube32.api.schema.schemas import Field, Type, shapes
+from kube32.contract import ABI, limits_for
 from kube32.contract.data import load
+from kube32.formats.footprint import ANY_NODE, OLDER_FILES_BYTES, ceilings
+from kube32.formats.legacy import with_legacy_events
 from kube32.formats.wasm_module import legacy_abi
 from kube32_build import documents
 from kube32_build.boards import Board
@@ -19,6 +22,7 @@ HEADERS = (
     "schemas.inc",
     "columns.inc",
     "documents.inc",
+    "migration.hpp",
     "workloads.hpp",
 )
 # Request bodies that are neither a kind nor the kind of a subresource.
@@ -65,6 +69,16 @@ def context(board: Board) -> dict[str, Any]:
         "namespace_conditions": load("messages.yaml")["namespace_conditions"],
         "legacy_imports": legacy_abi.IMPORTS,
         "grants": documents.grants_by_group(),
+        "abi": ABI,
+        "any_node": with_legacy_events(ANY_NODE),
+        "firmware_profiles": [
+            {
+                "pods": limits_for(name).node_pods,
+                "limits": ceilings(limits_for(name)),
+                "olderFilesBytes": older,
+            }
+            for name, older in OLDER_FILES_BYTES.items()
+        ],
         "pool": StringPool(),
         "word_list": word_list,
         **_schemas(),

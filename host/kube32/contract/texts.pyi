@@ -101,6 +101,22 @@ class Fit:
         """the pod needs {needed} contiguous bytes of memory, the node's largest free block has {free}"""
     def assets(self, *, name: object) -> str:
         """the node lacks the assets of image {name}"""
+    def module_bytes(self) -> str:
+        """bytes of module code"""
+    def files_bytes(self) -> str:
+        """bytes of emptyDir files and paths"""
+    def volume_bytes(self) -> str:
+        """bytes in one emptyDir"""
+    def volume_files(self) -> str:
+        """files in one emptyDir"""
+    def config_bytes(self) -> str:
+        """bytes of ConfigMap and Secret data"""
+    def channels(self) -> str:
+        """open channels"""
+    def table_elements(self) -> str:
+        """entries in one table"""
+    def event_bytes(self) -> str:
+        """bytes in a pending event"""
 
 class Hardware:
     def no_device(self, *, device: object) -> str:
@@ -211,6 +227,34 @@ class Identity:
         """users have {limit} open connections to the API server, which is the limit"""
     def name_taken(self, *, name: object) -> str:
         """a worker has joined as node \"{name}\": choose another name, or free it with kubectl delete node {name}"""
+
+class Migration:
+    def bind_deleting(self, *, pod: object) -> str:
+        """pod {pod} is being deleted, cannot be assigned to a host"""
+    def bind_assigned(self, *, pod: object, node: object) -> str:
+        """pod {pod} is already assigned to node \"{node}\""""
+    def replace_deleting(self, *, pod: object) -> str:
+        """pod {pod} is being deleted, cannot be replaced"""
+    def unknown_field(self, *, name: object) -> str:
+        """strict decoding error: unknown field \"{name}\""""
+    def preconditions(self) -> str:
+        """preconditions must be an object"""
+    def precondition(self, *, name: object) -> str:
+        """preconditions.{name} is unknown or not a string"""
+    def node_name(self) -> str:
+        """nodeName must be a string"""
+    def annotations(self) -> str:
+        """annotations must be an object of strings and nulls"""
+    def data_replaced(self) -> str:
+        """the checkpoint was replaced while its data was received"""
+    def stream_short(self, *, found: object, expected: object) -> str:
+        """the stream ends after {found} of {expected} bytes"""
+    def no_answer(self) -> str:
+        """it does not answer"""
+    def closed(self) -> str:
+        """it closed the connection"""
+    def unknown_age(self) -> str:
+        """unknown time"""
 
 class Oci:
     def awaiting_pull(self, *, image: object) -> str:
@@ -2061,6 +2105,7 @@ class Texts:
     fit: Fit
     hardware: Hardware
     identity: Identity
+    migration: Migration
     oci: Oci
     requests: Requests
     roles: Roles

@@ -13,14 +13,14 @@ from kube32.formats.legacy import ABI_MARK, payload_limit
 from kube32.formats.objects import Obj, annotation, containers, key_of
 
 _UNITS = {
-    "moduleBytes": "bytes of module code",
-    "filesBytes": "bytes of emptyDir files and paths",
-    "volumeBytes": "bytes in one emptyDir",
-    "volumeFiles": "files in one emptyDir",
-    "configBytes": "bytes of ConfigMap and Secret data",
-    "channels": "open channels",
-    "tableElements": "entries in one table",
-    "eventBytes": "bytes in a pending event",
+    "moduleBytes": text.fit.module_bytes(),
+    "filesBytes": text.fit.files_bytes(),
+    "volumeBytes": text.fit.volume_bytes(),
+    "volumeFiles": text.fit.volume_files(),
+    "configBytes": text.fit.config_bytes(),
+    "channels": text.fit.channels(),
+    "tableElements": text.fit.table_elements(),
+    "eventBytes": text.fit.event_bytes(),
 }
 
 

@@ -70,6 +70,10 @@ bool may_wait(const Value &checkpoint) {
     return is_eviction(checkpoint) && is_marked(checkpoint, names::ann_may_wait);
 }
 
+bool was_drained(const Value &checkpoint) {
+    return is_marked(checkpoint, names::ann_drained) && !is_cancelled(checkpoint);
+}
+
 bool has_failed_eviction(const Value &checkpoint) {
     return is_eviction(checkpoint) && checkpoint.is("status.phase", "Failed") && !is_cancelled(checkpoint);
 }
@@ -132,6 +136,16 @@ Value latest_periodic(const Cluster &cluster, const Value &pod) {
         }
     }
     return latest;
+}
+
+Value unfinished_checkpoints(const Cluster &cluster, const Value &pod) {
+    Value found;
+    for (const Value &checkpoint : checkpoints_of(cluster, key_of(pod))) {
+        if (!is_final(checkpoint) && !is_import(checkpoint)) {
+            found.push(checkpoint);
+        }
+    }
+    return found;
 }
 
 bool has_open_move(const Cluster &cluster, const Value &pod) {

@@ -4,6 +4,7 @@
 #include "../tables.hpp"
 #include "verbs.hpp"
 
+#include "kube32/api/nodes/drains.hpp"
 #include "kube32/api/selectors.hpp"
 #include "kube32/formats/base64.hpp"
 #include "kube32/generated/messages.hpp"
@@ -152,6 +153,7 @@ Failure read_page(Call &call, Value &items, Value &metadata) {
 async::Task<Answer> list(Call &call) {
     Value items, metadata;
     K32_CO_TRY(View().negotiate(call).unless(400));
+    note_listing(call);
     K32_CO_TRY(read_page(call, items, metadata));
     async::Task<Answer> sending = answer_list(call, std::move(items), std::move(metadata));
     co_return co_await sending;

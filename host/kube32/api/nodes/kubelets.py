@@ -246,7 +246,7 @@ def _failure(node: str, address: str, error: Exception) -> ApiFailure:
     cause = str(error) or type(error).__name__
     if isinstance(error, TimeoutError):
         connecting = isinstance(error, aiohttp.ConnectionTimeoutError)
-        code, cause = (503, "connection timed out") if connecting else (504, "it does not answer")
+        code, cause = (503, "connection timed out") if connecting else (504, text.migration.no_answer())
     elif isinstance(error, aiohttp.ClientConnectorCertificateError):
         code, cause = 502, str(error.certificate_error)
     elif isinstance(error, (aiohttp.ClientSSLError, aiohttp.ClientResponseError)):
@@ -255,7 +255,7 @@ def _failure(node: str, address: str, error: Exception) -> ApiFailure:
         number = error.os_error.errno
         cause = os.strerror(number) if number else str(error.os_error) or cause
     elif isinstance(error, aiohttp.ServerDisconnectedError):
-        cause = "it closed the connection"
+        cause = text.migration.closed()
     message = text.answers.node_unreachable(node=node, address=address, cause=cause)
     reason = "ServiceUnavailable" if code != 504 else None
     failed = ApiFailure(code, message, reason=reason)

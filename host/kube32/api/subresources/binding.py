@@ -84,10 +84,10 @@ def _check_unbound(call: Call, pod: Obj, binding: Obj) -> None:
     meta, name = binding["metadata"], pod["metadata"]["name"]
     metadata.check_preconditions(call.resource, pod, meta.get("uid") or "", meta.get("resourceVersion") or "")
     if pod["metadata"].get("deletionTimestamp"):
-        raise conflict(call.resource, name, f"pod {name} is being deleted, cannot be assigned to a host")
+        raise conflict(call.resource, name, text.migration.bind_deleting(pod=name))
     node = pod["spec"].get("nodeName")
     if node:
-        raise conflict(call.resource, name, f'pod {name} is already assigned to node "{node}"')
+        raise conflict(call.resource, name, text.migration.bind_assigned(pod=name, node=node))
 
 
 def _place(pod: Obj, node: str) -> None:
@@ -133,7 +133,7 @@ async def replace(call: Call) -> Response:
             preconditions.get("resourceVersion") or "",
         )
         if old["metadata"].get("deletionTimestamp"):
-            raise conflict(call.resource, name, f"pod {name} is being deleted, cannot be replaced")
+            raise conflict(call.resource, name, text.migration.replace_deleting(pod=name))
         _check_run(call, old, preconditions.get("containerID"))
         _check_lost(call, old, preconditions.get("lostNode"))
         _check_schedulable(call, preconditions.get("schedulableNode"))
@@ -206,20 +206,20 @@ def _check_replacement(body: Obj) -> None:
     """Raises ApiFailure 400 for unknown fields and wrong types: a move must not ignore any part of the request."""
     for key in body:
         if key not in _REPLACEMENT_FIELDS:
-            raise bad_request(f'strict decoding error: unknown field "{key}"')
+            raise bad_request(text.migration.unknown_field(name=key))
     preconditions, annotations = body.get("preconditions"), body.get("annotations")
     if preconditions is not None and not isinstance(preconditions, dict):
-        raise bad_request("preconditions must be an object")
+        raise bad_request(text.migration.preconditions())
     for key, value in (preconditions or {}).items():
         if key not in _PRECONDITIONS or not isinstance(value, str):
-            raise bad_request(f"preconditions.{key} is unknown or not a string")
+            raise bad_request(text.migration.precondition(name=key))
     if not isinstance(body.get("nodeName", ""), str):
-        raise bad_request("nodeName must be a string")
+        raise bad_request(text.migration.node_name())
     if annotations is not None and (
         not isinstance(annotations, dict)
         or not all(value is None or isinstance(value, str) for value in annotations.values())
     ):
-        raise bad_request("annotations must be an object of strings and nulls")
+        raise bad_request(text.migration.annotations())
 
 
 def _replacement(pod: Obj, node: str, annotations: dict[str, str | None]) -> Obj:

@@ -218,7 +218,7 @@ def _store(cluster: Cluster, entry: Entry, incoming: Incoming, facts: SnapshotFa
 
     def note(checkpoint: dict[str, Any]) -> dict[str, Any]:
         if checkpoint["metadata"].get("uid") != uid_of(entry.obj):
-            raise conflict(resource, name, "the checkpoint was replaced while its data was received")
+            raise conflict(resource, name, text.migration.data_replaced())
         status = checkpoint.get("status") or {}
         status.pop("dataGone", None)
         if is_import(checkpoint):

@@ -4,3 +4,12 @@ default_memory:    "the pod has {found} bytes of memory, the node allows {limit}
 free_memory:       "the pod needs {needed} bytes of memory, the node has {free} free"
 fragmented:        "the pod needs {needed} contiguous bytes of memory, the node's largest free block has {free}"
 assets:            "the node lacks the assets of image {name}"
+# What `limit` counts.
+module_bytes:      "bytes of module code"
+files_bytes:       "bytes of emptyDir files and paths"
+volume_bytes:      "bytes in one emptyDir"
+volume_files:      "files in one emptyDir"
+config_bytes:      "bytes of ConfigMap and Secret data"
+channels:          "open channels"
+table_elements:    "entries in one table"
+event_bytes:       "bytes in a pending event"

@@ -35,7 +35,6 @@ from kube32.formats.times import seconds_since
 
 _WORKERS = 4
 _RETRY_MAX_S = 10.0
-_UNKNOWN_AGE = "unknown time"
 
 
 class Restores:
@@ -129,7 +128,7 @@ class Restores:
             "Restored",
             node=node_of(pod),
             checkpoint=annotation(pod, NAMES.ann_restore_from),
-            age=_UNKNOWN_AGE if age is None else human(max(0.0, age)),
+            age=text.migration.unknown_age() if age is None else human(max(0.0, age)),
         )
 
     async def _start_afresh(self, pod: Obj) -> None:

@@ -69,7 +69,7 @@ class _Relay:
             self.fault = str(error) or type(error).__name__
             raise
         if size != self._expected:
-            self.fault = f"the stream ends after {size} of {self._expected} bytes"
+            self.fault = text.migration.stream_short(found=size, expected=self._expected)
             raise TransportError(self.fault)
 
     async def _next(self, source: AsyncIterator[bytes]) -> bytes | None:
@@ -119,7 +119,7 @@ class Snapshots:
                     "POST", place.path("checkpoint"), query=query, timeout_s=None
                 )
         except OSError as error:
-            cause = str(error) or "it does not answer"
+            cause = str(error) or text.migration.no_answer()
             raise NoAnswer(text.failures.snapshot(node=place.node, cause=cause)) from None
         async with response:
             if response.status != HTTPStatus.OK:

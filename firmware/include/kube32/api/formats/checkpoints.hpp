@@ -30,6 +30,8 @@ bool is_backup(const Value &checkpoint);
 bool is_kept(const Value &checkpoint);
 // Whether its pod may wait for a node, because the disruption budgets were checked.
 bool may_wait(const Value &checkpoint);
+// Whether a drain has passed over its pod, which then must not return to the cordoned source.
+bool was_drained(const Value &checkpoint);
 bool has_failed_eviction(const Value &checkpoint);
 bool has_data(const Value &checkpoint);
 
@@ -50,6 +52,8 @@ Value checkpoints_of(const Cluster &cluster, std::string_view pod_key);
 Value awaited_checkpoint(const Cluster &cluster, const Value &pod);
 // The newest periodic checkpoint that the pod can be restored from.
 Value latest_periodic(const Cluster &cluster, const Value &pod);
+// An array of the Checkpoints that work on the pod, or are about to.
+Value unfinished_checkpoints(const Cluster &cluster, const Value &pod);
 bool has_open_move(const Cluster &cluster, const Value &pod);
 // Whether any pod's restore-from names the Checkpoint.
 bool is_referenced(const Cluster &cluster, const Value &checkpoint);

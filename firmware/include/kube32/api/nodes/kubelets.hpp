@@ -54,6 +54,9 @@ class Kubelets final : public Component {
     async::Task<KubeletAnswer> ask(std::string_view node, const char *method, std::string_view target,
                                    uint32_t answer_ms);
 
+    // By node, until when NodeQueries skips one that timed out, so that it delays one decision and not each.
+    Value silent_until;
+
     void changed(Kind kind, const Value &old, const Value &now) override;
 
   private:
@@ -63,5 +66,8 @@ class Kubelets final : public Component {
     Cluster &cluster_;
     std::vector<std::shared_ptr<KubeletLink>> links_;
 };
+
+// "/ENDPOINT/NAMESPACE/POD/CONTAINER", by default with the first container.
+std::string container_path(const char *endpoint, const Value &pod, std::string_view container = {});
 
 } // namespace kube32::api

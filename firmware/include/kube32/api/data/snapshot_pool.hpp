@@ -1,0 +1,76 @@
+// The data of Checkpoints, in memory outside the object store.
+//
+// When space runs out the oldest snapshots are dropped, except those that a migration uses, a pod refers to
+// or a user keeps. Bytes count as soon as they arrive.
+#pragma once
+
+#include "kube32/api/cluster.hpp"
+#include "kube32/base/bytes.hpp"
+
+namespace kube32::api {
+
+class SnapshotPool final : public Component {
+  public:
+    static constexpr size_t segment_bytes = 2048;
+    struct Segment {
+        Segment *next;
+        uint8_t bytes[segment_bytes];
+    };
+
+    // Its bytes stay valid while somebody holds it, even if the pool has dropped it. One that is released
+    // before commit() is discarded.
+    class Snapshot {
+      public:
+        Snapshot(SnapshotPool &pool, std::string_view key, size_t announced);
+        ~Snapshot();
+        Snapshot(const Snapshot &) = delete;
+        Snapshot &operator=(const Snapshot &) = delete;
+
+        Segment *first = nullptr;
+        size_t size = 0;
+        Value headers; // of a download
+
+      private:
+        friend class SnapshotPool;
+        SnapshotPool &pool_;
+        const std::string key_;
+        const size_t announced_;
+        Segment *last_ = nullptr;
+        Snapshot *next_incoming_;
+    };
+    using Handle = std::shared_ptr<Snapshot>;
+
+    // Reserves the memory, and notes in the stored Checkpoints that a restart has lost their data.
+    explicit SnapshotPool(Cluster &cluster);
+    ~SnapshotPool() override;
+
+    // By the key_of() of the Checkpoint.
+    Handle get(std::string_view key) const;
+    // Starts to receive a snapshot. 413, with Retry-After if it may fit later. Drops nothing yet.
+    Failure begin(std::string_view key, uint64_t size, Handle &into);
+    // 413 or 503.
+    Failure write(Snapshot &incoming, Bytes piece);
+    // Until now, an older snapshot of the same Checkpoint was available.
+    void commit(const Handle &incoming);
+
+    void changed(Kind kind, const Value &old, const Value &now) override;
+
+  private:
+    Failure evict_for(const Snapshot &incoming, size_t more);
+    Failure no_space(size_t size, int64_t free) const;
+    bool is_in_use(std::string_view key) const;
+    void forget(std::string_view key);
+    void end_incoming(const Snapshot &snapshot);
+    void note_gone(const Value &checkpoint, Arg why);
+    void release(Segment *chain);
+
+    Cluster &cluster_;
+    const size_t limit_;
+    size_t reserved_; // segments that are never returned to the heap
+    size_t allocated_ = 0;
+    Segment *spare_ = nullptr;
+    Snapshot *incoming_ = nullptr;
+    std::vector<Handle> stored_; // the oldest first
+};
+
+} // namespace kube32::api

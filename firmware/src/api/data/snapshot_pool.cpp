@@ -1,0 +1,202 @@
+#include "kube32/api/data/snapshot_pool.hpp"
+
+#include "kube32/api/formats/checkpoints.hpp"
+#include "kube32/api/formats/needs.hpp"
+#include "kube32/generated/messages.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+
+namespace kube32::api {
+
+namespace {
+
+// Larger pools exist only on computers, which need no reservation.
+constexpr size_t most_reserved_bytes = 1 << 20;
+
+int64_t total_bytes(const Value &sizes) {
+    int64_t total = 0;
+    for (const Value &size : sizes) {
+        total += size.integer();
+    }
+    return total;
+}
+
+} // namespace
+
+SnapshotPool::Snapshot::Snapshot(SnapshotPool &pool, std::string_view key, size_t announced)
+    : pool_(pool), key_(key), announced_(announced), next_incoming_(std::exchange(pool.incoming_, this)) {}
+
+SnapshotPool::Snapshot::~Snapshot() {
+    pool_.end_incoming(*this);
+    pool_.release(first);
+}
+
+SnapshotPool::SnapshotPool(Cluster &cluster)
+    : cluster_(cluster), limit_(cluster.capacity.snapshot_pool_bytes),
+      reserved_(std::min(limit_, most_reserved_bytes) / segment_bytes) {
+    for (; allocated_ < reserved_; allocated_++) {
+        auto *segment = static_cast<Segment *>(std::malloc(sizeof(Segment)));
+        if (segment == nullptr) {
+            break;
+        }
+        segment->next = std::exchange(spare_, segment);
+    }
+    for (const Value &checkpoint : cluster.list(Kind::Checkpoint)) {
+        if (has_data(checkpoint)) {
+            note_gone(checkpoint, text::answers::data_restarted);
+        }
+    }
+    cluster.subscribe(Kind::Checkpoint, *this);
+}
+
+SnapshotPool::~SnapshotPool() {
+    reserved_ = 0;
+    stored_.clear();
+    release(spare_);
+}
+
+void SnapshotPool::release(Segment *chain) {
+    while (chain != nullptr) {
+        Segment *segment = std::exchange(chain, chain->next);
+        if (allocated_ > reserved_) {
+            allocated_--;
+            std::free(segment);
+        } else {
+            segment->next = std::exchange(spare_, segment);
+        }
+    }
+}
+
+void SnapshotPool::changed(Kind, const Value &old, const Value &now) {
+    if (old && uid_of(old) != uid_of(now)) {
+        forget(key_of(old));
+    }
+}
+
+SnapshotPool::Handle SnapshotPool::get(std::string_view key) const {
+    for (const Handle &snapshot : stored_) {
+        if (snapshot->key_ == key) {
+            return snapshot;
+        }
+    }
+    return nullptr;
+}
+
+void SnapshotPool::forget(std::string_view key) {
+    for (auto at = stored_.begin(); at != stored_.end(); ++at) {
+        if ((*at)->key_ == key) {
+            stored_.erase(at);
+            return;
+        }
+    }
+}
+
+void SnapshotPool::end_incoming(const Snapshot &snapshot) {
+    for (Snapshot **link = &incoming_; *link != nullptr; link = &(*link)->next_incoming_) {
+        if (*link == &snapshot) {
+            *link = snapshot.next_incoming_;
+            return;
+        }
+    }
+}
+
+bool SnapshotPool::is_in_use(std::string_view key) const {
+    const Value checkpoint = cluster_.get(Kind::Checkpoint, key);
+    return WordList("Saving Moving").has(phase_of(checkpoint)) || is_kept(checkpoint) ||
+           is_referenced(cluster_, checkpoint);
+}
+
+void SnapshotPool::note_gone(const Value &checkpoint, Arg why) {
+    // If the store is full, a restore still finds out by the 404.
+    (void)cluster_.patch_status(checkpoint, make_json("{dataGone:$}", why));
+}
+
+Failure SnapshotPool::no_space(size_t size, int64_t free) const {
+    return Failure(413, say(text::answers::snapshot_no_room, size, std::max<int64_t>(free, 0), limit_))
+        .with_header("Retry-After", "1");
+}
+
+Failure SnapshotPool::begin(std::string_view key, uint64_t size, Handle &into) {
+    if (size > limit_) {
+        return Failure(413, say(text::answers::snapshot_too_large, size, limit_));
+    }
+    Value taken;
+    for (const Snapshot *other = incoming_; other != nullptr; other = other->next_incoming_) {
+        taken.set(other->key_, other->announced_);
+    }
+    for (const Handle &other : stored_) {
+        if (int64_t(other->size) > taken[other->key_].integer() && is_in_use(other->key_)) {
+            taken.set(other->key_, other->size);
+        }
+    }
+    taken.erase(key);
+    const int64_t free = int64_t(limit_) - total_bytes(taken);
+    if (int64_t(size) > free) {
+        return no_space(size_t(size), free);
+    }
+    into = std::make_shared<Snapshot>(*this, key, size_t(size));
+    return {};
+}
+
+Failure SnapshotPool::evict_for(const Snapshot &incoming, size_t more) {
+    Value received;
+    add_amount(received, incoming.key_, int64_t(more));
+    for (const Snapshot *other = incoming_; other != nullptr; other = other->next_incoming_) {
+        add_amount(received, other->key_, int64_t(other->size));
+    }
+    // A snapshot and its replacement count as the larger of the two.
+    int64_t excess = total_bytes(received) - int64_t(limit_);
+    for (const Handle &other : stored_) {
+        excess += std::max<int64_t>(0, int64_t(other->size) - received[other->key_].integer());
+    }
+    Value victims;
+    for (const Handle &other : stored_) {
+        if (excess > 0 && !received.has(other->key_) && !is_in_use(other->key_)) {
+            victims.push(other->key_);
+            excess -= int64_t(other->size);
+        }
+    }
+    if (excess > 0) {
+        return no_space(incoming.size + more, int64_t(incoming.size + more) - excess);
+    }
+    for (const Value &key : victims) {
+        forget(key.str());
+        note_gone(cluster_.get(Kind::Checkpoint, key.str()), text::answers::data_displaced);
+    }
+    return {};
+}
+
+Failure SnapshotPool::write(Snapshot &incoming, Bytes piece) {
+    K32_TRY(evict_for(incoming, piece.size()));
+    while (!piece.empty()) {
+        const size_t used = incoming.size % segment_bytes;
+        if (used == 0) {
+            if (spare_ == nullptr) { // partly filled segments, or snapshots that are replaced or still read
+                K32_TRY(check_memory(sizeof(Segment)));
+                spare_ = static_cast<Segment *>(std::calloc(1, sizeof(Segment)));
+                if (spare_ == nullptr) {
+                    return out_of_memory();
+                }
+                allocated_++;
+            }
+            Segment *segment = spare_;
+            spare_ = std::exchange(segment->next, nullptr);
+            (incoming.last_ == nullptr ? incoming.first : incoming.last_->next) = segment;
+            incoming.last_ = segment;
+        }
+        const size_t part = std::min(piece.size(), segment_bytes - used);
+        std::memcpy(incoming.last_->bytes + used, piece.data(), part);
+        incoming.size += part;
+        piece = piece.subspan(part);
+    }
+    return {};
+}
+
+void SnapshotPool::commit(const Handle &incoming) {
+    end_incoming(*incoming);
+    forget(incoming->key_);
+    stored_.push_back(incoming);
+}
+
+} // namespace kube32::api

@@ -1,0 +1,184 @@
+#include "kube32/api/nodes/kubelets.hpp"
+
+#include "kube32/api/identity/credentials.hpp"
+#include "kube32/generated/limits.hpp"
+#include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_migration.hpp"
+#include "kube32/generated/names.hpp"
+
+namespace kube32::api {
+
+// A response keeps its link, which the node may lose meanwhile.
+struct KubeletLink {
+    KubeletLink(async::Loop &its_loop, net::Place place) : loop(its_loop), client(loop, std::move(place)) {}
+    async::Loop &loop;
+    net::Client client;
+    std::string node, address;
+    std::string proof;
+    uint64_t used_ms = 0;
+};
+
+namespace {
+
+// A node may have rebooted without closing a connection that is idle for longer.
+constexpr uint64_t keep_alive_ms = 60'000;
+constexpr size_t small_answer_bytes = 32 * 1024;
+
+Failure never_sent(Failure failure) {
+    return std::move(failure).with_header(names::header_not_delivered, "true");
+}
+
+// A host name would be resolved, and could stall the loop.
+bool is_ip_address(std::string_view host) {
+    return !host.empty() && host.find_first_not_of(contains(host, ":") ? "0123456789abcdefABCDEF:."
+                                                                       : "0123456789.") == host.npos;
+}
+
+// `error` is nullptr after a timeout.
+Failure kubelet_failure(const KubeletLink &link, const Error *error) {
+    const auto unreachable = [&](uint32_t code, Arg why) {
+        return Failure(code, say(text::answers::node_unreachable, link.node, link.address, why));
+    };
+    if (error == nullptr) {
+        return unreachable(504, text::migration::no_answer);
+    }
+    if (error->kind() == ErrorKind::cut) {
+        return unreachable(503, text::migration::closed);
+    }
+    std::string_view why = error->text();
+    const bool is_impostor = why.starts_with("TLS: ");
+    consume(why, cat(link.address, ": "));
+    return never_sent(unreachable(is_impostor ? 502 : 503, why).with_reason("ServiceUnavailable"));
+}
+
+} // namespace
+
+KubeletStream::KubeletStream() : answer_ms(uint32_t(limits::kubelet_answer_ms)) {}
+
+KubeletStream::~KubeletStream() = default;
+
+void KubeletStream::close() {
+    response_.reset();
+    link_.reset();
+}
+
+async::Task<int32_t> KubeletStream::read(MutableBytes into) {
+    const auto got =
+        co_await async::within(link_->loop, is_endless ? UINT32_MAX : answer_ms, response_->read(into));
+    co_return got.value_or(-1);
+}
+
+async::Task<Value> KubeletStream::read_json(size_t most) {
+    std::string body;
+    Value parsed;
+    const auto got = co_await async::within(link_->loop, answer_ms, response_->read_all(body, most));
+    if (!got.value_or(false) || Value::parse(body, parsed)) {
+        parsed = Value();
+    }
+    co_return parsed;
+}
+
+Kubelets::Kubelets(Cluster &cluster) : cluster_(cluster) {
+    cluster.subscribe(Kind::Node, *this);
+}
+
+Kubelets::~Kubelets() = default;
+
+void Kubelets::changed(Kind, const Value &old, const Value &now) {
+    if (!now || is_true(old, "Ready") != is_true(now, "Ready")) {
+        unlink(name_of(old));
+        silent_until.erase(name_of(old));
+    }
+}
+
+void Kubelets::unlink(std::string_view node) {
+    for (auto &link : links_) {
+        if (link->node == node) {
+            link.swap(links_.back());
+            links_.pop_back();
+            return;
+        }
+    }
+}
+
+Failure Kubelets::link_to(std::string_view node, std::shared_ptr<KubeletLink> &into) {
+    const Value object = cluster_.get(Kind::Node, {}, node);
+    if (!object) {
+        return never_sent(not_found(resource_of(Kind::Node), node));
+    }
+    const Credentials &credentials = *cluster_.credentials;
+    const std::string_view host = object.at("status.addresses").find("type", "InternalIP").str("address");
+    const Value &endpoint = object.at("status.daemonEndpoints.kubeletEndpoint");
+    const int64_t port = endpoint["Port"].integer(endpoint["port"].integer());
+    if (!credentials.is_local(node) && (!is_ip_address(host) || port <= 0 || port > UINT16_MAX)) {
+        return never_sent(Failure(503, say(text::answers::node_unknown_address, node)));
+    }
+    std::string address = cat(host, ":", port);
+    const uint64_t now_ms = cluster_.loop.now_ms();
+    for (const auto &link : links_) {
+        if (link->node == node && link->address == address && link->proof == credentials.proof_of(node) &&
+            now_ms - link->used_ms < keep_alive_ms) {
+            into = link;
+        }
+    }
+    if (!into) {
+        unlink(node);
+        into = std::make_shared<KubeletLink>(cluster_.loop,
+                                             credentials.kubelet_place(node, host, uint16_t(port)));
+        into->node = node;
+        into->address = std::move(address);
+        into->proof = credentials.proof_of(node);
+        links_.push_back(into);
+    }
+    into->used_ms = now_ms;
+    return {};
+}
+
+async::Task<Failure> Kubelets::request(std::string_view node, net::Client::Request request,
+                                       KubeletStream &into) {
+    into.close();
+    K32_CO_TRY(link_to(node, into.link_));
+    KubeletLink &link = *into.link_;
+    std::vector<net::Header> headers;
+    std::string bearer;
+    if (!link.proof.empty()) {
+        bearer = cat("Bearer ", link.proof);
+        for (const net::Header &header : request.headers) {
+            if (!net::same_name(header.name, "Authorization")) {
+                headers.push_back(header);
+            }
+        }
+        headers.push_back({"Authorization", bearer});
+        request.headers = headers;
+    }
+    auto response = co_await async::within(cluster_.loop, into.answer_ms, link.client.ask(request));
+    if (!response || !*response) {
+        co_return kubelet_failure(link, response ? &response->error() : nullptr);
+    }
+    into.response_.emplace(std::move(**response));
+    co_return Failure();
+}
+
+async::Task<KubeletAnswer> Kubelets::ask(std::string_view node, const char *method, std::string_view target,
+                                         uint32_t answer_ms) {
+    KubeletStream stream;
+    stream.answer_ms = answer_ms;
+    const net::Client::Request question{.method = method, .target = target};
+    const Failure failure = co_await request(node, question, stream);
+    KubeletAnswer answer;
+    if (failure) {
+        answer.status = failure.code();
+        answer.body = failure.status();
+    } else {
+        answer.status = stream.status();
+        answer.body = co_await stream.read_json(small_answer_bytes);
+    }
+    co_return answer;
+}
+
+std::string container_path(const char *endpoint, const Value &pod, std::string_view container) {
+    return cat("/", endpoint, "/", key_of(pod), "/",
+               container.empty() ? pod.at("spec.containers").item(0).str("name") : container);
+}
+
+} // namespace kube32::api

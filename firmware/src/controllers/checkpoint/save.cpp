@@ -1,0 +1,54 @@
+// A save: the pod's state becomes the Checkpoint's data, and the pod keeps running.
+#include "kube32/api/formats/checkpoints.hpp"
+#include "kube32/controllers/checkpoint/operation.hpp"
+#include "kube32/formats/times.hpp"
+#include "kube32/generated/events.hpp"
+#include "kube32/generated/limits.hpp"
+#include "kube32/generated/names.hpp"
+
+namespace kube32::controllers {
+
+using namespace api;
+
+Failure Operation::save() {
+    // Behind the migration of a pod that no node takes, it fails instead of waiting.
+    if (!is_first() && !is_unschedulable(pod_)) {
+        return {};
+    }
+    Failure failure = try_save();
+    if (!failure || failure.code() == NodeQueries::pending) {
+        return failure;
+    }
+    end_transfer();
+    if (is_temporary(failure)) {
+        return failure;
+    }
+    K32_TRY(write(failed_status(failure)));
+    cluster_.event(pod_ ? pod_ : checkpoint_, names::event_component_controller, events::CheckpointFailed,
+                   name_of(checkpoint_), checkpoint_.at("status.message"));
+    return {};
+}
+
+Failure Operation::try_save() {
+    if (transfer_ == Transfer::none && take_turn(node_of(pod_))) {
+        plan_.pod = pod_;
+        K32_TRY(prepare(cluster_, *queries_, checkpoint_, plan_));
+        K32_TRY(write(make_json("{phase:'Saving',nodeName:$,footprint:?}", node_of(pod_), plan_.footprint)));
+        taken_at_ = now_rfc3339(); // before the freeze: the snapshot is at least this new
+        begin_transfer(0);
+    }
+    if (transfer_ != Transfer::ended) {
+        return {};
+    }
+    K32_TRY(std::move(transfer_failure_));
+    const bool expires = now_s() != 0 && !is_kept(checkpoint_) && !is_periodic(checkpoint_);
+    K32_TRY(write(make_json("{phase:'Saved',takenAt:?,order:$,expiresAt:?,message:null,blockers:null}",
+                            taken_at_, version_of(checkpoint_),
+                            expires ? rfc3339(now_s() + int64_t(limits::checkpoint_retention_ms / 1000))
+                                    : std::string())));
+    cluster_.event(plan_.pod, names::event_component_controller, events::Checkpointed, name_of(checkpoint_),
+                   checkpoint_.at("status.sizeBytes"));
+    return {};
+}
+
+} // namespace kube32::controllers

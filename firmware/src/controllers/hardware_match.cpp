@@ -1,0 +1,43 @@
+#include "kube32/controllers/hardware_match.hpp"
+
+#include "kube32/generated/names.hpp"
+#include "kube32/hardware/allocation.hpp"
+
+namespace kube32::controllers {
+
+using namespace api;
+
+namespace {
+
+hardware::Request hardware_request(const Value &pod) {
+    const std::string text = make_json("{metadata:$,spec:$}", pod["metadata"], pod["spec"]).dump();
+    Json json;
+    // Without memory for the index nothing is known. The kubelet checks again.
+    return Json::parse(text, json) ? hardware::Request() : hardware::request_of(JsonView(json, 0));
+}
+
+} // namespace
+
+std::string hardware_refusal(const Cluster &cluster, const Value &node, const Value &pod) {
+    const hardware::Request request = hardware_request(pod);
+    if (request.empty()) {
+        return {};
+    }
+    std::vector<hardware::Request> tenants;
+    for (const Value &other : cluster.list(Kind::Pod)) {
+        if (node_of(other) == name_of(node) && !is_finished(other) && uid_of(other) != uid_of(pod)) {
+            if (hardware::Request held = hardware_request(other); !held.empty()) {
+                tenants.push_back(std::move(held));
+            }
+        }
+    }
+    const std::string text = node.dump();
+    Json json;
+    return Json::parse(text, json) ? std::string() : hardware::refusal(JsonView(json, 0), tenants, request);
+}
+
+bool grants_by_pin(const Value &node, std::string_view resource) {
+    return hardware::is_pin_resource(resource) && annotation(node, names::ann_hardware);
+}
+
+} // namespace kube32::controllers

@@ -1,0 +1,123 @@
+// The scheduler: binds pods that have no node, and tries the waiting ones again when something changes.
+#include "kube32/api/formats/checkpoints.hpp"
+#include "kube32/api/subresources/binding.hpp"
+#include "kube32/controllers/claims/binding.hpp"
+#include "kube32/controllers/migration.hpp"
+#include "kube32/controllers/node_match.hpp"
+#include "kube32/controllers/placement_controller.hpp"
+#include "kube32/controllers/placer.hpp"
+#include "kube32/generated/events.hpp"
+#include "kube32/generated/limits.hpp"
+#include "kube32/generated/messages.hpp"
+#include "kube32/generated/names.hpp"
+
+namespace kube32::controllers {
+
+using namespace api;
+
+namespace {
+
+bool wants_node(const Value &pod) {
+    const Value &scheduler = pod.at("spec.schedulerName");
+    return pod && node_of(pod).empty() && !is_deleting(pod) && !is_finished(pod) &&
+           (scheduler.is_null() || scheduler == names::scheduler_name);
+}
+
+class Scheduler final : public PlacementController {
+  public:
+    explicit Scheduler(Cluster &in) : PlacementController(in) {
+        for (const Kind kind : {Kind::Node, Kind::PersistentVolumeClaim, Kind::Checkpoint, Kind::Pod}) {
+            watch(kind);
+        }
+    }
+
+  private:
+    static constexpr uint32_t capacity_poll_ms = 3000;
+
+    void changed(Kind kind, const Value &old, const Value &now) override {
+        const bool is_new_spec = uid_of(old) != uid_of(now) || old["spec"] != now["spec"];
+        bool may_fit_now = is_new_spec;
+        if (kind == Kind::Pod) {
+            if (!wants_node(now)) {
+                waiting_.erase(key_of(now ? now : old));
+            } else if (is_new_spec) {
+                waiting_.set(key_of(now), now_ms());
+                add(key_of(now));
+            }
+            may_fit_now = node_of(old) != node_of(now) || is_finished(old) != is_finished(now);
+        } else if (kind == Kind::Node) {
+            may_fit_now = offer_changed(old, now);
+        } else if (kind == Kind::Checkpoint) {
+            may_fit_now = is_open(old) && (!now || is_final(now)); // its bookings end
+        }
+        if (may_fit_now) {
+            add_keys(waiting_);
+        }
+    }
+
+    Failure sync(std::string_view key, NodeQueries &queries) override {
+        const Value pod = cluster.get(Kind::Pod, key);
+        if (!wants_node(pod)) {
+            return {};
+        }
+        if (pod.at("spec.schedulingGates")) {
+            return set_unscheduled(pod, text::scheduling::gated_reason, text::scheduling::gated);
+        }
+        std::string node, reason;
+        K32_TRY(place(queries, pod, node, reason));
+        if (!node.empty()) {
+            return bind(pod, node);
+        }
+        // Missing claims are about to be created, so the pod waits for them without an event.
+        if (condition(pod, "PodScheduled").is("message", reason) ||
+            (claims::are_made(cluster, pod) &&
+             waits_until(key, waiting_[key].integer() + 2 * int64_t(limits::claim_wait_ms)))) {
+            return {};
+        }
+        K32_TRY(set_unscheduled(pod, text::reasons::unschedulable, reason));
+        cluster.event(pod, names::event_component_scheduler, events::FailedScheduling, reason);
+        return {};
+    }
+
+    Failure place(NodeQueries &queries, const Value &pod, std::string &node, std::string &reason) {
+        Choice choice(cluster, pod);
+        if (const std::string problem = claims::problem(cluster, pod); !problem.empty() && choice.nodes) {
+            reason = say(text::scheduling::none, choice.nodes.size(), problem);
+            return {};
+        }
+        const Value checkpoint = awaited_checkpoint(cluster, pod);
+        choice.volumes_on = claims::nodes(cluster, pod);
+        // An evicted pod stays off the drained node even if it tolerates the cordon.
+        choice.allows_cordoned = !is_eviction(checkpoint) && !was_drained(checkpoint);
+        if (checkpoint) {
+            K32_TRY(cluster.placer->pick(queries, choice, checkpoint.at("status.footprint")));
+        } else {
+            choice.choose();
+        }
+        node = choice.node;
+        reason = choice.reason;
+        return node.empty() && choice.unfit ? poll(key_of(pod), capacity_poll_ms) : Failure();
+    }
+
+    Failure bind(const Value &pod, std::string_view node) {
+        K32_TRY(claims::bind(cluster, pod, node));
+        Call call(cluster, Kind::Pod, "create", namespace_of(pod), name_of(pod));
+        K32_TRY(bind_pod(call, make_json("{target:{name:$}}", node)));
+        cluster.event(pod, names::event_component_scheduler, events::Scheduled, call.ns, call.name, node);
+        return {};
+    }
+
+    Failure set_unscheduled(const Value &pod, Arg reason, Arg message) {
+        return write_condition(pod, "PodScheduled", "False", reason, message);
+    }
+
+    Value waiting_; // since when, by pod key
+};
+
+} // namespace
+
+void install_scheduler(Cluster &cluster) {
+    cluster.add<Scheduler>(cluster);
+}
+
+} // namespace kube32::controllers
