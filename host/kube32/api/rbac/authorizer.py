@@ -164,7 +164,9 @@ class NodeAccess:
         if info.verb in _LISTS:
             selectors = request.query.get("fieldSelector", [])
             wanted = (f"spec.nodeName={self._node}", f"spec.nodeName=={self._node}")
-            if len(selectors) == 1 and any(term.strip() in wanted for term in selectors[0].split(",")):
+            # After an escaped comma, what looks like a term is part of a value.
+            terms = selectors[0].split(",") if len(selectors) == 1 and "\\" not in selectors[0] else []
+            if any(term.strip() in wanted for term in terms):
                 return None
             return "can only list/watch pods with spec.nodeName field selector"
         entry = self._store.get(resource_of("Pod").object_key(info.namespace, info.name))

@@ -207,6 +207,7 @@ NODE_MAY_NOT = [
     "GET /api/v1/pods?fieldSelector=spec.nodeName!=a",
     "GET /api/v1/pods?fieldSelector=spec.nodeName=ab",
     "GET /api/v1/pods?fieldSelector=",
+    "GET /api/v1/pods?fieldSelector=metadata.name!=x%5C,spec.nodeName=a",
     "GET /api/v1/pods?fieldSelector=spec.nodeName=a&fieldSelector=",
     "GET /api/v1/pods?labelSelector=spec.nodeName=a",
     f"GET {PODS}/theirs",
