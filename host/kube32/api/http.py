@@ -25,7 +25,7 @@ def decode_segment(segment: str) -> str:
         except UnicodeDecodeError:
             raise bad_request(text.routes.path_utf8()) from None
         if "/" in segment or "\\" in segment:
-            raise bad_request("a path segment contains an encoded slash")
+            raise bad_request(text.requests.encoded_slash())
     if segment in (".", "..") or not segment.isprintable():
         raise bad_request(text.routes.path_segment())
     return segment
@@ -111,7 +111,7 @@ class Request:
                     max_num_fields=_MAX_PARAMETERS,
                 )
             except ValueError as e:
-                raise bad_request(f"cannot parse the query: {e}") from None
+                raise bad_request(text.requests.bad_query(cause=e)) from None
         return self._query
 
     def q(self, name: str, default: str = "") -> str:

@@ -7,7 +7,7 @@ from functools import lru_cache
 from kube32.api.http import decode_segment
 from kube32.api.schema.catalog import Catalog
 from kube32.api.status import ApiFailure, bad_request, method_not_allowed, read_only
-from kube32.contract import Resource, resource_of
+from kube32.contract import Resource, resource_of, text
 from kube32.formats.urls import path_fault
 
 _OF_NAMESPACES = resource_of("Namespace").subresources
@@ -22,9 +22,9 @@ _OBJECT_VERBS = {
 _COLLECTION_VERBS = {"GET": "list", "HEAD": "list", "POST": "create", "DELETE": "deletecollection"}
 # Kinds that are made from others, and from which.
 _SOURCES = {
-    "endpoints": "the Services that they are made from",
-    "endpointslices": "the Services that they are made from",
-    "replicasets": "the Deployments that they are made from",
+    "endpoints": text.requests.from_services(),
+    "endpointslices": text.requests.from_services(),
+    "replicasets": text.requests.from_deployments(),
     "replicationcontrollers": "a Deployment, which does the same",
 }
 _REMEMBERED = 512
@@ -72,7 +72,7 @@ def parse(method: str, path: str, query: Mapping[str, Sequence[str]], catalog: C
         raise method_not_allowed()
     parts = path.split("/")
     if parts[0] or len(parts) == 1:
-        raise bad_request("the path must start with /")
+        raise bad_request(text.requests.relative_path())
     if fault := path_fault(path):
         raise bad_request(fault)
     if len(parts) > 3 and parts[3] and parts[1] == "api":

@@ -6,7 +6,7 @@ from typing import Any, cast
 
 from kube32.api.custom.resource import CustomResource
 from kube32.api.status import bad_request
-from kube32.contract import Resource
+from kube32.contract import Resource, text
 from kube32.contract.data import load
 from kube32.formats.events import core_path
 from kube32.formats.names import DNS_SUBDOMAIN
@@ -103,10 +103,7 @@ def _key(token: str) -> str:
     if token in _SYMBOLS or not token:
         raise _unparsable(f"found '{token}', expected: !, identifier, or 'end of string'")
     if len(token) > 317 or not _KEY.fullmatch(token):
-        raise bad_request(
-            f'unable to parse requirement: <nil>: Invalid value: "{token}": name part must consist of '
-            "alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character"
-        )
+        raise bad_request(text.requests.selector_key(token=token))
     return token
 
 
@@ -121,11 +118,7 @@ def _next_value(tokens: list[str]) -> str:
 
 def _value(token: str) -> str:
     if not _VALUE.fullmatch(token):
-        raise bad_request(
-            f'unable to parse requirement: values[0][{token}]: Invalid value: "{token}": a valid label must '
-            "be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and "
-            "end with an alphanumeric character"
-        )
+        raise bad_request(text.requests.selector_value(token=token))
     return token
 
 
@@ -146,10 +139,7 @@ def _value_set(tokens: list[str]) -> frozenset[str]:
 def _comparison(key: str, operator: str, value: str) -> Match:
     bound = _integer(value)
     if bound is None:
-        raise bad_request(
-            f"unable to parse requirement: values[0]: Invalid value: \"{value}\": for 'Gt', 'Lt' operators, "
-            "the value must be an integer"
-        )
+        raise bad_request(text.requests.selector_integer(value=value))
     limit = bound
 
     def check(obj: Obj) -> bool:
@@ -169,7 +159,7 @@ def _labels(obj: Obj) -> dict[str, str]:
 
 
 def _unparsable(what: str) -> Exception:
-    return bad_request(f"unable to parse requirement: {what}")
+    return bad_request(text.requests.selector_syntax(what=what))
 
 
 # --- fields ---
@@ -205,12 +195,12 @@ def _field_check(resource: Resource, term: str) -> Match:
         if found:
             break
     else:
-        raise bad_request(f"invalid selector: '{term}'; can't understand '{term}'")
+        raise bad_request(text.requests.selector_term(term=term))
     wanted = _unescape(value, term)
     if field not in _COMMON_FIELDS and field not in _selectable(resource):
-        raise bad_request(f"field label not supported: {field}")
+        raise bad_request(text.requests.selector_field(field=field))
     if field == "metadata.namespace" and not resource.namespaced:
-        raise bad_request(f"field label not supported: {field}")
+        raise bad_request(text.requests.selector_field(field=field))
     read = _reader(resource, field)
     if operator == "!=":
         return lambda obj: read(obj) != wanted
@@ -226,14 +216,14 @@ def _selectable(resource: Resource) -> Sequence[str]:
 def _unescape(value: str, term: str) -> str:
     if "\\" not in value:
         if "=" in value:
-            raise bad_request(f"invalid selector: '{term}'; can't understand '{term}'")
+            raise bad_request(text.requests.selector_term(term=term))
         return value
     out, at = "", 0
     while at < len(value):
         if value[at] == "\\":
             at += 1
             if at >= len(value) or value[at] not in "\\,=":
-                raise bad_request("invalid field selector: invalid escape sequence")
+                raise bad_request(text.requests.selector_escape())
         out += value[at]
         at += 1
     return out

@@ -118,20 +118,22 @@ def object_details(resource: Resource | str, name: str, **more: Any) -> dict[str
 def not_found(resource: Resource | str, name: str) -> ApiFailure:
     """404: the object does not exist."""
     return ApiFailure(
-        404, f'{qualified(resource)} "{name}" not found', details=object_details(resource, name)
+        404,
+        text.requests.not_found(resource=qualified(resource), name=name),
+        details=object_details(resource, name),
     )
 
 
 def no_such_path() -> ApiFailure:
     """404: the path or resource is not served."""
-    return ApiFailure(404, "the server could not find the requested resource", details={})
+    return ApiFailure(404, text.requests.no_such_path(), details={})
 
 
 def already_exists(resource: Resource, name: str) -> ApiFailure:
     """409: an object of this name already exists."""
     return ApiFailure(
         409,
-        f'{qualified(resource)} "{name}" already exists',
+        text.requests.already_exists(resource=qualified(resource), name=name),
         reason="AlreadyExists",
         details=object_details(resource, name),
     )
@@ -139,10 +141,10 @@ def already_exists(resource: Resource, name: str) -> ApiFailure:
 
 def conflict(resource: Resource, name: str, why: str = "") -> ApiFailure:
     """409: the write conflicts with another one. The default for `why` is that the object has been modified."""
-    why = why or "the object has been modified; please apply your changes to the latest version and try again"
+    why = why or text.requests.modified()
     return ApiFailure(
         409,
-        f'Operation cannot be fulfilled on {qualified(resource)} "{name}": {why}',
+        text.requests.conflict(resource=qualified(resource), name=name, why=why),
         details=object_details(resource, name),
     )
 
@@ -187,20 +189,22 @@ def forbidden(
     plural = resource.plural if isinstance(resource, Resource) else resource
     group = resource.group if isinstance(resource, Resource) else group
     target = f"{plural}/{subresource}" if subresource else plural
-    where = f'in the namespace "{namespace}"' if namespace else "at the cluster scope"
-    message = f'User "{user}" cannot {verb} resource "{target}" in API group "{group}" {where}'
+    where = text.requests.namespace_scope(namespace=namespace) if namespace else text.requests.cluster_scope()
+    message = text.requests.resource_forbidden(user=user, verb=verb, target=target, group=group, where=where)
     return forbidden_because(resource, name, f"{message}: {why}" if why else message)
 
 
 def forbidden_because(resource: Resource | str, name: str, why: str) -> ApiFailure:
     """403 with a custom reason: `pods "x" is forbidden: <why>`."""
     subject = f'{qualified(resource)} "{name}"' if name else qualified(resource)
-    return ApiFailure(403, f"{subject} is forbidden: {why}", details=object_details(resource, name))
+    return ApiFailure(
+        403, text.requests.forbidden(subject=subject, why=why), details=object_details(resource, name)
+    )
 
 
 def forbidden_path(user: str, verb: str, path: str, why: str = "") -> ApiFailure:
     """403 for a URL path that is not a resource."""
-    message = f'forbidden: User "{user}" cannot {verb} path "{path}"'
+    message = text.requests.path_forbidden(user=user, verb=verb, path=path)
     return ApiFailure(403, f"{message}: {why}" if why else message, details={})
 
 
@@ -211,7 +215,7 @@ def unauthorized() -> ApiFailure:
 
 def too_large(limit: int, message: str = "") -> ApiFailure:
     """413. The default message is that the request body exceeds `limit` bytes."""
-    return ApiFailure(413, message or f"Request entity too large: limit is {limit}")
+    return ApiFailure(413, message or text.requests.body_too_large(limit=limit))
 
 
 def expired(message: str) -> ApiFailure:
@@ -223,9 +227,7 @@ def unsupported_media(message: str = "") -> ApiFailure:
     """415. The default message lists the supported formats."""
     return ApiFailure(
         415,
-        message
-        or "the body of the request was in an unknown format - accepted media types include: "
-        "application/json, application/yaml",
+        message or text.requests.unknown_format(),
     )
 
 
@@ -233,7 +235,7 @@ def not_acceptable() -> ApiFailure:
     """406: the server cannot produce any format in the Accept header."""
     return ApiFailure(
         406,
-        "only the following media types are accepted: application/json, application/json;stream=watch",
+        text.requests.not_acceptable(),
     )
 
 
@@ -244,7 +246,7 @@ def read_only(plural: str, source: str) -> ApiFailure:
 
 def method_not_allowed() -> ApiFailure:
     """405: the resource does not support this method."""
-    return ApiFailure(405, "the server does not allow this method on the requested resource", details={})
+    return ApiFailure(405, text.requests.method_not_allowed(), details={})
 
 
 def timeout(message: str, causes: Sequence[Cause] = ()) -> ApiFailure:
@@ -290,4 +292,6 @@ def storage_full(message: str) -> ApiFailure:
 
 def internal(message: str) -> ApiFailure:
     """500: an internal error."""
-    return ApiFailure(500, f"Internal error occurred: {message}", details={"causes": [{"message": message}]})
+    return ApiFailure(
+        500, text.requests.internal(message=message), details={"causes": [{"message": message}]}
+    )

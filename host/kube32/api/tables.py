@@ -15,7 +15,7 @@ from kube32.api.custom.resource import CustomResource
 from kube32.api.printers import PRINTERS, row_conditions
 from kube32.api.printers import Cell as Printed
 from kube32.api.status import bad_request, not_acceptable
-from kube32.contract import Column, Resource, resource_of
+from kube32.contract import Column, Resource, resource_of, text
 
 _META_GROUP = "meta.k8s.io"
 _INCLUDE = ("None", "Metadata", "Object")
@@ -114,7 +114,7 @@ def include_of(value: str) -> str:
     if not value:
         return "Metadata"
     if value not in _INCLUDE:
-        raise bad_request(f'includeObject must be one of None, Metadata or Object, not "{value}"')
+        raise bad_request(text.requests.include_object(value=value))
     return value
 
 

@@ -11,7 +11,7 @@ from kube32.api.apply.nodes import Node
 from kube32.api.call import Call
 from kube32.api.schema import bodies
 from kube32.api.status import ApiFailure, bad_request, too_large
-from kube32.contract import Limits
+from kube32.contract import Limits, text
 from kube32.formats import text_files, yaml_io
 from kube32.formats.objects import Obj
 from kube32.store import TooLarge
@@ -29,7 +29,7 @@ def read(call: Call, data: bytes, kind: str, api_version: str) -> Obj:
     _check_kind(value, kind, api_version)
     bodies.check_metadata(value)
     if value["metadata"].get("managedFields") is not None:
-        raise bad_request("metadata.managedFields must be nil")
+        raise bad_request(text.requests.apply_managed_fields())
     _check_size(call, value)
     _check_twice(call, data, is_json)
     return value
@@ -48,7 +48,7 @@ def _parse(data: bytes, media: str, limits: Limits) -> Obj:
     try:
         value = bodies.parse(data, media, limits)
     except ValueError as error:
-        raise bad_request(f"error decoding YAML: {error}") from None
+        raise bad_request(text.requests.apply_syntax(cause=error)) from None
     if not isinstance(value, dict):
         what = "nil" if value is None else bodies.type_name(value)
         raise bad_request(
@@ -69,7 +69,10 @@ def _check_size(call: Call, value: Obj) -> None:
     size, limit = len(orjson.dumps(value)), call.limits.store_value_bytes
     if size > limit:
         said = str(TooLarge("", size, limit)).removeprefix(": ")
-        raise too_large(limit, f'{call.resource.plural} "{call.info.name}" is too large: {said}')
+        raise too_large(
+            limit,
+            text.requests.object_too_large(plural=call.resource.plural, name=call.info.name, cause=said),
+        )
 
 
 def _check_twice(call: Call, data: bytes, is_json: bool) -> None:
@@ -120,4 +123,4 @@ def _untyped(call: Call, found: list[str]) -> ApiFailure:
     resource, info = call.resource, call.info
     where = f"{info.namespace}/{info.name}; {resource.group}/{resource.version}, Kind={resource.kind}"
     said = found[0] if len(found) == 1 else "\n  ".join(["errors:", *found])
-    return bad_request(f"failed to create typed patch object ({where}): {said}")
+    return bad_request(text.requests.apply_untyped(where=where, errors=said))

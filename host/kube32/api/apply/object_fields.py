@@ -5,6 +5,7 @@ from typing import Any
 
 from kube32.api.apply.field_sets import SELF, FieldSet, as_member, in_order, key_element, value_element
 from kube32.api.apply.nodes import ANY_NODE, ITEMS, LEAF, MAP, Node
+from kube32.contract import text
 
 
 class NotTyped(ValueError):
@@ -16,7 +17,7 @@ def element_of(item: Any, node: Node) -> str:
     if node.kind != ITEMS:
         return value_element(item)
     if type(item) is not dict:
-        raise NotTyped("associative list with keys may not have non-map elements")
+        raise NotTyped(text.requests.apply_item_type())
     keys: dict[str, Any] = {}
     for key in node.keys:
         value = item.get(key)
@@ -26,10 +27,7 @@ def element_of(item: Any, node: Node) -> str:
             keys[key] = value
     if not keys:
         names = " ".join(f'"{key}"' for key in node.keys)
-        raise NotTyped(
-            f"associative list with keys has an element that omits all key fields [{names}]"
-            " (and doesn't have default value for any key field)"
-        )
+        raise NotTyped(text.requests.apply_item_keys(names=names))
     return key_element(keys)
 
 

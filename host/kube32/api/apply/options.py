@@ -4,7 +4,7 @@ from functools import lru_cache
 
 from kube32.api.call import Call
 from kube32.api.status import ApiFailure, Cause
-from kube32.contract import CONSTANTS
+from kube32.contract import CONSTANTS, text
 
 _KINDS = {"create": "CreateOptions", "update": "UpdateOptions", "patch": "PatchOptions"}
 _GROUP = "meta.k8s.io"
@@ -36,13 +36,9 @@ def applier_of(call: Call) -> tuple[str, bool]:
     manager, force = call.request.q("fieldManager"), call.request.q("force").lower()
     causes = _manager_causes(manager)
     if not manager:
-        causes.append(
-            Cause("fieldManager", "FieldValueRequired", "Required value: is required for apply patch")
-        )
+        causes.append(Cause("fieldManager", "FieldValueRequired", text.requests.manager_required()))
     if force not in _BOOLEANS:
-        causes.append(
-            Cause("force", "FieldValueInvalid", f'Invalid value: "{force[:64]}": must be true or false')
-        )
+        causes.append(Cause("force", "FieldValueInvalid", text.requests.bad_force(value=force[:64])))
     if causes:
         raise refused(call, causes)
     return manager, _BOOLEANS[force]
@@ -56,15 +52,13 @@ def _manager_causes(manager: str) -> list[Cause]:
     limit = CONSTANTS.field_manager_bytes
     causes = []
     if len(manager.encode("utf-8", "surrogatepass")) > limit:
-        causes.append(
-            Cause("fieldManager", "FieldValueTooLong", f"Too long: may not be more than {limit} bytes")
-        )
+        causes.append(Cause("fieldManager", "FieldValueTooLong", text.requests.manager_too_long(limit=limit)))
     if not manager.isprintable():
         causes.append(
             Cause(
                 "fieldManager",
                 "FieldValueInvalid",
-                f"Invalid value: {_quoted(manager)}: should only contain printable characters",
+                text.requests.manager_unprintable(value=_quoted(manager)),
             )
         )
     return causes

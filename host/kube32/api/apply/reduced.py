@@ -25,7 +25,7 @@ def pruned(value: Any, last: FieldSet, wanted: FieldSet, node: Node, *, is_root:
         if element not in last:
             kept[key] = inner
             continue
-        child = node.child(key) if is_map else node.element or ANY_NODE
+        child = node.child(str(key)) if is_map else node.element or ANY_NODE
         rest = pruned(inner, last[element], wanted.get(element, {}), child, is_root=False)
         goes_whole = child.of(inner) == LEAF or (child.fields and not is_root)
         if element in wanted or (rest and not goes_whole):

@@ -5,6 +5,7 @@ from typing import Any
 from kube32.api.apply.field_sets import shown
 from kube32.api.apply.nodes import ANY_NODE, ITEMS, LEAF, MAP, Node
 from kube32.api.apply.object_fields import NotTyped, element_of
+from kube32.contract import text
 
 _MOST = 10
 
@@ -24,7 +25,7 @@ def _check(value: Any, node: Node, path: str, found: list[str]) -> None:
         for key, inner in value.items():
             child = node.fields.get(key) or node.element
             if child is None and node.kind == MAP:
-                found.append(f"{path}.{key}: field not declared in schema")
+                found.append(text.requests.apply_unknown_field(path=path, key=key))
             else:
                 _check(inner, child or ANY_NODE, f"{path}.{key}", found)
         return

@@ -11,7 +11,7 @@ from aiohttp.http_exceptions import LineTooLong
 
 from kube32.api.listener import internals
 from kube32.api.status import ApiFailure, bad_request, dump
-from kube32.contract import Limits
+from kube32.contract import Limits, text
 
 _log = logging.getLogger(__name__)
 _TOO_LONG = 431
@@ -127,10 +127,10 @@ class Connection(web.RequestHandler):
 
 def _failure(status: int, exc: BaseException | None, message: str | None) -> ApiFailure:
     if isinstance(exc, LineTooLong):
-        return ApiFailure(_TOO_LONG, "the URL or the headers are too long", reason="BadRequest")
+        return ApiFailure(_TOO_LONG, text.requests.head_too_long(), reason="BadRequest")
     if status == 400:
         said = (message or "").splitlines()
-        return bad_request(f"cannot parse the request: {said[0].strip().rstrip(':') if said else 'not HTTP'}")
+        return bad_request(text.requests.bad_head(cause=said[0].strip().rstrip(":") if said else "not HTTP"))
     return ApiFailure(status, message or "the request failed")
 
 

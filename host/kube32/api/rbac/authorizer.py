@@ -15,7 +15,7 @@ from kube32.api.rbac.policy import Rbac
 from kube32.api.rbac.rules import Attributes
 from kube32.api.routes import RequestInfo
 from kube32.api.status import ApiFailure, forbidden, forbidden_because, forbidden_path
-from kube32.contract import NAMES, RESOURCES, Resource, resource_of
+from kube32.contract import NAMES, RESOURCES, Resource, resource_of, text
 from kube32.formats.legacy import ABI_MARK
 from kube32.formats.objects import status_of
 from kube32.formats.pins import is_pin, pins
@@ -133,7 +133,7 @@ class NodeAccess:
                 return self._self(info, ("", "status"), creates=not info.subresource)
             case "Lease":
                 if info.namespace != NAMES.lease_namespace:
-                    return f'can only access leases in the "{NAMES.lease_namespace}" system namespace'
+                    return text.requests.node_leases(namespace=NAMES.lease_namespace)
                 return self._self(info, ("",), creates=True, deletes=True)
             case "Event":
                 return None if not info.subresource and info.verb in ("create", "patch", "update") else ""
@@ -168,7 +168,7 @@ class NodeAccess:
             terms = selectors[0].split(",") if len(selectors) == 1 and "\\" not in selectors[0] else []
             if any(term.strip() in wanted for term in terms):
                 return None
-            return "can only list/watch pods with spec.nodeName field selector"
+            return text.requests.node_pod_list()
         entry = self._store.get(resource_of("Pod").object_key(info.namespace, info.name))
         if entry is None or is_bound(entry.obj, self._node):
             return None  # the handler answers 404 if the pod does not exist
@@ -181,14 +181,14 @@ class NodeAccess:
         )  # the name can be "pod", "pod:port" or "http:pod:port"
         entry = self._store.get(resource_of("Pod").object_key(info.namespace, name))
         if entry is None:
-            return "can only reach pods that a Service selects"
+            return text.requests.node_proxy()
         labels = entry.obj["metadata"].get("labels") or {}
         services, _ = self._store.scan(resource_of("Service").object_key(info.namespace, ""))
         for service in services:
             selector = (service.obj.get("spec") or {}).get("selector") or {}
             if selector and all(labels.get(key) == value for key, value in selector.items()):
                 return None
-        return "can only reach pods that a Service selects"
+        return text.requests.node_proxy()
 
     def _account(self, info: RequestInfo) -> str | None:
         """Allows the ServiceAccounts of the node's pods, and requests for their tokens (subresources/tokens.py)."""
@@ -227,7 +227,7 @@ class NodeAccess:
         elif info.verb != "get":
             return ""
         if not name or not info.namespace:
-            return "can only read individual objects"
+            return text.requests.node_list()
         return self._used(info, name)
 
     def _used(self, info: RequestInfo, name: str) -> str | None:
@@ -239,7 +239,7 @@ class NodeAccess:
         return self._unrelated()
 
     def _unrelated(self) -> str:
-        return f"no relationship found between node {self._node!r} and this object"
+        return text.requests.node_unrelated(node=self._node)
 
 
 def is_builtin(resource: Resource) -> bool:
@@ -309,7 +309,7 @@ def _fault(
     if kind in ("Node", "Lease"):
         name = ((new or old or {}).get("metadata") or {}).get("name")
         if name != node:
-            return f'node "{node}" is not allowed to modify {kind.lower()} "{name}"'
+            return text.requests.node_other_object(node=node, kind=kind.lower(), name=name)
         return _node_fault(node, old, new) if kind == "Node" else None
     if kind == "Pod":
         return _pod_fault(node, info, old, new)
@@ -318,11 +318,11 @@ def _fault(
 
 def _node_fault(node: str, old: dict[str, Any] | None, new: dict[str, Any] | None) -> str | None:
     if new is None:
-        return f'node "{node}" is not allowed to delete its Node'
+        return text.requests.node_deletes(node=node)
     if old is not None and _taints(old) != _taints(new):
-        return f'node "{node}" is not allowed to modify taints'
+        return text.requests.node_taints(node=node)
     if _restricted(old) != _restricted(new):
-        return f'node "{node}" is not allowed to modify labels of {_RESTRICTED_LABEL}'
+        return text.requests.node_labels(node=node, prefix=_RESTRICTED_LABEL)
     return None
 
 
@@ -339,18 +339,18 @@ def _pod_fault(
     node: str, info: RequestInfo, old: dict[str, Any] | None, new: dict[str, Any] | None
 ) -> str | None:
     if old is None:
-        return f'node "{node}" is not allowed to create pods'
+        return text.requests.node_creates_pod(node=node)
     if not is_bound(old, node):
-        return f'node "{node}" can only change pods with spec.nodeName set to itself'
+        return text.requests.node_other_pod(node=node)
     if new is None or info.verb == "delete" or info.subresource == "eviction":
         return None
     if info.subresource == "status":
-        return None if is_bound(new, node) else f'node "{node}" is not allowed to bind pods'
+        return None if is_bound(new, node) else text.requests.node_binds(node=node)
     if _without_pin(old) != _without_pin(new):
-        return f'node "{node}" may only change the annotation {NAMES.ann_wasm_sha256}'
+        return text.requests.node_changes_pod(node=node, name=NAMES.ann_wasm_sha256)
     for name, pinned in pins(_annotations(old)).items():
         if _annotations(new).get(name) != pinned:
-            return f'node "{node}" is not allowed to change the annotation {name} after it has been set'
+            return text.requests.node_changes_pin(node=node, name=name)
     return None
 
 

@@ -16,7 +16,7 @@ from kube32.api.rbac.authorizer import node_of
 from kube32.api.rbac.rules import Attributes
 from kube32.api.routes import RequestInfo
 from kube32.api.status import Cause, bad_request, invalid, method_not_allowed, no_such_path
-from kube32.contract import NAMES
+from kube32.contract import NAMES, text
 from kube32.formats.objects import Obj
 
 _EVERYTHING: list[Obj] = [
@@ -84,10 +84,10 @@ async def _local_access(call: Call, review: Obj) -> Obj:
 def _attribute_causes(spec: Obj) -> list[Cause]:
     resource, other = spec.get("resourceAttributes"), spec.get("nonResourceAttributes")
     if resource is not None and other is not None:
-        what = "cannot be specified in combination with resourceAttributes"
+        what = text.requests.review_both_attributes()
         return [_invalid("spec.nonResourceAttributes", other, what)]
     if resource is None and other is None:
-        what = "exactly one of nonResourceAttributes or resourceAttributes must be specified"
+        what = text.requests.review_no_attributes()
         return [_invalid("spec.resourceAttributes", None, what)]
     return []
 
@@ -145,7 +145,7 @@ def _attributes(call: Call, spec: Obj) -> tuple[Attributes, RequestInfo]:
 async def _self_rules(call: Call, review: Obj) -> Obj:
     namespace = review["spec"].get("namespace") or ""
     if not namespace:
-        raise bad_request("no namespace on request")
+        raise bad_request(text.requests.review_no_namespace())
     user, access = call.user, call.cluster.access
     rows = list(access.rbac.index.rows(user, namespace))
     if NAMES.group_masters in user.groups or NAMES.group_controllers in user.groups:
@@ -159,7 +159,7 @@ async def _self_rules(call: Call, review: Obj) -> Obj:
     faults = list(access.rbac.index.missing(user, namespace))
     incomplete = node_of(user) is not None
     if incomplete:
-        faults.insert(0, "node authorizer does not support user rule resolution")
+        faults.insert(0, text.requests.review_node_rules())
     status: Obj = {
         "resourceRules": resource_rules,
         "nonResourceRules": path_rules,

@@ -27,6 +27,7 @@ from kube32.api.call import Call, answer
 from kube32.api.http import Response
 from kube32.api.status import ApiFailure, bad_request, conflict, not_found
 from kube32.api.verbs import writes
+from kube32.contract import text
 from kube32.formats.objects import Obj
 from kube32.store import Entry
 
@@ -118,14 +119,12 @@ class _Apply:
         config: Obj = orjson.loads(self._config)
         meta = config["metadata"]
         if meta.get("uid"):
-            why = f"uid mismatch: the provided object specified uid {meta['uid']}, and no existing object was found"
+            why = text.requests.apply_uid(uid=meta["uid"])
             raise conflict(resource, name, why)
         if meta.get("resourceVersion"):
             raise conflict(resource, name)
         if not meta.get("name"):
-            raise bad_request(
-                f"the name of the object ({name} based on URL) was undeterminable: name must be provided"
-            )
+            raise bad_request(text.requests.apply_name(name=name))
         metadata.place(resource, meta, call.info.namespace, name)
         call.cluster.access.authorize_create(call.user, call.info)
         _, made = engine.apply(self._node, {}, config, self._scope, self._writer, {}, force=True)
@@ -194,4 +193,4 @@ def _refused(conflicts: Conflicts) -> ApiFailure:
             line for owner, paths in rows for line in (f"conflicts with {owner}:", *(f"- {p}" for p in paths))
         ]
         said = f"{len(causes)} conflicts: " + "\n".join(lines)
-    return ApiFailure(409, f"Apply failed with {said}", details={"causes": causes})
+    return ApiFailure(409, text.requests.apply_conflicts(conflicts=said), details={"causes": causes})

@@ -8,11 +8,11 @@ from kube32.api.call import Call, dry_run_of
 from kube32.api.http import Request
 from kube32.api.schema import bodies
 from kube32.api.status import Cause, bad_request, invalid
+from kube32.contract import text
 
 BACKGROUND, FOREGROUND, ORPHAN = "Background", "Foreground", "Orphan"
 _POLICIES = (FOREGROUND, BACKGROUND, ORPHAN)
 _KIND = "DeleteOptions.meta.k8s.io"
-_BOTH = 'Invalid value: "{policy}": orphanDependents and deletionPropagation cannot be both set'
 
 
 @dataclass(slots=True)
@@ -60,10 +60,12 @@ def of(call: Call, body: dict[str, Any]) -> Options:
 def _check_policy(policy: str | None, orphan: bool | None) -> None:
     causes = []
     if policy is not None and orphan is not None:
-        causes.append(Cause("propagationPolicy", "FieldValueInvalid", _BOTH.format(policy=policy)))
+        causes.append(
+            Cause("propagationPolicy", "FieldValueInvalid", text.requests.two_policies(policy=policy))
+        )
     if policy is not None and policy not in _POLICIES:
         supported = ", ".join(f'"{p}"' for p in (*_POLICIES, "nil"))
-        message = f'Unsupported value: "{policy}": supported values: {supported}'
+        message = text.requests.unsupported_value(value=policy, supported=supported)
         causes.append(Cause("propagationPolicy", "FieldValueNotSupported", message))
     if causes:
         raise invalid(_KIND, "", causes)
@@ -73,11 +75,11 @@ def _body(call: Call, data: bytes) -> dict[str, Any]:
     try:
         value = bodies.parse(data, bodies.media_type(call.request), call.limits)
     except ValueError as error:
-        raise bad_request(f"couldn't get version/kind; json parse error: {error}") from None
+        raise bad_request(text.requests.options_syntax(cause=error)) from None
     if not isinstance(value, dict):
-        raise bad_request(f"json: cannot unmarshal {bodies.type_name(value)} into DeleteOptions")
+        raise bad_request(text.requests.options_type(found=bodies.type_name(value)))
     if value.get("kind") not in (None, "", "DeleteOptions"):
-        raise bad_request(f"decoded object cannot be converted to DeleteOptions: it is a {value['kind']}")
+        raise bad_request(text.requests.options_kind(kind=value["kind"]))
     return value
 
 
@@ -86,7 +88,7 @@ def _from_query(request: Request) -> dict[str, Any]:
     grace = request.q("gracePeriodSeconds")
     if grace:
         if not grace.removeprefix("-").isdigit() or not grace.isascii() or len(grace) > 12:
-            raise bad_request(f'invalid gracePeriodSeconds "{grace}": must be a number of seconds')
+            raise bad_request(text.requests.bad_grace(value=grace))
         body["gracePeriodSeconds"] = int(grace)
     if policy := request.q("propagationPolicy"):
         body["propagationPolicy"] = policy

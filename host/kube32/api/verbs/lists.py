@@ -140,7 +140,7 @@ def check_version(store: ReadingStore, value: str) -> None:
 def version_number(value: str) -> int:
     """Parses a resourceVersion. Raises ApiFailure 400."""
     if not value.isascii() or not value.isdigit() or len(value) > 20:
-        raise bad_request(f'invalid resource version "{value}": must be a number')
+        raise bad_request(text.requests.bad_version(value=value))
     return int(value)
 
 
@@ -149,23 +149,18 @@ def check_options(request: Request) -> None:
     match, version = request.q("resourceVersionMatch"), request.q("resourceVersion")
     if request.q("continue"):
         if version not in ("", "0"):
-            raise bad_request("specifying resource version is not allowed when using continue")
+            raise bad_request(text.requests.version_with_continue())
         if match:
-            raise forbidden_option("resourceVersionMatch is forbidden when continue is provided")
+            raise forbidden_option(text.requests.match_with_continue())
     if match:
         if not version:
-            raise forbidden_option("resourceVersionMatch is forbidden unless resourceVersion is provided")
+            raise forbidden_option(text.requests.match_without_version())
         if match not in _MATCHES:
             raise unsupported_match(match, _MATCHES)
         if match == "Exact" and version == "0":
-            raise forbidden_option('resourceVersionMatch "Exact" is forbidden for resourceVersion "0"')
+            raise forbidden_option(text.requests.exact_zero())
     if request.q("sendInitialEvents"):
-        cause = Cause(
-            "sendInitialEvents",
-            "FieldValueForbidden",
-            "Forbidden: sendInitialEvents is forbidden for list",
-        )
-        raise _invalid_options(cause)
+        raise forbidden_option(text.requests.initial_events_in_list(), "sendInitialEvents")
 
 
 def forbidden_option(why: str, option: str = "resourceVersionMatch") -> Exception:
@@ -176,7 +171,7 @@ def forbidden_option(why: str, option: str = "resourceVersionMatch") -> Exceptio
 def unsupported_match(value: str, supported: tuple[str, ...]) -> Exception:
     """The 422 for an unknown resourceVersionMatch."""
     names = ", ".join(f'"{s}"' for s in supported)
-    message = f'Unsupported value: "{value}": supported values: {names}'
+    message = text.requests.unsupported_value(value=value, supported=names)
     return _invalid_options(Cause("resourceVersionMatch", "FieldValueNotSupported", message))
 
 
@@ -189,7 +184,7 @@ def _limit(request: Request) -> int:
     if not value:
         return 0
     if not value.isascii() or not value.isdigit() or len(value) > 18:
-        raise bad_request(f'invalid limit "{value}": must be a number of objects')
+        raise bad_request(text.requests.bad_limit(value=value))
     return int(value)
 
 
@@ -240,8 +235,8 @@ def _decode(token: str) -> Position:
         value = orjson.loads(base64.b64decode(token + "=" * (-len(token) % 4), altchars=b"-_", validate=True))
         position = Position(value["rv"], value["last"], value["seen"])
     except (ValueError, binascii.Error, KeyError, TypeError):
-        raise bad_request("continue key is not valid: this server did not issue it") from None
+        raise bad_request(text.requests.bad_continue()) from None
     kinds = (type(position.revision), type(position.last), type(position.seen))
     if kinds != (int, str, int) or position.revision < 1 or position.seen < 0:
-        raise bad_request("continue key is not valid: this server did not issue it")
+        raise bad_request(text.requests.bad_continue())
     return position

@@ -35,10 +35,7 @@ async def handle(call: Call) -> Response:
     if media == STRATEGIC_PATCH and not call.strategy.takes_strategic_patch:
         raise unsupported_media(text.custom.strategic_patch())
     if media not in _TYPES:
-        raise unsupported_media(
-            "the body of the request was in an unknown format - accepted media types include: "
-            + ", ".join((*_TYPES, APPLY_PATCHES[0]))
-        )
+        raise unsupported_media(text.requests.unknown_patch_format() + ", ".join((*_TYPES, APPLY_PATCHES[0])))
     data = await call.body()
     call.existing()
     sent = read(data, media)
@@ -57,13 +54,11 @@ def read(data: bytes, media: str) -> Any:
     try:
         patch = bodies.parse_json(data)
     except ValueError as error:
-        raise bad_request(f"error decoding patch: {error}") from None
+        raise bad_request(text.requests.patch_syntax(cause=error)) from None
     wanted = list if media == JSON_PATCH else dict
     if not isinstance(patch, wanted):
         said = "array" if wanted is list else "object"
-        raise bad_request(
-            f"error decoding patch: json: cannot unmarshal {bodies.type_name(patch)} into {said}"
-        )
+        raise bad_request(text.requests.patch_type(found=bodies.type_name(patch), wanted=said))
     return patch
 
 
@@ -72,7 +67,7 @@ def _patched(call: Call, current: Entry, patch: Any, media: str) -> Obj:
     document = orjson.loads(current.value)
     result = applied(call.resource, document, patch, media, call.limits.api_body_bytes)
     if result.get("kind") != call.resource.kind or result.get("apiVersion") != call.resource.api_version:
-        raise bad_request("a patch must not change kind or apiVersion")
+        raise bad_request(text.requests.patch_kind())
     bodies.check_metadata(result)
     call.check_fields(result)
     return result
@@ -83,13 +78,11 @@ def applied(resource: Resource, document: Obj, patch: Any, media: str, limit: in
     try:
         result = apply(resource, document, patch, media, limit)
     except patch_json.PatchFailed as error:
-        raise ApiFailure(
-            422, f"the server rejected our request due to an error in our request: {error}", details={}
-        ) from None
+        raise ApiFailure(422, text.requests.patch_rejected(cause=error), details={}) from None
     except patch_json.PatchError as error:
         raise bad_request(str(error)) from None
     if not isinstance(result, dict):
-        raise bad_request("the result of the patch is not an object")
+        raise bad_request(text.requests.patch_result())
     return result
 
 

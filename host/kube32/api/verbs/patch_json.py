@@ -5,6 +5,8 @@ from typing import Any, cast
 
 import orjson
 
+from kube32.contract import text
+
 _MAX_OPERATIONS = 10000
 _NO_VALUE = object()
 
@@ -45,12 +47,12 @@ def apply(document: Any, patch: Any, limit: int) -> Any:
     copied = 0
     for index, operation in enumerate(patch):
         if not isinstance(operation, dict):
-            raise PatchError(f"operation {index} of the JSON patch is not an object")
+            raise PatchError(text.requests.operation_type(index=index))
         step = _Step(index, operation)
         if step.op == "copy":
             copied += len(orjson.dumps(_get(document, step.tokens("from"), step)))
             if copied > limit:
-                raise PatchError(f"{step}: the copied values exceed {limit} bytes")
+                raise PatchError(text.requests.copies_too_large(step=step, limit=limit))
         document = step.apply(document)
     return document
 
@@ -67,11 +69,11 @@ class _Step:
         self.op = op if isinstance(op, str) else ""
         if self.op not in _OPERATIONS:
             shown = orjson.dumps(op).decode() if "op" in operation else "missing"
-            raise PatchError(f"operation {index} of the JSON patch: unknown op {shown}")
+            raise PatchError(text.requests.operation_unknown(index=index, op=shown))
 
     def __str__(self) -> str:
         path = self.operation.get("path")
-        return f"{self.op} operation {self.index} of the JSON patch" + (
+        return text.requests.operation(op=self.op, index=self.index) + (
             f' at path "{path}"' if isinstance(path, str) else ""
         )
 
@@ -79,9 +81,9 @@ class _Step:
         """Returns the tokens of a JSON pointer."""
         pointer = self.operation.get(name)
         if not isinstance(pointer, str):
-            raise PatchError(f"{self}: {name} is missing")
+            raise PatchError(text.requests.operand_missing(step=self, name=name))
         if pointer and not pointer.startswith("/"):
-            raise PatchError(f'{self}: {name} "{pointer}" does not start with /')
+            raise PatchError(text.requests.pointer_syntax(step=self, name=name, pointer=pointer))
         return [t.replace("~1", "/").replace("~0", "~") for t in pointer.split("/")[1:]]
 
     def value(self) -> Any:
@@ -93,7 +95,7 @@ class _Step:
 
     def fail(self, why: str) -> PatchFailed:
         """The error for an operation that does not apply."""
-        return PatchFailed(f"{self} does not apply: {why}")
+        return PatchFailed(text.requests.operation_failed(step=self, why=why))
 
     def apply(self, document: Any) -> Any:
         """Applies the operation and returns the document."""
@@ -108,20 +110,20 @@ def _get(document: Any, tokens: list[str], step: _Step) -> Any:
     for token in tokens:
         if isinstance(document, dict):
             if token not in document:
-                raise step.fail(f'there is no "{token}"')
+                raise step.fail(text.requests.pointer_missing(token=token))
             document = document[token]
         elif isinstance(document, list):
             document = document[_index(token, len(document) - 1, step)]
         else:
-            raise step.fail(f'"{token}" points into a value that is neither an object nor an array')
+            raise step.fail(text.requests.pointer_scalar(token=token))
     return document
 
 
 def _index(token: str, last: int, step: _Step) -> int:
     if not token.isascii() or not token.isdigit() or (token[0] == "0" and token != "0") or len(token) > 9:
-        raise step.fail(f'"{token}" is not an array index')
+        raise step.fail(text.requests.pointer_index(token=token))
     if int(token) > last:
-        raise step.fail(f"index {token} is past the end of the array")
+        raise step.fail(text.requests.pointer_range(token=token))
     return int(token)
 
 
@@ -134,13 +136,13 @@ def _add(document: Any, tokens: list[str], value: Any, step: _Step) -> Any:
     elif isinstance(parent, list):
         parent.insert(len(parent) if token == "-" else _index(token, len(parent), step), value)
     else:
-        raise step.fail(f'"{token}" points into a value that is neither an object nor an array')
+        raise step.fail(text.requests.pointer_scalar(token=token))
     return document
 
 
 def _remove(document: Any, tokens: list[str], step: _Step) -> Any:
     if not tokens:
-        raise step.fail("cannot remove the whole object")
+        raise step.fail(text.requests.remove_root())
     _get(document, tokens, step)
     parent, token = _get(document, tokens[:-1], step), tokens[-1]
     del parent[token if isinstance(parent, dict) else int(token)]
@@ -169,7 +171,7 @@ def _do_move(document: Any, step: _Step) -> Any:
     source, target = step.tokens("from"), step.tokens("path")
     value = _get(document, source, step)
     if target[: len(source)] == source and len(target) > len(source):
-        raise step.fail("cannot move a value into itself")
+        raise step.fail(text.requests.move_into_itself())
     if source == target:
         return document
     return _add(_remove(document, source, step), target, value, step)
@@ -182,7 +184,7 @@ def _do_copy(document: Any, step: _Step) -> Any:
 
 def _do_test(document: Any, step: _Step) -> Any:
     if not _equal(_get(document, step.tokens("path"), step), step.value()):
-        raise step.fail("the value is different")
+        raise step.fail(text.requests.test_failed())
     return document
 
 

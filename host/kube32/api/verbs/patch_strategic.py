@@ -4,7 +4,7 @@ from typing import Any
 
 from kube32.api.schema import schemas
 from kube32.api.verbs.patch_json import PatchError
-from kube32.contract import Resource
+from kube32.contract import Resource, text
 from kube32.formats.objects import Obj
 
 _PATCH = "$patch"
@@ -45,7 +45,7 @@ class _Merge:
             elif key.startswith(_ORDER) and key.removeprefix(_ORDER) not in patch:
                 self._reorder(original, key.removeprefix(_ORDER), value, path)
             elif key not in (_PATCH, _RETAIN) and not key.startswith((_ORDER, _DELETE_FROM)):
-                raise PatchError(f"{_where(path)}: unknown directive {key}")
+                raise PatchError(text.requests.directive_unknown(where=_where(path), key=key))
         return original
 
     def _field(self, original: Obj, key: str, value: Any, order: Any, path: tuple[str, ...]) -> None:
@@ -77,9 +77,7 @@ class _Merge:
         merged = list(original)
         for item in patch:
             if not isinstance(item, dict):
-                raise PatchError(
-                    f"{_where(path)}: the items of this list must be objects with the merge key {key}"
-                )
+                raise PatchError(text.requests.merge_item_type(where=_where(path), key=key))
             directive = item.get(_PATCH)
             if directive == "replace":
                 merged = []
@@ -103,7 +101,9 @@ class _Merge:
     def _delete_from(self, original: Obj, key: str, values: Any, path: tuple[str, ...]) -> None:
         current = original.get(key)
         if not isinstance(values, list):
-            raise PatchError(f"{_where(path)}: {_DELETE_FROM}{key} is not a list")
+            raise PatchError(
+                text.requests.directive_type(where=_where(path), directive=_DELETE_FROM, key=key)
+            )
         if isinstance(current, list):
             original[key] = [v for v in current if v not in values]
 
@@ -121,7 +121,7 @@ def _where(path: tuple[str, ...]) -> str:
 
 def _key_of(item: Obj, key: str, path: tuple[str, ...]) -> Any:
     if item.get(key) is None:
-        raise PatchError(f"{_where(path)}: an item does not contain the declared merge key: {key}")
+        raise PatchError(text.requests.merge_key_missing(where=_where(path), key=key))
     return item[key]
 
 
@@ -134,7 +134,7 @@ def _retain(original: Obj, patch: Obj, path: tuple[str, ...]) -> None:
         raise PatchError(f"{_where(path)}: {_RETAIN} is not a list")
     for key in patch:
         if not key.startswith("$") and key not in keys:
-            raise PatchError(f"{_where(path)}: {key} is patched but not in {_RETAIN}")
+            raise PatchError(text.requests.not_retained(where=_where(path), key=key, directive=_RETAIN))
     for key in [k for k in original if k not in keys]:
         del original[key]
 
@@ -148,7 +148,7 @@ def _ordered(
 ) -> list[Any]:
     """Sorts items by $setElementOrder. Items that it does not list keep their place among the server's items."""
     if not isinstance(order, list):
-        raise PatchError(f"{_where(path)}: {_ORDER}{path[-1]} is not a list")
+        raise PatchError(text.requests.directive_type(where=_where(path), directive=_ORDER, key=path[-1]))
 
     def identity(item: Any) -> Any:
         return item.get(key) if key and isinstance(item, dict) else item

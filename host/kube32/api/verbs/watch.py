@@ -22,7 +22,7 @@ from kube32.api.status import (
     too_many_requests,
 )
 from kube32.api.verbs import lists
-from kube32.contract import NAMES, Resource
+from kube32.contract import NAMES, Resource, text
 from kube32.store import SlowWatcher, TooManyStreams, WatchEvent, WatchExpired, WatchStream
 
 _FRAME_BYTES = 65536
@@ -76,20 +76,16 @@ def _initial_events(call: Call) -> bool | None:
     match, sent = request.q("resourceVersionMatch"), request.q("sendInitialEvents")
     if not sent:
         if match:
-            raise lists.forbidden_option(
-                "resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided"
-            )
+            raise lists.forbidden_option(text.requests.match_in_watch())
         return None
     if match != "NotOlderThan":
         if match:
             raise lists.unsupported_match(match, ("NotOlderThan",))
-        raise lists.forbidden_option(
-            "sendInitialEvents requires setting resourceVersionMatch to NotOlderThan"
-        )
+        raise lists.forbidden_option(text.requests.initial_events_match())
     if not request.flag("sendInitialEvents"):
         return False
     if not request.flag("allowWatchBookmarks"):
-        raise lists.forbidden_option("sendInitialEvents requires allowWatchBookmarks", "sendInitialEvents")
+        raise lists.forbidden_option(text.requests.initial_events_bookmarks(), "sendInitialEvents")
     return True
 
 
@@ -110,7 +106,7 @@ def _timeout_s(call: Call) -> float:
     if not value:
         return longest
     if not value.isascii() or not value.isdigit() or len(value) > 10:
-        raise bad_request(f'invalid timeoutSeconds "{value}": must be a number of seconds')
+        raise bad_request(text.requests.bad_timeout(value=value))
     return min(int(value) or longest, longest)
 
 

@@ -19,7 +19,7 @@ from kube32.api.status import (
     not_found,
     too_large,
 )
-from kube32.contract import Resource
+from kube32.contract import Resource, text
 from kube32.formats.objects import Obj
 from kube32.store import (
     AlreadyExists,
@@ -45,7 +45,10 @@ def write(resource: Resource, name: str, action: Callable[[], Entry]) -> Entry:
     except NotFound:
         raise not_found(resource, name) from None
     except TooLarge as error:
-        raise too_large(error.limit, f'{resource.plural} "{name}" is too large: {_plain(error)}') from None
+        raise too_large(
+            error.limit,
+            text.requests.object_too_large(plural=resource.plural, name=name, cause=_plain(error)),
+        ) from None
     except NotEncodable as error:
         raise bad_request(_plain(error)) from None
 
