@@ -84,6 +84,110 @@ def areas() -> dict[str, dict[str, str]]:
 def sections() -> dict[str, dict[str, str]]:
     """Section -> name -> text with {fields}: the areas, and the sections of messages.yaml that hold only texts."""
 
+class Admission:
+    def unrecognized(self, *, kind: object, why: object, summary: object) -> str:
+        """the object provided is unrecognized (must be of type {kind}): couldn't get version/kind; json parse error: {why} ({summary})"""
+    def json_end(self) -> str:
+        """unexpected end of JSON input"""
+    def no_yaml(self) -> str:
+        """this control plane does not parse YAML; send application/json"""
+    def not_an_object(self, *, found: object) -> str:
+        """json: cannot unmarshal {found} into an object"""
+    def not_a_string(self, *, found: object, field: object) -> str:
+        """json: cannot unmarshal {found} into field .{field} of type string"""
+    def wrong_type(self, *, found: object, shape: object, path: object, wanted: object) -> str:
+        """json: cannot unmarshal {found} into Go struct field {shape}.{path} of type {wanted}"""
+    def wrong_version(self, *, found: object, wanted: object) -> str:
+        """the API version in the data ({found}) does not match the expected API version ({wanted})"""
+    def cannot_handle(self, *, found: object, version: object, kind: object, why: object) -> str:
+        """{found} in version \"{version}\" cannot be handled as a {kind}: {why}"""
+    def no_conversion(self, *, found: object, kind: object) -> str:
+        """converting (v1.{found}) to (core.{kind}): unknown conversion"""
+    def not_registered(self, *, found: object, version: object) -> str:
+        """no kind \"{found}\" is registered for version \"{version}\""""
+    def unknown_field(self, *, path: object) -> str:
+        """unknown field \"{path}\""""
+    def duplicate_field(self, *, path: object) -> str:
+        """duplicate field \"{path}\""""
+    def strict(self, *, found: object) -> str:
+        """strict decoding error: {found}"""
+    def omitted(self, *, count: object) -> str:
+        """{count} more not shown"""
+    def time(self, *, value: object, layout: object) -> str:
+        """parsing time \"{value}\" as \"{layout}\": cannot parse \"{value}\""""
+    def base64(self, *, at: object) -> str:
+        """illegal base64 data at input byte {at}"""
+    def quantity(self) -> str:
+        """quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"""
+    def duration(self, *, value: object) -> str:
+        """\"{value}\" is not a duration such as 500ms, 10s or 1m30s"""
+    def protobuf_magic(self) -> str:
+        """protobuf: the body does not start with k8s"""
+    def protobuf_encoding(self) -> str:
+        """protobuf: content encodings are not supported"""
+    def protobuf_no_kind(self) -> str:
+        """protobuf: the body does not name a kind"""
+    def protobuf_kind(self, *, kind: object) -> str:
+        """protobuf: bodies of kind {kind} are not supported in this format"""
+    def protobuf_time(self) -> str:
+        """protobuf: a timestamp is out of range"""
+    def protobuf_wire(self, *, wire: object) -> str:
+        """protobuf: unknown wire type {wire}"""
+    def protobuf_end(self) -> str:
+        """protobuf: unexpected end of the message"""
+    def protobuf_long(self) -> str:
+        """protobuf: a number is too long"""
+    def protobuf_number(self) -> str:
+        """protobuf: found a number instead of a message"""
+    def protobuf_bytes(self) -> str:
+        """protobuf: found bytes instead of a number"""
+    def protobuf_utf8(self) -> str:
+        """protobuf: a string is not valid UTF-8"""
+    def required(self) -> str:
+        """Required value"""
+    def invalid(self, *, value: object, detail: object) -> str:
+        """Invalid value: {value}: {detail}"""
+    def unsupported(self, *, value: object, supported: object) -> str:
+        """Unsupported value: {value}: supported values: {supported}"""
+    def duplicate(self, *, value: object) -> str:
+        """Duplicate value: {value}"""
+    def forbidden(self, *, detail: object) -> str:
+        """Forbidden: {detail}"""
+    def not_found(self, *, value: object) -> str:
+        """Not found: {value}"""
+    def too_long(self, *, limit: object) -> str:
+        """Too long: may not be more than {limit} bytes"""
+    def other_namespace(self) -> str:
+        """the namespace of the provided object does not match the namespace sent on the request"""
+    def other_name(self, *, found: object, wanted: object) -> str:
+        """the name of the object ({found}) does not match the name on the URL ({wanted})"""
+    def version_on_create(self) -> str:
+        """resourceVersion should not be set on objects to be created"""
+    def version_form(self) -> str:
+        """must be specified for an update as a number"""
+    def precondition(self, *, what: object, wanted: object, found: object) -> str:
+        """Precondition failed: {what} in precondition: {wanted}, {what} in object meta: {found}"""
+    def new_finalizers(self, *, added: object) -> str:
+        """no new finalizers can be added if the object is being deleted, found new finalizers []string{{{added}}}"""
+    def namespace_closed(self, *, name: object) -> str:
+        """unable to create new content in namespace {name} because it is being terminated"""
+    def namespace_terminating(self, *, name: object) -> str:
+        """namespace {name} is being terminated"""
+    def namespace_protected(self) -> str:
+        """this namespace may not be deleted"""
+    def embedded_form(self) -> str:
+        """must be a module in base64"""
+    def node_port_limit(self, *, limit: object) -> str:
+        """this control plane is limited to {limit} NodePorts (cluster_node_ports); delete one, or use an Ingress"""
+    def row_succeeded(self) -> str:
+        """The pod has completed successfully."""
+    def row_failed(self) -> str:
+        """The pod failed."""
+    def openapi_v2(self) -> str:
+        """this control plane serves /openapi/v2 only as protobuf; use /openapi/v3 for JSON"""
+    def openapi_gzip(self) -> str:
+        """this control plane serves OpenAPI only compressed; send Accept-Encoding: gzip (curl --compressed)"""
+
 class Capacity:
     def exceeded(self, *, limit: object, what: object) -> str:
         """exceeded the control plane's capacity: it holds at most {limit} {what}"""
@@ -2101,6 +2205,7 @@ class Firmware:
         """firmware {version} was given up for the one before: {cause}"""
 
 class Texts:
+    admission: Admission
     capacity: Capacity
     fit: Fit
     hardware: Hardware

@@ -3,6 +3,8 @@
 import re
 from fractions import Fraction
 
+from kube32.contract import texts
+
 _UNITS_MS = {
     "ns": Fraction(1, 1_000_000),
     "us": Fraction(1, 1000),
@@ -28,7 +30,7 @@ def parse_ms(text: str) -> int:
         total += Fraction(part[1]) * _UNITS_MS[part[2]]
         end = part.end()
     if not text or end != len(text):
-        raise ValueError(f'"{text[:_MAX_TEXT]}" is not a duration such as 500ms, 10s or 1m30s')
+        raise ValueError(texts.text.admission.duration(value=text[:_MAX_TEXT]))
     return int(total)
 
 

@@ -4,6 +4,8 @@ import re
 from decimal import ROUND_CEILING, Context, Decimal
 from functools import lru_cache
 
+from kube32.contract import texts
+
 _FORM = re.compile(r"([+-]?(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+))([eE][+-]?[0-9]{1,4}|[numkMGTPE]|[KMGTPE]i|)")
 _BINARY = ("Ki", "Mi", "Gi", "Ti", "Pi", "Ei")
 _DECIMAL = {"n": -9, "u": -6, "m": -3, "": 0, "k": 3, "M": 6, "G": 9, "T": 12, "P": 15, "E": 18}
@@ -13,7 +15,7 @@ _CONTEXT = Context(prec=100)
 _MAX_TEXT = 64
 _LARGEST = Decimal(2**63 - 1)
 _NANO = Decimal("1e-9")
-MALFORMED = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
+MALFORMED = texts.text.admission.quantity()
 
 
 @lru_cache(maxsize=1024)

@@ -8,25 +8,16 @@ from kube32.api.admission.probes import PROBES, check_probes
 from kube32.api.admission.problems import Problems
 from kube32.api.admission.volumes import check_inner_path, check_resource_field
 from kube32.contract import NAMES, text
+from kube32.contract.admission import LISTS
 from kube32.formats import quantity
 from kube32.formats.objects import Obj
 
 _PORT_HIGHEST = 65535
-_STANDARD = ("cpu", "memory", "ephemeral-storage")
+_STANDARD = LISTS["standard_resources"]
 _HUGE_PAGES = "hugepages-"
-_VALUE_SOURCES = ("fieldRef", "resourceFieldRef", "configMapKeyRef", "secretKeyRef", "fileKeyRef")
+_VALUE_SOURCES = LISTS["env_value_sources"]
 _ENV_SOURCES = ("configMapRef", "secretRef")
-_FIELD_PATHS = (
-    "metadata.name",
-    "metadata.namespace",
-    "metadata.uid",
-    "spec.nodeName",
-    "spec.serviceAccountName",
-    "status.hostIP",
-    "status.hostIPs",
-    "status.podIP",
-    "status.podIPs",
-)
+_FIELD_PATHS = LISTS["env_field_paths"]
 
 
 def check_containers(spec: Obj, volumes: Iterable[str], problems: Problems) -> None:

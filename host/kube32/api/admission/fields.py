@@ -5,7 +5,7 @@ from typing import Any
 
 from kube32.api.schema import schemas
 from kube32.api.status import Cause, bad_request, invalid
-from kube32.contract import Resource
+from kube32.contract import Resource, text
 
 _MODES = ("", "Ignore", "Strict", "Warn")
 
@@ -32,57 +32,46 @@ def check_fields(
         raise refused(name, version, str(e)) from None
     if mode == "Ignore":
         return []
-    found = [f'unknown field "{path}"' for path in unknown]
+    found = [text.admission.unknown_field(path=path) for path in unknown]
     if raw is not None:
-        found += [f'duplicate field "{path}"' for path in duplicates(raw)]
+        found += [text.admission.duplicate_field(path=path) for path in duplicates(raw)]
     if found and mode == "Strict":
-        raise refused(name, version, f"strict decoding error: {', '.join(found)}")
+        raise refused(name, version, text.admission.strict(found=", ".join(found)))
     return found
 
 
 def refused(kind: str, version: str, why: str) -> Exception:
     """The 400 for a body that cannot be decoded as its kind."""
-    return bad_request(f'{kind} in version "{version}" cannot be handled as a {kind}: {why}')
+    return bad_request(text.admission.cannot_handle(found=kind, version=version, kind=kind, why=why))
 
 
 def unknown_mode(mode: str) -> Exception:
     """The 422 for an unknown value of fieldValidation."""
     supported = ", ".join(f'"{m}"' for m in _MODES[1:])
-    message = f"Unsupported value: {json.dumps(mode)}: supported values: {supported}"
+    message = text.admission.unsupported(value=json.dumps(mode), supported=supported)
     return invalid("PatchOptions", "", [Cause("fieldValidation", "FieldValueNotSupported", message)])
-
-
-class _Pairs(dict[str, Any]):
-    """A JSON object that remembers its duplicate keys."""
-
-    __slots__ = ("twice",)
-
-    def __init__(self, pairs: list[tuple[str, Any]]) -> None:
-        super().__init__(pairs)
-        self.twice: list[str] = []
-        if len(self) != len(pairs):
-            seen: set[str] = set()
-            for key, _ in pairs:
-                if key in seen:
-                    self.twice.append(key)
-                seen.add(key)
 
 
 def duplicates(raw: bytes) -> list[str]:
     """Returns the paths of duplicate fields in a JSON text that has already been parsed once."""
     found: list[str] = []
     try:
-        _collect(json.loads(raw, object_pairs_hook=_Pairs), "", found)
+        _collect(json.loads(raw, object_pairs_hook=tuple), "", found)
     except (ValueError, RecursionError):
         return []
     return found
 
 
 def _collect(value: Any, path: str, found: list[str]) -> None:
-    if isinstance(value, _Pairs):
-        found += [f"{path}.{key}" if path else key for key in value.twice]
-        for key, item in value.items():
-            _collect(item, f"{path}.{key}" if path else key, found)
+    """Adds duplicates in the order of the text, as Kubernetes does. An object is a tuple of its members."""
+    if isinstance(value, tuple):
+        seen: set[str] = set()
+        for key, item in value:
+            inner = f"{path}.{key}" if path else key
+            if key in seen:
+                found.append(inner)
+            seen.add(key)
+            _collect(item, inner, found)
     elif isinstance(value, list):
         for index, item in enumerate(value):
             _collect(item, f"{path}[{index}]", found)

@@ -30,7 +30,7 @@ def check_embedded(pod: Obj, problems: Problems) -> None:
         parse_module(module, problems.limits)
     except ModuleRefused as refused:
         problems.invalid(
-            annotation_path(WASM), "...", str(refused) if module else "must be a module in base64"
+            annotation_path(WASM), "...", str(refused) if module else text.admission.embedded_form()
         )
 
 

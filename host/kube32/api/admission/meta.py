@@ -5,9 +5,10 @@ from typing import Any
 from kube32.api.admission import names
 from kube32.api.admission.problems import Problems
 from kube32.contract import Resource, text
+from kube32.contract.admission import LISTS
 from kube32.contract.rbac import GROUP as RBAC
 
-_STANDARD_FINALIZERS = ("foregroundDeletion", "kubernetes", "orphan")
+_STANDARD_FINALIZERS = LISTS["standard_finalizers"]
 # Kinds whose names are DNS labels.
 _NAMED = {"Namespace": names.label, "Service": names.service}
 

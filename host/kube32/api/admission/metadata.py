@@ -7,8 +7,9 @@ from collections.abc import Callable
 
 import orjson
 
+from kube32.api.admission import problems
 from kube32.api.status import Cause, bad_request, conflict, invalid
-from kube32.contract import Resource
+from kube32.contract import Resource, text
 from kube32.formats.objects import Obj
 from kube32.formats.times import rfc3339, was_set
 
@@ -53,18 +54,14 @@ def place(resource: Resource, metadata: Obj, namespace: str, name: str) -> None:
     """Sets namespace and name from the URL path. Raises ApiFailure 400 if the object contradicts the path."""
     if resource.namespaced:
         if metadata.get("namespace") not in (None, "", namespace):
-            raise bad_request(
-                "the namespace of the provided object does not match the namespace sent on the request"
-            )
+            raise bad_request(text.admission.other_namespace())
         metadata["namespace"] = namespace
     else:
         # As in Kubernetes: charts and `kubectl -n` put a namespace on everything.
         metadata.pop("namespace", None)
     if name:
         if metadata.get("name") not in (None, "", name):
-            raise bad_request(
-                f"the name of the object ({metadata['name']}) does not match the name on the URL ({name})"
-            )
+            raise bad_request(text.admission.other_name(found=metadata["name"], wanted=name))
         metadata["name"] = name
 
 
@@ -79,7 +76,7 @@ def prepare_create(
     metadata = obj["metadata"]
     place(resource, metadata, namespace, "")
     if metadata.get("resourceVersion"):
-        raise bad_request("resourceVersion should not be set on objects to be created")
+        raise bad_request(text.admission.version_on_create())
     if not metadata.get("name"):
         metadata["name"] = _generated(resource, metadata, is_taken)
     for field in (*_SERVER_OWNED, "selfLink", "resourceVersion"):
@@ -121,7 +118,7 @@ def check_preconditions(resource: Resource, old: Obj, uid: str, version: str) ->
         (version, current["resourceVersion"], "ResourceVersion"),
     ):
         if wanted and wanted != found:
-            why = f"Precondition failed: {what} in precondition: {wanted}, {what} in object meta: {found}"
+            why = text.admission.precondition(what=what, wanted=wanted, found=found)
             raise conflict(resource, current["name"], why)
 
 
@@ -132,7 +129,7 @@ def _check_version(resource: Resource, old: Obj, version: str) -> None:
         return
     if version.isascii() and version.isdigit():
         raise conflict(resource, current["name"])
-    said = f'Invalid value: "{version}": must be specified for an update as a number'
+    said = text.admission.invalid(value=problems.shown(version), detail=text.admission.version_form())
     raise invalid(resource, current["name"], [Cause("metadata.resourceVersion", "FieldValueInvalid", said)])
 
 
@@ -180,8 +177,7 @@ def _check_finalizers(resource: Resource, before: Obj, metadata: Obj) -> None:
                 Cause(
                     "metadata.finalizers",
                     "FieldValueForbidden",
-                    "Forbidden: no new finalizers can be added if the object is being deleted, "
-                    f"found new finalizers []string{{{shown}}}",
+                    text.admission.forbidden(detail=text.admission.new_finalizers(added=shown)),
                 )
             ],
         )

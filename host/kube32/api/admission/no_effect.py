@@ -9,6 +9,7 @@ from typing import Any
 
 from kube32.api.schema.schemas import Field, Type, dotted, shapes
 from kube32.contract import NAMES, Resource, text
+from kube32.contract.admission import LISTS
 from kube32.formats import legacy
 from kube32.formats.hardware.requests import request_of
 from kube32.formats.objects import Obj
@@ -16,8 +17,8 @@ from kube32.formats.pins import is_pin
 from kube32.formats.policies import NEVER
 
 _TEMPLATES = ("spec", "template")
-_OURS = frozenset(value for key, value in vars(NAMES).items() if key.startswith("ann_"))
-_FOR_PODS = frozenset(
+KNOWN_ANNOTATIONS = frozenset(value for key, value in vars(NAMES).items() if key.startswith("ann_"))
+POD_ANNOTATIONS = frozenset(
     (
         NAMES.ann_topics,
         NAMES.ann_blobs,
@@ -40,7 +41,7 @@ _FOR_PODS = frozenset(
 _POD_SECURITY = "pod-security.kubernetes.io/"
 # Rewrites, timeouts and the like, which other Ingress controllers read.
 _FOR_OTHER_CONTROLLERS = "ingress.kubernetes.io"
-_SHELLS = ("sh", "ash", "bash", "dash", "zsh")
+_SHELLS = LISTS["shells"]
 _Path = Any
 
 
@@ -63,7 +64,7 @@ def warnings(resource: Resource, obj: Obj) -> list[str]:
         for name, value in annotations.items():
             if not name.partition("/")[0].endswith("kube32.io") or is_pin(name) or name == legacy.ABI_MARK:
                 continue
-            if len(carriers) > 1 and carrier is obj and legacy.SUCCESSORS.get(name, name) in _FOR_PODS:
+            if len(carriers) > 1 and carrier is obj and legacy.SUCCESSORS.get(name, name) in POD_ANNOTATIONS:
                 found.append(text.warnings.annotation_above(name=name))
             elif name in legacy.SUCCESSORS:
                 found.append(
@@ -71,7 +72,7 @@ def warnings(resource: Resource, obj: Obj) -> list[str]:
                 )
             elif why := _idle_annotation(name, value):
                 found.append(text.warnings.annotation_idle(name=name, why=why))
-            elif name not in _OURS:
+            elif name not in KNOWN_ANNOTATIONS:
                 found.append(text.warnings.annotation(name=name))
     if resource.kind == "Namespace":
         labels = (obj.get("metadata") or {}).get("labels") or ()

@@ -3,17 +3,12 @@
 from kube32.api.admission import names
 from kube32.api.admission.problems import Problems
 from kube32.contract import text
+from kube32.contract.admission import LISTS
 from kube32.formats.objects import Obj
 
-PROBES = ("livenessProbe", "readinessProbe", "startupProbe")
-_HANDLERS = ("exec", "httpGet", "tcpSocket", "grpc", "sleep")
-_COUNTS = (
-    "initialDelaySeconds",
-    "timeoutSeconds",
-    "periodSeconds",
-    "successThreshold",
-    "failureThreshold",
-)
+PROBES = LISTS["probes"]
+_HANDLERS = LISTS["probe_handlers"]
+_COUNTS = LISTS["probe_counts"]
 _SCHEMES = ("HTTP", "HTTPS")
 _PORT_HIGHEST = 65535
 

@@ -32,11 +32,11 @@ class Problems:
 
     def required(self, path: str, detail: str = "") -> None:
         """Adds an error: the field is missing."""
-        self.add(path, "Required", f"Required value: {detail}" if detail else "Required value")
+        self.add(path, "Required", text.admission.required() + (f": {detail}" if detail else ""))
 
     def invalid(self, path: str, value: Any, detail: str) -> None:
         """Adds an error: the value is not allowed."""
-        self.add(path, "Invalid", f"Invalid value: {shown(value)}: {detail}")
+        self.add(path, "Invalid", text.admission.invalid(value=shown(value), detail=detail))
 
     def invalids(self, path: str, value: Any, details: Iterable[str]) -> None:
         """Adds one error for each rule that the value breaks."""
@@ -46,23 +46,23 @@ class Problems:
     def unsupported(self, path: str, value: Any, supported: Iterable[str]) -> None:
         """Adds an error: the value is not one of the supported ones."""
         names = ", ".join(f'"{s}"' for s in sorted(supported))
-        self.add(path, "NotSupported", f"Unsupported value: {shown(value)}: supported values: {names}")
+        self.add(path, "NotSupported", text.admission.unsupported(value=shown(value), supported=names))
 
     def duplicate(self, path: str, value: Any) -> None:
         """Adds an error: the value occurs twice."""
-        self.add(path, "Duplicate", f"Duplicate value: {shown(value)}")
+        self.add(path, "Duplicate", text.admission.duplicate(value=shown(value)))
 
     def forbidden(self, path: str, detail: str) -> None:
         """Adds an error: the field must not be set, or must not change."""
-        self.add(path, "Forbidden", f"Forbidden: {detail}")
+        self.add(path, "Forbidden", text.admission.forbidden(detail=detail))
 
     def not_found(self, path: str, value: Any) -> None:
         """Adds an error: the value refers to something that does not exist."""
-        self.add(path, "NotFound", f"Not found: {shown(value)}")
+        self.add(path, "NotFound", text.admission.not_found(value=shown(value)))
 
     def too_long(self, path: str, limit: int) -> None:
         """Adds an error: the value is longer than `limit` bytes."""
-        self.add(path, "TooLong", f"Too long: may not be more than {limit} bytes")
+        self.add(path, "TooLong", text.admission.too_long(limit=limit))
 
     def between(self, path: str, value: int, low: int, high: int) -> None:
         """Adds an error unless the value lies between `low` and `high`, both included."""

@@ -5,20 +5,15 @@ from collections.abc import Iterable
 from kube32.api.admission import names
 from kube32.api.admission.problems import Problems
 from kube32.contract import text
+from kube32.contract.admission import LISTS
 from kube32.formats import quantity
 from kube32.formats.objects import Obj
 
 # Fields that a volume source needs beyond those that its schema requires.
 _NAMED_BY = {"configMap": "name", "secret": "secretName"}
-_PROJECTED = ("secret", "configMap", "downwardAPI", "serviceAccountToken")
+_PROJECTED = LISTS["projections"]
 _HIGHEST_MODE = 0o777
-_FILE_FIELDS = (
-    "metadata.name",
-    "metadata.namespace",
-    "metadata.uid",
-    "metadata.labels",
-    "metadata.annotations",
-)
+_FILE_FIELDS = LISTS["file_field_paths"]
 
 
 def check_volumes(volumes: list[Obj], problems: Problems) -> list[str]:
@@ -100,9 +95,7 @@ def check_resource_field(reference: Obj, path: str, problems: Problems) -> None:
         problems.unsupported(f"{path}.resource", name, RESOURCE_FIELDS)
 
 
-RESOURCE_FIELDS = tuple(
-    f"{part}.{name}" for part in ("limits", "requests") for name in ("cpu", "ephemeral-storage", "memory")
-)
+RESOURCE_FIELDS = LISTS["resource_fields"]
 
 
 def _check_projected(projected: Obj, path: str, problems: Problems) -> None:

@@ -1,13 +1,14 @@
 """Rules of PodDisruptionBudget, with kube-apiserver's error messages."""
 
+from kube32.api.admission.fields import fill
 from kube32.api.admission.problems import Problems
 from kube32.api.admission.selectors import check_selector
 from kube32.api.admission.shares import check_share
 from kube32.api.kinds.strategy import Strategy
 from kube32.contract import Resource, text
+from kube32.contract.admission import DEFAULTS
 from kube32.formats.objects import Obj, spec_of
 
-_COUNTS = ("disruptionsAllowed", "currentHealthy", "desiredHealthy", "expectedPods")
 _SHARES = ("minAvailable", "maxUnavailable")
 
 
@@ -15,9 +16,7 @@ class DisruptionBudgetStrategy(Strategy):
     """Rules of PodDisruptionBudget."""
 
     def default(self, resource: Resource, obj: Obj) -> None:
-        status = obj.setdefault("status", {})
-        for count in _COUNTS:
-            status.setdefault(count, 0)
+        fill(obj.setdefault("status", {}), **DEFAULTS["budget_status"])
 
     def check(self, obj: Obj, problems: Problems) -> None:
         spec = spec_of(obj)

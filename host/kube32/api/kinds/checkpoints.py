@@ -8,12 +8,11 @@ from kube32.api.admission.problems import Problems
 from kube32.api.kinds.strategy import Strategy
 from kube32.api.status import conflict
 from kube32.contract import NAMES, Resource, resource_of, text
+from kube32.contract.admission import CHECKPOINT_STEPS
 from kube32.formats.checkpoints import awaits, has_data, is_over, may_wait, phase_of
 from kube32.formats.objects import Obj, annotation, metadata_of, name_of, namespace_of, spec_of
 
 _TRUTHS = ("true", "false")
-# A phase never goes back: a request that comes late must not open what is over.
-_STEP = {"Pending": 0, "Saving": 1, "Moving": 2, "Saved": 3, "Completed": 4, "Failed": 4}
 
 
 class CheckpointStrategy(Strategy):
@@ -93,7 +92,7 @@ class CheckpointStrategy(Strategy):
             phase_of(new),
         )
         is_final = before == "Saved" and spec_of(old).get("action") != "Move"
-        if is_final or _STEP.get(after, 0) <= _STEP.get(before, 0):
+        if is_final or CHECKPOINT_STEPS.get(after, 0) <= CHECKPOINT_STEPS.get(before, 0):
             raise conflict(checkpoint, name, text.answers.phase_back(before=before, after=after))
         if is_over(new):
             key = resource_of("Pod").object_key(namespace_of(old), str(spec_of(old).get("podName") or ""))

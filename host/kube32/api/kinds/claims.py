@@ -6,10 +6,11 @@ from kube32.api.admission.problems import Problems
 from kube32.api.admission.selectors import check_selector
 from kube32.api.kinds.strategy import Strategy
 from kube32.contract import NAMES, Resource, resource_of, text
+from kube32.contract.admission import LISTS
 from kube32.formats import quantity
 from kube32.formats.objects import Obj
 
-_MODES = ("ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod")
+_MODES = LISTS["access_modes"]
 _VOLUME_MODES = ("Block", "Filesystem")
 
 

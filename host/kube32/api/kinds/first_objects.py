@@ -2,6 +2,7 @@
 
 import logging
 from collections.abc import Callable
+from copy import deepcopy
 
 from kube32.api.admission import metadata
 from kube32.api.kinds.addresses import FIRST
@@ -9,12 +10,12 @@ from kube32.api.kinds.kinds import Kinds
 from kube32.api.kinds.network import DEFAULT_CLASS
 from kube32.api.status import ApiFailure
 from kube32.contract import NAMES, resource_of
+from kube32.contract.admission import API_SERVICE
 from kube32.formats.objects import Obj
 from kube32.store import AlreadyExists, Change, StorageFull, Store
 
 _log = logging.getLogger(__name__)
-_API = ("default", "kubernetes")
-_API_PORT, _API_TARGET = 443, 6443
+_API: tuple[str, str] = (API_SERVICE["metadata"]["namespace"], API_SERVICE["metadata"]["name"])
 
 
 def make(store: Store, kinds: Kinds) -> Callable[[], None]:
@@ -58,13 +59,8 @@ def make(store: Store, kinds: Kinds) -> Callable[[], None]:
 
 
 def _make_service(store: Store, kinds: Kinds) -> None:
-    service = {
-        "metadata": {"labels": {"component": "apiserver", "provider": "kubernetes"}},
-        "spec": {
-            "clusterIP": FIRST,
-            "ports": [{"name": "https", "port": _API_PORT, "targetPort": _API_TARGET}],
-        },
-    }
+    service = deepcopy(API_SERVICE)
+    service["spec"]["clusterIP"] = FIRST
     _make(store, kinds, "Service", *_API, service)
 
 

@@ -2,7 +2,7 @@
 
 from kube32.api.kinds.strategy import Strategy
 from kube32.api.status import forbidden_because, not_found
-from kube32.contract import NAMES, Resource, resource_of
+from kube32.contract import NAMES, Resource, resource_of, text
 from kube32.formats.objects import Obj
 from kube32.store import Store
 
@@ -20,13 +20,13 @@ def check_open(store: Store, resource: Resource, namespace: str, name: str) -> N
         failure = forbidden_because(
             resource,
             name,
-            f"unable to create new content in namespace {namespace} because it is being terminated",
+            text.admission.namespace_closed(name=namespace),
         )
         assert failure.details is not None
         failure.details["causes"] = [
             {
                 "reason": "NamespaceTerminating",
-                "message": f"namespace {namespace} is being terminated",
+                "message": text.admission.namespace_terminating(name=namespace),
                 "field": "metadata.namespace",
             }
         ]
@@ -73,7 +73,7 @@ class NamespaceStrategy(Strategy):
     def check_delete(self, obj: Obj) -> None:
         name = obj["metadata"]["name"]
         if name in _IMMORTAL:
-            raise forbidden_because(resource_of("Namespace"), name, "this namespace may not be deleted")
+            raise forbidden_because(resource_of("Namespace"), name, text.admission.namespace_protected())
 
     def terminate(self, obj: Obj) -> None:
         obj["status"] = {**(obj.get("status") or {}), "phase": "Terminating"}

@@ -9,10 +9,10 @@ from kube32.api.admission.problems import Problems
 from kube32.api.kinds import addresses
 from kube32.api.kinds.strategy import Strategy
 from kube32.contract import Resource, resource_of, text
+from kube32.contract.admission import DEFAULTS, LISTS
 from kube32.formats.objects import Obj
 from kube32.store import Store
 
-_AFFINITY_S = 10800
 _EXTERNAL = ("NodePort", "LoadBalancer")
 DEFAULT_CLASS = "ingressclass.kubernetes.io/is-default-class"
 _PORT_HIGHEST = 65535
@@ -20,17 +20,17 @@ _AFFINITY_HIGHEST_S = 86400
 _NO_ADDRESS = "None"
 _CLASS_ANNOTATION = "kubernetes.io/ingress.class"
 _CLASS_BYTES = 250
-_PATH_PARTS = ("//", "/./", "/../", "%2f", "%2F")
-_PATH_ENDS = ("/..", "/.")
+_PATH_PARTS = LISTS["ingress_path_parts"]
+_PATH_ENDS = LISTS["ingress_path_ends"]
 
 
 def _default_service(obj: Obj) -> None:
     """Sets the default values of a Service."""
     spec: Obj = obj.setdefault("spec", {})
-    fill(spec, type="ClusterIP", sessionAffinity="None")
+    fill(spec, **DEFAULTS["service"])
     if spec["sessionAffinity"] == "ClientIP":
         affinity = spec.setdefault("sessionAffinityConfig", {}).setdefault("clientIP", {})
-        affinity.setdefault("timeoutSeconds", _AFFINITY_S)
+        fill(affinity, **DEFAULTS["client_ip"])
     elif spec["sessionAffinity"] == "None":
         spec.pop("sessionAffinityConfig", None)
     for port in spec.get("ports") or ():

@@ -9,6 +9,7 @@ from kube32.api.admission.fields import fill
 from kube32.api.admission.problems import Problems
 from kube32.api.kinds.strategy import Strategy
 from kube32.contract import Resource, text
+from kube32.contract.admission import SECRET_KEYS
 from kube32.formats import events
 from kube32.formats.objects import Obj
 from kube32.store import Entry
@@ -16,12 +17,6 @@ from kube32.store import Entry
 _BASIC_AUTH, _BASIC_AUTH_KEYS = "kubernetes.io/basic-auth", ("username", "password")
 _ACCOUNT_TOKEN, _ACCOUNT_NAME = "kubernetes.io/service-account-token", "kubernetes.io/service-account.name"
 _NOTE_CHARS = 1024
-_SECRET_KEYS = {
-    "kubernetes.io/tls": ("tls.crt", "tls.key"),
-    "kubernetes.io/ssh-auth": ("ssh-privatekey",),
-    "kubernetes.io/dockercfg": (".dockercfg",),
-    "kubernetes.io/dockerconfigjson": (".dockerconfigjson",),
-}
 
 
 class NodeStrategy(Strategy):
@@ -124,7 +119,7 @@ class SecretStrategy(Strategy):
         for key in data:
             problems.invalids(f"data[{key}]", key, names.config_key(key))
         kind: str = obj.get("type", "")
-        for key in _SECRET_KEYS.get(kind, ()):
+        for key in SECRET_KEYS.get(kind, ()):
             if key not in data:
                 problems.required(f"data[{key}]")
         if kind == _BASIC_AUTH and not any(key in data for key in _BASIC_AUTH_KEYS):

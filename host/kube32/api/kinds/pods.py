@@ -20,12 +20,12 @@ from kube32.api.admission.revisions import modules_of_owner
 from kube32.api.kinds.strategy import Strategy
 from kube32.api.status import forbidden_because
 from kube32.contract import NAMES, Limits, Resource, resource_of, text
+from kube32.contract.admission import DEFAULTS, LISTS
 from kube32.formats.checkpoints import awaits, is_open
 from kube32.formats.objects import Obj, annotation, namespace_of
 
 _EVICTING_TAINTS = (NAMES.taint_not_ready, NAMES.taint_unreachable)
-_FILE_MODE = 0o644
-_FILE_VOLUMES = ("configMap", "secret", "downwardAPI", "projected")
+_FILE_VOLUMES = LISTS["file_volumes"]
 _QOS_RESOURCES = ("cpu", "memory")
 _MAX_INT32 = 2**31 - 1
 _NO_VALUES = ("Exists", "DoesNotExist")
@@ -47,13 +47,7 @@ def default_pod(obj: Obj, limits: Limits) -> None:
 
 def _default_admitted(spec: Obj) -> None:
     """Sets what Kubernetes' admission adds to a new pod. An update of the spec may not change these fields."""
-    fill(
-        spec,
-        enableServiceLinks=True,
-        serviceAccountName=spec.get("serviceAccount") or NAMES.service_account,
-        priority=0,
-        preemptionPolicy="PreemptLowerPriority",
-    )
+    fill(spec, **DEFAULTS["pod"], serviceAccountName=spec.get("serviceAccount") or NAMES.service_account)
     spec["serviceAccount"] = spec["serviceAccountName"]
 
 
@@ -78,9 +72,8 @@ def _default_spec(spec: Obj, limits: Limits) -> None:
     """Sets the default values that pods and pod templates have in common."""
     fill(
         spec,
-        restartPolicy="Always",
+        **DEFAULTS["pod_spec"],
         terminationGracePeriodSeconds=limits.pod_termination_grace_s,
-        dnsPolicy="ClusterFirst",
         schedulerName=NAMES.scheduler_name,
     )
     spec.setdefault("securityContext", {})
@@ -91,12 +84,7 @@ def _default_spec(spec: Obj, limits: Limits) -> None:
 
 
 def _container(container: Obj) -> None:
-    fill(
-        container,
-        imagePullPolicy="IfNotPresent",
-        terminationMessagePath="/dev/termination-log",
-        terminationMessagePolicy="File",
-    )
+    fill(container, **DEFAULTS["container"])
     container.setdefault("resources", {})
     for port in container.get("ports", ()):
         fill(port, protocol="TCP")
@@ -104,7 +92,7 @@ def _container(container: Obj) -> None:
         reference = (env.get("valueFrom") or {}).get("fieldRef")
         if reference is not None:
             fill(reference, apiVersion="v1")
-    for probe in ("livenessProbe", "readinessProbe", "startupProbe"):
+    for probe in LISTS["probes"]:
         if probe in container:
             _probe(container[probe])
 
@@ -119,15 +107,10 @@ def _requests(container: Obj) -> None:
 
 
 def _probe(probe: Obj) -> None:
-    for key, value in (
-        ("timeoutSeconds", 1),
-        ("periodSeconds", 10),
-        ("successThreshold", 1),
-        ("failureThreshold", 3),
-    ):
+    for key, value in DEFAULTS["probe"].items():
         probe[key] = probe.get(key) or value
     if "httpGet" in probe:
-        fill(probe["httpGet"], path="/", scheme="HTTP")
+        fill(probe["httpGet"], **DEFAULTS["http_get"])
     if "grpc" in probe:
         probe["grpc"].setdefault("service", "")
 
@@ -137,7 +120,7 @@ def _volume(volume: Obj, limits: Limits) -> None:
         volume["emptyDir"] = {}
     for kind in _FILE_VOLUMES:
         if kind in volume:
-            volume[kind].setdefault("defaultMode", _FILE_MODE)
+            fill(volume[kind], **DEFAULTS["file_volume"])
     if "hostPath" in volume:
         volume["hostPath"].setdefault("type", "")
     _field_items(volume.get("downwardAPI"))
@@ -327,7 +310,7 @@ def _without_seconds(toleration: Obj) -> Obj:
 def _check_gates(before: list[Obj], after: list[Obj], problems: Problems) -> None:
     """Allows only the removal of scheduling gates. The pod can be scheduled once all are gone."""
     known = {g.get("name") for g in before}
-    added = next((str(g.get("name")) for g in after if g.get("name") not in known), None)
+    added = next((g.get("name", "") for g in after if g.get("name") not in known), None)
     if added is not None:
         problems.forbidden("spec.schedulingGates", text.validation.gates_added(gate=added))
 

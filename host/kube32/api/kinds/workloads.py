@@ -9,24 +9,16 @@ from kube32.api.admission.shares import check_share
 from kube32.api.kinds.pods import check_template, default_template, rewrite_volumes
 from kube32.api.kinds.strategy import Strategy
 from kube32.contract import Limits, Resource, text
+from kube32.contract.admission import DEFAULTS, LISTS
 from kube32.formats.label_selectors import selects
 from kube32.formats.objects import Obj
 
-_SHARE = "25%"
 _UNLIMITED = 2**31 - 1
-_DAEMON_COUNTS = ("currentNumberScheduled", "desiredNumberScheduled", "numberMisscheduled", "numberReady")
 _POLICIES = ("Always",)
 _JOB_POLICIES = ("OnFailure", "Never")
 _JOB_PARALLEL = 100_000
 _JOB_MANAGER = "kubernetes.io/job-controller"
-_JOB_FIXED = (
-    "selector",
-    "completionMode",
-    "podFailurePolicy",
-    "backoffLimitPerIndex",
-    "managedBy",
-    "successPolicy",
-)
+_JOB_FIXED = LISTS["job_immutable"]
 _CONTROLLER_UID = "batch.kubernetes.io/controller-uid"
 _JOB_NAME = "batch.kubernetes.io/job-name"
 _LEGACY_UID, _LEGACY_NAME = "controller-uid", "job-name"
@@ -39,9 +31,7 @@ def _default_deployment(obj: Obj, limits: Limits) -> None:
     strategy: Obj = spec.setdefault("strategy", {})
     fill(strategy, type="RollingUpdate")
     if strategy["type"] == "RollingUpdate":
-        rolling: Obj = strategy.setdefault("rollingUpdate", {})
-        rolling.setdefault("maxUnavailable", _SHARE)
-        rolling.setdefault("maxSurge", _SHARE)
+        strategy["rollingUpdate"] = DEFAULTS["deployment_rolling"] | strategy.get("rollingUpdate", {})
     spec.setdefault("revisionHistoryLimit", limits.deployment_history)
     spec.setdefault("progressDeadlineSeconds", limits.deployment_progress_s)
     obj.setdefault("status", {})
@@ -53,13 +43,9 @@ def _default_daemon_set(obj: Obj, limits: Limits) -> None:
     strategy: Obj = spec.setdefault("updateStrategy", {})
     fill(strategy, type="RollingUpdate")
     if strategy["type"] == "RollingUpdate":
-        rolling: Obj = strategy.setdefault("rollingUpdate", {})
-        rolling.setdefault("maxUnavailable", 1)
-        rolling.setdefault("maxSurge", 0)
+        strategy["rollingUpdate"] = DEFAULTS["daemon_rolling"] | strategy.get("rollingUpdate", {})
     spec.setdefault("revisionHistoryLimit", limits.deployment_history)
-    status: Obj = obj.setdefault("status", {})
-    for count in _DAEMON_COUNTS:
-        status.setdefault(count, 0)
+    fill(obj.setdefault("status", {}), **DEFAULTS["daemon_status"])
 
 
 def _default_job(obj: Obj, limits: Limits) -> None:
@@ -67,16 +53,13 @@ def _default_job(obj: Obj, limits: Limits) -> None:
     spec = _spec_with_template(obj, limits)
     if "completions" not in spec and "parallelism" not in spec:
         spec["completions"] = 1
-    spec.setdefault("parallelism", 1)
     spec.setdefault(
         "backoffLimit", _UNLIMITED if "backoffLimitPerIndex" in spec else limits.job_backoff_limit
     )
-    spec.setdefault("suspend", False)
-    spec.setdefault("manualSelector", False)
     failures = spec.get("podFailurePolicy")
     fill(
         spec,
-        completionMode="NonIndexed",
+        **DEFAULTS["job"],
         podReplacementPolicy="Failed" if failures is not None else "TerminatingOrFailed",
     )
     for rule in (failures or {}).get("rules") or ():
@@ -116,7 +99,7 @@ def _check_deployment(obj: Obj, problems: Problems) -> None:
         _check_shares(rolling, path, problems)
         if _is_zero(rolling.get("maxUnavailable")) and _is_zero(rolling.get("maxSurge")):
             message = text.validation.surge_both_zero()
-            problems.invalid(f"{path}.maxUnavailable", rolling["maxUnavailable"], message)
+            problems.invalid(f"{path}.maxUnavailable", rolling.get("maxUnavailable"), message)
 
 
 def _check_daemon_set(obj: Obj, problems: Problems) -> None:

@@ -12,6 +12,7 @@ from kube32.api.printers.base import (
     seconds,
     string,
 )
+from kube32.contract import text
 from kube32.formats import duration
 from kube32.formats.objects import Obj
 from kube32.formats.times import was_set
@@ -23,9 +24,9 @@ def row_conditions(pod: Obj) -> list[dict[str, str]]:
     """Returns the conditions of a Table row: a pod that has ended is marked Completed."""
     phase = mapping(pod, "status").get("phase")
     if phase == "Succeeded":
-        return [_completed("Succeeded", "The pod has completed successfully.")]
+        return [_completed("Succeeded", text.admission.row_succeeded())]
     if phase == "Failed":
-        return [_completed("Failed", "The pod failed.")]
+        return [_completed("Failed", text.admission.row_failed())]
     return []
 
 

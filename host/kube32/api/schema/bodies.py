@@ -8,7 +8,7 @@ import orjson
 from kube32.api.http import Request
 from kube32.api.schema import protobuf
 from kube32.api.status import ApiFailure, Cause, bad_request, invalid, unsupported_media
-from kube32.contract import RESOURCES, Limits, Resource
+from kube32.contract import RESOURCES, Limits, Resource, text
 from kube32.formats import text_files, yaml_io
 from kube32.formats.objects import Obj
 
@@ -54,7 +54,7 @@ def parse_json(data: bytes) -> Any:
         return orjson.loads(data)
     except orjson.JSONDecodeError as error:
         if not data.strip() or error.msg.startswith("unexpected end"):
-            raise ValueError("unexpected end of JSON input") from None
+            raise ValueError(text.admission.json_end()) from None
         raise ValueError(str(error)) from None
 
 
@@ -88,16 +88,16 @@ def decode(
     try:
         value = parse(data, media, limits)
     except ValueError as error:
-        raise _unrecognized(kind, f"couldn't get version/kind; json parse error: {error}", data) from None
+        raise _unrecognized(kind, str(error), data) from None
     if not isinstance(value, dict):
-        what = f"json: cannot unmarshal {type_name(value)} into an object"
-        raise _unrecognized(kind, f"couldn't get version/kind; json parse error: {what}", data)
+        what = text.admission.not_an_object(found=type_name(value))
+        raise _unrecognized(kind, what, data)
     obj = cast(Obj, value)
     found, version = obj.get("kind"), obj.get("apiVersion")
     for value, field in ((found, "kind"), (version, "apiVersion")):
         if value is not None and not isinstance(value, str):
-            what = f"json: cannot unmarshal {type_name(value)} into field .{field} of type string"
-            raise _unrecognized(kind, f"couldn't get version/kind; json parse error: {what}", data)
+            what = text.admission.not_a_string(found=type_name(value), field=field)
+            raise _unrecognized(kind, what, data)
     is_custom = not resource.builtin and kind == resource.kind
     if not found and is_custom:
         # Clients that leave it out would fail with any other cluster.
@@ -105,9 +105,7 @@ def decode(
     if found and found != kind and not is_custom:
         raise _other_kind(found, version or api_version, kind)
     if version and version != api_version:
-        raise bad_request(
-            f"the API version in the data ({version}) does not match the expected API version ({api_version})"
-        )
+        raise bad_request(text.admission.wrong_version(found=version, wanted=api_version))
     obj["kind"], obj["apiVersion"] = kind, api_version
     check_metadata(obj)
     if found and found != kind:
@@ -119,17 +117,15 @@ def decode(
 def _other_kind(found: str, version: str, kind: str) -> ApiFailure:
     known = _KINDS.get(found)
     if known is not None and known.api_version == version:
-        why = f"converting (v1.{found}) to (core.{kind}): unknown conversion"
+        why = text.admission.no_conversion(found=found, kind=kind)
     else:
-        why = f'no kind "{found}" is registered for version "{version}"'
-    return bad_request(f'{found} in version "{version}" cannot be handled as a {kind}: {why}')
+        why = text.admission.not_registered(found=found, version=version)
+    return bad_request(text.admission.cannot_handle(found=found, version=version, kind=kind, why=why))
 
 
 def _unrecognized(kind: str, why: str, data: bytes) -> ApiFailure:
     """The 400 for an unreadable body. Like kube-apiserver, it shows the beginning of the body."""
-    return bad_request(
-        f"the object provided is unrecognized (must be of type {kind}): {why} ({_summary(data)})"
-    )
+    return bad_request(text.admission.unrecognized(kind=kind, why=why, summary=_summary(data)))
 
 
 def _summary(data: bytes) -> str:
@@ -177,8 +173,6 @@ def _expect(obj: Obj, metadata: Obj, field: str, kind: type, said: str) -> None:
 
 
 def _wrong_type(obj: Obj, field: str, value: object, wanted: str) -> ApiFailure:
-    return bad_request(
-        f'{obj["kind"]} in version "{obj["apiVersion"].rpartition("/")[2]}" cannot be handled as a '
-        f"{obj['kind']}: json: cannot unmarshal {type_name(value)} into Go struct field "
-        f"ObjectMeta.{field} of type {wanted}"
-    )
+    kind, version = obj["kind"], obj["apiVersion"].rpartition("/")[2]
+    why = text.admission.wrong_type(found=type_name(value), shape="ObjectMeta", path=field, wanted=wanted)
+    return bad_request(text.admission.cannot_handle(found=kind, version=version, kind=kind, why=why))

@@ -13,6 +13,7 @@ from typing import Any, cast
 import orjson
 
 from kube32.api.schema import schemas
+from kube32.contract import text
 from kube32.contract.data import load
 from kube32.formats import events
 from kube32.formats.times import rfc3339, rfc3339_micro
@@ -48,17 +49,17 @@ class _Field:
 def decode(data: bytes) -> dict[str, Any]:
     """Decodes the object in a body. Raises ValueError if it is malformed, UnknownKind if the kind is not supported."""
     if not data.startswith(_MAGIC):
-        raise ValueError("protobuf: the body does not start with k8s")
+        raise ValueError(text.admission.protobuf_magic())
     envelope = _message(data[len(_MAGIC) :])
     meta = _message(_last(envelope, 1, b""))
     api_version, kind = _text(_last(meta, 1, b"")), _text(_last(meta, 2, b""))
     if _last(envelope, 3, b""):
-        raise ValueError("protobuf: content encodings are not supported")
+        raise ValueError(text.admission.protobuf_encoding())
     if not kind:
-        raise ValueError("protobuf: the body does not name a kind")
+        raise ValueError(text.admission.protobuf_no_kind())
     shape = "NewEvent" if (api_version, kind) == (events.V1, "Event") else kind
     if shape not in _numbers():
-        raise UnknownKind(f"protobuf: bodies of kind {kind} are not supported in this format")
+        raise UnknownKind(text.admission.protobuf_kind(kind=kind))
     obj = _object(_last(envelope, 2, b""), shape, shape, 0)
     return {"kind": kind, "apiVersion": api_version, **obj}
 
@@ -161,7 +162,7 @@ def _time(parts: Message, micro: bool) -> str | None:
             return rfc3339_micro(seconds * 1_000_000_000 + _signed(_last(parts, 2, 0)) % 1_000_000_000)
         return rfc3339(seconds)
     except (ValueError, OverflowError, OSError):
-        raise ValueError("protobuf: a timestamp is out of range") from None
+        raise ValueError(text.admission.protobuf_time()) from None
 
 
 # --- wire format ---
@@ -185,9 +186,9 @@ def _message(data: bytes) -> Message:
         elif wire == _FIXED32:
             size = 4
         else:
-            raise ValueError(f"protobuf: unknown wire type {wire}")
+            raise ValueError(text.admission.protobuf_wire(wire=wire))
         if at + size > len(data):
-            raise ValueError("protobuf: unexpected end of the message")
+            raise ValueError(text.admission.protobuf_end())
         found.setdefault(tag >> 3, []).append(data[at : at + size])
         at += size
     return found
@@ -197,13 +198,13 @@ def _varint(data: bytes, at: int) -> tuple[int, int]:
     value = 0
     for shift in range(0, 70, 7):
         if at >= len(data):
-            raise ValueError("protobuf: unexpected end of the message")
+            raise ValueError(text.admission.protobuf_end())
         byte = data[at]
         at += 1
         value |= (byte & 0x7F) << shift
         if byte < 0x80:
             return value & 0xFFFFFFFFFFFFFFFF, at
-    raise ValueError("protobuf: a number is too long")
+    raise ValueError(text.admission.protobuf_long())
 
 
 def _last(message: Message, number: int, missing: Any) -> Any:
@@ -213,7 +214,7 @@ def _last(message: Message, number: int, missing: Any) -> Any:
 
 def _bytes(value: Any) -> bytes:
     if not isinstance(value, bytes):
-        raise ValueError("protobuf: found a number instead of a message")
+        raise ValueError(text.admission.protobuf_number())
     return value
 
 
@@ -221,10 +222,10 @@ def _text(value: Any) -> str:
     try:
         return _bytes(value).decode("utf-8")
     except UnicodeDecodeError:
-        raise ValueError("protobuf: a string is not valid UTF-8") from None
+        raise ValueError(text.admission.protobuf_utf8()) from None
 
 
 def _signed(value: Any) -> int:
     if not isinstance(value, int):
-        raise ValueError("protobuf: found bytes instead of a number")
+        raise ValueError(text.admission.protobuf_bytes())
     return value - (1 << 64) if value >> 63 else value

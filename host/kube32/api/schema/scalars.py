@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable
 from typing import Any
 
+from kube32.contract import text
 from kube32.formats import quantity
 from kube32.formats.times import rfc3339, rfc3339_micro, unix_ns
 
@@ -74,8 +75,7 @@ def _moment_ns(value: str, layout: str) -> int:
     found = unix_ns(value)
     if found is not None:
         return found
-    shown = value[:_SHOWN]
-    raise ValueError(f'parsing time "{shown}" as "{layout}": cannot parse "{shown}"')
+    raise ValueError(text.admission.time(value=value[:_SHOWN], layout=layout))
 
 
 def _quantity(value: Any) -> str:
@@ -93,12 +93,12 @@ def _int_or_string(value: Any) -> int | str:
 def _bytes(value: Any) -> str:
     if type(value) is not str:
         raise WrongType
-    text = value.replace("\n", "").replace("\r", "")
+    digits = value.replace("\n", "").replace("\r", "")
     try:
-        base64.b64decode(text, validate=True)
+        base64.b64decode(digits, validate=True)
     except (binascii.Error, ValueError):
-        raise ValueError(f"illegal base64 data at input byte {_first_illegal(text)}") from None
-    return text
+        raise ValueError(text.admission.base64(at=_first_illegal(digits))) from None
+    return digits
 
 
 def _first_illegal(text: str) -> int:

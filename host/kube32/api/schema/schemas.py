@@ -12,7 +12,7 @@ from importlib.resources import files
 from typing import Any
 
 from kube32.api.schema import scalars
-from kube32.contract import Resource
+from kube32.contract import Resource, text
 from kube32.contract.data import load
 
 _TYPE = re.compile(r"(?:\[(?P<list>.+)\]|\{(?P<map>.+)\}|(?P<name>[A-Za-z0-9-]+))(?P<required>!?)")
@@ -280,6 +280,7 @@ def _zero(kind: Type) -> Any:
 def _mismatch(value: Any, kind: Type, shape: Shape, path: _Path) -> FieldTypeError:
     names = re.sub(r"\[[0-9]+\]", "", dotted(path))
     return FieldTypeError(
-        f"json: cannot unmarshal {scalars.json_kind(value)} into Go struct field {shape.name}.{names} "
-        f"of type {kind.go}"
+        text.admission.wrong_type(
+            found=scalars.json_kind(value), shape=shape.name, path=names, wanted=kind.go
+        )
     )
