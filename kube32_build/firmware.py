@@ -33,7 +33,7 @@ from kube32_build.templating import environment
 TASKS = paths.FIRMWARE / "tasks.yaml"
 # What only builds for this machine read: they have the heap of one board.
 OF_THIS_MACHINE = "board_heap.hpp"
-_PLACE = re.compile(r"\{(\w+)\}")
+_PLACE = re.compile(r"\{\{|\}\}|\{(\w+)\}")
 _IN_LITERAL = [chr(b) if 32 <= b < 127 and chr(b) not in '"\\?' else f"\\{b:03o}" for b in range(256)]
 # Words of C++ that a text of the contract may have as its name.
 _KEYWORDS = frozenset(
@@ -64,7 +64,7 @@ class Place:
 
 def render(facts: boards.Board) -> dict[str, str]:
     """File name -> content, for all headers of a board."""
-    from kube32_build import api_tables  # slow to import, and most commands render nothing
+    from kube32_build import admission_data, api_tables  # slow to import, and most commands render nothing
 
     limits, numbers = limits_for(facts.profiles[0]), load("limits.yaml")
     # By name, what each profile has where they differ.
@@ -135,6 +135,9 @@ def render(facts: boards.Board) -> dict[str, str]:
     )
     headers = {name: jinja.get_template(f"{name}.j2").render(**context) for name in names}
     headers |= hardware.render(facts, literal)
+    headers["api_admission.hpp"] = jinja.get_template("api/admission.hpp.j2").render(
+        literal=literal, **admission_data.context()
+    )
     tables = api_tables.context(facts)
     for name in api_tables.HEADERS:
         headers[f"api_{name}"] = jinja.get_template(f"api/{name}.j2").render(
@@ -192,10 +195,12 @@ def _text(name: str, value: str) -> TextOfContract:
     places: list[str] = []
 
     def number(match: re.Match[str]) -> str:
+        if match[1] is None:  # an escaped brace
+            return match[0][0]
         if match[1] not in places:
             places.append(match[1])
         return chr(1 + places.index(match[1]))
 
-    marked = _PLACE.sub(number, value.replace("{{", "\x0e").replace("}}", "\x0f"))
+    marked = _PLACE.sub(number, value)
     safe = f"{name}_" if name in _KEYWORDS else name
-    return TextOfContract(safe, literal(marked.replace("\x0e", "{").replace("\x0f", "}")), tuple(places))
+    return TextOfContract(safe, literal(marked), tuple(places))

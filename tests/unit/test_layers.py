@@ -103,7 +103,11 @@ def test_kube32_build_knows_the_contract_its_bindings_and_the_formats_alone() ->
         allowed = ["contract", "sdk", "formats", *(["cli"] if path.name == "updating.py" else [])]
         if path.name == "kubernetes.py":
             allowed += ["api"]  # its PKI
-        if path.name in ("api_tables.py", "documents.py"):  # they embed its schemas and documents
+        if path.name in (
+            "admission_data.py",
+            "api_tables.py",
+            "documents.py",
+        ):  # they embed its schemas and documents
             allowed += ["api"]
         if path.match("device/kubeconfig.py"):
             allowed += ["cli", "client"]

@@ -3,7 +3,7 @@
 
 #include "module_info.hpp"
 
-#include "kube32/formats/base64.hpp"
+#include "kube32/api/admission/modules.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/platform/files.hpp"
@@ -118,9 +118,7 @@ async::Task<void> ModuleStore::maintain() {
 // Serves the modules in the deprecated annotation kube32.io/wasm like all others.
 void ModuleStore::extract_embedded() {
     for (const Value &pod : cluster_.list(Kind::Pod)) {
-        std::string written(annotation(pod, "kube32.io/wasm").str());
-        std::erase_if(written, [](char c) { return uint8_t(c) <= ' '; });
-        const std::string module = base64::decode(written).value_or("");
+        const std::string module = embedded_module(pod);
         Value status;
         if (module.empty() || inspect_module(as_bytes(module), status)) {
             continue;

@@ -15,6 +15,8 @@ std::string module_of(std::string_view image);
 // Whether an annotation pins a module, and the name of the one that pins a container's.
 bool is_pin(std::string_view annotation);
 std::string pin_of(const Value &pod, const Value &container);
+// The module in the deprecated annotation kube32.io/wasm; empty unless the pod runs it and it is base64.
+std::string embedded_module(const Value &pod);
 
 // Pins a new pod. An image without a module stays unpinned; the kubelet pins it when the pod starts.
 void pin_module(const Cluster &cluster, Value &pod);
@@ -24,7 +26,7 @@ void pin_changed(const Cluster &cluster, const Value &old, Value &pod);
 Value changed_images(const Value &old, const Value &pod);
 // Checks that a pod or template with an inline image has its module.
 void check_modules(const Cursor &pod);
-// Refuses changes of pins while the images stay the same.
+// Refuses changes of pins. For updates that leave the images as they are.
 void check_pins(const Cursor &pod, const Value &old);
 
 // Records digests in the status of a DaemonSet or Job, and in the revisions of a Deployment.

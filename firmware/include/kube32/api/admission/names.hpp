@@ -27,3 +27,10 @@ bool is_subscript(std::string_view path);
 bool is_digest(std::string_view value);
 
 } // namespace kube32::api::syntax
+
+namespace kube32::api::addresses {
+
+// An IPv4 or IPv6 address, without a zone.
+bool is_ip(std::string_view text);
+
+} // namespace kube32::api::addresses

@@ -9,24 +9,22 @@
 #pragma once
 
 #include "kube32/api/admission/names.hpp"
+#include "kube32/api/schema/diagnostics.hpp"
 #include "kube32/api/schema/schemas.hpp"
 #include "kube32/api/status.hpp"
 
 namespace kube32::api {
 
-// Keeps errors up to cluster_diagnostic_bytes, and only counts further ones.
 class Problems {
   public:
     // `type` is Kubernetes' error type, such as "Invalid".
     void add(Arg path, const char *type, Arg message);
-    size_t count() const { return count_; }
+    size_t count() const { return causes_.count(); }
     // A 422 that lists the errors, if there are any.
     Failure failure(const Resource &resource, Arg name) const;
 
   private:
-    Value causes_;
-    size_t count_ = 0;
-    size_t bytes_ = 0;
+    Diagnostics causes_;
 };
 
 // A field of the object under validation, which may be missing. It refers to the cursor that it came from,
@@ -44,7 +42,7 @@ class Cursor {
     Cursor with(const Value &value) const;
     class Items;
     // The items of the list at a path.
-    Items each(const char *path = "") const;
+    Items each(const char *path) const;
 
     const Value &operator*() const { return *value_; }
     const Value *operator->() const { return value_; }
@@ -55,7 +53,7 @@ class Cursor {
     // Each of these adds an error.
     void required(Arg detail = "") const;
     void invalid(Arg detail) const;
-    void invalid(Arg shown_value, Arg detail) const;
+    void invalid(Arg value, Arg detail) const;
     void forbidden(Arg detail) const;
     void duplicate() const;
     void not_found() const;
@@ -65,7 +63,11 @@ class Cursor {
     void check(syntax::Rule &rule, std::string_view text) const;
     void check_if_set(syntax::Rule &rule) const;
     void check_set() const;
-    // A missing value passes. `allowed` is sorted.
+    void check_unset(Arg detail) const;
+    // Adds the value, or the key that identifies it, to the array `seen`.
+    void check_unique(Value &seen) const { check_unique(seen, *value_); }
+    void check_unique(Value &seen, Arg key) const;
+    // A missing value passes.
     void check_one_of(WordList allowed) const;
     // A missing value counts as 0.
     void check_between(int32_t low, int32_t high) const;
@@ -75,6 +77,8 @@ class Cursor {
     void check_unchanged(const Value &old) const;
 
   private:
+    void add(const char *type, const std::string &message) const;
+
     static constexpr int32_t no_index = -1, map_entry = -2;
     Problems *problems_;
     const Value *value_;

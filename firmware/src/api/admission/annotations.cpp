@@ -1,0 +1,100 @@
+// Validates the annotations that say how to run, move and save a pod.
+#include "checks.hpp"
+
+#include "kube32/formats/quantity.hpp"
+#include "kube32/formats/times.hpp"
+#include "kube32/generated/abi.hpp"
+
+namespace kube32::api {
+namespace {
+
+constexpr size_t shown_duration_chars = 64;
+
+// With `takes_number`, plain digits are milliseconds.
+void check_duration(const Cursor &field, uint32_t least_ms, bool takes_number = false) {
+    if (!field.exists()) {
+        return;
+    }
+    const std::string_view value = field->str();
+    const auto ms = takes_number && is_digits(value) ? parse_integer(value).value_or(INT64_MAX)
+                                                     : parse_duration_ms(value);
+    if (!ms) {
+        field.invalid(say(text::admission::duration, first_chars(value, shown_duration_chars)));
+    } else if (*ms < least_ms) {
+        const bool in_seconds = least_ms >= 1000;
+        field.invalid(say(validation::duration_least,
+                          cat(in_seconds ? least_ms / 1000 : least_ms, in_seconds ? "s" : "ms")));
+    }
+}
+
+void check_size(const Cursor &field, uint32_t least, uint32_t most) {
+    if (!field.exists()) {
+        return;
+    }
+    const auto size = Quantity::parse(field->str());
+    if (!size) {
+        field.invalid(text::admission::quantity);
+    } else if (size->to_int() < least || size->to_int() > most) {
+        field.invalid(say(validation::size_between, least, most));
+    }
+}
+
+// Takes the next topic from a list; false at its end.
+bool next_topic(std::string_view &list, const char *separators, std::string_view &topic) {
+    for (topic = {}; topic.empty() && !list.empty();) {
+        const size_t end = std::min(list.find_first_of(separators), list.size());
+        topic = stripped(list.substr(0, end));
+        list.remove_prefix(std::min(end + 1, list.size()));
+    }
+    return !topic.empty();
+}
+
+void check_topics(const Cursor &field, const char *separators, size_t most_bytes) {
+    // Only the first topics are compared with each other, which bounds time and memory.
+    constexpr size_t compared = 128;
+    Value seen;
+    size_t count = 0, longest = 0;
+    for (std::string_view rest = field->str(), topic; next_topic(rest, separators, topic);) {
+        if (!seen.contains(topic) && ++count <= compared) {
+            seen.push(topic);
+        }
+        longest = std::max(longest, topic.size());
+    }
+    if (const size_t limit = limits::pod_topics; count > limit) {
+        field.invalid(say(validation::topics_many, count, limit));
+    } else if (longest > most_bytes) {
+        field.invalid(say(validation::topic_form, most_bytes));
+    }
+}
+
+} // namespace
+
+void check_annotations(const Cursor &annotations) {
+    check_duration(annotations.entry(names::ann_tick_interval), limits::pod_tick_min_ms, true);
+    check_duration(annotations.entry(names::ann_checkpoint_interval), limits::checkpoint_interval_min_ms);
+    if (const Cursor budget = annotations.entry(names::ann_execution_budget);
+        *budget != "off" && !is_digits(budget->str())) {
+        check_duration(budget, 1);
+    }
+    check_duration(annotations.entry(admission::legacy_call_timeout), 1);
+    check_size(annotations.entry(names::ann_wasm_stack), abi::stack_least_bytes, abi::stack_most_bytes);
+    check_size(annotations.entry(names::ann_request_bytes), abi::request_bytes,
+               limits::pod_request_body_bytes);
+    annotations.entry(names::ann_migration).check_one_of(admission::migration_policies);
+    annotations.entry(names::ann_placement).check_one_of(admission::placements);
+    annotations.entry(names::ann_empty_dir).check_one_of(admission::empty_dir_policies);
+    if (const Cursor topics = annotations.entry(names::ann_topics); topics.exists()) {
+        check_topics(topics, ", \t\n\v\f\r", abi::topic_bytes);
+    } else {
+        check_topics(annotations.entry(admission::legacy_topics), ",", admission::legacy_topic_bytes);
+    }
+    if (const Cursor pin = annotations.entry(names::ann_wasm_sha256);
+        pin.exists() && !syntax::is_digest(pin->str())) {
+        pin.invalid(validation::digest_form);
+    }
+    if (const Cursor checkpoint = annotations.entry(names::ann_restore_from); checkpoint.exists()) {
+        checkpoint.check(syntax::subdomain, checkpoint->str());
+    }
+}
+
+} // namespace kube32::api

@@ -1,0 +1,75 @@
+// The checks and defaults that several kinds share.
+#pragma once
+
+#include "kube32/api/admission/problems.hpp"
+#include "kube32/api/cluster.hpp"
+#include "kube32/generated/api_admission.hpp"
+#include "kube32/generated/limits.hpp"
+#include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_admission.hpp"
+#include "kube32/generated/names.hpp"
+
+namespace kube32::api {
+
+namespace validation = text::validation;
+
+inline constexpr int32_t highest_port = 65535;
+inline constexpr const char *container_lists[] = {"spec.initContainers", "spec.containers"};
+
+// --- defaults.cpp ---
+
+// Sets a field that is missing or "". `defaults` is a static JSON object of several.
+void fill(Value &target, const char *key, Arg value);
+void fill(Value &target, const char *defaults);
+// The object at a path, which is added if it is missing.
+Value &ensure_object(Value &target, const char *path);
+// Appends to the list at a path, unless it has the value.
+void ensure_item(Value &target, const char *path, Arg value);
+// Makes a member equal to that of `from`, or erases it if `from` has none.
+void copy_member(const Value &from, Value &to, std::string_view key);
+// A copy of an object without some keys; {} for null.
+Value without(const Value &object, WordList keys);
+// Like ==, but all empty values are equal.
+bool same_or_empty(const Value &a, const Value &b);
+// Restores the zero values that a typed client left out, so that sending an object back changes nothing.
+void keep_zeros(const Resource &resource, const Value &old, Value &object);
+
+// --- validation ---
+
+// Required fields and enums of everything except the status.
+void check_schema(const Resource &resource, const Cursor &object);
+void check_object_meta(const Resource &resource, const Cursor &metadata);
+void check_labels(const Cursor &labels);
+void check_annotation_keys(const Cursor &annotations);
+void check_selector(const Cursor &selector);
+// Whether a selector's requirement has the values that its operator needs.
+void check_requirement_values(const Cursor &requirement);
+// A number or a percentage, which with `of_all` is at most 100%.
+void check_share(const Cursor &share, bool of_all);
+
+// A pod or a pod template, and its parts.
+void check_pod(const Cursor &pod);
+void check_annotations(const Cursor &annotations);
+void check_containers(const Cursor &pod);
+void check_probes(const Cursor &container);
+// A port's number or name.
+void check_port_reference(const Cursor &port);
+void check_volumes(const Cursor &pod);
+// The fieldRef and resourceFieldRef of an environment variable or a file.
+void check_downward_source(const Cursor &source, WordList field_paths);
+
+// Warns of fields and annotations without effect, except for those that `old` had.
+void warn_of_no_effect(const Resource &resource, const Value &old, const Value &object, Value &warnings);
+
+// --- legacy.cpp: pods of the first release ---
+
+// Of the module in kube32.io/wasm; "" if the pod does not run one.
+std::string embedded_digest(const Value &pod);
+bool has_same_embedded(const Value &old, const Value &pod);
+void check_embedded(const Cursor &pod);
+// Sets or removes kube32.io/legacy-abi to match the pod's modules.
+void mark_abi(const Cluster &cluster, Value &pod);
+// Sets status.message of a legacy pod on a board, whose kubelet reports only a bad signature or a trap.
+void explain_abi(const Cluster &cluster, Value &pod);
+
+} // namespace kube32::api

@@ -1,0 +1,150 @@
+// Warns of fields that are accepted but have no effect here, and of unknown annotations.
+#include "checks.hpp"
+
+#include "kube32/api/admission/modules.hpp"
+#include "kube32/generated/messages_hardware.hpp"
+#include "kube32/hardware/allocation.hpp"
+
+namespace kube32::api {
+namespace {
+
+class IdleFinder {
+  public:
+    // Warnings in the array `known` are not repeated.
+    IdleFinder(const Resource &resource, const Value &object, const Value &known);
+    Diagnostics found;
+
+  private:
+    void warn(Arg message);
+    void warn(const Text<1> &message, std::string_view name) { warn(say(message, name)); }
+    [[gnu::noinline]] void warn(const Cursor &field, Arg why);
+    [[gnu::noinline]] void check_command(const Cursor &command);
+    void check_fields(const Shape &shape, const Cursor &object);
+    void check_annotations(const Value &carrier, bool has_template);
+
+    const Value &known_;
+};
+
+void IdleFinder::warn(Arg message) {
+    if (!known_.contains(message)) {
+        found.add(message);
+    }
+}
+
+void IdleFinder::warn(const Cursor &field, Arg why) {
+    warn(say(text::warnings::no_effect, field.path(), why));
+}
+
+void IdleFinder::check_command(const Cursor &command) {
+    if (const std::string_view program = after_last(command->item(0).str(), '/');
+        admission::shells.has(program)) {
+        warn(command, say(text::warnings::no_shell, program));
+    }
+}
+
+void IdleFinder::check_fields(const Shape &shape, const Cursor &object) {
+    if (shape.name() == std::string_view("Container")) {
+        check_command(object["command"]);
+    }
+    for (const SchemaField &field : shape.fields()) {
+        if (field.idle().empty() && !field.shape()) {
+            continue;
+        }
+        const Cursor member = object[field.name()];
+        if (!*member || *member == field.idle_unless()) {
+            continue;
+        }
+        if (!field.idle().empty()) {
+            warn(member, field.idle());
+        } else if (field.type.is_list()) {
+            for (const Cursor &item : Cursor::Items(member)) {
+                check_fields(*field.shape(), item);
+            }
+        } else {
+            check_fields(*field.shape(), member);
+        }
+    }
+}
+
+// Why an annotation has no effect; null if it has one or is unknown. Names of buses end in a number.
+Value idle_reason(const Member &member) {
+    const Value reasons = Value::wrap(admission::idle_annotations);
+    const std::string_view name = member.key();
+    const Value &of_value = reasons[cat(name, "=", member)];
+    return reasons[name] ? reasons[name]
+           : of_value    ? of_value
+                         : reasons[name.substr(0, name.find_last_not_of("0123456789") + 1)];
+}
+
+void IdleFinder::check_annotations(const Value &carrier, bool has_template) {
+    const Value &annotations = carrier.at("metadata.annotations");
+    if (annotations.has(names::ann_checkpoint_interval) && annotations[names::ann_migration] == "Never") {
+        warn(text::warnings::never_saved);
+    }
+    const Value successors = Value::wrap(admission::successors);
+    for (const Member &member : annotations) {
+        const std::string_view name = member.key();
+        if (!before_first(name, '/').ends_with("kube32.io") || is_pin(name) ||
+            name == admission::legacy_abi_mark) {
+            continue;
+        }
+        const Value &successor = successors[name];
+        if (has_template && admission::pod_annotations.has(successor ? successor.str() : name)) {
+            warn(text::warnings::annotation_above, name);
+        } else if (successor) {
+            warn(say(text::warnings::annotation_deprecated, name, successor));
+        } else if (const Value why = idle_reason(member)) {
+            warn(say(text::warnings::annotation_idle, name, why));
+        } else if (!admission::known_annotations.has(name)) {
+            warn(text::warnings::annotation, name);
+        }
+    }
+}
+
+// Whether the new pod of a rollout would wait for pins that the old one holds.
+bool waits_for_own_pins(const Value &spec) {
+    const Value &surge = spec.at("strategy.rollingUpdate.maxSurge");
+    if (!surge || surge == "0%") {
+        return false;
+    }
+    const std::string text = spec["template"].dump();
+    Json json;
+    return !Json::parse(text, json) && hardware::request_of(JsonView(json, 0)).needs_pins();
+}
+
+IdleFinder::IdleFinder(const Resource &resource, const Value &object, const Value &known) : known_(known) {
+    Problems unused;
+    check_fields(shape_of(resource), Cursor(unused, object));
+    const Value &pod_template = object.at("spec.template");
+    if (resource.id == Kind::Deployment && waits_for_own_pins(object["spec"])) {
+        warn(text::hardware::rolling_update);
+    }
+    check_annotations(object, pod_template.is_object());
+    check_annotations(pod_template, false);
+    if (resource.id == Kind::Namespace) {
+        for (const Member &label : labels_of(object)) {
+            if (label.key().starts_with("pod-security.kubernetes.io/")) {
+                warn(text::warnings::label, label.key());
+            }
+        }
+    } else if (resource.id == Kind::Ingress) {
+        // Rewrites, timeouts and the like, which other Ingress controllers read.
+        for (const Member &member : object.at("metadata.annotations")) {
+            if (before_first(member.key(), '/').ends_with("ingress.kubernetes.io")) {
+                warn(text::warnings::annotation, member.key());
+            }
+        }
+    } else if (resource.id == Kind::Service && object.is("spec.type", "LoadBalancer") &&
+               !object.at("spec.loadBalancerClass")) {
+        warn(text::warnings::load_balancer);
+    }
+}
+
+} // namespace
+
+void warn_of_no_effect(const Resource &resource, const Value &old, const Value &object, Value &warnings) {
+    const IdleFinder before(resource, old, Value::none());
+    IdleFinder(resource, object, before.found.kept()).found.append_to(warnings);
+}
+
+} // namespace kube32::api
