@@ -5,8 +5,7 @@
 namespace kube32::api {
 namespace {
 
-Failure validate_and_allocate(Call &call, const Value &old, Value &object) {
-    const Resource &resource = *call.resource;
+Failure validate_object(const Resource &resource, const Value &old, const Value &object) {
     const Strategy &strategy = strategy_of(resource);
     Problems problems;
     const Cursor root(problems, object);
@@ -15,7 +14,13 @@ Failure validate_and_allocate(Call &call, const Value &old, Value &object) {
     if (strategy.check) {
         strategy.check(root, old);
     }
-    K32_TRY(problems.failure(resource, name_of(object)));
+    return problems.failure(resource, name_of(object));
+}
+
+Failure validate_and_allocate(Call &call, const Value &old, Value &object) {
+    const Resource &resource = *call.resource;
+    const Strategy &strategy = strategy_of(resource);
+    K32_TRY(validate_object(resource, old, object));
     Value idle;
     if (!call.is_agent() && call.subresource.empty()) { // nodes and controllers do not read warnings
         warn_of_no_effect(resource, old, object, idle);
@@ -60,6 +65,10 @@ const Strategy &strategy_of(const Resource &resource) {
         }
     }
     return plain;
+}
+
+Failure validate_create(const Resource &resource, const Value &object) {
+    return validate_object(resource, Value::none(), object);
 }
 
 void set_defaults(const Resource &resource, Value &object) {

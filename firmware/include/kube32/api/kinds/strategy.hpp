@@ -12,6 +12,8 @@ class Cursor;
 Failure admit_create(Call &call, Value &object, const Value &server_annotations = Value::none());
 // The same for `object` in place of `old`, with preconditions, the status subresource and the generation.
 Failure admit_update(Call &call, const Value &old, Value &object);
+// Only validates. 422.
+Failure validate_create(const Resource &resource, const Value &object);
 // Only sets the default values.
 void set_defaults(const Resource &resource, Value &object);
 
