@@ -118,7 +118,7 @@ async::Task<Failure> Call::read_object_body() {
     }
     K32_CO_TRY(reserve_body(limits::api_body_bytes));
     modules_ = std::make_unique<InlineModules>(*cluster.modules);
-    co_return co_await modules_->body(*exchange, body);
+    co_return co_await modules_->read_body(*this);
 }
 
 Failure Call::take_modules(Value &decoded) {

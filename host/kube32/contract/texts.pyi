@@ -609,8 +609,6 @@ class Workloads:
         """there is more after its end"""
     def base64_cut(self) -> str:
         """its end is missing"""
-    def connection_lost(self) -> str:
-        """the connection was lost"""
     def module_replaced(self) -> str:
         """the module was replaced while its data was received"""
     def module_differs(self) -> str:

@@ -1,11 +1,11 @@
 // Finds inline modules in request bodies and decodes them.
 #include "kube32/api/data/inline_modules.hpp"
 
-#include "kube32/generated/messages_workloads.hpp"
-
+#include "kube32/api/call.hpp"
 #include "kube32/formats/base64.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_workloads.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/net/server.hpp"
 
@@ -92,8 +92,8 @@ class PieceDecoder {
 // Splits a request body into JSON, for `body`, and long modules, which read() returns decoded.
 class BodySplitter final : public net::BodySource {
   public:
-    BodySplitter(net::Exchange &exchange, std::string &body) : exchange_(exchange), body_(body) {
-        if (exchange.request.body.length > left_) {
+    explicit BodySplitter(Call &call) : call_(call), body_(call.body) {
+        if (call.exchange->request.body.length > left_) {
             failure = too_large(limits::api_body_bytes);
         }
     }
@@ -103,10 +103,10 @@ class BodySplitter final : public net::BodySource {
         if (input_.empty() && !failure) {
             input_.resize(inline_piece_bytes);
             const MutableBytes space(reinterpret_cast<uint8_t *>(input_.data()), input_.size());
-            const int32_t got = co_await exchange_.read(space);
+            const int32_t got = co_await call_.exchange->read(space);
             input_.resize(got < 0 ? 0 : size_t(got));
             if (got < 0) {
-                failure = bad_request(say(text::answers::body_incomplete, text::workloads::connection_lost));
+                failure = call_.incomplete_body();
             } else if (input_.size() > left_) {
                 failure = too_large(limits::api_body_bytes);
             }
@@ -173,7 +173,7 @@ class BodySplitter final : public net::BodySource {
         return run != 0;
     }
 
-    net::Exchange &exchange_;
+    Call &call_;
     std::string &body_;
     std::string input_;
     // A module in base64 with line ends, and once more in last-applied-configuration.
@@ -186,9 +186,10 @@ class BodySplitter final : public net::BodySource {
 
 InlineModules::InlineModules(ModuleStore &modules) : hold_(modules, names::ann_wasm_base64) {}
 
-async::Task<Failure> InlineModules::body(net::Exchange &exchange, std::string &into) {
-    BodySplitter splitter(exchange, into);
-    const uint64_t length = exchange.request.body.length;
+async::Task<Failure> InlineModules::read_body(Call &call) {
+    std::string &into = call.body;
+    BodySplitter splitter(call);
+    const uint64_t length = call.exchange->request.body.length;
     const size_t expected_bytes = size_t(length != 0 ? length : uint64_t(limits::module_bytes));
     while (true) {
         const bool has_input = co_await splitter.fill();
@@ -197,7 +198,7 @@ async::Task<Failure> InlineModules::body(net::Exchange &exchange, std::string &i
         }
         if (splitter.pass_on()) {
             Value status;
-            Failure failure = co_await hold_.keep(splitter, expected_bytes, status);
+            Failure failure = co_await hold_.keep(call, splitter, expected_bytes, status);
             if (!splitter.failure) {
                 splitter.failure = about_annotation(std::move(failure));
             }

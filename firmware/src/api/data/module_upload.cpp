@@ -1,11 +1,12 @@
 // Writes modules to flash as they arrive.
 #include "kube32/api/data/module_store.hpp"
 
-#include "kube32/generated/messages_workloads.hpp"
 #include "module_info.hpp"
 
+#include "kube32/api/call.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_workloads.hpp"
 #include "kube32/net/server.hpp"
 
 namespace kube32::api {
@@ -155,13 +156,14 @@ Failure ModuleStore::Hold::keep(Bytes module, Value &status) {
     return {};
 }
 
-async::Task<Failure> ModuleStore::Hold::keep(net::BodySource &source, size_t expected_bytes, Value &status) {
+async::Task<Failure> ModuleStore::Hold::keep(const Call &call, net::BodySource &source, size_t expected_bytes,
+                                             Value &status) {
     Upload upload(store_, expected_bytes);
     uint8_t piece[upload_piece_bytes];
     for (int32_t got = 1; got != 0;) {
         got = co_await source.read(piece);
         if (got < 0) {
-            co_return bad_request(say(text::answers::body_incomplete, text::workloads::connection_lost));
+            co_return call.incomplete_body();
         }
         upload.accept(Bytes(piece, size_t(got)));
         if (upload.size > limits::module_bytes) {

@@ -1,7 +1,6 @@
 # Modules, proxies and the controllers of workloads.
 base64_excess:   "there is more after its end"
 base64_cut:      "its end is missing"
-connection_lost: "the connection was lost"
 module_replaced: "the module was replaced while its data was received"
 module_differs:  "the module's file differs from the data that was received"
 modules_full:    "all modules together may have {limit} bytes (cluster_module_bytes); delete unused Modules, or lower the revisionHistoryLimit of Deployments"

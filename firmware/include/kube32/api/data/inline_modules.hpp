@@ -6,10 +6,6 @@
 
 #include "kube32/api/data/module_store.hpp"
 
-namespace kube32::net {
-class Exchange;
-}
-
 namespace kube32::api {
 
 // The modules of one request. Destroy it once the object is stored or refused.
@@ -22,8 +18,8 @@ class InlineModules {
     }
 
     // Reads a body, streaming the long modules of JSON to flash. api_body_bytes limits the rest.
-    async::Task<Failure> body(net::Exchange &exchange, std::string &into);
-    // Extracts the other modules from the decoded object or patch. Call it after body().
+    async::Task<Failure> read_body(Call &call);
+    // Extracts the other modules from the decoded object or patch. Call it after read_body().
     Failure take(Value &value);
     // Whether the request had modules.
     bool held() const { return !hold_.is_empty(); }

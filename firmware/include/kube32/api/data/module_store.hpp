@@ -42,8 +42,9 @@ class ModuleStore final : public Component, private Subscriber {
         bool add(std::string_view digest);
         // `status` receives sha256, sizeBytes, podKind and exports. 400, 413, 422, 500, 503 or 507.
         Failure keep(Bytes module, Value &status);
-        // `expected_bytes` is an estimate.
-        async::Task<Failure> keep(net::BodySource &source, size_t expected_bytes, Value &status);
+        // `source` yields a part of the call's body. `expected_bytes` is an estimate.
+        async::Task<Failure> keep(const Call &call, net::BodySource &source, size_t expected_bytes,
+                                  Value &status);
         bool is_empty() const { return !digests_; }
 
       private:

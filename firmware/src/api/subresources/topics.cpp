@@ -1,0 +1,150 @@
+// POST .../topics/TOPIC: sends an event to the subscribed pods of a namespace. Each node gets it at most
+// once, and in order. If a node is unreachable, only its own pods miss the event, and only the first event
+// waits.
+#include "forwarding.hpp"
+#include "workload_handlers.hpp"
+
+#include "kube32/api/formats/needs.hpp"
+#include "kube32/generated/messages.hpp"
+#include "kube32/generated/names.hpp"
+#include "kube32/wasm/grants.hpp"
+
+namespace kube32::api {
+
+namespace {
+
+constexpr size_t legacy_topic_bytes = 128;
+
+bool may_open_channels(const Value &container) {
+    const Value &requests = container.at("resources.requests");
+    for (const Member &amount : requests ? requests : container.at("resources.limits")) {
+        if (amount != "0" && wasm::grant_for(abi::GrantSource::resources, amount.key()) == abi::Grant::ipc) {
+            return true;
+        }
+    }
+    for (const Value &name : container.at("securityContext.capabilities.add")) {
+        if (wasm::grant_for(abi::GrantSource::capabilities, name.str()) == abi::Grant::ipc) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool hears_topic(const Value &pod, std::string_view topic) {
+    // In the deprecated annotation, a topic may contain spaces.
+    const Value &current = annotation(pod, names::ann_topics);
+    std::string_view rest = (current.is_null() ? annotation(pod, "kube32.io/topics") : current).str();
+    while (!rest.empty()) {
+        const std::string_view part =
+            rest.substr(0, rest.find_first_of(current.is_null() ? "," : ", \t\r\n"));
+        if (stripped(part) == topic) {
+            return true;
+        }
+        rest.remove_prefix(std::min(part.size() + 1, rest.size()));
+    }
+    for (const Value &container : pod.at("spec.containers")) {
+        if (may_open_channels(container)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+class Publication {
+  public:
+    explicit Publication(Call &call)
+        : call_(call), only_(call.q("pod")), target_(cat("/events/", call.ns, "/", net::escaped(call.name),
+                                                         only_.empty() ? "" : "?pod=", net::escaped(only_))) {
+    }
+
+    // `body_failure` is that of reading the payload.
+    Failure start(Failure body_failure, TaskGroup &deliveries) {
+        Cluster &cluster = call_.cluster;
+        size_t topic_bytes = limits::pod_topic_bytes;
+        Value nodes;
+        for (const Value &pod : cluster.list(Kind::Pod, call_.ns)) {
+            topic_bytes = annotation(pod, "kube32.io/legacy-abi") ? legacy_topic_bytes : topic_bytes;
+            if ((only_.empty() ? hears_topic(pod, call_.name) : name_of(pod) == only_) && !is_finished(pod)) {
+                push_unique(nodes, node_of(pod));
+            }
+        }
+        if (call_.name.empty() || call_.name.size() > topic_bytes || WordList(". ..").has(call_.name)) {
+            return bad_request(say(text::answers::topic_invalid, topic_bytes));
+        }
+        if (!cluster.get(Kind::Namespace, call_.ns)) {
+            return not_found(resource_of(Kind::Namespace), call_.ns);
+        }
+        if (body_failure.code() == 413) {
+            return Failure(413, say(text::answers::payload_too_large, uint64_t(limits::pod_payload_bytes)));
+        }
+        K32_TRY(std::move(body_failure));
+        if (!only_.empty() && !cluster.get(Kind::Pod, call_.ns, only_)) {
+            return not_found(resource_of(Kind::Pod), only_);
+        }
+        for (const Value &name : nodes) {
+            const Value node = cluster.get(Kind::Node, name.str());
+            if (node && (!only_.empty() || !condition(node, "Ready") || is_true(node, "Ready"))) {
+                deliveries.spawn(deliver(cluster.forwarding->traffic_of(name.str())));
+            }
+        }
+        return {};
+    }
+
+    // A publisher that retries only after 0 delivers an event for one pod at most once.
+    Answer result() const {
+        if (is_uncertain_ && !only_.empty()) {
+            return timeout(say(text::answers::topic_unknown, only_));
+        }
+        return Answer(200, make_json("{delivered:$}", delivered_));
+    }
+
+  private:
+    // The time limit includes waiting for earlier events, so all events for a dead node time out together.
+    async::Task<void> deliver(std::shared_ptr<NodeTraffic> node) {
+        async::Loop &loop = call_.cluster.loop;
+        if (node->skipped_until_ms <= loop.now_ms()) {
+            const bool is_in_time = co_await async::within(loop, limits::topic_delivery_ms, send(*node));
+            if (!is_in_time) {
+                node->skipped_until_ms = loop.now_ms() + limits::topic_delivery_ms;
+                is_uncertain_ = true;
+            }
+        }
+    }
+
+    async::Task<void> send(NodeTraffic &node) {
+        const async::Turn::Taken turn = co_await node.events.take();
+        net::Client::Request request;
+        request.method = "POST";
+        request.target = target_;
+        request.type = names::k32s_content_type;
+        request.body = call_.body;
+        KubeletStream stream;
+        const Failure failure = co_await call_.cluster.kubelets->request(node.name, request, stream);
+        if (failure) {
+            is_uncertain_ |= !failure.headers().has(names::header_not_delivered);
+            co_return;
+        }
+        const Value reply = co_await stream.read_json(4096);
+        is_uncertain_ |= !reply;
+        delivered_ += uint32_t(reply["delivered"].integer());
+    }
+
+    Call &call_;
+    const std::string_view only_; // the one pod that is meant
+    const std::string target_;
+    uint32_t delivered_ = 0;
+    bool is_uncertain_ = false;
+};
+
+} // namespace
+
+async::Task<Answer> publish_event(Call &call) {
+    Publication publication(call);
+    TaskGroup deliveries(call.cluster.loop);
+    Failure body_failure = co_await call.read_body(size_t(limits::pod_payload_bytes));
+    K32_CO_TRY(publication.start(std::move(body_failure), deliveries));
+    co_await deliveries.all();
+    co_return publication.result();
+}
+
+} // namespace kube32::api
