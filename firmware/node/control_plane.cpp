@@ -3,10 +3,14 @@
 
 #include "worker.hpp"
 
+#include "kube32/api/data/module_store.hpp"
 #include "kube32/api/identity/access.hpp"
 #include "kube32/api/kinds/strategy.hpp"
 #include "kube32/api/nodes/kubelets.hpp"
 #include "kube32/api/server.hpp"
+#include "kube32/api/workloads.hpp"
+#include "kube32/controllers/migration.hpp"
+#include "kube32/controllers/workloads.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_identity.hpp"
 #include "kube32/generated/names.hpp"
@@ -109,6 +113,8 @@ struct ControlPlane::Serving {
         }
         credentials.mdns_name = server.mdns_name;
         install();
+        api::set_api_server_endpoint(cluster, server.host == "0.0.0.0" ? options.node_ip : server.host,
+                                     secure.port());
         plane.serving_ = this;
         return server.on_serving ? server.on_serving() : Error();
     }
@@ -140,7 +146,10 @@ struct ControlPlane::Serving {
 
     void install() {
         api::install_identity(cluster, credentials);
+        cluster.modules = &cluster.add<api::ModuleStore>(cluster, cat(credentials.folder(), "/modules"));
         api::install_first_objects(cluster);
+        controllers::install_scheduling(cluster);
+        controllers::install_workloads(cluster);
         cluster.add<LeaseClock>(cluster, plane.machine_);
         for (const Member &worker : credentials.nodes.all()) {
             cluster.tasks.spawn(call_worker(cluster, std::string(worker.key())));

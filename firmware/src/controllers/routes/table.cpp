@@ -1,0 +1,156 @@
+// Builds the route table from Services, their pods and Ingresses.
+#include "table.hpp"
+
+#include "kube32/api/computed/facts.hpp"
+#include "kube32/base/memory.hpp"
+#include "kube32/generated/limits.hpp"
+#include "kube32/generated/messages_workloads.hpp"
+#include "kube32/generated/names.hpp"
+
+namespace kube32::controllers {
+
+using namespace api;
+
+namespace {
+
+// A migrating pod has no endpoint until it runs again, and a Ready pod without one is about to get it.
+// Requests wait for both.
+Value port_route(const Value &service, const Value &port, const std::vector<PodFacts> &pods) {
+    const Value only_this = make_json("{spec:{ports:[$]}}", port);
+    Value endpoints = Value::array();
+    bool has_held_up = false, has_unlisted = false;
+    for (const PodFacts &pod : pods) {
+        has_held_up |= pod.is_held_up;
+        has_unlisted |= pod.is_ready && !pod.is_terminating && !pod.is_endpoint;
+        if (pod.node && pod.takes_requests(service) && pod.target_ports(only_this)) {
+            endpoints.push(make_json("{node:$,pod:$}", pod.node, pod.name));
+        }
+    }
+    const bool waits = has_held_up || (has_unlisted && !endpoints);
+    return make_json("{endpoints:$,name:$,nodePort:?,port:$,waits:?}", std::move(endpoints), port.str("name"),
+                     port["nodePort"], port["port"], waits);
+}
+
+// Writes the table as text, one port or rule at a time: as a Value it would take several times the memory.
+class RouteWriter {
+  public:
+    RouteWriter(Cluster &cluster, std::string &text) : cluster_(cluster), text_(text) {}
+
+    // By namespace and name, which is not quite the order of keys.
+    void write_all(Kind kind) {
+        Value objects;
+        for (const Value &object : cluster_.list(kind)) {
+            objects.set(cat(namespace_of(object), " ", name_of(object)), object);
+        }
+        objects.sort();
+        for (const Value &member : objects) {
+            const Value object = member;
+            const size_t before = text_.size();
+            is_full_ = false;
+            if (kind == Kind::Service) {
+                write_service(object);
+            } else if (is_ingress_served(cluster_, object)) {
+                write_ingress(object);
+            }
+            if (is_full_) {
+                text_.resize(before);
+                cluster_.record(
+                    object, names::event_component_routes, "Warning", "NotRouted",
+                    say(text::workloads::routes_full, object["kind"], uint64_t(limits::routes_bytes)));
+            }
+        }
+    }
+
+    bool lacks_memory = false;
+
+  private:
+    // `open_bytes` at the end are left out, so that items can follow.
+    void write_item(const Value &item, size_t open_bytes = 0) {
+        constexpr size_t closing_bytes = 48;
+        const size_t bytes = item.dump_size() + closing_bytes;
+        is_full_ = is_full_ || text_.size() + bytes > limits::routes_bytes;
+        lacks_memory = lacks_memory || (!is_full_ && !memory::has_room_for(text_, bytes));
+        if (!is_full_ && !lacks_memory) {
+            text_ += text_.ends_with('[') ? "" : ",";
+            item.dump(text_);
+            text_.resize(text_.size() - open_bytes);
+        }
+    }
+
+    void write_service(const Value &service) {
+        const Value &spec = service["spec"];
+        if (spec.is("type", "ExternalName") || !spec["ports"].find("protocol", "TCP")) {
+            return;
+        }
+        write_item(make_json("{address:?,name:$,namespace:$,ports:[]}",
+                             spec.is("clusterIP", "None") ? Value::none() : spec["clusterIP"],
+                             name_of(service), namespace_of(service)),
+                   2);
+        const std::vector<PodFacts> pods = pods_of_service(cluster_, service);
+        for (const Value &port : spec["ports"]) {
+            if (port.is("protocol", "TCP") && !is_full_) {
+                write_item(port_route(service, port, pods));
+            }
+        }
+        text_ += spec.is("sessionAffinity", "ClientIP") ? "],\"sticky\":true}" : "]}";
+    }
+
+    // The port is 0 if the Service has none of that name.
+    void write_rule(const Value &ingress, const Value &rule, const Value &path, const Value &backend) {
+        const std::string_view name = backend.str("service.name");
+        const Value service = cluster_.get(Kind::Service, namespace_of(ingress), name);
+        const Value &named = service.at("spec.ports").find("name", backend.at("service.port.name"));
+        const Value &number = backend.at("service.port.number");
+        write_item(
+            make_json("{host:$,path:$,pathType:$,port:$,service:$}", rule.str("host"),
+                      path && !path["path"] ? "/" : path.str("path"), path ? path.str("pathType") : "Prefix",
+                      (number || !named.is("protocol", "TCP") ? number : named["port"]).integer(), name));
+    }
+
+    void write_ingress(const Value &ingress) {
+        const Value &fallback = ingress.at("spec.defaultBackend");
+        write_item(make_json("{name:$,namespace:$,rules:[]}", name_of(ingress), namespace_of(ingress)), 2);
+        if (fallback) {
+            write_rule(ingress, Value::none(), Value::none(), fallback);
+        }
+        for (const Value &rule : ingress.at("spec.rules")) {
+            if (fallback && !rule.at("http.paths")) {
+                write_rule(ingress, rule, Value::none(), fallback);
+            }
+            for (const Value &path : rule.at("http.paths")) {
+                write_rule(ingress, rule, path, path["backend"]);
+            }
+        }
+        text_ += "]}";
+    }
+
+    Cluster &cluster_;
+    std::string &text_;
+    bool is_full_ = false;
+};
+
+} // namespace
+
+const Value &ingress_class_of(const Value &ingress) {
+    const Value &name = ingress.at("spec.ingressClassName");
+    return name ? name : annotation(ingress, "kubernetes.io/ingress.class");
+}
+
+bool is_ingress_served(const Cluster &cluster, const Value &ingress) {
+    const Value &name = ingress_class_of(ingress);
+    return !is_deleting(ingress) &&
+           (!name ||
+            cluster.get(Kind::IngressClass, name.str()).is("spec.controller", names::ingress_controller));
+}
+
+Failure make_route_table(Cluster &cluster, std::string &into) {
+    RouteWriter writer(cluster, into);
+    into = "{\"ingresses\":[";
+    writer.write_all(Kind::Ingress);
+    into += "],\"services\":[";
+    writer.write_all(Kind::Service);
+    into += "]}";
+    return writer.lacks_memory ? out_of_memory() : Failure();
+}
+
+} // namespace kube32::controllers
