@@ -1,6 +1,6 @@
 """The load: wrk where it is installed, else an aiohttp client in a process of its own (which costs 30-40 %).
 
-As a script it is that client: `python -m bench.load URL CONNECTIONS SECONDS [TOKEN [BODY_FILE]]`.
+As a script it is that client: `python -m bench.load URL CONNECTIONS SECONDS [TOKEN [BODY_FILE [METHOD]]]`.
 """
 
 import asyncio
@@ -22,7 +22,7 @@ _UNITS = {"us": 1e-3, "ms": 1.0, "s": 1e3}
 NAME = "@NAME@"
 """Stands in a body for a name that no other request has."""
 
-_POST = """wrk.method = "POST"
+_POST = """wrk.method = "{method}"
 wrk.headers["Content-Type"] = "application/json"
 local made = 0
 function request()
@@ -34,7 +34,7 @@ end
 
 @dataclass(frozen=True, slots=True)
 class Load:
-    """What a server is asked: GETs, or POSTs of `body`, which holds NAME once.
+    """What a server is asked: GETs, or `method` with `body`, which holds NAME once.
 
     Each of the `connections` waits for its answer before it asks again.
     """
@@ -43,6 +43,7 @@ class Load:
     token: str = ""
     connections: int = 1
     body: bytes = b""
+    method: str = "POST"
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,7 +72,7 @@ async def _wrk(load: Load, seconds: float, folder: Path) -> Rate:
         script = folder / "post.lua"
         before, after = (json.dumps(part) for part in load.body.decode().split(NAME))
         run = json.dumps(f"n{time.monotonic_ns()}-")
-        script.write_text(_POST.format(before=before, run=run, after=after))
+        script.write_text(_POST.format(method=load.method, before=before, run=run, after=after))
         command += ["-s", str(script)]
     said = await asyncio.to_thread(output, [*command, load.url])
     rate = re.search(r"Requests/sec:\s+([\d.]+)", said)
@@ -85,7 +86,7 @@ async def _client(load: Load, seconds: float, folder: Path) -> Rate:
     command = [sys.executable, "-m", "bench.load", load.url, str(load.connections), str(seconds), load.token]
     if load.body:
         (folder / "body.json").write_bytes(load.body)
-        command.append(str(folder / "body.json"))
+        command += [str(folder / "body.json"), load.method]
     return Rate(**json.loads(await asyncio.to_thread(output, command)))
 
 
@@ -105,7 +106,7 @@ async def _own_load(load: Load, seconds: float) -> Rate:
     async def one(session: aiohttp.ClientSession) -> None:
         while (now := time.perf_counter()) - begun < seconds:
             async with session.request(
-                "POST" if load.body else "GET", load.url, data=body(), headers=headers
+                load.method if load.body else "GET", load.url, data=body(), headers=headers
             ) as response:
                 await response.read()
                 if response.status >= 300:
@@ -118,10 +119,12 @@ async def _own_load(load: Load, seconds: float) -> Rate:
     return Rate(len(times) / (time.perf_counter() - begun), sorted(times)[len(times) // 2] * 1000)
 
 
-def main(url: str, connections: str, seconds: str, token: str = "", body_file: str = "") -> None:
+def main(
+    url: str, connections: str, seconds: str, token: str = "", body_file: str = "", method: str = "POST"
+) -> None:
     """The client process: prints its Rate as JSON."""
     body = Path(body_file).read_bytes() if body_file else b""
-    rate = asyncio.run(_own_load(Load(url, token, int(connections), body), float(seconds)))
+    rate = asyncio.run(_own_load(Load(url, token, int(connections), body, method), float(seconds)))
     print(json.dumps({"per_second": rate.per_second, "p50_ms": rate.p50_ms}))
 
 

@@ -93,6 +93,14 @@ def test_board() -> None:
     found.has("NodePort rate, k32node / kube32-sim", "downtime, to k32node / to kube32-sim")
 
 
+def test_control_plane() -> None:
+    found = outcome("control-plane")
+    rates, costs = ("GET, 1 connection,", "durable PUT, 1 writer,"), ("start time,", "resident memory,")
+    found.has(*names((*rates, *costs), ("k32node", "kube32-sim")))
+    ratios = [*names(rates, ("k32node / kube-apiserver",)), *names(costs, ("kube-apiserver / k32node",))]
+    found.has_or_skips("kube-apiserver", *ratios)
+
+
 def test_watches() -> None:
     outcome("watches").has("change to its event", "resident memory")
 
