@@ -1,7 +1,8 @@
 """make demo: a pod compiled from C serves requests, moves to another node with its state and counts on.
 
 Starts a control plane and two workers as processes of their own, drives them with the real kubectl and
-kube32-cli, checks each step, and exits with 0 only if every one was as it should be.
+kube32-cli, checks each step, and exits with 0 only if every one was as it should be. With a C++ toolchain it ends
+with the firmware as the control plane.
 """
 
 import argparse
@@ -22,6 +23,8 @@ from pathlib import Path
 from typing import Any
 
 import yaml
+from kube32_build.build import BuildError, build, need_native
+from kube32_build.system_packages import MissingPackages
 
 from kube32.sim.clusters import process_of
 
@@ -30,6 +33,15 @@ BIN = Path(sys.executable).parent
 PROXY = "/api/v1/namespaces/default/pods/counter/proxy"
 START_S = 30.0
 BOARD = ROOT / "build" / "native" / "k32node"
+CONFORMANCE = (
+    "configmaps",
+    "watch",
+    "request-pod",
+    "keeps-state",
+    "rollback",
+    "evictions",
+    "workloads/deployment",
+)
 
 
 class DemoFailed(Exception):
@@ -48,6 +60,22 @@ def free_folder(wanted: Path) -> Path:
 def say(text: str) -> None:
     """A heading, in bold on a terminal."""
     print(f"\n\033[1m{text}\033[0m" if sys.stdout.isatty() else f"\n== {text}", flush=True)
+
+
+def compile_firmware() -> Path | None:
+    """The firmware as a Linux program, or None if this computer cannot compile it."""
+    if sys.platform != "linux":
+        print("Not shown: the firmware runs as a process only on Linux.")
+        return None
+    try:
+        need_native()
+        print("Compiling the firmware. The first time takes a minute or two.", flush=True)
+        return build("native", "release" if BOARD.exists() else "unoptimized", "k32node") / "k32node"
+    except MissingPackages as missing:
+        print(f"Not shown: {missing}")
+        return None
+    except BuildError as error:
+        raise DemoFailed(str(error)) from None
 
 
 @dataclass
@@ -157,8 +185,9 @@ class Demo:
     def start(self, name: str, *arguments: str, program: Path = BIN / "kube32-sim") -> dict[str, Any]:
         """Starts one node and waits for its ready file."""
         folder = self.state / name
-        folder.mkdir(parents=True)
+        folder.mkdir(parents=True, exist_ok=True)
         ready = folder / "ready.json"
+        ready.unlink(missing_ok=True)
         command = [
             str(program),
             "--name",
@@ -184,7 +213,7 @@ class Demo:
         if show:
             print(f"$ {' '.join(command)}", flush=True)
         done = subprocess.run(
-            command, env=self.environment, cwd=ROOT, capture_output=True, text=True, timeout=60
+            command, env=self.environment, cwd=ROOT, capture_output=True, text=True, timeout=300
         )
         output = done.stdout + done.stderr
         if show:
@@ -258,13 +287,9 @@ class Demo:
         node = self.run("kubectl", "get", "pod", "counter", "-o", "jsonpath={.spec.nodeName}", show=False)
         self.check("the pod runs on node-b", node == "node-b")
 
-    def visit_board(self, access: Access) -> None:
-        """The counter to a node with the firmware of the boards and back, if that has been compiled."""
-        say("It moves to the firmware of the boards and back")
-        if not BOARD.exists():
-            print("Not shown: that firmware is not compiled here. After `make firmware`, make demo shows it.")
-            return
-        self.start("board", *self.worker, program=BOARD)
+    def visit_board(self, access: Access, firmware: Path) -> None:
+        """The counter to a node with the firmware of the boards and back."""
+        self.start("board", *self.worker, program=firmware)
         self.run("kubectl", "get", "nodes", "-o", "wide")
         before = access.state()
         for node in ("board", "node-b"):
@@ -295,15 +320,52 @@ class Demo:
         events = self.run("kubectl", "get", "events", "--sort-by=.lastTimestamp")
         self.check("Moved and MoveFailed are among the events", "Moved " in events and "MoveFailed" in events)
 
+    def firmware_control_plane(self, firmware: Path) -> None:
+        """A cluster whose control plane is the firmware: a migration, a power cut and conformance scenarios."""
+        say("A second cluster: the firmware is the control plane, with a devkit's limits")
+        options = ("--control-plane", "--enable-flash", "--no-ingress", "--listen")
+        facts = self.start("control", *options, "127.0.0.1:0", program=firmware)
+        access = Access.read(self.state / "control" / "kubeconfig")
+        self.start("laptop", *self.worker)
+        self.run("kubectl", "get", "nodes", "-o", "wide")
+        self.run(
+            "kube32-cli", "deploy", "examples/counter/counter.wasm", "--node", "control", "--memory", "64Ki"
+        )
+        self.run("kubectl", "wait", "--for=condition=Ready", "pod/counter", "--timeout=20s")
+        self.run("kubectl", "get", "--raw", f"{PROXY}/")
+        self.run("kube32-cli", "move", "counter", "--to", "laptop")
+
+        say("The control plane loses power (SIGKILL) and boots from its flash image")
+        self.processes[0].kill()
+        self.processes[0].wait()
+        self.start("control", *options, facts["url"].removeprefix("https://"), program=firmware)
+        self.processes[0] = self.processes.pop()
+        self.run("kubectl", "get", "pods", "-o", "wide")
+        self.run("kubectl", "get", "--raw", f"{PROXY}/")
+        self.check(
+            "the counter kept its state through the migration and the power cut", access.state()["count"] == 2
+        )
+
+        say("The firmware is compared with the simulator (make conformance runs all scenarios)")
+        self.run("kube32-cli", "conformance", "--strict", *(f"--only={name}" for name in CONFORMANCE))
+
     def play(self) -> None:
         """All steps."""
         self.cluster()
         access = Access.read(self.state / "control" / "kubeconfig")
         before = self.deploy(access)
         self.move(access, before)
-        self.visit_board(access)
         self.refuse()
         self.tell()
+        say("The counter moves to the firmware of the boards and back")
+        if firmware := compile_firmware():
+            self.visit_board(access, firmware)
+            second = Demo(self.state / "firmware")
+            try:
+                second.firmware_control_plane(firmware)
+            finally:
+                second.stop()
+                self.failed += second.failed
 
 
 def main() -> int:

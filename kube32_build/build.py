@@ -20,6 +20,8 @@ ROOT = paths.ROOT
 # Variant -> CMake definitions.
 VARIANTS: dict[str, tuple[str, ...]] = {
     "release": ("-DCMAKE_BUILD_TYPE=Release",),
+    # Compiles fastest.
+    "unoptimized": ("-DCMAKE_BUILD_TYPE=None", "-DCMAKE_CXX_FLAGS=-O0"),
     # Only k32core, compiled by the ziglang wheel: needs no system compiler or library.
     "zig": (
         "-DCMAKE_BUILD_TYPE=None",
