@@ -61,6 +61,8 @@ class Cluster:
     # Why no other node could take a pod now, in the scheduler's words; "" if one could, or nobody knows.
     no_target: Callable[[Obj], str | Awaitable[str]] | None = None
     _end_own_service: Callable[[], None] | None = None
+    # Whether the cluster_* limits apply.
+    has_board_limits: bool = False
 
     @classmethod
     def open(

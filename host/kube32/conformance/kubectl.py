@@ -30,13 +30,14 @@ async def started(s: Session, *words: str, editor: str = "") -> AsyncIterator[as
     options.append(f"--cache-dir={s.folder.parent / 'cache'}")
     if s.side.kubeconfig:
         options.append(f"--kubeconfig={s.side.kubeconfig}")
-    # The user's preferences would change the output. Garbage collection only slows a short-lived process.
+    # The user's preferences would change the output. The Go settings save a third of its CPU time.
     fixed = {
         "KUBERC": "off",
         "KUBECTL_EXTERNAL_DIFF": "",
         "LC_ALL": "C",
         "KUBE_EDITOR": editor,
         "GOGC": "400",
+        "GOMAXPROCS": "1",
     }
     process = await asyncio.create_subprocess_exec(
         find_kubectl(),

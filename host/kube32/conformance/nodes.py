@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from kube32.conformance.errors import Skipped
 from kube32.conformance.session import Session
 from kube32.conformance.simulator import NodeProcess
 from kube32.contract import JOIN_PATH, NAMES
@@ -37,6 +38,8 @@ def join_request(**spec: Any) -> Obj:
 
 async def temporary_worker(s: Session) -> NodeProcess:
     """Joins a simulated worker from this computer. Its taint keeps the user's pods away."""
+    if s.side.psram_bytes and len(s.side.nodes) >= s.side.limits.cluster_nodes:
+        raise Skipped(f"the {s.side.label} cluster has no capacity for a temporary worker")
     worker = NodeProcess(s.namespace, s.folder)
     invitation = await s.call("POST", JOIN_PATH, join_request(nodeName=worker.name, invite=True))
     lease = f"/apis/coordination.k8s.io/v1/namespaces/{NAMES.lease_namespace}/leases/{worker.name}"

@@ -19,6 +19,8 @@ async def reference_for(tested: Side, folder: Path) -> AsyncIterator[Side]:
     options = [*_node_options(first), "--ingress", "127.0.0.1:0"]
     if tested.limits.profile != "laptop":
         options.append("--enable-flash")
+    if tested.psram_bytes:
+        options += ["--cluster-limits", str(tested.psram_bytes)]
     async with AsyncExitStack() as stack:
         control_plane = NodeProcess(first.name, folder)
         stack.push_async_callback(control_plane.stop)
@@ -37,7 +39,7 @@ async def reference_for(tested: Side, folder: Path) -> AsyncIterator[Side]:
         side = await stack.enter_async_context(connected("reference", Path(facts["kubeconfig"])))
         await _copy_unavailable_nodes(tested, side)
         side.power_cycle = power_cycle
-        side.has_cluster_limits = tested.has_cluster_limits
+        side.psram_bytes = tested.psram_bytes
         yield side
 
 

@@ -12,8 +12,11 @@ from kube32.client.http import HttpTransport
 from kube32.client.kubeconfig import ClusterAccess, load_kubeconfig
 from kube32.conformance.errors import CannotRun
 from kube32.contract import K32S, NAMES, PROFILES, RESOURCES, Limits, limits_for
+from kube32.formats.cluster_limits import PROFILE, control_plane_limits
 from kube32.formats.footprint import ceilings
 from kube32.formats.objects import Obj, is_true, labels_of, name_of, spec_of, status_of, uid_of
+
+_SMALL_PSRAM_BYTES = 2 << 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,7 +71,8 @@ class Side:
     served: set[str] = field(default_factory=set)
     subject: str = ""
     """The node that --node names, or its counterpart."""
-    has_cluster_limits: bool = False
+    psram_bytes: int = 0
+    """The size class of the board whose cluster limits apply; 0 for none."""
     power_cycle: Callable[[], Awaitable[None]] | None = None
     modules: set[str] = field(default_factory=set)
     """The Modules that this run has uploaded."""
@@ -76,7 +80,7 @@ class Side:
     @property
     def limits(self) -> Limits:
         """The limits of the control plane."""
-        return self.nodes[0].limits
+        return control_plane_limits(self.nodes[0].limits, self.psram_bytes)
 
     @property
     def schedulable(self) -> list[Node]:
@@ -103,7 +107,10 @@ class Side:
         self.nodes = sorted(nodes, key=lambda node: (not node.is_control_plane, node.name))
         if not nodes or not self.nodes[0].capacity:
             raise CannotRun(f"the {self.label} cluster has no Ready control plane node")
-        self.has_cluster_limits = self.nodes[0].is_firmware
+        own = self.nodes[0]
+        if own.is_firmware and own.limits.profile == PROFILE:
+            is_large = int(status_of(own.obj)["allocatable"]["pods"]) >= own.limits.cluster_large_own_pods
+            self.psram_bytes = own.limits.cluster_large_psram_bytes if is_large else _SMALL_PSRAM_BYTES
 
     async def _node(self, obj: Obj) -> Node:
         if not is_true(obj, "Ready"):

@@ -26,6 +26,7 @@ from kube32.sim.options import (
     default_data_dir,
     default_name,
     parse_listen,
+    quantity,
 )
 from kube32.sim.process import run_process, used_data_dir
 
@@ -191,6 +192,13 @@ class InOrder(click.Group):
 @click.option(
     "--profile", default="laptop", show_default=True, help=f"Limits profile: {', '.join(PROFILES)}."
 )
+@click.option(
+    "--cluster-limits",
+    default="",
+    metavar="PSRAM",
+    help="With --profile board-psram: hold no more nodes, pods and objects than the control plane on a board "
+    "with this much PSRAM, such as 2Mi.",
+)
 @click.option("--memory", default="", help="Pod memory capacity per node (default: from the profile).")
 @click.option(
     "--cpu", default="", help="CPU capacity per node, such as 2 or 500m (default: from the profile)."
@@ -260,6 +268,7 @@ def app(
     i2c: int,
     storage: Path | None,
     label: Sequence[str],
+    cluster_limits: str = "",
 ) -> None:
     """Checks the options, then runs until a signal."""
     if context.invoked_subcommand is not None:
@@ -276,6 +285,8 @@ def app(
             raise StartError(
                 "--network is for a control plane: a worker listens where the control plane reaches it"
             )
+        if cluster_limits and (worker or profile != "board-psram"):
+            raise StartError("--cluster-limits is for a control plane with --profile board-psram")
         if join and not worker:
             raise StartError("--join goes with --worker")
         for flag, given in (
@@ -329,6 +340,7 @@ def app(
             ingress=_ingress(ingress, network),
             any_ingress=not (ingress or no_ingress or worker),
             pod_port=pod_port,
+            psram_bytes=quantity("--cluster-limits", cluster_limits) if cluster_limits else 0,
             plain=parse_listen(plain, "--plain", "192.168.1.5:6480") if plain else None,
         )
         from kube32.sim.offer import offers_of

@@ -216,6 +216,9 @@ async def _serve(
         flag = "--snapshot-dir " if wanted is not None and where.startswith(str(wanted)) else ""
         raise StartError(f"{flag}{where}: {error.strerror or error}") from None
     stack.push_async_callback(cluster.kubelets.close)
+    if options.psram_bytes:
+        cluster.has_board_limits = True
+        cluster.modules.capacity_bytes = limits.cluster_module_bytes
     server = ApiServer(cluster)
     await server.start()
     stack.push_async_callback(server.close)

@@ -11,6 +11,7 @@ from itertools import chain
 from pathlib import Path
 
 from kube32.contract import CONSTANTS, Limits, limits_for
+from kube32.formats.cluster_limits import control_plane_limits
 from kube32.formats.k32l import Geometry
 from kube32.formats.times import clock_is_set
 from kube32.sim.options import SimOptions, StartError
@@ -35,7 +36,7 @@ _STARTS = {
 
 def limits_of(options: SimOptions) -> Limits:
     """The limits of the profile, with those of the journal that is wanted."""
-    limits = limits_for(options.profile)
+    limits = control_plane_limits(limits_for(options.profile), options.psram_bytes)
     return limits.replace(**_journal_numbers(_journal_profile(options)))
 
 

@@ -81,6 +81,8 @@ class SimOptions:
     token: str = ""
     bind: str = ""
     node_ip_found: bool = False
+    # Of the board whose cluster limits apply; 0 for none.
+    psram_bytes: int = 0
 
     def __post_init__(self) -> None:
         self.bind = self.bind or self.node_ip

@@ -6,6 +6,7 @@ refers to its digest.
 """
 
 import asyncio
+import errno
 import hashlib
 import os
 import re
@@ -61,6 +62,7 @@ class ModuleStore:
         self._outliving: dict[str, None] = {}
         self._legacy: dict[str, bool] = {}
         self._validating = asyncio.Lock()
+        self.capacity_bytes: int | None = None
         store.subscribe(resource_of("Module").prefix, self._module_changed)
         for prefix in (resource_of(kind).prefix for kind in ("Pod", *WORKLOADS)):
             store.subscribe(prefix, self._user_changed)
@@ -142,6 +144,7 @@ class ModuleStore:
                 raise bad_request(text.answers.body_length(found=found, expected=size))
             if found > size:
                 raise too_large(size, text.module_refusals.too_large(found=found, limit=size))
+            self._check_capacity(found, digest)
             info = await self._validate(temporary, digest)
             self._legacy[digest] = info.legacy
             self._arriving[digest] += 1
@@ -159,6 +162,19 @@ class ModuleStore:
             raise internal(text.answers.module_not_stored(name=name, cause=cause)) from error
         finally:
             temporary.unlink(missing_ok=True)
+
+    def _check_capacity(self, size: int, digest: str) -> None:
+        """Raises OSError if a new module does not fit, even without those of deleted objects."""
+        if self.capacity_bytes is None or self.has(digest):
+            return
+        while (
+            size + sum(path.stat().st_size for path in self._directory.glob(f"*{_SUFFIX}"))
+            > self.capacity_bytes
+        ):
+            if not self._outliving:
+                raise OSError(errno.ENOSPC, text.workloads.modules_full(limit=self.capacity_bytes))
+            self._outliving.clear()
+            self.collect()
 
     def collect(self) -> None:
         """Deletes all files that are no longer needed, including leftovers of an earlier run."""

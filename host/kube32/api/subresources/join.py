@@ -63,6 +63,7 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
         if asked.get("plain"):
             raise bad_request(text.answers.join_body(what="either spec.invite or spec.plain"))
         return _invite(cluster, user, asked["nodeName"])
+    _check_board_limit(cluster, asked["nodeName"])
     if asked.get("plain") is True:
         return await _add_plain(cluster, user, asked["nodeName"])
     own = node_of(user)
@@ -87,6 +88,13 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
         "token": issued.token,
     }
     return _answer(spec.node, status)
+
+
+def _check_board_limit(cluster: Cluster, node: str) -> None:
+    nodes, limit = resource_of("Node"), cluster.limits.cluster_nodes
+    is_full = cluster.has_board_limits and cluster.store.count(nodes.prefix) >= limit
+    if is_full and cluster.store.get(nodes.object_key("", node)) is None:
+        raise ApiFailure(429, text.answers.join_full(limit=limit))
 
 
 def _answer(node: str, status: dict[str, str]) -> Response:

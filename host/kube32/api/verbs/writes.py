@@ -19,6 +19,7 @@ from kube32.api.status import (
     not_found,
     too_large,
 )
+from kube32.api.verbs import capacity
 from kube32.contract import Resource, text
 from kube32.formats.objects import Obj
 from kube32.store import (
@@ -128,6 +129,7 @@ def create(call: Call, obj: Obj, server_annotations: dict[str, str] | None = Non
         obj["metadata"].setdefault("annotations", {}).update(server_annotations)
     strategy.allocate(obj)
     call.cluster.access.admit(call.user, call.info, None, obj)
+    capacity.check(call, None, obj)
     key = resource.object_key(namespace, name)
     if dry_run:
         if call.store.get(key) is not None:
@@ -170,6 +172,7 @@ def replace(call: Call, current: Entry, new: Obj) -> Entry:
     strategy.allocate(new, old)
     metadata.count_generation(resource, old, new)
     call.cluster.access.admit(call.user, call.info, old, new)
+    capacity.check(call, old, new)
     if dry_run:
         return write(
             resource, new["metadata"]["name"], lambda: _tried(call, current.key, new, current.revision)

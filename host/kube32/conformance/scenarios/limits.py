@@ -3,11 +3,14 @@
 from contextlib import AsyncExitStack
 
 from kube32.client.api import ApiError
+from kube32.conformance import pods
 from kube32.conformance.errors import Unmet
 from kube32.conformance.normalize import without_numbers
+from kube32.conformance.samples import SAMPLES
 from kube32.conformance.scenario import scenario
-from kube32.conformance.session import Session, manifest
-from kube32.formats.objects import Obj
+from kube32.conformance.session import OCTETS, Session, manifest
+from kube32.conformance.side import Side
+from kube32.formats.objects import Obj, condition
 
 
 async def _fill(s: Session, kind: str, fields: Obj, most: int) -> Obj:
@@ -49,3 +52,42 @@ async def full_store(s: Session) -> None:
     for number in range(2):
         await s.delete("ConfigMap", f"{s.namespace}-{number}")
     await s.create("ConfigMap", "fits-again", **data)
+
+
+def _is_board(side: Side) -> bool:
+    return side.psram_bytes > 0
+
+
+@scenario("Service", disruptive=True, only_if=_is_board)
+async def counts(s: Session) -> None:
+    limits = s.side.limits
+    for kind, fields, most in (
+        ("Node", SAMPLES["Node"], limits.cluster_nodes),
+        ("Service", {"spec": {"type": "NodePort", "ports": [{"port": 80}]}}, limits.cluster_node_ports),
+        ("Pod", SAMPLES["Pod"], limits.cluster_pods),
+        ("ConfigMap", {}, limits.cluster_objects),
+    ):
+        status = await _fill(s, kind, fields, most)
+        s.expect(f"{kind}: the refusal names the limit", f" {most} " in status["message"])
+    await s.patch("ConfigMap", f"{s.namespace}-0", data={"still": "writable"})
+
+
+@scenario(disruptive=True, only_if=_is_board)
+async def module_storage(s: Session) -> None:
+    size = s.side.limits.cluster_module_bytes * 5 // 9
+    length = bytes((size & 0x7F | 0x80, size >> 7 & 0x7F | 0x80, size >> 14))  # LEB128
+    for number, code in enumerate((200, 507)):
+        custom_section = b"\0" + length + bytes((0, number)) + bytes(size - 2)
+        await s.create("Module", f"{s.namespace}-{number}")
+        path = s.path("Module", f"{s.namespace}-{number}", "data")
+        await s.compare("upload", code, "PUT", path, pods.module_bytes("job") + custom_section, OCTETS)
+
+
+@scenario("Deployment", disruptive=True, only_if=_is_board)
+async def many_replicas(s: Session) -> None:
+    await s.create("Deployment", "many", spec={**SAMPLES["Deployment"]["spec"], "replicas": 100_000})
+    found = await s.wait(
+        "Deployment", "many", "to report a limit", lambda obj: condition(obj, "ReplicaFailure")
+    )
+    s.observe("condition", condition(found, "ReplicaFailure"))
+    await pods.run_pod(s, "meanwhile")
