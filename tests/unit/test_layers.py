@@ -24,7 +24,8 @@ MAY_KNOW = {
     "sim": {"contract", "formats", "store", "api", "client", "controllers", "kubelet", "wasm", "proxy"},
     "sdk": {"contract", "formats"},
     "ui": {"contract", "formats", "client"},
-    "cli": {"contract", "formats", "store", "client", "wasm", "sdk", "ui", "oci", "bridge"},
+    "conformance": {"contract", "formats", "client"},
+    "cli": {"conformance", "contract", "formats", "store", "client", "wasm", "sdk", "ui", "oci", "bridge"},
 }
 
 KAIRON_MAY_KNOW = {
