@@ -21,7 +21,7 @@ HEADERS = (
     "resources.inc",
     "schemas.inc",
     "columns.inc",
-    "documents.inc",
+    "served_documents.inc",
     "migration.hpp",
     "workloads.hpp",
 )

@@ -12,7 +12,7 @@ struct Document {
     std::string_view body;
 };
 
-#include "kube32/generated/api_documents.inc"
+#include "kube32/generated/api_served_documents.inc"
 
 // With any content type if none is given.
 const Document *find_document(std::string_view path, std::string_view content_type = {}) {
