@@ -166,7 +166,6 @@ if(KUBE32_MBEDTLS OR NOT KUBE32_CAPPED)
   add_executable(k32node ${PROGRAM} platform/common/new.cpp)
   target_link_libraries(k32node PRIVATE kube32_node)
   compile_together(k32node)
-  target_link_options(k32node PRIVATE -no-pie -Wl,--warn-unresolved-symbols,--noinhibit-exec) # until the API server is complete
   if(KUBE32_CAPPED)
     count_heap(k32node)
   else()
