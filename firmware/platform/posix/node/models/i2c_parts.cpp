@@ -1,0 +1,249 @@
+// Definitions, faults and registers.
+#include "i2c_parts.hpp"
+
+#include "kube32/base/words.hpp"
+#include "kube32/generated/messages_hardware.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <cstdio>
+
+namespace kube32::hardware::models {
+
+namespace {
+
+constexpr uint8_t bme_status = 0x1D, bme_gas = 0x2C, bme_ctrl_gas = 0x71, bme_ctrl_meas = 0x74,
+                  bme_reset = 0xE0;
+
+Error bad_part(std::string_view field) {
+    return Error::of(ErrorKind::argument, text::hardware::bad_part, field);
+}
+
+Error no_part(std::string_view name) {
+    return Error::of(ErrorKind::refused, text::hardware::no_input, "parts/" + std::string(name));
+}
+
+bool is_part_name(std::string_view name) {
+    const auto is_plain = [](char c) { return std::isalnum(uint8_t(c)) != 0 || c == '-' || c == '_'; };
+    return !name.empty() && name.size() <= 32 && std::all_of(name.begin(), name.end(), is_plain);
+}
+
+// NaN, which fails every comparison, unless it is a number of moderate size.
+double real_of(JsonView value) {
+    const std::string written = value.json();
+    char *end = nullptr;
+    const double number = std::strtod(written.c_str(), &end);
+    return end != written.c_str() && std::abs(number) <= 1e9 ? number : NAN;
+}
+
+std::string real_text(double value) {
+    std::array<char, 32> digits{};
+    std::snprintf(digits.data(), digits.size(), "%.12g", value);
+    return digits.data();
+}
+
+} // namespace
+
+void Parts::Part::store_values() {
+    for (const auto &[name, each] : values) {
+        const auto raw = int64_t(std::floor(each.value * each.scale + each.offset + 0.5));
+        for (int64_t i = 0; i < each.bytes; i++) {
+            registers[size_t(each.first + i)] = uint8_t(raw >> 8 * (each.bytes - 1 - i));
+        }
+    }
+}
+
+// It measures once when forced mode is set, and then sleeps again.
+void Parts::Part::write_bme688(uint8_t target, uint8_t value) {
+    if (target == bme_reset && value == 0xB6) {
+        std::fill_n(registers.begin(), 0x76, 0);
+    } else if (target == bme_ctrl_meas && (value & 3) == 1) {
+        store_values();
+        registers[target] = value & 0xFC;
+        registers[bme_status] = 0x80;
+        registers[bme_gas] = 0x80; // with range 10: 62.5 kOhm
+        registers[bme_gas + 1] = (registers[bme_ctrl_gas] & 0x20) != 0 ? 0x3A : 0x0A;
+    } else if (target >= 0x50 && target <= 0x75) {
+        registers[target] = value;
+    }
+}
+
+void Parts::Part::write(Bytes out) {
+    for (size_t i = 0; i < out.size(); i++) {
+        if (i == 0 || model == "pca9548a" || (model == "bme688" && i % 2 == 0)) {
+            pointer = out[i];
+        } else if (model == "bme688") {
+            write_bme688(pointer, out[i]);
+        } else {
+            registers[pointer++] = out[i];
+        }
+    }
+}
+
+int32_t Parts::transfer(uint8_t address, Bytes out, MutableBytes in) {
+    Bits channels = 0;
+    for (const auto &[name, part] : parts_) {
+        channels |= part.model == "pca9548a" && part.state != "absent" ? part.pointer : 0;
+    }
+    Part *found = nullptr;
+    uint32_t responders = 0;
+    for (auto &[name, part] : parts_) {
+        if (part.state == "absent" || (part.channel >= 0 && !contains(channels, uint32_t(part.channel)))) {
+            continue;
+        }
+        if (part.state == "stuck" || (part.state == "slow" && part.address == address)) {
+            return abi::K32_ERR_TIMEOUT;
+        }
+        if (part.address == address) {
+            found = &part;
+            responders++;
+        }
+    }
+    if (responders != 1) {
+        return responders == 0 ? abi::K32_ERR_NODEV : abi::K32_ERR_IO;
+    }
+    found->write(out);
+    for (uint8_t &byte : in) {
+        byte = found->model == "pca9548a" ? found->pointer : found->registers[found->pointer++];
+    }
+    return 0;
+}
+
+Error Parts::define(std::string_view name, JsonView definition, int64_t address, int64_t channel) {
+    Part part;
+    part.model = definition["model"].text();
+    part.address = address;
+    part.channel = channel;
+    const std::string digits = definition["registers"].text("?");
+    const bool is_hex = digits.find_first_not_of("0123456789abcdefABCDEF") == digits.npos;
+    const char *fault = !is_part_name(name)                                             ? "name"
+                        : !WordList("registers pca9548a bme688").has(part.model)        ? "model"
+                        : address < 0x08 || address > 0x77                              ? "address"
+                        : channel < -1 || channel > (part.model == "pca9548a" ? -1 : 7) ? "channel"
+                        : !is_hex || digits.size() % 2 != 0 || digits.size() > 2 * part.registers.size()
+                            ? "registers"
+                            : nullptr;
+    if (fault != nullptr) {
+        return bad_part(fault);
+    }
+    for (size_t i = 0; i < digits.size() / 2; i++) {
+        part.registers[i] = uint8_t(parse_number("0x" + digits.substr(2 * i, 2)));
+    }
+    for (const JsonView given : definition["values"]) {
+        const Value value{given["register"].number(-1), given["bytes"].number(), real_of(given["scale"]),
+                          real_of(given["offset"]),     real_of(given["min"]),   real_of(given["max"]),
+                          real_of(given["value"])};
+        if (!is_part_name(given.name()) || value.bytes < 1 || value.bytes > 4 || value.first < 0 ||
+            value.first > 256 - value.bytes || std::isnan(value.scale + value.offset) ||
+            !(value.least <= value.value && value.value <= value.most)) {
+            return bad_part("values." + given.name());
+        }
+        part.values[given.name()] = value;
+    }
+    for (const auto &[other_name, other] : parts_) {
+        if (other_name != name && other.address == address && other.channel == channel) {
+            return Error::of(ErrorKind::conflict, text::hardware::address_taken, other_name);
+        }
+    }
+    if (parts_.size() == part_count && !parts_.contains(name)) {
+        return Error::of(ErrorKind::conflict, text::hardware::many_parts, part_count);
+    }
+    return change(parts_[std::string(name)] = std::move(part), {});
+}
+
+Error Parts::change(Part &part, JsonView changes) {
+    Part changed = part;
+    for (const JsonView given : changes) {
+        const auto found = changed.values.find(given.name());
+        if (given.name() == "state") {
+            changed.state = given.text();
+            if (!WordList("ok absent slow stuck").has(changed.state)) {
+                return Error::of(ErrorKind::argument, text::hardware::bad_input, "state",
+                                 "ok, absent, slow or stuck");
+            }
+        } else if (found == changed.values.end()) {
+            return Error::of(ErrorKind::argument, text::hardware::no_value, given.name());
+        } else if (Value &value = found->second;
+                   real_of(given) >= value.least && real_of(given) <= value.most) {
+            value.value = real_of(given);
+        } else {
+            return Error::of(ErrorKind::argument, text::hardware::bad_input, given.name(),
+                             real_text(value.least) + " to " + real_text(value.most));
+        }
+    }
+    if (changed.model != "bme688") {
+        changed.store_values();
+    }
+    part = std::move(changed);
+    return {};
+}
+
+Error Parts::put(std::string_view name, std::string_view json) {
+    Json parsed;
+    if (Json::parse(json, parsed) || parsed.type(0) != Json::Type::object) {
+        return bad_part("not a map");
+    }
+    const JsonView body(parsed, 0);
+    if (body["address"]) {
+        return define(name, body, body["address"].number(), body["channel"].number(-1));
+    }
+    const auto found = parts_.find(name);
+    return found == parts_.end() ? no_part(name) : change(found->second, body);
+}
+
+Error Parts::remove(std::string_view name) {
+    return parts_.erase(std::string(name)) == 0 ? no_part(name) : Error();
+}
+
+Error Parts::add_listed(std::string_view option) {
+    std::map<std::string_view, int> counts;
+    while (!option.empty()) {
+        const std::string_view entry = consume_until(option, ',');
+        std::string_view channel = entry;
+        std::string_view address = consume_until(channel, '@');
+        const std::string_view kind = consume_until(address, ':');
+        std::string known;
+        std::string_view source;
+        for (const PartDefinition &part : part_definitions) {
+            known.append(known.empty() ? "" : ", ").append(part.name);
+            source = part.name == kind ? part.json : source;
+        }
+        Json parsed;
+        if (Json::parse(source, parsed) || (!channel.empty() && parse_number(channel) < 0)) {
+            return Error::of(ErrorKind::argument, text::hardware::bad_parts, entry, known);
+        }
+        const JsonView definition(parsed, 0);
+        const int count = ++counts[kind];
+        if (Error error = define(std::string(kind) + (count == 1 ? "" : "-" + decimal(count)), definition,
+                                 address.empty() ? definition["address"].number() : parse_number(address),
+                                 parse_number(channel))) {
+            return error;
+        }
+    }
+    return {};
+}
+
+void Parts::describe(JsonText &state) const {
+    state.begin("parts");
+    for (const auto &[name, part] : parts_) {
+        state.begin(name);
+        put_number(state, "address", part.address);
+        put_number(state, "channel", part.channel);
+        state.put("state", part.state);
+        state.begin("values");
+        for (const auto &[key, value] : part.values) {
+            state.begin(key);
+            for (const auto &[field, number] :
+                 {std::pair("value", value.value), {"min", value.least}, {"max", value.most}}) {
+                state.json.name(field);
+                state.json.text(real_text(number));
+            }
+            state.json.end_object();
+        }
+        state.json.end_object();
+        state.json.end_object();
+    }
+    state.json.end_object();
+}
+
+} // namespace kube32::hardware::models

@@ -1,0 +1,43 @@
+// The simulated parts on I2C bus 0: tables of registers, a BME688, a PCA9548A. As in hardware/parts.py.
+#pragma once
+
+#include "wires.hpp"
+
+#include <map>
+
+namespace kube32::hardware::models {
+
+class Parts {
+  public:
+    // A definition (formats/hardware/parts.py) adds or replaces a part; other objects set its state and
+    // values.
+    Error put(std::string_view name, std::string_view json);
+    Error remove(std::string_view name);
+    // The argument of --sim-i2c.
+    Error add_listed(std::string_view option);
+    int32_t transfer(uint8_t address, Bytes out, MutableBytes in);
+    void describe(JsonText &state) const;
+
+  private:
+    struct Value {
+        int64_t first, bytes;
+        double scale, offset, least, most, value;
+    };
+    struct Part {
+        std::string model, state = "ok";
+        int64_t address = 0, channel = 0;
+        std::array<uint8_t, 256> registers{};
+        uint8_t pointer = 0; // a multiplexer's: its selected channels
+        std::map<std::string, Value> values;
+
+        void store_values();
+        void write(Bytes out);
+        void write_bme688(uint8_t target, uint8_t value);
+    };
+    Error define(std::string_view name, JsonView definition, int64_t address, int64_t channel);
+    static Error change(Part &part, JsonView changes);
+
+    std::map<std::string, Part, std::less<>> parts_;
+};
+
+} // namespace kube32::hardware::models

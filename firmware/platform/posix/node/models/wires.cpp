@@ -1,0 +1,147 @@
+// Levels, and the ways to get them wrong.
+#include "wires.hpp"
+
+#include "keys.hpp"
+
+#include "kube32/base/words.hpp"
+#include "kube32/generated/messages_hardware.hpp"
+#include "kube32/platform/heap.hpp"
+#include "kube32/platform/system.hpp"
+
+namespace kube32::hardware::models {
+
+DriverMemory driver_memory(size_t bytes) {
+    return {bytes == 0 ? nullptr : std::malloc(bytes), std::free};
+}
+
+Wires::Wires(const Layout &wiring) : layout(wiring), drivable_(wiring.free) {
+    for (const int8_t pin :
+         {layout.led.pin, layout.infrared.pin, layout.display.reset, layout.display.backlight,
+          layout.speaker.bclk, layout.speaker.data, layout.speaker.ws}) {
+        drivable_ |= bit(uint32_t(pin));
+    }
+    for (const int8_t pin : layout.keyboard.select) {
+        drivable_ |= layout.keyboard.chip == Chip::matrix ? bit(uint32_t(pin)) : 0;
+    }
+    if (layout.battery.pin > 0) {
+        adc[size_t(layout.battery.pin - 1)] = simulated_battery;
+    }
+}
+
+void Wires::warn(std::string_view text) {
+    const heap::OffBoard machine;
+    warnings.emplace(text);
+}
+
+void Wires::attach(int32_t pin, const char *peripheral) {
+    const char *before = std::exchange(pins.at(size_t(pin)).peripheral, peripheral);
+    if (before != nullptr && peripheral != nullptr) {
+        warn("GPIO " + decimal(pin) + " is routed to both " + before + " and " + peripheral);
+    }
+}
+
+bool Wires::drives_high(int32_t pin) const {
+    return pins.at(size_t(pin)).mode == PinMode::output && pins[size_t(pin)].latch;
+}
+
+std::optional<bool> Wires::level(uint32_t pin) const {
+    const Pin &state = pins.at(pin);
+    if (state.mode == PinMode::output) {
+        return state.latch;
+    }
+    if (state.outside) {
+        return state.outside;
+    }
+    if (keys != nullptr && keys->pulls_low(pin)) {
+        return false;
+    }
+    // Resistors on the board are stronger than the chip's.
+    const Bits resistors =
+        layout.input | bit(uint32_t(layout.internal_i2c.sda)) | bit(uint32_t(layout.internal_i2c.scl));
+    if (contains(resistors, pin) || state.mode != PinMode::input) {
+        return contains(resistors, pin) || state.mode == PinMode::pull_up;
+    }
+    return std::nullopt;
+}
+
+void Wires::check_contention(uint32_t pin) {
+    if (pins[pin].mode == PinMode::output && pins[pin].outside) {
+        warn(words(text::hardware::contention, pin));
+    }
+}
+
+void Wires::check_drivable(uint32_t pin) {
+    if (!contains(drivable_, pin)) {
+        warn("GPIO " + decimal(pin) + " is driven although another part owns it");
+    }
+}
+
+void Wires::set_mode(uint32_t pin, PinMode mode) {
+    if (pins.at(pin).peripheral != nullptr) {
+        warn("GPIO " + decimal(pin) + " is reconfigured while " + pins[pin].peripheral + " uses it");
+    }
+    if (mode == PinMode::output) {
+        check_drivable(pin);
+    }
+    pins[pin].mode = mode;
+    pins[pin].reads = 0;
+    analog_ &= ~bit(pin);
+    check_contention(pin);
+}
+
+void Wires::write(uint32_t pin, bool level) {
+    Pin &state = pins.at(pin);
+    if (std::exchange(state.latch, level) != level && state.mode == PinMode::output) {
+        settled_us = 0;
+        state.rose_ms = level ? platform::boot_ms() : 0;
+    }
+}
+
+bool Wires::read(uint32_t pin) {
+    const std::optional<bool> found = level(pin);
+    if (!found) {
+        warn(words(text::hardware::floating, pin));
+    }
+    pins[pin].reads++;
+    if (keys != nullptr) {
+        keys->note_read(pin);
+    }
+    return found.value_or(false);
+}
+
+int32_t Wires::set_pwm(uint32_t output, uint32_t pin, uint32_t, uint32_t) {
+    check_drivable(pin);
+    if (!pwm_timers_.at(output)) {
+        attach(int32_t(pin), "PWM");
+    } else if (pwm_timers_[output] != pin) {
+        warn("two pins share a PWM timer");
+    }
+    pwm_timers_[output] = pin;
+    return 0;
+}
+
+void Wires::stop_pwm(uint32_t output, uint32_t pin) {
+    pwm_timers_.at(output).reset();
+    attach(int32_t(pin), nullptr);
+}
+
+int32_t Wires::open_adc(uint32_t channel) {
+    if (!adc_memory_ && !(adc_memory_ = driver_memory(300))) {
+        return abi::K32_ERR_NOMEM;
+    }
+    analog_ |= bit(channel + 1);
+    return 0;
+}
+
+int32_t Wires::read_adc(uint32_t channel) {
+    if (!contains(analog_, channel + 1)) {
+        warn("ADC channel " + decimal(channel) + " is read while its pin is digital");
+    }
+    return adc.at(channel);
+}
+
+int32_t Wires::read_millivolts(uint32_t channel) {
+    return read_adc(channel) * int32_t(adc_full_scale_mv) / int32_t(adc_max);
+}
+
+} // namespace kube32::hardware::models

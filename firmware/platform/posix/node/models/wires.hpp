@@ -1,0 +1,67 @@
+// A model of the ESP32-S3's pins and of what is wired to them.
+//
+// Every model here follows its part's data sheet, and records a warning where the part would misbehave.
+#pragma once
+
+#include "kube32/hardware/seam.hpp"
+#include "kube32/hardware/simulation.hpp"
+
+#include <memory>
+#include <set>
+
+namespace kube32::hardware::models {
+
+class KeysModel;
+
+// Heap that ESP-IDF's driver would take: an estimate, charged to the counted heap. Null without memory.
+using DriverMemory = std::unique_ptr<void, void (*)(void *)>;
+DriverMemory driver_memory(size_t bytes = 0);
+
+class Wires final : public Pins, public Thermometer {
+  public:
+    struct Pin {
+        PinMode mode = PinMode::input;
+        bool latch = false;
+        const char *peripheral = nullptr;
+        std::optional<bool> outside; // the level that the user applies
+        uint32_t reads = 0;          // since its mode was set
+        uint64_t rose_ms = 0;        // when the chip last drove it from low to high
+    };
+
+    explicit Wires(const Layout &wiring);
+    void warn(std::string_view text);
+    // Routes a peripheral to a pin, or with nullptr takes it off.
+    void attach(int32_t pin, const char *peripheral);
+    bool drives_high(int32_t pin) const;
+    // Nothing if it floats.
+    std::optional<bool> level(uint32_t pin) const;
+    void check_contention(uint32_t pin);
+
+    void set_mode(uint32_t pin, PinMode mode) override;
+    void write(uint32_t pin, bool level) override;
+    bool read(uint32_t pin) override;
+    void delay_us(uint32_t us) override { settled_us += us; }
+    int32_t set_pwm(uint32_t output, uint32_t pin, uint32_t hz, uint32_t duty) override;
+    void stop_pwm(uint32_t output, uint32_t pin) override;
+    int32_t open_adc(uint32_t channel) override;
+    int32_t read_adc(uint32_t channel) override;
+    int32_t read_millivolts(uint32_t channel) override;
+    std::optional<int32_t> milli_degrees() override { return temperature; }
+
+    const Layout &layout;
+    std::array<Pin, pin_count> pins;
+    std::array<int32_t, adc_channels> adc{};
+    int32_t temperature = abi::chip_milli_degrees;
+    uint32_t settled_us = 0; // waited since an output last changed
+    KeysModel *keys = nullptr;
+    std::set<std::string> warnings;
+
+  private:
+    void check_drivable(uint32_t pin);
+
+    Bits drivable_ = 0, analog_ = 0;
+    std::array<std::optional<uint32_t>, 4> pwm_timers_;
+    DriverMemory adc_memory_ = driver_memory();
+};
+
+} // namespace kube32::hardware::models
