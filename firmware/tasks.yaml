@@ -33,3 +33,9 @@ storage:
   stack_bytes: 4096
   from: kube32::board::{anonymous}::serve
   file: storage.cpp
+slow:
+  stack_bytes: 4096
+  note: driver calls that block
+  from: kube32::board::{anonymous}::serve_slow_calls
+  file: hardware.cpp
+  component: pins

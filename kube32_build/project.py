@@ -58,7 +58,7 @@ COMPONENTS = (
 )
 COMPONENTS_OF_NETWORK = {"wifi": ("esp_wifi",), "ethernet": ("esp_eth",)}
 COMPONENTS_OF_CHIP = {
-    "esp32s3": ("esp_driver_uart", "esp_driver_usb_serial_jtag"),
+    "esp32s3": ("esp_driver_tsens", "esp_driver_uart", "esp_driver_usb_serial_jtag"),
     "esp32": ("esp_driver_uart",),
 }
 OTHER_NETWORK = {"wifi": "ethernet.cpp", "ethernet": "wifi.cpp"}

@@ -1,6 +1,7 @@
 // The console's commands.
 #include "commands.hpp"
 
+#include "peripherals.hpp"
 #include "settings.hpp"
 
 #include "kube32/base/words.hpp"
@@ -61,6 +62,8 @@ std::string all_commands() {
     }
     add("TIME:<Unix seconds>");
     add(get_kubeconfig);
+    add("KEY:<text>");
+    add("SELFTEST");
     add(restart);
     return known;
 }
@@ -86,6 +89,12 @@ Error set_time(Machine &machine, std::string_view digits) {
 
 } // namespace
 
+std::string Commands::state() const {
+    const Network *network = machine_.network();
+    const bool is_offline = network != nullptr && network->has_failed();
+    return restarts_ ? words(text::board::restarting) : is_offline ? network->problem() : state_;
+}
+
 std::string Commands::facts_of(std::string_view command) const {
     kubelet::Facts facts = kubelet_ != nullptr ? kubelet_->facts(command) : kubelet::Facts();
     if (command == "STORE" && control_plane_ != nullptr) {
@@ -101,10 +110,7 @@ std::string Commands::facts_of(std::string_view command) const {
             }
         }
         const Network *network = machine_.network();
-        const bool is_offline = network != nullptr && network->has_failed();
-        facts.emplace_back("state", restarts_    ? words(text::board::restarting)
-                                    : is_offline ? network->problem()
-                                                 : state_);
+        facts.emplace_back("state", state());
         if (network != nullptr) {
             facts.emplace_back("networkState", Network::name_of(network->state()));
         }
@@ -174,9 +180,16 @@ std::string Commands::answer(std::string_view line) {
     }
     const size_t colon = command.find(':');
     const std::string_view name = command.substr(0, colon);
+    // Up to the end of the line: a password may end with a blank.
+    const std::string_view value = line.substr(size_t(command.data() - line.data()) + colon + 1);
     if (colon != command.npos && (is_setting(name) || name == "TIME")) {
-        // Up to the end of the line: a password may end with a blank.
-        return store(name, line.substr(size_t(command.data() - line.data()) + colon + 1));
+        return store(name, value);
+    }
+    if (name == (colon == command.npos ? "SELFTEST" : "KEY")) {
+        kubelet::Facts report;
+        const Error error = hardware_command(hardware_, name, value, report);
+        return error ? words(text::console::refused, name, error.text())
+                     : fact_lines(name, report) + words(text::console::ok, name);
     }
     return words(text::console::unknown, printable(name), all_commands());
 }

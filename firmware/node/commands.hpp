@@ -33,6 +33,8 @@ class Commands {
     std::string greeting() const;
     // What the node does, or what keeps it from its work.
     void note_state(std::string state) { state_ = std::move(state); }
+    std::string state() const;
+    void note_hardware(hardware::Board *board) { hardware_ = board; }
     // Whether the node is to start anew.
     bool is_restart_wanted() const { return restarts_; }
     void want_restart() { restarts_ = true; }
@@ -51,6 +53,7 @@ class Commands {
     const kubelet::Kubelet *kubelet_ = nullptr;
     const ControlPlaneStatus *control_plane_ = nullptr;
     bool is_on_trial_ = false;
+    hardware::Board *hardware_ = nullptr;
     std::string name_;
     std::string state_;
     bool restarts_ = false;

@@ -67,6 +67,11 @@ bool Network::was_reconfigured() const {
     return was_reconfigured_;
 }
 
+std::string Network::ssid() const {
+    const Guard guard(mutex_);
+    return credentials_.ssid;
+}
+
 bool Network::uses(const WifiCredentials &credentials) const {
     const Guard guard(mutex_);
     return credentials == credentials_;

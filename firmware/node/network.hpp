@@ -62,6 +62,7 @@ class Network {
     // Whether `configure` has been called since the boot.
     bool was_reconfigured() const;
     bool uses(const WifiCredentials &credentials) const;
+    std::string ssid() const;
     State state() const;
     bool has_failed() const { return state() > State::up; }
     // Why there is no connection, for the user.

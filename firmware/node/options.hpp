@@ -2,6 +2,7 @@
 #pragma once
 
 #include "kube32/generated/limits.hpp"
+#include "kube32/hardware/fwd.hpp"
 #include "kube32/kubelet/firmware.hpp"
 #include "kube32/net/client.hpp"
 
@@ -29,6 +30,7 @@ struct Options {
     std::string operating_system;
     std::string architecture;
     kubelet::Firmware *firmware = nullptr; // how it is updated over the network; nothing: not at all
+    hardware::Board *hardware = nullptr;
 
     // Of the control plane.
     std::string server;

@@ -5,7 +5,9 @@
 
 #include "kube32/base/words.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_hardware.hpp"
 #include "kube32/generated/messages_roles.hpp"
+#include "kube32/hardware/board.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -66,6 +68,9 @@ Error check(std::string_view command, std::string_view value) {
     }
     if (command == "TOKEN" && !is_printable(value)) {
         return wrong(text::console::setting_token);
+    }
+    if (command == "BOARD" && hardware::find_layout(value) == nullptr) {
+        return wrong(text::hardware::unknown_board, hardware::layout_names());
     }
     if (command == "PLAIN" && !read_plain_port(value)) {
         return wrong(text::roles::bad_port);

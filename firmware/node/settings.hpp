@@ -19,6 +19,7 @@ inline constexpr Setting settings[] = {
     {"API", "<url>", "api"},
     {"TOKEN", "<token>", "token"},
     {"ROLE", "<worker|control-plane>", "role"},
+    {"BOARD", "<board>", "board"},
     {"PLAIN", "<port>", "plain"},
     {"ADDRESS", "<ip>:<port>", "node_ip"},
 };

@@ -75,6 +75,7 @@ kubelet::Options kubelet_options(const Options &options, std::string proof) {
     made.operating_system = options.operating_system;
     made.architecture = options.architecture;
     made.firmware = options.firmware;
+    made.hardware = options.hardware;
     made.update_key = options.update_key;
     return made;
 }

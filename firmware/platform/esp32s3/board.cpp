@@ -7,6 +7,7 @@
 #include "console.hpp"
 #include "control_plane.hpp"
 #include "files.hpp"
+#include "hardware.hpp"
 #include "heap.hpp"
 #include "network.hpp"
 #include "reset.hpp"
@@ -189,6 +190,7 @@ void live(void *argument) {
     node::Updates updates(chip, slots, commands);
     node::Options told = options();
     told.firmware = &updates;
+    told.hardware = &start_hardware(loop, chip, commands);
     async::Tasks background(loop);
     background.spawn(beat(loop, chip.supervisor(), commands));
     background.spawn(updates.judge(loop));

@@ -4,6 +4,7 @@
 #include "reset.hpp"
 #include "tasks.hpp"
 
+#include "kube32/generated/layouts.hpp"
 #include "kube32/platform/files.hpp"
 
 #include <driver/uart.h>
@@ -84,6 +85,10 @@ int read_usb(char *, size_t, TickType_t) {
 
 #endif
 
+int read_uart(char *into, size_t size, TickType_t ticks) {
+    return hardware::has_uart_console ? uart_read_bytes(port, into, size, ticks) : 0;
+}
+
 void set_line_endings(esp_line_endings_t mode) {
     platform::flush();
     uart_vfs_dev_port_set_tx_line_endings(port, mode);
@@ -95,12 +100,11 @@ void serve(void *argument) {
     std::array<char, 128> piece;
     bool is_usb = true; // the port that spoke last is waited for, the other one only asked
     while (true) {
-        int got = is_usb ? read_usb(piece.data(), piece.size(), wait)
-                         : uart_read_bytes(port, piece.data(), piece.size(), wait);
+        int got =
+            is_usb ? read_usb(piece.data(), piece.size(), wait) : read_uart(piece.data(), piece.size(), wait);
         if (got <= 0) {
             is_usb = !is_usb;
-            got = is_usb ? read_usb(piece.data(), piece.size(), 0)
-                         : uart_read_bytes(port, piece.data(), piece.size(), 0);
+            got = is_usb ? read_usb(piece.data(), piece.size(), 0) : read_uart(piece.data(), piece.size(), 0);
         }
         if (got > 0) {
             node.loop.post(std::make_unique<Typed>(node, std::string(piece.data(), size_t(got))));
@@ -112,7 +116,7 @@ void serve(void *argument) {
 } // namespace
 
 void open_console() {
-    if (uart_driver_install(port, ring_bytes, 0, 0, nullptr, 0) == ESP_OK) {
+    if (hardware::has_uart_console && uart_driver_install(port, ring_bytes, 0, 0, nullptr, 0) == ESP_OK) {
         uart_vfs_dev_use_driver(port);
     }
     connect_usb();

@@ -239,7 +239,7 @@ bool offers_device(JsonView node, abi::Grant device) {
     std::string listed = node["metadata"]["annotations"][names::ann_capabilities].text();
     std::erase(listed, ' ');
     for (std::string_view rest = listed; !rest.empty();) {
-        if (wasm::grant_for(abi::GrantSource::capabilities, take_until(rest, ',')) == device) {
+        if (wasm::grant_for(abi::GrantSource::capabilities, consume_until(rest, ',')) == device) {
             return true;
         }
     }

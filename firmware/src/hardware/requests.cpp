@@ -28,7 +28,7 @@ constexpr NamedResource named_resources[] = {{"gpio-input-", &Request::inputs, 0
 
 // What follows esp32.io/ or esp.io/; empty for other resources.
 std::string_view chip_resource(std::string_view name) {
-    const std::string_view domain = take_until(name, '/');
+    const std::string_view domain = consume_until(name, '/');
     return domain == "esp32.io" || domain == "esp.io" ? name : std::string_view();
 }
 
@@ -100,9 +100,9 @@ std::array<int32_t, 4> read_fields(Request &request, JsonView annotations, std::
         compact += c == ':' ? ",channel=" : std::string_view(&c, uint8_t(c) > ' ');
     }
     for (std::string_view rest = compact; !rest.empty() && request.error.empty();) {
-        const std::string_view entry = take_until(rest, ',');
+        const std::string_view entry = consume_until(rest, ',');
         std::string_view digits = entry;
-        const std::string_view key = take_until(digits, '=');
+        const std::string_view key = consume_until(digits, '=');
         const int32_t value = parse_number(digits);
         size_t i = 0;
         while (i < rules.size() && rules[i].name != key) {
@@ -159,18 +159,6 @@ int32_t parse_number(std::string_view digits) {
     return is_plain && !digits.empty() && digits.size() <= 7
                ? int32_t(std::strtol(std::string(digits).c_str(), nullptr, is_hex ? 16 : 10))
                : -1;
-}
-
-std::string decimal(int64_t value) {
-    std::string digits;
-    Field(value).append_to(digits);
-    return digits;
-}
-
-std::string_view take_until(std::string_view &text, char separator) {
-    const std::string_view first = text.substr(0, text.find(separator));
-    text.remove_prefix(std::min(first.size() + 1, text.size()));
-    return first;
 }
 
 std::string bus_annotation(uint32_t bus) {

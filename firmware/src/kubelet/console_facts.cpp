@@ -3,6 +3,7 @@
 
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/hardware/board.hpp"
 #include "kube32/platform/files.hpp"
 
 namespace kube32::kubelet {
@@ -72,6 +73,18 @@ Facts console_facts(std::string_view command, const Options &options, Registry &
         put("requestsHeld", number(services.forwarder().held()));
     }
     return facts;
+}
+
+void describe_node(const Node &node, const Registry &registry, hardware::NodeStatus &status) {
+    status.free_bytes = node.free_bytes();
+    if (status.network.empty()) {
+        status.network = node.facts.ip;
+    }
+    for (const PodPtr &pod : registry.all()) {
+        const JsonView reported = (*pod->pod())["status"];
+        const JsonView waiting = (*reported["containerStatuses"].begin())["state"]["waiting"]["reason"];
+        status.pods.emplace_back(pod->name(), (waiting ? waiting : reported["phase"]).text());
+    }
 }
 
 } // namespace kube32::kubelet

@@ -37,7 +37,9 @@ class Container final : public Patient {
     void skip();
     // No call begins after this. One that runs may end within the grace period.
     async::Task<void> end(uint64_t grace_ms);
-    void wait(std::string_view reason) { record_.wait(std::string(reason)); }
+    void wait(std::string_view reason, std::string why = {}) {
+        record_.wait(std::string(reason), std::move(why));
+    }
 
     // The pod has changed: a start that waits is tried again, and another image is started.
     void nudge();

@@ -8,6 +8,7 @@
 
 #include "kube32/formats/k32s_writer.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_hardware.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/system.hpp"
@@ -43,6 +44,9 @@ async::Task<std::string> Container::save() {
     }
     if (!run_->entry_point().empty()) {
         co_return words(text::blockers::entry_point, run_->entry_point());
+    }
+    if (pod_.claim() != nullptr) { // without k32_init it would find unconfigured pins and an empty screen
+        co_return words(text::hardware::not_saved);
     }
     const std::string called(run_->running_call());
     const bool is_frozen = co_await run_->freeze(Run::move, limits::pod_freeze_timeout_ms);

@@ -140,6 +140,8 @@ async::Task<std::optional<Exit>> Container::start_run() {
     const bool is_moved = settings.restored && !has_run_ && !record_.is_init;
     settings.pod = pod_.name();
     settings.uid = pod_.uid();
+    settings.board = node_.hardware;
+    settings.claim = pod_.claim();
     settings.restored = is_kept_ || is_moved;
     settings.is_guarded = pod_.is_guarded();
     const bool is_restored = settings.restored;
@@ -240,6 +242,7 @@ async::Task<std::optional<Exit>> Container::surround(Run &run, Unpacked &had, Ob
                               : ConfigSource(node_.api, node_.tokens, pod_.space());
     const bool wants_services = !(*pod)["spec"]["enableServiceLinks"].is("false");
     Variables services = wants_services ? node_.surroundings.service_variables(pod_.space()) : Variables();
+    pod_.add_hardware_variables(services);
     const Variables environment =
         co_await environment_of(pod, own, source, node_.facts, std::move(services), obstacle);
     if (!obstacle) {

@@ -8,6 +8,7 @@
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/hardware/board.hpp"
 #include "kube32/net/hmac.hpp"
 #include "kube32/platform/system.hpp"
 
@@ -111,6 +112,11 @@ async::Task<void> Endpoints::handle(net::Exchange &exchange) {
         request.segments.empty() ? std::string_view() : std::string_view(request.segments[0]);
     if (first == "healthz") {
         co_await exchange.answer(200, "text/plain", "ok");
+        co_return;
+    }
+    if (first == "hardware") {
+        co_await board_hardware(exchange, path.substr(std::min(first.size() + 2, path.size())),
+                                request.query);
         co_return;
     }
     if (first == "storage") {
@@ -339,6 +345,10 @@ async::Task<void> Endpoints::stats(Request request) {
     json.number(platform::processor_ns());
     json.name("memoryBytes");
     json.number(memory);
+    if (const auto battery = node_.hardware != nullptr ? node_.hardware->battery_percent() : std::nullopt) {
+        json.name("batteryPercent");
+        json.number(int64_t(*battery));
+    }
     json.name("uptimeMs");
     json.number(node_.loop.now_ms());
     json.end_object();

@@ -38,6 +38,7 @@ class Endpoints final : public net::Handler {
     async::Task<void> events(Request request);
     async::Task<void> stats(Request request);
     async::Task<void> pods(Request request);
+    async::Task<void> board_hardware(net::Exchange &exchange, std::string_view path, std::string_view query);
     async::Task<void> firmware(Request request);
     async::Task<void> tell_firmware(net::Exchange &exchange);
     async::Task<void> take_firmware(Request &request);

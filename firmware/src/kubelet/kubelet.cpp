@@ -73,6 +73,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
           tasks_(loop), publishers_(loop, [this](std::string space, std::string topic, std::string payload) {
               return send_event(std::move(space), std::move(topic), std::move(payload));
           }) {
+        node_.hardware = options_.hardware;
         memory::set_last_resort(end_largest, this);
         if (options_.firmware != nullptr) {
             options_.firmware->listen([this] { has_changed_.set(); });
@@ -127,6 +128,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     Facts facts(std::string_view command) {
         return console_facts(command, options_, registry_, services_, loop_.now_ms() - began_ms_);
     }
+    void describe(hardware::NodeStatus &status) const { describe_node(node_, registry_, status); }
 
     async::Task<void> leave() { return departure_.run(); }
     async::Task<std::string> keep() { return roster_.keep(); }
@@ -386,6 +388,10 @@ uint64_t Kubelet::renewed_ms() const {
 
 Facts Kubelet::facts(std::string_view command) const {
     return state_->facts(command);
+}
+
+void Kubelet::describe(hardware::NodeStatus &status) const {
+    state_->describe(status);
 }
 
 async::Task<void> Kubelet::leave() {

@@ -25,6 +25,7 @@ struct Node {
     std::function<uint64_t()> free_bytes;
     Firmware *firmware = nullptr; // nothing: it cannot be updated over the network
     uint64_t room_until_ms = 0;   // when a node that stops no longer waits for room on a full disk
+    hardware::Board *hardware = nullptr;
 };
 
 } // namespace kube32::kubelet

@@ -8,6 +8,7 @@
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/hardware/board.hpp"
 #include "kube32/json/text.hpp"
 
 #include <array>
@@ -26,6 +27,41 @@ std::string firmware_message(const FirmwareState &state) {
                : kube32::words(text::firmware::back, state.failed.version, state.cause);
 }
 
+const hardware::Layout &layout_of(const Options &options) {
+    static constexpr hardware::Layout none;
+    return options.hardware != nullptr ? options.hardware->layout() : none;
+}
+
+// An empty value removes the member that an earlier start of the node has left in `old`.
+void put_or_remove(JsonText &text, JsonView old, std::string_view name, std::string_view value) {
+    if (!value.empty()) {
+        text.put(name, value);
+    } else if (old[name]) {
+        text.json.name(name);
+        text.json.null();
+    }
+}
+
+// The Node as it was, if it described hardware. Otherwise such entries are a user's, and stay.
+JsonView with_hardware(const client::ObjectPtr &before) {
+    return before != nullptr && before->has_annotation(names::ann_hardware) ? before->whole() : JsonView();
+}
+
+void write_hardware_resources(JsonText &text, JsonView old, const Options &options) {
+    using abi::Grant;
+    for (const Grant grant : {Grant::gpio, Grant::adc, Grant::i2c, Grant::uart, Grant::rmt_tx, Grant::display,
+                              Grant::keyboard, Grant::speaker, Grant::led}) {
+        const std::string_view name = abi::grants[int(grant)].wanted;
+        std::string amount;
+        for (const hardware::Layout::Resource &resource : layout_of(options).capacity) {
+            if (resource.name == name) {
+                amount = decimal(resource.count < 0 ? int64_t(options.pods) : resource.count);
+            }
+        }
+        put_or_remove(text, old, name, amount);
+    }
+}
+
 void write_status(JsonText &text, const client::ObjectPtr &before, const Options &options,
                   const NodeNow &now) {
     const auto resources = [&](std::string_view name) {
@@ -39,6 +75,10 @@ void write_status(JsonText &text, const client::ObjectPtr &before, const Options
         text.put("pods", pods);
         text.put("hardware.kube32.io/ipc", pods);
         text.put("hardware.kube32.io/chip-temp", pods);
+        if (limits::node_memory_bytes > 512 * 1024) { // more than the chip's own RAM
+            text.put(names::resource_psram, memory + "Ki");
+        }
+        write_hardware_resources(text, with_hardware(before)["status"][name], options);
         text.json.end_object();
     };
     resources("capacity");
@@ -155,6 +195,15 @@ std::string node_object(const client::ObjectPtr &before, const Options &options,
     if (!options.labels.contains(std::string(role))) {
         text.put(role, "");
     }
+    const hardware::Layout &layout = layout_of(options);
+    const JsonView old = with_hardware(before)["metadata"];
+    const bool is_simulated = options.hardware != nullptr && options.hardware->simulation() != nullptr;
+    for (const auto &[name, value] : {std::pair(names::label_board, layout.label),
+                                      {hardware::label_simulator, is_simulated ? "true" : ""}}) {
+        if (!options.labels.contains(std::string(name))) {
+            put_or_remove(text, old["labels"], name, value);
+        }
+    }
     for (const auto &[name, value] : options.labels) {
         text.put(name, value);
     }
@@ -162,6 +211,8 @@ std::string node_object(const client::ObjectPtr &before, const Options &options,
     const bool had_left = before != nullptr && before->has_annotation(names::ann_left);
     text.begin("annotations");
     text.put(names::ann_storage, "false");
+    put_or_remove(text, old["annotations"], names::ann_hardware, layout.offer);
+    put_or_remove(text, old["annotations"], names::ann_capabilities, layout.capabilities);
     std::array<char, 32> mops{};
     snprintf(mops.data(), mops.size(), "%.1f", now.mops);
     text.put(names::ann_interp_mops, mops.data());

@@ -156,6 +156,12 @@ void PodWorker::start() {
 
 // Init containers run one after the other, then the others start; not in a pod that is restored.
 async::Task<void> PodWorker::live() {
+    if (node_.hardware != nullptr) {
+        const bool is_granted = co_await claim_hardware();
+        if (!is_granted) {
+            co_return;
+        }
+    }
     const bool is_restored = pod_->has_annotation(names::ann_restore_from);
     for (const auto &container : containers_) {
         if (!init_containers_.empty() && !is_restored && !container->record().is_running()) {
@@ -184,6 +190,9 @@ void PodWorker::update(client::ObjectPtr pod) {
         return;
     }
     const client::ObjectPtr before = std::exchange(pod_, std::move(pod));
+    if (const JsonView phase = (*pod_)["status"]["phase"]; phase.is("Succeeded") || phase.is("Failed")) {
+        claim_.reset();
+    }
     tell_guarded();
     watch_deadline();
     if ((*pod_)["spec"]["readinessGates"] &&
@@ -357,6 +366,7 @@ async::Task<void> PodWorker::end_all(uint64_t grace_ms) {
 
 async::Task<void> PodWorker::stop_now(uint64_t grace_ms) {
     co_await end_all(grace_ms);
+    claim_.reset();
     if (!is_silent_) {
         platform::remove_folder(folder_);
     }

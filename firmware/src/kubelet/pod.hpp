@@ -103,6 +103,8 @@ class PodWorker {
     // --- for its containers ---
     const std::string &folder() const { return folder_; }
     EmptyDirs &empty_dirs() { return empty_dirs_; }
+    const std::shared_ptr<hardware::Claim> &claim() const { return claim_; }
+    void add_hardware_variables(Variables &into) const;
     void has_volumes() { record_.has_volumes = true; }
     // Whether the control plane may have a periodic checkpoint of it.
     bool comes_back() const {
@@ -126,6 +128,9 @@ class PodWorker {
     enum class Written : uint8_t { yes, again, not_ours, invalid };
 
     async::Task<void> live();
+    Error try_claim();
+    // Waits while another pod holds a pin. False: the pod has failed or is stopping.
+    async::Task<bool> claim_hardware();
     async::Task<void> write_status();
     async::Task<Written> send_status();
     async::Task<void> delete_gracefully();
@@ -148,6 +153,7 @@ class PodWorker {
     std::string folder_; // for what outlasts the node's life
     PodRecord record_;
     EmptyDirs empty_dirs_;
+    std::shared_ptr<hardware::Claim> claim_; // shared with its runs
     bool has_checkpoint_ = false; // a periodic one was taken, perhaps before the watch told of the interval
     bool is_silent_ = false;
     bool is_started_ = false; // not while it is held and lies on disk since the node stopped

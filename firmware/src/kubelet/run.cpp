@@ -301,7 +301,7 @@ async::Task<Run::Progress> Run::finish(Progress progress) {
         const Wish wish = pod_->wish();
         Outcome outcome;
         std::string body;
-        is_waiting_ = wish.kind != Wish::Kind::answer;
+        is_waiting_ = wish.kind != Wish::Kind::answer && wish.kind != Wish::Kind::device;
         const bool goes_on = co_await wait_for(wish, outcome, body);
         is_waiting_ = false;
         slice_began_us_ = now_us();

@@ -11,6 +11,7 @@
 
 #include "kube32/async/tasks.hpp"
 #include "kube32/formats/k32s.hpp"
+#include "kube32/hardware/fwd.hpp"
 #include "kube32/wasm/pod.hpp"
 #include "kube32/wasm/state.hpp"
 
@@ -70,6 +71,8 @@ class Run final : public wasm::PodServices, public wasm::Carried {
         uint32_t request_bytes = abi::request_bytes;
         bool restored = false;
         bool is_guarded = false; // the pod may be started elsewhere when its node is out of reach
+        hardware::Board *board = nullptr;
+        std::shared_ptr<hardware::Claim> claim = {};
     };
     enum Holder : uint8_t { move = 1, fence = 2, start = 4, save = 8 };
 
@@ -177,6 +180,9 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     wasm::ChannelTable &channels() override { return channels_; }
     wasm::FileTable &files() override { return files_; }
     uint32_t request_bytes() override { return settings_.request_bytes; }
+    std::optional<int32_t> chip_milli_degrees() override;
+    bool has_device(abi::Grant grant) override;
+    std::optional<int32_t> call_device(const wasm::DeviceCall &call) override;
     wasm::Trap poll() override;
 
     // --- wasm::Carried ---
@@ -212,6 +218,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     async::Task<Progress> finish(Progress progress);
     async::Task<bool> wait_for(const wasm::Wish &wish, wasm::Outcome &outcome, std::string &body);
     async::Task<bool> wait_for_answer(const wasm::Wish &wish, wasm::Outcome &outcome, std::string &body);
+    async::Task<bool> wait_for_device(wasm::Outcome &outcome);
     async::Task<std::optional<Exit>> serve_one();
     void refuse_waiting(Refused why);
     // `tells_where`: not to clients.
@@ -250,6 +257,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     int64_t clock_offset_us_ = 0; // from the loop's clock to the pod's
     std::string_view running_;
     CallPtr served_;
+    async::Task<int32_t> device_call_; // not yet begun
     bool stopping_ = false;
     bool interrupted_ = false;
     bool is_waiting_ = false; // in a call, for something that does not lie in its memory

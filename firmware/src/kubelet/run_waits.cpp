@@ -1,7 +1,8 @@
-// What a call waits for in its middle: time, room, a message, an answer.
+// What a call waits for in its middle: time, room, a message, an answer, a device.
 #include "run.hpp"
 
 #include "kube32/base/time.hpp"
+#include "kube32/hardware/board.hpp"
 
 #include <algorithm>
 
@@ -25,6 +26,10 @@ async::Task<bool> Run::wait_for(const Wish &wish, Outcome &outcome, std::string 
     if (wish.kind == Wish::Kind::answer) {
         const bool goes_on = co_await wait_for_answer(wish, outcome, body);
         co_return goes_on;
+    }
+    if (wish.kind == Wish::Kind::device) {
+        const bool resumes = co_await wait_for_device(outcome);
+        co_return resumes;
     }
     const uint64_t until =
         loop_.now_ms() + (wish.kind == Wish::Kind::room ? limits::stream_write_stall_ms : wish.ms);
@@ -69,6 +74,38 @@ async::Task<bool> Run::wait_for_answer(const Wish &wish, Outcome &outcome, std::
         co_await async::within(loop_, time_between(loop_.now_ms(), until), wait(stir_));
     }
     outcome = {!status, status.value_or(0), as_bytes(body)};
+    co_return !interrupted_;
+}
+
+std::optional<int32_t> Run::chip_milli_degrees() {
+    return settings_.board != nullptr ? settings_.board->seam().thermometer->milli_degrees()
+                                      : PodServices::chip_milli_degrees();
+}
+
+bool Run::has_device(abi::Grant grant) {
+    return settings_.claim != nullptr && settings_.claim->has(grant);
+}
+
+std::optional<int32_t> Run::call_device(const DeviceCall &call) {
+    return settings_.claim->call(call, device_call_);
+}
+
+// An interrupt cancels the call. The drivers finish what is under way on their own buffers.
+async::Task<bool> Run::wait_for_device(Outcome &outcome) {
+    std::optional<int32_t> result;
+    const auto complete = [](async::Task<int32_t> call, std::optional<int32_t> &into,
+                             async::Signal &stir) -> async::Task<void> {
+        into = co_await call;
+        stir.set();
+    };
+    async::Tasks calling(loop_);
+    calling.spawn(complete(std::move(device_call_), result, stir_));
+    co_await loop_.fair_turn(); // the call may have ended at once
+    while (!result && !interrupted_) {
+        stir_.clear();
+        co_await stir_.wait();
+    }
+    outcome.status = result.value_or(0);
     co_return !interrupted_;
 }
 

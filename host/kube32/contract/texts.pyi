@@ -269,6 +269,8 @@ class Hardware:
         """no pod holds the keyboard"""
     def queue_full(self) -> str:
         """the key queue is full: no pod reads it"""
+    def no_value(self, *, name: object) -> str:
+        """the part has no value {name}"""
     def bad_part(self, *, field: object) -> str:
         """invalid part: {field}"""
     def address_taken(self, *, part: object) -> str:

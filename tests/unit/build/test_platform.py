@@ -24,7 +24,8 @@ _OF_THE_CHIP = re.compile(r"(esp_|freertos/|driver/|nvs|lwip/|soc/|hal/|rom/|mul
 
 def headers() -> list[str]:
     """The headers of ESP-IDF that are declared."""
-    return re.findall(r"^// --- (\S+\.h)$", DECLARATIONS.read_text(), re.MULTILINE)
+    declared = "".join(path.read_text() for path in DECLARATIONS.parent.glob("*.h"))
+    return re.findall(r"^// --- (\S+\.h)$", declared, re.MULTILINE)
 
 
 def test_only_the_layer_knows_esp_idf() -> None:

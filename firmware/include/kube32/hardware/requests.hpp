@@ -1,6 +1,7 @@
 // The pins, buses and devices that a pod requests. formats/hardware/requests.py is the same in Python.
 #pragma once
 
+#include "kube32/formats/strings.hpp"
 #include "kube32/generated/abi.hpp"
 #include "kube32/generated/hardware.hpp"
 #include "kube32/json/view.hpp"
@@ -60,8 +61,5 @@ bool is_pin_resource(std::string_view name);
 
 // A decimal or 0x number of at most seven digits; -1 for anything else.
 int32_t parse_number(std::string_view digits);
-std::string decimal(int64_t value);
-// Returns `text` up to the first `separator`, and removes both from it.
-std::string_view take_until(std::string_view &text, char separator);
 
 } // namespace kube32::hardware

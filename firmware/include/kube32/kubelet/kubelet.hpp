@@ -4,6 +4,7 @@
 #include "kube32/async/signal.hpp"
 #include "kube32/client/api.hpp"
 #include "kube32/generated/limits.hpp"
+#include "kube32/hardware/fwd.hpp"
 #include "kube32/kubelet/firmware.hpp"
 #include "kube32/net/tls.hpp"
 
@@ -36,6 +37,7 @@ struct Options {
     std::string proof;
     std::string update_key; // and what proves firmware there: it never travels
     Firmware *firmware = nullptr;
+    hardware::Board *hardware = nullptr;
     // On the control plane's own node: it listens here instead of on `port`, and reads the API server's
     // module files.
     net::PipePort *pipe = nullptr;
@@ -65,6 +67,8 @@ class Kubelet {
     uint16_t pod_port() const; // 0: none
     uint16_t ingress_port() const;
     Facts facts(std::string_view command) const;
+    // Adds its pods, its free memory and its address.
+    void describe(hardware::NodeStatus &status) const;
     // When its Lease was last renewed, on the clock of `platform::boot_ms`; 0: not yet.
     uint64_t renewed_ms() const;
     // Has the pods go on elsewhere: at most `node_leave_ms`.

@@ -15,6 +15,9 @@ using esp_err_t = int;
 constexpr esp_err_t ESP_OK = 0;
 constexpr esp_err_t ESP_FAIL = -1;
 constexpr esp_err_t ESP_ERR_NO_MEM = 0x101;
+constexpr esp_err_t ESP_ERR_INVALID_STATE = 0x103;
+constexpr esp_err_t ESP_ERR_NOT_FOUND = 0x105;
+constexpr esp_err_t ESP_ERR_TIMEOUT = 0x107;
 const char *esp_err_to_name(esp_err_t code);
 
 // --- esp_attr.h
@@ -64,6 +67,7 @@ esp_reset_reason_t esp_reset_reason();
 
 // --- esp_heap_caps.h
 constexpr uint32_t MALLOC_CAP_8BIT = 1 << 2;
+constexpr uint32_t MALLOC_CAP_DMA = 1 << 3;
 constexpr uint32_t MALLOC_CAP_SPIRAM = 1 << 10;
 constexpr uint32_t MALLOC_CAP_INTERNAL = 1 << 11;
 constexpr uint32_t MALLOC_CAP_DEFAULT = 1 << 12;
@@ -375,5 +379,7 @@ struct usb_serial_jtag_pull_override_vals_t {
 void usb_serial_jtag_ll_phy_enable_pull_override(const usb_serial_jtag_pull_override_vals_t *values);
 void usb_serial_jtag_ll_phy_disable_pull_override();
 void usb_serial_jtag_ll_txfifo_flush();
+
+#include "drivers.h"
 
 } // extern "C"

@@ -31,6 +31,8 @@ const std::string_view usage =
     "  --profile NAME       limits profile: sim, board-psram or board\n"
     "  --memory SIZE        pod memory capacity, such as 320Ki\n"
     "  --pods COUNT         pod capacity\n"
+    "  --hardware BOARD     run the drivers against models of this board's parts\n"
+    "  --sim-i2c PARTS      parts on its I2C bus 0, such as pahub,bme688@2\n"
     "  --label NAME=VALUE   Node label; repeatable\n"
     "  --node-ip ADDRESS    address at which the control plane reaches the node\n"
     "  --ingress HOST:PORT  Ingress listen address\n"
@@ -150,6 +152,8 @@ Error read_command_line(int count, char **words, CommandLine &into) {
                                                           {"--node-ip", &into.options.node_ip},
                                                           {"--ready-file", &into.ready_file},
                                                           {"--console", &into.console},
+                                                          {"--hardware", &into.hardware},
+                                                          {"--sim-i2c", &into.i2c_parts},
                                                           {"--ingress", &ingress},
                                                           {"--pods", &pods},
                                                           {"--listen", &server.listen},

@@ -3,6 +3,7 @@
 #include "command_line.hpp"
 #include "console.hpp"
 #include "control_plane_process.hpp"
+#include "hardware.hpp"
 #include "program_slots.hpp"
 
 #include "node/control_plane_boot.hpp"
@@ -252,6 +253,10 @@ int main(int count, char **words) {
         node::Updates updates(process, slots, commands, node::Trial(times));
         options.firmware = &updates;
         async::Loop loop;
+        node::SimulatedHardware simulated;
+        if (const Error error = simulated.start(loop, line, process, commands)) {
+            return fail(error.text(), 2);
+        }
         loop.run(live(loop, line, process, commands, updates, code));
         starts_anew = commands.is_restart_wanted() && signals == 0;
     }

@@ -1,0 +1,10 @@
+// For headers that only point to the hardware.
+#pragma once
+
+namespace kube32::hardware {
+
+class Board;
+class Claim;
+struct NodeStatus;
+
+} // namespace kube32::hardware

@@ -1,0 +1,125 @@
+// I2C and UART.
+#include "drivers.hpp"
+
+#include <driver/i2c_master.h>
+#include <driver/uart.h>
+#include <esp_timer.h>
+
+namespace kube32::board {
+
+namespace {
+
+class I2cDriver final : public hardware::I2cBus {
+  public:
+    int32_t open(uint32_t bus, const hardware::BusSettings &settings) override {
+        i2c_master_bus_config_t config{};
+        config.i2c_port = int(bus);
+        config.sda_io_num = gpio_num_t(settings.pins[0]);
+        config.scl_io_num = gpio_num_t(settings.pins[1]);
+        config.clk_source = I2C_CLK_SRC_DEFAULT;
+        config.glitch_ignore_cnt = 7;
+        config.flags.enable_internal_pullup = true;
+        i2c_device_config_t device{};
+        device.dev_addr_length = I2C_ADDR_BIT_LEN_7;
+        device.scl_speed_hz = settings.speed;
+        device.scl_wait_us = 1000 * hardware::i2c_timeout_ms; // sensors stretch the clock beyond the default
+        esp_err_t error = i2c_new_master_bus(&config, &buses_[bus]);
+        error = error != ESP_OK ? error : i2c_master_bus_add_device(buses_[bus], &device, &devices_[bus]);
+        if (error != ESP_OK) {
+            close(bus);
+        }
+        return abi_error(error);
+    }
+
+    void close(uint32_t bus) override {
+        if (devices_[bus] != nullptr) {
+            i2c_master_bus_rm_device(std::exchange(devices_[bus], nullptr));
+        }
+        if (buses_[bus] != nullptr) {
+            i2c_del_master_bus(std::exchange(buses_[bus], nullptr));
+        }
+    }
+
+    // Every failed transfer is ESP_ERR_INVALID_STATE. Its duration and a probe tell the causes apart.
+    int32_t transfer(uint32_t bus, uint8_t address, Bytes out, MutableBytes in) override {
+        constexpr int timeout = hardware::i2c_timeout_ms;
+        if (out.empty() && in.empty()) {
+            return probe(bus, address);
+        }
+        const i2c_master_dev_handle_t device = devices_[bus];
+        const int64_t began_us = esp_timer_get_time();
+        esp_err_t error = i2c_master_device_change_address(device, address, timeout);
+        if (error == ESP_OK) {
+            error = in.empty()    ? i2c_master_transmit(device, out.data(), out.size(), timeout)
+                    : out.empty() ? i2c_master_receive(device, in.data(), in.size(), timeout)
+                                  : i2c_master_transmit_receive(device, out.data(), out.size(), in.data(),
+                                                                in.size(), timeout);
+        }
+        if (error != ESP_ERR_INVALID_STATE) {
+            return abi_error(error);
+        }
+        const bool is_late = esp_timer_get_time() - began_us >= 1000 * (timeout - 1);
+        const int32_t cause = probe(bus, address);
+        return cause != 0 ? cause : int32_t(is_late ? abi::K32_ERR_TIMEOUT : abi::K32_ERR_IO);
+    }
+
+  private:
+    int32_t probe(uint32_t bus, uint8_t address) {
+        const esp_err_t error = i2c_master_probe(buses_[bus], address, hardware::i2c_probe_timeout_ms);
+        if (error == ESP_ERR_TIMEOUT) { // a probe forgets the timeout, so no later call would clear the bus
+            i2c_master_bus_reset(buses_[bus]);
+        }
+        return abi_error(error);
+    }
+
+    std::array<i2c_master_bus_handle_t, hardware::i2c_buses> buses_{};
+    std::array<i2c_master_dev_handle_t, hardware::i2c_buses> devices_{};
+};
+
+class UartDriver final : public hardware::Serial {
+  public:
+    int32_t open(uint32_t port, const hardware::BusSettings &settings) override {
+        const auto number = uart_port_t(port);
+        uart_config_t config{};
+        config.baud_rate = int(settings.speed);
+        config.data_bits = UART_DATA_8_BITS;
+        config.stop_bits = UART_STOP_BITS_1;
+        config.source_clk = UART_SCLK_DEFAULT;
+        esp_err_t error = uart_driver_install(number, hardware::uart_buffer_bytes, 0, 0, nullptr, 0);
+        error = error != ESP_OK ? error : uart_param_config(number, &config);
+        error = error != ESP_OK ? error
+                                : uart_set_pin(number, settings.pins[0], settings.pins[1], UART_PIN_NO_CHANGE,
+                                               UART_PIN_NO_CHANGE);
+        if (error != ESP_OK) {
+            close(port);
+        }
+        return abi_error(error);
+    }
+    void close(uint32_t port) override { uart_driver_delete(uart_port_t(port)); }
+    int32_t write(uint32_t port, Bytes data) override {
+        return count(uart_tx_chars(uart_port_t(port), as_text(data).data(), uint32_t(data.size())));
+    }
+    bool is_sending(uint32_t port) override {
+        return uart_wait_tx_done(uart_port_t(port), 0) == ESP_ERR_TIMEOUT;
+    }
+    int32_t read(uint32_t port, MutableBytes into) override {
+        return count(uart_read_bytes(uart_port_t(port), into.data(), uint32_t(into.size()), 0));
+    }
+
+  private:
+    static int32_t count(int result) { return result < 0 ? int32_t(abi::K32_ERR_IO) : result; }
+};
+
+} // namespace
+
+hardware::I2cBus &i2c_driver() {
+    static I2cDriver driver;
+    return driver;
+}
+
+hardware::Serial &uart_driver() {
+    static UartDriver driver;
+    return driver;
+}
+
+} // namespace kube32::board

@@ -1,0 +1,115 @@
+// GPIO, LEDC and ADC1.
+#include "drivers.hpp"
+
+#include <driver/gpio.h>
+#include <driver/ledc.h>
+#include <esp_adc/adc_cali_scheme.h>
+#include <esp_adc/adc_oneshot.h>
+#include <esp_private/esp_gpio_reserve.h>
+#include <esp_rom_sys.h>
+
+#include <algorithm>
+
+namespace kube32::board {
+
+namespace {
+
+using hardware::PinMode;
+
+constexpr uint32_t apb_hz = 80000000;
+constexpr uint32_t most_duty_bits = 13; // with all 14, a duty of 100 % overflows the counter
+
+class PinDriver final : public hardware::Pins {
+  public:
+    // Not gpio_reset_pin, whose pull-up can switch a load. An output reads 0 unless it is an input too.
+    void set_mode(uint32_t pin, PinMode mode) override {
+        gpio_config_t config{};
+        config.pin_bit_mask = hardware::bit(pin);
+        config.mode = mode == PinMode::output ? GPIO_MODE_INPUT_OUTPUT : GPIO_MODE_INPUT;
+        config.pull_up_en = gpio_pullup_t(mode == PinMode::pull_up);
+        config.pull_down_en = gpio_pulldown_t(mode == PinMode::pull_down);
+        gpio_config(&config);
+    }
+    void write(uint32_t pin, bool level) override { gpio_set_level(gpio_num_t(pin), level); }
+    bool read(uint32_t pin) override { return gpio_get_level(gpio_num_t(pin)) != 0; }
+    void delay_us(uint32_t us) override { esp_rom_delay_us(us); }
+
+    int32_t set_pwm(uint32_t output, uint32_t pin, uint32_t hz, uint32_t duty) override {
+        const uint32_t bits = std::min(most_duty_bits, ledc_find_suitable_duty_resolution(apb_hz, hz));
+        ledc_channel_config_t channel{};
+        channel.gpio_num = int(pin);
+        channel.speed_mode = LEDC_LOW_SPEED_MODE;
+        channel.channel = ledc_channel_t(output);
+        channel.timer_sel = ledc_timer_t(output);
+        channel.duty = ((duty << bits) + hardware::pwm_max_duty / 2) / hardware::pwm_max_duty;
+        esp_err_t error = ESP_OK;
+        if (hz != pwm_hz_[output]) { // this restarts the period, which a servo would notice
+            ledc_timer_config_t timer{};
+            timer.speed_mode = channel.speed_mode;
+            timer.duty_resolution = ledc_timer_bit_t(bits);
+            timer.timer_num = channel.timer_sel;
+            timer.freq_hz = hz;
+            timer.clk_cfg = LEDC_USE_APB_CLK;
+            error = ledc_timer_config(&timer);
+        }
+        if (error == ESP_OK && pwm_hz_[output] == 0) {
+            error = ledc_channel_config(&channel);
+        } else if (error == ESP_OK) {
+            ledc_set_duty(channel.speed_mode, channel.channel, channel.duty);
+            error = ledc_update_duty(channel.speed_mode, channel.channel);
+        }
+        pwm_hz_[output] = error == ESP_OK ? hz : pwm_hz_[output];
+        return abi_error(error);
+    }
+    void stop_pwm(uint32_t output, uint32_t pin) override {
+        ledc_stop(LEDC_LOW_SPEED_MODE, ledc_channel_t(output), 0);
+        esp_gpio_revoke(hardware::bit(pin)); // LEDC never ends its reservation
+        pwm_hz_[output] = 0;
+    }
+
+    int32_t open_adc(uint32_t channel) override {
+        adc_oneshot_unit_init_cfg_t unit{};
+        unit.unit_id = ADC_UNIT_1;
+        const esp_err_t error = adc_ != nullptr ? ESP_OK : adc_oneshot_new_unit(&unit, &adc_);
+        const adc_oneshot_chan_cfg_t config{ADC_ATTEN_DB_12, ADC_BITWIDTH_12};
+        return abi_error(error != ESP_OK ? error
+                                         : adc_oneshot_config_channel(adc_, adc_channel_t(channel), &config));
+    }
+    int32_t read_adc(uint32_t channel) override {
+        int raw = 0;
+        const esp_err_t error =
+            adc_ == nullptr ? ESP_FAIL : adc_oneshot_read(adc_, adc_channel_t(channel), &raw);
+        return error == ESP_OK ? raw : abi_error(error);
+    }
+    int32_t read_millivolts(uint32_t channel) override {
+        if (!std::exchange(has_tried_calibration_, true)) { // fails on chips without the eFuses
+            adc_cali_curve_fitting_config_t config{};
+            config.unit_id = ADC_UNIT_1;
+            config.chan = adc_channel_t(channel);
+            config.atten = ADC_ATTEN_DB_12;
+            config.bitwidth = ADC_BITWIDTH_12;
+            adc_cali_create_scheme_curve_fitting(&config, &calibration_);
+        }
+        const int32_t raw = read_adc(channel);
+        int millivolts = raw * int(hardware::adc_full_scale_mv) / int(hardware::adc_max);
+        if (raw >= 0 && calibration_ != nullptr) {
+            adc_cali_raw_to_voltage(calibration_, raw, &millivolts);
+        }
+        return raw < 0 ? raw : millivolts;
+    }
+
+  private:
+    std::array<uint32_t, hardware::pwm_outputs> pwm_hz_{};
+    adc_oneshot_unit_handle_t adc_ = nullptr;
+    adc_cali_handle_t calibration_ = nullptr;
+    bool has_tried_calibration_ = false;
+};
+
+} // namespace
+
+hardware::Pins &pin_driver() {
+    static PinDriver driver;
+    return driver;
+}
+
+} // namespace kube32::board

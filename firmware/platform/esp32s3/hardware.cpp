@@ -1,0 +1,105 @@
+// Assembles the seam; the temperature sensor, and the task `k32_slow`.
+#include "hardware.hpp"
+
+#include "drivers.hpp"
+#include "tasks.hpp"
+
+#include "node/peripherals.hpp"
+
+#include "kube32/generated/board.hpp"
+#include "kube32/hardware/slow_calls.hpp"
+
+#include <freertos/FreeRTOS.h>
+#include <freertos/semphr.h>
+#include <soc/soc_caps.h>
+
+#if SOC_TEMP_SENSOR_SUPPORTED
+#include <driver/temperature_sensor.h>
+#endif
+
+namespace kube32::board {
+
+namespace {
+
+class ChipThermometer final : public hardware::Thermometer {
+  public:
+    std::optional<int32_t> milli_degrees() override {
+#if SOC_TEMP_SENSOR_SUPPORTED
+        static temperature_sensor_handle_t sensor = nullptr;
+        temperature_sensor_config_t config{};
+        config.range_min = -10; // the most exact range; the driver leaves it when it must
+        config.range_max = 80;
+        config.clk_src = TEMPERATURE_SENSOR_CLK_SRC_DEFAULT;
+        if (sensor == nullptr && temperature_sensor_install(&config, &sensor) == ESP_OK) {
+            temperature_sensor_enable(sensor);
+        }
+        if (float celsius = 0; temperature_sensor_get_celsius(sensor, &celsius) == ESP_OK) {
+            return int32_t(celsius * 1000);
+        }
+#endif
+        return std::nullopt;
+    }
+};
+
+class SlowTask final : public hardware::SlowCalls {
+  public:
+    using SlowCalls::SlowCalls;
+
+    void run_next() {
+        xSemaphoreTake(wake_, portMAX_DELAY);
+        job_->work();
+        loop_.post(std::move(done_));
+    }
+
+  private:
+    struct Done final : async::Message {
+        explicit Done(SlowTask &of) : task(of) {}
+        void arrive() override { task.finished(); }
+        SlowTask &task;
+    };
+
+    void start(hardware::SlowJob &job) override {
+        job_ = &job;
+        done_ = std::make_unique<Done>(*this);
+        xSemaphoreGive(wake_);
+    }
+
+    const SemaphoreHandle_t wake_ = xSemaphoreCreateBinary();
+    hardware::SlowJob *job_ = nullptr;
+    std::unique_ptr<async::Message> done_;
+};
+
+void serve_slow_calls(void *task) {
+    while (true) {
+        static_cast<SlowTask *>(task)->run_next();
+    }
+}
+
+} // namespace
+
+hardware::Board &start_hardware(async::Loop &loop, node::Machine &machine, node::Commands &commands) {
+    static ChipThermometer thermometer;
+    hardware::Seam seam{&thermometer};
+    const hardware::Layout *layout = &node::stored_layout(machine);
+    if constexpr (has_pins) {
+        seam = {&thermometer, &pin_driver(), &i2c_driver(), &uart_driver(), &pulse_driver()};
+        layout = &hardware::detect_variant(*layout, *seam.pins);
+    }
+    if constexpr (has_display) {
+        seam.panel = &panel_driver();
+    }
+    if constexpr (has_speaker) {
+        seam.samples = &audio_driver();
+    }
+    if (!layout->name.empty()) {
+        auto *task = new SlowTask(loop);
+        start_task({"k32_slow", slow_stack_bytes, 5, 0, false}, serve_slow_calls, task);
+        seam.slow = task;
+    }
+    auto *made = new hardware::Board(loop, *layout, seam,
+                                     [&machine, &commands] { return node::node_status(machine, commands); });
+    commands.note_hardware(made);
+    return *made;
+}
+
+} // namespace kube32::board

@@ -1,0 +1,204 @@
+// The part of idf.h that the drivers for pods use.
+#pragma once
+
+// --- esp_rom_sys.h
+void esp_rom_delay_us(uint32_t us);
+
+// --- driver/gpio.h
+enum gpio_num_t : int { GPIO_NUM_NC = -1 };
+enum gpio_mode_t { GPIO_MODE_INPUT, GPIO_MODE_INPUT_OUTPUT };
+enum gpio_pullup_t : int {};
+enum gpio_pulldown_t : int {};
+struct gpio_config_t {
+    uint64_t pin_bit_mask;
+    gpio_mode_t mode;
+    gpio_pullup_t pull_up_en;
+    gpio_pulldown_t pull_down_en;
+};
+esp_err_t gpio_config(const gpio_config_t *config);
+esp_err_t gpio_set_level(gpio_num_t pin, uint32_t level);
+int gpio_get_level(gpio_num_t pin);
+
+// --- esp_private/esp_gpio_reserve.h
+uint64_t esp_gpio_revoke(uint64_t pins);
+
+// --- driver/ledc.h
+enum { LEDC_LOW_SPEED_MODE, LEDC_USE_APB_CLK };
+enum ledc_channel_t : int {};
+enum ledc_timer_t : int {};
+enum ledc_timer_bit_t : int {};
+struct ledc_timer_config_t {
+    int speed_mode, clk_cfg;
+    ledc_timer_bit_t duty_resolution;
+    ledc_timer_t timer_num;
+    uint32_t freq_hz;
+};
+struct ledc_channel_config_t {
+    int gpio_num, speed_mode;
+    ledc_channel_t channel;
+    ledc_timer_t timer_sel;
+    uint32_t duty;
+};
+uint32_t ledc_find_suitable_duty_resolution(uint32_t clock_hz, uint32_t hz);
+esp_err_t ledc_timer_config(const ledc_timer_config_t *config);
+esp_err_t ledc_channel_config(const ledc_channel_config_t *config);
+esp_err_t ledc_set_duty(int mode, ledc_channel_t channel, uint32_t duty);
+esp_err_t ledc_update_duty(int mode, ledc_channel_t channel);
+esp_err_t ledc_stop(int mode, ledc_channel_t channel, uint32_t level);
+
+// --- esp_adc/adc_oneshot.h
+enum { ADC_UNIT_1, ADC_ATTEN_DB_12, ADC_BITWIDTH_12 };
+enum adc_channel_t : int {};
+using adc_oneshot_unit_handle_t = struct AdcUnit *;
+struct adc_oneshot_unit_init_cfg_t {
+    int unit_id;
+};
+struct adc_oneshot_chan_cfg_t {
+    int atten, bitwidth;
+};
+esp_err_t adc_oneshot_new_unit(const adc_oneshot_unit_init_cfg_t *config, adc_oneshot_unit_handle_t *unit);
+esp_err_t adc_oneshot_config_channel(adc_oneshot_unit_handle_t unit, adc_channel_t channel,
+                                     const adc_oneshot_chan_cfg_t *config);
+esp_err_t adc_oneshot_read(adc_oneshot_unit_handle_t unit, adc_channel_t channel, int *raw);
+
+// --- esp_adc/adc_cali_scheme.h
+using adc_cali_handle_t = struct AdcCalibration *;
+struct adc_cali_curve_fitting_config_t {
+    int unit_id, chan, atten, bitwidth;
+};
+esp_err_t adc_cali_create_scheme_curve_fitting(const adc_cali_curve_fitting_config_t *config,
+                                               adc_cali_handle_t *made);
+esp_err_t adc_cali_raw_to_voltage(adc_cali_handle_t calibration, int raw, int *millivolts);
+
+// --- driver/temperature_sensor.h
+enum { TEMPERATURE_SENSOR_CLK_SRC_DEFAULT };
+using temperature_sensor_handle_t = struct TemperatureSensor *;
+struct temperature_sensor_config_t {
+    int range_min, range_max, clk_src;
+};
+esp_err_t temperature_sensor_install(const temperature_sensor_config_t *config,
+                                     temperature_sensor_handle_t *sensor);
+esp_err_t temperature_sensor_enable(temperature_sensor_handle_t sensor);
+esp_err_t temperature_sensor_get_celsius(temperature_sensor_handle_t sensor, float *celsius);
+
+// --- driver/i2c_master.h
+enum { I2C_CLK_SRC_DEFAULT, I2C_ADDR_BIT_LEN_7 };
+using i2c_master_bus_handle_t = struct I2cMaster *;
+using i2c_master_dev_handle_t = struct I2cTarget *;
+struct i2c_master_bus_config_t {
+    int i2c_port, clk_source, glitch_ignore_cnt;
+    gpio_num_t sda_io_num, scl_io_num;
+    struct {
+        bool enable_internal_pullup;
+    } flags;
+};
+struct i2c_device_config_t {
+    uint32_t dev_addr_length, scl_speed_hz, scl_wait_us;
+};
+esp_err_t i2c_new_master_bus(const i2c_master_bus_config_t *config, i2c_master_bus_handle_t *bus);
+esp_err_t i2c_del_master_bus(i2c_master_bus_handle_t bus);
+esp_err_t i2c_master_bus_reset(i2c_master_bus_handle_t bus);
+esp_err_t i2c_master_probe(i2c_master_bus_handle_t bus, uint16_t address, int ms);
+esp_err_t i2c_master_bus_add_device(i2c_master_bus_handle_t bus, const i2c_device_config_t *config,
+                                    i2c_master_dev_handle_t *device);
+esp_err_t i2c_master_bus_rm_device(i2c_master_dev_handle_t device);
+esp_err_t i2c_master_device_change_address(i2c_master_dev_handle_t device, uint16_t address, int ms);
+esp_err_t i2c_master_transmit(i2c_master_dev_handle_t device, const uint8_t *out, size_t size, int ms);
+esp_err_t i2c_master_receive(i2c_master_dev_handle_t device, uint8_t *in, size_t size, int ms);
+esp_err_t i2c_master_transmit_receive(i2c_master_dev_handle_t device, const uint8_t *out, size_t out_size,
+                                      uint8_t *in, size_t in_size, int ms);
+
+// --- driver/uart.h
+enum { UART_PIN_NO_CHANGE = -1, UART_DATA_8_BITS, UART_STOP_BITS_1, UART_SCLK_DEFAULT };
+struct uart_config_t {
+    int baud_rate, data_bits, stop_bits, source_clk;
+};
+esp_err_t uart_param_config(uart_port_t port, const uart_config_t *config);
+esp_err_t uart_set_pin(uart_port_t port, int tx, int rx, int rts, int cts);
+esp_err_t uart_driver_delete(uart_port_t port);
+esp_err_t uart_wait_tx_done(uart_port_t port, TickType_t ticks);
+int uart_tx_chars(uart_port_t port, const char *data, uint32_t size);
+
+// --- soc/soc_caps.h
+#define SOC_TEMP_SENSOR_SUPPORTED 1
+#define SOC_RMT_MEM_WORDS_PER_CHANNEL 48
+
+// --- driver/rmt_tx.h
+enum { RMT_CLK_SRC_DEFAULT };
+using rmt_channel_handle_t = struct RmtChannel *;
+using rmt_encoder_handle_t = struct RmtEncoder *;
+struct rmt_tx_done_event_data_t;
+struct rmt_copy_encoder_config_t {};
+struct rmt_tx_channel_config_t {
+    gpio_num_t gpio_num;
+    uint32_t clk_src, resolution_hz, mem_block_symbols, trans_queue_depth;
+};
+struct rmt_carrier_config_t {
+    uint32_t frequency_hz;
+    float duty_cycle;
+};
+struct rmt_tx_event_callbacks_t {
+    bool (*on_trans_done)(rmt_channel_handle_t, const rmt_tx_done_event_data_t *, void *);
+};
+struct rmt_transmit_config_t {
+    struct {
+        bool queue_nonblocking;
+    } flags;
+};
+esp_err_t rmt_new_tx_channel(const rmt_tx_channel_config_t *config, rmt_channel_handle_t *channel);
+esp_err_t rmt_new_copy_encoder(const rmt_copy_encoder_config_t *config, rmt_encoder_handle_t *encoder);
+esp_err_t rmt_apply_carrier(rmt_channel_handle_t channel, const rmt_carrier_config_t *config);
+esp_err_t rmt_tx_register_event_callbacks(rmt_channel_handle_t channel,
+                                          const rmt_tx_event_callbacks_t *callbacks, void *context);
+esp_err_t rmt_enable(rmt_channel_handle_t channel);
+esp_err_t rmt_disable(rmt_channel_handle_t channel);
+esp_err_t rmt_del_channel(rmt_channel_handle_t channel);
+esp_err_t rmt_del_encoder(rmt_encoder_handle_t encoder);
+esp_err_t rmt_transmit(rmt_channel_handle_t channel, rmt_encoder_handle_t encoder, const void *data,
+                       size_t size, const rmt_transmit_config_t *config);
+
+// --- driver/spi_master.h
+enum spi_host_device_t { SPI2_HOST = 1, SPI3_HOST };
+enum { SPI_DMA_CH_AUTO = 3 };
+struct spi_bus_config_t {
+    int mosi_io_num, miso_io_num, sclk_io_num, quadwp_io_num, quadhd_io_num;
+    int data4_io_num, data5_io_num, data6_io_num, data7_io_num, max_transfer_sz;
+};
+esp_err_t spi_bus_initialize(spi_host_device_t host, const spi_bus_config_t *config, int dma);
+
+// --- esp_lcd_panel_io.h
+using esp_lcd_panel_io_handle_t = struct PanelIo *;
+struct esp_lcd_panel_io_event_data_t;
+struct esp_lcd_panel_io_spi_config_t {
+    int cs_gpio_num, dc_gpio_num, lcd_cmd_bits, lcd_param_bits;
+    unsigned pclk_hz, trans_queue_depth;
+    bool (*on_color_trans_done)(esp_lcd_panel_io_handle_t, esp_lcd_panel_io_event_data_t *, void *);
+    void *user_ctx;
+};
+esp_err_t esp_lcd_new_panel_io_spi(int bus, const esp_lcd_panel_io_spi_config_t *config,
+                                   esp_lcd_panel_io_handle_t *io);
+esp_err_t esp_lcd_panel_io_tx_param(esp_lcd_panel_io_handle_t io, int command, const void *data, size_t size);
+esp_err_t esp_lcd_panel_io_tx_color(esp_lcd_panel_io_handle_t io, int command, const void *data, size_t size);
+
+// --- driver/i2s_std.h
+enum { I2S_NUM_AUTO, I2S_ROLE_MASTER, I2S_DATA_BIT_WIDTH_16BIT, I2S_SLOT_MODE_MONO };
+#define I2S_STD_CLK_DEFAULT_CONFIG(rate) (rate)
+#define I2S_STD_PHILIPS_SLOT_DEFAULT_CONFIG(bits, mode) ((bits) + (mode))
+using i2s_chan_handle_t = struct I2sChannel *;
+struct i2s_chan_config_t {
+    uint32_t id, role, dma_desc_num, dma_frame_num;
+    bool auto_clear_after_cb;
+};
+struct i2s_std_config_t {
+    uint32_t clk_cfg, slot_cfg;
+    struct {
+        gpio_num_t mclk, bclk, ws, dout, din;
+    } gpio_cfg;
+};
+esp_err_t i2s_new_channel(const i2s_chan_config_t *config, i2s_chan_handle_t *tx, i2s_chan_handle_t *rx);
+esp_err_t i2s_channel_init_std_mode(i2s_chan_handle_t channel, const i2s_std_config_t *config);
+esp_err_t i2s_channel_enable(i2s_chan_handle_t channel);
+esp_err_t i2s_channel_disable(i2s_chan_handle_t channel);
+esp_err_t i2s_del_channel(i2s_chan_handle_t channel);
+esp_err_t i2s_channel_write(i2s_chan_handle_t channel, const void *data, size_t size, size_t *written,
+                            uint32_t ms);

@@ -1,0 +1,72 @@
+// A pod holds its hardware from before its first container until it has ended, so that a relay does not
+// switch when a container restarts.
+#include "pod.hpp"
+
+#include "kube32/hardware/board.hpp"
+#include "kube32/platform/files.hpp"
+#include "kube32/platform/system.hpp"
+
+namespace kube32::kubelet {
+
+// Counted pins are recorded, so that the pod gets the same ones after a restart of the node.
+Error PodWorker::try_claim() {
+    const hardware::Request request = hardware::request_of(pod_->whole());
+    if (request.empty() || !node_.hardware->has_layout()) {
+        return {};
+    }
+    const std::string file = folder_ + "/pins";
+    const auto before =
+        hardware::Bits(parse_integer(as_text(platform::KeptFile(file).content())).value_or(0));
+    std::unique_ptr<hardware::Claim> claim;
+    Error error = node_.hardware->claim(request, before, claim);
+    if (!error && claim->allocation().counted != before) {
+        error = platform::keep_file(file, as_bytes(decimal(int64_t(claim->allocation().counted))));
+    }
+    if (!error) {
+        claim_ = std::move(claim);
+    }
+    return error;
+}
+
+async::Task<bool> PodWorker::claim_hardware() {
+    for (std::string told; !is_stopping();) {
+        const Error error = try_claim();
+        if (!error) {
+            co_return true;
+        }
+        const bool is_final = error.kind() == ErrorKind::refused;
+        if (told != error.text()) {
+            told = error.text();
+            for (const auto &container : containers_) {
+                container->wait(is_final ? hardware::reason_refused : hardware::reason_waiting, told);
+            }
+            if (is_final) {
+                record_.reason = hardware::reason_refused;
+                record_.message = told;
+                fail();
+            }
+            tell(std::string(), events::Failed, told);
+            changed();
+        }
+        if (is_final) {
+            break;
+        }
+        co_await node_.loop.sleep(hardware::grant_retry_ms);
+    }
+    co_return false;
+}
+
+void PodWorker::add_hardware_variables(Variables &into) const {
+    if (claim_ == nullptr) {
+        return;
+    }
+    const hardware::Allocation &held = claim_->allocation();
+    for (const auto &[name, numbers] : {std::pair(hardware::counted_pins, held.counted & held.outputs),
+                                        {hardware::counted_channels, (held.counted & ~held.outputs) >> 1}}) {
+        if (numbers != 0) {
+            into[std::string(name)] = hardware::list_of(numbers);
+        }
+    }
+}
+
+} // namespace kube32::kubelet
