@@ -108,7 +108,7 @@ def test_a_migration_keeps_identity_state_and_readiness(lab):
     assert after["metadata"]["uid"] == before["metadata"]["uid"]
     assert condition(after, "Ready") == condition(before, "Ready")
     assert after["status"]["containerStatuses"][0]["restartCount"] == 0
-    lab.until("the site's events", lambda: {"Started", "Restored"} <= lab.reasons("mover"))
+    lab.until("the site's events", lambda: {"Started", "Moved"} <= lab.reasons("mover"))
 
 
 def test_changes_reach_the_selected_node(lab):
@@ -213,7 +213,7 @@ def test_objects_of_others_are_left_alone(lab):
     lab.run(
         "kubectl", "-n", "k8s-default", "create", "configmap", "theirs", "--from-literal=A=1", site="shed"
     )
-    lab.run("kubectl", "-n", "k8s-default", "run", "theirs", "--image=wasm://none", site="shed")
+    lab.run("kubectl", "-n", "k8s-default", "run", "theirs", "--image=none", site="shed")
     lab.create("configmaps", "theirs", data={"A": "2"})
     lab.pod("reader", container={"envFrom": [{"configMapRef": {"name": "theirs"}}]})
     lab.pod("theirs")

@@ -27,9 +27,10 @@ def test_a_pulled_pod_is_pinned_and_migrates(own_cluster, registry, monkeypatch)
     monkeypatch.setenv("KUBE32_REGISTRY_PASSWORD", "sesame")
     pushed = json.loads(cluster.cli("push", COUNTER, "--to", image, "-o", "json"))
 
-    def run(name, node, image, *flags):
-        overrides = {"spec": {"nodeName": node, "imagePullSecrets": [{"name": "login"}]}}
-        cluster.kubectl("run", name, "--image", image, "--overrides", json.dumps(overrides), *flags)
+    def run(name, node, image, **fields):
+        containers = [{"name": "main", "image": image, **fields}]
+        spec = {"nodeName": node, "imagePullSecrets": [{"name": "login"}], "containers": containers}
+        cluster.kubectl("run", name, "--image=none", "--overrides", json.dumps({"spec": spec}))
 
     def ask(name):
         cluster.until(f"{name} is Ready", lambda: is_ready(cluster.get("pod", name)))
@@ -51,7 +52,7 @@ def test_a_pulled_pod_is_pinned_and_migrates(own_cluster, registry, monkeypatch)
     assert '"count":1,' in ask("on-control") and '"count":1,' in ask("on-board")
 
     cluster.cli("push", ECHO, "--to", image)
-    run("newer", "control", image, "--image-pull-policy=Always")
+    run("newer", "control", image, imagePullPolicy="Always")
     run("pinned", "control", pushed["image"])
     assert "method: GET" in ask("newer") and '"count":1,' in ask("pinned")
     cluster.cli("move", "on-control", "--to", "board")

@@ -17,6 +17,7 @@ from kube32.api.routes import RequestInfo
 from kube32.api.status import ApiFailure, forbidden, forbidden_because, forbidden_path
 from kube32.contract import NAMES, RESOURCES, Resource, resource_of, text
 from kube32.formats.legacy import ABI_MARK
+from kube32.formats.needs import config_names
 from kube32.formats.objects import status_of
 from kube32.formats.pins import is_pin, pins
 from kube32.store import Store
@@ -266,24 +267,7 @@ def names_in(pod: dict[str, Any], kind: str) -> Iterator[str]:
         if named:
             yield named
         return
-    volume, name, reference = {
-        "ConfigMap": ("configMap", "name", "configMapKeyRef"),
-        "Secret": ("secret", "secretName", "secretKeyRef"),
-    }[kind]
-    source = reference.replace("Key", "")
-    spec = pod.get("spec") or {}
-    for row in spec.get("volumes") or []:
-        yield (row.get(volume) or {}).get(name, "")
-        for part in (row.get("projected") or {}).get("sources") or []:
-            yield (part.get(volume) or {}).get("name", "")
-    for container in [*(spec.get("containers") or []), *(spec.get("initContainers") or [])]:
-        for row in container.get("env") or []:
-            yield ((row.get("valueFrom") or {}).get(reference) or {}).get("name", "")
-        for row in container.get("envFrom") or []:
-            yield (row.get(source) or {}).get("name", "")
-    if kind == "Secret":
-        for row in spec.get("imagePullSecrets") or []:
-            yield row.get("name", "")
+    yield from config_names(pod, kind)
 
 
 def admit(user: UserInfo, info: RequestInfo, old: dict[str, Any] | None, new: dict[str, Any] | None) -> None:
