@@ -242,9 +242,9 @@ async::Task<std::optional<Exit>> Container::surround(Run &run, Unpacked &had, Ob
                               : ConfigSource(node_.api, node_.tokens, pod_.space());
     const bool wants_services = !(*pod)["spec"]["enableServiceLinks"].is("false");
     Variables services = wants_services ? node_.surroundings.service_variables(pod_.space()) : Variables();
-    pod_.add_hardware_variables(services);
-    const Variables environment =
+    Variables environment =
         co_await environment_of(pod, own, source, node_.facts, std::move(services), obstacle);
+    pod_.add_hardware_variables(environment);
     if (!obstacle) {
         mounted_ =
             co_await Mounted::make(pod, own, pod_.empty_dirs(), source, node_.facts, environment, obstacle);

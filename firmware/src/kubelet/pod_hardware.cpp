@@ -63,7 +63,7 @@ void PodWorker::add_hardware_variables(Variables &into) const {
     const hardware::Allocation &held = claim_->allocation();
     for (const auto &[name, numbers] : {std::pair(hardware::counted_pins, held.counted & held.outputs),
                                         {hardware::counted_channels, (held.counted & ~held.outputs) >> 1}}) {
-        if (numbers != 0) {
+        if (numbers != 0 && !into.contains(std::string(name))) {
             into[std::string(name)] = hardware::list_of(numbers);
         }
     }

@@ -20,6 +20,7 @@ from kube32.formats.objects import Obj, key_of, spec_of, uid_of
 from kube32.kubelet.calls.threads import NodeThreads
 from kube32.kubelet.endpoints.capacity import CapacityEndpoint
 from kube32.kubelet.endpoints.checkpoint import CheckpointEndpoint
+from kube32.kubelet.endpoints.hardware import HardwareEndpoint
 from kube32.kubelet.endpoints.server import (
     Credentials,
     KubeletServer,
@@ -241,6 +242,7 @@ class Kubelet:
             call_service=self.call_service,
             service_links=self.service_links,
             storage=self._storage,
+            hardware=self._options.hardware,
             is_stopping=lambda: self.keeper.is_saving,
         )
 
@@ -262,6 +264,9 @@ class Kubelet:
             self.count_held,
             self.called_from,
             CapacityEndpoint(self.registry, self._heap, self._storage, self._limits),
+            HardwareEndpoint(
+                self._services, self.registry, lambda: self._options.memory_bytes - self._heap.used
+            ),
         )
         await self._server.start(self._host, self._port)
 

@@ -62,6 +62,24 @@ def room(board: str, folder: str = "") -> Room | None:
     return Room(limits.profile, min(free, limits.node_memory_bytes))
 
 
+def hardware_option(board: str) -> list[str]:
+    """The words that give k32node a board's hardware. It has models of the built-in boards only."""
+    return ["--hardware", board] if board in boards.names() and boards.board(board).hardware else []
+
+
+def with_hardware(given: list[str], before: list[str], hardware: str | None, parts: str | None) -> list[str]:
+    """The options of a cluster after `up`. None keeps the previous --hardware or --sim-i2c, and "" removes it."""
+    options = list(given or before)
+    for flag, value in (("--hardware", hardware), ("--sim-i2c", "" if hardware == "" else parts)):
+        known = options if flag in options[:-1] else before
+        if value is None and flag in known[:-1]:
+            value = known[known.index(flag) + 1]
+        if flag in options[:-1]:
+            del options[options.index(flag) : options.index(flag) + 2]
+        options += [flag, value] if value else []
+    return options
+
+
 def program(*, fresh: bool = False) -> Path:
     """The firmware for this machine. It is built if it is not there, or if it should be as `fresh` as its sources.
 
@@ -108,6 +126,8 @@ def spawn(cluster: ClusterFolder, record: Record, log: int, environment: Mapping
     if has := room(record.board, record.boards_folder):
         place += ["--profile", has.profile, "--memory", str(has.memory_bytes)]
         place += ["--label", f"{NAMES.label_board}={record.board}"]
+    if not record.boards_folder:
+        place += hardware_option(record.board)
     # The board holds the lock of its folder, as a kube32-sim does, but has it from here.
     with DataDirLock(cluster.path) as lock:
         process = subprocess.Popen(

@@ -226,6 +226,18 @@ class InOrder(click.Group):
     help="I2C devices of each node (kube32.io/i2c-device).",
 )
 @click.option(
+    "--hardware",
+    default="",
+    metavar="BOARD",
+    help="Simulate a board's pins and devices on the first node: cardputer, cardputer-adv, devkit or devkit-octal.",
+)
+@click.option(
+    "--sim-i2c",
+    default="",
+    metavar="PARTS",
+    help="Parts on that board's I2C bus 0, each as PART[:ADDRESS][@CHANNEL], such as pahub,bme688@2.",
+)
+@click.option(
     "--storage",
     type=_PATH,
     help="Directory for PVCs and images, with a subdirectory per additional node (default: in the data "
@@ -269,6 +281,8 @@ def app(
     storage: Path | None,
     label: Sequence[str],
     cluster_limits: str = "",
+    hardware: str = "",
+    sim_i2c: str = "",
 ) -> None:
     """Checks the options, then runs until a signal."""
     if context.invoked_subcommand is not None:
@@ -323,6 +337,8 @@ def app(
                 i2c,
                 storage and storage.absolute(),
                 list(label),
+                hardware,
+                sim_i2c,
             ),
             node_ip=check_ip("--node-ip", node_ip) if node_ip else "",
             kubelet_port=kubelet_port,

@@ -48,6 +48,8 @@ def spawn(
     command = [str(boards.program()), _FLAG, "--name", cluster.name, "--listen", listen]
     if facts.is_esp:
         command += ["--psram", str(facts.psram_bytes), "--label", f"{NAMES.label_board}={facts.id}"]
+    if not record.boards_folder:
+        command += boards.hardware_option(facts.id)
     return subprocess.Popen(
         [*command, *options],
         stdin=subprocess.DEVNULL,

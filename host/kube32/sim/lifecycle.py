@@ -109,7 +109,17 @@ def _told(verb: Callable[P, None]) -> Callable[P, None]:
     multiple=True,
     metavar="BOARD",
     help="Add a node that runs the firmware as a local process, also to a running cluster; repeatable. A "
-    "board name such as cardputer applies that board's capacity; native does not.",
+    "board name such as cardputer applies that board's capacity and hardware; native does not.",
+)
+@click.option(
+    "--hardware",
+    metavar="BOARD",
+    help="Simulate a board's pins and devices on the first node: cardputer, cardputer-adv, devkit or devkit-octal.",
+)
+@click.option(
+    "--sim-i2c",
+    metavar="PARTS",
+    help="Parts on that board's I2C bus 0, each as PART[:ADDRESS][@CHANNEL], such as pahub,bme688@2.",
 )
 @click.option(
     "--control-plane",
@@ -135,6 +145,8 @@ def up(
     board: Sequence[str],
     kubeconfig: Path | None,
     control_plane: str = "",
+    hardware: str | None = None,
+    sim_i2c: str | None = None,
 ) -> None:
     """Start a cluster in the background.
 
@@ -160,7 +172,7 @@ def up(
             )
         before = cluster.record
         asked = bool(listen or options) or any(
-            value is not None for value in (nodes, ingress, network, plain)
+            value is not None for value in (nodes, ingress, network, plain, hardware, sim_i2c)
         )
         if cluster.pid() is not None:
             if asked or control_plane not in ("", before and before.control_plane):
@@ -187,7 +199,7 @@ def up(
             record.ingress = (record.ingress or _INGRESS) if ingress else ""
         if network is not None:
             record.network = network
-        record.options = options or record.options
+        record.options = boards.with_hardware(options, record.options, hardware, sim_i2c)
         if plain is not None:
             plaintext.configure(record, plain)
         if any(word.partition("=")[0] == "--ingress" for word in record.options):

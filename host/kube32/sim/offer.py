@@ -14,7 +14,12 @@ Offer = tuple[Seat, NodeOptions]
 def offers_of(options: SimOptions) -> list[Offer]:
     """What each node of the process offers. Raises StartError with the flag that is wrong."""
     limits = limits_for(options.profile)
-    return [(seat, _offer_of(seat, options, limits)) for seat in options.seats]
+    offers = [(seat, _offer_of(seat, options, limits)) for seat in options.seats]
+    if options.node.hardware or options.node.i2c_parts:
+        from kube32.sim.hardware import add_board  # board files need YAML, which is slow to import
+
+        add_board(offers[0][1], options.node)
+    return offers
 
 
 def _offer_of(seat: Seat, options: SimOptions, limits: Limits) -> NodeOptions:

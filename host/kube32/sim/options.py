@@ -34,6 +34,8 @@ class NodeFlags:
     i2c: int = 0
     storage: Path | None = None
     labels: list[str] = field(default_factory=list)
+    hardware: str = ""
+    i2c_parts: str = ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,6 +10,7 @@ from typing import Literal, Protocol
 
 from kube32.contract import CONSTANTS, text
 from kube32.formats.service_call import ServiceCall
+from kube32.hardware.board import Board, Claim
 from kube32.wasm.channels import ChannelTable
 from kube32.wasm.files import FileTable
 from kube32.wasm.heap import Heap
@@ -192,3 +193,5 @@ class HostServices:
     blob_names: frozenset[str] = frozenset()
     heap: Heap = field(default_factory=Heap)
     args: list[str] = field(default_factory=list)
+    board: Board | None = None
+    claim: Claim | None = None

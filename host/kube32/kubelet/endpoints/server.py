@@ -26,6 +26,7 @@ from kube32.kubelet.endpoints.answers import (
 )
 from kube32.kubelet.endpoints.capacity import CapacityEndpoint
 from kube32.kubelet.endpoints.checkpoint import CheckpointEndpoint
+from kube32.kubelet.endpoints.hardware import HardwareEndpoint
 from kube32.kubelet.endpoints.log import answer_logs
 from kube32.kubelet.endpoints.proxy import answer_proxy, read_body
 from kube32.kubelet.endpoints.stats import CountHeld, stats
@@ -114,11 +115,13 @@ class KubeletServer:
         count_held: CountHeld = lambda: (0, 0),
         called_from: Callable[[str], None] | None = None,
         capacity: CapacityEndpoint | None = None,
+        hardware: HardwareEndpoint | None = None,
     ) -> None:
         self.port = 0
         self._take_routes = take_routes
         self._remove_claim = remove_claim
         self._storage = storage
+        self._hardware = hardware
         self._count_held = count_held
         self._called_from = called_from
         self._registry = registry
@@ -201,6 +204,8 @@ class KubeletServer:
                 return await answer_proxy(request, target, self._registry, self._limits)
         if first == "storage" and self._storage is not None:
             return await self._storage.answer(request, rest)
+        if first == "hardware" and self._hardware is not None:
+            return await self._hardware.answer(request, rest)
         segments = [unquote(s) for s in rest.split("/")] if rest else []
         handler = self._routes.get(first)
         if handler is None or len(segments) != len(KUBELET[first].segments):
@@ -233,7 +238,10 @@ class KubeletServer:
         return json_answer({})
 
     async def _stats(self, request: web.BaseRequest, segments: list[str]) -> web.StreamResponse:
-        return json_answer(stats(self._registry, self._threads, self._count_held()))
+        found = stats(self._registry, self._threads, self._count_held())
+        if self._hardware and (board := self._hardware.board) and board.battery_percent is not None:
+            found["node"]["batteryPercent"] = board.battery_percent
+        return json_answer(found)
 
     async def _put_routes(self, request: web.BaseRequest, segments: list[str]) -> web.StreamResponse:
         """The control plane's route table for the listeners of this node. The answer says which ports they have."""

@@ -8,7 +8,7 @@ import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager, suppress
 
-from kube32.contract import Limits
+from kube32.contract import Limits, text
 from kube32.formats.disk import is_full
 from kube32.formats.objects import controller_of
 from kube32.formats.policies import saved_every_s
@@ -125,6 +125,10 @@ class Keeper:
         refused = self._refused.get((worker.uid, container.name))
         if refused is not None:
             raise refused
+        if (
+            worker.context.claim is not None
+        ):  # without k32_init it would find unconfigured pins and an empty screen
+            raise NotMovable([text.hardware.not_saved()])
         async with self._frozen(worker, container) as state:
             if worker.hold is not None:
                 note = (worker.context.directory, worker.pod, worker.hold)

@@ -11,10 +11,11 @@ from pathlib import Path
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.tasks import Backoff
-from kube32.contract import NAMES, Limits, text
+from kube32.contract import ABI, NAMES, Limits, hardware, text
 from kube32.formats.footprint import allocatable_bytes
 from kube32.formats.objects import Obj, annotation, condition, metadata_of, status_of
 from kube32.formats.times import now_rfc3339
+from kube32.hardware.board import Board
 from kube32.kubelet.node.info import node_info
 
 _LOG = logging.getLogger(__name__)
@@ -35,6 +36,7 @@ class NodeOptions:
     labels: dict[str, str] = field(default_factory=dict)
     annotations: dict[str, str] = field(default_factory=dict)
     node_ip: str = "127.0.0.1"
+    hardware: Board | None = None
 
     def capacity(self) -> dict[str, str]:
         """The Node's status.capacity, all of which pods may have."""
@@ -159,6 +161,11 @@ class NodeStatus:
         """
         if self.leaving:
             return
+        if annotation(self.node, NAMES.ann_hardware) not in (
+            None,
+            self._options.annotations.get(NAMES.ann_hardware),
+        ):
+            await self._withdraw_hardware()
         wanted: dict[str, str | None] = {**self._annotations()}
         patch: Obj = {"metadata": {"labels": self._labels(), "annotations": wanted}}
         meta = metadata_of(self.node)
@@ -171,6 +178,16 @@ class NodeStatus:
         same = labels.items() >= self._labels().items() and annotations.items() >= wanted.items()
         if not same:
             self.node = await self._client.patch("Node", self._name, patch)
+
+    async def _withdraw_hardware(self) -> None:
+        """Removes what the node advertised when it last ran with another board."""
+        names = {grant.resources[0] for grant in ABI.grants.values() if grant.resources}
+        gone = dict.fromkeys(sorted(names - self._options.resources.keys()))
+        status = {"capacity": gone, "allocatable": gone}
+        await self._client.patch("Node", self._name, {"status": status}, subresource="status")
+        labels = dict.fromkeys((NAMES.label_board, hardware.NAMES.label_simulator))
+        metadata = {"labels": labels, "annotations": {NAMES.ann_hardware: None}}
+        self.node = await self._client.patch("Node", self._name, {"metadata": metadata})
 
     async def _report(self) -> None:
         """Sends the status if it has changed, or after the idle time."""

@@ -114,6 +114,8 @@ class Starter:
             blob_names=frozenset((annotation(pod, NAMES.ann_blobs) or "").replace(",", " ").split()),
             bundle=None if node.storage is None else node.storage.bundle(str(container.get("image", ""))),
             heap=node.heap,
+            board=node.hardware,
+            claim=context.claim,
         )
 
     async def _surround_fresh(
@@ -146,6 +148,8 @@ class Starter:
         if had is not None and self._last is not None:
             source.claims = self._last.claims
         services.env = await environment(pod, container, source, node.facts, node.service_links(namespace))
+        if context.claim is not None:
+            services.env = context.claim.allocation.variables() | services.env
         services.args = arguments(container, services.env)
         projections = Projections(context.tokens, node.facts)
         mounts, changing = await node.volumes.mounts(pod, container, source, projections, services.env)

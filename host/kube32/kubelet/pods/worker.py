@@ -18,6 +18,7 @@ from kube32.kubelet.calls.calls import NotDelivered
 from kube32.kubelet.calls.pod_thread import PodThread
 from kube32.kubelet.pods.container import Container
 from kube32.kubelet.pods.freezer import MOVE
+from kube32.kubelet.pods.hardware import claim_hardware, needs_hardware, release_hardware
 from kube32.kubelet.state.context import PodContext
 from kube32.kubelet.state.node_services import NodeServices
 from kube32.kubelet.state.pod_status import gates_of
@@ -161,12 +162,24 @@ class PodWorker:
             self.context.report_soon()
             self._started = True
             self._watch_deadline()
-            if self._must_initialize():
-                for container in self.containers:
-                    container.record.wait(text.reasons.pod_initializing())
-                self._initializing = self._tasks.spawn(self._initialize)
+            if needs_hardware(self.context):
+                self._initializing = self._tasks.spawn(self._claim_and_begin)
             else:
-                self._start_containers()
+                self._begin()
+
+    async def _claim_and_begin(self) -> None:
+        if await claim_hardware(self.context) and self._stopping is None and self._expiring is None:
+            self._begin()
+        else:
+            release_hardware(self.context)
+
+    def _begin(self) -> None:
+        if self._must_initialize():
+            for container in self.containers:
+                container.record.wait(text.reasons.pod_initializing())
+            self._initializing = self._tasks.spawn(self._initialize)
+        else:
+            self._start_containers()
 
     def _must_initialize(self) -> bool:
         """Whether init containers have to run: not for a pod that is restored, which does not start again."""
@@ -220,12 +233,15 @@ class PodWorker:
         self.context.event("DeadlineExceededPod", cause=record.message)
         grace = float(spec_of(self.pod).get("terminationGracePeriodSeconds") or 0)
         await asyncio.gather(*(c.stop(grace) for c in self.everything))
+        release_hardware(self.context)
         self.context.changed()
 
     def update(self, pod: Obj) -> None:
         """Takes a newer object. Annotations and images count from the next start; a deletion begins now."""
         before = self.pod
         self.context.observe(pod)
+        if self.terminal and all(c.current is None for c in self.everything):
+            release_hardware(self.context)
         self.topics = self._topics()
         self._watch_deadline()
         if gates_of(pod) and status_of(before).get("conditions") != status_of(pod).get("conditions"):
@@ -262,6 +278,7 @@ class PodWorker:
         if self._initializing is not None:
             self._initializing.cancel()
         await asyncio.gather(*(c.stop(grace_s) for c in self.everything))
+        release_hardware(self.context)
 
     def take_late_events(self) -> list[HeldEvent]:
         """The events of a pod which goes on elsewhere that are not in its snapshot. Each is returned once."""

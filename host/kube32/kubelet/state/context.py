@@ -11,6 +11,7 @@ from kube32.formats.disk import write_atomic
 from kube32.formats.objects import Obj, annotation, key_of, metadata_of, uid_of, version_of
 from kube32.formats.policies import saved_every_s
 from kube32.formats.times import now_rfc3339
+from kube32.hardware.board import Claim
 from kube32.kubelet.inputs.tokens import AccountTokens
 from kube32.kubelet.state.node_services import NodeServices
 from kube32.kubelet.state.pod_status import PodRecord, build, gates_of
@@ -72,6 +73,7 @@ class PodContext:
         self.comes_back = False
         self.state = PodState(self.directory)
         self.record = PodRecord([])
+        self.claim: Claim | None = None
         self.writer = self._new_writer()
         self.publisher = PodPublisher(
             node.client,

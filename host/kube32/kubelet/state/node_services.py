@@ -8,6 +8,7 @@ from kube32.client.api import ApiClient
 from kube32.client.events import EventRecorder
 from kube32.contract import Limits
 from kube32.formats.service_call import Caller, ServiceCall
+from kube32.hardware.board import Board
 from kube32.kubelet.calls.threads import NodeThreads
 from kube32.kubelet.inputs.downward import NodeFacts
 from kube32.kubelet.inputs.images import Images
@@ -47,3 +48,4 @@ class NodeServices:
     call_service: CallService | None = None
     storage: NodeStorage | None = None
     is_stopping: Callable[[], bool] = lambda: False
+    hardware: Board | None = None

@@ -91,7 +91,7 @@ class PodAbi:
             **FileFunctions(services.files, memory).functions(),
             **CallFunctions(services, memory, firewall, waits, self._response.chain).functions(),
             **BlobFunctions(services, memory).functions(),
-            **device_functions(services, memory, firewall),
+            **device_functions(services, memory, firewall, waits),
         }
 
     def flush(self) -> None:

@@ -1,0 +1,109 @@
+"""A screen's pixels in RGB565, low byte first: drawing, reading text back, and PNG."""
+
+import struct
+import zlib
+from functools import lru_cache
+from itertools import pairwise
+
+from kube32.contract.hardware import FONT, LIMITS
+
+_WIDTH, _HEIGHT = LIMITS.cell_width, LIMITS.cell_height
+
+
+def _color(value: int) -> bytes:
+    return (value & 0xFFFF).to_bytes(2, "little")
+
+
+@lru_cache(maxsize=1024)
+def _cell(code: int, foreground: bytes, background: bytes) -> tuple[bytes, ...]:
+    rows = FONT.get(code, b"").ljust(_HEIGHT, b"\0")
+    return tuple(
+        b"".join(foreground if row << x & 0x10 else background for x in range(_WIDTH)) for row in rows
+    )
+
+
+def _text_rows(text: bytes, foreground: bytes, background: bytes) -> list[bytes]:
+    return [
+        b"".join(row) for row in zip(*(_cell(code, foreground, background) for code in text), strict=True)
+    ]
+
+
+class Screen:
+    """Everything is clipped at the edges."""
+
+    def __init__(self, width: int, height: int, pixels: bytes | None = None) -> None:
+        self.width = width
+        self.height = height
+        self.pixels = bytearray(2 * width * height if pixels is None else pixels)
+        if len(self.pixels) != 2 * width * height:
+            raise ValueError(f"{len(self.pixels)} bytes are not a screen of {width} by {height} pixels")
+
+    def pixel(self, x: int, y: int) -> int:
+        """The color at a position."""
+        at = 2 * (y * self.width + x)
+        return int.from_bytes(self.pixels[at : at + 2], "little")
+
+    def blit(self, x: int, y: int, width: int, pixels: bytes) -> None:
+        """Copies rows of `width` pixels."""
+        left, right = max(x, 0), min(x + width, self.width)
+        if left >= right:
+            return
+        size = 2 * (right - left)
+        for row in range(max(y, 0), min(y + len(pixels) // (2 * width), self.height)):
+            source, target = 2 * ((row - y) * width + left - x), 2 * (row * self.width + left)
+            self.pixels[target : target + size] = pixels[source : source + size]
+
+    def fill(self, x: int, y: int, width: int, height: int, color: int) -> None:
+        """Fills a rectangle."""
+        left, top = max(x, 0), max(y, 0)
+        width, height = min(x + width, self.width) - left, min(y + height, self.height) - top
+        if width > 0 and height > 0:
+            self.blit(left, top, width, _color(color) * (width * height))
+
+    def text(self, x: int, y: int, text: bytes, foreground: int, background: int) -> None:
+        """Bytes without a glyph are spaces."""
+        self.blit(
+            x, y, len(text) * _WIDTH, b"".join(_text_rows(text, _color(foreground), _color(background)))
+        )
+
+    def shows(self, text: str) -> bool:
+        """Whether the text is anywhere on one line, in the built-in font and any two colors."""
+        wanted = _text_rows(text.encode(), b"1", b"0")
+        top = next((y for y, row in enumerate(wanted) if b"1" in row), None)
+        if top is None or any(code not in FONT for code in text.encode()):
+            return False
+        # Where a row changes color does not depend on the colors, so that finds the candidates.
+        colors = memoryview(self.pixels).cast("H")
+        edges = bytes(a != b for a, b in pairwise(colors))
+        pattern = bytes(a != b for a, b in pairwise(wanted[top]))
+        at = -1
+        while (at := edges.find(pattern, at + 1)) >= 0:
+            x, y = at % self.width, at // self.width
+            if x + len(wanted[0]) > self.width or not top <= y <= self.height - _HEIGHT + 1 + top:
+                continue
+            inks = [_color(self.pixel(x + wanted[top].index(mark), y)) for mark in (b"1", b"0")]
+            rows = _text_rows(text.encode(), *inks)[:-1]  # the last row is blank, and may be off the screen
+            if all(
+                self.pixels.startswith(row, 2 * (at + (n - top) * self.width)) for n, row in enumerate(rows)
+            ):
+                return True
+        return False
+
+    def png(self, scale: int = 1) -> bytes:
+        """An RGB image, with each pixel enlarged to a square of `scale`."""
+        colors = struct.unpack(f"<{self.width * self.height}H", self.pixels)
+        rgb = {
+            c: bytes([(c >> 11) * 255 // 31, (c >> 5 & 63) * 255 // 63, (c & 31) * 255 // 31]) * scale
+            for c in set(colors)
+        }
+        rows = (
+            b"\0" + b"".join(rgb[c] for c in colors[at : at + self.width])
+            for at in range(0, len(colors), self.width)
+        )
+        chunks = (
+            b"IHDR" + struct.pack(">IIBBBBB", self.width * scale, self.height * scale, 8, 2, 0, 0, 0),
+            b"IDAT" + zlib.compress(b"".join(row * scale for row in rows)),
+            b"IEND",
+        )
+        framed = (struct.pack(">I", len(c) - 4) + c + struct.pack(">I", zlib.crc32(c)) for c in chunks)
+        return b"\x89PNG\r\n\x1a\n" + b"".join(framed)

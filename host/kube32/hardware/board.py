@@ -1,0 +1,158 @@
+"""The state of a simulated board, and which pod holds what."""
+
+import threading
+from collections import deque
+from collections.abc import Callable, Collection
+from dataclasses import dataclass, field
+
+from kube32.contract import ABI, text
+from kube32.contract.hardware import LIMITS
+from kube32.formats.hardware.allocation import Allocation, allocate, read_offer
+from kube32.formats.hardware.layout import Layout
+from kube32.formats.hardware.requests import Request
+from kube32.formats.hardware.screen import Screen
+from kube32.formats.objects import Obj
+from kube32.hardware.parts import Parts
+
+MODES = ("input", "output", "pull-up", "pull-down")
+
+
+@dataclass(slots=True)
+class Pin:
+    """`outside` is the level that the user applies. `reads` counts since the mode was set."""
+
+    has_resistor: bool
+    mode: str = "input"
+    latch: bool = False
+    outside: bool | None = None
+    pwm: tuple[int, int] | None = None
+    reads: int = 0
+
+    @property
+    def level(self) -> bool | None:
+        """None if it floats."""
+        if self.mode == "output":
+            return self.latch
+        if self.outside is not None:
+            return self.outside
+        return self.has_resistor or {"pull-up": True, "pull-down": False}.get(self.mode)
+
+
+@dataclass(slots=True)
+class Uart:
+    """The last bytes that the pod sent, and those that wait for it."""
+
+    sent: bytes = b""
+    received: bytes = b""
+
+
+@dataclass(slots=True)
+class Speaker:
+    """What has been played. `busy_until` is the monotonic time at which the last sound ends."""
+
+    tones: deque[Obj] = field(default_factory=lambda: deque(maxlen=LIMITS.tone_history))
+    tone_count: int = 0
+    samples: int = 0
+    crc32: int = 0
+    busy_until: float = 0.0
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Claim:
+    """What one pod holds."""
+
+    allocation: Allocation
+    devices: set[str]
+
+
+class Board:
+    """Pods' threads and the event loop share it: hold `lock` for everything but `claim` and `release`."""
+
+    def __init__(self, layout: Layout) -> None:
+        self.layout = layout
+        self.lock = threading.Lock()
+        self.claims: list[Claim] = []
+        self.pins = {number: Pin(number in layout.input) for number in sorted(layout.free + layout.input)}
+        self.adc = {pin - 1: 0 for pin in layout.free if 1 <= pin <= LIMITS.adc_channels}
+        if "battery" in layout.parts:
+            self.adc[layout.parts["battery"]["pin"] - 1] = LIMITS.simulated_battery
+        self.milli_degrees = ABI.limits["chip_milli_degrees"]
+        self.screen = Screen(*layout.parts.get("display", {}).get("size", (0, 0)))
+        self.screen_version = 0
+        self.keys: deque[int] = deque()
+        self.led: int | None = None  # until a pod sets it
+        self.speaker = Speaker()
+        self.parts = Parts()
+        self.open_mux = 0  # the address of a multiplexer that may still have a channel selected
+        self.uarts: dict[int, Uart] = {}
+        self.infrared: Obj | None = None
+        self.warnings: set[str] = set()
+        self.change = 1
+        self.listeners: set[Callable[[], object]] = set()  # each is called once, at the next change
+        self._reset(self.pins)
+
+    def note_change(self) -> None:
+        """Wakes those who wait for a change."""
+        self.change += 1
+        while self.listeners:
+            self.listeners.pop()()
+
+    def owners(self, device: str) -> list[str]:
+        """The pods that share a device."""
+        return [claim.allocation.owner for claim in self.claims if device in claim.devices]
+
+    @property
+    def battery_percent(self) -> int | None:
+        """None without a battery."""
+        if (battery := self.layout.parts.get("battery")) is None:
+            return None
+        millivolts = (
+            self.adc[battery["pin"] - 1] * LIMITS.adc_full_scale_mv // LIMITS.adc_max * battery["factor"]
+        )
+        return int(max(0, min(100, (millivolts - LIMITS.battery_empty_mv) // LIMITS.battery_mv_per_percent)))
+
+    def set_mode(self, number: int, mode: str) -> None:
+        """Also ends PWM."""
+        pin = self.pins[number]
+        pin.mode, pin.pwm, pin.reads = mode, None, 0
+        self.check_contention(number)
+
+    def check_contention(self, number: int) -> None:
+        """Records a warning if two outputs meet."""
+        if self.pins[number].mode == "output" and self.pins[number].outside is not None:
+            self.warnings.add(text.hardware.contention(pin=number))
+
+    def _reset(self, numbers: Collection[int]) -> None:
+        for number in self.pins.keys() & numbers:
+            self.set_mode(
+                number, "pull-up" if number in self.layout.pulled_up + self.layout.input else "input"
+            )
+            self.pins[number].latch = False
+
+    def claim(self, request: Request, preferred: Collection[int] = ()) -> Claim:
+        """The first holder of the display or the keyboard finds it empty. Raises Refused."""
+        with self.lock:
+            held = [claim.allocation for claim in self.claims]
+            allocation = allocate(read_offer(self.layout.offer), held, request, preferred)
+            claim = Claim(allocation, request.devices.intersection(self.layout.devices))
+            if "display" in claim.devices and not self.owners("display"):
+                self.screen = Screen(self.screen.width, self.screen.height)
+                self.screen_version += 1
+            if not self.owners("keyboard"):
+                self.keys.clear()
+            self.uarts |= {
+                port: Uart() for port in range(LIMITS.uart_ports) if f"uart-{port}" in allocation.buses
+            }
+            self.claims.append(claim)
+            self.note_change()
+        return claim
+
+    def release(self, claim: Claim) -> None:
+        """Its pins become inputs."""
+        with self.lock:
+            self.claims.remove(claim)
+            self._reset(claim.allocation.pins)
+            self.uarts = {
+                n: uart for n, uart in self.uarts.items() if f"uart-{n}" not in claim.allocation.buses
+            }
+            self.note_change()

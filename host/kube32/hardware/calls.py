@@ -1,0 +1,306 @@
+"""The host functions for hardware. firmware/src/hardware/calls.cpp gives the same results."""
+
+import struct
+import time
+import zlib
+from collections.abc import Callable, Sequence
+from typing import Protocol
+
+from kube32.contract import ABI, text
+from kube32.contract.hardware import LIMITS
+from kube32.formats.hardware.screen import Screen
+from kube32.hardware.board import MODES, Board, Claim
+from kube32.hardware.errors import AGAIN, BUSY, DENIED, FAULT, INVALID, NODEV, TIMEOUT
+
+_RGB565 = 1
+_PALETTE_BYTES = 2 * 256
+_QUEUED_SAMPLES = 1536  # a board's DMA buffers
+_UART_POLL_S = 0.005
+
+
+class Memory(Protocol):
+    """A pod's linear memory."""
+
+    def holds(self, pointer: int, length: int) -> bool:
+        """Whether the range is inside it."""
+
+    def read(self, pointer: int, length: int) -> bytes:
+        """Copies a range."""
+
+    def write(self, pointer: int, data: bytes) -> None:
+        """Overwrites a range."""
+
+
+def _signed(*values: int) -> list[int]:
+    return [value - (value >> 31 << 32) for value in values]
+
+
+def _scaled(sample: int, percent: int) -> int:
+    return int(sample * ABI.constants["K32_SPEAKER_MAX_PCT"] * min(percent, 100) / 10000)
+
+
+class Calls:
+    """One container's. Each host function is the method of its name after an underscore."""
+
+    def __init__(self, board: Board, claim: Claim, memory: Memory, sleep: Callable[[float], None]) -> None:
+        self._board = board
+        self._held = claim.allocation
+        self._memory = memory
+        self._sleep_unlocked = sleep
+        self.grants = {
+            "gpio",
+            "adc",
+            "i2c",
+            "uart",
+            *claim.devices,
+            *(["rmt-tx"] if self._held.infrared else []),
+        }
+
+    def call(self, function: str, *arguments: int) -> int:
+        """Runs a host function of one of its `grants`."""
+        with self._board.lock:
+            return int(getattr(self, f"_{function}")(*arguments))
+
+    def _sleep(self, seconds: float) -> None:
+        self._board.lock.release()
+        try:
+            self._sleep_unlocked(seconds)
+        finally:
+            self._board.lock.acquire()
+
+    def _changed(self, result: int = 0) -> int:
+        self._board.note_change()
+        return result
+
+    # --- pins ---
+
+    def _esp32_gpio_set_mode(self, pin: int, mode: int) -> int:
+        if pin not in self._held.outputs and (pin not in self._held.inputs or mode == MODES.index("output")):
+            return DENIED
+        if mode >= len(MODES):
+            return INVALID
+        self._board.set_mode(pin, MODES[mode])
+        return self._changed()
+
+    def _esp32_gpio_write(self, pin: int, level: int) -> int:
+        if pin not in self._held.outputs:
+            return DENIED
+        self._board.pins[pin].latch = level != 0
+        return self._changed()
+
+    def _esp32_gpio_read(self, pin: int) -> int:
+        if pin not in self._held.outputs and pin not in self._held.inputs:
+            return DENIED
+        state = self._board.pins[pin]
+        state.reads += 1
+        if state.level is None:
+            self._board.warnings.add(text.hardware.floating(pin=pin))
+        return bool(state.level)
+
+    def _k32_pwm_set(self, pin: int, hz: int, duty: int) -> int:
+        if pin not in self._held.outputs:
+            return DENIED
+        if not LIMITS.pwm_min_hz <= hz <= LIMITS.pwm_max_hz or duty > LIMITS.pwm_max_duty:
+            return INVALID
+        if (
+            sum(number == pin or bool(other.pwm) for number, other in self._board.pins.items())
+            > LIMITS.pwm_outputs
+        ):
+            return BUSY
+        self._board.pins[pin].pwm = hz, duty
+        return self._changed()
+
+    def _esp32_adc_read(self, channel: int) -> int:
+        return self._board.adc[channel] if channel in self._held.channels else DENIED
+
+    def _k32_led_set(self, led: int, color: int) -> int:
+        if led != 0:
+            return INVALID
+        self._board.led = color & 0xFFFFFF
+        return self._changed()
+
+    def _k32_key_read(self) -> int:
+        return self._board.keys.popleft() if self._board.keys else AGAIN
+
+    # --- buses ---
+
+    def _esp32_i2c_write(self, bus: int, address: int, data: int, length: int) -> int:
+        return self._k32_i2c_transfer(bus, address, data, length, 0, 0)
+
+    def _esp32_i2c_read(self, bus: int, address: int, out: int, count: int) -> int:
+        return self._k32_i2c_transfer(bus, address, 0, 0, out, count)
+
+    def _k32_i2c_transfer(self, bus: int, address: int, data: int, length: int, out: int, count: int) -> int:
+        settings, device = self._held.buses.get(f"i2c-bus-{bus}"), self._held.device
+        if device is None or device["bus"] != bus:
+            device = {"bus": bus, "addr": address, "mux": -1}
+        if settings is None or address != device["addr"]:
+            return DENIED
+        if not self._memory.holds(data, length) or not self._memory.holds(out, count):
+            return FAULT
+        if address > 0x7F or max(length, count) > LIMITS.i2c_bytes:
+            return INVALID
+        if (length + count) * 9 * 1000 > LIMITS.i2c_timeout_ms * settings["hz"]:
+            return TIMEOUT
+        found = self._through_mux(device, self._memory.read(data, length), count) if bus == 0 else NODEV
+        if found == TIMEOUT:
+            self._sleep((LIMITS.i2c_timeout_ms if length + count else LIMITS.i2c_probe_timeout_ms) / 1000)
+        if isinstance(found, int):
+            return found
+        self._memory.write(out, found)
+        return count or length
+
+    def _through_mux(self, device: dict[str, int], data: bytes, count: int) -> bytes | int:
+        board, found = self._board, self._deselect()
+        if not found and device["mux"] >= 0:
+            board.open_mux = device["mux"]
+            found = board.parts.transfer(device["mux"], bytes([1 << device["channel"]]), 0)
+        found = found or board.parts.transfer(device["addr"], data, count)
+        if found != TIMEOUT:
+            self._deselect()
+        return found
+
+    def _deselect(self) -> bytes | int:
+        board = self._board
+        if board.open_mux and (error := board.parts.transfer(board.open_mux, b"\0", 0)) and error != NODEV:
+            return error
+        board.open_mux = 0
+        return 0
+
+    def _check_uart(self, port: int, pointer: int, length: int) -> int:
+        if f"uart-{port}" not in self._held.buses:
+            return DENIED
+        return 0 if self._memory.holds(pointer, length) else FAULT
+
+    def _esp32_uart_write(self, port: int, data: int, length: int) -> int:
+        if error := self._check_uart(port, data, length):
+            return error
+        uart = self._board.uarts[port]
+        self._sleep(10 * length / self._held.buses[f"uart-{port}"]["baud"])
+        uart.sent = (uart.sent + self._memory.read(data, length))[-LIMITS.uart_buffer_bytes :]
+        return self._changed(length)
+
+    def _esp32_uart_read(self, port: int, out: int, length: int) -> int:
+        if error := self._check_uart(port, out, length):
+            return error
+        uart, end = self._board.uarts[port], time.monotonic() + LIMITS.uart_read_ms / 1000
+        while len(uart.received) < length and time.monotonic() < end:
+            self._sleep(_UART_POLL_S)
+        taken, uart.received = uart.received[:length], uart.received[length:]
+        self._memory.write(out, taken)
+        return len(taken)
+
+    def _esp32_rmt_send(self, pointer: int, count: int) -> int:
+        if not 0 < count <= ABI.constants["K32_RMT_MAX_DURATIONS"]:
+            return INVALID
+        if not self._memory.holds(pointer, 2 * count):
+            return FAULT
+        durations = struct.unpack(f"<{count}H", self._memory.read(pointer, 2 * count))
+        if 0 in durations or sum(durations) > ABI.constants["K32_RMT_MAX_FRAME_US"]:
+            return INVALID
+        self._sleep(sum(durations) / 1e6)
+        # A receiver cannot see where the last space ends.
+        self._board.infrared = {**(self._held.infrared or {}), "durations": durations[: count - 1 | 1]}
+        return self._changed(count)
+
+    # --- display ---
+
+    def _screen(self) -> Screen:
+        self._board.screen_version += 1
+        self._board.note_change()
+        return self._board.screen
+
+    def _k32_display_info(self, *pointers: int) -> int:
+        if not self._memory.holds(max(pointers), 4):
+            return FAULT
+        screen = self._board.screen
+        for pointer, value in zip(pointers, (screen.width, screen.height, _RGB565), strict=True):
+            self._memory.write(pointer, value.to_bytes(4, "little"))
+        return 0
+
+    def _k32_display_text(self, x: int, y: int, pointer: int, length: int, ink: int, paper: int) -> int:
+        if length > LIMITS.text_bytes or not self._memory.holds(pointer, length):
+            return FAULT
+        x, y = _signed(x, y)
+        self._screen().text(x, y, self._memory.read(pointer, length), ink, paper)
+        return 0
+
+    def _k32_display_rect(self, x: int, y: int, width: int, height: int, color: int) -> int:
+        return self._k32_display_bar(x, y, width, height, 0, color, color)
+
+    def _k32_display_bar(
+        self, x: int, y: int, width: int, height: int, percent: int, ink: int, paper: int
+    ) -> int:
+        x, y, width, height = _signed(x, y, width, height)
+        screen = self._screen()
+        screen.fill(x, y, width, height, paper)
+        screen.fill(x, y, width * min(percent, 100) // 100, height, ink)
+        return 0
+
+    def _k32_display_blit(self, x: int, y: int, width: int, height: int, pointer: int) -> int:
+        return self._k32_display_blit_pal(x, y, width, height, pointer, None)
+
+    def _k32_display_blit_pal(
+        self, x: int, y: int, width: int, height: int, pointer: int, palette: int | None
+    ) -> int:
+        if not all(0 < side <= LIMITS.bitmap_side for side in (width, height)):
+            return INVALID
+        memory, size = self._memory, width * height * (2 if palette is None else 1)
+        if not memory.holds(pointer, size) or (
+            palette is not None and not memory.holds(palette, _PALETTE_BYTES)
+        ):
+            return FAULT
+        pixels = memory.read(pointer, size)
+        if palette is not None:
+            colors, expanded = memory.read(palette, _PALETTE_BYTES), bytearray(2 * size)
+            expanded[::2], expanded[1::2] = pixels.translate(colors[::2]), pixels.translate(colors[1::2])
+            pixels = bytes(expanded)
+        x, y = _signed(x, y)
+        self._screen().blit(x, y, width, pixels)
+        return 0
+
+    # --- sound ---
+
+    def _k32_tone(self, hz: int, ms: int, percent: int) -> int:
+        if 0 in (hz, ms, percent):
+            return 0
+        if not self._speaker_is_free():
+            return BUSY
+        rate, speaker = LIMITS.tone_rate, self._board.speaker
+        hz, ms = min(hz, rate // 2), min(ms, LIMITS.tone_max_ms)
+        count, peak = ms * rate // 1000, _scaled(32767, percent)
+        fade = min(LIMITS.tone_fade_samples, count // 2)
+        speaker.tones.append({"hz": hz, "ms": ms})
+        speaker.tone_count += 1
+        levels = (peak * min(fade, i, count - 1 - i) // fade for i in range(count))
+        self._play([-level if 2 * i * hz // rate % 2 else level for i, level in enumerate(levels)], rate, 0)
+        return 0
+
+    def _k32_audio_play(self, pointer: int, count: int, rate: int, percent: int) -> int:
+        if count > LIMITS.audio_max_rate or not self._memory.holds(pointer, 2 * count):
+            return FAULT
+        if not LIMITS.audio_min_rate <= rate <= LIMITS.audio_max_rate:
+            return INVALID
+        if not self._speaker_is_free():
+            return BUSY
+        count = min(count, rate)
+        samples = struct.unpack(f"<{count}h", self._memory.read(pointer, 2 * count))
+        self._play([_scaled(sample, percent) for sample in samples], rate, _QUEUED_SAMPLES)
+        return count
+
+    def _speaker_is_free(self) -> bool:
+        """Whether the sounds of other pods end in time; if not, after waiting that time."""
+        most_s = LIMITS.speaker_wait_ms / 1000
+        if self._board.speaker.busy_until <= time.monotonic() + most_s:
+            return True
+        self._sleep(most_s)
+        return False
+
+    def _play(self, samples: Sequence[int], rate: int, queued: int) -> None:
+        """Returns when all but `queued` samples have been played."""
+        speaker = self._board.speaker
+        speaker.busy_until = max(speaker.busy_until, time.monotonic()) + len(samples) / rate
+        speaker.samples += len(samples)
+        speaker.crc32 = zlib.crc32(struct.pack(f"<{len(samples)}h", *samples), speaker.crc32)
+        self._changed()
+        self._sleep(speaker.busy_until - queued / rate - time.monotonic())

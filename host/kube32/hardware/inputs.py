@@ -1,0 +1,101 @@
+"""What a user does to a simulated board. Each function raises InputError."""
+
+import asyncio
+import re
+from collections.abc import Callable
+from contextlib import suppress
+
+import orjson
+
+from kube32.contract import text
+from kube32.contract.hardware import KEY_CODES, LIMITS
+from kube32.formats.hardware.parts import normalized
+from kube32.hardware.board import Board
+from kube32.hardware.errors import InputError, bad_input, no_input
+
+_POLL_MS = 2
+_LEVELS = {b"low": False, b"high": True, b"open": None}
+
+
+async def _soon(condition: Callable[[], bool], most_ms: int) -> bool:
+    for _ in range(most_ms // _POLL_MS):
+        if condition():
+            return True
+        await asyncio.sleep(_POLL_MS / 1000)
+    return condition()
+
+
+async def type_keys(board: Board, codes: bytes) -> None:
+    """Waits for space in the key queue, so that no key of a script is lost."""
+
+    def has_space() -> bool:
+        if not board.owners("keyboard"):
+            raise InputError("Conflict", text.hardware.no_listener())
+        return bool(len(board.keys) < LIMITS.key_queue)
+
+    if "keyboard" not in board.layout.parts:
+        raise no_input("keyboard")
+    for code in codes:
+        if code not in KEY_CODES:
+            raise InputError("BadRequest", text.hardware.bad_key(code=code))
+    for code in codes:
+        if not await _soon(has_space, LIMITS.key_wait_ms):
+            raise InputError("Conflict", text.hardware.queue_full())
+        board.keys.append(code)
+
+
+async def set_input(board: Board, path: str, body: bytes) -> None:
+    """A pod that polls a pin must see a press before the script goes on to the release, so this waits for a read."""
+    kind, _, name = path.partition("/")
+    number = int(name) if re.fullmatch("[0-9]{1,7}", name) else -1
+    reads = 0
+    with board.lock:
+        if kind == "pins" and number in board.pins:
+            if body.strip() not in _LEVELS:
+                raise bad_input(path, "low, high or open")
+            board.pins[number].outside, reads = _LEVELS[body.strip()], board.pins[number].reads
+            board.check_contention(number)
+        elif kind == "adc" and number in board.adc:
+            board.adc[number] = _number(path, body, 0, LIMITS.adc_max)
+        elif path == "temperature":
+            board.milli_degrees = _number(path, body, -40000, 125000)
+        elif kind == "uart" and number in board.uarts:
+            board.uarts[number].received = (board.uarts[number].received + body)[: LIMITS.uart_buffer_bytes]
+        elif kind == "parts":
+            _put_part(board, name, body)
+        else:
+            raise no_input(path)
+        board.note_change()
+    if reads:
+        await _soon(lambda: board.pins[number].reads != reads, LIMITS.input_wait_ms)
+
+
+def remove_input(board: Board, path: str) -> None:
+    """Removes a part, or the warnings."""
+    with board.lock:
+        if path == "warnings":
+            board.warnings.clear()
+        elif path.startswith("parts/"):
+            board.parts.remove(path.removeprefix("parts/"))
+        else:
+            raise no_input(path)
+        board.note_change()
+
+
+def _number(path: str, body: bytes, least: int, most: int) -> int:
+    if not re.fullmatch(rb"-?[0-9]{1,9}", body.strip()) or not least <= int(body) <= most:
+        raise bad_input(path, f"{least} to {most}")
+    return int(body)
+
+
+def _put_part(board: Board, name: str, body: bytes) -> None:
+    fields = None
+    with suppress(ValueError):
+        fields = orjson.loads(body)
+    if isinstance(fields, dict) and "address" not in fields:
+        board.parts.change(name, fields)
+        return
+    try:
+        board.parts.define(name, normalized(name, fields))
+    except ValueError as error:
+        raise InputError("BadRequest", str(error)) from None

@@ -1,0 +1,150 @@
+"""The simulated parts on I2C bus 0: tables of registers, a BME688, a PCA9548A. As in models/i2c_parts.cpp."""
+
+import math
+
+from kube32.contract import text
+from kube32.contract.hardware import LIMITS
+from kube32.formats.hardware.parts import REGISTERS
+from kube32.formats.objects import Obj
+from kube32.hardware.errors import IO, NODEV, TIMEOUT, InputError, bad_input, no_input
+
+_STATUS, _GAS, _CTRL_GAS, _CTRL_MEAS, _RESET = 0x1D, 0x2C, 0x71, 0x74, 0xE0
+
+
+class _Table:
+    """The first byte written selects a register, and every access advances to the next."""
+
+    def __init__(self, definition: Obj) -> None:
+        self.address: int = definition["address"]
+        self.channel: int = definition["channel"]
+        self.values: dict[str, Obj] = definition["values"]
+        self.state = "ok"
+        self.registers = bytearray.fromhex(definition["registers"]).ljust(REGISTERS, b"\0")
+        self.pointer = 0
+        self.values_changed()
+
+    def values_changed(self) -> None:
+        self._store_values()
+
+    def _store_values(self) -> None:
+        for value in self.values.values():
+            first, size = value["register"], value["bytes"]
+            raw = math.floor(value["value"] * value["scale"] + value["offset"] + 0.5)
+            self.registers[first : first + size] = (raw % 256**size).to_bytes(size, "big")
+
+    def _advance(self) -> int:
+        current, self.pointer = self.pointer, (self.pointer + 1) % REGISTERS
+        return current
+
+    def write(self, data: bytes) -> None:
+        self.pointer = data[0]
+        for byte in data[1:]:
+            self.registers[self._advance()] = byte
+
+    def read(self, count: int) -> bytes:
+        return bytes(self.registers[self._advance()] for _ in range(count))
+
+
+class _Multiplexer(_Table):
+    """Its one register, `pointer`, has a bit for each connected channel."""
+
+    def write(self, data: bytes) -> None:
+        self.pointer = data[-1]
+
+    def read(self, count: int) -> bytes:
+        return bytes([self.pointer]) * count
+
+
+class _Bme688(_Table):
+    """Writes are pairs of register and value. It measures once when forced mode is set, and then sleeps again."""
+
+    def values_changed(self) -> None:
+        pass
+
+    def write(self, data: bytes) -> None:
+        self.pointer, registers = data[::2][-1], self.registers
+        for target, value in zip(data[::2], data[1::2], strict=False):
+            if (target, value) == (_RESET, 0xB6):
+                registers[:0x76] = bytes(0x76)
+            elif target == _CTRL_MEAS and value & 3 == 1:
+                self._store_values()
+                registers[target], registers[_STATUS] = value & 0xFC, 0x80
+                registers[_GAS : _GAS + 2] = 0x80, 0x3A if registers[_CTRL_GAS] & 0x20 else 0x0A  # 62.5 kOhm
+            elif 0x50 <= target <= 0x75:
+                registers[target] = value
+
+
+_MODELS = {"registers": _Table, "pca9548a": _Multiplexer, "bme688": _Bme688}
+
+
+class Parts:
+    """Methods that change parts raise InputError, and change nothing then."""
+
+    def __init__(self) -> None:
+        self._parts: dict[str, _Table] = {}
+
+    def define(self, name: str, definition: Obj) -> None:
+        """Adds or replaces a part from its normalized definition."""
+        part = _MODELS[definition["model"]](definition)
+        for other_name, other in self._parts.items():
+            if other_name != name and (other.address, other.channel) == (part.address, part.channel):
+                raise InputError("Conflict", text.hardware.address_taken(part=other_name))
+        if len(self._parts.keys() | {name}) > LIMITS.part_count:
+            raise InputError("Conflict", text.hardware.many_parts(limit=LIMITS.part_count))
+        self._parts[name] = part
+
+    def change(self, name: str, changes: Obj) -> None:
+        """Sets its `state` and its values."""
+        part = self._find(name)
+        numbers = dict(changes)
+        state = numbers.pop("state", part.state)
+        if state not in ("ok", "absent", "slow", "stuck"):
+            raise bad_input("state", "ok, absent, slow or stuck")
+        for key, number in numbers.items():
+            if (value := part.values.get(key)) is None:
+                raise InputError("BadRequest", text.hardware.no_value(name=key))
+            if type(number) not in (int, float) or not value["min"] <= number <= value["max"]:
+                raise bad_input(key, f"{value['min']:.12g} to {value['max']:.12g}")
+        part.state = state
+        for key, number in numbers.items():
+            part.values[key]["value"] = number
+        part.values_changed()
+
+    def remove(self, name: str) -> None:
+        """Forgets a part."""
+        self._find(name)
+        del self._parts[name]
+
+    def _find(self, name: str) -> _Table:
+        if name not in self._parts:
+            raise no_input(f"parts/{name}")
+        return self._parts[name]
+
+    def transfer(self, address: int, data: bytes, count: int) -> bytes | int:
+        """The bytes read, or an error of the pod ABI."""
+        present = [part for part in self._parts.values() if part.state != "absent"]
+        selections = [part.pointer for part in present if isinstance(part, _Multiplexer)]
+        connected = [p for p in present if p.channel < 0 or any(bits >> p.channel & 1 for bits in selections)]
+        responders = [part for part in connected if part.address == address]
+        if any(p.state == "stuck" for p in connected) or any(p.state == "slow" for p in responders):
+            return TIMEOUT
+        if len(responders) != 1:
+            return IO if responders else NODEV
+        if data:
+            responders[0].write(data)
+        return responders[0].read(count)
+
+    def describe(self) -> Obj:
+        """For the board's state."""
+        return {
+            name: {
+                "address": part.address,
+                "channel": part.channel,
+                "state": part.state,
+                "values": {
+                    key: {field: value[field] for field in ("value", "min", "max")}
+                    for key, value in sorted(part.values.items())
+                },
+            }
+            for name, part in sorted(self._parts.items())
+        }

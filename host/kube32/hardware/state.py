@@ -1,0 +1,58 @@
+"""The response to GET hardware: docs/reference/hardware.md."""
+
+from kube32.contract.hardware import COLORS
+from kube32.formats.hardware.allocation import Allocation
+from kube32.formats.objects import Obj
+from kube32.hardware.board import Board
+
+
+def describe(board: Board, *, ready: bool) -> Obj:
+    """A board without a display shows on its LED whether the node is `ready`."""
+    speaker = board.speaker
+    status_color = (
+        0 if "display" in board.layout.parts else COLORS.led_ready if ready else COLORS.led_not_ready
+    )
+    details: dict[str, Obj] = {
+        "display": {
+            "width": board.screen.width,
+            "height": board.screen.height,
+            "version": board.screen_version,
+        },
+        "keyboard": {},
+        "speaker": {"toneCount": speaker.tone_count, "tones": list(speaker.tones)},
+        "led": {"color": f"#{status_color if board.led is None else board.led:06x}"},
+    }
+    state = {
+        "board": board.layout.name,
+        "simulated": True,
+        "change": board.change,
+        "pins": [_pin(board, number) for number in board.pins],
+        **{name: {"owners": board.owners(name), **details[name]} for name in board.layout.devices},
+        "batteryPercent": board.battery_percent,
+        "milliDegrees": board.milli_degrees,
+        "adc": {str(channel): value for channel, value in sorted(board.adc.items())},
+        "parts": board.parts.describe(),
+        "uart": {str(port): uart.sent.hex() for port, uart in sorted(board.uarts.items())},
+        "infrared": board.infrared,
+        "audio": {"samples": speaker.samples, "crc32": speaker.crc32},
+        "warnings": sorted(board.warnings),
+    }
+    return {name: value for name, value in state.items() if value is not None}
+
+
+def _pin(board: Board, number: int) -> Obj:
+    pin = board.pins[number]
+    holders = [claim.allocation for claim in board.claims if number in claim.allocation.pins]
+    found: Obj = {"pin": number, "owners": [holder.owner for holder in holders]}
+    if pin.pwm:
+        return found | {"mode": "pwm", "hz": pin.pwm[0], "duty": pin.pwm[1]}
+    if holders and number not in holders[0].outputs | holders[0].inputs:
+        return found | {"mode": _peripheral(holders[0], number)}
+    return found | {"mode": pin.mode, "level": int(bool(pin.level))}
+
+
+def _peripheral(holder: Allocation, pin: int) -> str:
+    for name, settings in holder.buses.items():
+        if pin in map(settings.get, ("sda", "scl", "tx", "rx")):
+            return name.partition("-")[0]
+    return "adc" if pin - 1 in holder.channels else "infrared"

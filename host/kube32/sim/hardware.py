@@ -1,0 +1,46 @@
+"""--hardware and --sim-i2c: gives a simulated node a board."""
+
+from kube32.contract import NAMES, hardware, text
+from kube32.formats import boards
+from kube32.formats.hardware.layout import Layout
+from kube32.formats.hardware.parts import from_option
+from kube32.hardware.board import Board
+from kube32.hardware.errors import InputError
+from kube32.kubelet.node.status import NodeOptions
+from kube32.sim.options import NodeFlags, StartError
+
+
+def add_board(options: NodeOptions, flags: NodeFlags) -> None:
+    """Labels and resources that the user gave take precedence. Raises StartError."""
+    if not flags.hardware:
+        raise StartError("--sim-i2c needs --hardware")
+    layout = _layout("devkit" if flags.hardware == "generic" else flags.hardware)
+    options.hardware = Board(layout)
+    try:
+        for name, definition in from_option(flags.i2c_parts).items():
+            options.hardware.parts.define(name, definition)
+    except (ValueError, InputError) as error:
+        raise StartError(f"--sim-i2c: {error}") from None
+    options.resources = {
+        name: str(count) for name, count in layout.capacity(options.pods).items()
+    } | options.resources
+    options.capabilities = tuple(dict.fromkeys([*layout.capabilities, *options.capabilities]))
+    options.labels = {
+        NAMES.label_board: layout.label,
+        hardware.NAMES.label_simulator: "true",
+    } | options.labels
+    options.annotations[NAMES.ann_hardware] = layout.offer
+
+
+def _layout(name: str) -> Layout:
+    """A broken file of another board matters only if the name is not a file's."""
+    own = boards.user_folder()
+    try:
+        if name in boards.names(own) and (layouts := boards.board(name, own).hardware):
+            return layouts[0]
+        known = boards.layouts(own)
+    except boards.BoardError as error:
+        raise StartError(str(error)) from None
+    if name not in known:
+        raise StartError(f'--hardware "{name}": {text.hardware.unknown_board(boards=", ".join(known))}')
+    return known[name]
