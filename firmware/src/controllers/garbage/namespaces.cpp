@@ -1,4 +1,4 @@
-// Gives each namespace its ServiceAccount and CA certificate, and empties a namespace that is being deleted.
+// Gives each namespace its ServiceAccount, and empties a namespace that is being deleted.
 // As in Kubernetes, pods go first, and conditions say what the namespace waits for.
 #include "kube32/controllers/controller.hpp"
 #include "kube32/controllers/workloads.hpp"
@@ -69,8 +69,7 @@ class NamespaceController final : public Controller {
         const Value &object = now ? now : old;
         if (kind == Kind::Namespace) {
             add(name_of(object));
-        } else if (!now || is_deleting(now) ||
-                   (kind == Kind::ConfigMap && name_of(now) == names::configmap_ca)) {
+        } else if (!now || is_deleting(now)) {
             add(namespace_of(object));
         }
     }
@@ -78,7 +77,7 @@ class NamespaceController final : public Controller {
     Failure reconcile(std::string_view name) override {
         Value object = cluster.get(Kind::Namespace, name);
         if (!is_deleting(object)) {
-            return object ? provide_defaults(name) : Failure();
+            return object ? provide_account(name) : Failure();
         }
         if (!object.at("spec.finalizers").contains(names::finalizer_namespace)) {
             return {};
@@ -101,25 +100,12 @@ class NamespaceController final : public Controller {
     }
 
   private:
-    Failure provide_defaults(std::string_view ns) {
-        const char *const form = "{metadata:{name:$,namespace:$}}";
-        if (!cluster.get(Kind::ServiceAccount, ns, names::service_account)) {
-            K32_TRY(cluster.create(Kind::ServiceAccount, make_json(form, names::service_account, ns)));
-        }
-        const Value data = make_json("{'ca.crt':$}", cluster.ca_pem);
-        Value map = cluster.get(Kind::ConfigMap, ns, names::configmap_ca);
-        if (cluster.ca_pem.empty() || map["data"] == data) {
+    Failure provide_account(std::string_view ns) {
+        if (cluster.get(Kind::ServiceAccount, ns, names::service_account)) {
             return {};
         }
-        if (map) {
-            map.set("data", data);
-            return cluster.update(map);
-        }
-        map = make_json(form, names::configmap_ca, ns);
-        map.edit_at("metadata.annotations")
-            .set("kubernetes.io/description", text::descriptions::configmap_ca);
-        map.set("data", data);
-        return cluster.create(Kind::ConfigMap, std::move(map));
+        return cluster.create(Kind::ServiceAccount,
+                              make_json("{metadata:{name:$,namespace:$}}", names::service_account, ns));
     }
 
     // Deletes one object. If none is left to delete, `left` has those that are still terminating.
