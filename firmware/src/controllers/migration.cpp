@@ -27,6 +27,11 @@ Failure find_eviction_obstacle(Cluster &cluster, NodeQueries &queries, const Val
 } // namespace
 
 void install_scheduling(Cluster &cluster) {
+    serve_scheduling(cluster);
+    add_scheduling_controllers(cluster);
+}
+
+void serve_scheduling(Cluster &cluster) {
     cluster.kubelets = &cluster.add<Kubelets>(cluster);
     cluster.liveness = &cluster.add<NodeLiveness>(cluster);
     cluster.pool = &cluster.add<SnapshotPool>(cluster);
@@ -37,6 +42,9 @@ void install_scheduling(Cluster &cluster) {
     cluster.serve("pods/replacement", serve_replacement);
     cluster.serve("pods/eviction", serve_eviction);
     cluster.serve("checkpoints/data", checkpoint_data);
+}
+
+void add_scheduling_controllers(Cluster &cluster) {
     // Open migrations book their nodes before the scheduler's first pass.
     for (const auto install :
          {install_checkpoints, install_restores, install_retention, install_scheduler, install_node_lifecycle,

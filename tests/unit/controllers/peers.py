@@ -178,11 +178,9 @@ class Cell:
     """One cluster: API server, scripted nodes that report on their pods, and an admin's client."""
 
     def __init__(self, server: ApiServer, kubelets: ScriptedKubelets) -> None:
-        loop = asyncio.get_running_loop()
         self.server = server
         self.kubelets = kubelets
-        self.client = ApiClient(InProcessTransport(server, server.cluster.credentials.admin_token, loop))
-        self.transport = Intercepted(server, server.cluster.credentials.controller_token, loop)
+        self._connect()
         self._controllers: list[Controllers] = []
         self._reports: set[asyncio.Task[None]] = set()
         self.pods = Informer(self.client, "Pod")
@@ -192,6 +190,11 @@ class Cell:
         # Nodes that have died: their Leases are not renewed any more.
         self.silent: set[str] = set()
         self._watches: list[asyncio.Task[None]] = []
+
+    def _connect(self) -> None:
+        server, loop = self.server, asyncio.get_running_loop()
+        self.client = ApiClient(InProcessTransport(server, server.cluster.credentials.admin_token, loop))
+        self.transport = Intercepted(server, server.cluster.credentials.controller_token, loop)
 
     @classmethod
     async def make(cls, folder: Path) -> "Cell":
@@ -204,11 +207,15 @@ class Cell:
         server = ApiServer(cluster)
         await server.start()
         found = cls(server, kubelets)
-        for informer in (found.pods, found.checkpoints):
-            informer.subscribe(found._on_change)
-            found._watches.append(asyncio.create_task(informer.run()))
-            await informer.synced.wait()
+        await found.follow()
         return found
+
+    async def follow(self) -> None:
+        """Starts to watch pods and Checkpoints."""
+        for informer in (self.pods, self.checkpoints):
+            informer.subscribe(self._on_change)
+            self._watches.append(asyncio.create_task(informer.run()))
+            await informer.synced.wait()
 
     def _on_change(self, kind: str, obj: Obj, old: Obj | None) -> None:
         self.history.append((kind, obj))

@@ -5,9 +5,12 @@
 
 namespace kube32::controllers {
 
-// Sets the cluster's kubelets, liveness, pool, placer and evictor, and installs the routes and all of the
-// following controllers.
+// Both of the next two.
 void install_scheduling(api::Cluster &cluster);
+// Sets the cluster's kubelets, liveness, pool, placer and evictor, and serves their subresources.
+void serve_scheduling(api::Cluster &cluster);
+// All of the following.
+void add_scheduling_controllers(api::Cluster &cluster);
 
 void install_scheduler(api::Cluster &cluster);
 void install_node_lifecycle(api::Cluster &cluster);

@@ -65,6 +65,7 @@ void KubeletStream::close() {
 async::Task<int32_t> KubeletStream::read(MutableBytes into) {
     const auto got =
         co_await async::within(link_->loop, is_endless ? UINT32_MAX : answer_ms, response_->read(into));
+    has_stalled = !got;
     co_return got.value_or(-1);
 }
 

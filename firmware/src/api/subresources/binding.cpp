@@ -14,8 +14,6 @@
 
 namespace kube32::api {
 
-Failure validate_create(const Resource &resource, const Value &object);
-
 namespace {
 
 // The garbage collector soon makes a pod's dependents name its new uid.

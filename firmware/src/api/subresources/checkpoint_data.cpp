@@ -220,11 +220,12 @@ async::Task<Failure> receive_snapshot(Cluster &cluster, Value &checkpoint, net::
 
 std::string snapshot_target(const Value &checkpoint, const Value &pod) {
     std::string target = cat(container_path("checkpoint", pod, checkpoint.str("spec.containerName")),
-                             "?timeoutMs=", uint64_t(limits::pod_freeze_timeout_ms));
+                             is_move(checkpoint) ? "?leave=frozen" : "?leave=running",
+                             "&timeoutMs=", uint64_t(limits::pod_freeze_timeout_ms));
     if (is_move(checkpoint)) {
-        return cat(target, "&leave=frozen&checkpoint=", name_of(checkpoint), "&uid=", uid_of(checkpoint));
+        return cat(target, "&checkpoint=", name_of(checkpoint), "&uid=", uid_of(checkpoint));
     }
-    return cat(target, "&leave=running", is_periodic(checkpoint) ? "&periodic=true" : "");
+    return cat(target, is_periodic(checkpoint) ? "&periodic=true" : "");
 }
 
 } // namespace kube32::api

@@ -40,9 +40,10 @@ Failure kubelet_refusal(std::string_view node, std::string_view target, uint32_t
     return no_snapshot(code, node, why ? cat(why) : cat("HTTP ", status));
 }
 
-Failure storing_failure(std::string_view node, const Failure &failure) {
+Failure storing_failure(std::string_view node, const Failure &failure, bool has_stalled) {
     if (failure.code() == 400) {
-        return no_snapshot(step::no_answer, node, failure.message());
+        return no_snapshot(step::no_answer, node,
+                           has_stalled ? text::migration::no_answer : text::migration::closed);
     }
     // A lack of memory or storage here must not cost an evicted pod its state either.
     const bool is_full = failure.code() == 413 || is_temporary(failure);
@@ -94,7 +95,7 @@ async::Task<Failure> store_snapshot(Cluster &cluster, Value checkpoint, std::str
             co_return Failure();
         }
         if (!stored->headers().has("Retry-After") || cluster.loop.now_ms() >= deadline_ms) {
-            co_return storing_failure(node, *stored);
+            co_return storing_failure(node, *stored, stream.has_stalled);
         }
         stream.close();
         co_await cluster.loop.sleep(1000);

@@ -20,6 +20,8 @@ class KubeletStream final : public net::BodySource {
     uint32_t answer_ms;
     // Whether that limit ends when the head has arrived.
     bool is_endless = false;
+    // Whether the last read failed on that limit.
+    bool has_stalled = false;
 
     const net::ResponseHead &head() const { return response_->head; }
     uint32_t status() const { return head().status; }
