@@ -214,6 +214,8 @@ if(KUBE32_FUZZ)
     target_link_libraries(${name} PRIVATE kube32_net)
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
   endforeach()
+  sources_of(VALUES src/api/json)
+  target_sources(fuzz_x509 PRIVATE src/api/identity/x509.cpp ${VALUES})
   target_link_libraries(fuzz_kubelet PRIVATE kube32_node)
   target_compile_definitions(fuzz_kubelet PRIVATE ${EXAMPLES})
   target_link_options(fuzz_kubelet PRIVATE

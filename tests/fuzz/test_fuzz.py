@@ -12,8 +12,11 @@ from functools import cache
 from pathlib import Path
 
 import pytest
+from cryptography.hazmat.primitives.serialization import Encoding
+from cryptography.x509 import load_pem_x509_csr
 from kube32_build.build import ROOT, BuildError, build
 
+from kube32.api.identity.pki import make_request
 from tests.contract.modules_gen import generate
 from tests.contract.pods import GOLDEN
 
@@ -55,6 +58,11 @@ SEEDS = {
     "fuzz_mdns": lambda: [
         b"\0\7\0\0\0\2\0\0\0\0\0\0\1x\5local\0\0\1\0\1\6devkit\xc0\x0e\0\1\0\1",
         b"\0\7\x84\0\0\0\0\1\0\0\0\0\6devkit\5local\0\0\1\0\1\0\0\0\1\0\4abcd",
+    ],
+    "fuzz_x509": lambda: [
+        load_pem_x509_csr(make_request("a", names)[1].encode()).public_bytes(encoding)
+        for names in ([], ["127.0.0.1", "::1", "a.node.kube32"])
+        for encoding in (Encoding.DER, Encoding.PEM)
     ],
     "fuzz_json": lambda: [
         b'{"metadata":{"name":"a","resourceVersion":"1"},"n":[-0.5e7,18446744073709551615,null,true]}',
