@@ -124,6 +124,10 @@ KeptFile::~KeptFile() {
     }
 }
 
+uint64_t free_file_bytes() {
+    return files ? files->free_bytes() : 0;
+}
+
 bool others_make_room() {
     return false; // what could go has gone
 }

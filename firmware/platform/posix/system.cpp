@@ -139,6 +139,10 @@ KeptFile::~KeptFile() {
     }
 }
 
+uint64_t free_file_bytes() {
+    return mounted() ? mounted()->free_bytes() : UINT64_MAX;
+}
+
 bool others_make_room() {
     return mounted() == nullptr;
 }

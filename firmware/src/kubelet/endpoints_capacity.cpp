@@ -4,7 +4,9 @@
 #include "query.hpp"
 
 #include "kube32/base/memory.hpp"
+#include "kube32/generated/messages_fit.hpp"
 #include "kube32/json/text.hpp"
+#include "kube32/platform/system.hpp"
 
 #include <algorithm>
 
@@ -95,6 +97,28 @@ async::Task<void> Endpoints::capacity(Request request) {
     text.json.end_object();
     const std::string body = text.take();
     co_await request.exchange.answer(200, json_type, body);
+}
+
+std::string Endpoints::unsavable() {
+    // Globals, tables, channels, the pod's record, and the rest of their last sectors.
+    constexpr uint64_t overhead_bytes = 16 * 1024;
+    uint64_t needed = 0;
+    for (const PodPtr &pod : registry_.all()) {
+        std::vector<std::string> left;
+        for (const auto &[name, volume] : volumes_to_save(pod->empty_dirs(), left)) {
+            needed += volume->snapshot_bytes();
+        }
+        for (const auto &container : pod->containers()) {
+            if (Run *run = container->run(); run && !run->has_ended() && run->entry_point().empty()) {
+                needed += run->memory_bytes() + container->saved_config_bytes() + overhead_bytes;
+            }
+        }
+    }
+    if (needed > platform::free_file_bytes()) {
+        node_.modules.make_room();
+    }
+    const uint64_t free = platform::free_file_bytes();
+    return needed > free ? words(text::fit::flash, needed, node_.facts.name, free) : std::string();
 }
 
 async::Task<void> Endpoints::footprint(Request request) {

@@ -134,6 +134,7 @@ async::Task<bool> Endpoints::try_firmware(Request &request) {
         }
         return std::string();
     }();
+    const std::string unsaved = unsavable();
     if (!is_signed(exchange, image.sha256)) {
         // Not within the call: GCC 12 destroys one of two such temporaries twice.
         std::string why = words(text::firmware::unsigned_, name);
@@ -151,6 +152,8 @@ async::Task<bool> Endpoints::try_firmware(Request &request) {
                               static_cast<unsigned long long>(firmware.room())));
     } else if (!moving.empty()) {
         co_await refuse(exchange, "Conflict", words(text::firmware::moving, moving));
+    } else if (!unsaved.empty()) {
+        co_await refuse(exchange, "InsufficientStorage", unsaved);
     } else {
         const Error error = co_await write_firmware(exchange, image, size);
         if (error) {

@@ -217,6 +217,11 @@ uint32_t FlashFiles::start_of_room() const {
     return is_wanted ? best + most / 2 : best;
 }
 
+uint64_t FlashFiles::free_bytes() const {
+    const auto first = sectors_.begin() + start_of_room();
+    return uint64_t(std::find(first, sectors_.end(), Use::taken) - first) * space_.geometry().sector_bytes;
+}
+
 size_t FlashFiles::begin() {
     size_t number = 0;
     while (number < drafts_.size() && drafts_[number].is_open) {

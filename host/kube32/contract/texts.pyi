@@ -221,6 +221,8 @@ class Fit:
         """entries in one table"""
     def event_bytes(self) -> str:
         """bytes in a pending event"""
+    def flash(self, *, needed: object, node: object, free: object) -> str:
+        """saving its pods takes {needed} bytes, and node {node} has {free} bytes of flash free; drain it first"""
 
 class Hardware:
     def no_device(self, *, device: object) -> str:

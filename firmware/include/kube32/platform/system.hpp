@@ -61,6 +61,9 @@ class KeptFile {
     bool is_on_flash_ = false; // where a platform has a file system as well
 };
 
+// The size of the largest file that fits in flash now; UINT64_MAX where files are on a disk.
+uint64_t free_file_bytes();
+
 // Whether somebody can make room on a full disk while a node waits for it.
 bool others_make_room();
 

@@ -45,6 +45,9 @@ class FlashFiles {
     // Gives a file another path. After a power cut it may be under both.
     Error move(std::string_view path, std::string_view to);
 
+    // The size of the largest file that fits now.
+    uint64_t free_bytes() const;
+
     // A file that comes piece by piece: `begin` gives it a number, `keep` or `drop` ends that.
     size_t begin();
     Error append(size_t draft, Bytes piece);

@@ -13,3 +13,5 @@ config_bytes:      "bytes of ConfigMap and Secret data"
 channels:          "open channels"
 table_elements:    "entries in one table"
 event_bytes:       "bytes in a pending event"
+# Why a board refuses an OTA update.
+flash:             "saving its pods takes {needed} bytes, and node {node} has {free} bytes of flash free; drain it first"
