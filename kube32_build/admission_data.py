@@ -7,7 +7,7 @@ import orjson
 
 from kube32.api.admission import no_effect
 from kube32.contract import NAMES, admission
-from kube32.formats import legacy
+from kube32.formats import events, legacy
 from kube32_build.api_tables import word_list
 
 
@@ -16,6 +16,7 @@ def context() -> dict[str, Any]:
     return {
         "admission": admission,
         "deprecated": legacy,
+        "events": events,
         "names": NAMES,
         "no_effect": no_effect,
         "service_range": IPv4Network(NAMES.service_cidr),

@@ -58,7 +58,8 @@ class FieldRow:
 def context(board: Board) -> dict[str, Any]:
     """The variables of the templates in HEADERS."""
     return {
-        "kinds": documents.catalog().resources,
+        "kinds": [resource for resource in documents.catalog().resources if not resource.form],
+        "forms": [resource for resource in documents.catalog().resources if resource.form],
         "field_selectors": load("resources.yaml")["field_selectors"],
         "documents": documents.embedded("esp-idf/xtensa" if board.is_esp else None),
         "scalars": [_scalar(name) for name in scalars.GO_TYPES],

@@ -2,7 +2,7 @@
 
 import zlib
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache
 
 import orjson
@@ -12,6 +12,7 @@ from kube32.api.discovery.documents import Document, document
 from kube32.api.http import Request
 from kube32.api.rbac import aggregation
 from kube32.api.schema.catalog import Catalog
+from kube32.contract import RESOURCES
 from kube32.contract.rbac import builtin_bindings, builtin_roles
 
 # The firmware answers reviews only about the caller.
@@ -34,8 +35,9 @@ class Embedded:
 
 @cache
 def catalog() -> Catalog:
-    """The kinds that the firmware serves."""
-    return Catalog("board-psram", without=_NOT_SERVED)
+    """The kinds that the firmware serves. The second form of a kind is read-only there."""
+    served = (replace(r, verbs=("get", "list", "watch")) if r.form else r for r in RESOURCES)
+    return Catalog("board-psram", resources=(r for r in served if r.kind not in _NOT_SERVED))
 
 
 def embedded(platform: str | None) -> list[Embedded]:

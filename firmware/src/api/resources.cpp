@@ -27,7 +27,7 @@ std::string Resource::key(std::string_view space, std::string_view name) const {
 }
 
 std::span<const Resource> resources() {
-    return resource_rows;
+    return {resource_rows, kind_count};
 }
 
 const Resource &resource_of(Kind kind) {

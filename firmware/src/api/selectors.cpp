@@ -4,6 +4,7 @@
 #include "kube32/api/admission/names.hpp"
 #include "kube32/api/objects.hpp"
 #include "kube32/api/resources.hpp"
+#include "kube32/api/schema/events.hpp"
 #include "kube32/generated/messages_requests.hpp"
 
 namespace kube32::api {
@@ -134,7 +135,7 @@ Failure parse_field_term(const Resource &resource, std::string_view term, Value 
         !resource.field_selectors.has(field)) {
         return bad_request(say(text::requests::selector_field, field));
     }
-    into.push(make_json("[$,$,$]", field, how != "!=", value));
+    into.push(make_json("[$,$,$]", stored_path(resource, field), how != "!=", value));
     return {};
 }
 

@@ -2,6 +2,7 @@
 #include "tables.hpp"
 
 #include "kube32/api/printers.hpp"
+#include "kube32/api/schema/events.hpp"
 #include "kube32/generated/messages_requests.hpp"
 
 namespace kube32::api {
@@ -80,10 +81,12 @@ Value View::partial(const Value &object) const {
 
 Value View::item(const Value &object) const {
     if (format_ != Format::table) {
-        return format_ == Format::json ? object : partial(object);
+        return format_ == Format::json ? shown_as(resource_, object) : partial(object);
     }
     Value row = table_row(*resource_, object);
-    row.set("object", include_ == "None" ? Value() : include_ == "Object" ? object : partial(object));
+    row.set("object", include_ == "None"     ? Value()
+                      : include_ == "Object" ? shown_as(resource_, object)
+                                             : partial(object));
     return row;
 }
 

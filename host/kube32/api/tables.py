@@ -15,7 +15,7 @@ from kube32.api.custom.resource import CustomResource
 from kube32.api.printers import PRINTERS, row_conditions
 from kube32.api.printers import Cell as Printed
 from kube32.api.status import bad_request, not_acceptable
-from kube32.contract import Column, Resource, resource_of, text
+from kube32.contract import Column, Resource, text
 
 _META_GROUP = "meta.k8s.io"
 _INCLUDE = ("None", "Metadata", "Object")
@@ -134,7 +134,7 @@ def table(
 
     `now` is the current time in seconds since 1970. Without `headers`, the column definitions are left out.
     """
-    printers = resource.printers if isinstance(resource, CustomResource) else _cells_of(resource.kind)
+    printers = resource.printers if isinstance(resource, CustomResource) else _cells_of(resource.columns)
     at = time.time() if now is None else now
     rows = [_row(resource, printers, obj, include_object, view, at) for obj in objects]
     meta: dict[str, Any] = {"resourceVersion": str(revision)}
@@ -232,8 +232,8 @@ def _definitions(resource: Resource) -> list[dict[str, Any]]:
 
 
 @cache
-def _cells_of(kind: str) -> Printers:
-    return tuple(_printer(column) for column in resource_of(kind).columns)
+def _cells_of(columns: tuple[Column, ...]) -> Printers:
+    return tuple(_printer(column) for column in columns)
 
 
 def _printer(column: Column) -> Callable[[dict[str, Any], float], Cell | None]:

@@ -115,7 +115,7 @@ resources:
     key: events
     persist: never
     openapi: io.k8s.api.events.v1.Event
-    profiles: [laptop, sim]
+    profiles: [laptop, sim, board-psram]
     columns:
       - {name: Last Seen, type: string, value: "fn:event_last_seen"}
       - {name: Type, type: string, value: .type}

@@ -13,13 +13,13 @@ _NAMES = (
     ("lastTimestamp", "deprecatedLastTimestamp"),
     ("count", "deprecatedCount"),
 )
-_TO_NEW = dict(_NAMES)
+NEW_NAMES = dict(_NAMES)
 _TO_CORE = {new: core for core, new in _NAMES}
 
 
 def to_new(event: Obj) -> Obj:
     """Returns a stored event as events.k8s.io/v1 shows it."""
-    return {**{_TO_NEW.get(key, key): value for key, value in event.items()}, "apiVersion": V1}
+    return {**{NEW_NAMES.get(key, key): value for key, value in event.items()}, "apiVersion": V1}
 
 
 def to_core(event: Obj) -> Obj:

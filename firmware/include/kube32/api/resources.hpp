@@ -30,6 +30,7 @@ struct Resource {
     std::string key(std::string_view space, std::string_view name) const;
 };
 
+// One for each Kind. Only find_resource() also knows the Events of events.k8s.io.
 std::span<const Resource> resources();
 const Resource &resource_of(Kind kind);
 // These return nullptr for a kind that is not served.

@@ -38,12 +38,10 @@ class Catalog:
     Use it in the API server's thread. Only `find` is thread-safe.
     """
 
-    def __init__(self, profile: str, *, without: tuple[str, ...] = ()) -> None:
+    def __init__(self, profile: str, *, resources: Iterable[Resource] = RESOURCES) -> None:
         self.profile = profile
         self.generation = 0
-        self._static = tuple(
-            _offered(r, profile) for r in RESOURCES if profile in r.profiles and r.kind not in without
-        )
+        self._static = tuple(_offered(r, profile) for r in resources if profile in r.profiles)
         self._static_groups = frozenset(r.group for r in self._static)
         self._custom: tuple[Resource, ...] = ()
         self._by_plural: dict[tuple[str, str], dict[str, Resource]] = {}
