@@ -76,7 +76,7 @@ test-all: $(VENV)/.test
 	$(PYTEST) $(SIDE_BY_SIDE) --cpu-time $(ARGS)
 
 # Long campaigns have no per-test timeout.
-chaos moves load powercut workday tiny kill fuzz differential kairon-chaos: export PYTEST_TIMEOUT = 0
+chaos moves load powercut workday tiny kill fuzz admission differential kairon-chaos: export PYTEST_TIMEOUT = 0
 
 # More of what the tests do for some seconds only. BOARD=1: one of the nodes has the firmware of the boards.
 chaos: $(VENV)/.test
@@ -148,6 +148,11 @@ includes: $(VENV)/.test
 
 kill: $(VENV)/.test
 	KUBE32_KILLS=$(or $(N),500) KUBE32_KILL_SEED=$(or $(SEED),$(shell date +%s)) $(PYTEST) tests/e2e/durability/test_journal_kill.py -s
+
+# The firmware's admission against the simulator's: N rounds of generated objects for each kind.
+.PHONY: admission
+admission: $(VENV)/.test
+	KUBE32_ADMISSION_ROUNDS=$(or $(N),300) KUBE32_ADMISSION_SEED=$(or $(SEED),1) $(PYTEST) tests/contract/admission $(ARGS)
 
 # The interpreter against wasmtime: N generated programs, and compiler output at every optimisation level.
 .PHONY: differential
