@@ -174,6 +174,7 @@ async::Task<void> Endpoints::logs(Request request) {
     const auto asked = [&request](std::string_view name) { return net::parameter(request.query, name); };
     LogQuery query;
     query.follow = is_true(asked("follow"));
+    query.since_restore = is_true(asked("sinceRestore"));
     query.timestamps = is_true(asked("timestamps"));
     query.tail_lines = number(asked("tailLines").value_or(""));
     query.limit_bytes = number(asked("limitBytes").value_or(""));
@@ -220,7 +221,7 @@ async::Task<void> Endpoints::logs(Request request) {
         if (!sent) {
             co_return;
         }
-        if (query.follow && text.empty()) {
+        if (!reader.has_ended() && text.empty()) {
             co_await log->news.wait();
         }
     }

@@ -92,6 +92,7 @@ void Log::take_over(const std::vector<LogLine> &lines) {
     for (const LogLine &line : lines) {
         add(line.text, line.unix_us);
     }
+    first_own_ = next_;
 }
 
 std::string Log::tail(size_t lines, size_t bytes) const {
@@ -114,6 +115,9 @@ Log::Reader::Reader(const Log &log, const LogQuery &query)
         first = lines.size() - size_t(*query.tail_lines);
     }
     next_ = first < lines.size() ? lines[first].number : log.next_;
+    if (query.since_restore) {
+        next_ = std::max(next_, log.first_own_);
+    }
 }
 
 bool Log::Reader::next(std::string &text) {

@@ -38,6 +38,7 @@ struct LogQuery {
     std::optional<uint64_t> tail_lines;
     std::optional<uint64_t> since_unix_us;
     std::optional<uint64_t> limit_bytes;
+    bool since_restore = false;
 };
 
 class Log {
@@ -58,6 +59,7 @@ class Log {
         Reader(const Log &log, const LogQuery &query);
         // The lines that have come since the last time; false when nothing more comes.
         bool next(std::string &text);
+        bool has_ended() const { return ended_; }
 
       private:
         const Log &log_;
@@ -84,6 +86,7 @@ class Log {
     std::deque<LogLine> lines_;
     size_t bytes_ = 0;
     uint64_t next_ = 0;
+    uint64_t first_own_ = 0; // the lines before it came with a snapshot
     uint64_t dropped_ = 0;
     Bucket bucket_;
     bool closed_ = false;

@@ -17,7 +17,7 @@
   (global $file (mut i32) (i32.const 0))
   (global $refuses_restore (mut i32) (i32.const 0))
   (data (i32.const 64) "started")
-  (data (i32.const 80) "waiting")
+  (data (i32.const 80) "request")
   (data (i32.const 96) "/data/file")
 
   (func $increment (param $at i32)
@@ -52,8 +52,9 @@
       (global.set $file (call $open (i32.const 96) (i32.const 10) (i32.const 0x41)))))
     (if (call $is (i32.const 0x72)) (then  ;; release
       (drop (call $close (global.get $file)))))
+    (if (call $is (i32.const 0x6c)) (then  ;; log
+      (call $log (i32.const 80) (i32.const 7))))
     (if (call $is (i32.const 0x77)) (then  ;; wait
-      (call $log (i32.const 80) (i32.const 7))
       (call $delay (i32.const 2000))))
     (if (call $is (i32.const 0x66)) (then  ;; fail-restores
       (global.set $refuses_restore (i32.const 1))))

@@ -62,6 +62,21 @@ async def restart_starts_afresh(s: Session) -> None:
     s.expect("count and restores", (state.counter, state.restores), (1, 0))
 
 
+@scenario(nodes=2, on_node=True)
+async def followed_log(s: Session) -> None:
+    """It continues on each new node, without repeating the lines that the pod brought along."""
+    await pods.run_pod(s, "probe")
+    path = f"{s.path('Pod', 'probe', 'log')}?follow=true"
+    async with await s.side.client.raw("GET", path, timeout_s=s.settings.timeout_s) as stream:
+        chunks, log = stream.chunks(), b""
+        for moves, node in enumerate((s.nodes[1], s.nodes[0]), 1):
+            await pods.move(s, f"move-{moves}", "probe", node)
+            await pods.probe(s, "probe", "log")
+            while log.count(b"request\n") < moves:
+                log += await anext(chunks)
+    s.expect("log", log, b"started\nrequest\nrequest\n")
+
+
 @scenario(nodes=2)
 async def targets(s: Session) -> None:
     await pods.run_pod(s, "probe")
