@@ -39,7 +39,7 @@ class Normalizer:
             return {self._text(name): self(value[name], name) for name in sorted(value)}
         if isinstance(value, list | tuple):
             return [self(item) for item in value]
-        if key in _VOLATILE and value not in ("", None):
+        if key in _VOLATILE and isinstance(value, str | int) and value != "":
             return f"<{type(value).__name__}>"
         if key in _PORTS and value:
             return self._token("port", str(value))

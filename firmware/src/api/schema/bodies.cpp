@@ -131,7 +131,9 @@ Failure check_metadata(Value &object) {
         }
     }
     for (const char *field : {"generation", "deletionGracePeriodSeconds"}) {
-        if (const Value &value = metadata[field]; !value.is_null() && !value.is_integer()) {
+        const Value &value = metadata[field];
+        const bool is_too_large = value.is_number() && is_digits(cat(value)); // the schema's error quotes it
+        if (!value.is_null() && !value.is_integer() && !is_too_large) {
             return wrong_type(object, field, value, "int64");
         }
     }

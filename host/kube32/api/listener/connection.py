@@ -126,7 +126,7 @@ class Connection(web.RequestHandler):
 
 
 def _failure(status: int, exc: BaseException | None, message: str | None) -> ApiFailure:
-    if isinstance(exc, LineTooLong):
+    if isinstance(exc, LineTooLong) or (message or "").startswith("Too many headers"):
         return ApiFailure(_TOO_LONG, text.requests.head_too_long(), reason="BadRequest")
     if status == 400:
         said = (message or "").splitlines()

@@ -20,4 +20,8 @@
   scenario: ^api/
   path: \.message$
   firmware: json parse error
-  simulator: json parse error.*line \d+ column \d+
+  simulator: json parse error.*(line \d+ column \d+|unexpected end)
+- reason: The firmware serves events.k8s.io read-only, for k9s. Events are written through the core API.
+  scenario: ^api/discovery$
+  step: /apis/events\.k8s\.io/
+  path: ^\.verbs$

@@ -2,7 +2,6 @@
 
 import asyncio
 import gzip
-import hashlib
 from functools import partial
 from typing import Any
 
@@ -65,7 +64,7 @@ async def openapi(s: Session) -> None:
 
     index = orjson.loads(await document("/openapi/v3"))["paths"]
     for name in ("api/v1", "apis/apps/v1", "apis/kube32.io/v1"):
-        s.observe(name, hashlib.sha256(await document(index[name]["serverRelativeURL"])).hexdigest())
+        s.observe(name, orjson.loads(await document(index[name]["serverRelativeURL"])))
 
 
 @scenario()

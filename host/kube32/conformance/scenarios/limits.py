@@ -1,5 +1,6 @@
 """A cluster at its limits refuses quickly, names the limit, and stays usable."""
 
+import re
 from contextlib import AsyncExitStack
 
 from kube32.client.api import ApiError
@@ -22,7 +23,7 @@ async def _fill(s: Session, kind: str, fields: Obj, most: int) -> Obj:
         response = await s.send("POST", s.path(kind), manifest(kind, name, **fields))
         if response.code != 201:
             status: Obj = response.body
-            message = without_numbers(status["message"].replace(name, "NAME"))
+            message = without_numbers(re.sub(rf"{s.namespace}-\d+", "NAME", status["message"]))
             s.observe(f"refused {kind}", [response.code, status["reason"], message])
             s.expect("the refused object", (await s.send("GET", s.path(kind, name))).code, 404)
             return status
