@@ -18,6 +18,9 @@ from kube32.client.tasks import Tasks
 from kube32.client.transport import ClientResponse, Transport
 from tests.unit.controllers.peers import Cell, ScriptedKubelets, json_answer
 
+# The firmware's clock is slightly slow, so that rounding never makes a timeout look early.
+MS_PER_S = 999.9
+
 
 class Response(ClientResponse):
     def __init__(self, on_close):
@@ -42,14 +45,14 @@ class Firmware(Transport):
         self.kubelets = ScriptedKubelets()
         self._process = subprocess.Popen([program, folder], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self._loop = asyncio.get_running_loop()
-        self._now_ms = round(self._loop.time() * 1000)
+        self._now_ms = round(self._loop.time() * MS_PER_S)
         self._timer = self._loop.call_soon(self.command, "tick")
         self._ids = itertools.count()
         self._responses = {}
         self._calls = Tasks()
 
     def command(self, verb, **fields):
-        before, self._now_ms = self._now_ms, round(self._loop.time() * 1000)
+        before, self._now_ms = self._now_ms, round(self._loop.time() * MS_PER_S)
         self._process.stdin.write(
             orjson.dumps({"do": verb, "elapsed": self._now_ms - before, **fields}, default=list) + b"\n"
         )
@@ -63,7 +66,7 @@ class Firmware(Transport):
             else:
                 self._responses[line["id"]].lines.put_nowait(line)
         self._timer.cancel()
-        self._timer = self._loop.call_later(line["idle"] / 1000 + 1e-6, self.command, "tick")
+        self._timer = self._loop.call_later(line["idle"] / MS_PER_S, self.command, "tick")
         return result
 
     async def _reply(self, call):
