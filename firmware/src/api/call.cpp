@@ -129,7 +129,11 @@ Failure Call::object(Value &into) {
     const std::string media = media_type();
     K32_TRY(bodies::decode(body, media, resource->kind, resource->api_version, into));
     const std::string raw = std::move(body);
-    K32_TRY(check_working_memory(raw, 2));
+    if (media.ends_with("protobuf")) {
+        // Only now is the number of its values known.
+        K32_TRY(check_memory(into.dump_size()));
+        K32_TRY(check_working_memory(into.dump(), Value::none(), 1));
+    }
     K32_TRY(take_modules(into));
     return check_fields(resource->kind, into, q("fieldValidation"), warnings,
                         media == "application/json" ? raw : std::string_view());

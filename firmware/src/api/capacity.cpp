@@ -12,21 +12,26 @@ namespace kube32::api {
 
 namespace {
 
-// Whether the heap has `bytes` in all, which need not be contiguous.
-bool has_scattered_memory(size_t bytes) {
-    constexpr size_t piece_bytes = 2048;
-    void *volatile chain = nullptr;
-    size_t found = 0;
-    for (void *piece; found < bytes && (piece = std::malloc(piece_bytes)) != nullptr; found += piece_bytes) {
-        *static_cast<void **>(piece) = chain;
-        chain = piece;
+// Blocks that are allocated only to see whether the heap has them all at once.
+class TrialAllocation {
+  public:
+    ~TrialAllocation() {
+        while (void *block = chain_) {
+            chain_ = *static_cast<void **>(block);
+            std::free(block);
+        }
     }
-    while (void *piece = chain) {
-        chain = *static_cast<void **>(piece);
-        std::free(piece);
+    bool take(size_t count, size_t bytes) {
+        for (void *block; count > 0 && (block = std::malloc(bytes + sizeof chain_)) != nullptr; count--) {
+            *static_cast<void **>(block) = chain_;
+            chain_ = block;
+        }
+        return count == 0;
     }
-    return found >= bytes;
-}
+
+  private:
+    void *volatile chain_ = nullptr;
+};
 
 size_t stored_bytes(const Cluster &cluster, Kind kind) {
     size_t bytes = 0;
@@ -67,16 +72,27 @@ Failure check_memory(size_t bytes) {
     return memory::has_room(memory::Work::keeps, bytes) ? Failure() : out_of_memory();
 }
 
-Failure check_working_memory(std::string_view json, size_t copies) {
+Failure check_working_memory(std::string_view body, const Value &stored, size_t trees) {
     constexpr size_t member_bytes = sizeof(Member) + 12; // with the allocator's header and a short key
-    const size_t values = std::min<size_t>(JsonExtent(json).values, limits::api_json_values);
-    const size_t bytes = json.size() + copies * values * member_bytes;
-    // check_memory() may release up to three quarters of the reserve, so that a full heap can still be freed.
-    if (!check_memory(bytes)) {
+    constexpr size_t defaults_per_container = 8;
+    constexpr size_t piece_bytes = 2048;
+    // A body is parsed, serialized and stored; an error message may quote it instead.
+    constexpr size_t body_copies = 3;
+    const std::string_view old = stored.shared_text();
+    const JsonExtent sent(body);
+    // The parser refuses a body beyond its limits before it allocates.
+    const size_t sent_members =
+        sent.check() ? 0 : trees * sent.values + defaults_per_container * sent.containers;
+    const size_t tree_bytes = (sent_members + trees * JsonExtent(old).values) * member_bytes;
+    // This may release up to three quarters of the reserve, so that a full heap can still be freed.
+    if (memory::has_room(memory::Work::keeps, body_copies * body.size() + 2 * old.size() + tree_bytes)) {
         return {};
     }
-    K32_TRY(check_memory(json.size()));
-    return has_scattered_memory(bytes) ? Failure() : out_of_memory();
+    K32_TRY(check_memory(0));
+    TrialAllocation trial;
+    const bool fits = trial.take(body_copies, body.size()) && trial.take(2, old.size()) &&
+                      trial.take(tree_bytes / piece_bytes + 1, piece_bytes);
+    return fits ? Failure() : out_of_memory();
 }
 
 Failure check_capacity(const Call &call, std::string_view name, const Value &current, size_t bytes) {

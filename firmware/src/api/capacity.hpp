@@ -5,8 +5,9 @@
 
 namespace kube32::api {
 
-// 503 unless there is memory to split this JSON completely `copies` times, and to decode its strings.
-Failure check_working_memory(std::string_view json, size_t copies);
+// 503 unless there is memory to process a request body against a stored object. Either may be empty. `trees`
+// is the number of copies of them that are completely split at the same time.
+Failure check_working_memory(std::string_view body, const Value &stored = Value::none(), size_t trees = 2);
 // 403, naming the limit, unless the cluster can take an object of `bytes` in place of `current`.
 Failure check_capacity(const Call &call, std::string_view name, const Value &current, size_t bytes);
 // Drops the oldest Events until they are within their limits.

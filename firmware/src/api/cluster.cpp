@@ -37,7 +37,7 @@ struct ObjectCall : Call {
         }
         K32_TRY(existing(current));
         K32_TRY(metadata::check_preconditions(*resource, current, uid, ""));
-        return verb == "delete" ? Failure() : check_working_memory(current.shared_text(), 2);
+        return verb == "delete" ? Failure() : check_working_memory("", current);
     }
     Failure replace_with(Value object, Value *stored) {
         K32_TRY(check_fields(resource->kind, object, "Ignore", warnings));
@@ -173,7 +173,7 @@ Failure Cluster::create(Kind kind, Value object, Value *stored) {
     object.set("kind", call.resource->kind);
     object.set("apiVersion", call.resource->api_version);
     K32_TRY(check_memory(object.dump_size()));
-    K32_TRY(check_working_memory(object.dump(), 1));
+    K32_TRY(check_working_memory(object.dump()));
     K32_TRY(check_fields(call.resource->kind, object, "Ignore", call.warnings));
     K32_TRY(writes::create(call, object));
     if (stored != nullptr) {

@@ -9,6 +9,7 @@
 #include "verbs/verbs.hpp"
 
 #include "kube32/api/documents.hpp"
+#include "kube32/api/verbs/patch.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_requests.hpp"
 #include "kube32/generated/names.hpp"
@@ -153,10 +154,18 @@ Failure accept_request(Call &call, Route &route) {
     return route.handler == nullptr && route.stream_handler == nullptr ? no_such_path() : Failure();
 }
 
+Failure check_request_memory(const Call &call) {
+    // An apply holds the applied object, the merged one and their field sets.
+    const size_t trees = call.media_type() == apply_patch_type ? 5 : 2;
+    const bool is_update = call.resource != nullptr && (call.verb == "update" || call.verb == "patch");
+    return check_working_memory(
+        call.body, is_update ? call.cluster.get(call.resource->id, call.ns, call.name) : Value(), trees);
+}
+
 async::Task<Answer> handle_write(Call &call, Handler handler) {
     K32_CO_TRY(co_await call.read_object_body());
     co_await flash_ready(call.cluster);
-    K32_CO_TRY(check_working_memory(call.body, 2));
+    K32_CO_TRY(check_request_memory(call));
     co_return handler(call);
 }
 

@@ -241,10 +241,12 @@ class Member : public Value {
 // What a JSON text needs as a Value.
 struct JsonExtent {
     explicit JsonExtent(std::string_view text);
-    // Error of kind argument beyond api_json_depth or api_json_values.
+    // Error of kind argument beyond api_json_depth or api_json_values, or with an overlong key.
     Error check() const;
     size_t values = 1; // an empty container counts twice
+    size_t containers = 0;
     size_t depth = 0;
+    size_t key_bytes = 0; // of the longest key
 };
 
 namespace detail {
@@ -272,7 +274,7 @@ template <class... Args> [[gnu::always_inline]] inline std::string cat(const Arg
     return detail::cat(all, sizeof...(Args));
 }
 
-// Like words(), but takes Values too and needs less code at the call site.
+// Like words(), but takes Values too and needs less code at the call site. It shortens very long strings.
 template <size_t Fields, class... Args>
 [[gnu::always_inline]] inline std::string say(const Text<Fields> &text, const Args &...args) {
     static_assert(sizeof...(Args) == Fields, "each placeholder needs an argument");

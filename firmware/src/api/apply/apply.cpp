@@ -1,5 +1,4 @@
 // PATCH with application/apply-patch+yaml, whose body must be JSON.
-#include "../capacity.hpp"
 #include "engine.hpp"
 
 #include "kube32/api/admission/metadata.hpp"
@@ -13,9 +12,6 @@
 namespace kube32::api {
 
 namespace {
-
-// The applied object, the live one, the merged one and their field sets are all split at the same time.
-constexpr size_t apply_copies = 5;
 
 Failure check_apply_options(const Call &call) {
     const std::string_view manager = call.q("fieldManager");
@@ -52,7 +48,6 @@ Failure read_applied(Call &call, std::string_view kind, std::string_view api_ver
                      Value &config) {
     const Resource &resource = *call.resource;
     K32_TRY(check_apply_options(call));
-    K32_TRY(check_working_memory(call.body, apply_copies));
     const std::string raw = std::move(call.body);
     if (!stripped(raw).starts_with('{')) {
         return unsupported_media(
@@ -223,7 +218,6 @@ Failure server_side_apply(Call &call, Value &object) {
         object = std::move(config);
         return call.subresource.empty() ? create_applied(call, object) : std::move(missing);
     }
-    K32_TRY(check_working_memory(current.shared_text(), apply_copies));
     config.edit("metadata").set_default("name", call.name);
     if (is_scale && !config["spec"]) {
         config.erase("spec");

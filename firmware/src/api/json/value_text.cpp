@@ -2,6 +2,7 @@
 #include "value_internals.hpp"
 
 #include "kube32/base/memory.hpp"
+#include "kube32/formats/strings.hpp"
 #include "kube32/formats/utf8.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
@@ -12,17 +13,24 @@
 
 namespace kube32 {
 
+constexpr size_t long_text_bytes = 4096;
+
 JsonExtent::JsonExtent(std::string_view text) {
-    size_t open = 0;
+    size_t open = 0, string_bytes = 0;
     for (size_t i = 0; i < text.size(); i++) {
         const char c = text[i];
         if (c == '"') {
+            const size_t start = i + 1;
             for (i++; i < text.size() && text[i] != '"'; i++) {
                 i += text[i] == '\\';
             }
+            string_bytes = i - start;
+        } else if (c == ':') {
+            key_bytes = std::max(key_bytes, string_bytes);
         } else if (c == '{' || c == '[') {
             depth = std::max(depth, ++open);
             values++;
+            containers++;
         } else if (c == '}' || c == ']') {
             open -= open > 0;
         } else {
@@ -35,6 +43,10 @@ Error JsonExtent::check() const {
     if (depth > limits::api_json_depth) {
         return Error(ErrorKind::argument,
                      cat("nested too deeply: the limit is ", limits::api_json_depth, " levels"));
+    }
+    // Keys are copied into paths and messages without a check for memory. No valid key is nearly as long.
+    if (key_bytes > long_text_bytes) {
+        return Error(ErrorKind::argument, cat("a key is too long: the limit is ", long_text_bytes, " bytes"));
     }
     if (values > limits::api_json_values) {
         return Error(ErrorKind::argument,
@@ -244,6 +256,12 @@ void Arg::append_to(std::string &out) const {
 
 std::string detail::cat(const Arg *args, size_t count) {
     std::string out;
+    size_t bytes = 0;
+    for (size_t i = 0; i < count; i++) {
+        bytes += args[i].text().size();
+    }
+    // With a margin for numbers, since growing would double a long string.
+    out.reserve(bytes + bytes / 32);
     for (size_t i = 0; i < count; i++) {
         args[i].append_to(out);
     }
@@ -254,7 +272,12 @@ std::string detail::say(std::string_view text, const Arg *args, size_t count) {
     std::string out;
     for (const char c : text) {
         if (uint8_t(c) >= 1 && uint8_t(c) <= count) {
-            args[uint8_t(c) - 1].append_to(out);
+            const Arg &arg = args[uint8_t(c) - 1];
+            if (arg.text().size() > long_text_bytes) {
+                out.append(first_chars(arg.text(), long_text_bytes)).append("...");
+            } else {
+                arg.append_to(out);
+            }
         } else {
             out += c;
         }

@@ -142,7 +142,7 @@ async::Task<Answer> verbs::remove_collection(Call &call) {
     Value body, items, list_metadata;
     DeleteOptions options;
     K32_CO_TRY(co_await call.read_body(limits::api_body_bytes));
-    K32_CO_TRY(check_working_memory(call.body, 2));
+    K32_CO_TRY(check_working_memory(call.body));
     K32_CO_TRY(read_delete_options(call, body, options));
     K32_CO_TRY(View().negotiate(call));
     K32_CO_TRY(read_page(call, items, list_metadata));

@@ -1,5 +1,4 @@
 // GET, POST and PUT of one object.
-#include "../capacity.hpp"
 #include "verbs.hpp"
 
 #include "kube32/api/admission/metadata.hpp"
@@ -37,7 +36,6 @@ Answer update(Call &call) {
         K32_TRY(writes::create(call, object));
         return answer(call, 201, object);
     }
-    K32_TRY(check_working_memory(current.shared_text(), 2));
     K32_TRY(writes::replace(call, current, object));
     return answer(call, 200, object);
 }

@@ -1,7 +1,6 @@
 // PATCH.
 #include "kube32/api/verbs/patch.hpp"
 
-#include "../capacity.hpp"
 #include "verbs.hpp"
 
 #include "kube32/api/schema/bodies.hpp"
@@ -57,7 +56,6 @@ Answer verbs::patch(Call &call) {
     }
     K32_TRY(check_patch_type(call.media_type()));
     K32_TRY(call.existing(current));
-    K32_TRY(check_working_memory(current.shared_text(), 2));
     Value object = current;
     K32_TRY(patch_with_body(call, object));
     if (!object.is("kind", resource.kind) || !object.is("apiVersion", resource.api_version)) {

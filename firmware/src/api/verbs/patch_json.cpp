@@ -1,6 +1,4 @@
 // JSON Patch (RFC 6902) and JSON Merge Patch (RFC 7386).
-#include "../capacity.hpp"
-
 #include "kube32/api/verbs/patch.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages_requests.hpp"
