@@ -3,6 +3,7 @@
 
 #include "kube32/base/time.hpp"
 #include "kube32/base/words.hpp"
+#include "kube32/generated/board.hpp"
 #include "kube32/generated/layouts.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_hardware.hpp"
@@ -14,7 +15,9 @@ const hardware::Layout &stored_layout(Machine &machine) {
     static constexpr hardware::Layout unknown;
     std::string name = machine.setting("board");
     const bool is_new = name.empty() && machine.setting("wifi_ssid").empty();
-    if (is_new && !hardware::layouts.empty()) {
+    // An image for a devkit that finds no PSRAM is on another board, whose pins it must not drive.
+    const bool is_foreign = board::has_control_plane && !machine.has_tls();
+    if (is_new && !is_foreign && !hardware::layouts.empty()) {
         name = hardware::layouts.begin()->name;
         if (const Error error = machine.set("board", name)) {
             machine.tell(error.text());

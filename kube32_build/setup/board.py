@@ -91,7 +91,11 @@ class BoardSetup(ABC):
             self._screen.say("Flashing...")
             flashing.install(loader, image, port, wishes, self._screen)
         with self._step("Waiting for the firmware to start"):
-            return flashing.await_firmware(port, wishes).get("node", "")
+            name = flashing.await_firmware(port, wishes).get("node", "")
+        if board.hardware:  # a board with older settings drives no pin until it knows its type
+            with opened(whereabouts(port)) as console:
+                console.ask(f"BOARD:{board.hardware[0].name}", provisioning.ANSWER_S)
+        return name
 
     def _identify(self, facts: Facts, wishes: flashing.Wishes) -> Board:
         flashing.check_unlocked(facts)
