@@ -11,7 +11,7 @@ from tests.model.state import EMPTY, NAMES, Node, State
 
 Steps = Iterator[tuple[str, State]]
 # What may happen beside moves: deaths, late requests, deleted Nodes, deleted pods, lost nodes, a control plane that has
-# no room for a snapshot, nodes that restart without their control plane.
+# no space for a snapshot, nodes that restart without their control plane.
 FAULTS = frozenset({"deaths", "late", "nodes", "pods", "losses", "full", "offline"})
 _SERVING = ("up", "cut", "offline")
 

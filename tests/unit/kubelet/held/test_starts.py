@@ -41,8 +41,9 @@ async def test_the_start_is_written_until_it_is_answered(bench: Bench, answer: i
 
 @pytest.mark.parametrize("answer", [403, 404, 409])
 async def test_a_pod_that_is_somebody_elses_never_serves(bench: Bench, answer: int) -> None:
-    two, left = await moved(bench, TELLS, answer)
-    await tools.until(lambda: not left)
+    refusals = [answer] * 10_000  # the node retries, and a real API server would refuse again
+    two, left = await moved(bench, TELLS, *refusals)
+    await tools.until(lambda: len(left) < len(refusals))
     container = two.kubelet.registry.worker("default", "echo").containers[0]
     await tools.until(lambda: container.thread is None)
     assert (await two.ask("echo")).status == 503
