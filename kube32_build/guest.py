@@ -102,9 +102,10 @@ if [ -b /dev/vda ]; then
     }
     kept=/data/count.db
 fi
-for port in /dev/vport*p1; do
-    [ -e $port ] && setsid /usr/sbin/qemu-ga --method virtio-serial --path $port --pidfile /tmp/qemu-ga.pid \\
-        >/tmp/qemu-ga.log 2>&1 &
+for port in /dev/vport*p[12]; do
+    state=/tmp/${port##*/}
+    [ -e $port ] && mkdir $state && setsid /usr/sbin/qemu-ga --method virtio-serial --path $port \\
+        --statedir $state --pidfile $state/pid >>/tmp/qemu-ga.log 2>&1 &
 done
 for button in /dev/input/event*; do
     (dd if=$button of=/dev/null bs=24 count=1 2>/dev/null && sync && poweroff -f) &

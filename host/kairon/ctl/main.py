@@ -5,7 +5,7 @@ from pathlib import Path
 
 import click
 
-from kairon.ctl import fencing, machines, migrations, relay, snapshots
+from kairon.ctl import fencing, machines, migrations, operations, relay, snapshots
 from kairon.ctl import install as installing
 from kairon.ctl.cluster import Target, run
 from kairon.ctl.global_options import Subcommand
@@ -202,13 +202,22 @@ def console(target: Target, name: str) -> None:
     metavar="SECONDS",
     help="Time to wait for the guest agent to start, and again for the command.",
 )
+@click.option(
+    "--channel",
+    type=click.Choice(["qga", "agent"]),
+    default="qga",
+    help="agent is the second channel (spec.guestAgent.console).",
+)
 @click.pass_obj
-def execute(target: Target, name: str, command: Sequence[str], timeout: int) -> None:
+def execute(target: Target, name: str, command: Sequence[str], timeout: int, channel: str = "qga") -> None:
     """Run a command through the guest agent.
 
     Example: kaironctl exec NAME -- /bin/uname -a
     """
-    run(target, lambda cluster: relay.execute(cluster, name, command, timeout))
+    run(target, lambda cluster: relay.execute(cluster, name, command, timeout, channel))
+
+
+main.commands.update(operations.commands.commands)
 
 
 @main.command()

@@ -29,6 +29,7 @@ class Options:
     live: bool = True
     relay_port: int = 0
     health_port: int = 0
+    vnc: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,6 +15,7 @@ from kube32.client.tasks import Tasks
 from kube32.formats.disk import commit_file
 
 _ENDINGS = ("", ".qcow2", ".img", ".raw")
+CATALOG = "catalog"
 _DOWNLOADS = "downloads"
 _BLOCK = 1 << 20
 
@@ -38,10 +39,21 @@ class Images:
         if url := (image.get("source") or {}).get("httpURL"):
             return self._below(await self._downloaded(str(url), digest))
         if name := image.get("catalogName"):
+            if (self._root / CATALOG / name).is_symlink():
+                name = f"{CATALOG}/{name}"
             return self._below(await self._file(str(name), digest, _ENDINGS))
         if name := image.get("path"):
             return self._below(await self._file(str(name), digest, ("",)))
         return ""
+
+    async def fetch(self, url: str, digest: str) -> str:
+        """Like `path` for a download, but waits for it."""
+        while True:
+            try:
+                return self._below(await self._downloaded(url, digest))
+            except NotYet:
+                if task := self._downloads.get(digest):
+                    await asyncio.wait([task])
 
     def _below(self, path: Path) -> str:
         """The path as every node has it, wherever its folder is."""

@@ -79,11 +79,11 @@ def _ended(machine: Obj, record: Record) -> Record:
 class Machines:
     """Keeps the runtime as the Machines of this node say."""
 
-    def __init__(self, context: Context) -> None:
+    def __init__(self, context: Context, images: Images | None = None) -> None:
         self._context = context
         options = context.options
         self._queue: WorkQueue[Key] = WorkQueue()
-        self._images = Images(options.images, options.node)
+        self._images = images or Images(options.images, options.node)
         self._volumes = Volumes(context.client, options.claims, options.node)
         self._devices = Devices(context.client, options.vfio_allowed)
         self._owners = Owners(options.state / "owners.json")

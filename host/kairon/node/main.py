@@ -17,6 +17,7 @@ from kairon.kinds.certificates import KUBECONFIG, files_of
 from kairon.kinds.health import Health, Measured
 from kairon.kinds.tables import MACHINE, MIGRATION, NAMES
 from kairon.node.context import Context, Options
+from kairon.node.images import Images
 from kairon.node.machines import Machines
 from kairon.node.presence import keep_lease, keep_node, own_size, take_name
 from kairon.node.quiesce import Quiesce
@@ -71,7 +72,8 @@ class Agent:
         )
         self._register = register
         self._tasks = Tasks()
-        self._relay = Relay(self.context)
+        self._images = Images(options.images, options.node)
+        self._relay = Relay(self.context, self._images)
         self._adapter: Adapter | None = None
 
     async def start(self) -> None:
@@ -89,7 +91,7 @@ class Agent:
         self._tasks.spawn(context.migrations.run)
         await asyncio.gather(context.machines.synced.wait(), context.migrations.synced.wait())
         self._tasks.spawn(self._be_present)
-        self._tasks.spawn(Machines(context).run)
+        self._tasks.spawn(Machines(context, self._images).run)
         self._tasks.spawn(Quiesce(context).run)
         self._tasks.spawn(report_usage, context)
         self._send_guests()
@@ -205,7 +207,12 @@ class Agent:
 )
 @click.option("--migration-cert", type=_PATH, help="Node certificate, issued for the node name.")
 @click.option("--migration-key", type=_PATH, help="Private key of the node certificate.")
-@click.option("--relay-port", default=0, help="Port for kaironctl console and exec; 0 picks a free port.")
+@click.option(
+    "--relay-port",
+    default=0,
+    help="Port of the relay for consoles, exec and diagnostics; 0 picks a free port.",
+)
+@click.option("--vnc", is_flag=True, help="Allow VNC consoles through the relay.")
 @click.option(
     "--health-port",
     default=NAMES.node_health_port,
@@ -243,6 +250,7 @@ def main(
     label: Sequence[str],
     cpu: str,
     memory: str,
+    vnc: bool = False,
 ) -> None:
     """Run the Machines assigned to this node through kairon-runtime.
 
@@ -270,6 +278,7 @@ def main(
         peer_identity=None if found is None else Identity(*found),
         live=found is not None,
         health_port=health_port,
+        vnc=vnc,
     )
     labels = dict(text.partition("=")[::2] for text in label)
     size = {**own_size(), **({"cpu": cpu} if cpu else {}), **({"memory": memory} if memory else {})}

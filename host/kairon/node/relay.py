@@ -1,8 +1,8 @@
-"""Consoles and commands for kaironctl, which reaches the node but not its runtime.
+"""Relays the routes of kinds/relay.py for clients that reach the node but not its runtime.
 
-Who may change a Machine may write the SHA-256 of a word into its annotations, and with that word open one console or
-run one command. The node's certificate is its own; its fingerprint is in the agent's Lease. So nothing is shared beyond
-the API server, and nobody on the way can listen.
+A client proves its RBAC permission by writing the SHA-256 of a single-use ticket into the annotations of the Machine,
+or of the Node for an admin route. The fingerprint of the node's self-signed certificate is in the agent's Lease, so
+no secret is shared outside the API server.
 """
 
 import asyncio
@@ -11,7 +11,9 @@ import hmac
 import ssl
 import tempfile
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from datetime import UTC, datetime, timedelta
+from functools import partial
 from urllib.parse import quote
 
 import aiohttp
@@ -23,11 +25,16 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
 from kairon.kinds.machine import runtime_name
+from kairon.kinds.relay import MACHINE_ROUTES, NODE_ROUTES, Route
 from kairon.kinds.tables import MACHINE, NAMES, words
+from kairon.kinds.websockets import Socket as Socket
+from kairon.kinds.websockets import splice
+from kairon.node.catalog import Catalog
 from kairon.node.context import Context
-from kairon.node.runtime import EXEC, Record, RuntimeFault
+from kairon.node.images import Images
+from kairon.node.runtime import EXEC, RuntimeFault
 from kube32.client.api import ApiError
-from kube32.client.objects import Obj, annotation, metadata_of, spec_of
+from kube32.client.objects import Obj, Resource, annotation, metadata_of, name_of, namespace_of, spec_of
 
 _LARGEST = 1 << 20
 _ON = ("running", "paused")
@@ -36,16 +43,20 @@ _ON = ("running", "paused")
 class Relay:
     """The listener of one node."""
 
-    def __init__(self, context: Context) -> None:
+    def __init__(self, context: Context, images: Images | None = None) -> None:
+        self._catalog = Catalog(context, images or Images(context.options.images, context.node))
         self._context = context
         self._runner: web.AppRunner | None = None
 
     async def start(self) -> str:
         """Listens, and returns what the Lease tells of it: HOST:PORT and the certificate's fingerprint."""
         app = web.Application(client_max_size=_LARGEST, middlewares=[_faults])
-        where = "/machines/{namespace}/{name}"
-        app.add_routes([web.get(f"{where}/console", self._console), web.post(f"{where}/exec", self._exec)])
-        self._runner = web.AppRunner(app, access_log=None, shutdown_timeout=1)
+        for route in MACHINE_ROUTES:
+            path = f"/machines/{{namespace}}/{{name}}/{route.name}"
+            app.router.add_route(route.method.replace("WS", "GET"), path, partial(self._of_machine, route))
+        for route in NODE_ROUTES:
+            app.router.add_route(route.method, f"/node/{route.name}", partial(self._of_node, route))
+        self._runner = web.AppRunner(app, access_log=None, shutdown_timeout=1, handler_cancellation=True)
         await self._runner.setup()
         context, fingerprint = await asyncio.to_thread(_certificate, self._context.node)
         options = self._context.options
@@ -58,74 +69,70 @@ class Relay:
         if self._runner is not None:
             await self._runner.cleanup()
 
-    async def _admit(self, request: web.Request) -> Record:
-        """Returns the machine at the runtime, if the caller has a ticket, which is used up by that."""
-        namespace, name = request.match_info["namespace"], request.match_info["name"]
-        ticket = request.headers.get("Authorization", "").removeprefix("Ticket ").encode()
-        try:
-            machine = await self._context.client.get(MACHINE, name, namespace)
-        except ApiError as error:
-            raise _Refused(error.code, error.message) from None
-        if spec_of(machine).get("nodeName") != self._context.node:
-            raise _Refused(409, f"machine {name} is on another node meanwhile")
-        if annotation(machine, NAMES.ann_console_users):
-            raise _Refused(403, words("console_named_users", machine=name))
-        await self._use(machine, hashlib.sha256(ticket).hexdigest())
-        record = await self._context.runtime.find(runtime_name(machine))
-        if record.status not in _ON:
-            raise _Refused(409, f"machine {name} does not run: kaironctl start {name}")
-        return record
+    async def _of_node(self, route: Route, request: web.Request) -> web.StreamResponse:
+        await self._authorize(request, None)
+        return await (self._forward(request, route.target) if route.target else self._catalog.handle(request))
 
-    async def _use(self, machine: Obj, digest: str) -> None:
-        annotations = metadata_of(machine).get("annotations") or {}
-        for key, value in annotations.items():
+    async def _of_machine(self, route: Route, request: web.Request) -> web.StreamResponse:
+        context, name = self._context, request.match_info["name"]
+        machine = await context.client.find(MACHINE, name, request.match_info["namespace"])
+        await self._authorize(request, None if route.admin else machine)
+        if machine is None or spec_of(machine).get("nodeName") != context.node:
+            raise _Refused(409, f"machine {name} is on another node meanwhile")
+        if annotation(machine, NAMES.ann_console_users) and not route.admin:
+            raise _Refused(403, words("console_named_users", machine=name))
+        if route.name == "vnc" and not context.options.vnc:
+            raise _Refused(403, f"VNC is disabled on node {context.node}: start kairon-node with --vnc")
+        record = await context.runtime.find(runtime_name(machine))
+        if not record.id or (route.needs_guest and record.status not in _ON):
+            raise _Refused(409, f"machine {name} does not run: kaironctl start {name}")
+        if route.target == EXEC:
+            return web.json_response(
+                await context.runtime.post(record, EXEC, orjson.loads(await request.read()))
+            )
+        if route.method != "WS":
+            return await self._forward(request, f"vms/{record.id}/{route.target}")
+        async with context.runtime.serial(record, route.target) as guest:
+            return await splice(request, guest)
+
+    async def _authorize(self, request: web.Request, machine: Obj | None) -> None:
+        """Uses up the caller's ticket, which must be on `machine` or on the Node."""
+        ticket = request.headers.get("Authorization", "").removeprefix("Ticket ")
+        digest = hashlib.sha256(ticket.encode(errors="replace")).hexdigest()
+        if machine is not None and await self._use(MACHINE, machine, digest):
+            return
+        if not await self._use("Node", await self._context.client.get("Node", self._context.node), digest):
+            raise _Refused(403, "the ticket is not valid, or has been used")
+
+    async def _use(self, kind: Resource | str, holder: Obj, digest: str) -> bool:
+        for key, value in (metadata_of(holder).get("annotations") or {}).items():
             if key.startswith(NAMES.ann_ticket) and hmac.compare_digest(str(value).encode(), digest.encode()):
-                meta = metadata_of(machine)
                 path = f"/metadata/annotations/{key.replace('~', '~0').replace('/', '~1')}"
                 patch = [{"op": "test", "path": path, "value": value}, {"op": "remove", "path": path}]
-                try:
+                with suppress(ApiError):
                     await self._context.client.patch(
-                        MACHINE, meta["name"], patch, meta["namespace"], type="json"
+                        kind, name_of(holder), patch, namespace_of(holder), type="json"
                     )
-                except ApiError:
-                    break
-                return
-        raise _Refused(403, "the ticket is not valid, or has been used")
+                    return True
+        return False
 
-    async def _exec(self, request: web.Request) -> web.Response:
-        record = await self._admit(request)
-        body = orjson.loads(await request.read())
-        return web.json_response(await self._context.runtime.post(record, EXEC, body))
-
-    async def _console(self, request: web.Request) -> web.WebSocketResponse:
-        record = await self._admit(request)
-        async with self._context.runtime.serial(record) as guest:
-            person = web.WebSocketResponse(heartbeat=20)
-            await person.prepare(request)
-            ways = [
-                asyncio.create_task(_pass_on(guest, person)),
-                asyncio.create_task(_pass_on(person, guest)),
-            ]
+    async def _forward(self, request: web.Request, path: str) -> web.StreamResponse:
+        body = request.content.iter_any() if request.body_exists else None
+        async with self._context.runtime.stream(
+            request.method, path, params=request.query, data=body
+        ) as answer:
+            response = web.StreamResponse(status=answer.status, headers={"Content-Type": answer.content_type})
+            await response.prepare(request)
             try:
-                await asyncio.wait(ways, return_when=asyncio.FIRST_COMPLETED)
-            finally:
-                for way in ways:
-                    way.cancel()
-                await asyncio.gather(*ways, return_exceptions=True)
-                await person.close()
-        return person
+                async for piece in answer.content.iter_any():
+                    await response.write(piece)
+            except (aiohttp.ClientError, OSError):
+                if request.transport is not None:
+                    request.transport.abort()  # a part must not look like the whole body
+        return response
 
 
 Handler = Callable[[web.Request], Awaitable[web.StreamResponse]]
-Socket = aiohttp.ClientWebSocketResponse | web.WebSocketResponse
-
-
-async def _pass_on(source: Socket, target: Socket) -> None:
-    async for message in source:
-        if message.type is aiohttp.WSMsgType.BINARY:
-            await target.send_bytes(message.data)
-        elif message.type is aiohttp.WSMsgType.TEXT:
-            await target.send_bytes(message.data.encode())
 
 
 class _Refused(Exception):
@@ -139,7 +146,9 @@ class _Refused(Exception):
 def _told(status: int, error: Exception) -> web.Response:
     """The reason is a header as well, since who is refused a WebSocket does not get to read a body."""
     reason = str(error) or type(error).__name__
-    return web.json_response({"error": reason}, status=status, headers={NAMES.header_reason: quote(reason)})
+    return web.json_response(
+        {"error": reason}, status=status, headers={NAMES.header_reason: quote(reason[:2000])}
+    )
 
 
 @web.middleware
@@ -148,7 +157,7 @@ async def _faults(request: web.Request, handler: Handler) -> web.StreamResponse:
         return await handler(request)
     except (RuntimeFault, _Refused) as error:
         return _told(error.status, error)
-    except (OSError, orjson.JSONDecodeError) as error:
+    except (ApiError, OSError, orjson.JSONDecodeError) as error:
         return _told(502, error)
 
 

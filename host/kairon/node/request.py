@@ -18,7 +18,6 @@ _NOT_OFFERED = (
     ("network", "bridge"),
     ("network", "parent"),
     ("network", "tapName"),
-    ("guestAgent", "console"),
     ("sandbox", "templateName"),
     ("sandbox", "httpProxyPorts"),
     ("serviceFabric", "services"),
@@ -77,6 +76,7 @@ def request_for(machine: Obj, parts: Parts) -> Obj:
             "network": _network(spec.get("network") or {}),
             "cloud_init": _cloud_init(spec.get("cloudInit") or {}),
             "qga": {"enabled": True} if (spec.get("guestAgent") or {}).get("enabled") else None,
+            "agent": {"enabled": True} if (spec.get("guestAgent") or {}).get("console") else None,
             "volumes": list(parts.volumes),
             "vfio_devices": list(parts.devices),
         }

@@ -172,9 +172,25 @@ class Runtime:
         return await self._call("POST", f"/v1/vms/{record.id}/{path}", body or {}) or {}
 
     @asynccontextmanager
-    async def serial(self, record: Record) -> AsyncIterator[aiohttp.ClientWebSocketResponse]:
-        """Opens the machine's serial console, in raw bytes."""
-        url = f"{self._url}/v1/vms/{record.id}/serial"
+    async def stream(self, method: str, path: str, **options: Any) -> AsyncIterator[aiohttp.ClientResponse]:
+        """Yields the successful response to any request below /v1/, without a time limit. `options` are aiohttp's."""
+        limit = aiohttp.ClientTimeout(total=None, sock_connect=5)
+        try:
+            async with self._open().request(
+                method, f"{self._url}/v1/{path}", headers=self._headers(), timeout=limit, **options
+            ) as response:
+                if not response.ok:
+                    raise RuntimeFault(response.status, _reason(response.status, await response.read()))
+                yield response
+        except aiohttp.ClientError as error:
+            raise ConnectionError(f"the node's runtime does not answer: {error_line(error)}") from error
+
+    @asynccontextmanager
+    async def serial(
+        self, record: Record, path: str = "serial"
+    ) -> AsyncIterator[aiohttp.ClientWebSocketResponse]:
+        """Opens the machine's serial console, or the WebSocket at `path`, in raw bytes."""
+        url = f"{self._url}/v1/vms/{record.id}/{path}"
         try:
             async with self._open().ws_connect(url, headers=self._headers()) as socket:
                 yield socket

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from kairon.runtime.errors import RuntimeFault, Unheard, VmmFault
-from kairon.runtime.vmm import Guest
+from kairon.runtime.vmm import Channel, Guest
 
 PATIENCE_S = 30.0
 # Freezing writes out all that is dirty first.
@@ -24,7 +24,7 @@ class Limits:
     agent_s: float
 
 
-async def run(guest: Guest, path: str, args: list[str], limits: Limits) -> dict[str, Any]:
+async def run(guest: Channel, path: str, args: list[str], limits: Limits) -> dict[str, Any]:
     """Runs a program without a shell; its exit code and what it printed. Raises VmmFault, also if it takes too long,
     and Unheard if it was not started, since the agent does not listen yet, or not until a snapshot is taken.
     """
@@ -53,7 +53,7 @@ async def run(guest: Guest, path: str, args: list[str], limits: Limits) -> dict[
     return {"exit_code": code, **_output(state, "out"), **_output(state, "err")}
 
 
-async def _exec_status(guest: Guest, pid: int) -> Any:
+async def _exec_status(guest: Channel, pid: int) -> Any:
     """The agent is busy during a freeze, and disables this command until the thaw.
 
     Unheard must not escape: the caller would start the program again.
@@ -97,6 +97,6 @@ async def thaw(guest: Guest) -> int:
     return int(await guest.ask_agent("guest-fsfreeze-thaw", {}, PATIENCE_S))
 
 
-async def frozen(guest: Guest) -> str:
+async def frozen(guest: Channel) -> str:
     """frozen or thawed."""
     return str(await guest.ask_agent("guest-fsfreeze-status", {}, PATIENCE_S))

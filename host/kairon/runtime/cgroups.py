@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -41,6 +42,12 @@ class Groups:
         except OSError as error:
             raise NotOffered(f"the daemon cannot use {group}: {error.strerror}") from None
         return group
+
+    def measure(self, identity: str, pid: int) -> None:
+        """Gives a new process its group, if the kernel accounts pressure and the daemon may."""
+        if pid != os.getpid() and Path("/proc/pressure").exists():
+            with suppress(NotOffered):
+                self._join(identity, pid)
 
     def limit(self, identity: str, pid: int, limits: Limits) -> None:
         """Sets all limits; what is not given has none. Raises NotOffered for one that the host cannot keep."""
@@ -82,6 +89,8 @@ class Groups:
 
     async def freeze(self, identity: str, pid: int, frozen: bool) -> None:
         """Stops or continues the whole process, even one that no longer answers."""
+        if pid == os.getpid():
+            raise NotOffered("a simulated machine has no process to freeze")
         group = self._join(identity, pid)
         (group / "cgroup.freeze").write_text(str(int(frozen)), encoding="ascii")
         try:

@@ -111,6 +111,15 @@ class FakeGuest:
         self.state["saved"][tag] = self.count
         self.become(self.status)
 
+    async def delete_snapshot(self, tag: str) -> None:
+        del self.state["saved"][tag]
+        self.become(self.status)
+
+    @property
+    def second_agent(self) -> Guest:
+        """The same simulated agent."""
+        return self
+
     async def snapshots(self) -> list[str]:
         return sorted(self.state["saved"])
 
@@ -127,6 +136,8 @@ class FakeGuest:
         if command == "guest-exec-status":
             said = base64.b64encode(f"{self.state['said']}\n".encode()).decode()
             return {"exited": True, "exitcode": 0, "out-data": said}
+        if command.startswith("guest-file"):
+            raise NotOffered("a simulated guest has no files")
         if command.startswith("guest-fsfreeze"):
             verb = command.removeprefix("guest-fsfreeze-")
             if verb == "status":

@@ -243,7 +243,22 @@ class Machines:
             if tag:
                 self._spawn(_set_clock, held)
 
+    async def restore(self, held: Held, tag: str) -> None:
+        """Returns a machine to a saved state. It is one change, so nobody can boot it between stop and start."""
+        async with self.changing(held):
+            if tag not in await held.live.snapshots():
+                raise NotFound(f"machine {held.record.request.name} has no snapshot {tag}")
+            await self._stop(held, 0)
+            await self._start(held, tag)
+            self._spawn(_set_clock, held)
+
+    async def _thaw(self, held: Held) -> None:
+        """A frozen guest cannot shut down, and would lose its unsynced writes."""
+        if held.guest is not None and self._groups.frozen(held.record.id):
+            await self._groups.freeze(held.record.id, held.guest.pid, False)
+
     async def _start(self, held: Held, tag: str = "") -> None:
+        self._groups.remove(held.record.id)  # it may still be frozen
         guest = await self.vmm.start(held.record, held.folder, lambda: self._changed(held), tag)
         held.guest, held.record.error = guest, ""
         held.record.pid, held.record.started, held.record.wanted = guest.pid, guest.started, "running"
@@ -254,6 +269,7 @@ class Machines:
     def _restrict(self, held: Held) -> None:
         """What the host keeps from it, as it was before. A host that has changed is no reason not to run it."""
         record = held.record
+        self._groups.measure(record.id, record.pid)
         try:
             if record.request.cpuset:
                 pin(record.pid, record.request.cpuset)
@@ -264,6 +280,7 @@ class Machines:
 
     async def stop(self, held: Held, patience_s: float = _SHUTDOWN_S) -> None:
         """Ends the process; record and disks stay."""
+        await self._thaw(held)
         async with self.changing(held):
             await self._stop(held, patience_s)
 
@@ -343,6 +360,7 @@ class Machines:
         Volumes outlive the machine, so a guest that has any gets `shutdown_s` to shut down first.
         """
         held = self.get(identity)
+        await self._thaw(held)
         async with held.lock:
             if held.record.hold is not None and held.record.hold.session != session:
                 self._refuse(held)
@@ -375,6 +393,8 @@ class Machines:
                 raise NotFound(f"machine {held.record.request.name} was deleted")
             if held.record.hold is not None:
                 self._refuse(held)
+            if held.guest is not None and self._groups.frozen(held.record.id):
+                raise Conflict(f"machine {held.record.request.name} is frozen; thaw it first")
             yield
 
     def _refuse(self, held: Held) -> None:

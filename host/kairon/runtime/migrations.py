@@ -210,7 +210,12 @@ class Migrations:
             proofs=proofs,
         )
         # Older runtimes refuse unknown fields.
-        return offer.model_dump(mode="json", exclude=None if record.request.uuid else {"request": {"uuid"}})
+        unused = {"uuid", "agent"} - record.request.model_dump(exclude_defaults=True).keys()
+        plain = {
+            at: {"claim", "driver"} for at, volume in enumerate(record.request.volumes) if not volume.driver
+        }
+        excluded: dict[str, Any] = {**dict.fromkeys(unused, True), "volumes": plain}
+        return offer.model_dump(mode="json", exclude={"request": excluded})
 
     async def start(self, order: Start) -> dict[str, Any]:
         """Begins to send the guest."""

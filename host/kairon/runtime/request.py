@@ -68,6 +68,9 @@ class Volume(Strict):
     name: Name
     path: Annotated[str, Field(min_length=1)]
     format: Literal["raw", "qcow2"] = "raw"
+    # Stored for the agent: the PVC and the driver of a PersistentVolume.
+    claim: str = ""
+    driver: str = ""
 
 
 class Limits(Strict):
@@ -99,6 +102,8 @@ class VmRequest(Strict):
     network: Network = Network()
     cloud_init: CloudInit | None = None
     qga: Agent = Agent()
+    # A second agent, on a virtio-serial port of its own.
+    agent: Agent = Agent()
     volumes: list[Volume] = []
     vfio_devices: list[str] = []
     ttl_seconds: Annotated[int, Field(ge=0, le=_LONGEST_LIFE_S)] = 0

@@ -1,43 +1,31 @@
 """The HTTP interface of a node's machines, with FluxVM's paths and names. One function a route."""
 
-import asyncio
 import hmac
-import json
 import logging
 from collections.abc import Awaitable, Callable, Coroutine
-from typing import Annotated, Any, TypeVar
+from typing import Annotated, Any
 
 from aiohttp import web
 from pydantic import Field
 
 from kairon.runtime import agent, console, metrics, records
 from kairon.runtime.cgroups import Groups
-from kairon.runtime.errors import BadRequest, NotOffered, RuntimeFault
+from kairon.runtime.errors import Conflict, NotOffered, RuntimeFault
 from kairon.runtime.fake import Fake
 from kairon.runtime.freezes import Freezes
+from kairon.runtime.http import Exec as Exec
+from kairon.runtime.http import Tag as Tag
+from kairon.runtime.http import body as body
+from kairon.runtime.http import number as number
+from kairon.runtime.http import whole as whole
 from kairon.runtime.machines import Held, Machines
+from kairon.runtime.operations import Operations
 from kairon.runtime.request import Limits, Name, Strict, VmRequest, read
 
 _LOG = logging.getLogger(__name__)
 _OPEN = ("/healthz", "/readyz", "/metrics")
 _LARGEST_BODY = 8 << 20
-T = TypeVar("T")
 Handler = Callable[[web.Request], Awaitable[web.StreamResponse]]
-
-
-class Tag(Strict):
-    """A snapshot's name."""
-
-    tag: Name
-
-
-class Exec(Strict):
-    """A program in the guest. `wait_seconds`: how long its agent may need to listen."""
-
-    path: Annotated[str, Field(min_length=1)]
-    args: list[str] = Field(default_factory=list)
-    timeout_seconds: Annotated[int, Field(ge=1, le=3600)] = 30
-    wait_seconds: Annotated[int, Field(ge=1, le=3600)] = 30
 
 
 class AddVcpus(Strict):
@@ -70,17 +58,13 @@ def application(machines: Machines, groups: Groups, freezes: Freezes, token: str
     """Everything below one listener; with a `token`, for its holders only."""
     app = web.Application(middlewares=[_faults, _only_for(token)], client_max_size=_LARGEST_BODY)
     app.add_routes(Routes(machines, groups, freezes).table())
+    app.add_routes(Operations(machines, groups).table())
     return app
 
 
 def bare() -> web.Application:
     """An application without routes, whose errors are answered as everywhere."""
     return web.Application(middlewares=[_faults], client_max_size=_LARGEST_BODY)
-
-
-async def whole(work: Coroutine[Any, Any, T]) -> T:
-    """Does all of it, also for a caller who hangs up: nothing is left half made."""
-    return await asyncio.shield(asyncio.get_running_loop().create_task(work))
 
 
 def _only_for(token: str) -> Any:
@@ -113,23 +97,6 @@ async def _faults(request: web.Request, handler: Handler) -> web.StreamResponse:
     except Exception as error:
         _LOG.exception("%s %s", request.method, request.path)
         return web.json_response({"error": f"{type(error).__name__}: {error}"}, status=500)
-
-
-async def body(request: web.Request) -> Any:
-    """The body as JSON; none is an empty object. Raises BadRequest."""
-    text = await request.read()
-    try:
-        return json.loads(text) if text.strip() else {}
-    except ValueError as error:
-        raise BadRequest(f"the body is not JSON: {error}") from None
-
-
-def number(request: web.Request, name: str, default: int) -> int:
-    """A number of the query. Raises BadRequest."""
-    text = request.query.get(name, str(default))
-    if not text.isascii() or not text.isdigit() or len(text) > 9:
-        raise BadRequest(f"{name}={text} is not a whole number")
-    return int(text)
 
 
 class Routes:
@@ -171,7 +138,7 @@ class Routes:
             "frozen": self.frozen,
             "network/migration/export": self.export,
         }
-        not_offered = [f"{vm}/console", f"{vm}/agent", "/v1/sandboxes", "/v1/pools"]
+        not_offered = [f"{vm}/console", "/v1/sandboxes", "/v1/pools"]
         return [
             web.get("/healthz", _well),
             web.get("/readyz", _well),
@@ -333,6 +300,8 @@ class Routes:
 
     async def freeze(self, request: web.Request) -> web.Response:
         held = self._held(request)
+        if held.record.hold is not None:
+            raise Conflict(f"machine {held.record.request.name} is migrating")
         await self.groups.freeze(held.record.id, held.live.pid, True)
         return web.json_response({"frozen": True})
 

@@ -31,7 +31,18 @@ class Progress:
         }
 
 
-class Guest(Protocol):
+class Channel(Protocol):
+    """The way to an agent inside a guest."""
+
+    async def ask_agent(
+        self, command: str, arguments: dict[str, Any], patience_s: float, listens_s: float = 0
+    ) -> Any:
+        """A command to the agent inside the guest. Raises Unheard if it does not get it within `listens_s`, which is
+        `patience_s` if it is 0.
+        """
+
+
+class Guest(Channel, Protocol):
     """A machine's process. Methods raise VmmFault when it refuses or does not answer in time."""
 
     @property
@@ -65,12 +76,12 @@ class Guest(Protocol):
 
     async def snapshots(self) -> list[str]: ...
 
-    async def ask_agent(
-        self, command: str, arguments: dict[str, Any], patience_s: float, listens_s: float = 0
-    ) -> Any:
-        """A command to the agent inside the guest. Raises Unheard if it does not get it within `listens_s`, which is
-        `patience_s` if it is 0.
-        """
+    @property
+    def second_agent(self) -> Channel:
+        """The agent on the second channel."""
+
+    async def delete_snapshot(self, tag: str) -> None:
+        """Deletes a saved state."""
 
     async def plug(self, vcpus: int = 0, memory_mib: int = 0) -> None:
         """Adds processors and memory."""

@@ -192,7 +192,7 @@ spec:
                   type: object
                   properties:
                     enabled: {type: boolean, default: false, description: "The guest runs qemu-guest-agent, which exec and quiesced snapshots require."}
-                    console: {type: boolean, default: false, description: "Not supported: a machine that sets it is not started."}
+                    console: {type: boolean, default: false, description: "The guest runs a second qemu-guest-agent on the virtio-serial port dev.zyvor.kairon.agent.0, for exec and files."}
                 sandbox:
                   type: object
                   properties:

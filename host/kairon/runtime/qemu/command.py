@@ -33,10 +33,7 @@ def command(
     for disk in hardware.disks:
         words += _disk(disk)
     words += _network(machine, host)
-    if machine.request.qga.enabled:
-        words += _channel("qga", folder / "qga.sock")
-        words += ["-device", "virtio-serial-pci,id=ports"]
-        words += ["-device", "virtserialport,bus=ports.0,chardev=qga,id=agent,name=org.qemu.guest_agent.0"]
+    words += _agents(machine, folder)
     words += ["-object", "rng-random,id=rng0,filename=/dev/urandom", "-device", "virtio-rng-pci,rng=rng0"]
     for number, address in enumerate(machine.request.vfio_devices):
         words += ["-device", f"vfio-pci,id=host{number},host={_quoted(address)}"]
@@ -99,6 +96,18 @@ def _channels(folder: Path) -> Iterator[str]:
     yield from _channel("serial", folder / "serial.sock", log)
     yield from ("-serial", "chardev:serial")
     yield from ("-vga", "std", "-vnc", f"unix:{_quoted(folder / 'vnc.sock')}")
+
+
+def _agents(machine: Machine, folder: Path) -> Iterator[str]:
+    request = machine.request
+    if request.qga.enabled or request.agent.enabled:
+        yield from ("-device", "virtio-serial-pci,id=ports")
+    if request.qga.enabled:
+        yield from _channel("qga", folder / "qga.sock")
+        yield from ("-device", "virtserialport,bus=ports.0,chardev=qga,id=agent,name=org.qemu.guest_agent.0")
+    if request.agent.enabled:
+        yield from _channel("second", folder / "agent.sock")
+        yield from ("-device", "virtserialport,bus=ports.0,nr=2,chardev=second,name=dev.zyvor.kairon.agent.0")
 
 
 def own_option(folder: Path) -> str:

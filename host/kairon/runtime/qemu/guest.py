@@ -41,6 +41,12 @@ class Agent:
         except (OSError, EOFError, ValueError) as error:
             raise fault(f"the guest's agent cannot be reached: {error}") from None
 
+    async def ask_agent(
+        self, command: str, arguments: dict[str, Any], patience_s: float, listens_s: float = 0
+    ) -> Any:
+        """`ask`, as a Channel has it."""
+        return await self.ask(command, arguments, patience_s, listens_s)
+
 
 async def _greet(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
     # An answer to somebody who no longer waited may come first: after the mark and our number all is ours.

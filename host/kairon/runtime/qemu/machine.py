@@ -44,6 +44,7 @@ class QemuGuest:
         self.process: process.Process
         self._changed = changed
         self._agent = Agent(folder / "qga.sock")
+        self.second_agent = Agent(folder / "agent.sock")
         self._transfer: Transfer | None = None
         self._news = asyncio.Event()
         self._jobs = asyncio.Event()
@@ -214,6 +215,9 @@ class QemuGuest:
     async def save(self, tag: str) -> None:
         disks = self._writable()
         await self._job("snapshot-save", {"tag": tag, "vmstate": disks[0], "devices": disks})
+
+    async def delete_snapshot(self, tag: str) -> None:
+        await self._job("snapshot-delete", {"tag": tag, "devices": self._writable()})
 
     def _writable(self) -> list[str]:
         disks = [disk for disk in self.machine.hardware.disks if disk.kind != "seed"]

@@ -1,0 +1,114 @@
+"""Requests to a node's relay. Each one carries a single-use ticket that the API server let the user write."""
+
+import hashlib
+import secrets
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager, suppress
+from http import HTTPStatus
+from typing import Any
+from urllib.parse import unquote
+
+import aiohttp
+
+from kairon.ctl.cluster import Cluster
+from kairon.ctl.errors import CtlError
+from kairon.kinds.machine import node_of
+from kairon.kinds.relay import MACHINE_ROUTES
+from kairon.kinds.tables import MACHINE, NAMES
+from kube32.client.api import ApiError
+from kube32.client.http import error_line
+from kube32.client.objects import Obj, Resource, annotation, status_of
+
+
+async def _relay_of(cluster: Cluster, node: str, machine: Obj) -> tuple[str, str]:
+    try:
+        lease = await cluster.client.get("Lease", f"{NAMES.lease_node_prefix}{node}", NAMES.system_namespace)
+        relay = annotation(lease, NAMES.ann_relay)
+    except ApiError as error:
+        if not error.is_not_found and not (machine and error.code == HTTPStatus.FORBIDDEN):
+            raise
+        # The users of one namespace cannot read Leases.
+        relay = None if error.is_not_found else status_of(machine).get("relay")
+    place, _, fingerprint = (relay or "").partition(" ")
+    if not fingerprint:
+        raise CtlError(f"the agent of node {node} is not there: kaironctl doctor")
+    return place, fingerprint
+
+
+@asynccontextmanager
+async def session(
+    cluster: Cluster, name: str = "", *, node: str = "", admin: bool = False
+) -> AsyncIterator[tuple[aiohttp.ClientSession, str]]:
+    """Yields a session that is good for one request, and the URL of machine `name`, or of `node`, at the relay."""
+    machine = {} if node else await cluster.machine(name)
+    if not (node := node or node_of(machine)):
+        raise CtlError(f"machine {name} is on no node yet")
+    place, fingerprint = await _relay_of(cluster, node, machine)
+    holder: tuple[Resource | str, str] = (MACHINE, name) if machine and not admin else ("Node", node)
+    ticket, key = secrets.token_urlsafe(32), f"{NAMES.ann_ticket}-{secrets.token_hex(4)}"
+
+    async def write(value: str | None) -> None:
+        await cluster.client.patch(*holder, {"metadata": {"annotations": {key: value}}}, cluster.namespace)
+
+    await write(hashlib.sha256(ticket.encode()).hexdigest())
+    try:
+        async with aiohttp.ClientSession(
+            connector=aiohttp.TCPConnector(ssl=aiohttp.Fingerprint(bytes.fromhex(fingerprint))),
+            headers={"Authorization": f"Ticket {ticket}"},
+            timeout=aiohttp.ClientTimeout(total=None, sock_connect=10),
+        ) as opened:
+            yield (
+                opened,
+                f"https://{place}/" + (f"machines/{cluster.namespace}/{name}" if machine else "node"),
+            )
+    except aiohttp.ClientError as error:
+        with suppress(ApiError, OSError):
+            await write(None)
+        why = error_line(error)
+        raise CtlError(f"node {node} at {place} does not answer, see kaironctl doctor: {why}") from None
+
+
+@asynccontextmanager
+async def request(
+    cluster: Cluster,
+    method: str,
+    route: str,
+    name: str = "",
+    *,
+    node: str = "",
+    admin: bool = False,
+    **options: Any,
+) -> AsyncIterator[aiohttp.ClientResponse]:
+    """Yields the successful response of a route. `options` are aiohttp's. Raises CtlError or ApiError."""
+    admin = admin or any(known.admin for known in MACHINE_ROUTES if known.name == route)
+    async with (
+        session(cluster, name, node=node, admin=admin) as (opened, url),
+        opened.request(method, f"{url}/{route}", **options) as response,
+    ):
+        if not response.ok:
+            reason = unquote(response.headers.get(NAMES.header_reason, ""))
+            raise CtlError(reason or f"the node answered {response.status}; its agent may need an upgrade")
+        yield response
+
+
+async def call(cluster: Cluster, method: str, route: str, name: str = "", **options: Any) -> Any:
+    """Like `request`, and returns the JSON."""
+    async with request(cluster, method, route, name, **options) as response:
+        return await response.json()
+
+
+@asynccontextmanager
+async def websocket(
+    cluster: Cluster, name: str, route: str
+) -> AsyncIterator[aiohttp.ClientWebSocketResponse]:
+    """Opens a console of a machine. Raises CtlError or ApiError."""
+    async with session(cluster, name) as (opened, url):
+        try:
+            socket = await opened.ws_connect(f"{url}/{route}")
+        except aiohttp.WSServerHandshakeError as error:
+            reason = unquote(error.headers.get(NAMES.header_reason, "")) if error.headers else ""
+            raise CtlError(
+                reason or f"the console of machine {name} cannot be opened ({error.status})"
+            ) from None
+        async with socket:
+            yield socket

@@ -1,0 +1,45 @@
+"""The routes of a node's relay. Nothing else of the runtime can be reached through it."""
+
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True, slots=True)
+class Route:
+    """`name` is the path at the relay, `target` the one at the runtime. WS stands for a WebSocket.
+
+    An `admin` route needs a ticket on the Node; the others also accept one on the Machine.
+    """
+
+    method: str
+    name: str
+    target: str
+    admin: bool = False
+    needs_guest: bool = True
+
+
+# Below /machines/NAMESPACE/NAME/ at the relay, and /v1/vms/ID/ at the runtime.
+MACHINE_ROUTES = (
+    Route("WS", "console", "serial"),
+    Route("WS", "vnc", "vnc"),
+    Route("POST", "exec", "qga/exec"),
+    Route("POST", "agent", "agent"),
+    Route("GET", "logs", "logs", needs_guest=False),
+    Route("GET", "files", "files"),
+    Route("PUT", "files", "files"),
+    Route("GET", "pressure", "pressure"),
+    Route("GET", "cpuset", "cpuset"),
+    Route("GET", "frozen", "frozen"),
+    Route("POST", "freeze", "freeze", admin=True),
+    Route("POST", "thaw", "thaw", admin=True),
+    Route("GET", "states", "snapshots", admin=True, needs_guest=False),
+    Route("POST", "states/save", "snapshot", admin=True),
+    Route("POST", "states/restore", "restore-snapshot", admin=True),
+    Route("POST", "states/delete", "delete-snapshot", admin=True),
+)
+# Below /node/ at the relay, and /v1/ at the runtime. The agent itself serves those without a target.
+NODE_ROUTES = (
+    Route("GET", "capabilities", "runtime/capabilities", admin=True),
+    Route("GET", "images", "", admin=True),
+    Route("POST", "images", "", admin=True),
+    Route("DELETE", "images", "", admin=True),
+)

@@ -1,0 +1,40 @@
+"""Connects two byte streams, for the consoles' way from the guest to the user."""
+
+import asyncio
+from collections.abc import Coroutine
+from typing import Any
+
+import aiohttp
+from aiohttp import web
+
+Socket = aiohttp.ClientWebSocketResponse | web.WebSocketResponse
+
+
+async def until_one_ends(*directions: Coroutine[Any, Any, None]) -> None:
+    """Runs all, and cancels the others when the first returns or fails."""
+    tasks = [asyncio.create_task(direction) for direction in directions]
+    try:
+        await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+    finally:
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+
+
+async def _pass_on(source: Socket, target: Socket) -> None:
+    async for message in source:
+        if message.type is aiohttp.WSMsgType.BINARY:
+            await target.send_bytes(message.data)
+        elif message.type is aiohttp.WSMsgType.TEXT:
+            await target.send_bytes(message.data.encode())
+
+
+async def splice(request: web.Request, upstream: Socket) -> web.WebSocketResponse:
+    """Accepts a WebSocket and connects it to `upstream` until either closes."""
+    client = web.WebSocketResponse(heartbeat=20)
+    await client.prepare(request)
+    try:
+        await until_one_ends(_pass_on(upstream, client), _pass_on(client, upstream))
+    finally:
+        await client.close()
+    return client
