@@ -4,6 +4,7 @@
 #include "worker.hpp"
 
 #include "kube32/api/data/module_store.hpp"
+#include "kube32/api/egress.hpp"
 #include "kube32/api/identity/access.hpp"
 #include "kube32/api/kinds/strategy.hpp"
 #include "kube32/api/nodes/kubelets.hpp"
@@ -150,6 +151,7 @@ struct ControlPlane::Serving {
         api::install_first_objects(cluster);
         controllers::install_scheduling(cluster);
         controllers::install_workloads(cluster);
+        api::egress::install_gateway(cluster);
         cluster.add<LeaseClock>(cluster, plane.machine_);
         for (const Member &worker : credentials.nodes.all()) {
             cluster.tasks.spawn(call_worker(cluster, std::string(worker.key())));

@@ -207,6 +207,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     Fence fence_;
     Departure departure_;
     const uint64_t began_ms_ = loop_.now_ms();
+    bool has_warned_of_plaintext_ = false;
     double mops_ = 0; // of the interpreter
     async::Signal registered_;
     async::Signal has_changed_; // what the Node says
@@ -237,6 +238,10 @@ async::Task<int32_t> Kubelet::State::ask_service(std::string space, std::string 
     const PodPtr asks = registry_.find(space, pod);
     if (asks == nullptr) {
         co_return abi::K32_ERR_HOSTUNREACH;
+    }
+    if (!options_.proof.empty() && call.url.starts_with("https:") &&
+        !std::exchange(has_warned_of_plaintext_, true)) {
+        events_.tell_of_node(events::PlaintextEgress);
     }
     const int32_t status = co_await services_.ask(asks, call, wait_ms, body);
     co_return status;

@@ -117,7 +117,7 @@ async::Task<Client::Sent> Client::send(Response::Connection &connection, const R
     std::string host = place_.host;
     host += ':';
     Field(unsigned(place_.port)).append_to(host);
-    writer.header("Host", host);
+    writer.header("Host", request.host.empty() ? host : request.host);
     for (const Header &header : request.headers) {
         writer.header(header.name, header.value);
     }

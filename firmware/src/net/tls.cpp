@@ -47,7 +47,7 @@ Error failed(std::string_view what, int code) {
     std::string text("TLS: ");
     text += what;
     text += ": ";
-    text += why;
+    text += code == MBEDTLS_ERR_X509_CERT_VERIFY_FAILED ? certificate_not_trusted : why;
     return Error(ErrorKind::io, std::move(text));
 }
 

@@ -72,6 +72,9 @@ async::Task<PodAnswer> Forwarder::try_each(const ServicePort &port, const PodReq
                                            bool has_waited) {
     Fate fate = port.waits ? Fate::soon : Fate::missed;
     for (const Endpoint &endpoint : in_turn(port, request)) {
+        if (request.only && std::count(request.only->begin(), request.only->end(), endpoint.pod) == 0) {
+            continue;
+        }
         PodAnswer answer = co_await ask(port.space, endpoint, request);
         if (answer.is_answered() || answer.fate == Fate::lost || answer.fate == Fate::late) {
             co_return answer;

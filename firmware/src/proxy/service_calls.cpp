@@ -3,8 +3,10 @@
 
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/proxy/egress.hpp"
 #include "kube32/proxy/paths.hpp"
 #include "kube32/proxy/remote_pods.hpp"
+#include "kube32/proxy/url.hpp"
 
 #include <algorithm>
 #include <array>
@@ -14,34 +16,6 @@ namespace kube32::proxy {
 namespace {
 
 constexpr uint16_t https_port = 443;
-
-// The host function has checked it: http or https, a host, perhaps a port.
-struct Url {
-    explicit Url(std::string_view text) {
-        const size_t scheme = text.find("://");
-        is_secure = text.substr(0, scheme) == "https";
-        text.remove_prefix(scheme + 3);
-        const size_t end = std::min(text.find_first_of("/?"), text.size());
-        std::string_view place = text.substr(0, end);
-        const size_t colon = std::min(place.find(':'), place.size());
-        for (const char digit : place.substr(std::min(colon + 1, place.size()))) {
-            port = uint16_t(10 * port + (digit - '0'));
-        }
-        for (const char c : place.substr(0, colon)) {
-            host += c >= 'A' && c <= 'Z' ? char(c + 32) : c;
-        }
-        target = text.substr(end);
-        if (target.empty() || target[0] != '/') {
-            target.insert(target.begin(), '/');
-        }
-    }
-    std::string_view path() const { return std::string_view(target).substr(0, target.find('?')); }
-
-    bool is_secure = false;
-    std::string host;
-    uint16_t port = 0;
-    std::string target;
-};
 
 struct Name {
     std::string_view space;
@@ -77,6 +51,18 @@ std::string api_address() {
 bool is_api_server(std::string_view host, std::string_view space) {
     const Name name = service_of(host, space);
     return (name.space == "default" && name.service == "kubernetes") || host == api_address();
+}
+
+// Whether a host is neither a Service nor has the form of one, so that it may be looked up in DNS.
+bool is_outside(const RouteTable &table, std::string_view host, std::string_view space) {
+    static_assert(names::service_cidr.ends_with(".0.0/16"));
+    constexpr std::string_view cluster_ips = names::service_cidr.substr(0, names::service_cidr.rfind("0.0/"));
+    host = host.substr(0, host.find_last_not_of('.') + 1);
+    const Name name = service_of(host, space);
+    return name.space != space && !host.starts_with(cluster_ips) &&
+           (name.service.empty() || !table.find(name.space, name.service, 0)) &&
+           std::none_of(std::begin(names::service_domains), std::end(names::service_domains),
+                        [host](std::string_view domain) { return host.ends_with(domain); });
 }
 
 bool is_token(std::string_view name) {
@@ -136,9 +122,7 @@ async::Task<int32_t> ServiceCalls::ask_api_server(Caller caller, wasm::ServiceCa
     PodRequest request;
     request.method = call.method;
     request.body = as_text(call.body);
-    request.headers = read_headers(call.headers, [](std::string_view name) {
-        return is_for_clients(name) && !net::same_name(name, "host") && !net::same_name(name, "expect");
-    });
+    request.headers = read_headers(call.headers, is_for_servers);
     const bool has_own = std::any_of(request.headers.begin(), request.headers.end(), [](const auto &header) {
         return net::same_name(header.first, "authorization");
     });
@@ -162,6 +146,16 @@ async::Task<int32_t> ServiceCalls::ask(Caller caller, wasm::ServiceCall call, ui
         const int32_t status = co_await ask_api_server(std::move(caller), call, wait_ms, body);
         co_return status;
     }
+    PodRequest request;
+    request.method = call.method;
+    request.body = as_text(call.body);
+    request.client = caller.space + "/" + caller.name;
+    if (is_outside(table_, url.host, caller.space)) {
+        request.target = call.url;
+        request.headers = read_headers(call.headers, is_for_servers);
+        const int32_t status = co_await call_outside(api_, request, wait_ms, call.capacity, body);
+        co_return status;
+    }
     if (url.is_secure) {
         co_return abi::K32_ERR_NOTSUP;
     }
@@ -177,11 +171,13 @@ async::Task<int32_t> ServiceCalls::ask(Caller caller, wasm::ServiceCall call, ui
     if (!port) {
         co_return abi::K32_ERR_NOENT;
     }
-    PodRequest request;
-    request.method = call.method;
+    if (table_.is_restricted(caller.space)) {
+        const int32_t refusal = co_await restrict_backends(api_, *port, request);
+        if (refusal != 0) {
+            co_return refusal;
+        }
+    }
     request.target = url.target;
-    request.body = as_text(call.body);
-    request.client = caller.space + "/" + caller.name;
     request.near_first = true;
     request.headers = read_headers(call.headers, [](std::string_view header) {
         return std::any_of(std::begin(names::headers_of_a_call), std::end(names::headers_of_a_call),

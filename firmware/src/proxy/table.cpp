@@ -76,6 +76,15 @@ std::optional<ServicePort> RouteTable::of_node_port(uint16_t port) const {
     return first([port](JsonView, JsonView row) { return port != 0 && port_of(row["nodePort"]) == port; });
 }
 
+bool RouteTable::is_restricted(std::string_view space) const {
+    for (const JsonView name : table_ == nullptr ? JsonView() : (*table_)["restricted"]) {
+        if (name.is(space)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 std::vector<uint16_t> RouteTable::node_ports() const {
     std::vector<uint16_t> found;
     first([&found](JsonView, JsonView row) {

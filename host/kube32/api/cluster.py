@@ -3,7 +3,7 @@
 import asyncio
 import time
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from hashlib import sha256
 from pathlib import Path
 
@@ -25,6 +25,7 @@ from kube32.api.nodes.slots import Slots
 from kube32.api.nodes.turns import Turns
 from kube32.api.schema.catalog import Catalog
 from kube32.contract import COMPUTED, Limits, Resource
+from kube32.egress.dialer import Dialer
 from kube32.formats.objects import Obj
 from kube32.formats.waiting import WaitingRoom
 from kube32.store import ReadingStore, Store, WatchHub
@@ -63,6 +64,8 @@ class Cluster:
     _end_own_service: Callable[[], None] | None = None
     # Whether the cluster_* limits apply.
     has_board_limits: bool = False
+    # Calls hosts outside the cluster for the pods of boards.
+    dialer: Dialer = field(default_factory=Dialer)
 
     @classmethod
     def open(

@@ -31,12 +31,13 @@ _REMEMBERED = 512
 _METHODS = frozenset(_OBJECT_VERBS)
 _VIRTUAL = {
     ("", "v1", "bindings"),
+    ("kube32.io", "v1", "egress"),
     ("kube32.io", "v1", "join"),
     ("kube32.io", "v1", "topics"),
     ("kube32.io", "v1", "users"),
 }
 # Virtual resources without a namespace, and whether the path of a virtual resource may, or must, have a name.
-_CLUSTER_WIDE = ("join", "users")
+_CLUSTER_WIDE = ("egress", "join", "users")
 _NAMED = {"topics": (True,), "users": (True, False)}
 
 

@@ -21,6 +21,7 @@ from kube32.api.streams.messages import as_messages
 from kube32.api.subresources import (
     binding,
     checkpoint_data,
+    egress,
     eviction,
     issuer,
     join,
@@ -74,6 +75,7 @@ _SUBRESOURCES: dict[tuple[str, str], Handler] = {
     ("ServiceAccount", "token"): tokens.handle,
 }
 _VIRTUAL: dict[str, Handler] = {
+    "egress": egress.handle,
     "join": join.handle,
     "topics": topics.handle,
     "bindings": binding.bind_older,

@@ -174,6 +174,7 @@ events:
   NodeNotReady:     {message: "Node {node} status is now: NodeNotReady"}
   RegisteredNode:   {message: "Node {node} event: Registered Node {node} in Controller"}
   Starting:         {message: "Starting kubelet."}
+  PlaintextEgress:  {type: Warning, message: "This node has no TLS: its pods' https:// calls are readable on their way to the control plane"}
   FirmwareUpdating: {message: "Starts anew with firmware {version} from slot {slot}, on trial"}
   FirmwareUpdated:  {message: "Firmware {version} stays: the node has been Ready with it for {seconds} s"}
   FirmwareRolledBack: {type: Warning, message: "Firmware {version} was given up for the one before: {cause}"}

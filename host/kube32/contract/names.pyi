@@ -102,6 +102,9 @@ class Names:
     header_not_delivered: Final = "X-Kube32-Not-Delivered"
     service_cidr: Final = "10.96.0.0/16"
     pod_cidr: Final = "10.128.0.0/9"
+    egress_protected: Final = "0.0.0.0/8 127.0.0.0/8 169.254.0.0/16 224.0.0.0/3"
+    path_egress: Final = "/apis/kube32.io/v1/egress"
+    header_egress_result: Final = "X-Kube32-Egress-Result"
     service_domains: Final[list[str]]
     """['.svc', '.svc.cluster.local']"""
     ingress_class: Final = "kube32"

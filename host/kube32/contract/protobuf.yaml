@@ -104,6 +104,7 @@ types:
     chapAuthDiscovery: 8, secretRef: 10?, chapAuthSession: 11, initiatorName: 12?}
   ImageVolumeSource: {reference: 1, pullPolicy: 2}
   ImageVolumeStatus: {imageRef: 1}
+  IPBlock: {cidr: 1, except: 2}
   Ingress: {metadata: 1, spec: 2, status: 3}
   IngressBackend: {service: 4?, resource: 3?}
   IngressClass: {metadata: 1, spec: 2}
@@ -142,6 +143,12 @@ types:
   ManagedFieldsEntry: {manager: 1, operation: 2, apiVersion: 3, time: 4?, fieldsType: 6, fieldsV1: 7?, subresource: 8}
   ModifyVolumeStatus: {targetVolumeAttributesClassName: 1, status: 2}
   NFSVolumeSource: {server: 1, path: 2, readOnly: 3}
+  NetworkPolicy: {metadata: 1, spec: 2}
+  NetworkPolicyEgressRule: {ports: 1, to: 2}
+  NetworkPolicyIngressRule: {ports: 1, from: 2}
+  NetworkPolicyPeer: {podSelector: 1?, namespaceSelector: 2?, ipBlock: 3?}
+  NetworkPolicyPort: {protocol: 1?, port: 2?, endPort: 3?}
+  NetworkPolicySpec: {podSelector: 1, ingress: 2, egress: 3, policyTypes: 4}
   NewEvent: {metadata: 1, eventTime: 2, series: 3?, reportingController: 4, reportingInstance: 5, action: 6, reason: 7, regarding: 8, related: 9?, note: 10, type: 11, deprecatedSource: 12, deprecatedFirstTimestamp: 13, deprecatedLastTimestamp: 14, deprecatedCount: 15}
   Namespace: {metadata: 1, spec: 2, status: 3}
   NamespaceCondition: {type: 1, status: 2, lastTransitionTime: 4, reason: 5, message: 6}

@@ -45,7 +45,7 @@ cluster_roles:
         resources: [daemonsets, deployments, deployments/rollback, deployments/scale, replicasets, replicasets/scale]
         verbs: [create, delete, deletecollection, patch, update]
       - {apiGroups: [batch], resources: [jobs], verbs: [create, delete, deletecollection, patch, update]}
-      - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [create, delete, deletecollection, patch, update]}
+      - {apiGroups: [networking.k8s.io], resources: [ingresses, networkpolicies], verbs: [create, delete, deletecollection, patch, update]}
       - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [create, delete, deletecollection, patch, update]}
       - apiGroups: [coordination.k8s.io]
         resources: [leases]
@@ -85,7 +85,7 @@ cluster_roles:
           - replicasets/status
         verbs: [get, list, watch]
       - {apiGroups: [batch], resources: [jobs, jobs/status], verbs: [get, list, watch]}
-      - {apiGroups: [networking.k8s.io], resources: [ingresses, ingresses/status], verbs: [get, list, watch]}
+      - {apiGroups: [networking.k8s.io], resources: [ingresses, ingresses/status, networkpolicies], verbs: [get, list, watch]}
       - apiGroups: [policy]
         resources: [poddisruptionbudgets, poddisruptionbudgets/status]
         verbs: [get, list, watch]

@@ -440,6 +440,20 @@ resources:
       - {name: Parameters, type: string, value: "fn:ingressclass_parameters"}
       - {name: Age, type: string, value: "fn:age"}
 
+  - group: networking.k8s.io
+    version: v1
+    kind: NetworkPolicy
+    plural: networkpolicies
+    short_names: [netpol]
+    namespaced: true
+    key: networkpolicies
+    persist: durable
+    openapi: io.k8s.api.networking.v1.NetworkPolicy
+    columns:
+      - {name: Name, type: string, format: name, value: .metadata.name}
+      - {name: Pod-Selector, type: string, value: "fn:pod_selector"}
+      - {name: Age, type: string, value: "fn:age"}
+
   - group: policy
     version: v1
     kind: PodDisruptionBudget
@@ -677,6 +691,7 @@ features:
 # Paths that do not belong to a stored kind.
 virtual:
   join:   {path: /apis/kube32.io/v1/join, verbs: [create], note: "a worker's certificate request"}
+  egress: {path: /apis/kube32.io/v1/egress, verbs: [create], note: "for nodes: a pod's call to a host outside the cluster, or what NetworkPolicy allows it"}
   topics: {path: "/apis/kube32.io/v1/namespaces/{namespace}/topics/{topic}", verbs: [create], note: "an event for the subscribed pods; ?pod=NAME for one pod"}
   users: {path: "/apis/kube32.io/v1/users[/{user}]", verbs: [create, delete, get, list], note: "users' certificates and tokens: a certificate request or nothing (then a token) in, the credential out"}
   bindings: {path: "/api/v1/namespaces/{namespace}/bindings", verbs: [create], note: "Kubernetes' older form of pods/binding"}
@@ -800,6 +815,9 @@ names:
   header_not_delivered: X-Kube32-Not-Delivered   # an answer of a proxy: no pod saw anything of the request
   service_cidr: 10.96.0.0/16                     # clusterIPs: names that nothing routes; the first is default/kubernetes
   pod_cidr: 10.128.0.0/9                         # pods' addresses: numbers that nothing routes either
+  egress_protected: "0.0.0.0/8 127.0.0.0/8 169.254.0.0/16 224.0.0.0/3"  # pods call these only if they are allowed explicitly
+  path_egress: /apis/kube32.io/v1/egress
+  header_egress_result: X-Kube32-Egress-Result   # the outside host's status, or an error of the pod ABI
   service_domains: [".svc", ".svc.cluster.local"]
   ingress_class: kube32                          # the default IngressClass and its controller
   ingress_controller: kube32.io/ingress

@@ -43,6 +43,7 @@ EventName: TypeAlias = Literal[
     "NodeNotReady",
     "RegisteredNode",
     "Starting",
+    "PlaintextEgress",
     "FirmwareUpdating",
     "FirmwareUpdated",
     "FirmwareRolledBack",
@@ -193,6 +194,36 @@ class Capacity:
         """exceeded the control plane's capacity: it holds at most {limit} {what}"""
     def memory(self) -> str:
         """the control plane is low on memory; try again in 1 s"""
+
+class Egress:
+    def not_own_pod(self) -> str:
+        """the pod is not on this node, or lacks the capability SERVICE_CALL"""
+    def malformed(self) -> str:
+        """an egress request needs pod=NAMESPACE/NAME, and either a service or address with a port, or timeout, limit and an HTTP request with an absolute URL"""
+    def denied(self, *, pod: object, target: object, reason: object) -> str:
+        """[NETPOL] {pod} -> {target} denied: {reason}"""
+    def no_rule(self) -> str:
+        """no egress rule matches"""
+    def guarded(self, *, setting: object) -> str:
+        """the address is loopback, link-local, reserved or a node's; {setting} can allow it"""
+    def no_roots(self) -> str:
+        """HTTPS needs the server's root certificate in ca.crt of the ConfigMap kube-system/kube32-egress"""
+    def ingress(self) -> str:
+        """ingress rules have no effect: Kube32 enforces only egress rules"""
+    def peer_missing(self) -> str:
+        """must specify a peer"""
+    def peer_both(self) -> str:
+        """may not specify both ipBlock and another peer"""
+    def cidr(self) -> str:
+        """must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)"""
+    def cidr_subset(self) -> str:
+        """must be a strict subset of `cidr`"""
+    def end_alone(self) -> str:
+        """may not be specified when `port` is not specified"""
+    def end_named(self) -> str:
+        """may not be specified when `port` is non-numeric"""
+    def end_below(self) -> str:
+        """must be greater than or equal to `port`"""
 
 class Fit:
     def limit(self, *, found: object, what: object, limit: object) -> str:
@@ -2209,6 +2240,7 @@ class Firmware:
 class Texts:
     admission: Admission
     capacity: Capacity
+    egress: Egress
     fit: Fit
     hardware: Hardware
     identity: Identity

@@ -196,7 +196,7 @@ class Controllers:
 
     def _routes(self, watches: dict[str, Informer]) -> _Controller:
         """Returns what tells the nodes' listeners about Services and Ingresses."""
-        for kind in ("Service", "EndpointSlice", "Ingress", "IngressClass"):
+        for kind in ("Service", "EndpointSlice", "Ingress", "IngressClass", "NetworkPolicy"):
             watches[kind] = Informer(self._client, kind)
         return RoutesController(
             self._client,
@@ -204,6 +204,7 @@ class Controllers:
             slices=watches["EndpointSlice"],
             ingresses=watches["Ingress"],
             classes=watches["IngressClass"],
+            policies=watches["NetworkPolicy"],
             pods=watches["Pod"],
             nodes=watches["Node"],
             limits=self._limits,

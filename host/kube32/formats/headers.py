@@ -1,6 +1,6 @@
 """HTTP headers: which a proxy does not pass on (names in lower case), and what Accept-Encoding says."""
 
-from kube32.contract import HEADERS
+from kube32.contract import HEADERS, NAMES
 from kube32.contract import NO_BODY as _NO_BODY
 
 HOP_BY_HOP = frozenset(HEADERS.of_a_connection)
@@ -14,6 +14,12 @@ NO_BODY = frozenset(_NO_BODY)
 
 FOR_PODS: tuple[str, ...] = HEADERS.for_pods
 """What of a request's headers matters to a pod: the pod ABI has no others."""
+
+
+def is_for_servers(header: str) -> bool:
+    """Whether a pod's header is passed to the API server, or to a host outside the cluster."""
+    lower = header.lower()
+    return lower not in (*FRAMING, "host", "expect") and not lower.startswith(NAMES.header_prefix.lower())
 
 
 def takes_gzip(accepted: str) -> bool:

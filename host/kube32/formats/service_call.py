@@ -2,6 +2,7 @@
 
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
+from urllib.parse import urlsplit
 
 
 @dataclass(frozen=True, slots=True)
@@ -11,6 +12,8 @@ class Caller:
     namespace: str
     name: str
     token: Callable[[], Awaitable[str]]
+    # The node asks for the pod, in a lifecycle hook. NetworkPolicy does not apply, and only Services are reached.
+    is_node: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,3 +29,9 @@ class ServiceCall:
     capacity: int
     # The pods that the request came through which the pod serves now, NAMESPACE/NAME with commas.
     chain: str = ""
+
+    @property
+    def target(self) -> str:
+        """The path and the query."""
+        url = urlsplit(self.url)
+        return f"{url.path or '/'}{'?' if '?' in self.url else ''}{url.query}"

@@ -1,4 +1,4 @@
-"""What pods ask by k32_http_call: from a URL to a pod of a Service, or to the API server."""
+"""What pods ask by k32_http_call: from a URL to a pod of a Service, the API server or an outside host."""
 
 import asyncio
 from functools import lru_cache
@@ -9,15 +9,16 @@ from urllib.parse import urlsplit
 from kube32.client.api import ApiError
 from kube32.client.transport import ClientResponse, ConnectFailed, Transport, TransportError
 from kube32.contract import ABI, HEADERS, NAMES, Limits
-from kube32.formats.headers import FRAMING
+from kube32.egress.policy import covers
+from kube32.formats.headers import is_for_servers
 from kube32.formats.service_call import Caller, ServiceCall
 from kube32.formats.urls import path_fault
+from kube32.proxy.egress import CallRefused, Egress
 from kube32.proxy.forward import Forwarder, NoAnswer
 from kube32.proxy.pods import PodAnswer, PodRequest
 from kube32.proxy.table import RouteTable, ServicePort
 
 _ERRORS = ABI.errors
-_NOT_TO_THE_API_SERVER = FRAMING | {"host", "expect"}
 _API_SERVER = ("default", "kubernetes")
 _API_ADDRESS = str(next(ip_network(NAMES.service_cidr).hosts()))
 _API_PORTS = (None, 443)
@@ -30,16 +31,21 @@ class ServiceCalls:
     `api_server` is a way to the API server without any credentials: a pod has its own there, never the node's.
     """
 
-    def __init__(self, forwarder: Forwarder, api_server: Transport, limits: Limits) -> None:
+    def __init__(
+        self, forwarder: Forwarder, api_server: Transport, limits: Limits, egress: Egress | None = None
+    ) -> None:
+        self._egress = egress
         self._forwarder = forwarder
         self._api_server = api_server
         self._retry_s = limits.proxy_hold_retry_ms / 1000
 
     async def __call__(self, caller: Caller, call: ServiceCall) -> Answer:
-        """Sends the request to where its URL points. Hosts outside the cluster are not reached."""
+        """Sends the request to where its URL points. Outside hosts and NetworkPolicy need `egress`."""
         try:
             async with asyncio.timeout(call.timeout_s):
                 return await self._answer(caller, call)
+        except CallRefused as refused:
+            return refused.result, b""
         except TimeoutError:
             return _ERRORS["K32_ERR_TIMEOUT"], b""
         except ConnectFailed:
@@ -49,12 +55,14 @@ class ServiceCalls:
 
     async def _answer(self, caller: Caller, call: ServiceCall) -> Answer:
         url = urlsplit(call.url)
-        target = f"{url.path or '/'}{'?' if '?' in call.url else ''}{url.query}"
+        target = call.target
         host = url.hostname or ""
         if is_api_server(host, caller.namespace):
             if url.port not in _API_PORTS:
                 return _ERRORS["K32_ERR_CONNREFUSED"], b""
             return await self._ask_api_server(caller, call, target)
+        if self._egress and not caller.is_node and is_outside(self._forwarder.table, host, caller.namespace):
+            return await self._egress.call(f"{caller.namespace}/{caller.name}", call)
         if url.scheme == "https":
             return _ERRORS["K32_ERR_NOTSUP"], b""
         if path_fault(url.path):
@@ -66,7 +74,7 @@ class ServiceCalls:
 
     async def _ask_api_server(self, caller: Caller, call: ServiceCall, target: str) -> Answer:
         """Asks as the pod's ServiceAccount, or with the credential that the pod itself sends."""
-        headers = {k: v for k, v in call.headers if _is_for_the_api_server(k)}
+        headers = {k: v for k, v in call.headers if is_for_servers(k)}
         if not any(name.lower() == "authorization" for name in headers):
             try:
                 token = await caller.token()
@@ -84,7 +92,12 @@ class ServiceCalls:
         own_name = f"{caller.namespace}/{caller.name}"
         headers = {k: v for k, v in call.headers if k.lower() in HEADERS.of_a_call}
         headers[NAMES.header_chain] = ",".join(filter(None, (call.chain, own_name)))
-        request = PodRequest(call.method, target, headers, call.body, client=own_name, near_first=True)
+        only = None
+        if self._egress and not caller.is_node and caller.namespace in self._forwarder.table.restricted:
+            only = await self._egress.allowed_backends(own_name, port)
+        request = PodRequest(
+            call.method, target, headers, call.body, client=own_name, near_first=True, only=only
+        )
         try:
             # It ends a little before the call does, so that the pod learns that nobody has seen its request.
             answer = await self._forwarder.send(*port.key, request, call.timeout_s - 2 * self._retry_s)
@@ -109,9 +122,12 @@ async def _read(answer: PodAnswer | ClientResponse, capacity: int) -> bytes:
     return bytes(body[: capacity + 1])
 
 
-def _is_for_the_api_server(header: str) -> bool:
-    lower = header.lower()
-    return lower not in _NOT_TO_THE_API_SERVER and not lower.startswith(NAMES.header_prefix.lower())
+def is_outside(table: RouteTable, host: str, namespace: str) -> bool:
+    """Whether a host is neither a Service nor has the form of one, so that it may be looked up in DNS."""
+    name = host.rstrip(".")
+    if "." not in name or name.endswith(tuple(NAMES.service_domains)) or name.partition(".")[2] == namespace:
+        return False
+    return service_of(table, host, None, namespace) is None and not covers(NAMES.service_cidr, f"{host}/32")
 
 
 def is_api_server(host: str, namespace: str) -> bool:

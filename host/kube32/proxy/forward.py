@@ -93,6 +93,8 @@ class Forwarder:
 
     def _in_turn(self, port: ServicePort, request: PodRequest) -> list[Endpoint]:
         endpoints = port.endpoints
+        if request.only is not None:
+            endpoints = tuple(endpoint for endpoint in endpoints if endpoint.pod in request.only)
         if not endpoints:
             return []
         if port.sticky:

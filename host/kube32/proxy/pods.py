@@ -24,6 +24,8 @@ class PodRequest:
     body: bytes = b""
     client: str = ""
     near_first: bool = False
+    # The pods that NetworkPolicy lets the client call; None: all.
+    only: frozenset[str] | None = None
 
 
 Lender = Callable[[], Awaitable[Callable[[bytes | memoryview], bytes] | None]]

@@ -70,6 +70,8 @@ class RouteTable:
 
     ports: tuple[ServicePort, ...] = ()
     rules: tuple[PathRule, ...] = ()
+    # The namespaces that have a NetworkPolicy for egress.
+    restricted: tuple[str, ...] = ()
 
     def find(self, namespace: str, service: str, port: int) -> ServicePort | None:
         """Returns a port of a Service, None if there is none."""
@@ -91,7 +93,9 @@ def parse(data: bytes) -> RouteTable:
         found = orjson.loads(data)
         services, ingresses = found["services"], found["ingresses"]
         return RouteTable(
-            tuple(p for s in services for p in _ports(s)), tuple(r for i in ingresses for r in _rules(i))
+            tuple(p for s in services for p in _ports(s)),
+            tuple(r for i in ingresses for r in _rules(i)),
+            tuple(map(_text, found.get("restricted", ()))),
         )
     except orjson.JSONDecodeError as error:
         raise TableError(f"the route table is not JSON: {error}") from None

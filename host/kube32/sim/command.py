@@ -25,8 +25,10 @@ from kube32.sim.options import (
     check_nodes,
     default_data_dir,
     default_name,
+    parse_egress_allow,
     parse_listen,
     quantity,
+    read_egress_roots,
 )
 from kube32.sim.process import run_process, used_data_dir
 
@@ -182,6 +184,13 @@ class InOrder(click.Group):
     help=f"Ingress listen address (default: port {INGRESS_PORT} or the next free port; disabled with "
     "--worker).",
 )
+@click.option(
+    "--egress-allow",
+    multiple=True,
+    metavar="CIDR",
+    help="Let pods call these loopback, link-local or node addresses; repeatable.",
+)
+@click.option("--egress-ca", type=_PATH, help="Additional root certificates (PEM) for pods' HTTPS calls.")
 @click.option("--no-ingress", is_flag=True, help="Disable the Ingress listener.")
 @click.option(
     "--pod-port",
@@ -270,6 +279,8 @@ def app(
     console: Path | None,
     ingress: str,
     no_ingress: bool,
+    egress_allow: tuple[str, ...],
+    egress_ca: Path | None,
     pod_port: int | None,
     profile: str,
     memory: str,
@@ -352,6 +363,8 @@ def app(
             ephemeral=ephemeral,
             snapshot_dir=snapshot_dir and snapshot_dir.absolute(),
             enable_flash=enable_flash,
+            egress_allow=tuple(map(parse_egress_allow, egress_allow)),
+            egress_roots=read_egress_roots(egress_ca) if egress_ca else "",
             console=console and console.absolute(),
             ingress=_ingress(ingress, network),
             any_ingress=not (ingress or no_ingress or worker),

@@ -20,6 +20,7 @@ from kube32.client.kubeconfig import render_kubeconfig
 from kube32.client.tasks import Tasks
 from kube32.contract import NAMES, Limits, resource_of, text
 from kube32.controllers.manager import Controllers
+from kube32.egress.dialer import Dialer
 from kube32.formats.hosts import https_url, is_loopback
 from kube32.kubelet.node.status import NodeOptions
 from kube32.sim.addresses import ANYWHERE, own_addresses
@@ -219,6 +220,7 @@ async def _serve(
     if options.psram_bytes:
         cluster.has_board_limits = True
         cluster.modules.capacity_bytes = limits.cluster_module_bytes
+    cluster.dialer = Dialer(options.egress_allow, options.egress_roots)
     server = ApiServer(cluster)
     await server.start()
     stack.push_async_callback(server.close)

@@ -4,11 +4,13 @@ from http import HTTPStatus
 
 from kube32.client.transport import Transport
 from kube32.contract import NAMES, Limits, text
+from kube32.egress.dialer import Dialer
 from kube32.formats.pod_failures import failure_in_words, is_known, pod_failure
 from kube32.kubelet.calls.calls import NotDelivered as Refused
 from kube32.kubelet.endpoints.local_calls import LocalCalls
 from kube32.kubelet.kubelet import Kubelet, NodeOptions
 from kube32.proxy.calls import ServiceCalls, service_links
+from kube32.proxy.egress import Egress
 from kube32.proxy.listeners import Listeners
 from kube32.proxy.pods import NotDelivered, PodAnswer, PodRequest, RemotePods, failed
 from kube32.sim.options import INGRESS_PORT, Seat, SimOptions, StartError
@@ -85,7 +87,8 @@ def make_listeners(
     room = listeners.forwarder.room
     kubelet.take_routes = listeners.replace
     kubelet.count_held = lambda: (room.waiting, room.total)
-    kubelet.call_service = ServiceCalls(listeners.forwarder, for_pods, limits)
+    egress = Egress(transport, Dialer(options.egress_allow, options.egress_roots))
+    kubelet.call_service = ServiceCalls(listeners.forwarder, for_pods, limits, egress)
     kubelet.service_links = lambda namespace: service_links(listeners.table, namespace)
     return listeners
 

@@ -3,7 +3,9 @@
 import ipaddress
 import os
 import socket
+import ssl
 from dataclasses import dataclass, field
+from ipaddress import IPv4Network
 from pathlib import Path
 
 from kube32.contract import CONSTANTS, Limits
@@ -88,6 +90,10 @@ class SimOptions:
 
     def __post_init__(self) -> None:
         self.bind = self.bind or self.node_ip
+
+    # The CIDRs of --egress-allow, and the content of --egress-ca.
+    egress_allow: tuple[str, ...] = ()
+    egress_roots: str = ""
 
     @property
     def snapshots(self) -> Path | None:
@@ -210,3 +216,23 @@ def prepare_data_dir(path: Path, flag: str = "--data-dir ", advice: str = "choos
         raise StartError(f"{flag}{path}: {error.strerror}; {advice}") from None
     if not path.is_dir() or not os.access(path, os.W_OK | os.X_OK):
         raise StartError(f"{flag}{path}: cannot be written; {advice}")
+
+
+def parse_egress_allow(cidr: str) -> str:
+    """Raises StartError unless it is an IPv4 address or range."""
+    try:
+        return str(IPv4Network(cidr, strict=False))
+    except ValueError:
+        raise StartError(f"--egress-allow {cidr}: give an IPv4 range such as 127.0.0.1/32") from None
+
+
+def read_egress_roots(path: Path) -> str:
+    """Raises StartError unless the file has certificates in PEM."""
+    try:
+        roots = path.read_text(encoding="ascii", errors="ignore")
+        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=roots)
+    except (ssl.SSLError, ValueError):
+        raise StartError(f"--egress-ca {path}: it has no certificate in PEM") from None
+    except OSError as error:
+        raise StartError(f"--egress-ca {path}: {error.strerror}") from None
+    return roots

@@ -113,7 +113,7 @@ def test_pods_answer_each_other(pods: Callers, name: str) -> None:
     [
         ("http://missing/", -2),
         ("http://far:81/", -2),
-        ("http://www.example.com/", -2),
+        ("http://missing.other.svc/", -2),
         ("https://far/", -95),
         ("http://kubernetes.default.svc:80/", -111),
         ("ftp://far/", -22),

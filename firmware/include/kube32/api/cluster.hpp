@@ -34,6 +34,9 @@ class ModuleStore;
 class NodeLiveness;
 class SnapshotPool;
 class Views;
+namespace egress {
+struct Gateway;
+}
 
 // The object in an entry, which it shares; null for nullptr.
 Value value_of(const EntryPtr &entry);
@@ -118,6 +121,7 @@ class Cluster {
     NodeLiveness *liveness = nullptr;
     SnapshotPool *pool = nullptr;
     Views *views = nullptr;
+    egress::Gateway *gateway = nullptr;
     controllers::Manager *manager = nullptr;
     controllers::Placer *placer = nullptr;
     std::string own_node; // the name of the control plane's node

@@ -61,6 +61,7 @@ class Client {
         // Streamed instead of `body`, and never sent twice. Chunked unless its length is given.
         BodySource *source = nullptr;
         std::optional<uint64_t> source_bytes = {};
+        std::string_view host = {}; // for the Host header, instead of the place's
     };
     // Error of kind io when there is no connection, of kind cut when it ends without an answer. What the
     // request leads to stays until it is there.

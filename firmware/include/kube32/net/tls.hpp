@@ -8,6 +8,9 @@
 
 namespace kube32::net {
 
+// In the error of a handshake with a peer that is not trusted, or has another name.
+inline constexpr std::string_view certificate_not_trusted = "Certificate verification failed";
+
 // PEM texts.
 struct Identity {
     std::string certificate;

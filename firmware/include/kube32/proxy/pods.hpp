@@ -20,7 +20,9 @@ struct PodRequest {
     std::string target; // the path with its query, as it was written, with a leading "/"
     Headers headers;
     std::string body;
-    std::string client;      // the address that it came from, or the pod
+    std::string client; // the address that it came from, or the pod
+    // The pods that NetworkPolicy lets the client call; nothing: all.
+    std::optional<std::vector<std::string>> only;
     bool near_first = false; // pods of this node are asked before others
 };
 

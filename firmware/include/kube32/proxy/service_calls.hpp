@@ -1,4 +1,4 @@
-// What pods ask by k32_http_call: from a URL to a pod of a Service, or to the API server.
+// What pods ask by k32_http_call: from a URL to a pod of a Service, the API server or an outside host.
 #pragma once
 
 #include "kube32/proxy/forwarder.hpp"
@@ -21,7 +21,7 @@ class ServiceCalls {
     // Whether the call is for the API server, where a pod has rights of its own.
     static bool is_for_api_server(const wasm::ServiceCall &call, std::string_view space);
     // The status of the answer with as much of the body as the pod takes, and a byte more if there is more;
-    // or an error of the pod ABI. Hosts outside the cluster are not reached.
+    // or an error of the pod ABI.
     async::Task<int32_t> ask(Caller caller, wasm::ServiceCall call, uint64_t wait_ms, std::string &body);
 
   private:

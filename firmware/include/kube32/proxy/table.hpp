@@ -40,6 +40,8 @@ class RouteTable {
     std::optional<ServicePort> find(std::string_view space, std::string_view service, uint16_t port) const;
     std::optional<ServicePort> of_node_port(uint16_t port) const;
     std::vector<uint16_t> node_ports() const;
+    // Whether the namespace has a NetworkPolicy for egress.
+    bool is_restricted(std::string_view space) const;
     // The Ingresses that are ours, with their rules.
     JsonView ingresses() const { return table_ == nullptr ? JsonView() : (*table_)["ingresses"]; }
     // The variables that name a namespace's Services, as Kubernetes gives them to each container.

@@ -2,6 +2,7 @@
 #include "checks.hpp"
 
 #include "kube32/api/admission/modules.hpp"
+#include "kube32/generated/messages_egress.hpp"
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/hardware/allocation.hpp"
 
@@ -126,6 +127,11 @@ IdleFinder::IdleFinder(const Resource &resource, const Value &object, const Valu
             if (label.key().starts_with("pod-security.kubernetes.io/")) {
                 warn(text::warnings::label, label.key());
             }
+        }
+    } else if (resource.id == Kind::NetworkPolicy && object) {
+        const Value &types = object.at("spec.policyTypes");
+        if (object.at("spec.ingress") || !types || types.contains("Ingress")) {
+            warn(text::egress::ingress);
         }
     } else if (resource.id == Kind::Ingress) {
         // Rewrites, timeouts and the like, which other Ingress controllers read.

@@ -47,6 +47,7 @@ const Strategy &strategy_of(const Resource &resource) {
         {Kind::Event, &event_strategy},
         {Kind::Ingress, &ingress_strategy},
         {Kind::IngressClass, &ingress_class_strategy},
+        {Kind::NetworkPolicy, &network_policy_strategy},
         {Kind::Job, &job_strategy},
         {Kind::Lease, &lease_strategy},
         {Kind::Module, &module_strategy},

@@ -86,6 +86,10 @@ Value label_selector(const Value &object) {
     return text_or(selector_text(object.at("spec.selector")), none);
 }
 
+Value pod_selector(const Value &policy) {
+    return text_or(selector_text(policy.at("spec.podSelector")), none);
+}
+
 Value job_status(const Value &job) {
     for (const auto state :
          WordList("Complete Failed Terminating Suspended FailureTarget SuccessCriteriaMet")) {

@@ -158,7 +158,7 @@ struct NodeAccess {
 
 Decision decide_for_node(const Call &call, std::string_view node) {
     if (call.resource == nullptr) {
-        return call.is_virtual && call.plural == "topics" && call.verb == "create";
+        return call.is_virtual && WordList("egress topics").has(call.plural) && call.verb == "create";
     }
     return NodeAccess{call, node}.decide();
 }

@@ -50,7 +50,8 @@ struct RouteSender {
 class RouteController final : public Controller {
   public:
     explicit RouteController(Cluster &in) : Controller(in) {
-        for (const Kind kind : {Kind::Service, Kind::Ingress, Kind::IngressClass, Kind::Pod, Kind::Node}) {
+        for (const Kind kind :
+             {Kind::Service, Kind::Ingress, Kind::IngressClass, Kind::NetworkPolicy, Kind::Pod, Kind::Node}) {
             watch(kind);
         }
         add("table");

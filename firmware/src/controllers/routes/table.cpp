@@ -147,7 +147,13 @@ Failure make_route_table(Cluster &cluster, std::string &into) {
     RouteWriter writer(cluster, into);
     into = "{\"ingresses\":[";
     writer.write_all(Kind::Ingress);
-    into += "],\"services\":[";
+    Value restricted;
+    for (const Value &policy : cluster.list(Kind::NetworkPolicy)) {
+        if (policy.at("spec.policyTypes").contains("Egress") && !restricted.contains(namespace_of(policy))) {
+            restricted.push(namespace_of(policy));
+        }
+    }
+    into += cat(restricted ? "],\"restricted\":" : "]", restricted, ",\"services\":[");
     writer.write_all(Kind::Service);
     into += "]}";
     return writer.lacks_memory ? out_of_memory() : Failure();

@@ -14,6 +14,7 @@ from kube32.api.kinds.claims import ClaimStrategy, StorageClassStrategy
 from kube32.api.kinds.custom import CustomStrategy, DefinitionStrategy
 from kube32.api.kinds.namespaces import NamespaceStrategy
 from kube32.api.kinds.network import IngressClassStrategy, IngressStrategy, ServiceStrategy
+from kube32.api.kinds.network_policies import NetworkPolicyStrategy
 from kube32.api.kinds.objects import (
     ConfigMapStrategy,
     EventStrategy,
@@ -48,6 +49,7 @@ _STRATEGIES: dict[str, type[Strategy]] = {
     "Service": ServiceStrategy,
     "Ingress": IngressStrategy,
     "IngressClass": IngressClassStrategy,
+    "NetworkPolicy": NetworkPolicyStrategy,
     "PodDisruptionBudget": DisruptionBudgetStrategy,
     "PersistentVolumeClaim": ClaimStrategy,
     "StorageClass": StorageClassStrategy,

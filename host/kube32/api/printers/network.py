@@ -11,7 +11,7 @@ from kube32.api.printers.base import (
     strings,
     with_more,
 )
-from kube32.api.printers.workloads import labels
+from kube32.api.printers.workloads import labels, selector_text
 from kube32.formats.objects import Obj
 
 _MOST = 3
@@ -122,6 +122,11 @@ def ingress_ports(obj: Obj, _now: float) -> str:
     return "80, 443" if maps(mapping(obj, "spec"), "tls") else "80"
 
 
+def pod_selector(obj: Obj, _now: float) -> str:
+    """POD-SELECTOR of a NetworkPolicy."""
+    return selector_text(mapping(obj, "spec").get("podSelector")) or NONE
+
+
 def ingressclass_parameters(obj: Obj, _now: float) -> str:
     """PARAMETERS: kind, group and name of the object that the class refers to."""
     found = mapping(obj, "spec", "parameters")
@@ -145,4 +150,5 @@ PRINTERS: dict[str, Printer] = {
     "ingress_address": ingress_address,
     "ingress_ports": ingress_ports,
     "ingressclass_parameters": ingressclass_parameters,
+    "pod_selector": pod_selector,
 }

@@ -124,7 +124,7 @@ class NodeAccess:
     def refusal(self, info: RequestInfo, request: Request) -> str | None:
         """Returns None if the node may make the request, otherwise the reason ("" if there is nothing to add)."""
         if info.resource is None:
-            return None if info.virtual == "topics" and info.verb == "create" else ""
+            return None if info.virtual in ("egress", "topics") and info.verb == "create" else ""
         if not is_builtin(info.resource):
             return ""
         match info.resource.kind:

@@ -1,4 +1,4 @@
-# Ingress, IngressClass. See meta.yaml for the notation.
+# Ingress, IngressClass, NetworkPolicy. See meta.yaml for the notation.
 package: io.k8s.api.networking.v1
 types:
   Ingress:
@@ -92,3 +92,44 @@ types:
       name: {type: "string!", doc: Name of the object.}
       namespace: {type: string, doc: Namespace of the object.}
       scope: {type: string, enum: [Cluster, Namespace], doc: Cluster or Namespace.}
+  NetworkPolicy:
+    doc: Limits what the selected pods may call. Only egress rules are enforced.
+    fields:
+      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      kind: {type: string, doc: Kind of the object.}
+      metadata: {type: ObjectMeta, doc: "Name, labels and the other data that every object has."}
+      spec: {type: NetworkPolicySpec, doc: The pods and their rules.}
+  NetworkPolicySpec:
+    doc: The pods and their rules.
+    fields:
+      egress: {type: "[NetworkPolicyEgressRule]", list: atomic, doc: A call must match a rule of a policy that selects the pod.}
+      ingress: {type: "[NetworkPolicyIngressRule]", list: atomic, doc: Stored but not enforced.}
+      podSelector: {type: LabelSelector, doc: The pods of this namespace; all if it is empty.}
+      policyTypes: {type: "[string]", list: atomic, doc: "Ingress, Egress or both."}
+  NetworkPolicyEgressRule:
+    doc: Allows calls that match a peer and a port.
+    fields:
+      ports: {type: "[NetworkPolicyPort]", list: atomic, doc: All if it is empty.}
+      to: {type: "[NetworkPolicyPeer]", list: atomic, doc: All if it is empty.}
+  NetworkPolicyIngressRule:
+    doc: Stored but not enforced.
+    fields:
+      from: {type: "[NetworkPolicyPeer]", list: atomic, doc: All if it is empty.}
+      ports: {type: "[NetworkPolicyPort]", list: atomic, doc: All if it is empty.}
+  NetworkPolicyPeer:
+    doc: Addresses or pods.
+    fields:
+      ipBlock: {type: IPBlock, doc: Addresses of hosts or pods.}
+      namespaceSelector: {type: LabelSelector, doc: "The pods' namespaces; by default the policy's."}
+      podSelector: {type: LabelSelector, doc: Pods behind Services.}
+  NetworkPolicyPort:
+    doc: A port or a range of ports.
+    fields:
+      endPort: {type: int32, doc: The last port of a range.}
+      port: {type: int-or-string, doc: "The host's port, or the pod's by number or name."}
+      protocol: {type: string, enum: [SCTP, TCP, UDP], doc: "TCP, the default. Pods make no other calls."}
+  IPBlock:
+    doc: A range of addresses.
+    fields:
+      cidr: {type: "string!", doc: Such as 192.168.1.0/24.}
+      except: {type: "[string]", list: atomic, doc: Ranges inside it that do not match.}

@@ -16,7 +16,7 @@ types:
       clusterIP: {type: string, doc: "A virtual address, given out by the server; None for none. Nothing routes it: the Service is reached by its name."}
       clusterIPs: {type: "[string]", list: atomic, doc: "clusterIP, as a list."}
       externalIPs: {type: "[string]", list: atomic, doc: Further addresses. Kube32 does not listen on them., idle: "use a Service of type NodePort"}
-      externalName: {type: string, doc: "The name that a Service of type ExternalName stands for.", idle: "pods reach no hosts outside the cluster yet"}
+      externalName: {type: string, doc: "The name that a Service of type ExternalName stands for.", idle: "pods call outside hosts by their own names"}
       externalTrafficPolicy: {type: string, enum: [Cluster, Local], doc: Whether a NodePort sends requests to pods of other nodes., idle: "every Ready pod may get the request", idle_unless: Cluster}
       healthCheckNodePort: {type: int32, idle: "no load balancer asks for it"}
       internalTrafficPolicy: {type: string, enum: [Cluster, Local], doc: Whether requests from inside go to pods of other nodes., idle: "every Ready pod may get the request", idle_unless: Cluster}

@@ -46,7 +46,9 @@ class RoutesController:
         nodes: Informer,
         limits: Limits,
         events: EventRecorder,
+        policies: Informer | None = None,
     ) -> None:
+        self._policies = policies
         self._client = client
         self._services = services
         self._slices = slices
@@ -77,6 +79,8 @@ class RoutesController:
             self._pods.subscribe(self._on_pod),
             self._nodes.subscribe(self._on_node),
         ]
+        if self._policies is not None:
+            ends.append(self._policies.subscribe(self._on_change))
         self._changed.set()
         try:
             async with asyncio.TaskGroup() as group:
@@ -142,6 +146,7 @@ class RoutesController:
                 self._classes.items.values(),
                 self._held_up.pods,
                 self._held_up.unlisted(self._slices.items.values()),
+                () if self._policies is None else self._policies.items.values(),
             )
         )
         self._table = table

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 import orjson
 
 from kube32.contract import NAMES
+from kube32.egress.policy import restricts_egress
 from kube32.formats.objects import (
     Key,
     Obj,
@@ -35,6 +36,7 @@ class Cluster:
     classes: Iterable[Obj]
     held_up: Iterable[Obj]
     unlisted: Iterable[Obj]
+    policies: Iterable[Obj] = ()
 
 
 def make(cluster: Cluster) -> bytes:
@@ -46,13 +48,15 @@ def make(cluster: Cluster) -> bytes:
     services = sorted(cluster.services, key=key_of)
     late = _Late(list(cluster.held_up), list(cluster.unlisted))
     known = {key_of(s): s for s in services}
-    found = {
+    found: Obj = {
         "services": [_service(s, slices.get(key_of(s), []), late) for s in services if _has_ports(s)],
         "ingresses": [
             {"namespace": namespace_of(i), "name": name_of(i), "rules": list(_rules(i, known))}
             for i in served(cluster.ingresses, cluster.classes)
         ],
     }
+    if restricted := {namespace_of(policy) for policy in cluster.policies if restricts_egress(policy)}:
+        found["restricted"] = sorted(restricted)
     return orjson.dumps(found, option=orjson.OPT_SORT_KEYS)
 
 

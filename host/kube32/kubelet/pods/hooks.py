@@ -51,7 +51,7 @@ async def _ask_service(wanted: Obj, port: int, context: PodContext) -> int:
     asked = ServiceCall("GET", where, tuple(call.headers), b"", _LONGEST_S, capacity=0)
     status = 0
     if (ask := context.node.call_service) is not None:
-        status, _ = await ask(Caller(*context.key, _no_token), asked)
+        status, _ = await ask(Caller(*context.key, _no_token, is_node=True), asked)
     if status <= 0:
         raise HookFailed(text.probes.host(host=host, port=port))
     return status

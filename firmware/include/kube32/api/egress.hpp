@@ -1,0 +1,28 @@
+// Calls from pods to hosts outside the cluster, and the NetworkPolicy rules for all their calls.
+#pragma once
+
+#include "kube32/api/cluster.hpp"
+
+namespace kube32::api::egress {
+
+// A host outside the cluster, or a pod behind a Service with the labels of its namespace.
+struct Destination {
+    std::string_view address;
+    int64_t port = 0;
+    Value pod{};
+    Value namespace_labels{};
+};
+
+// Whether one CIDR contains the other, or equals it. False if either is malformed.
+bool covers(std::string_view outer, std::string_view inner);
+// Whether pods are kept from an IPv4 address, whatever NetworkPolicy says. `allowed` is a list of CIDRs.
+bool is_protected(std::string_view address, std::string_view allowed, bool is_node);
+// Resolves the name of a container port; 0 if the pod has no such port.
+int64_t port_number(const Value &pod, const Value &port);
+// A pod that no policy selects may call everything.
+bool allows(const Cluster &cluster, const Value &caller, const Destination &to);
+
+// Serves POST /apis/kube32.io/v1/egress.
+void install_gateway(Cluster &cluster);
+
+} // namespace kube32::api::egress

@@ -1,0 +1,255 @@
+// POST /apis/kube32.io/v1/egress, as in api/subresources/egress.py.
+//
+// A board has neither flags nor public root certificates, so both come from a ConfigMap.
+#include "kube32/api/call.hpp"
+#include "kube32/api/egress.hpp"
+#include "kube32/generated/messages_egress.hpp"
+#include "kube32/generated/names.hpp"
+#include "kube32/net/client.hpp"
+#include "kube32/net/resolver.hpp"
+#include "kube32/net/server.hpp"
+#include "kube32/platform/files.hpp"
+#include "kube32/proxy/url.hpp"
+#include "kube32/wasm/grants.hpp"
+
+#include <arpa/inet.h>
+#include <sys/socket.h>
+
+namespace kube32::api::egress {
+
+struct Gateway final : Component {
+    int calls = 0;
+    std::string last_denial;
+};
+
+namespace {
+
+constexpr int most_calls = 2; // each takes a socket
+constexpr size_t tls_session_bytes = 40960;
+
+// -1 if it is missing or out of range.
+int64_t number_in(const Call &call, const char *name, int64_t most) {
+    const int64_t number = parse_integer(call.q(name)).value_or(-1);
+    return number < 0 || number > most ? -1 : number;
+}
+
+Failure find_caller(const Call &call, Value &pod) {
+    pod = call.cluster.get(Kind::Pod, call.q("pod"));
+    bool may_call = false;
+    const Value containers = all_containers(pod);
+    for (const Value &container : containers) {
+        for (const Value &capability : container.at("securityContext.capabilities.add")) {
+            may_call = may_call ||
+                       wasm::grant_for(abi::GrantSource::capabilities, capability.str()) == abi::Grant::call;
+        }
+    }
+    const bool is_own = !call.user.node().empty() && node_of(pod) == call.user.node();
+    return is_own && may_call
+               ? Failure()
+               : forbidden_because("pods", after_last(call.q("pod"), '/'), text::egress::not_own_pod);
+}
+
+// Repeats are dropped, so that a pod that retries does not flood the log.
+void log_denial(const Call &call, std::string_view host, int64_t port, Arg reason) {
+    const std::string line = say(text::egress::denied, call.q("pod"), cat(host, ":", port), reason);
+    if (std::exchange(call.cluster.gateway->last_denial, line) != line) {
+        platform::print_error(line + "\n");
+    }
+}
+
+Value review_address(const Call &call, const Value &caller, std::string_view address, int64_t port) {
+    bool is_node = false;
+    for (const Value &node : call.cluster.list(Kind::Node)) {
+        is_node = is_node || node.at("status.addresses").find("address", address);
+    }
+    const bool is_allowed = allows(call.cluster, caller, {address, port});
+    if (!is_allowed) {
+        log_denial(call, address, port, text::egress::no_rule);
+    }
+    return make_json("{allowed:$,node:$}", is_allowed, is_node);
+}
+
+Value review_service(const Call &call, const Value &caller, int64_t port) {
+    const Value service = call.cluster.get(Kind::Service, call.q("service"));
+    const Value space = call.cluster.get(Kind::Namespace, namespace_of(service));
+    Value target;
+    for (const Value &row : service.at("spec.ports")) {
+        target = row["port"] == port && row["protocol"] == "TCP" ? row["targetPort"] : target;
+    }
+    Value allowed = Value::array();
+    bool has_pods = false;
+    for (const Value &pod : call.cluster.list(Kind::Pod, namespace_of(service))) {
+        if (service.at("spec.selector") && has_labels(labels_of(pod), service.at("spec.selector"))) {
+            has_pods = true;
+            if (allows(call.cluster, caller,
+                       {pod.str("status.podIP"), port_number(pod, target), pod, labels_of(space)})) {
+                allowed.push(name_of(pod));
+            }
+        }
+    }
+    if (has_pods && !allowed) {
+        log_denial(call, call.q("service"), port, text::egress::no_rule);
+    }
+    return make_json("{allowed:$,pods:$}", !has_pods || allowed, allowed);
+}
+
+Answer review(const Call &call, const Value &caller) {
+    const int64_t port = number_in(call, "port", UINT16_MAX);
+    if (port < 0) {
+        return bad_request(text::egress::malformed);
+    }
+    return Answer(200, call.q("service").empty() ? review_address(call, caller, call.q("address"), port)
+                                                 : review_service(call, caller, port));
+}
+
+// One call to the outside. Functions return 0 or an error of the pod ABI.
+class Outbound {
+  public:
+    Outbound(Call &call, const Value &caller, const net::RequestHead &head)
+        : call_(call), caller_(caller), head_(head), url_(head.target) {
+        call.cluster.gateway->calls++;
+    }
+    ~Outbound() { call_.cluster.gateway->calls--; }
+    bool is_valid() const { return url_.is_valid; }
+
+    // Streams at most `left` bytes of the response to the node.
+    async::Task<int32_t> run(std::string_view body, uint64_t left) {
+        if (call_.cluster.gateway->calls > most_calls) {
+            co_return abi::K32_ERR_BUSY;
+        }
+        const auto address = co_await net::resolve(call_.cluster.loop, url_.host);
+        const int32_t refusal = address ? prepare(*address) : abi::K32_ERR_NOENT;
+        if (refusal != 0) {
+            co_return refusal;
+        }
+        net::Client client(call_.cluster.loop, place_);
+        auto response = co_await client.ask(request(body));
+        if (!response) {
+            co_return result_of(response.error());
+        }
+        net::Exchange &node = *call_.exchange;
+        node.begin(200);
+        node.header(names::header_egress_result, decimal(response->head.status));
+        node.body_in_pieces();
+        std::array<uint8_t, 1024> piece;
+        for (int32_t got = 1; got > 0 && left > 0; left -= uint64_t(got)) {
+            got = co_await response->read(
+                std::span(piece).first(size_t(std::min<uint64_t>(left, piece.size()))));
+            const bool is_passed = got >= 0 && co_await node.write(Bytes(piece).first(size_t(got)));
+            if (!is_passed) {
+                co_return abi::K32_ERR_IO;
+            }
+        }
+        co_await node.end();
+        co_return 0;
+    }
+
+  private:
+    // The address that is checked is the one that is connected to.
+    int32_t prepare(uint32_t address) {
+        char dotted[16] = "";
+        inet_ntop(AF_INET, &address, dotted, sizeof dotted);
+        place_.host = dotted;
+        place_.port = url_.port != 0 ? url_.port : url_.is_secure ? 443 : 80;
+        const Value verdict = review_address(call_, caller_, place_.host, place_.port);
+        if (!verdict["allowed"]) {
+            return abi::K32_ERR_PERM;
+        }
+        const Value settings = call_.cluster.get(Kind::ConfigMap, "kube-system/kube32-egress")["data"];
+        if (is_protected(place_.host, settings["allow"].str(), bool(verdict["node"]))) {
+            log_denial(call_, place_.host, place_.port,
+                       say(text::egress::guarded, "the ConfigMap kube-system/kube32-egress"));
+            return abi::K32_ERR_PERM;
+        }
+        return url_.is_secure ? trust(settings["ca.crt"].str()) : 0;
+    }
+
+    int32_t trust(std::string_view roots) {
+        if (check_memory(tls_session_bytes + 3 * roots.size())) {
+            return abi::K32_ERR_NOMEM;
+        }
+        auto made = net::Tls::for_client(std::string(roots), nullptr);
+        if (roots.empty() || !made) { // without roots it would accept any server
+            log_denial(call_, url_.host, place_.port, text::egress::no_roots);
+            return abi::K32_ERR_CERT;
+        }
+        tls_ = std::move(*made);
+        place_.tls = tls_.get();
+        place_.server_name = url_.host;
+        return 0;
+    }
+
+    net::Client::Request request(std::string_view body) {
+        for (const net::Header &header : head_.headers) {
+            if (proxy::is_for_servers(header.name)) {
+                headers_.push_back(header);
+            }
+        }
+        if (body.empty() && WordList("POST PUT PATCH").has(head_.method)) {
+            headers_.push_back({"Content-Length", "0"});
+        }
+        return {.method = head_.method,
+                .target = url_.target,
+                .headers = headers_,
+                .body = body,
+                .host = url_.authority};
+    }
+
+    static int32_t result_of(const Error &error) {
+        if (error.text().starts_with("TLS: ")) {
+            return contains(error.text(), net::certificate_not_trusted) ? abi::K32_ERR_CERT
+                                                                        : abi::K32_ERR_TLS;
+        }
+        if (error.kind() == ErrorKind::cut) {
+            return abi::K32_ERR_IO;
+        }
+        // lwIP reports a refused connection as a reset.
+        return contains(error.text(), "refused") || contains(error.text(), "reset")
+                   ? abi::K32_ERR_CONNREFUSED
+                   : abi::K32_ERR_HOSTUNREACH;
+    }
+
+    Call &call_;
+    const Value &caller_;
+    const net::RequestHead &head_;
+    const proxy::Url url_;
+    std::unique_ptr<net::Tls> tls_;
+    net::Place place_;
+    std::vector<net::Header> headers_;
+};
+
+async::Task<Answer> handle(Call &call) {
+    Value caller;
+    K32_CO_TRY(call.verb == "create" ? find_caller(call, caller) : method_not_allowed());
+    if (!call.q("service").empty() || !call.q("address").empty()) {
+        co_return review(call, caller);
+    }
+    K32_CO_TRY(co_await call.read_body(2 * abi::request_bytes));
+    const std::string_view message = call.body;
+    const size_t head_bytes = net::head_end(message);
+    net::RequestHead head;
+    const net::Fault fault = net::read_request(message.substr(0, head_bytes), limits::api_header_count, head);
+    const int64_t timeout_ms = number_in(call, "timeout", abi::call_timeout_max_ms);
+    const int64_t limit = number_in(call, "limit", UINT32_MAX);
+    Outbound outbound(call, caller, head);
+    if (fault != net::Fault::none || !outbound.is_valid() || timeout_ms < 0 || limit < 0) {
+        co_return bad_request(text::egress::malformed);
+    }
+    const auto result = co_await async::within(call.cluster.loop, uint64_t(timeout_ms),
+                                               outbound.run(message.substr(head_bytes), uint64_t(limit) + 1));
+    if (call.exchange->has_begun()) {
+        co_return Answer();
+    }
+    Answer failed(200, "application/octet-stream", "");
+    failed.headers.set(names::header_egress_result, decimal(result.value_or(abi::K32_ERR_TIMEOUT)));
+    co_return std::move(failed);
+}
+
+} // namespace
+
+void install_gateway(Cluster &cluster) {
+    cluster.gateway = &cluster.add<Gateway>();
+    cluster.serve("egress", handle);
+}
+
+} // namespace kube32::api::egress

@@ -1,0 +1,136 @@
+"""Handles POST /apis/kube32.io/v1/egress?pod=NAMESPACE/NAME, by which a node acts for one of its pods.
+
+With `port` and `address` or `service` it tells what NetworkPolicy allows. With `timeout` and `limit` it sends the
+HTTP request in the body to a host outside the cluster, for a board.
+"""
+
+import asyncio
+import re
+from dataclasses import dataclass
+
+from kube32.api.cluster import Cluster
+from kube32.api.http import Request, Response
+from kube32.api.rbac.authorizer import node_of
+from kube32.api.routes import RequestInfo
+from kube32.api.status import bad_request, dump, forbidden_because, method_not_allowed
+from kube32.contract import ABI, NAMES, resource_of, text
+from kube32.egress.policy import Destination, allows, port_number
+from kube32.formats.grants import grants_of
+from kube32.formats.label_selectors import selects
+from kube32.formats.objects import Obj, labels_of, name_of, namespace_of, spec_of, status_of
+from kube32.formats.service_call import ServiceCall
+
+_MESSAGE = re.compile(
+    rb"([A-Z]+) (https?://[A-Za-z0-9.-]+(?::([0-9]{1,5}))?(?:[/?][!-~]*)?) HTTP/1\.1\r\n((?:[^\r\n]+\r\n)*)\r\n(.*)",
+    re.DOTALL,
+)
+_LAST_PORT = 65535
+
+
+@dataclass(frozen=True, slots=True)
+class _Caller:
+    cluster: Cluster
+    name: str
+    pod: Obj
+
+    async def review_address(self, address: str, port: int) -> Obj:
+        nodes = {
+            row.get("address")
+            for node in _list(self.cluster, "Node")
+            for row in status_of(node).get("addresses") or ()
+        }
+        return {
+            "allowed": self._logged(self._allows(Destination(address, port)), f"{address}:{port}"),
+            "node": address in nodes,
+        }
+
+    def review_service(self, service: str, port: int) -> Obj:
+        namespace, _, name = service.partition("/")
+        spec = spec_of(_get(self.cluster, "Service", namespace, name))
+        target = next(
+            (
+                row.get("targetPort", port)
+                for row in spec.get("ports") or ()
+                if row["port"] == port and row["protocol"] == "TCP"
+            ),
+            0,
+        )
+        labels = labels_of(_get(self.cluster, "Namespace", "", namespace))
+        selector = spec.get("selector")
+        pods = [
+            pod
+            for pod in _list(self.cluster, "Pod", namespace)
+            if selector and selects({"matchLabels": selector}, labels_of(pod))
+        ]
+        names = [
+            name_of(pod)
+            for pod in pods
+            if self._allows(
+                Destination(status_of(pod).get("podIP", ""), port_number(pod, target), pod, labels)
+            )
+        ]
+        return {"allowed": self._logged(bool(names) or not pods, f"{service}:{port}"), "pods": names}
+
+    def _allows(self, to: Destination) -> bool:
+        return allows(_list(self.cluster, "NetworkPolicy", namespace_of(self.pod)), self.pod, to)
+
+    def _logged(self, allowed: bool, target: str) -> bool:
+        if not allowed:
+            self.cluster.dialer.log_denial(self.name, target, text.egress.no_rule())
+        return allowed
+
+
+async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Response:
+    """Raises ApiFailure 400 for a malformed request, 403 unless the pod's own node asks."""
+    if info.verb != "create":
+        raise method_not_allowed()
+    caller = _caller(cluster, request)
+    if service := request.q("service"):
+        return Response(200, dump(caller.review_service(service, _number(request, "port", _LAST_PORT))))
+    if address := request.q("address"):
+        return Response(200, dump(await caller.review_address(address, _number(request, "port", _LAST_PORT))))
+    limit, most = _number(request, "limit", 0xFFFFFFFF), cluster.limits.pod_response_body_bytes
+    call = await _read_call(request, min(limit, most))
+    try:
+        async with asyncio.timeout(call.timeout_s):
+            result, body = await cluster.dialer.call(caller.name, call, caller.review_address)
+    except TimeoutError:
+        result, body = ABI.errors["K32_ERR_TIMEOUT"], b""
+    if most < len(body) <= limit:  # the pod would take a truncated body for a whole one
+        result, body = ABI.errors["K32_ERR_NOMEM"], b""
+    return Response(200, body, {NAMES.header_egress_result: str(result)}, "application/octet-stream")
+
+
+def _caller(cluster: Cluster, request: Request) -> _Caller:
+    namespace, _, name = request.q("pod").partition("/")
+    pod = _get(cluster, "Pod", namespace, name)
+    spec, node = spec_of(pod), request.user and node_of(request.user)
+    containers = (*(spec.get("initContainers") or ()), *(spec.get("containers") or ()))
+    if not node or spec.get("nodeName") != node or not any("call" in grants_of(c) for c in containers):
+        raise forbidden_because(resource_of("Pod"), name, text.egress.not_own_pod())
+    return _Caller(cluster, request.q("pod"), pod)
+
+
+async def _read_call(request: Request, capacity: int) -> ServiceCall:
+    timeout_ms = _number(request, "timeout", ABI.limits["call_timeout_max_ms"])
+    found = _MESSAGE.fullmatch(await request.body(2 * ABI.limits["request_bytes"]))
+    if found is None or not 0 < int(found[3] or 80) <= _LAST_PORT:
+        raise bad_request(text.egress.malformed())
+    lines = (line.decode(errors="replace").partition(":") for line in found[4].splitlines())
+    headers = tuple((name, value.strip()) for name, _, value in lines)
+    return ServiceCall(found[1].decode(), found[2].decode(), headers, found[5], timeout_ms / 1000, capacity)
+
+
+def _number(request: Request, name: str, most: int) -> int:
+    if not re.fullmatch(r"[0-9]{1,10}", request.q(name)) or int(request.q(name)) > most:
+        raise bad_request(text.egress.malformed())
+    return int(request.q(name))
+
+
+def _get(cluster: Cluster, kind: str, namespace: str, name: str) -> Obj:
+    entry = cluster.store.get(resource_of(kind).object_key(namespace, name))
+    return {} if entry is None else entry.obj
+
+
+def _list(cluster: Cluster, kind: str, namespace: str = "") -> list[Obj]:
+    return [entry.obj for entry in cluster.store.scan(resource_of(kind).object_key(namespace, ""))[0]]

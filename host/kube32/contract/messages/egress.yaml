@@ -1,0 +1,16 @@
+# Calls from pods to hosts outside the cluster, and NetworkPolicy.
+not_own_pod:  "the pod is not on this node, or lacks the capability SERVICE_CALL"
+malformed:    "an egress request needs pod=NAMESPACE/NAME, and either a service or address with a port, or timeout, limit and an HTTP request with an absolute URL"
+denied:       "[NETPOL] {pod} -> {target} denied: {reason}"
+no_rule:      "no egress rule matches"
+guarded:      "the address is loopback, link-local, reserved or a node's; {setting} can allow it"
+no_roots:     "HTTPS needs the server's root certificate in ca.crt of the ConfigMap kube-system/kube32-egress"
+ingress:      "ingress rules have no effect: Kube32 enforces only egress rules"
+# Validation, in kube-apiserver's words.
+peer_missing: "must specify a peer"
+peer_both:    "may not specify both ipBlock and another peer"
+cidr:         "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)"
+cidr_subset:  "must be a strict subset of `cidr`"
+end_alone:    "may not be specified when `port` is not specified"
+end_named:    "may not be specified when `port` is non-numeric"
+end_below:    "must be greater than or equal to `port`"

@@ -1,0 +1,119 @@
+"""Sends a pod's request to a host outside the cluster.
+
+The name is resolved once. That address is checked and connected to, and redirects are not followed.
+"""
+
+import asyncio
+import errno
+import logging
+import socket
+import ssl
+from collections.abc import Awaitable, Callable, Sequence
+from functools import cached_property
+from urllib.parse import urlsplit
+
+import aiohttp
+
+from kube32.contract import ABI, NAMES, text
+from kube32.egress.policy import covers
+from kube32.formats.headers import is_for_servers
+from kube32.formats.objects import Obj
+from kube32.formats.service_call import ServiceCall
+from kube32.formats.urls import exact_url
+
+_LOG = logging.getLogger(__name__)
+_ERRORS = ABI.errors
+Review = Callable[[str, int], Awaitable[Obj]]
+"""What the control plane says of an address and a port: {"allowed": by NetworkPolicy, "node": it is a node's}."""
+
+
+def is_protected(address: str, allowed: Sequence[str], *, is_node: bool) -> bool:
+    """Whether pods are kept from an IPv4 address, whatever NetworkPolicy says."""
+    if any(covers(cidr, f"{address}/32") for cidr in allowed):
+        return False
+    return is_node or any(covers(cidr, f"{address}/32") for cidr in NAMES.egress_protected.split())
+
+
+def _is_own(address: str) -> bool:
+    with socket.socket() as probe:
+        try:
+            probe.bind((address, 0))
+        except OSError:
+            return False
+    return True
+
+
+class Dialer:
+    """`allowed` are the CIDRs of --egress-allow; `roots` is PEM that is trusted beside the system's roots."""
+
+    def __init__(self, allowed: Sequence[str] = (), roots: str = "") -> None:
+        self._allowed = allowed
+        self._roots = roots
+        self._last_denial = ""
+
+    async def call(self, pod: str, call: ServiceCall, review: Review) -> tuple[int, bytes]:
+        """Returns the status or an error of the pod ABI, and at most one byte more than the pod takes."""
+        url = urlsplit(call.url)
+        port = url.port or (443 if url.scheme == "https" else 80)
+        try:
+            found = await asyncio.get_running_loop().getaddrinfo(
+                url.hostname, port, family=socket.AF_INET, type=socket.SOCK_STREAM
+            )
+        except (OSError, UnicodeError):
+            return _ERRORS["K32_ERR_NOENT"], b""
+        address = str(found[0][4][0])
+        verdict = await review(address, port)
+        if not verdict["allowed"]:
+            return _ERRORS["K32_ERR_PERM"], b""
+        if is_protected(address, self._allowed, is_node=verdict["node"] or _is_own(address)):
+            self.log_denial(pod, f"{address}:{port}", text.egress.guarded(setting="--egress-allow"))
+            return _ERRORS["K32_ERR_PERM"], b""
+        try:
+            return await self._send(call, f"{url.scheme}://{address}:{port}")
+        except (aiohttp.ClientError, OSError, ValueError) as error:
+            return _ERRORS[_error_name(error)], b""
+
+    def log_denial(self, pod: str, target: str, reason: str) -> None:
+        """Repeats are dropped, so that a pod that retries does not flood the log."""
+        line = text.egress.denied(pod=pod, target=target, reason=reason)
+        if line != self._last_denial:
+            self._last_denial = line
+            _LOG.warning("%s", line)
+
+    @cached_property
+    def _tls(self) -> ssl.SSLContext:
+        context = ssl.create_default_context()
+        if self._roots:
+            context.load_verify_locations(cadata=self._roots)
+        return context
+
+    async def _send(self, call: ServiceCall, base: str) -> tuple[int, bytes]:
+        url = urlsplit(call.url)
+        tls = url.scheme == "https" and await asyncio.to_thread(lambda: self._tls)
+        automatic = ("Accept", "Accept-Encoding", "Content-Type", "User-Agent")
+        async with (
+            aiohttp.ClientSession(auto_decompress=False, skip_auto_headers=automatic) as session,
+            session.request(
+                call.method,
+                exact_url(base, call.target),
+                headers=[("Host", url.netloc), *(row for row in call.headers if is_for_servers(row[0]))],
+                data=call.body or None,
+                allow_redirects=False,
+                ssl=tls,
+                server_hostname=url.hostname if tls else None,
+            ) as response,
+        ):
+            try:
+                return response.status, await response.content.readexactly(call.capacity + 1)
+            except asyncio.IncompleteReadError as ended:
+                return response.status, ended.partial
+
+
+def _error_name(error: Exception) -> str:
+    if isinstance(error, aiohttp.ClientConnectorCertificateError):
+        return "K32_ERR_CERT"
+    if isinstance(error, aiohttp.ClientSSLError):
+        return "K32_ERR_TLS"
+    if isinstance(error, aiohttp.ClientConnectorError):
+        return "K32_ERR_CONNREFUSED" if error.errno == errno.ECONNREFUSED else "K32_ERR_HOSTUNREACH"
+    return "K32_ERR_INVAL" if isinstance(error, ValueError) else "K32_ERR_IO"
