@@ -176,6 +176,6 @@ def _check_amount(name: str, amount: Decimal, path: str, problems: Problems) -> 
     if not broken and name not in _STANDARD and "/" not in name and not name.startswith(_HUGE_PAGES):
         problems.invalid(at, name, text.validation.resource_name())
     if amount < 0:
-        problems.invalid(at, quantity.canonical(str(amount)), text.validation.not_negative())
+        problems.invalid(at, quantity.canonical(f"{amount:f}"), text.validation.not_negative())
     elif _is_extended(name) and amount != amount.to_integral_value():
-        problems.invalid(at, quantity.canonical(str(amount)), text.validation.resource_integer())
+        problems.invalid(at, quantity.canonical(f"{amount:f}"), text.validation.resource_integer())

@@ -15,7 +15,7 @@ from kube32.formats.objects import Obj
 JSON = "application/json"
 _SUMMARY_BYTES = 30
 _YAML_TYPES = ("application/yaml", "text/yaml", "application/x-yaml", "text/x-yaml")
-_KINDS = {r.kind: r for r in RESOURCES}
+_KINDS = {r.kind: r for r in RESOURCES if not r.form}
 _NAMES = {dict: "object", list: "array", str: "string", bool: "bool", int: "number", float: "number"}
 _STRINGS = (
     "name",
