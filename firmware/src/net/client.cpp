@@ -175,6 +175,8 @@ async::Task<Result<Response>> Client::ask(Request request) {
             connection = std::move(*made);
         }
         Response response(*this, std::move(connection));
+        // If this task is cancelled before the head arrives, the next request must not get that answer.
+        response.head.keep = false;
         const Sent sent = co_await send(*response.connection_, request);
         // A server that refuses a body may have said why before it closed the connection.
         const bool may_answer =
