@@ -307,9 +307,9 @@ def newest(entry: Entry) -> str | None:
 
 def _digests_named(entry: Entry) -> list[str]:
     """Returns the module digests that a pod or an owner of pods refers to."""
-    named = pins(entry.obj["metadata"].get("annotations") or {}).values()
+    named = [*pins(entry.obj["metadata"].get("annotations") or {}).values(), *noted_digests(entry.obj)]
     pinned = [digest for digest in named if isinstance(digest, str) and _DIGEST.fullmatch(digest)]
-    return pinned + _digests_inline(entry) + list(noted_digests(entry.obj))
+    return pinned + _digests_inline(entry)
 
 
 def _digests_inline(entry: Entry) -> list[str]:
