@@ -218,10 +218,12 @@ if(KUBE32_FUZZ)
   endforeach()
   sources_of(VALUES src/api/json)
   target_sources(fuzz_x509 PRIVATE src/api/identity/x509.cpp ${VALUES})
-  target_link_libraries(fuzz_kubelet PRIVATE kube32_node)
   target_compile_definitions(fuzz_kubelet PRIVATE ${EXAMPLES})
-  target_link_options(fuzz_kubelet PRIVATE
-    -Wl,--wrap=poll -Wl,--wrap=_ZN6kube328platform12monotonic_nsEv) # fuzz/turned_clock.hpp
+  foreach(name fuzz_api fuzz_kubelet)
+    target_link_libraries(${name} PRIVATE kube32_node)
+    target_link_options(${name} PRIVATE
+      -Wl,--wrap=poll -Wl,--wrap=_ZN6kube328platform12monotonic_nsEv) # fuzz/turned_clock.hpp
+  endforeach()
   # Who fuzzes the readers does not wait for the whole node.
-  set_target_properties(kube32_node k32core k32node k32tests fuzz_kubelet PROPERTIES EXCLUDE_FROM_ALL ON)
+  set_target_properties(kube32_node k32core k32node k32tests fuzz_api fuzz_kubelet PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()

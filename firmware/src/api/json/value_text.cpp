@@ -61,7 +61,8 @@ Error Value::parse(std::string_view text, Value &into) {
     }
     Json json;
     if (Error error = Json::parse(text, json)) {
-        return error;
+        const bool is_truncated = error.text().ends_with(cat(" byte ", text.size()));
+        return is_truncated ? Error(ErrorKind::argument, "unexpected end of JSON input") : std::move(error);
     }
     if (!memory::has_room(memory::Work::keeps, text.size() + sizeof(SharedText))) {
         return Error::of(ErrorKind::memory, text::store::memory);
