@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.conftest import BIN, ROOT
+from tests.conftest import BIN, ROOT, own_port
 from tests.patience import PATIENCE, PATIENCE_S
 
 WORK = "apiVersion: v1\nkind: Config\ncurrent-context: work\ncontexts: [{name: work, context: {cluster: c, user: u}}]\n"
@@ -139,6 +139,30 @@ def test_a_cluster_gets_a_board_that_nobody_has_to_own(home: Home) -> None:
     assert json.loads(home.type(*ASK))["count"] == 3
     nodes = home.type("kubectl", "wait", "--for=condition=Ready", "node", "--all", PATIENCE)
     assert "node/desk-cardputer condition met" in nodes
+    home.sim("rm", "desk")
+    assert not list((home.folder / ".kube32").iterdir())
+
+
+def test_the_firmware_as_control_plane(home: Home) -> None:
+    up = ("up", "desk", "--control-plane")
+    assert "needs PSRAM" in home.sim(*up, "cardputer", code=2)
+    assert "at most 5 nodes" in home.sim(*up, "devkit", "--nodes", "6", code=2)
+    said = home.sim(*up, "devkit", "--nodes", "2", "--board", "cardputer", "--plain", str(own_port()))
+    assert "Its control plane is the firmware (devkit)" in said
+    rows = [line.split()[:2] for line in home.sim("ls").splitlines()[1:]]
+    assert rows == [[name, "Running"] for name in ("desk", "desk-2", "desk-cardputer")]
+    assert "--join http://127.0.0.1:" in home.type("kube32-cli", "node", "add", "tiny")
+    home.type(
+        "kube32-cli", "deploy", "examples/counter/counter.wasm", "--name", "counter", "--node", "desk-2"
+    )
+    home.type("kubectl", "wait", "--for=condition=Ready", "pod/counter", PATIENCE)
+    assert json.loads(home.type(*ASK))["count"] == 1
+
+    assert "Cluster desk is stopped" in home.sim("stop")
+    home.sim("start")
+    home.type("kubectl", "wait", "--for=condition=Ready", "pod/counter", PATIENCE)
+    assert json.loads(home.type(*ASK))["count"] == 2
+    assert "k32node: serving" in home.sim("logs")
     home.sim("rm", "desk")
     assert not list((home.folder / ".kube32").iterdir())
 
