@@ -16,6 +16,7 @@ from kairon.kinds.machine import (
     wanted,
 )
 from kairon.kinds.tables import MIGRATION, NAMES, TEXTS, move, moved, phase_of, words
+from kairon.kinds.volumes import bound_volumes, driver_of, migrates_live
 from kube32.client.objects import (
     Obj,
     annotation,
@@ -147,6 +148,9 @@ class Admission:
         if only == name_of(source):
             raise Pointless(words("why_target_source", machine=name_of(machine), node=only))
         obstacle = _obstacle(migration, machine)
+        for volume in await bound_volumes(self._view.client, machine):
+            if not obstacle and not migrates_live(volume):
+                obstacle = words("why_volume", driver=driver_of(volume))
         if strategy == "live" and obstacle:
             raise Refused(obstacle)
         if strategy == "auto" and status_of(machine).get("phase") == "Halted" and not has_own_disk(machine):
@@ -185,7 +189,8 @@ class Admission:
             return None if live else _devices(machine, node, source)
 
         claims = await allocated_claims(view.client, machine) if wanted(machine) != "Stopped" else []
-        choice = choose(machine, cluster, only=only, source=source, claims=claims, more=more)
+        volumes = await bound_volumes(view.client, machine)
+        choice = choose(machine, cluster, only=only, source=source, claims=claims, volumes=volumes, more=more)
         if not choice.nodes:
             return choice.reason
         best = next(node for node in cluster.nodes if name_of(node) == choice.nodes[0])

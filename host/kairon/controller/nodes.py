@@ -8,6 +8,7 @@ from kairon.controller.cores import free_cores
 from kairon.kinds.device_claims import is_available_on
 from kairon.kinds.machine import Impossible, charged_size, cores, cpus, memory_mib, requested_size
 from kairon.kinds.tables import NAMES, words
+from kairon.kinds.volumes import reaches
 from kube32.client.objects import (
     Obj,
     is_true,
@@ -81,12 +82,13 @@ def choose(
     source: Obj | None = None,
     device_node: str = "",
     claims: Sequence[Obj] = (),
+    volumes: Sequence[Obj] = (),
     more: Callable[[Obj], Refusal | None] = lambda node: None,
 ) -> Choice:
     """Returns where the machine can go. Raises Impossible if its resources cannot be read.
 
     `only` is the one node asked for, `source` the node that it leaves; `more` is a last check.
-    `claims` are its allocated ResourceClaims.
+    `claims` are its allocated ResourceClaims, `volumes` its PersistentVolumes.
     """
     if not cluster.nodes:
         return Choice([], words("placement_no_nodes"))
@@ -96,6 +98,8 @@ def choose(
         refusal = _first(_refusals(machine, node, cluster, wanted, only, source)) or more(node)
         if refusal is None and not all(is_available_on(claim, node) for claim in claims):
             refusal = "placement_devices", ()
+        if refusal is None and not all(reaches(volume, node) for volume in volumes):
+            refusal = "placement_volumes", ()
         if refusal is None:
             fitting.append(node)
         else:

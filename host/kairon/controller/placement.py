@@ -17,6 +17,7 @@ from kairon.kinds.machine import (
     wants_power,
 )
 from kairon.kinds.tables import MACHINE, NAMES, TEXTS, action, phase_of, ready_text, words
+from kairon.kinds.volumes import bound_volumes
 from kube32.client.conditions import with_condition
 from kube32.client.finalizers import has_finalizer, remove_finalizer
 from kube32.client.objects import (
@@ -149,7 +150,8 @@ class Placement:
             bool(status_of(machine).get("runtimeID")) or "nodeName" not in status_of(machine)
         )
         claims = await allocated_claims(view.client, machine)
-        choice = choose(machine, cluster, only=node if bound else "", claims=claims)
+        volumes = await bound_volumes(view.client, machine)
+        choice = choose(machine, cluster, only=node if bound else "", claims=claims, volumes=volumes)
         if not choice.nodes:
             await self._refuse(machine, "unscheduled", choice.reason)
             return

@@ -27,7 +27,11 @@ async def allocated_claims(client: ApiClient, machine: Obj) -> list[Obj]:
 
 def is_available_on(claim: Obj, node: Obj) -> bool:
     """Whether the node matches the allocation's nodeSelector. Without one, every node does."""
-    selector = status_of(claim)["allocation"].get("nodeSelector")
+    return selects_node(status_of(claim)["allocation"].get("nodeSelector"), node)
+
+
+def selects_node(selector: Obj | None, node: Obj) -> bool:
+    """Whether the node matches a NodeSelector. Without one, every node does."""
     return selector is None or any(_matches(term, node) for term in selector.get("nodeSelectorTerms") or [])
 
 

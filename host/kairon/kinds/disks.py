@@ -22,6 +22,11 @@ def claim_of(path: str) -> str:
     return ".".join(Path(path).name.split(".")[1:-2])
 
 
+def claim_in(volume: Obj) -> str:
+    """Returns the name of the claim behind a volume of the runtime."""
+    return str(volume.get("claim") or claim_of(volume["path"]))
+
+
 def snapshot_of(folder: Path, snapshot: Obj) -> Path:
     """Returns the file of a VolumeSnapshot."""
     return folder / _SNAPSHOTS / f"{'.'.join(key_of(snapshot))}.{uid_of(snapshot)[:8]}.img"

@@ -14,6 +14,8 @@
     - {apiGroups: [""], resources: [nodes/status], verbs: [patch]}
     - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, watch, create, patch]}
     - {apiGroups: [""], resources: [persistentvolumes], verbs: [get]}
+    - {apiGroups: [storage.k8s.io], resources: [csidrivers, storageclasses], verbs: [get]}
+    - {apiGroups: [storage.k8s.io], resources: [volumeattachments], verbs: [get, create, delete]}
     - {apiGroups: [""], resources: [events], verbs: [create, patch]}
     - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch, create, update, patch]}
     - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots], verbs: [get, list, watch, create]}

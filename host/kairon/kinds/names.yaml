@@ -29,6 +29,9 @@ quiesce_expired: "expired "
 ann_vfio_bdf: kairon.zyvor.dev/vfio-bdf
 # On a MachineMigration that needs a person: the target, which is off.
 ann_fenced_node: kairon.zyvor.dev/fenced-node
+# On a PVC with a PersistentVolume: the machine that has it, and the node that first saw its disk image.
+ann_used_by: kairon.zyvor.dev/used-by
+ann_volume_first_node: kairon.zyvor.dev/volume-first-node
 ann_console_users: kairon.zyvor.dev/console-allowed-users
 # On a Machine, followed by -ANYTHING: the SHA-256 of a word with which kaironctl may open one console or run one command.
 ann_ticket: kairon.zyvor.dev/ticket

@@ -43,8 +43,8 @@ claim_missing: {message: "there is no PersistentVolumeClaim {name}"}
 claim_elsewhere: {message: "node {node} has no storage for claims: start its agent with --claims"}
 claim_not_here: {message: "the disk of PersistentVolumeClaim {name}, which node {other} made, is not in the folder of node {node}: only nodes that share the folder can have it"}
 claim_source: {message: "the claim is to be made from {kind} {name}, which is not there or cannot be copied"}
-claim_bound: {message: "PersistentVolumeClaim {name} is bound to volume {volume} (driver: {driver}), which Kairon cannot attach: use an unbound claim, whose disk is a file in the node's --claims folder"}
-claim_provisioned: {message: "PersistentVolumeClaim {name} is being provisioned by driver {driver}, whose volumes Kairon cannot attach: use a claim with an empty storageClassName"}
+claim_bound: {message: "PersistentVolumeClaim {name} is bound to volume {volume} (driver: {driver}), which Kairon cannot attach: {why}"}
+claim_provisioned: {message: "PersistentVolumeClaim {name} is being provisioned by driver {driver}, and is not bound yet"}
 claim_deleting: {message: "PersistentVolumeClaim {name} is being deleted"}
 claim_not_expanded: {message: "the disks cannot be matched to the sizes of their PersistentVolumeClaims: {why}"}
 claim_size: {message: "PersistentVolumeClaim {name} asks for no storage"}
@@ -75,6 +75,7 @@ placement_other: {message: "{count} node(s) were not the one asked for"}
 placement_source: {message: "{count} node(s) had the machine already"}
 placement_storage_domain: {message: "{count} node(s) were in another storage domain"}
 placement_network_domain: {message: "{count} node(s) were in another network domain"}
+placement_volumes: {message: "{count} node(s) did not match a volume's node affinity"}
 placement_devices: {message: "{count} node(s) did not offer the machine's devices"}
 placement_hardware: {message: "{count} node(s) did not support {missing}"}
 placement_live: {message: "{count} node(s) could not take the machine while it runs"}
@@ -103,6 +104,7 @@ why_cluster_limit: {message: "{active} migrations are under way, {most} are allo
 why_node_limit: {message: "{active} migrations of node {node} are under way, {most} are allowed"}
 why_policy_limit: {message: "{active} migrations are under way that MigrationPolicy {policy} counts, it allows {most}"}
 why_backend: {message: "machines of backend {backend} can only move cold"}
+why_volume: {message: "a machine with a {driver} volume of this mode can only move cold"}
 why_devices: {message: a machine with devices can only move cold}
 why_not_sendable: {message: "the machine is {phase}: only one that is Running, Paused or Halted can be sent"}
 why_own_disk: {message: "the machine cannot take its own disk along, and leaves it behind only with strategy cold: {why}"}

@@ -30,6 +30,9 @@ class Options:
     relay_port: int = 0
     health_port: int = 0
     vnc: bool = False
+    # The allowed CSI drivers with their sockets.
+    csi_drivers: dict[str, Path] = field(default_factory=dict)
+    csi_secret_namespace: str = ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,6 +18,7 @@ from kairon.kinds.machine import (
     wanted,
 )
 from kairon.kinds.tables import MACHINE, NAMES, TEXTS, action, phase_of, ready_text, words
+from kairon.node.bound_volumes import BoundVolumes
 from kairon.node.context import Context
 from kairon.node.devices import Devices
 from kairon.node.images import Images
@@ -53,6 +54,7 @@ _ON = ("Running", "Paused")
 _VM_FIELDS = (
     "ownDisk",
     "claims",
+    "volumeDriver",
     "appliedVCPUs",
     "appliedMemoryMiB",
     "appliedResourceLimits",
@@ -84,7 +86,10 @@ class Machines:
         options = context.options
         self._queue: WorkQueue[Key] = WorkQueue()
         self._images = images or Images(options.images, options.node)
-        self._volumes = Volumes(context.client, options.claims, options.node)
+        bound = BoundVolumes(context.client, options)
+        self._csi = bound.csi
+        self._releasing = asyncio.Lock()
+        self._volumes = Volumes(context.client, options.claims, options.node, bound)
         self._devices = Devices(context.client, options.vfio_allowed)
         self._owners = Owners(options.state / "owners.json")
         self._strangers = Strangers(context, self._owners)
@@ -109,6 +114,7 @@ class Machines:
             try:
                 records = await self._context.runtime.all()
                 self._compare(records)
+                await self._release_abandoned()
                 await self._strangers.look(records)
             except (RuntimeFault, ApiError, OSError) as error:
                 _LOG.warning("what runs here cannot be compared: %s", str(error) or type(error).__name__)
@@ -116,6 +122,18 @@ class Machines:
                 # An answer that is none, say. The agent must not go on without this, and seem to be well.
                 _LOG.exception("what runs here cannot be compared")
             await asyncio.sleep(_LOOK_S)
+
+    async def _release_abandoned(self) -> None:
+        """Releases the CSI volumes of machines that have left this node without being stopped."""
+        for name in self._csi.users():
+            async with self._releasing:
+                if name in map(runtime_name, self._context.machines.items.values()):
+                    continue
+                try:
+                    if not (await self._context.runtime.find(name)).id:
+                        await self._csi.release(name)
+                except Impossible as error:
+                    _LOG.warning("%s", error)
 
     def _compare(self, records: list[Record]) -> None:
         seen = {record.name: (record.status, record.guest_ip, record.error) for record in records}
@@ -189,6 +207,7 @@ class Machines:
         record = await self._context.runtime.find(runtime_name(machine))
         if record.id:
             await self._context.runtime.delete(record)
+        await self._csi.release(runtime_name(machine))
         await remove_finalizer(self._context.written_machines, machine, NAMES.finalizer_runtime)
         self._failures.pop(uid_of(machine), None)
 
@@ -212,6 +231,8 @@ class Machines:
             record = await self._call(machine, record, todo.call)
         if record.id:
             self._owners.note(record.id, uid_of(machine))
+        else:
+            await self._csi.release(runtime_name(machine))
         status, notes = dict(status_of(machine)), changed_since(machine, record.request) if record.id else []
         if record.status == "running":
             status |= await self._adjust(machine, record, notes)
@@ -253,6 +274,8 @@ class Machines:
     async def _call(self, machine: Obj, record: Record, verb: str) -> Record:
         runtime = self._context.runtime
         if verb == "create":
+            async with self._releasing:
+                pass  # the volumes of its last stay here may be in teardown
             request = await self._request(machine)
             await self._confirm(machine)
             return await runtime.create(request)
@@ -350,7 +373,11 @@ class Machines:
         if record.request:
             status |= {"machineType": record.machine_type or None, "accelerator": record.accelerator or None}
             status["ownDisk"] = bool(record.request.get("image"))
-            status["claims"] = [disks.claim_of(one["path"]) for one in record.request.get("volumes") or []]
+            volumes = record.request.get("volumes") or []
+            status["claims"] = [disks.claim_in(one) for one in volumes]
+            status["volumeDriver"] = (
+                ",".join(sorted({one["driver"] for one in volumes if one.get("driver")})) or None
+            )
         if phase not in _ON:
             status.pop("resourceUsage", None)
         if not record.id:

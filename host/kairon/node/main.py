@@ -184,6 +184,18 @@ class Agent:
 @click.option("--images", type=_PATH, help="Disk image directory.  [default: ROOT/images]")
 @click.option("--claims", type=_PATH, help="Directory of PVC disk files; may be shared between nodes.")
 @click.option(
+    "--third-party-csi-driver",
+    multiple=True,
+    metavar="NAME=SOCKET",
+    help="CSI driver allowed on this node, and the socket of its node plugin; repeatable.",
+)
+@click.option(
+    "--third-party-csi-secret-namespace",
+    default="",
+    show_default=False,
+    help="The only namespace from which Secrets are passed to CSI drivers.",
+)
+@click.option(
     "--vfio-allow", multiple=True, metavar="PCI", help="PCI device allowed for passthrough; repeatable."
 )
 @click.option(
@@ -251,6 +263,8 @@ def main(
     cpu: str,
     memory: str,
     vnc: bool = False,
+    third_party_csi_driver: Sequence[str] = (),
+    third_party_csi_secret_namespace: str = "",
 ) -> None:
     """Run the Machines assigned to this node through kairon-runtime.
 
@@ -265,6 +279,9 @@ def main(
         found = files_of(folder, given)
     except ValueError as error:
         raise click.UsageError(str(error)) from None
+    drivers = {key: Path(path) for key, _, path in (text.partition("=") for text in third_party_csi_driver)}
+    if not all(key and path.is_absolute() for key, path in drivers.items()):
+        raise click.UsageError("--third-party-csi-driver takes NAME=SOCKET, with an absolute path")
     options = Options(
         node=name,
         address=address,
@@ -279,6 +296,8 @@ def main(
         live=found is not None,
         health_port=health_port,
         vnc=vnc,
+        csi_drivers=drivers,
+        csi_secret_namespace=third_party_csi_secret_namespace,
     )
     labels = dict(text.partition("=")[::2] for text in label)
     size = {**own_size(), **({"cpu": cpu} if cpu else {}), **({"memory": memory} if memory else {})}

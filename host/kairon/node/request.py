@@ -114,7 +114,7 @@ def changed_since(machine: Obj, request: Obj) -> list[str]:
     has_image = request.get("image") or ""
     image = (spec.get("image") or {"path": ""}).get("path")
     claims = {one["name"]: one["claimName"] for one in spec.get("volumes") or []}
-    has_claims = {one["name"]: disks.claim_of(one["path"]) for one in request.get("volumes") or []}
+    has_claims = {one["name"]: disks.claim_in(one) for one in request.get("volumes") or []}
     pairs = {
         "spec.volumes": (claims, has_claims),
         "spec.image": (has_image if image is None else image, has_image),

@@ -6,10 +6,11 @@ from pathlib import Path
 from kairon.kinds import disks
 from kairon.kinds.machine import Impossible
 from kairon.kinds.tables import NAMES, VOLUME_SNAPSHOT, words
+from kairon.node.bound_volumes import BoundVolumes
+from kairon.node.context import Options
 from kairon.node.runtime import Record, Runtime
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.finalizers import add_finalizer
-from kube32.client.kinds import custom
 from kube32.client.objects import (
     Obj,
     annotation,
@@ -23,9 +24,7 @@ from kube32.client.objects import (
 from kube32.client.queue import NotYet
 from kube32.client.status import Written
 
-_PERSISTENT_VOLUME = custom("", "v1", "PersistentVolume", "persistentvolumes", namespaced=False)
 _PROVISIONER = "volume.kubernetes.io/storage-provisioner"
-_NO_SOURCE = ("capacity", "claimRef", "nodeAffinity")
 
 
 def _requested(claim: Obj) -> str:
@@ -35,7 +34,10 @@ def _requested(claim: Obj) -> str:
 class Volumes:
     """The claims whose disks are below `folder`; with None the node has no storage for them."""
 
-    def __init__(self, client: ApiClient, folder: Path | None, node: str) -> None:
+    def __init__(
+        self, client: ApiClient, folder: Path | None, node: str, bound: BoundVolumes | None = None
+    ) -> None:
+        self._bound = bound or BoundVolumes(client, Options(node, "", Path()))
         self._client = client
         self._written = Written(client, "PersistentVolumeClaim")
         self._folder = folder
@@ -45,13 +47,14 @@ class Volumes:
         """Returns the disks of the machine's volumes, as the runtime takes them. Raises Impossible or NotYet."""
         found = []
         for volume in spec_of(machine).get("volumes") or []:
-            path = await self._disk(namespace_of(machine), str(volume["claimName"]))
-            found.append({"name": str(volume["name"]), "path": str(path)})
+            found.append({"name": str(volume["name"]), **await self._disk(machine, str(volume["claimName"]))})
         return tuple(found)
 
     async def expand(self, namespace: str, runtime: Runtime, record: Record) -> None:
         """Enlarges the disks of an existing VM whose PVCs request more than they have."""
         for volume in record.request.get("volumes") or []:
+            if volume.get("driver"):
+                continue
             claim = await self._client.get("PersistentVolumeClaim", disks.claim_of(volume["path"]), namespace)
             path, size = Path(volume["path"]), to_int(_requested(claim) or "0")
             if (
@@ -60,11 +63,9 @@ class Volumes:
             ):
                 await runtime.post(record, "volumes/expand", {"name": volume["name"], "size_bytes": size})
 
-    async def _disk(self, namespace: str, name: str) -> Path:
-        if self._folder is None:
-            raise Impossible(words("claim_elsewhere", node=self._node))
+    async def _disk(self, machine: Obj, name: str) -> Obj:
         try:
-            claim = await self._client.get("PersistentVolumeClaim", name, namespace)
+            claim = await self._client.get("PersistentVolumeClaim", name, namespace_of(machine))
         except ApiError as error:
             if error.is_not_found:
                 raise Impossible(words("claim_missing", name=name)) from None
@@ -74,10 +75,17 @@ class Volumes:
             raise Impossible(words("claim_size", name=name))
         if is_deleting(claim):
             raise Impossible(words("claim_deleting", name=name))
-        path, made_by = disks.disk_of(self._folder, claim), annotation(claim, NAMES.ann_disk_made_by)
-        # A claim whose data is in the folder already keeps using it.
-        if made_by is None and not path.exists():
-            await self._refuse_foreign(claim)
+        path = None if self._folder is None else disks.disk_of(self._folder, claim)
+        made_by = annotation(claim, NAMES.ann_disk_made_by)
+        # A claim whose data is in the folder keeps using it. An empty file must not stand in for any other volume.
+        if made_by is None and not (path and path.exists()):
+            if spec_of(claim).get("volumeName"):
+                return await self._bound.disk(machine, claim)
+            await self._bound.await_provisioning(claim)
+            if driver := annotation(claim, _PROVISIONER):
+                raise Impossible(words("claim_provisioned", name=name, driver=driver))
+        if path is None:
+            raise Impossible(words("claim_elsewhere", node=self._node))
         claim = await add_finalizer(self._written, claim, NAMES.finalizer_disk)
         if not path.exists():
             if made_by is not None:
@@ -88,28 +96,7 @@ class Volumes:
         if made_by is None:
             patch = {"metadata": {"annotations": {NAMES.ann_disk_made_by: self._node}}}
             await self._written.change(claim, patch)
-        return path
-
-    async def _refuse_foreign(self, claim: Obj) -> None:
-        """Raises Impossible if other storage provides the claim: an empty file must not stand in for its volume."""
-        volume, driver = spec_of(claim).get("volumeName"), annotation(claim, _PROVISIONER)
-        if volume:
-            driver = await self._driver_of(str(volume)) or driver or "unknown"
-            raise Impossible(words("claim_bound", name=name_of(claim), volume=volume, driver=driver))
-        if driver:
-            raise Impossible(words("claim_provisioned", name=name_of(claim), driver=driver))
-
-    async def _driver_of(self, volume: str) -> str:
-        """The CSI driver or volume type of a PersistentVolume, or "" if it cannot be read."""
-        try:
-            spec = spec_of(await self._client.get(_PERSISTENT_VOLUME, volume))
-        except ApiError:
-            return ""
-        if "csi" in spec:
-            return str(spec["csi"]["driver"])
-        return next(
-            (key for key, value in spec.items() if isinstance(value, dict) and key not in _NO_SOURCE), ""
-        )
+        return {"path": str(path)}
 
     async def _fill(self, claim: Obj, path: Path) -> None:
         """Copies the snapshot that a new claim is made from, if it names one."""

@@ -29,6 +29,11 @@ class Disk(Strict):
     size: int = 0
     base: str = ""
 
+    @property
+    def is_iscsi(self) -> bool:
+        """Whether `path` is iscsi://PORTAL/TARGET/LUN, which QEMU opens itself."""
+        return self.path.startswith("iscsi://")
+
 
 class Hardware(Strict):
     """What must be the same on both ends of a live migration."""
@@ -89,7 +94,7 @@ class Machine(BaseModel):
 
     def proofs(self) -> dict[str, Path]:
         """For each volume a file beside its disk, by which the target of a live migration sees that it is the same."""
-        volumes = [disk for disk in self.hardware.disks if disk.kind == "volume"]
+        volumes = [disk for disk in self.hardware.disks if disk.kind == "volume" and not disk.is_iscsi]
         return {disk.name: Path(disk.path).with_name(f".kairon-{self.id}-{disk.name}") for disk in volumes}
 
     def remove_proofs(self) -> None:

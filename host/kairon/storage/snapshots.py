@@ -6,6 +6,7 @@ from pathlib import Path
 
 from kairon.kinds import disks, files
 from kairon.kinds.tables import NAMES, VOLUME_SNAPSHOT
+from kairon.kinds.volumes import driver_of, volume_of
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.informer import Informer
 from kube32.client.objects import (
@@ -98,6 +99,11 @@ class Storage:
         try:
             claim = await self._client.get("PersistentVolumeClaim", str(name), namespace_of(snapshot))
             disk = disks.disk_of(self._folder, claim)
+            if spec_of(claim).get("volumeName") and not disk.exists():
+                driver = driver_of(volume := await volume_of(self._client, claim))
+                if "csi" in spec_of(volume):
+                    return  # its driver takes the snapshot
+                raise OSError(f"kairon-storage cannot take a snapshot of a {driver} volume")
             taken = now_rfc3339()
             await asyncio.to_thread(disks.copy, disk, disks.snapshot_of(self._folder, snapshot))
             size = (await asyncio.to_thread(disk.stat)).st_size

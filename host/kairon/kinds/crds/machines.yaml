@@ -246,7 +246,7 @@ spec:
                 volumeStagingPath: {type: string, description: "Defined for compatibility with upstream Kairon; never set."}
                 volumePublishPath: {type: string, description: "Defined for compatibility with upstream Kairon; never set."}
                 volumeHandle: {type: string, description: "Defined for compatibility with upstream Kairon; never set."}
-                volumeDriver: {type: string, description: "Defined for compatibility with upstream Kairon; never set."}
+                volumeDriver: {type: string, description: "Drivers of the attached PersistentVolumes, separated by commas."}
                 conditions:
                   type: array
                   items:

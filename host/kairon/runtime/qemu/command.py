@@ -3,9 +3,12 @@ the same order, so they have the same addresses, which a live migration needs.
 """
 
 import json
+import re
 from collections.abc import Iterator
 from pathlib import Path
+from urllib.parse import unquote
 
+from kairon.runtime.errors import BadRequest
 from kairon.runtime.qemu.host import PROGRAM, Host
 from kairon.runtime.records import Disk, Machine
 
@@ -119,12 +122,28 @@ def _channel(name: str, socket: Path, more: str = "") -> list[str]:
     return ["-chardev", f"socket,id={name},path={_quoted(socket)},server=on,wait=off{more}"]
 
 
+def _protocol(disk: Disk) -> dict[str, object]:
+    if not disk.is_iscsi:
+        return {
+            "driver": "host_device" if Path(disk.path).is_block_device() else "file",
+            "filename": disk.path,
+        }
+    if (url := re.fullmatch(r"iscsi://([^/]+)/([^/]+)/([0-9]+)", disk.path)) is None:
+        raise BadRequest(f"{disk.path} is not iscsi://PORTAL/TARGET/LUN")
+    return {
+        "driver": "iscsi",
+        "transport": "tcp",
+        "portal": url[1],
+        "target": unquote(url[2]),
+        "lun": int(url[3]),
+    }
+
+
 def _disk(disk: Disk) -> Iterator[str]:
     only_read = disk.kind == "seed"
     file = {
-        "driver": "file",
+        **_protocol(disk),
         "node-name": f"file-{disk.name}",
-        "filename": disk.path,
         "read-only": only_read,
         "discard": "unmap",
     }

@@ -82,7 +82,7 @@ class Qemu:
         if request.kernel:
             self.host.image(request.kernel)
         for disk in machine.hardware.disks:
-            if not Path(disk.path).exists():
+            if not disk.is_iscsi and not Path(disk.path).exists():
                 raise NotOffered(f"this node has no disk {disk.path}")
 
     async def start(
