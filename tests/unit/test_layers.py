@@ -50,6 +50,8 @@ KAIRON_MAY_KNOW = {
     "runtime": {"kinds"},
     "storage": {"kinds"},
     "ctl": {"kinds"},
+    "ui": {"kinds", "ctl"},
+    "deploy": set(),
 }
 
 
@@ -101,7 +103,7 @@ def test_a_room_of_kairon_knows_the_client_and_nothing_else_of_kube32(room: str)
             parts = module.split(".")
             own = parts[0] == "kairon" and parts[1] not in {room, *KAIRON_MAY_KNOW[room]}
             # The runtime could be of any other make, and serve any other cluster.
-            others = parts[0] == "kube32" and (parts[1] != "client" or room == "runtime")
+            others = parts[0] == "kube32" and (parts[1] not in ("client", room) or room == "runtime")
             if (own or others) and module != "kube32.formats.disk":
                 faults.append(f"{path}:{line}: {room} knows {module}")
     assert not faults, "\n".join(faults)

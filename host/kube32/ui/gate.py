@@ -26,8 +26,8 @@ _HEADERS = {
     "X-Content-Type-Options": "nosniff",
 }
 _CLOSED = (
-    "Only the browser that first opened the URL printed by kube32-cli ui has access.\n"
-    "Restart kube32-cli ui to get a new URL.\n"
+    "Only the browser that first opened the URL printed by {program} has access.\n"
+    "Restart {program} to get a new URL.\n"
 )
 # A page and not a redirect: a browser that comes from another site's link would not send the new cookie after one.
 _WELCOME = """<!doctype html>
@@ -43,7 +43,8 @@ Handler = Callable[[web.Request], Awaitable[web.StreamResponse]]
 class Gate:
     """Checks every request of a server on this port of the loopback address."""
 
-    def __init__(self, port: int) -> None:
+    def __init__(self, port: int, program: str = "kube32-cli ui") -> None:
+        self._program = program
         self._hosts = (f"127.0.0.1:{port}", f"localhost:{port}")
         # A cookie's name tells two servers of one machine apart.
         self._cookie = f"kube32-{port}"
@@ -64,9 +65,9 @@ class Gate:
         if invited and (known or not self._used):
             return self._welcome()
         if not known:
-            return _refused(_CLOSED)
+            return _refused(_CLOSED.format(program=self._program))
         if request.path.startswith("/api/") and not _same(request.headers.get(KEY_HEADER, ""), self._key):
-            return _refused("reopen the URL printed by kube32-cli ui\n")
+            return _refused(f"reopen the URL printed by {self._program}\n")
         return await handler(request)
 
     def _welcome(self) -> web.Response:

@@ -18,6 +18,7 @@ PROGRAMS = {
     "kairon-node": "kairon.node.main:main",
     "kairon-runtime": "kairon.runtime.main:main",
     "kairon-storage": "kairon.storage.main:main",
+    "kairon-ui": "kairon.ui.main:main",
 }
 
 

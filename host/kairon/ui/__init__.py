@@ -1,0 +1,1 @@
+"""kairon-ui: a local web dashboard that acts with the rights of its user's kubeconfig."""
