@@ -60,6 +60,11 @@ kairon-chaos: $(VENV)/.test
 kairon-deaths: $(VENV)/.test
 	KAIRON_QEMU=require KAIRON_DEATHS=1 $(PYTEST) tests/kairon/test_deaths.py $(ARGS)
 
+# The Helm chart on upstream Kubernetes, with the tests that CI leaves out.
+.PHONY: kairon-kubernetes
+kairon-kubernetes: $(VENV)/.test
+	KAIRON_QEMU=require KAIRON_DEATHS=1 $(PYTEST) tests/kairon/kubernetes $(ARGS)
+
 # Before each commit: style, types, and what is tested quickly, without whole clusters and firmware.
 check: lint
 	KUBE32_QUICK=1 $(PYTEST) $(SIDE_BY_SIDE) -m "not long" tests/unit $(ARGS)

@@ -22,18 +22,18 @@ HOST = "127.0.0.1"
 # The subject of the certificate with which the API server calls kubelets, as kubeadm names it.
 KUBELET_CLIENT = "kube-apiserver-kubelet-client"
 _START_S = 300
-_PACKAGES = {"helm": "kubernetes-helm"}
+_PACKAGES = {"helm": "kubernetes-helm", "tgtd": "tgt", "tgtadm": "tgt"}
 # Where `make deps` puts the programs.
-_FOLDERS = ("kubernetes/bin", "kubernetes-registry/usr/bin")
+_FOLDERS = ("kubernetes/bin", "servers/usr/bin", "servers/usr/sbin")
 
 
 def program(name: str) -> str:
-    """Returns the path of a Kubernetes server, etcd, helm, k9s or docker-registry. Raises MissingPackages."""
+    """Returns the path of a Kubernetes server, etcd, helm, k9s, tgtd or docker-registry. Raises MissingPackages."""
     installed = [str(paths.build_dir() / "toolchain" / folder) for folder in _FOLDERS]
     found = shutil.which(name, path=os.pathsep.join([*installed, *os.get_exec_path()]))
     if found is None:
         package = "kubernetes-server" if name.startswith("kube-") else _PACKAGES.get(name, name)
-        raise MissingPackages([package], conda=name != "docker-registry")
+        raise MissingPackages([package], conda=package not in ("docker-registry", "tgt"))
     return found
 
 

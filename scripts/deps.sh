@@ -6,7 +6,7 @@ set -eu
 base="python3 python3-venv python3-dev git curl ca-certificates"
 native="cmake g++ gcc make libmbedtls-dev doctest-dev"
 sanitizers="clang lld libclang-rt-dev"
-machines="qemu-system-x86 qemu-utils"
+machines="qemu-system-x86 qemu-utils qemu-block-extra libaio-dev libibverbs1 librdmacm1 nftables dnsmasq-base"
 tests="wabt iproute2 mmdebstrap cargo libstd-rust-dev-wasm32"
 tests="$tests wasi-libc libc++-dev-wasm32 libclang-rt-dev-wasm32 wrk"
 # The Xtensa test toolchain is built from files of Debian 12 (kube32_build/toolchain.yaml).
@@ -46,8 +46,8 @@ for package in $packages; do
     status=$(dpkg-query --show --showformat='${db:Status-Status}' "$package" 2>/dev/null) || true
     [ "$status" = installed ] || missing="$missing $package"
 done
-registry=$prefix-registry
-if [ -z "$missing" ] && [ -x "$registry/usr/bin/docker-registry" ]; then
+servers=${prefix%/*}/servers
+if [ -z "$missing" ] && [ -x "$servers/usr/sbin/tgtd" ]; then
     echo "All system packages are installed."
     exit 0
 fi
@@ -66,11 +66,13 @@ if [ -n "$missing" ]; then
     $sudo apt-get update -qq
     $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing >/dev/null
 fi
-# Only unpacked: installing this package would start a registry on all interfaces.
-if [ ! -x "$registry/usr/bin/docker-registry" ]; then
-    mkdir -p "$registry"
-    cd "$registry"
-    apt-get download -qq -o APT::Sandbox::User="$(id -un)" docker-registry
-    dpkg-deb --extract docker-registry_*.deb .
-    rm docker-registry_*.deb
+# Only unpacked: installing these packages would start their servers on all interfaces.
+if [ ! -x "$servers/usr/sbin/tgtd" ]; then
+    mkdir -p "$servers"
+    cd "$servers"
+    apt-get download -qq -o APT::Sandbox::User="$(id -un)" docker-registry tgt
+    for package in *.deb; do
+        dpkg-deb --extract "$package" .
+        rm "$package"
+    done
 fi

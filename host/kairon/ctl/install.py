@@ -85,7 +85,12 @@ async def _authority(cluster: Cluster) -> Pair:
 
 
 async def certificate(
-    cluster: Cluster, node: str, addresses: Sequence[str], folder: Path, server: str = ""
+    cluster: Cluster,
+    node: str,
+    addresses: Sequence[str],
+    folder: Path,
+    server: str = "",
+    kubeconfig: bool = True,
 ) -> None:
     """Writes the files with which a node proves its name to others, and a kubeconfig for its agent."""
     known = list(addresses)
@@ -106,6 +111,8 @@ async def certificate(
         raise CtlError(f"--address: {error}", 2) from None
     certificates.write(pair, authority[0], folder)
     print(f"{folder}/ca.crt, tls.crt and tls.key are for node {node} at {', '.join(known)}")
+    if not kubeconfig:
+        return
     server = server or cluster.server
     secret = await _access(cluster, node)
     text = render_kubeconfig(

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import click
 
-from kairon.ctl import fencing, machines, migrations, operations, relay, snapshots
+from kairon.ctl import fencing, helm, machines, migrations, operations, relay, snapshots
 from kairon.ctl import install as installing
 from kairon.ctl.cluster import Target, run
 from kairon.ctl.global_options import Subcommand
@@ -47,6 +47,19 @@ def main(context: click.Context, kubeconfig: Path | None, context_name: str, nam
 def install(target: Target, storage: bool) -> None:
     """Install or update Kairon's CRDs and RBAC objects."""
     run(target, lambda cluster: installing.install(cluster, storage))
+
+
+@main.command()
+@click.argument("directory", type=_PATH)
+def chart(directory: Path) -> None:
+    """Write the Helm chart into a new directory."""
+    try:
+        helm.write_chart(directory)
+    except OSError as error:
+        raise click.ClickException(f"{directory}: {error.strerror}") from None
+    print(
+        f"next: helm install kairon {directory.absolute()} -n kairon-system --create-namespace --set image=IMAGE"
+    )
 
 
 @main.command()
@@ -376,13 +389,21 @@ def restore(target: Target, snapshot: str, target_claim: str, volume: str, wait:
     metavar="URL",
     help="API server URL as seen from the node.  [default: from the kubeconfig]",
 )
+@click.option(
+    "--no-kubeconfig", is_flag=True, help="Write no kubeconfig, for an agent that the Helm chart runs."
+)
 @click.pass_obj
-def certificate(target: Target, node: str, address: Sequence[str], output: Path, server: str) -> None:
+def certificate(
+    target: Target, node: str, address: Sequence[str], output: Path, server: str, no_kubeconfig: bool = False
+) -> None:
     """Issue a node's credentials.
 
     Writes a kubeconfig for its agent and a TLS certificate for live migration.
     """
-    run(target, lambda cluster: installing.certificate(cluster, node, address, output, server))
+    run(
+        target,
+        lambda cluster: installing.certificate(cluster, node, address, output, server, not no_kubeconfig),
+    )
 
 
 @main.command()

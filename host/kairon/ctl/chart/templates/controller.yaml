@@ -1,0 +1,26 @@
+{{- if ne .Release.Namespace "kairon-system" }}{{ fail "install Kairon with --namespace kairon-system" }}{{ end }}
+{{- $args := list
+  "--health-host=$(POD_IP)"
+  "--health-port=8083"
+  (print "--max-migrations=" .Values.migration.maxConcurrentCluster)
+  (print "--max-migrations-per-node=" .Values.migration.maxConcurrentPerNode)
+}}
+{{- if .Values.controller.evacuateCordoned }}{{ $args = append $args "--evacuate-cordoned" }}{{ end }}
+{{- include "kairon.workload" (dict "values" .Values "program" "controller" "args" $args "port" 8083) }}
+{{- include "kairon.role" (list "controller" "" (list
+  "kairon.zyvor.dev machines list,watch,patch,delete"
+  "kairon.zyvor.dev machinemigrations list,watch,create,patch,delete"
+  "kairon.zyvor.dev machinesnapshots get,list,watch,patch"
+  "kairon.zyvor.dev machinesnapshotrestores,machinequotas,machinedisruptionbudgets list,watch"
+  "kairon.zyvor.dev machineinstancetypes,migrationpolicies list,watch"
+  "kairon.zyvor.dev machines/status,machinemigrations/status,machinesnapshots/status patch"
+  "kairon.zyvor.dev machinesnapshotrestores/status,machinequotas/status,machinedisruptionbudgets/status patch"
+  "core nodes list,watch,patch"
+  "core persistentvolumeclaims get,list,watch,create,patch"
+  "core persistentvolumes get"
+  "core events create,patch"
+  "snapshot.storage.k8s.io volumesnapshots get,create"
+  "resource.k8s.io resourceclaims get"
+)) }}
+{{- include "kairon.role" (list "controller" "kairon-system" (list "coordination.k8s.io leases get,list,watch,create,update")) }}
+{{- include "kairon.role" (list "controller" "kairon-drain" (list "core pods get,list,create,patch,delete")) }}

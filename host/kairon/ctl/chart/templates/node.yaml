@@ -1,0 +1,43 @@
+{{- $node := .Values.node }}
+{{- $state := .Values.migration.stateHostPath }}
+{{- $paths := concat (list $node.root $node.claims $state) $node.volumePaths }}
+{{- $args := list
+  "--name=$(NODE_NAME)"
+  "--address=$(POD_IP)"
+  (print "--root=" $node.root)
+  (print "--state=" ($state | default "/tmp/state"))
+  (print "--runtime=" $node.runtime)
+  (print "--runtime-token=" $node.root "/token")
+  (print "--relay-port=" $node.relayPort)
+  (print "--health-port=" $node.healthPort)
+}}
+{{- with $node.claims }}{{ $args = append $args (print "--claims=" .) }}{{ end }}
+{{- if .Values.console.enabled }}{{ $args = append $args "--vnc" }}{{ end }}
+{{- range $node.vfioAllow }}{{ $args = append $args (print "--vfio-allow=" .) }}{{ end }}
+{{- range $driver, $socket := $node.thirdPartyCSIDrivers }}
+  {{- if not $state }}{{ fail "CSI drivers need migration.stateHostPath, in a directory that they mount" }}{{ end }}
+  {{- $args = append $args (print "--third-party-csi-driver=" $driver "=" $socket) }}
+  {{- $paths = append $paths (dir $socket) }}
+{{- end }}
+{{- if $node.thirdPartyCSIDrivers }}
+  {{- include "kairon.role" (list "node" "" (list
+    "storage.k8s.io csidrivers,storageclasses get"
+    "storage.k8s.io volumeattachments get,create,delete"
+  )) }}
+{{- end }}
+{{- with $node.thirdPartyCSISecretNamespace }}
+  {{- $args = append $args (print "--third-party-csi-secret-namespace=" .) }}
+  {{- include "kairon.role" (list "node" . (list "core secrets get")) }}
+{{- end }}
+{{- include "kairon.workload" (dict "values" .Values "program" "node" "args" $args "paths" $paths "port" $node.healthPort) }}
+{{- include "kairon.role" (list "node" "" (list
+  "kairon.zyvor.dev machines,machinemigrations get,list,watch,patch"
+  "kairon.zyvor.dev machines/status,machinemigrations/status patch"
+  "core nodes,persistentvolumeclaims get,patch"
+  "core persistentvolumes get"
+  "core events create,patch"
+  "snapshot.storage.k8s.io volumesnapshots get"
+  "resource.k8s.io resourceclaims get"
+  "resource.k8s.io resourceslices list"
+)) }}
+{{- include "kairon.role" (list "node" "kairon-system" (list "coordination.k8s.io leases get,create,patch")) }}

@@ -1,0 +1,45 @@
+# Required: the image built from host/kairon/deploy/Containerfile.
+image: ""
+imagePullSecrets: []
+# The UID of kairon-runtime on the hosts, whose files the agents share. Most CSI drivers need 0.
+uid: 10032
+
+controller:
+  replicas: 1
+  evacuateCordoned: true
+  resources: {requests: {cpu: 50m, memory: 96Mi}, limits: {cpu: "1", memory: 512Mi}}
+
+node:
+  selector: {kairon.zyvor.dev/capable: "true"}
+  # Host directories: kairon-runtime's --root, the disks of unbound PVCs, and those of hostPath and local volumes.
+  root: /var/lib/kairon
+  claims: ""
+  volumePaths: []
+  runtime: http://127.0.0.1:7788
+  relayPort: 9444
+  healthPort: 8081
+  # Driver name: socket on the host.
+  thirdPartyCSIDrivers: {}
+  thirdPartyCSISecretNamespace: ""
+  vfioAllow: []
+  resources: {requests: {cpu: 50m, memory: 96Mi}, limits: {cpu: "1", memory: 512Mi}}
+
+# Allows VNC through the agents.
+console: {enabled: false}
+
+migration:
+  # 0 is unlimited.
+  maxConcurrentPerNode: 0
+  maxConcurrentCluster: 0
+  # An existing host directory that `uid` may write. Without it, the journals are lost when an agent's Pod is replaced.
+  stateHostPath: ""
+
+# Snapshots of the disks in node.claims.
+storage:
+  enabled: false
+  # For a cluster without a CSI snapshot controller.
+  installSnapshotCRD: false
+  resources: {requests: {cpu: 10m, memory: 64Mi}, limits: {cpu: "1", memory: 256Mi}}
+
+# A PrometheusRule and a PodMonitor, for the Prometheus Operator.
+alerts: {enabled: false}

@@ -1,0 +1,208 @@
+"""The chart's programs and the dashboard, with simulated guests."""
+
+import pytest
+import yaml
+from kube32_build.steps import BuildError
+
+from kairon.ctl import tickets
+from kairon.ctl.cluster import Cluster
+from kairon.kinds.relay import MACHINE_ROUTES, NODE_ROUTES
+from kairon.kinds.tables import read
+from kube32.client.api import ApiError
+from kube32.client.connect import connect
+from tests.kairon.kubernetes import csi_driver
+from tests.kairon.kubernetes.dashboard import dashboard, press, shows
+from tests.kairon.kubernetes.installation import CORE, KAIRON, installed
+
+ATTACHMENTS = "/apis/storage.k8s.io/v1/volumeattachments"
+MARKUP = "<img src=x onerror=alert(1)>"
+
+
+@pytest.fixture(scope="module")
+def kairon(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("h")
+    drivers = {csi_driver.NAME: str(folder / "csi.sock")}
+    with installed(folder, 41, thirdPartyCSIDrivers=drivers, thirdPartyCSISecretNamespace="default") as found:
+        yield found
+
+
+@pytest.fixture(autouse=True)
+def no_machines(kairon):
+    yield
+    kairon.api(f"{KAIRON}/machines", "DELETE")
+    kairon.until("no machines", lambda: not kairon.api(f"{KAIRON}/machines")["items"])
+
+
+async def test_the_dashboard_migrates_cancels_recovers_and_restores(kairon, tmp_path):
+    kairon.claim("data")
+    kairon.machine("web", "data", nodeName="a")
+    kairon.machine("odd", image={"path": MARKUP})
+    kairon.reach("web", "Running")
+    async with dashboard(kairon, tmp_path) as page:
+        await page.reads("[data-name=odd]", MARKUP)
+        await press(page, "web", "exec", command=f"echo '{MARKUP}'")
+        await page.reads("dialog pre", f"echo {MARKUP}")
+        assert await page.run("document.images.length") == 0
+        await shows(page, "exit code 0")
+        await press(page, "web", "console")
+        await page.reads("#notices", "--consoles")
+
+        kairon.fault("transfer stalls", 1)
+        await press(page, "web", "migrate", node="b")
+        await page.reads("[data-list=migrations]", "Running")
+        await press(page, "web-", "cancel")
+        await page.reads("[data-list=migrations]", "Cancelled")
+        kairon.fault("transfer stalls", 0)
+
+        kairon.fault("commit fails", 1000)
+        await press(page, "web", "migrate", node="b")
+        await page.reads("[data-list=migrations]", "NeedsRecovery")
+        await page.picture(tmp_path / "dashboard.png")
+        await press(page, "web-", "recover", action="ForceAbort", reason="the target is broken")
+        await page.reads("[data-list=migrations]", "Failed")
+        kairon.fault("commit fails", 0)
+        assert kairon.reach("web", "Running")["nodeName"] == "a"
+
+        await press(page, "web", "snapshot", name="nightly")
+        await press(page, "nightly", "restore", claim="copy")
+        await shows(page, "copy was created")
+        await press(page, "web", "state", action="save", tag="one")
+        await shows(page, "Saved states: one")
+        await press(page, "web", "pause")
+        await page.reads("[data-name=web]", "Paused")
+        await page.size(390, 800)
+        assert await page.run("document.documentElement.scrollWidth") <= 390
+    kairon.machine("reader", "copy")
+    kairon.reach("reader", "Running")
+
+
+def test_drain_waits_for_the_migration_and_a_quota_holds(kairon):
+    kairon.create("MachineQuota", "one", maxMachines=1)
+    kairon.machine("first", nodeName="a")
+    kairon.reach("first", "Running")
+    kairon.machine("second")
+    kairon.says("second", "MachineQuota")
+    kairon.until("the guard", lambda: kairon.api("/api/v1/namespaces/kairon-drain/pods")["items"])
+    kairon.run("kubectl", "drain", "a")
+    assert kairon.status("first")["nodeName"] == "b"
+    kairon.run("kubectl", "uncordon", "a")
+    kairon.api(f"{KAIRON}/machinequotas/one", "DELETE")
+    kairon.reach("second", "Running")
+
+
+@pytest.mark.parametrize("role", ["view", "edit"])
+async def test_rbac_guards_every_relay_route(kairon, role, tmp_path):
+    kairon.machine("guarded")
+    kairon.reach("guarded", "Running")
+    kubeconfig = kairon.user(role)
+    cluster = Cluster(*connect(kubeconfig))
+    try:
+        for route in (*MACHINE_ROUTES, *NODE_ROUTES):
+            if route.admin or role == "view":
+                with pytest.raises(ApiError, match="forbidden"):
+                    await tickets.call(
+                        cluster, "GET", route.name, "guarded", node="a" * (route in NODE_ROUTES)
+                    )
+        if role == "view":
+            return
+        assert (await tickets.call(cluster, "GET", "cpuset", "guarded"))["cpus"]
+    finally:
+        await cluster.client.transport.close()
+    async with dashboard(kairon, tmp_path, "--consoles", kubeconfig=kubeconfig) as page:
+        await press(page, "guarded", "vnc")
+        await page.reads("#notices", "kairon-ui --install-consoles")
+        assert not await page.run("!!document.querySelector('[data-action=exec]')")
+        request = "import('/link.js').then(link => link.act('/api/exec', {object: 'guarded', command: 'id'}))"
+        assert "forbidden" in await page.run(f"{request}.catch(error => error.message)")
+
+
+def test_the_accounts_are_separate_and_the_alerts_are_included(kairon):
+    for account, request in (
+        ("controller", "get secrets"),
+        ("node", "delete machines"),
+        ("storage", "patch nodes"),
+    ):
+        with pytest.raises(BuildError, match=r"\nno\b"):
+            kairon.run(
+                "kubectl",
+                "auth",
+                "can-i",
+                *request.split(),
+                f"--as=system:serviceaccount:kairon-system:kairon-{account}",
+            )
+    rendered = yaml.safe_load_all(kairon.helm("template", "--set=image=x,alerts.enabled=true"))
+    assert [obj["spec"] for obj in rendered if obj["kind"] == "PrometheusRule"] == [read("alerts.yaml")]
+
+
+def test_a_local_volume_decides_the_node_and_has_one_user(kairon, tmp_path):
+    term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": ["b"]}]}
+    kairon.claim(
+        "local", local={"path": str(tmp_path)}, nodeAffinity={"required": {"nodeSelectorTerms": [term]}}
+    )
+    (tmp_path / "disk.img").write_bytes(b"precious")
+    kairon.machine("owner", "local")
+    status = kairon.reach("owner", "Running")
+    assert (status["nodeName"], status["volumeDriver"], status["claims"]) == ("b", "local", ["local"])
+    assert (tmp_path / "disk.img").read_bytes() == b"precious".ljust(32 << 20, b"\0")
+    kairon.create("MachineMigration", "away", machineName="owner")
+    kairon.says("away", "node affinity", "machinemigrations")
+    kairon.machine("rival", "local")
+    kairon.says("rival", "in use by machine owner")
+
+
+@pytest.mark.parametrize(
+    ("name", "volume", "cause"),
+    [
+        ("nfs", {"nfs": {"server": "nfs.example.com", "path": "/"}}, "driver: nfs"),
+        ("other", {"csi": {"driver": "other.example.com", "volumeHandle": "1"}}, "driver: other.example.com"),
+        ("absent", {"hostPath": {"path": "/no/such/directory"}}, "has no directory"),
+        (
+            "secret",
+            {
+                "csi": {
+                    "driver": csi_driver.NAME,
+                    "volumeHandle": "1",
+                    "nodeStageSecretRef": {"name": "s", "namespace": "kube-system"},
+                }
+            },
+            "--third-party-csi-secret-namespace",
+        ),
+    ],
+)
+def test_an_unusable_volume_is_refused(kairon, name, volume, cause):
+    kairon.claim(name, **volume)
+    kairon.machine(name, name)
+    kairon.says(name, cause)
+    assert not list((kairon.folder / "claims").glob(f"default.{name}.*"))
+
+
+def test_a_csi_volume_is_released_before_it_is_attached_elsewhere(kairon, tmp_path):
+    def attach(node):
+        (found,) = kairon.until(
+            "an attachment",
+            lambda: (
+                any(a["spec"]["nodeName"] == node for a in kairon.api(ATTACHMENTS)["items"])
+                and kairon.api(ATTACHMENTS)["items"]
+            ),
+        )
+        status = {"attached": True, "attachmentMetadata": {"device": node}}
+        kairon.api(f"{ATTACHMENTS}/{found['metadata']['name']}/status", "PATCH", {"status": status})
+
+    kairon.api(f"{CORE}/secrets", "POST", {"metadata": {"name": "key"}, "stringData": {"key": "1"}})
+    secret = {"name": "key", "namespace": "default"}
+    kairon.claim("csi", csi={"driver": csi_driver.NAME, "volumeHandle": "v-1", "nodeStageSecretRef": secret})
+    with csi_driver.serving(kairon.folder / "csi.sock", tmp_path) as calls:
+        kairon.machine("db", "csi", nodeName="a")
+        attach("a")
+        assert kairon.reach("db", "Running")["volumeDriver"] == csi_driver.NAME
+        assert calls[0][1]["secrets"] == [{"key": "key", "value": "1"}]
+        assert calls[1][1]["publish_context"] == [{"key": "device", "value": "a"}]
+        kairon.create("MachineMigration", "db", machineName="db")
+        attach("b")
+        assert kairon.reach("db", "Succeeded", "machinemigrations")["effectiveStrategy"] == "cold"
+        kairon.api("/api/v1/persistentvolumes/csi", "DELETE")
+        kairon.api("/api/v1/persistentvolumes/csi", "PATCH", {"metadata": {"finalizers": None}})
+        kairon.run("kubectl", "delete", "machine", "db")
+    assert [name for name, _ in calls[-4:]] == list(csi_driver.CALLS[1:])
+    assert sum(name == "NodeUnstageVolume" for name, _ in calls) == 2
+    assert not kairon.api(ATTACHMENTS)["items"] and (tmp_path / "disk.img").exists()
