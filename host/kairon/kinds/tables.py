@@ -48,6 +48,8 @@ class Names:
     ann_quiesce_status: str
     quiesce_expired: str
     ann_vfio_bdf: str
+    ann_used_by: str
+    ann_volume_first_node: str
     ann_console_users: str
     ann_fenced_node: str
     ann_ticket: str

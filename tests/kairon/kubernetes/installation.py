@@ -35,7 +35,8 @@ class Installation(Fleet):
             "storage": {"enabled": True, "installSnapshotCRD": True},
             "console": {"enabled": True},
         }
-        controllers = "persistentvolume-binder,pvc-protection,pv-protection,garbagecollector,serviceaccount,clusterrole-aggregation"
+        controllers = "persistentvolume-binder,pvc-protection,pv-protection,garbagecollector,"
+        controllers += "serviceaccount,clusterrole-aggregation"
         self.kubernetes.start_controllers(f"--controllers={controllers}")
         self.ctl("chart", self.folder / "chart")
         self.helm("install", "--create-namespace", "--values=-", stdin=json.dumps(values))
