@@ -63,6 +63,9 @@ void put_instance(JsonText &text, Run &run) {
 }
 
 void put_files(JsonText &text, const EmptyDirs &volumes) {
+    if (volumes.empty()) {
+        return;
+    }
     std::vector<std::string> left;
     uint64_t all = 0;
     uint64_t bytes = 0;
