@@ -16,8 +16,13 @@ from kube32.conformance.side import connected
 from tests.conftest import BIN, SimCluster
 from tests.patience import PATIENCE_S
 
-# These wait for half a minute, or need production lease timers.
-ONLY_IN_MAKE_CONFORMANCE = ("store/periodic-bookmark", "policies/node-loss", "store/power-loss")
+# These wait for half a minute or more, or need production lease timers.
+ONLY_IN_MAKE_CONFORMANCE = (
+    "migration/rollback-after-timeout",
+    "store/periodic-bookmark",
+    "policies/node-loss",
+    "store/power-loss",
+)
 SCENARIOS = [one for one in all_scenarios() if one.name not in ONLY_IN_MAKE_CONFORMANCE and not one.only_if]
 
 

@@ -34,6 +34,7 @@
     (i32.const 0))
   (func (export "k32_restored") (result i32)
     (call $increment (i32.const 16))
+    (if (i32.load (i32.const 48)) (then (call $delay (i32.const 600000))))
     (global.get $refuses_restore))
   (func (export "k32_event") (param i32 i32 i32 i32) (result i32)
     (call $increment (i32.const 20))
@@ -58,6 +59,8 @@
       (call $delay (i32.const 2000))))
     (if (call $is (i32.const 0x66)) (then  ;; fail-restores
       (global.set $refuses_restore (i32.const 1))))
+    (if (call $is (i32.const 0x68)) (then  ;; hang-restores
+      (i32.store (i32.const 48) (i32.const 1))))
     (if (call $is (i32.const 0x74)) (then unreachable))  ;; trap
     (i32.store (i32.const 4) (global.get $count))
     (i32.store (i32.const 8) (i32.eqz (ref.is_null (table.get (i32.const 0)))))

@@ -7,7 +7,7 @@ from typing import Any
 from kube32.conformance import pods
 from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
-from kube32.conformance.session import Session
+from kube32.conformance.session import OCTETS, Session
 from kube32.contract import NAMES
 from kube32.formats.objects import annotation, is_deleting, labels_of, name_of, node_of, uid_of
 
@@ -130,6 +130,26 @@ async def rollback(s: Session) -> None:
     s.expect("node", node_of(await _arrived(s, "probe")), s.nodes[0])
     s.expect("count", (await pods.probe(s, "probe")).counter, 2)
     await pods.observe_event(s, "probe", "MoveFailed")
+
+
+@scenario(nodes=2, disruptive=True)
+async def rollback_after_timeout(s: Session) -> None:
+    """Occupies the target node for a minute."""
+    await pods.run_pod(s, "probe", {NAMES.ann_execution_budget: "10m"})
+    await pods.probe(s, "probe")
+    await pods.probe(s, "probe", "hang-restores")
+    await pods.move(s, "move", "probe", s.nodes[1], "Failed")
+    s.expect("node", node_of(await _arrived(s, "probe")), s.nodes[0])
+    s.expect("count", (await pods.probe(s, "probe")).counter, 2)
+
+
+@scenario(nodes=2, on_node=True)
+async def held_events(s: Session) -> None:
+    await pods.run_pod(s, "probe", {NAMES.ann_topics: "news"})
+    await s.call("POST", f"{pods.kubelet_path(s, 'checkpoint', 'probe')}?leave=frozen")
+    await s.call("POST", f"/apis/kube32.io/v1/namespaces/{s.namespace}/topics/news", b"event", OCTETS)
+    await pods.move(s, "move", "probe", s.nodes[1])
+    await s.until("the event", lambda: pods.probe(s, "probe", "state"), lambda state: state.events == 1)
 
 
 @scenario(nodes=2)

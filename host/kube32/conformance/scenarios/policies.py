@@ -51,6 +51,16 @@ async def periodic_checkpoints(s: Session) -> None:
     await pods.run_pod(s, "probe", _PERIODIC)
     first = await pods.triggered(s, "periodic", "Saved")
     s.observe("Checkpoint", [first["spec"], first["metadata"]["labels"]])
+    waiting = sample(s, "Pod")
+    waiting["metadata"]["annotations"] = {NAMES.ann_restore_from: name_of(first)}
+    await s.call("POST", s.path("Pod"), waiting)
+    await s.until(
+        "a newer Checkpoint beside the one that restore-from names",
+        lambda: s.items("Checkpoint", "?fieldSelector=status.phase=Saved"),
+        lambda items: len(items) == 2,
+    )
+    await s.get("Checkpoint", name_of(first))
+    await s.delete("Pod", name_of(waiting))
     await s.gone("Checkpoint", name_of(first))
     await pods.triggered(s, "periodic", "Saved")
     s.expect("restores", (await pods.probe(s, "probe")).restores, 0)
