@@ -12,6 +12,7 @@ _UID = re.compile(r"\b[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b")
 _ADDRESS = re.compile(r"\b(?!192\.0\.2\.)\d{1,3}(?:\.\d{1,3}){3}\b")
 _TIME = re.compile(r"\b(?!2001)\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z")
 _VOLATILE = frozenset(("resourceVersion", "continue", "containerID", "podTimeMs", "order", "token", "ca"))
+_MANAGER = ("manager", "operation", "subresource")
 _PORTS = frozenset(("nodePort", "healthCheckNodePort"))
 
 
@@ -38,6 +39,8 @@ class Normalizer:
                 self.generated(name, prefix)
             return {self._text(name): self(value[name], name) for name in sorted(value)}
         if isinstance(value, list | tuple):
+            if key == "managedFields":  # servers order them by the second of their last change
+                value = sorted(value, key=lambda entry: [entry.get(name, "") for name in _MANAGER])
             return [self(item) for item in value]
         if key in _VOLATILE and isinstance(value, str | int) and value != "":
             return f"<{type(value).__name__}>"

@@ -33,6 +33,10 @@ def differing(tested, reference):
         ),
         ({"resourceVersion": "1", "nodePort": 30001}, {"resourceVersion": "9", "nodePort": 30002}),
         ("10.0.0.1 at 2026-01-01T00:00:00Z", "10.0.0.2 at 2027-01-01T00:00:01Z"),
+        (
+            {"managedFields": [{"manager": "a"}, {"manager": "b"}]},
+            {"managedFields": [{"manager": "b"}, {"manager": "a"}]},
+        ),
         ("node board is a board.", "node sim is a board."),
     ],
 )
