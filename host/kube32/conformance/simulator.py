@@ -37,7 +37,7 @@ class NodeProcess:
         with log.open("wb") as output:
             self._process = await asyncio.create_subprocess_exec(
                 *self._program,
-                *("--name", self.name, "--data-dir", self.folder, "--ready-file", ready, *options),
+                *("--name", self.name, "--data-dir", str(self.folder), "--ready-file", str(ready), *options),
                 stdin=asyncio.subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,

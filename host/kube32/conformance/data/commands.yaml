@@ -67,7 +67,7 @@
     - {run: kubectl attach echo, refused: "WebAssembly modules without processes", why: "WebAssembly pods have no processes; use `kubectl logs -f`"}
     - {run: "kubectl cp echo:/etc/hosts {manifests}/hosts", refused: "WebAssembly modules without processes", why: "it depends on exec; use a ConfigMap, Secret or PVC"}
     - {run: kubectl debug echo --image=wasm://echo, refused: ".", why: "there are no ephemeral containers"}
-    - {run: kubectl run echo2 --image=wasm://echo, refused: "invalid image name", why: "kubectl itself rejects image names containing ://; use `--image=echo`"}
+    - {run: kubectl run echo2 --image=wasm://echo, refused: "[Ii]nvalid image name", why: "kubectl itself rejects image names containing ://; use `--image=echo`"}
     - {run: "kubectl delete pod echo", says: "deleted"}
     - {run: kubectl wait --for=delete pod/echo --timeout=60s, says: ""}
 

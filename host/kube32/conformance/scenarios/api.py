@@ -21,7 +21,8 @@ _USERS = "/apis/kube32.io/v1/users"
 
 async def _requests(rows: list[list[Any]], s: Session) -> None:
     for number, row in enumerate(rows, 1):
-        code, method, path, body, headers = [*row, None, None][:5]
+        code, method, path, *rest = row
+        body, headers = [*rest, None, None][:2]
         full = path if path.startswith("/") else f"/api/v1/namespaces/{s.namespace}/{path}"
         data = body.encode() if isinstance(body, str) else body
         await s.compare(f"{number}. {method} {path}", code, method, full, data, headers)

@@ -120,7 +120,7 @@ async def failed_restores(s: Session) -> None:
         "other-tables": replace(snapshot, tables=[]),
         "no-data": None,
     }.items():
-        await pods.import_snapshot(s, name, unfit and k32s.encode(unfit))
+        await pods.import_snapshot(s, name, k32s.encode(unfit) if unfit else None)
         async with s.watch(f"{s.path('Pod')}?watch=1&fieldSelector=metadata.name={name}") as events:
             await pods.create_pod(s, name, {NAMES.ann_restore_from: name})
             while (status := (await anext(events))["object"]["status"])["phase"] == "Pending":
