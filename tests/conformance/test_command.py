@@ -132,3 +132,17 @@ def test_the_fixture_gives_kubectl_only_its_own_cluster(smaller, own_cluster):
     assert smaller.kubectl("get", "nodes", "-o", "name") == "node/other\n"
     with pytest.raises(AssertionError, match="without a kubeconfig"):
         own_cluster.kubectl("version", "--client")
+
+
+def test_cluster_limits_are_optional_and_keep_what_is_stored(own_cluster):
+    def add_node(name):
+        return own_cluster.http("POST", "/api/v1/nodes", json.dumps({"metadata": {"name": name}}).encode())
+
+    options = ("--listen", f"127.0.0.1:{own_port()}", "--profile", "board-psram", "--enable-flash")
+    unlimited = own_cluster.start("control", *options)
+    assert [add_node(name)[0] for name in "abcde"] == [201] * 5
+    unlimited.stop()
+    own_cluster.start("control", *options, "--cluster-limits", "2Mi")
+    code, _, body = add_node("f")
+    assert code == 403 and b"at most 5 nodes" in body
+    assert len(listed(own_cluster, "/api/v1/nodes")) == 6
