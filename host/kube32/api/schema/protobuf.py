@@ -92,7 +92,8 @@ def _object(data: bytes, message: str, shape: str, depth: int) -> dict[str, Any]
         if field is None:
             continue
         if field.type is None:
-            made.update(_object(_bytes(values[-1]), field.inline, shape, depth + 1))
+            for embedded in values:
+                made.update(_object(_bytes(embedded), field.inline, shape, depth + 1))
             continue
         value = _field(field.type, values, depth + 1)
         if field.keeps_zero or value not in (None, "", 0, [], {}):
@@ -103,7 +104,8 @@ def _object(data: bytes, message: str, shape: str, depth: int) -> dict[str, Any]
 def _field(kind: schemas.Type, values: list[Any], depth: int) -> Any:
     item = kind.item
     if item is None:
-        return _value(kind, values[-1], depth)
+        # The last occurrence counts, but all must be well-formed.
+        return [_value(kind, value, depth) for value in values][-1]
     if kind.kind == "list":
         return [_value(item, value, depth) for value in _unpacked(item, values)]
     made: dict[str, Any] = {}
