@@ -2,13 +2,15 @@
 
 import base64
 import hashlib
+import itertools
 
 from kube32_build import documents
 
 from kube32.api.schema import protobuf
-from kube32.contract import CONSTANTS, resource_of
-from tests.contract.admission.generator import merged, sample, to_protobuf
+from kube32.contract import CONSTANTS, resource_of, text
+from tests.contract.admission.generator import VALUES, merged, sample, to_protobuf
 from tests.contract.admission.servers import TABLE, example
+from tests.unit.api.test_first_release import pod as legacy_pod
 
 CORE = "/api/v1/namespaces/default"
 MERGE = {"Content_Type": "application/merge-patch+json"}
@@ -149,3 +151,52 @@ async def test_events_can_be_read_in_the_newer_group(servers):
         assert len((await servers.compare("GET", selected)).json["items"]) == count
         assert len((await servers.compare("GET", selected, Accept=TABLE)).json["rows"]) == count
     assert servers.firmware("POST", events, b"{}").status == 405
+
+
+async def test_every_annotation_is_judged_alike_with_every_value(servers):
+    pods = f"{CORE}/pods?dryRun=All"
+    for value in (*VALUES["strings"]["annotations"], "", "a" * 200):
+        annotations = dict.fromkeys(VALUES["keys"]["annotations"], value)
+        refused = await servers.compare(
+            "POST", pods, merged(sample("Pod"), {"metadata": {"annotations": annotations}})
+        )
+        valid = {name: value for name in annotations if f"[{name}]" not in refused.json["message"]}
+        await servers.compare("POST", pods, merged(sample("Pod"), {"metadata": {"annotations": valid}}))
+    assert 201 in servers.statuses
+
+
+async def test_a_changed_image_is_pinned_again_and_the_others_are_not(servers):
+    first = await servers.push("echo")
+    path, pod = await create(
+        servers, "Pod", {"spec": {"initContainers": [{"name": "a", "image": "wasm://echo"}]}}
+    )
+    await servers.push("echo", "counter")
+    for image in VALUES["strings"]["image"]:
+        pod["spec"]["containers"][0]["image"] = image
+        reply = await servers.compare("PUT", f"{path}?dryRun=All", pod)
+        assert reply.status == 422 or first in reply.json["metadata"]["annotations"].values()
+    repinned = {"metadata": {"annotations": {"sha256.kube32.io/a": "0" * 64}}}
+    assert (await servers.compare("PATCH", path, repinned, **MERGE)).status == 422
+
+
+async def test_a_pod_of_the_first_release_is_marked_and_explained_on_a_board(servers):
+    await create(servers, "Node", {"status": {"nodeInfo": {"kernelVersion": "k32node"}}})
+    path, _ = await create(servers, "Pod", merged(legacy_pod(), {"spec": {"nodeName": "sample"}}), "a")
+    reply = await servers.compare("PATCH", f"{path}/status", {"status": {"phase": "Failed"}}, **MERGE)
+    assert reply.json["status"]["message"] == text.node_refusals.legacy_abi()
+
+
+async def test_a_deleted_checkpoint_stays_while_a_pod_awaits_its_data(servers):
+    path, _ = await create(servers, "Checkpoint")
+    await servers.compare("PATCH", f"{path}/status", {"status": {"phase": "Saved", "sizeBytes": 1}}, **MERGE)
+    await create(servers, "Pod", {"metadata": {"annotations": {"kube32.io/restore-from": "sample"}}})
+    assert (await servers.compare("DELETE", path)).json["metadata"]["finalizers"]
+
+
+async def test_damaged_protobuf_gets_the_same_status(servers):
+    """With several faults in one body, each decoder names the one that it meets first."""
+    whole = to_protobuf(resource_of("Pod"), sample("Pod"))
+    for at, flip in itertools.product(range(len(whole)), (2, 0x80)):
+        request = "POST", f"{CORE}/pods?dryRun=All", whole[:at] + bytes([whole[at] ^ flip]) + whole[at + 1 :]
+        expected = await servers.simulator(*request, Content_Type=protobuf.MEDIA_TYPE)
+        assert servers.firmware(*request, Content_Type=protobuf.MEDIA_TYPE).status == expected.status, request
