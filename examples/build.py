@@ -3,12 +3,14 @@
     python examples/build.py [NAME ...] [--out DIR]
 
 Each examples/NAME/NAME.c becomes NAME.wasm beside it, or in DIR. runtime/k32_app_abi.h comes from the contract.
+The name driver-X stands for drivers/X.c, whose module belongs to the contract.
 """
 
 import argparse
 import tempfile
 from pathlib import Path
 
+from kube32.contract import devices
 from kube32.sdk.compilers import c_compiler
 from kube32.sdk.errors import SdkError
 from kube32.sdk.rendering import C_HEADER, bindings
@@ -16,6 +18,9 @@ from kube32.sdk.rendering import C_HEADER, bindings
 HERE = Path(__file__).resolve().parent
 # One page of memory, 4 KiB of it for the stack.
 LINK = ("--initial-memory=65536", "--max-memory=65536", "-z", "stack-size=4096")
+# Drivers must fit the memory limit in devices.yaml.
+DRIVER_LINK = (*LINK[:-1], "stack-size=1024")
+DRIVERS = {f"driver-{name}": name for name in devices.DRIVERS}
 
 
 def names() -> list[str]:
@@ -31,14 +36,18 @@ def build(wanted: list[str], out: Path | None = None) -> dict[str, Path]:
         header.parent.mkdir()
         header.write_text(bindings(C_HEADER))
         for name in wanted:
-            made[name] = (out or HERE / name) / f"{name}.wasm"
+            source, home, link = HERE / name / f"{name}.c", HERE / name, LINK
+            if name in DRIVERS:
+                source, link = HERE / "drivers" / f"{DRIVERS[name]}.c", DRIVER_LINK
+                home = Path(devices.__file__).with_name("drivers")
+            made[name] = (out or home) / f"{source.stem}.wasm"
             try:
                 c_compiler().build(
-                    [HERE / name / f"{name}.c"],
+                    [source],
                     made[name],
                     [Path(folder), HERE / "include"],
                     ["-Werror"],
-                    LINK,
+                    link,
                 )
             except SdkError as error:
                 raise SystemExit(str(error)) from None
@@ -53,10 +62,11 @@ def main() -> None:
     parser.add_argument("names", nargs="*", metavar="NAME", help="examples to compile (default: all)")
     parser.add_argument("--out", type=Path, metavar="DIR", help="where to put the modules")
     arguments = parser.parse_args()
-    unknown = sorted(set(arguments.names) - set(names()))
+    known = [*names(), *DRIVERS]
+    unknown = sorted(set(arguments.names) - set(known))
     if unknown:
-        parser.error(f"no such example: {', '.join(unknown)}; there are {', '.join(names())}")
-    for name, path in build(arguments.names or names(), arguments.out).items():
+        parser.error(f"no such example: {', '.join(unknown)}; there are {', '.join(known)}")
+    for name, path in build(arguments.names or known, arguments.out).items():
         print(f"{name}: {path.stat().st_size} bytes")
 
 

@@ -1,4 +1,4 @@
-"""The constant data of admission, as the firmware's header api_admission.hpp needs it."""
+"""The constant data of admission and of Devices, for the firmware's headers."""
 
 from ipaddress import IPv4Network
 from typing import Any
@@ -6,16 +6,19 @@ from typing import Any
 import orjson
 
 from kube32.api.admission import no_effect
-from kube32.contract import NAMES, admission
+from kube32.contract import NAMES, admission, devices
 from kube32.formats import events, legacy
 from kube32_build.api_tables import word_list
 
+HEADERS = ("admission.hpp", "devices.hpp")
+
 
 def context() -> dict[str, Any]:
-    """The variables of the template."""
+    """The variables of the templates in HEADERS."""
     return {
         "admission": admission,
         "deprecated": legacy,
+        "devices": devices,
         "events": events,
         "names": NAMES,
         "no_effect": no_effect,

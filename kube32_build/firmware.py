@@ -135,9 +135,10 @@ def render(facts: boards.Board) -> dict[str, str]:
     )
     headers = {name: jinja.get_template(f"{name}.j2").render(**context) for name in names}
     headers |= hardware.render(facts, literal)
-    headers["api_admission.hpp"] = jinja.get_template("api/admission.hpp.j2").render(
-        literal=literal, **admission_data.context()
-    )
+    for name in admission_data.HEADERS:
+        headers[f"api_{name}"] = jinja.get_template(f"api/{name}.j2").render(
+            literal=literal, **admission_data.context()
+        )
     tables = api_tables.context(facts)
     for name in api_tables.HEADERS:
         headers[f"api_{name}"] = jinja.get_template(f"api/{name}.j2").render(

@@ -97,7 +97,7 @@ cluster_roles:
     aggregate_to: [edit]
     rules:
       - apiGroups: [kube32.io]
-        resources: [checkpoints, modules]
+        resources: [checkpoints, devices, modules]
         verbs: [create, delete, deletecollection, patch, update]
       - {apiGroups: [kube32.io], resources: [checkpoints/data, modules/data], verbs: [get, update]}
       - {apiGroups: [kube32.io], resources: [topics], verbs: [create]}
@@ -109,7 +109,7 @@ cluster_roles:
       - {apiGroups: [storage.k8s.io], resources: [storageclasses], verbs: [get, list, watch]}
       - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch]}  # describe node shows one
       - apiGroups: [kube32.io]
-        resources: [checkpoints, checkpoints/status, modules, modules/status]
+        resources: [checkpoints, checkpoints/status, devices, devices/status, modules, modules/status]
         verbs: [get, list, watch]
 
   system:discovery:

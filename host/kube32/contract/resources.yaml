@@ -215,6 +215,28 @@ resources:
       - {name: New Pod, type: string, priority: 1, value: .status.newPodName}
       - {name: Message, type: string, priority: 1, value: "fn:checkpoint_message"}
 
+  - group: kube32.io
+    version: v1
+    kind: Device
+    plural: devices
+    short_names: [dev]
+    namespaced: true
+    key: devices
+    persist: durable
+    persist_status: controller
+    openapi: io.kube32.v1.Device
+    subresources:
+      status: {verbs: [get, patch, update]}
+    columns:
+      - {name: Name, type: string, format: name, value: .metadata.name}
+      - {name: Driver, type: string, value: .spec.driver}
+      - {name: Node, type: string, value: .status.nodeName}
+      - {name: Address, type: string, value: "fn:device_address"}
+      - {name: Phase, type: string, value: .status.phase}
+      - {name: Age, type: string, value: "fn:age"}
+      - {name: Pod, type: string, priority: 1, value: .status.podName}
+      - {name: Message, type: string, priority: 1, value: .status.message}
+
   - group: ""
     version: v1
     kind: Service
@@ -761,6 +783,9 @@ names:
   ann_uart_2: kube32.io/uart-2
   ann_rmt_tx: kube32.io/rmt-tx
   ann_storage: kube32.io/storage
+  label_device: kube32.io/device                 # of a Device's pod and Service
+  label_driver: kube32.io/driver
+  device_topic_prefix: device.                   # and its name: the topic of a Device's readings
   label_trigger: kube32.io/trigger
   label_control_plane: node-role.kubernetes.io/control-plane
   label_worker: node-role.kubernetes.io/worker
@@ -873,6 +898,7 @@ names:
   event_component_kubelet: kubelet
   event_component_deployments: deployment-controller
   event_component_daemonsets: daemonset-controller
+  event_component_devices: kube32-device-controller
   event_component_jobs: job-controller
   scheduler_name: default-scheduler
   agent_controllers: kube-controller-manager     # User-Agents, hence field managers, of the control plane and of nodes

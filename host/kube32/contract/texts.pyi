@@ -195,6 +195,26 @@ class Capacity:
     def memory(self) -> str:
         """the control plane is low on memory; try again in 1 s"""
 
+class Devices:
+    def placement(self) -> str:
+        """exactly one of nodeName and nodeSelector is required"""
+    def unknown_driver(self, *, drivers: object) -> str:
+        """the built-in drivers are {drivers}; set spec.image for any other"""
+    def not_used(self, *, driver: object) -> str:
+        """the driver {driver} does not use it"""
+    def address(self, *, least: object) -> str:
+        """must be from \"{least}\" to \"0x77\""""
+    def mux_address(self) -> str:
+        """must differ from the multiplexer's address"""
+    def setting(self) -> str:
+        """must be a string, a number or a boolean"""
+    def name_taken(self, *, kind: object, name: object) -> str:
+        """the {kind} \"{name}\" exists and does not belong to this Device"""
+    def replacing(self) -> str:
+        """the driver pod is being replaced"""
+    def starting(self) -> str:
+        """the driver pod is starting"""
+
 class Egress:
     def not_own_pod(self) -> str:
         """the pod is not on this node, or lacks the capability SERVICE_CALL"""
@@ -2240,6 +2260,7 @@ class Firmware:
 class Texts:
     admission: Admission
     capacity: Capacity
+    devices: Devices
     egress: Egress
     fit: Fit
     hardware: Hardware

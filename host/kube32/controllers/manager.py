@@ -13,6 +13,7 @@ from kube32.controllers.checkpoint.controller import CheckpointController
 from kube32.controllers.checkpoint.replacement import Replacements
 from kube32.controllers.claims.binding import ClaimBinding
 from kube32.controllers.claims.keeper import ClaimKeeper
+from kube32.controllers.devices.controller import DeviceController
 from kube32.controllers.disruption import DisruptionController
 from kube32.controllers.events_ttl import EventsTtl
 from kube32.controllers.evictions import Evictions
@@ -70,7 +71,16 @@ class Controllers:
     async def start(self) -> None:
         """Waits for the first list of every watch, then starts the controllers."""
         client, limits = self._client, self._limits
-        kinds = ("Pod", "Node", "Checkpoint", "Namespace", "Event", "PersistentVolumeClaim", *_WORKLOADS)
+        kinds = (
+            "Pod",
+            "Node",
+            "Checkpoint",
+            "Namespace",
+            "Event",
+            "PersistentVolumeClaim",
+            "Device",
+            *_WORKLOADS,
+        )
         watches = {kind: Informer(client, kind) for kind in kinds}
         watches["Lease"] = Informer(client, "Lease", namespace=NAMES.lease_namespace)
         pods, nodes = watches["Pod"], watches["Node"]
@@ -135,6 +145,7 @@ class Controllers:
             *self._workloads(watches),
             self._budgets(watches),
             self._routes(watches),
+            DeviceController(client, watches, self._recorder(NAMES.event_component_devices)),
         ]
         for informer in watches.values():
             self._tasks.spawn(informer.run, name=f"watch {informer.kind}")

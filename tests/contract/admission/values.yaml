@@ -17,6 +17,9 @@ strings:
   fieldPath: [metadata.name, metadata.labels, status.podIP, "metadata.labels['a']", "metadata.annotations['']"]
   resource: [limits.cpu, requests.memory]
   ".*[pP]ath(Expr)?": [/, /data, "a:b", ../a, a/../b, /a//b, /a/., /a%2F, /.., f]
+  driver: [bme688, switch, chip-temp]
+  "cidr|except": [192.0.2.0/25, 192.0.2.1/24, 0.0.0.0/0, 192.0.2.0/33, 192.0.2.0, "2001:db8::/32"]
+  policyTypes: [Ingress, Egress]
   scheme: [HTTP, HTTPS]
   "hosts?|externalName": [example.invalid, "*.example.invalid", "a.*.b", 192.0.2.1, "2001:db8::1", example.invalid., "."]
   "clusterIPs?|externalIPs|ip": [None, 10.96.0.1, 10.96.0.0, 10.96.3.4, 10.96.255.255, 10.97.0.1, 10.096.0.2, 1.2.3, 1.2.3.256, "::", "1::2::3",
@@ -49,7 +52,7 @@ scalars:
   bool: [true, false]
   int32: [0, 1, 2, -1, 80, 511, 512, 30080, 30081, 65536, 100001, 2147483647]
   int64: [0, 1, -1, 30, 599, 1280, 67395, 1572864, 2147483648]
-  int-or-string: [0, 1, -1, 80, 65536, "", http, "-a", 0%, 00%, 25%, 101%, "1"]
+  int-or-string: [0, 1, -1, 80, 65536, "", http, "-a", 0%, 00%, 25%, 101%, "1", 112, "0x78", "0x1g"]
   bytes: ["", AAH/, "QQ==", "QQ\n==", QQ, "Q===", "a b"]
   time: &times ["2001-02-03T04:05:06Z", "2024-02-29T23:59:59.123456789+05:30", "1969-12-31T23:59:59.5Z", "0001-01-01T00:00:00+01:00",
                 "9999-12-31T23:59:59Z", "2023-02-29T00:00:00Z", "2001-02-03 04:05:06Z", "2001-02-03T04:05:60Z"]
@@ -97,7 +100,7 @@ variants:
           nodeAffinity:
             requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: a, operator: Gt, values: ["1"]}]}]}
             preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1, preference: {matchExpressions: [{key: a, operator: Exists}]}}]
-  Node: [{spec: {taints: [{key: a, value: b, effect: NoSchedule}]}}]
+  Node: [{metadata: {labels: {node-role.kubernetes.io/b: "", kubernetes.io/role: a}}, spec: {taints: [{key: a, value: b, effect: NoSchedule}]}}]
   ConfigMap: [{immutable: true}]
   Secret: [{immutable: true, type: kubernetes.io/basic-auth, stringData: {username: é}}]
   Checkpoint: [{spec: {action: Move, target: {nodeName: a}}}, {spec: {action: Move, cancel: true}}]
@@ -119,6 +122,11 @@ variants:
   Ingress:
     - spec: {defaultBackend: {service: {name: a, port: {name: http}}}, tls: [{hosts: [a], secretName: a}]}
     - spec: {rules: [{host: a}, {}, {host: b}, {host: c}, {host: d}]}
+  Event: [{series: {count: 2, lastObservedTime: "2025-01-01T00:00:00.000000Z"}}]
+  Device:
+    - spec: {image: "", i2c: {address: 118, mux: {channel: 2}}, config: {heater-c: 320, gas: false, other: a}, activation: OnDemand}
+    - spec: {image: "", driver: button, pins: {pin: 0}, nodeName: a, nodeSelector: null}
+    - spec: {driver: own, i2c: {bus: 1, address: "0x2A"}, pins: {a: 1, b: 2}, memory: 64Ki}
   IngressClass: [{spec: {parameters: {apiGroup: a, kind: B, name: c}}}]
 
 # The same for writes to /status.

@@ -37,8 +37,9 @@ void check_owners(const Cursor &references) {
 } // namespace
 
 void check_object_meta(const Resource &resource, const Cursor &metadata) {
+    const bool names_service = resource.id == Kind::Service || resource.id == Kind::Device;
     metadata["name"].check_if_set(resource.id == Kind::Namespace ? syntax::label
-                                  : resource.id == Kind::Service ? syntax::service
+                                  : names_service                ? syntax::service
                                                                  : syntax::subdomain);
     check_labels(metadata["labels"]);
     check_annotation_keys(metadata["annotations"]);

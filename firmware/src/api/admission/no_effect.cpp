@@ -2,6 +2,8 @@
 #include "checks.hpp"
 
 #include "kube32/api/admission/modules.hpp"
+#include "kube32/api/formats/devices.hpp"
+#include "kube32/generated/messages_devices.hpp"
 #include "kube32/generated/messages_egress.hpp"
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/hardware/allocation.hpp"
@@ -132,6 +134,14 @@ IdleFinder::IdleFinder(const Resource &resource, const Value &object, const Valu
         const Value &types = object.at("spec.policyTypes");
         if (object.at("spec.ingress") || !types || types.contains("Ingress")) {
             warn(text::egress::ingress);
+        }
+    } else if (resource.id == Kind::Device && !object.at("spec.image")) {
+        const Value driver = devices::driver_of(object);
+        for (const Member &setting : object.at("spec.config")) {
+            if (!driver["settings"].contains(devices::variable_name("CONFIG_", setting.key()))) {
+                warn(Cursor(unused, object)["spec.config"].entry(setting.key()),
+                     say(text::devices::not_used, object.at("spec.driver")));
+            }
         }
     } else if (resource.id == Kind::Ingress) {
         // Rewrites, timeouts and the like, which other Ingress controllers read.

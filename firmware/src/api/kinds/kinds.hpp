@@ -8,9 +8,10 @@
 namespace kube32::api {
 
 extern const Strategy budget_strategy, checkpoint_strategy, claim_strategy, config_map_strategy,
-    daemon_set_strategy, deployment_strategy, event_strategy, ingress_class_strategy, ingress_strategy,
-    job_strategy, lease_strategy, module_strategy, namespace_strategy, network_policy_strategy, node_strategy,
-    pod_strategy, secret_strategy, service_account_strategy, service_strategy;
+    daemon_set_strategy, deployment_strategy, device_strategy, event_strategy, ingress_class_strategy,
+    ingress_strategy, job_strategy, lease_strategy, module_strategy, namespace_strategy,
+    network_policy_strategy, node_strategy, pod_strategy, secret_strategy, service_account_strategy,
+    service_strategy;
 
 inline constexpr std::string_view default_ingress_class = "ingressclass.kubernetes.io/is-default-class";
 

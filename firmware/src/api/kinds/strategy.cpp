@@ -44,6 +44,7 @@ const Strategy &strategy_of(const Resource &resource) {
         {Kind::ConfigMap, &config_map_strategy},
         {Kind::DaemonSet, &daemon_set_strategy},
         {Kind::Deployment, &deployment_strategy},
+        {Kind::Device, &device_strategy},
         {Kind::Event, &event_strategy},
         {Kind::Ingress, &ingress_strategy},
         {Kind::IngressClass, &ingress_class_strategy},

@@ -1,6 +1,7 @@
-// Table cells of configuration, claims, modules, checkpoints and metrics.
+// Table cells of configuration, claims, modules, checkpoints, Devices and metrics.
 #include "base.hpp"
 
+#include "kube32/api/formats/devices.hpp"
 #include "kube32/formats/quantity.hpp"
 #include "kube32/generated/names.hpp"
 
@@ -75,6 +76,19 @@ Value pvc_access_modes(const Value &claim) {
         }
     }
     return listed(shown);
+}
+
+Value device_address(const Value &device) {
+    Value shown;
+    if (const Value i2c = devices::i2c_of(device)) {
+        const Value &mux = i2c["mux"];
+        shown.push(cat("i2c", i2c["bus"], "/", mux ? cat(mux["address"], ":", mux["channel"], "/") : "",
+                       i2c["address"]));
+    }
+    for (const Value &pin : device.at("spec.pins")) {
+        shown.push(cat("gpio", pin));
+    }
+    return listed(shown, none);
 }
 
 Value status_size(const Value &object) {

@@ -10,7 +10,7 @@ from kube32.contract.rbac import GROUP as RBAC
 
 _STANDARD_FINALIZERS = LISTS["standard_finalizers"]
 # Kinds whose names are DNS labels.
-_NAMED = {"Namespace": names.label, "Service": names.service}
+_NAMED = {"Namespace": names.label, "Service": names.service, "Device": names.service}
 
 
 def check_metadata(resource: Resource, obj: dict[str, Any], problems: Problems) -> None:

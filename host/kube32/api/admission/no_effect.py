@@ -11,6 +11,7 @@ from kube32.api.schema.schemas import Field, Type, dotted, shapes
 from kube32.contract import NAMES, Resource, text
 from kube32.contract.admission import LISTS
 from kube32.formats import legacy
+from kube32.formats.devices import driver_of, variable_name
 from kube32.formats.hardware.requests import request_of
 from kube32.formats.objects import Obj
 from kube32.formats.pins import is_pin
@@ -77,7 +78,18 @@ def warnings(resource: Resource, obj: Obj) -> list[str]:
     if resource.kind == "Namespace":
         labels = (obj.get("metadata") or {}).get("labels") or ()
         found += [text.warnings.label(name=name) for name in labels if name.startswith(_POD_SECURITY)]
+    if resource.kind == "Device":
+        found += _unused_settings(obj)
     return found + _of_networks(resource.kind, obj)
+
+
+def _unused_settings(device: Obj) -> list[str]:
+    spec, known = device["spec"], driver_of(device).get("settings", ())
+    return [
+        text.warnings.no_effect(path=f"spec.config[{key}]", why=text.devices.not_used(driver=spec["driver"]))
+        for key in spec.get("config", ())
+        if not spec.get("image") and variable_name("CONFIG_", key) not in known
+    ]
 
 
 def _of_networks(kind: str, obj: Obj) -> list[str]:

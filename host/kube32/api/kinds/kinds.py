@@ -12,6 +12,7 @@ from kube32.api.kinds.budgets import DisruptionBudgetStrategy
 from kube32.api.kinds.checkpoints import CheckpointStrategy
 from kube32.api.kinds.claims import ClaimStrategy, StorageClassStrategy
 from kube32.api.kinds.custom import CustomStrategy, DefinitionStrategy
+from kube32.api.kinds.devices import DeviceStrategy
 from kube32.api.kinds.namespaces import NamespaceStrategy
 from kube32.api.kinds.network import IngressClassStrategy, IngressStrategy, ServiceStrategy
 from kube32.api.kinds.network_policies import NetworkPolicyStrategy
@@ -44,6 +45,7 @@ _STRATEGIES: dict[str, type[Strategy]] = {
     "Module": ModuleStrategy,
     "Checkpoint": CheckpointStrategy,
     "Deployment": DeploymentStrategy,
+    "Device": DeviceStrategy,
     "DaemonSet": DaemonSetStrategy,
     "Job": JobStrategy,
     "Service": ServiceStrategy,

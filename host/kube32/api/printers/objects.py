@@ -2,9 +2,11 @@
 
 from decimal import Decimal
 
-from kube32.api.printers.base import Cell, Printer, mapping, maps, number, string, strings
+from kube32.api.printers.base import NONE, Cell, Printer, mapping, maps, number, string, strings
 from kube32.contract import NAMES
+from kube32.contract.devices import DRIVERS
 from kube32.formats import quantity
+from kube32.formats.devices import FIRST_MUX_ADDRESS
 from kube32.formats.duration import human
 from kube32.formats.objects import Obj
 from kube32.formats.times import unix_seconds
@@ -147,7 +149,19 @@ def module_exports(obj: Obj, _now: float) -> str:
     return ",".join(str(e) for e in exports) if isinstance(exports, list) else ""
 
 
+def device_address(obj: Obj, _now: float) -> str:
+    """ADDRESS, for example "i2c0/0x70:2/0x77" or "gpio4"."""
+    spec = mapping(obj, "spec")
+    given, mux = mapping(spec, "i2c"), mapping(spec, "i2c", "mux")
+    shown = [f"gpio{pin}" for pin in mapping(spec, "pins").values()]
+    if address := given.get("address") or DRIVERS.get(string(spec.get("driver")), {}).get("address"):
+        via = f"{mux.get('address', FIRST_MUX_ADDRESS)}:{mux.get('channel')}/" if mux else ""
+        shown.insert(0, f"i2c{number(given.get('bus'))}/{via}{address}")
+    return ",".join(shown) or NONE
+
+
 PRINTERS: dict[str, Printer] = {
+    "device_address": device_address,
     "configmap_data": configmap_data,
     "secret_data": secret_data,
     "serviceaccount_secrets": serviceaccount_secrets,

@@ -69,3 +69,9 @@ IngressClass:
   spec: {controller: example.com/conformance}
 PodDisruptionBudget:
   spec: {selector: *selector, minAvailable: 50%}
+Device:
+  spec: {driver: bme688, image: "wasm://conformance-absent", nodeSelector: {example.com/nowhere: "true"}}
+NetworkPolicy:
+  spec:
+    podSelector: *selector
+    egress: [{to: [{ipBlock: {cidr: 192.0.2.0/24, except: [192.0.2.0/28]}}, {podSelector: {}}], ports: [{port: 80, endPort: 90}]}]

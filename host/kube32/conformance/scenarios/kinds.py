@@ -28,7 +28,7 @@ async def _verbs(kind: str, s: Session) -> None:
     await s.compare("update an old version", 409, "PUT", path, stored)
     del stored["metadata"]["resourceVersion"]
     await compare("update", 200, "PUT", path, stored)
-    if kind in ("Node", "Job", "Ingress"):  # their cells change with the first pass of a controller
+    if kind in ("Node", "Job", "Ingress", "Device"):  # their cells change with the first pass of a controller
         s.observe("columns", (await s.call("GET", selected, headers=TABLE))["columnDefinitions"])
     else:
         await observe_table(s, kind, name)

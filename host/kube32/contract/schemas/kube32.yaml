@@ -82,3 +82,43 @@ types:
       sizeBytes: {type: int64, doc: "Size of the binary in bytes."}
       podKind: {type: string, enum: [request, entry-point], doc: "request: its pods can migrate. entry-point: it exports _start, app_main or main, and its pods cannot migrate."}
       exports: {type: "[string]", list: atomic, doc: "Pod ABI functions that the module exports."}
+  Device:
+    doc: "A sensor, button or switch that is wired to a node. The control plane runs a driver pod and a Service for it."
+    fields:
+      apiVersion: {type: string, doc: kube32.io/v1}
+      kind: {type: string, doc: Device}
+      metadata: {type: ObjectMeta, doc: "Standard object metadata. The Service gets the name, and the driver pod gets the labels."}
+      spec: {type: "DeviceSpec!", doc: "The driver and the wiring. A change replaces the driver pod."}
+      status: {type: DeviceStatus, doc: The state of the driver pod.}
+  DeviceSpec:
+    doc: The driver and the wiring.
+    fields:
+      driver: {type: "string!", doc: "bme688, button, chip-temp or switch; with image, any name."}
+      nodeName: {type: string, doc: The node that the part is wired to.}
+      nodeSelector: {type: "{string}", doc: "Node labels, instead of nodeName. The Device keeps its node while that matches."}
+      i2c: {type: DeviceI2C, doc: Where an I2C part is connected.}
+      pins: {type: "{int32}", doc: GPIO numbers by the driver's names for its pins.}
+      intervalMs: {type: int32, doc: "Milliseconds between readings, 50 to 3600000. The default depends on the driver."}
+      config: {type: "{any}", doc: "Settings of the driver: strings, numbers or booleans."}
+      image: {type: string, doc: A module to run instead of the built-in driver.}
+      memory: {type: quantity, doc: The driver's memory limit. Defaults to 6Ki.}
+      activation: {type: string, enum: [Always, OnDemand], idle: drivers always run, idle_unless: Always, doc: Accepted for upstream manifests.}
+      idleSeconds: {type: int32, idle: drivers always run, doc: Accepted for upstream manifests.}
+  DeviceI2C:
+    doc: Where an I2C part is connected.
+    fields:
+      bus: {type: int32, doc: 0 (default) or 1.}
+      address: {type: int-or-string, doc: "0x08 to 0x77. Defaults to the driver's address."}
+      mux: {type: DeviceMux, doc: The PCA9548A multiplexer in front of the part.}
+  DeviceMux:
+    doc: The PCA9548A multiplexer in front of a part.
+    fields:
+      address: {type: int-or-string, doc: 0x70 (default) to 0x77.}
+      channel: {type: "int32!", doc: 0 to 7.}
+  DeviceStatus:
+    doc: The state of the driver pod.
+    fields:
+      phase: {type: string, doc: "Pending, Running or Failed."}
+      nodeName: {type: string, doc: The node of the driver.}
+      podName: {type: string, doc: The driver pod.}
+      message: {type: string, doc: Why the Device is not Running.}

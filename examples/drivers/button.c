@@ -1,0 +1,46 @@
+// A debounced button on an input pin. It publishes each change.
+#define DESCRIPTION "\"readings\":{\"pressed\":\"bool\",\"presses\":\"count\"},\"actions\":[]"
+#include "driver.h"
+
+static uint32_t pin, active_level, debounce_ms, report_ms;
+static uint32_t is_pressed, presses, published_ms;
+
+static void put_readings(void) {
+    put(is_pressed ? "\"pressed\":true" : "\"pressed\":false");
+    put_number(",\"presses\":", presses);
+}
+
+K32_EXPORT("k32_init") int32_t k32_init(void) {
+    static const uint8_t modes[] = {K32_GPIO_INPUT_PULLUP, K32_GPIO_INPUT_PULLDOWN, K32_GPIO_INPUT};
+    pin = number_setting("PIN_PIN", 0, 255);
+    active_level = choice_setting("CONFIG_ACTIVE", "low|high");
+    debounce_ms = number_setting("CONFIG_DEBOUNCE_MS", 30, 500);
+    report_ms = number_setting("CONFIG_REPORT_MS", 0, 86400000);
+    int32_t mode = modes[choice_setting("CONFIG_PULL", "up|down|none")];
+    return is_misconfigured ? 1 : esp32_gpio_set_mode(pin, mode);
+}
+
+K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
+    (void)argument;
+    uint32_t now_ms = (uint32_t)k32_time_ms();
+    int32_t level = esp32_gpio_read(pin);
+    if (level < 0) {
+        failure = "the pin cannot be read";
+        return 0;
+    }
+    int is_due = failure || (report_ms && now_ms - published_ms >= report_ms);
+    if (((uint32_t)level == active_level) != is_pressed) {
+        esp32_delay_ms(debounce_ms);
+        if (esp32_gpio_read(pin) == level) {
+            is_pressed = !is_pressed;
+            presses += is_pressed;
+            is_due = 1;
+        }
+    }
+    if (is_due) {
+        failure = 0;
+        published_ms = now_ms;
+        publish();
+    }
+    return 0;
+}

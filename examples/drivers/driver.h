@@ -1,0 +1,146 @@
+// What all Device drivers share: settings, the HTTP API and events (docs/guide/devices.md).
+#ifndef DRIVER_H
+#define DRIVER_H
+
+#define ROOM_BYTES 2048
+#include "answer.h"
+#include "request.h"
+
+// A driver defines these, k32_init, and a k32_tick that measures and then calls publish().
+// DESCRIPTION has the members "readings" and "actions" of GET /describe.
+static void put_readings(void);
+// Handles the JSON body of a POST. Returns why it is refused, or 0.
+static const char *act(Text body);
+
+// Why there is no reading; 0 if there is one.
+static const char *failure = "no reading yet";
+static uint64_t read_at_ms;
+// Enough for the longest names of a Device, a driver and a node.
+static char out[640];
+static uint32_t out_length;
+
+#define NOINLINE __attribute__((noinline, unused))
+
+NOINLINE static void put(const char *text) {
+    while (*text && out_length < sizeof out)
+        out[out_length++] = *text++;
+}
+
+NOINLINE static void put_number(const char *before, uint64_t value) {
+    char digits[21];
+    digits[format_number(digits, value)] = 0;
+    put(before);
+    put(digits);
+}
+
+// With two decimals.
+NOINLINE static void put_decimal(const char *before, float value) {
+    uint32_t hundredths = (uint32_t)(__builtin_fabsf(value) * 100 + 0.5f);
+    put(before);
+    put_number(value < 0 ? "-" : "", hundredths / 100);
+    put_number(hundredths % 100 < 10 ? ".0" : ".", hundredths % 100);
+}
+
+// The variables hold DNS names, which need no escapes.
+NOINLINE static void put_variable(const char *before, const char *name) {
+    put(before);
+    out_length += variable(name, out + out_length, sizeof out - out_length);
+}
+
+// Whether a setting was invalid. k32_init returns it, which fails the start.
+static int32_t is_misconfigured;
+
+NOINLINE static uint32_t refuse_setting(void) {
+    k32_log(out, out_length);
+    is_misconfigured = 1;
+    return 0;
+}
+
+// The index of a variable's value among `choices`, such as "up|down|none". The first is the default.
+NOINLINE static uint32_t choice_setting(const char *name, const char *choices) {
+    char value[16];
+    value[variable(name, value, sizeof value - 1)] = 0;
+    Text rest = {choices, text_length(choices)};
+    for (uint32_t index = 0; rest.length; index++)
+        if (!value[0] || text_is(cut(&rest, '|'), value))
+            return index;
+    out_length = 0;
+    put(name);
+    put(" must be ");
+    put(choices);
+    return refuse_setting();
+}
+
+// A decimal number, or a hexadecimal one after 0x.
+NOINLINE static uint32_t number_setting(const char *name, uint32_t fallback, uint32_t most) {
+    char digits[12];
+    uint32_t length = variable(name, digits, sizeof digits), value = 0;
+    uint32_t base = length > 2 && digits[1] == 'x' ? 16 : 10;
+    for (uint32_t i = base == 16 ? 2 : 0; i < length; i++) {
+        uint32_t digit = digits[i] <= '9' ? digits[i] - '0' : ((digits[i] | 32) - 'a') % 256u + 10;
+        value = value * base + digit;
+        if (digit >= base || value > most) {
+            out_length = 0;
+            put(name);
+            put_number(" must be a number up to ", most);
+            return refuse_setting();
+        }
+    }
+    return length ? value : fallback;
+}
+
+static void put_report(const char *error) {
+    out_length = 0;
+    put_variable("{\"device\":\"", "DEVICE_NAME");
+    put_variable("\",\"driver\":\"", "DEVICE_DRIVER");
+    put_variable("\",\"node\":\"", "NODE_NAME");
+    if (error) {
+        put("\",\"ok\":false,\"error\":\"");
+        put(error);
+        put("\"}\n");
+        return;
+    }
+    put_number("\",\"ok\":true,\"at\":", read_at_ms);
+    put_number(",\"uptime_ms\":", k32_time_ms());
+    put(",\"readings\":{");
+    put_readings();
+    put("}}\n");
+}
+
+// Sends the current reading, or the failure, on the Device's topic.
+static void publish(void) {
+    char topic[64];
+    read_at_ms = k32_unix_time_ms();
+    put_report(failure);
+    k32_publish(topic, variable("DEVICE_TOPIC", topic, sizeof topic), out, out_length);
+}
+
+K32_EXPORT("k32_handle") int32_t k32_handle(uint32_t block, uint32_t length) {
+    Request request = read_request(block, length);
+    int32_t status = 200;
+    if (text_is(request.path, "/describe")) {
+        out_length = 0;
+        put_variable("{\"driver\":\"", "DEVICE_DRIVER");
+        put("\"," DESCRIPTION "}\n");
+    } else if (!text_is(request.path, "/")) {
+        return answer_not_found();
+    } else {
+        const char *refusal = text_is(request.method, "POST")  ? act(request.body)
+                              : text_is(request.method, "GET") ? 0
+                                                               : "use GET or POST";
+        status = refusal ? 400 : failure ? 503 : 200;
+        put_report(refusal ? refusal : failure);
+    }
+    answer_begin(status, "application/json");
+    k32_resp_write(out, out_length);
+    return 0;
+}
+
+#ifndef HAS_ACTIONS
+static const char *act(Text body) {
+    (void)body;
+    return "this driver has no actions";
+}
+#endif
+
+#endif

@@ -1,0 +1,65 @@
+// An output pin, such as that of a relay or a lamp.
+#define DESCRIPTION "\"readings\":{\"on\":\"bool\"},\"actions\":[\"set\",\"toggle\"]"
+#define HAS_ACTIONS
+#include "driver.h"
+
+static uint32_t pin, is_active_low, is_on;
+
+static void put_readings(void) {
+    put(is_on ? "\"on\":true" : "\"on\":false");
+}
+
+static void drive(void) {
+    failure = esp32_gpio_write(pin, is_on != is_active_low) < 0 ? "the pin cannot be written" : 0;
+}
+
+static Text trimmed(Text text) {
+    while (text.length && text.at[0] <= ' ')
+        text.at++, text.length--;
+    while (text.length && text.at[text.length - 1] <= ' ')
+        text.length--;
+    return text;
+}
+
+// Anything but the members "action" and "on" is refused, so a flat split is enough.
+static const char *act(Text body) {
+    static const char usage[] = "send the action toggle, or set with on true or false";
+    Text action = {0, 0}, on = {0, 0};
+    body = trimmed(body);
+    if (body.length < 2 || body.at[0] != '{' || body.at[body.length - 1] != '}')
+        return usage;
+    for (Text rest = {body.at + 1, body.length - 2}; rest.length;) {
+        Text value = cut(&rest, ','), key = trimmed(cut(&value, ':'));
+        if (text_is(key, "\"action\""))
+            action = trimmed(value);
+        else if (text_is(key, "\"on\""))
+            on = trimmed(value);
+        else
+            return usage;
+    }
+    if (text_is(action, "\"toggle\"") && !on.at)
+        is_on = !is_on;
+    else if (text_is(action, "\"set\"") && (text_is(on, "true") || text_is(on, "false")))
+        is_on = on.at[0] == 't';
+    else
+        return usage;
+    drive();
+    publish();
+    return 0;
+}
+
+K32_EXPORT("k32_init") int32_t k32_init(void) {
+    pin = number_setting("PIN_PIN", 0, 255);
+    is_active_low = choice_setting("CONFIG_ACTIVE", "high|low");
+    is_on = choice_setting("CONFIG_INITIAL", "off|on|false|true|0|1") % 2;
+    if (is_misconfigured)
+        return 1;
+    drive(); // before the pin becomes an output, so that an active-low relay does not click
+    return esp32_gpio_set_mode(pin, K32_GPIO_OUTPUT);
+}
+
+K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
+    (void)argument;
+    publish();
+    return 0;
+}

@@ -1,0 +1,17 @@
+// Readers of a Device's spec.
+#pragma once
+
+#include "kube32/json/value.hpp"
+
+namespace kube32::api::devices {
+
+inline constexpr char first_mux_address[] = "0x70";
+
+// The driver's entry in the contract's devices.yaml, with the defaults.
+Value driver_of(const Value &device);
+// spec.i2c with its defaults; null if the Device is not on a bus.
+Value i2c_of(const Value &device);
+// The environment variable of a pin or a setting: CONFIG_HEATER_C for heater-c.
+std::string variable_name(const char *prefix, std::string_view key);
+
+} // namespace kube32::api::devices

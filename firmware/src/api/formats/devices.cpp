@@ -1,0 +1,33 @@
+#include "kube32/api/formats/devices.hpp"
+
+#include "kube32/generated/api_devices.hpp"
+
+namespace kube32::api::devices {
+
+Value driver_of(const Value &device) {
+    Value driver = Value::wrap(defaults);
+    driver.update(Value::wrap(drivers)[device.at("spec.driver")]);
+    return driver;
+}
+
+Value i2c_of(const Value &device) {
+    Value i2c = device.at("spec.i2c");
+    if (const Value address = driver_of(device)["address"]; address || !i2c.is_null()) {
+        i2c.set_default("bus", 0);
+        i2c.set_default("address", address);
+        if (Value *mux = i2c.edit_if("mux")) {
+            mux->set_default("address", first_mux_address);
+        }
+    }
+    return i2c;
+}
+
+std::string variable_name(const char *prefix, std::string_view key) {
+    std::string name = cat(prefix, key);
+    for (char &c : name) {
+        c = c == '-' || c == '.' ? '_' : c >= 'a' && c <= 'z' ? char(c - 'a' + 'A') : c;
+    }
+    return name;
+}
+
+} // namespace kube32::api::devices

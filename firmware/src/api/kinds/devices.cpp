@@ -1,0 +1,116 @@
+// Rules of Device.
+#include "kinds.hpp"
+
+#include "kube32/api/formats/devices.hpp"
+#include "kube32/formats/quantity.hpp"
+#include "kube32/formats/sha256.hpp"
+#include "kube32/generated/abi.hpp"
+#include "kube32/generated/api_devices.hpp"
+#include "kube32/generated/messages_devices.hpp"
+
+namespace kube32::api {
+namespace {
+
+// Stores addresses and settings as strings, however YAML has read them.
+void default_device(Value &device) {
+    Value &spec = ensure_object(device, "spec");
+    for (const char *path : {"i2c.address", "i2c.mux.address"}) {
+        if (const int64_t address = spec.at(path).integer(-1); address == uint8_t(address)) {
+            const uint8_t byte[] = {uint8_t(address)};
+            spec.set_at(path, cat("0x", hex(byte)));
+        }
+    }
+    for (Value &setting : spec.edit_each("config")) {
+        if (setting.is_number() || setting.is_bool()) {
+            setting = Value(setting.str());
+        }
+    }
+    device.edit("status").set_default("phase", "Pending");
+}
+
+void check_driver(const Cursor &spec) {
+    const Cursor name = spec["driver"], pins = spec["pins"];
+    if (const Value driver = Value::wrap(devices::drivers)[*name]) {
+        const std::string unused = say(text::devices::not_used, *name);
+        if (spec->has("i2c") && !driver["address"]) {
+            spec["i2c"].forbidden(unused);
+        }
+        for (const Value &pin : driver["pins"]) {
+            if (!pins->has(pin)) {
+                pins.entry(pin.str()).required();
+            }
+        }
+        for (const Member &pin : *pins) {
+            if (!driver["pins"].contains(pin.key())) {
+                pins.entry(pin.key()).forbidden(unused);
+            }
+        }
+    } else if (spec->at("image")) {
+        name.check_if_set(syntax::label);
+    } else if (*name) {
+        name.invalid(say(text::devices::unknown_driver, devices::driver_names));
+    }
+}
+
+void check_i2c_address(const Cursor &part, std::string_view least) {
+    const std::string_view address = part->str("address");
+    if (*part && (address.size() != 4 || address < least || address > "0x77" ||
+                  !contains("0123456789abcdefABCDEF", address.substr(3)))) {
+        part["address"].invalid(say(text::devices::address, least));
+    }
+}
+
+void check_i2c(const Cursor &i2c) {
+    check_i2c_address(i2c, "0x08");
+    check_i2c_address(i2c["mux"], devices::first_mux_address);
+    if (i2c->has("mux") && i2c->at("mux.address") == i2c->at("address")) {
+        i2c["address"].invalid(text::devices::mux_address);
+    }
+}
+
+void check_device_numbers(const Cursor &spec) {
+    for (const Member &range : Value::wrap(devices::ranges)) {
+        if (const Cursor field = spec[range.key()]; field.exists()) {
+            field.check_between(int32_t(range.item(0).integer()), int32_t(range.item(1).integer()));
+        }
+    }
+    const Cursor pins = spec["pins"], memory = spec["memory"];
+    for (const Member &pin : *pins) {
+        const Cursor entry = pins.entry(pin.key());
+        entry.check(syntax::config_key, pin.key());
+        entry.check_between(0, devices::pin_count - 1);
+    }
+    if (*memory && Quantity::of(memory->str()).to_int() <= 0) {
+        memory.invalid(validation::greater_zero);
+    }
+}
+
+void check_device(const Cursor &device, const Value &) {
+    constexpr size_t name_chars = abi::topic_bytes - names::device_topic_prefix.size();
+    if (count_chars(name_of(*device)) > name_chars) {
+        device["metadata.name"].too_long(name_chars);
+    }
+    const Cursor spec = device["spec"], node = spec["nodeName"], selector = spec["nodeSelector"],
+                 config = spec["config"];
+    if (!*node == !*selector) {
+        node.required(text::devices::placement);
+    }
+    node.check_if_set(syntax::subdomain);
+    check_labels(selector);
+    check_driver(spec);
+    check_i2c(spec["i2c"].with(devices::i2c_of(*device)));
+    check_device_numbers(spec);
+    for (const Member &setting : *config) {
+        const Cursor entry = config.entry(setting.key());
+        entry.check(syntax::config_key, setting.key());
+        if (!setting.is_string()) {
+            entry.invalid(text::devices::setting);
+        }
+    }
+}
+
+} // namespace
+
+const Strategy device_strategy{.set_defaults = default_device, .check = check_device};
+
+} // namespace kube32::api

@@ -1,0 +1,155 @@
+// Keeps each Device's Service, driver pod and status. Garbage collection removes them with the Device.
+#include "kube32/controllers/controller.hpp"
+
+#include "objects.hpp"
+
+#include "kube32/api/data/module_store.hpp"
+#include "kube32/controllers/workloads.hpp"
+#include "kube32/generated/api_devices.hpp"
+#include "kube32/generated/events.hpp"
+#include "kube32/generated/messages_devices.hpp"
+#include "kube32/generated/names.hpp"
+
+#include <algorithm>
+
+namespace kube32::controllers {
+namespace {
+
+using namespace api;
+
+class DeviceController final : public Controller {
+  public:
+    explicit DeviceController(Cluster &in) : Controller(in) {
+        cluster.subscribe(Kind::Pod, *this);
+        cluster.subscribe(Kind::Service, *this);
+        watch(Kind::Device);
+    }
+
+    void changed(Kind kind, const Value &old, const Value &now) override {
+        std::string key = key_of(now ? now : old);
+        if (kind == Kind::Pod) {
+            key.resize(key.ends_with("-driver") ? key.rfind('-') : 0);
+        }
+        if (kind == Kind::Device || cluster.get(Kind::Device, key)) {
+            add(key);
+        }
+    }
+
+    Failure reconcile(std::string_view key) override {
+        const Value owner = cluster.get(Kind::Device, key);
+        if (!owner || is_deleting(owner)) {
+            retries_.erase(key);
+            return {};
+        }
+        Failure failure = next_step(key, owner);
+        if (failure) {
+            K32_TRY(report(owner, Value::none(), "Pending", failure.message()));
+        }
+        return failure;
+    }
+
+  private:
+    // Makes one write, which queues the key again.
+    Failure next_step(std::string_view key, const Value &owner) {
+        const Value wanted = device::pod_of(owner, cluster.get(Kind::Node, owner.str("status.nodeName")));
+        Value service = cluster.get(Kind::Service, key), pod = cluster.get(Kind::Pod, key_of(wanted));
+        for (const Value *found : {&service, &pod}) {
+            if (*found && !controller_of(*found).is("uid", uid_of(owner))) {
+                return report(owner, Value::none(), "Pending",
+                              say(text::devices::name_taken, found->at("kind"), name_of(*found)));
+            }
+        }
+        if (!service) {
+            return cluster.create(Kind::Service, device::service_of(owner));
+        }
+        if (!pod) {
+            return create_pod(key, owner, wanted);
+        }
+        if (const Value &labels = labels_of(wanted); !is_deleting(pod)) {
+            if (labels_of(pod)[device::generation_label] != labels[device::generation_label] ||
+                is_retry_due(key, pod)) {
+                return cluster.remove(pod);
+            }
+            if (labels_of(pod) != labels) {
+                pod.set_at("metadata.labels", labels);
+                return cluster.update(pod);
+            }
+        }
+        std::string_view message;
+        const char *phase = device::state_of(pod, message);
+        return report(owner, pod, phase, message);
+    }
+
+    Failure create_pod(std::string_view key, const Value &owner, const Value &pod) {
+        const std::string module = cat("driver-", owner.at("spec.driver"));
+        for (const devices::DriverModule &driver : devices::modules) {
+            if (owner.is("spec.driver", driver.name) && !owner.at("spec.image") &&
+                cluster.modules->digest_of(module).empty()) {
+                K32_TRY(install(module, driver.bytes));
+                add(key);
+                return {};
+            }
+        }
+        K32_TRY(cluster.create(Kind::Pod, pod));
+        cluster.event(owner, names::event_component_devices, events::SuccessfulCreate, name_of(pod));
+        return {};
+    }
+
+    // Creates the Module, or gives it its data.
+    Failure install(std::string_view name, std::string_view bytes) {
+        const Value module = cluster.get(Kind::Module, name);
+        if (!module) {
+            return cluster.create(Kind::Module, make_json("{metadata:{name:$}}", name));
+        }
+        ModuleStore::Hold hold(*cluster.modules, name);
+        Value status;
+        K32_TRY(hold.keep(as_bytes(bytes), status));
+        return cluster.patch_status(module, status);
+    }
+
+    bool is_retry_due(std::string_view key, const Value &pod) {
+        if (!is_finished(pod)) {
+            if (is_true(pod, "Ready")) {
+                retries_.erase(key);
+            }
+            return false;
+        }
+        const auto now_ms = int64_t(cluster.loop.now_ms());
+        Value &retry = retries_.edit(key);
+        if (!retry.is("uid", uid_of(pod))) {
+            const int64_t delay_ms =
+                std::clamp(2 * retry["delay"].integer(), devices::retry_first_ms, devices::retry_max_ms);
+            retry = make_json("{uid:$,delay:$,due:$}", uid_of(pod), delay_ms, now_ms + delay_ms);
+        }
+        const int64_t left_ms = retry["due"].integer() - now_ms;
+        if (left_ms > 0) {
+            add_after(key, uint64_t(left_ms));
+        }
+        return left_ms <= 0;
+    }
+
+    Failure report(Value owner, const Value &pod, const char *phase, std::string_view message) {
+        const Value &named = owner.at("spec.nodeName"), &bound = pod.at("spec.nodeName");
+        const Value status = make_json("{phase:$,nodeName:?,podName:?,message:?}", phase,
+                                       named   ? named
+                                       : bound ? bound
+                                               : owner.at("status.nodeName"),
+                                       name_of(pod), message);
+        if (status == owner["status"]) {
+            return {};
+        }
+        owner.set("status", status);
+        return cluster.update(owner, "status");
+    }
+
+    // For a Device whose pod has ended: that pod's uid, its delay, and when it is replaced.
+    Value retries_;
+};
+
+} // namespace
+
+void add_device_controller(api::Cluster &cluster) {
+    cluster.add<DeviceController>(cluster);
+}
+
+} // namespace kube32::controllers

@@ -1,0 +1,113 @@
+#include "objects.hpp"
+
+#include "kube32/api/formats/devices.hpp"
+#include "kube32/api/objects.hpp"
+#include "kube32/generated/messages_devices.hpp"
+#include "kube32/generated/names.hpp"
+
+namespace kube32::controllers::device {
+
+using namespace api;
+
+namespace {
+
+Value dependent_metadata(const Value &device, const char *suffix) {
+    const std::string_view name = name_of(device);
+    return make_json("{name:$,namespace:$,labels:{$:$},ownerReferences:[{apiVersion:'kube32.io/v1',"
+                     "kind:'Device',name:$,uid:$,controller:true,blockOwnerDeletion:true}]}",
+                     cat(name, suffix), namespace_of(device), names::label_device, name, name,
+                     uid_of(device));
+}
+
+Value driver_limits(const Value &spec, const Value &driver) {
+    Value amounts = make_json("{memory:$,$:'1'}", (spec["memory"] ? spec : driver)["memory"],
+                              names::resource_hardware_ipc);
+    if (driver["resource"]) {
+        amounts.set(driver["resource"], "1");
+    }
+    for (const Value &pin : spec["pins"]) {
+        amounts.set(cat(driver["pin_resource"], pin), "1");
+    }
+    return amounts;
+}
+
+Value driver_environment(const Value &device, const Value &i2c, const Value &interval_ms) {
+    Value values = make_json("{'DEVICE_NAME':$,'DEVICE_NAMESPACE':$,'DEVICE_DRIVER':$,'DEVICE_TOPIC':$,"
+                             "'DEVICE_INTERVAL_MS':$,'I2C_BUS':?,'I2C_ADDR':?}",
+                             name_of(device), namespace_of(device), device.at("spec.driver"),
+                             cat(names::device_topic_prefix, name_of(device)), interval_ms, i2c.str("bus"),
+                             i2c["address"]);
+    for (const Member &pin : device.at("spec.pins")) {
+        values.set(devices::variable_name("PIN_", pin.key()), pin);
+    }
+    for (const Member &setting : device.at("spec.config")) {
+        values.set(devices::variable_name("CONFIG_", setting.key()), setting);
+    }
+    Value variables = make_json("[{name:'NODE_NAME',valueFrom:{fieldRef:{fieldPath:'spec.nodeName'}}}]");
+    for (const Member &value : values) {
+        std::string escaped; // "$$" keeps the kubelet from expanding $(NAME) in a setting
+        for (const char c : value.str()) {
+            escaped.append(c == '$' ? 2 : 1, c);
+        }
+        variables.push(make_json("{name:$,value:$}", value.key(), escaped));
+    }
+    return variables;
+}
+
+} // namespace
+
+Value service_of(const Value &device) {
+    return make_json("{metadata:$,spec:{selector:{$:$},ports:[{name:'http',port:80,targetPort:'http'}]}}",
+                     dependent_metadata(device, ""), names::label_device, name_of(device));
+}
+
+Value pod_of(const Value &device, const Value &last_node) {
+    const Value &spec = device["spec"];
+    const Value driver = devices::driver_of(device), i2c = devices::i2c_of(device);
+    const Value &interval_ms = spec["intervalMs"] ? spec["intervalMs"] : driver["interval_ms"];
+    Value metadata = dependent_metadata(device, "-driver");
+    Value &labels = metadata.set("labels", labels_of(device));
+    labels.set(names::label_device, name_of(device));
+    labels.set(names::label_driver, spec["driver"]);
+    labels.set(generation_label, device.str("metadata.generation"));
+    Value &annotations = metadata.edit("annotations");
+    annotations.set(names::ann_tick_interval, cat(interval_ms, "ms"));
+    if (const Value &mux = i2c["mux"]; i2c) {
+        annotations.set(names::ann_i2c_device,
+                        cat("bus=", i2c["bus"], ",addr=", i2c["address"], mux ? ",mux=" : "", mux["address"],
+                            mux ? ":" : "", mux["channel"]));
+    }
+    Value selector = spec["nodeSelector"];
+    if (!selector || has_labels(labels_of(last_node), selector)) {
+        selector.set("kubernetes.io/hostname", selector ? name_of(last_node) : spec.str("nodeName"));
+    }
+    return make_json("{metadata:$,spec:{nodeSelector:$,enableServiceLinks:false,containers:[{name:'driver',"
+                     "image:$,ports:[{name:'http',containerPort:7000}],env:$,resources:{limits:$}}]}}",
+                     metadata, selector,
+                     spec["image"] ? cat(spec["image"]) : cat("wasm://embedded/driver-", spec["driver"]),
+                     driver_environment(device, i2c, interval_ms), driver_limits(spec, driver));
+}
+
+const char *state_of(const Value &pod, std::string_view &message) {
+    if (is_deleting(pod)) {
+        message = text::devices::replacing.text;
+        return "Pending";
+    }
+    if (is_true(pod, "Ready")) {
+        return "Running";
+    }
+    const Value &container = pod.at("status.containerStatuses").item(0);
+    const Value &ended =
+        container.at(container.at("state.terminated") ? "state.terminated" : "lastState.terminated");
+    message = text::devices::starting.text;
+    for (const Value *cause : {&pod["status"], &ended, &container.at("state.waiting"),
+                               &condition(pod, "PodScheduled"), &condition(pod, "Ready")}) {
+        if (const Value &found = cause->at(cause->at("message") ? "message" : "reason")) {
+            message = found.str();
+            break;
+        }
+    }
+    return ended || is_finished(pod) ? "Failed" : "Pending";
+}
+
+} // namespace kube32::controllers::device

@@ -1,0 +1,92 @@
+"""Rules of Device."""
+
+import re
+from typing import Any
+
+import orjson
+
+from kube32.api.admission import names
+from kube32.api.admission.meta import check_labels
+from kube32.api.admission.problems import Problems
+from kube32.api.kinds.strategy import Strategy
+from kube32.contract import ABI, NAMES, Resource, text
+from kube32.contract.devices import DRIVERS, PIN_COUNT, RANGES
+from kube32.formats import quantity
+from kube32.formats.devices import FIRST_MUX_ADDRESS, i2c_of
+from kube32.formats.objects import Obj, name_of, spec_of
+
+_ADDRESS = re.compile(r"0x[0-9a-fA-F]{2}")
+
+
+class DeviceStrategy(Strategy):
+    """Rules of Device."""
+
+    def default(self, resource: Resource, obj: Obj) -> None:
+        """Stores addresses and settings as strings, however YAML has read them."""
+        spec = obj.setdefault("spec", {})
+        i2c, config = spec.get("i2c", {}), spec.get("config", {})
+        for part in (i2c, i2c.get("mux", {})):
+            if part.get("address") in range(256):
+                part["address"] = f"{part['address']:#04x}"
+        for key, value in config.items():
+            if isinstance(value, int | float):
+                config[key] = orjson.dumps(value).decode()
+        obj.setdefault("status", {}).setdefault("phase", "Pending")
+
+    def check(self, obj: Obj, problems: Problems) -> None:
+        spec = spec_of(obj)
+        if len(name_of(obj)) > (most := ABI.limits["topic_bytes"] - len(NAMES.device_topic_prefix)):
+            problems.too_long("metadata.name", most)
+        if bool(spec.get("nodeName")) == bool(spec.get("nodeSelector")):
+            problems.required("spec.nodeName", text.devices.placement())
+        if node := spec.get("nodeName"):
+            problems.invalids("spec.nodeName", node, names.subdomain(node))
+        check_labels(spec.get("nodeSelector", {}), "spec.nodeSelector", problems)
+        _check_driver(spec, problems)
+        _check_i2c(i2c_of(obj), problems)
+        _check_numbers(spec, problems)
+        for key, value in spec.get("config", {}).items():
+            problems.invalids(f"spec.config[{key}]", key, names.config_key(key))
+            if not isinstance(value, str):
+                problems.invalid(f"spec.config[{key}]", value, text.devices.setting())
+
+
+def _check_driver(spec: Obj, problems: Problems) -> None:
+    name, pins = spec.get("driver", ""), spec.get("pins", {})
+    if name in DRIVERS:
+        wanted, unused = DRIVERS[name].get("pins", ()), text.devices.not_used(driver=name)
+        if "i2c" in spec and "address" not in DRIVERS[name]:
+            problems.forbidden("spec.i2c", unused)
+        for pin in wanted:
+            if pin not in pins:
+                problems.required(f"spec.pins[{pin}]")
+        for pin in pins:
+            if pin not in wanted:
+                problems.forbidden(f"spec.pins[{pin}]", unused)
+    elif name and spec.get("image"):
+        problems.invalids("spec.driver", name, names.label(name))
+    elif name:
+        problems.invalid("spec.driver", name, text.devices.unknown_driver(drivers=", ".join(DRIVERS)))
+
+
+def _check_i2c(i2c: Obj, problems: Problems) -> None:
+    mux = i2c.get("mux")
+    for part, path, least in ((i2c, "spec.i2c", "0x08"), (mux, "spec.i2c.mux", FIRST_MUX_ADDRESS)):
+        if part and not (_ADDRESS.fullmatch(address := str(part["address"])) and least <= address <= "0x77"):
+            problems.invalid(f"{path}.address", part["address"], text.devices.address(least=least))
+    if mux and mux["address"] == i2c["address"]:
+        problems.invalid("spec.i2c.address", i2c["address"], text.devices.mux_address())
+
+
+def _check_numbers(spec: Obj, problems: Problems) -> None:
+    for path, (least, most) in RANGES.items():
+        value: Any = spec
+        for key in path.split("."):
+            value = value.get(key, {})
+        if value != {}:
+            problems.between(f"spec.{path}", value, least, most)
+    for pin, number in spec.get("pins", {}).items():
+        problems.invalids(f"spec.pins[{pin}]", pin, names.config_key(pin))
+        problems.between(f"spec.pins[{pin}]", number, 0, PIN_COUNT - 1)
+    if "memory" in spec and quantity.parse(spec["memory"]) <= 0:
+        problems.invalid("spec.memory", spec["memory"], text.validation.greater_zero())

@@ -1,0 +1,41 @@
+"""The objects that a Device gets. Its driver is never scheduled, so no hardware is touched."""
+
+from kube32.conformance.samples import sample
+from kube32.conformance.scenario import scenario
+from kube32.conformance.session import Session
+from kube32.conformance.tables import observe_table
+
+
+@scenario("Device")
+async def dependents(s: Session) -> None:
+    wiring = {
+        "i2c": {"address": 0x26, "mux": {"channel": 0}},
+        "pins": {"ready": 0},
+        "config": {"a.b-c": "$(X)", "n": 2},
+    }
+    await s.create("Service", "scale", spec={"ports": [{"port": 1}]})
+    await s.create("Device", "scale", spec={**sample(s, "Device")["spec"], "driver": "own", **wiring})
+    await s.wait(
+        "Device", "scale", "a conflict", lambda device: "does not belong" in device["status"]["message"]
+    )
+    await observe_table(s, "Device", "scale")
+
+    await s.call("DELETE", s.path("Service", "scale"))
+    await s.wait(
+        "Device", "scale", "no node", lambda device: "nodes are available" in device["status"]["message"]
+    )
+    ignored = ("status", "managedFields")
+    await s.compare("Service", 200, "GET", s.path("Service", "scale"), ignore=ignored)
+    pod = await s.compare("pod", 200, "GET", s.path("Pod", "scale-driver"), ignore=ignored)
+    uid = pod["metadata"]["uid"]
+
+    await s.patch("Device", "scale", metadata={"labels": {"room": "kitchen"}})
+    pod = await s.wait("Pod", "scale-driver", "the label", lambda pod: pod["metadata"]["labels"]["room"])
+    s.expect("a label keeps the pod", pod["metadata"]["uid"], uid)
+    await s.patch("Device", "scale", spec={"intervalMs": 100})
+    await s.wait("Pod", "scale-driver", "a new pod", lambda pod: pod["metadata"]["uid"] != uid)
+    await s.compare("new pod", 200, "GET", s.path("Pod", "scale-driver"), ignore=ignored)
+
+    await s.delete("Device", "scale")
+    await s.gone("Pod", "scale-driver")
+    await s.gone("Service", "scale")

@@ -1,0 +1,20 @@
+"""The built-in drivers of Devices, from devices.yaml."""
+
+from importlib.resources import files
+from typing import Any
+
+from kube32.contract.data import load
+
+_DATA = load("devices.yaml")
+
+DRIVERS: dict[str, dict[str, Any]] = _DATA["drivers"]
+DEFAULTS: dict[str, Any] = _DATA["defaults"]
+RANGES: dict[str, list[int]] = _DATA["ranges"]
+PIN_COUNT: int = load("hardware.yaml")["limits"]["pin_count"]
+RETRY_FIRST_S: int = _DATA["retry_first_s"]
+RETRY_MAX_S: int = _DATA["retry_max_s"]
+
+
+def driver_module(name: str) -> bytes:
+    """The WebAssembly module of a built-in driver."""
+    return files("kube32.contract").joinpath(f"drivers/{name}.wasm").read_bytes()

@@ -1,0 +1,10 @@
+# Devices: validation, and status.message.
+placement: "exactly one of nodeName and nodeSelector is required"
+unknown_driver: "the built-in drivers are {drivers}; set spec.image for any other"
+not_used: "the driver {driver} does not use it"
+address: 'must be from "{least}" to "0x77"'
+mux_address: "must differ from the multiplexer's address"
+setting: "must be a string, a number or a boolean"
+name_taken: 'the {kind} "{name}" exists and does not belong to this Device'
+replacing: "the driver pod is being replaced"
+starting: "the driver pod is starting"

@@ -1,0 +1,1 @@
+"""Runs a driver pod and a Service for each Device."""

@@ -1,0 +1,132 @@
+"""Keeps each Device's Service, driver pod and status. Garbage collection removes them with the Device."""
+
+import asyncio
+from collections.abc import Mapping
+
+from kube32.client.api import ApiClient, ApiError
+from kube32.client.events import EventRecorder
+from kube32.client.informer import Informer
+from kube32.client.queue import WorkQueue
+from kube32.contract import resource_of, text
+from kube32.contract.devices import RETRY_FIRST_S, RETRY_MAX_S, driver_module
+from kube32.controllers.devices.objects import GENERATION_LABEL, pod_of, service_of, state_of
+from kube32.formats.objects import (
+    Key,
+    Obj,
+    controller_of,
+    is_deleting,
+    is_finished,
+    is_true,
+    key_of,
+    labels_of,
+    name_of,
+    namespace_of,
+    node_of,
+    spec_of,
+    status_of,
+    uid_of,
+)
+
+
+class DeviceController:
+    """`watches` has the informers of Device, Pod, Service and Node."""
+
+    def __init__(self, client: ApiClient, watches: Mapping[str, Informer], events: EventRecorder) -> None:
+        self._client = client
+        self._watches = watches
+        self._events = events
+        self._queue: WorkQueue[Key] = WorkQueue()
+        # For a Device whose pod has ended: that pod's uid, its delay, and when it is replaced.
+        self._retries: dict[Key, tuple[str, int, float]] = {}
+        watches["Device"].subscribe(lambda kind, device, old: self._queue.add(key_of(device)))
+        watches["Pod"].subscribe(self._on_dependent)
+        watches["Service"].subscribe(self._on_dependent)
+
+    def _on_dependent(self, kind: str, obj: Obj, old: Obj | None) -> None:
+        for name in (name_of(obj), name_of(obj).removesuffix("-driver")):
+            if self._watches["Device"].get(namespace_of(obj), name):
+                self._queue.add((namespace_of(obj), name))
+
+    async def run(self) -> None:
+        """Reconciles until cancelled."""
+        await self._queue.run(self._sync)
+
+    async def _sync(self, key: Key) -> None:
+        device = self._watches["Device"].get(*key)
+        if device is None or is_deleting(device):
+            self._retries.pop(key, None)
+            return
+        try:
+            await self._reconcile(device)
+        except ApiError as error:
+            if not error.is_outdated:
+                await self._report(device, {}, "Pending", str(error))
+            raise
+
+    async def _reconcile(self, device: Obj) -> None:
+        wanted = pod_of(device, self._watches["Node"].get("", status_of(device).get("nodeName", "")) or {})
+        service, pod = (
+            self._watches["Service"].get(*key_of(device)),
+            self._watches["Pod"].get(*key_of(wanted)),
+        )
+        for kind, found in (("Service", service), ("Pod", pod)):
+            if found and (controller_of(found) or {}).get("uid") != uid_of(device):
+                await self._report(
+                    device, {}, "Pending", text.devices.name_taken(kind=kind, name=name_of(found))
+                )
+                return
+        if service is None:
+            await self._client.create("Service", service_of(device))
+        elif pod is None:
+            if not spec_of(device).get("image"):
+                await self._install(spec_of(device)["driver"])
+            await self._client.create("Pod", wanted)
+            self._events.event(device, "SuccessfulCreate", pod=name_of(wanted))
+        else:
+            await self._update(device, pod, labels_of(wanted))
+
+    async def _update(self, device: Obj, pod: Obj, labels: dict[str, str]) -> None:
+        namespace, name = key_of(pod)
+        is_outdated = labels_of(pod).get(GENERATION_LABEL) != labels[GENERATION_LABEL]
+        if is_deleting(pod):
+            await self._report(device, pod, *state_of(pod))
+        elif is_outdated or self._is_retry_due(key_of(device), pod):
+            await self._client.delete("Pod", name, namespace, uid=uid_of(pod))
+        elif labels_of(pod) != labels:
+            await self._client.update("Pod", {**pod, "metadata": {**pod["metadata"], "labels": labels}})
+        else:
+            await self._report(device, pod, *state_of(pod))
+
+    def _is_retry_due(self, key: Key, pod: Obj) -> bool:
+        if not is_finished(pod):
+            if is_true(pod, "Ready"):
+                self._retries.pop(key, None)
+            return False
+        now = asyncio.get_running_loop().time()
+        uid, delay_s, due = self._retries.get(key, ("", 0, 0.0))
+        if uid != uid_of(pod):
+            delay_s = min(max(2 * delay_s, RETRY_FIRST_S), RETRY_MAX_S)
+            due = now + delay_s
+            self._retries[key] = uid_of(pod), delay_s, due
+        if now < due:
+            self._queue.add_after(key, due - now)
+        return now >= due
+
+    async def _install(self, driver: str) -> None:
+        """Uploads a built-in driver, unless its Module has data already."""
+        client, name = self._client, f"driver-{driver}"
+        module = await client.find("Module", name) or await client.create(
+            "Module", {"metadata": {"name": name}}
+        )
+        if not status_of(module).get("sha256"):
+            path, data = resource_of("Module").object_path("", name, "data"), driver_module(driver)
+            headers = {"Content-Type": "application/wasm", "Content-Length": str(len(data))}
+            async with await client.raw("PUT", path, headers=headers, body=data) as response:
+                await client.check(response)
+
+    async def _report(self, device: Obj, pod: Obj, phase: str, message: str) -> None:
+        node = spec_of(device).get("nodeName") or node_of(pod) or status_of(device).get("nodeName")
+        fields = {"phase": phase, "nodeName": node, "podName": name_of(pod), "message": message}
+        status = {name: value for name, value in fields.items() if value}
+        if status != status_of(device):
+            await self._client.update("Device", {**device, "status": status}, "status")
