@@ -9,8 +9,9 @@ from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session
 from kube32.conformance.tables import observe_table
-from kube32.contract import K32S, LIMITS, NAMES
+from kube32.contract import K32S, NAMES
 from kube32.formats import k32s
+from kube32.formats.footprint import ANY_NODE
 from kube32.formats.objects import annotation, is_true
 
 
@@ -80,7 +81,7 @@ async def freeze_and_thaw(s: Session) -> None:
     await s.compare("thaw after leave=running", 404, "POST", thaw)
 
     frozen = await s.send("POST", f"{checkpoint}?leave=frozen")
-    snapshot = k32s.decode(frozen.data, limits=LIMITS)
+    snapshot = k32s.decode(frozen.data, limits=ANY_NODE)
     for header, expected in (
         ("Content-Type", K32S.content_type),
         ("Content-Length", len(frozen.data)),

@@ -9,8 +9,9 @@ from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import DATA, OCTETS, Session, manifest
 from kube32.conformance.tables import observe_table
-from kube32.contract import K32S, LIMITS, NAMES
+from kube32.contract import K32S, NAMES
 from kube32.formats import k32s
+from kube32.formats.footprint import ANY_NODE
 
 _GOLDEN = DATA / "snapshots"
 
@@ -27,7 +28,7 @@ async def _round_trip(s: Session, name: str) -> None:
     s.expect(
         f"facts of {name}",
         facts,
-        [len(data), data[-K32S.trailer_bytes :].hex(), k32s.decode(data, limits=LIMITS).pod_time_ms],
+        [len(data), data[-K32S.trailer_bytes :].hex(), k32s.decode(data, limits=ANY_NODE).pod_time_ms],
     )
     download = await s.send("GET", path)
     s.expect(f"download of {name}", download.data == data)
@@ -79,7 +80,7 @@ async def _saved_probe(s: Session) -> k32s.Snapshot:
     await pods.run_pod(s, "probe")
     await pods.probe(s, "probe")
     await pods.checkpoint(s, "saved", "probe", "Saved")
-    return k32s.decode((await s.send("GET", s.path("Checkpoint", "saved", "data"))).data, limits=LIMITS)
+    return k32s.decode((await s.send("GET", s.path("Checkpoint", "saved", "data"))).data, limits=ANY_NODE)
 
 
 @scenario(on_node=True)
