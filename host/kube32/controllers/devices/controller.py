@@ -126,7 +126,7 @@ class DeviceController:
 
     async def _report(self, device: Obj, pod: Obj, phase: str, message: str) -> None:
         node = spec_of(device).get("nodeName") or node_of(pod) or status_of(device).get("nodeName")
-        fields = {"phase": phase, "nodeName": node, "podName": name_of(pod), "message": message}
+        fields = {"phase": phase, "nodeName": node, "podName": pod and name_of(pod), "message": message}
         status = {name: value for name, value in fields.items() if value}
         if status != status_of(device):
             await self._client.update("Device", {**device, "status": status}, "status")
