@@ -40,7 +40,7 @@ def service_of(device: Obj) -> Obj:
 def pod_of(device: Obj, last_node: Obj) -> Obj:
     """The pod that the Device should have. It returns to `last_node` while that matches the selector."""
     spec, i2c = spec_of(device), i2c_of(device)
-    interval_ms = spec.get("intervalMs", driver_of(device)["interval_ms"])
+    interval_ms = spec.get("intervalMs") or driver_of(device)["interval_ms"]
     metadata = _metadata(device, f"{name_of(device)}-driver")
     metadata["labels"] = {
         **labels_of(device),
@@ -73,7 +73,7 @@ def _limits(device: Obj) -> dict[str, str]:
     spec, driver = spec_of(device), driver_of(device)
     pins = [f"{driver['pin_resource']}{number}" for number in spec.get("pins", {}).values()]
     resources = filter(None, (NAMES.resource_hardware_ipc, driver.get("resource"), *pins))
-    return {"memory": spec.get("memory", driver["memory"]), **dict.fromkeys(resources, "1")}
+    return {"memory": spec.get("memory") or driver["memory"], **dict.fromkeys(resources, "1")}
 
 
 def _environment(device: Obj, interval_ms: int) -> list[Obj]:
