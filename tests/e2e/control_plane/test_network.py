@@ -1,6 +1,7 @@
 """Connections, the clock and the address of the firmware's control plane."""
 
 import json
+import re
 import select
 import socket
 import time
@@ -12,7 +13,8 @@ from kube32.contract import CONSTANTS, LIMITS
 from kube32.formats.join_secrets import join_secret
 from tests.e2e.control_plane.test_identity import join, join_token
 from tests.e2e.support.clocks import make_clocks
-from tests.e2e.support.devkit import CONFIG_MAPS
+from tests.e2e.support.devkit import CONFIG_MAPS, k32node
+from tests.e2e.support.machines import two_machines
 from tests.e2e.support.world import WITNESS
 from tests.patience import PATIENCE_S
 
@@ -139,3 +141,16 @@ def test_at_a_new_address_the_certificate_is_renewed_and_workers_are_called(devk
 
         kubelet.settimeout(PATIENCE_S)
         devkit.until("the worker is called", is_called)
+
+
+def test_a_computer_follows_the_control_plane_to_its_new_address(blank):
+    k32node()
+    with two_machines(blank.folder) as (desk, laptop):
+        desk.types("kube32-sim up desk --control-plane devkit --network")
+        laptop.types(re.search(r"kube32-sim join .*", desk.types("kube32-sim invite"))[0])
+        desk.types("kube32-sim stop")
+        desk.moves_to("192.168.1.6")
+        desk.types("kube32-sim start")
+        log = next(laptop.home.glob(".kube32/*/*log*"))
+        blank.until("the worker follows", lambda: "at https://192.168.1.6:6443 now" in log.read_text())
+        assert "192.168.1.6" in desk.types("kubectl get node desk -o wide")

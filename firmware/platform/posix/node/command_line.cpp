@@ -3,9 +3,11 @@
 
 #include "../../common/profile.hpp"
 
+#include "kube32/api/admission/names.hpp"
 #include "kube32/client/api.hpp"
 #include "kube32/formats/strings.hpp"
 #include "kube32/generated/board_heap.hpp"
+#include "kube32/generated/messages.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/profile.hpp"
 
@@ -87,6 +89,10 @@ struct ServerWords {
 Error read_server_options(const ServerWords &words, CommandLine &into) {
     if (board::profiles[platform::profile()] == "board") {
         return wrong("--control-plane", "needs a board with PSRAM");
+    }
+    if (const std::string &name = into.options.name;
+        name.size() > limits::node_name_chars || api::syntax::subdomain(name)) {
+        return wrong("--name", say(text::answers::join_name, name, uint32_t(limits::node_name_chars)));
     }
     if (words.has_flash && !into.options.keeps_pods) {
         return wrong("--enable-flash", "cannot be combined with --ephemeral");
