@@ -120,6 +120,13 @@ powercut: $(VENV)/.test
 	KUBE32_POWERCUT_POINTS=$(or $(N),1000000) KUBE32_POWERCUT_SEED=$(or $(SEED),$(shell date +%s)) \
 		$(PYTEST) tests/powercut -s
 
+# The firmware as control plane: a power cut in every flash operation, and the erases of an idle cluster.
+.PHONY: powercut-cluster wear
+powercut-cluster: $(VENV)/.test
+	KUBE32_EVERY_POWER_CUT=1 $(PYTEST) tests/e2e/control_plane/test_power_cuts.py -s --timeout 0
+wear: $(VENV)/.test
+	KUBE32_WEAR_SECONDS=$(or $(SECONDS),1830) $(PYTEST) tests/e2e/control_plane/test_storage.py -k ten_years -s --timeout 0
+
 # The core works hard within a Cardputer's heap: writes, pods, power cuts, allocations that fail.
 .PHONY: workday
 workday: $(VENV)/.test
