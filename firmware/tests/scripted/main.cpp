@@ -106,6 +106,12 @@ class Scripted final : net::Handler {
             controllers::add_scheduling_controllers(cluster_);
             controllers::add_namespace_controller(cluster_);
             controllers::add_deployment_controller(cluster_);
+        } else if (verb == "start_workloads") {
+            controllers::add_daemon_set_controller(cluster_);
+            controllers::add_job_controller(cluster_);
+            controllers::add_garbage_collector(cluster_);
+            controllers::add_event_expiry(cluster_);
+            controllers::add_claim_controller(cluster_);
         } else if (verb == "request") {
             (requests_[command["id"].integer()] = request(command)).start();
         } else if (verb == "close") {
