@@ -181,6 +181,7 @@ WIDGETS = {
 }
 
 
+@pytest.mark.simulator_only("custom resources")
 def test_custom_objects_are_deleted_and_waited_for_like_any_others(
     cluster: SimCluster, kubectl: Kubectl
 ) -> None:

@@ -10,6 +10,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from urllib.parse import urlsplit
 
+import pytest
+
 from tests.conftest import BIN, SimCluster
 from tests.e2e.support.browser import browser
 from tests.patience import PATIENCE, PATIENCE_S
@@ -99,6 +101,7 @@ def test_one_browser_is_let_in_and_nobody_else(cluster: SimCluster) -> None:
         assert visitor.ask("/api/feed")[0] == visitor.ask(button, "POST", Origin=f"http://{host}")[0] == 403
 
 
+@pytest.mark.simulator_only("namespaced roles")
 def test_the_page_has_the_rights_of_its_user(cluster: SimCluster, tmp_path: Path) -> None:
     cluster.kubectl("create", "namespace", "team")
     cluster.cli("deploy", COUNTER, "--name", "not-yours")
@@ -119,9 +122,11 @@ def test_the_page_has_the_rights_of_its_user(cluster: SimCluster, tmp_path: Path
     cluster.kubectl("delete", "namespace", "team")
 
 
+@pytest.mark.both_control_planes
 async def test_pods_and_nodes_in_the_browser(own_cluster: SimCluster, tmp_path: Path) -> None:
     """Sees an empty cluster, a pod, its move, a refusal, a log, a node taken away, and the cluster's end."""
-    own_cluster.control_plane("control", "--nodes", "2")
+    own_cluster.control_plane("control")
+    own_cluster.worker("control-2")
     with shown(own_cluster) as address:
         async with browser(tmp_path / "profile") as page:
             await page.open(address)

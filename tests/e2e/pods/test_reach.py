@@ -5,7 +5,7 @@ import json
 import subprocess
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from typing import Any
 
@@ -15,6 +15,8 @@ import wasmtime
 from tests.conftest import BIN, ROOT, SimCluster
 from tests.e2e.support.asker import Callers, pod_with_service
 from tests.patience import PATIENCE, PATIENCE_S
+
+pytestmark = pytest.mark.both_control_planes
 
 SPACE = "reach"
 MANIFEST = """
@@ -101,8 +103,8 @@ class Reach:
 
 
 @pytest.fixture(scope="module")
-def reach(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Reach]:
-    cluster = SimCluster(tmp_path_factory.mktemp("reach"))
+def reach(tmp_path_factory: pytest.TempPathFactory, control_plane_kind: str) -> Iterator[Reach]:
+    cluster = SimCluster(tmp_path_factory.mktemp("reach"), control_plane_kind=control_plane_kind)
     try:
         cluster.control_plane("control", "--ingress", "127.0.0.1:0")
         cluster.worker("node-a", "--ingress", "127.0.0.1:0")
@@ -211,14 +213,16 @@ def test_every_way_to_a_pod_gives_it_the_same_path_or_refuses_it(reach: Reach) -
         host = f"{name}.{SPACE}.svc"
         reach.cluster.until("it is known", lambda host=host: reach.ask(reach.ingress, "/", host)[0] == 200)
     base = f"/api/v1/namespaces/{SPACE}"
-    with forwarded(reach.cluster, "pod/near") as port:
+    with ExitStack() as stack:
         ways: dict[str, Callable[[str], tuple[int, bytes]]] = {
             "near": lambda path: reach.ask(reach.ingress, path, f"near.{SPACE}.svc"),
             "far": lambda path: reach.ask(reach.ingress, path, f"far.{SPACE}.svc"),
             "pod": lambda path: reach.cluster.http("GET", f"{base}/pods/near/proxy{path}")[::2],
             "service": lambda path: reach.cluster.http("GET", f"{base}/services/far/proxy{path}")[::2],
-            "forward": lambda path: reach.ask(("127.0.0.1", port), path),
         }
+        if reach.cluster.control_plane_kind == "simulator":  # a board has no port-forward
+            port = stack.enter_context(forwarded(reach.cluster, "pod/near"))
+            ways["forward"] = lambda path: reach.ask(("127.0.0.1", port), path)
         for path in ("/x?", "/x", "//a//", "/a%2Fb?c=%20&d", "/..a/.b"):
             seen = {name: way(path) for name, way in ways.items()}
             assert {s for s, _ in seen.values()} == {200}, (path, seen)

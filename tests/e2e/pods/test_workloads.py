@@ -4,6 +4,7 @@ import json
 import subprocess
 import threading
 from collections.abc import Iterator
+from contextlib import closing
 from typing import Any
 
 import pytest
@@ -30,6 +31,23 @@ class Space:
     def images(self, selector: str) -> list[str]:
         """The images of pods, sorted."""
         return sorted(p["spec"]["containers"][0]["image"] for p in self.json("pods", "-l", selector)["items"])
+
+
+@pytest.fixture(scope="module")
+def cluster(
+    cluster: SimCluster, control_plane_kind: str, tmp_path_factory: pytest.TempPathFactory
+) -> Iterator[SimCluster]:
+    """The shared cluster, or one with the other control plane."""
+    if control_plane_kind == cluster.control_plane_kind:
+        yield cluster
+        return
+    with closing(
+        SimCluster(tmp_path_factory.mktemp("workloads"), control_plane_kind=control_plane_kind)
+    ) as other:
+        other.control_plane()
+        other.worker("node-a")
+        other.worker("node-b")
+        yield other
 
 
 @pytest.fixture(scope="module")
@@ -83,6 +101,7 @@ class PodCount:
         self._thread.join(PATIENCE_S)
 
 
+@pytest.mark.both_control_planes
 def test_a_deployment_from_its_creation_to_its_rollback(space: Space) -> None:
     space("create", "deployment", "web", "--image=wasm://echo", "--replicas=2")
     out = space("rollout", "status", "deployment/web", PATIENCE)
@@ -225,6 +244,7 @@ def entry_job(name: str, beats: int = 1, **spec: Any) -> str:
     )
 
 
+@pytest.mark.both_control_planes
 def test_a_job_runs_to_its_end(space: Space) -> None:
     space("apply", "-f", "-", stdin=entry_job("once"))
     space("wait", "--for=condition=complete", "job/once", PATIENCE)
@@ -263,6 +283,7 @@ def test_a_job_is_suspended_and_resumed(space: Space) -> None:
     space("wait", "--for=condition=complete", "job/held", PATIENCE)
 
 
+@pytest.mark.both_control_planes
 def test_a_daemon_set_runs_on_every_node_and_restarts_one_after_the_other(space: Space) -> None:
     manifest = {
         "apiVersion": "apps/v1",

@@ -1,0 +1,110 @@
+"""Workloads and modules at the limits of a board's control plane."""
+
+import base64
+import json
+import random
+import signal
+import time
+
+from kube32.contract import LIMITS
+from tests.conftest import ROOT
+from tests.e2e.pods.test_images_and_files import deployment as inline_deployment
+from tests.e2e.pods.test_reach import MANIFEST
+from tests.e2e.pods.test_workloads import entry_job
+from tests.patience import PATIENCE
+from tests.unit.controllers.workloads.world import daemon_set, deployment
+
+COUNTER = ROOT / "examples/counter/counter.wasm"
+
+
+def apply(cluster, manifest, *flags):
+    text = manifest if isinstance(manifest, str) else json.dumps(manifest)
+    cluster.kubectl("apply", *flags, "-f", "-", stdin=text)
+
+
+def padded(size, seed):
+    """The counter with a custom section of `size` bytes."""
+    length = bytes([size & 127 | 128, size >> 7 & 127 | 128, size >> 14])
+    return COUNTER.read_bytes() + b"\0" + length + b"\1x" + random.Random(seed).randbytes(size - 2)
+
+
+def wait_until_flash_is_idle(devkit):
+    def is_idle():
+        before = devkit.store_facts()["programmedBytes"]
+        time.sleep(3)
+        return devkit.store_facts()["programmedBytes"] == before
+
+    devkit.until("nothing is written", is_idle)
+
+
+def test_a_hundred_thousand_replicas_stop_at_the_pod_limit(devkit):
+    devkit.worker("a")
+    devkit.cli("push", str(COUNTER), "--name", "m")
+    apply(devkit, deployment(replicas=100_000))
+    devkit.until(
+        "the condition names the limit",
+        lambda: any(
+            row["type"] == "ReplicaFailure" and f"at most {LIMITS.cluster_pods} pods" in row["message"]
+            for row in devkit.get("deployment/echo")["status"].get("conditions", [])
+        ),
+    )
+    assert len(devkit.get("pods")["items"]) == LIMITS.cluster_pods
+    devkit.kubectl("create", "configmap", "usable")
+    wait_until_flash_is_idle(devkit)
+    devkit.kubectl("scale", "deployment/echo", "--replicas=1")
+    devkit.kubectl("rollout", "status", "deployment/echo", PATIENCE)
+    assert "ReplicaFailure" not in devkit.kubectl("get", "deployment/echo", "-o", "json")
+
+
+def test_settled_workloads_write_nothing_to_flash_and_survive_a_power_cut(devkit):
+    devkit.worker("a")
+    devkit.cli("push", str(COUNTER))
+    devkit.cli("push", str(COUNTER), "--name", "m")
+    devkit.cli("push", "examples/entry/entry.wasm")
+    for manifest in (MANIFEST, daemon_set(), entry_job("once")):
+        apply(devkit, manifest)
+
+    def settled_pods():
+        devkit.kubectl("wait", "--for=condition=Complete", "job/once", PATIENCE)
+        for workload in ("deployment/web", "daemonset/echo"):
+            devkit.kubectl("rollout", "status", workload, PATIENCE)
+        wait_until_flash_is_idle(devkit)
+        return {pod["metadata"]["uid"] for pod in devkit.get("pods")["items"]}
+
+    pods = settled_pods()
+    devkit.processes["control"].stop(signal.SIGKILL)
+    devkit.boot()
+    assert settled_pods() == pods
+    assert devkit.http("GET", "/api/v1/namespaces/default/services/web/proxy/")[0] == 200
+
+
+def test_modules_fill_their_partition_and_a_deletion_frees_it(devkit, tmp_path):
+    for name in "ab":
+        (tmp_path / f"{name}.wasm").write_bytes(padded(1_000_000, name))
+    devkit.cli("push", str(tmp_path / "a.wasm"))
+    assert "cluster_module_bytes" in devkit.cli("push", str(tmp_path / "b.wasm"), code=1)
+    devkit.kubectl("delete", "module", "a")
+    devkit.cli("push", str(tmp_path / "b.wasm"))
+    devkit.processes["control"].stop(signal.SIGKILL)
+    devkit.boot()
+    assert devkit.http("GET", "/apis/kube32.io/v1/modules/b/data")[2] == padded(1_000_000, "b")
+
+
+def test_an_inline_module_may_be_larger_than_an_object(devkit):
+    wasm = padded(150_000, "inline")
+    apply(devkit, inline_deployment(wasm), "--server-side")
+    devkit.kubectl("rollout", "status", "deployment/inline", PATIENCE)
+    assert base64.b64encode(wasm[:30]).decode() not in json.dumps(devkit.get("deployment/inline"))
+
+
+def test_commands_of_the_cli(devkit, tmp_path):
+    devkit.board("a")
+    snapshot = str(tmp_path / "counter.k32s")
+    devkit.cli("deploy", str(COUNTER), "--node", "control")
+    devkit.cli("move", "counter", "--to", "a")
+    assert devkit.get("pod/counter")["spec"]["nodeName"] == "a"
+    devkit.cli("checkpoint", "counter", "-o", snapshot)
+    devkit.cli("inspect", snapshot)
+    devkit.cli("restore", snapshot, "--name", "copy")
+    assert devkit.http("GET", "/api/v1/namespaces/default/pods/copy/proxy/")[0] == 200
+    devkit.until("there are metrics", lambda: "copy" in devkit.kubectl("top", "pods", code=None))
