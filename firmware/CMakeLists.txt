@@ -87,6 +87,9 @@ endif()
 # In 32 bits GCC 12 breaks down over the loop when it optimizes more, and speed does not matter there.
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT KUBE32_CAPPED)
   set_source_files_properties(src/wasm/interpreter.cpp PROPERTIES COMPILE_OPTIONS "${KUBE32_INTERPRETER_FLAGS}")
+elseif(KUBE32_CAPPED)
+  # On i386 the loop exceeds the 64 KiB that a 16-bit handler offset reaches.
+  set_property(SOURCE src/wasm/interpreter.cpp APPEND PROPERTY COMPILE_DEFINITIONS KUBE32_DISPATCH_TABLE)
 endif()
 if(CMAKE_CXX_COMPILER_ID MATCHES Clang AND KUBE32_SANITIZE MATCHES undefined)
   # To watch undefined behaviour and each edge in a function of a thousand labels takes clang minutes; addresses take seconds.
