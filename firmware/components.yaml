@@ -38,3 +38,13 @@ speaker:
   note: NS4168 and ES8311 on I2S
   sources: [src/hardware/speaker.cpp, platform/esp32s3/driver_audio.cpp]
   esp_idf: [esp_driver_i2s]
+sd:
+  note: claims, assets and blobs on microSD
+  sources: [src/hardware/card*, src/kubelet/storage/*, node/card_journal.cpp, platform/esp32s3/driver_card.cpp]
+  esp_idf: [esp_driver_sdspi, esp_driver_spi, fatfs, sdmmc]
+  sdkconfig:
+    CONFIG_SPI_MASTER_ISR_IN_IRAM: false
+    CONFIG_FATFS_LFN_HEAP: true
+    # FatFs sizes its buffers by the larger of the card's sector and that of wear levelling.
+    CONFIG_FATFS_SECTOR_512: true
+    CONFIG_WL_SECTOR_SIZE_512: true

@@ -1,6 +1,11 @@
 // Recovery at boot, and the figures of the store under kube32-sim's names.
 #include "control_plane_storage.hpp"
 
+#include "card_journal.hpp"
+
+#include "kube32/generated/board.hpp"
+#include "kube32/generated/messages_card.hpp"
+#include "kube32/hardware/card.hpp"
 #include "kube32/json/value.hpp"
 
 namespace kube32::node {
@@ -13,16 +18,43 @@ constexpr uint64_t year_s = 31557600;
 
 } // namespace
 
-Result<std::unique_ptr<ControlPlaneStorage>> ControlPlaneStorage::open(Flash &journal, Flash &modules) {
-    auto log = FlashLog::open(journal, Journal::options(journal.geometry()));
-    if (!log) {
-        return log.take_error();
+async::Task<Result<std::unique_ptr<ControlPlaneStorage>>>
+ControlPlaneStorage::open([[maybe_unused]] async::Loop &loop, Flash &journal, Flash &modules,
+                          [[maybe_unused]] hardware::Card *card, size_t &psram_bytes,
+                          [[maybe_unused]] Machine &machine) {
+    std::unique_ptr<Flash> on_card;
+    if constexpr (board::has_sd) {
+        if (card != nullptr && card->is_mounted()) {
+            Error error =
+                co_await open_card_journal(loop, journal, modules, *card, psram_bytes, machine, on_card);
+            if (error) {
+                co_return error;
+            }
+        }
     }
-    return std::unique_ptr<ControlPlaneStorage>(new ControlPlaneStorage(std::move(*log), modules));
+    auto log = FlashLog::open(journal, Journal::options(journal.geometry()));
+    std::unique_ptr<FlashLog> files_log;
+    if (board::has_sd && log && on_card != nullptr) {
+        files_log = std::make_unique<FlashLog>(std::move(*log));
+        while (files_log->next_recovered()) { // files are read on demand
+        }
+        log = FlashLog::open(*on_card, Journal::options(on_card->geometry()));
+        psram_bytes -= card_journal_bytes;
+    } else if (log && FlashFiles(*log, modules).exists(card_journal_mark)) {
+        co_return Error::of(ErrorKind::io, text::card::journal_missing);
+    }
+    if (!log) {
+        co_return log.take_error();
+    }
+    co_return std::unique_ptr<ControlPlaneStorage>(
+        new ControlPlaneStorage(std::move(*log), modules, std::move(on_card), std::move(files_log)));
 }
 
-ControlPlaneStorage::ControlPlaneStorage(FlashLog log, Flash &modules)
-    : opened_ms_(now_ms()), journal_(std::move(log), *this), store_(&journal_), files_(journal_, modules) {}
+ControlPlaneStorage::ControlPlaneStorage(FlashLog log, Flash &modules, std::unique_ptr<Flash> card,
+                                         std::unique_ptr<FlashLog> files_log)
+    : opened_ms_(now_ms()), card_(std::move(card)), files_log_(std::move(files_log)),
+      journal_(std::move(log), *this), store_(&journal_),
+      files_(files_log_ != nullptr ? FlashFiles(*files_log_, modules) : FlashFiles(journal_, modules)) {}
 
 uint64_t ControlPlaneStorage::now_ms() {
     return platform::boot_ms();
@@ -40,7 +72,10 @@ kubelet::Facts ControlPlaneStorage::facts() const {
                           sectors - log.sectors_used(), log.opened(), store_.revision(), journal_.reserved(),
                           journal_.pending_keys(), log.programmed_bytes(), uptime_s, journal_.faults().size(),
                           journal_.check_open().text());
-    if (uptime_s >= projection_after_s && log.opened() != 0) {
+    if (card_ != nullptr) {
+        all.set("journal", "microSD");
+        all.erase("projectedLifeYears"); // a card hides its wear
+    } else if (uptime_s >= projection_after_s && log.opened() != 0) {
         all.set("projectedLifeYears", sectors * k32l::erase_cycles * uptime_s / log.opened() / year_s);
     }
     kubelet::Facts facts;

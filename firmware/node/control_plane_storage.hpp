@@ -6,10 +6,15 @@
 
 namespace kube32::node {
 
+class Machine;
+
 class ControlPlaneStorage final : Clock {
   public:
     // Both partitions outlive the result. If the journal cannot be read, neither is written.
-    static Result<std::unique_ptr<ControlPlaneStorage>> open(Flash &journal, Flash &modules);
+    // With a `card`, the objects may be kept there (card_journal.hpp), which lowers `psram_bytes`.
+    static async::Task<Result<std::unique_ptr<ControlPlaneStorage>>>
+    open(async::Loop &loop, Flash &journal, Flash &modules, hardware::Card *card, size_t &psram_bytes,
+         Machine &machine);
 
     Journal &journal() { return journal_; }
     Store &store() { return store_; }
@@ -18,10 +23,14 @@ class ControlPlaneStorage final : Clock {
     kubelet::Facts facts() const;
 
   private:
-    ControlPlaneStorage(FlashLog log, Flash &modules);
+    ControlPlaneStorage(FlashLog log, Flash &modules, std::unique_ptr<Flash> card,
+                        std::unique_ptr<FlashLog> files_log);
     uint64_t now_ms() override;
 
     const uint64_t opened_ms_;
+    // Only while the objects are on a card.
+    const std::unique_ptr<Flash> card_;
+    const std::unique_ptr<FlashLog> files_log_;
     Journal journal_;
     Store store_; // takes the recovered records before any file is written
     FlashFiles files_;

@@ -31,6 +31,7 @@ struct Options {
     std::string architecture;
     kubelet::Firmware *firmware = nullptr; // how it is updated over the network; nothing: not at all
     hardware::Board *hardware = nullptr;
+    hardware::Card *card = nullptr;
 
     // Of the control plane.
     std::string server;

@@ -76,6 +76,7 @@ kubelet::Options kubelet_options(const Options &options, std::string proof) {
     made.architecture = options.architecture;
     made.firmware = options.firmware;
     made.hardware = options.hardware;
+    made.card = options.card;
     made.update_key = options.update_key;
     return made;
 }

@@ -191,6 +191,7 @@ void live(void *argument) {
     node::Options told = options();
     told.firmware = &updates;
     told.hardware = &start_hardware(loop, chip, commands);
+    told.card = start_card(loop, *told.hardware);
     async::Tasks background(loop);
     background.spawn(beat(loop, chip.supervisor(), commands));
     background.spawn(updates.judge(loop));

@@ -23,22 +23,24 @@ void compute(void *task) {
 }
 
 // The storage lives until the reset, because files stay in use until then.
-Result<node::ControlPlaneStorage *> open_storage(node::Machine &machine) {
+async::Task<Result<node::ControlPlaneStorage *>> open_storage(async::Loop &loop, hardware::Card *card,
+                                                              size_t &psram, node::Machine &machine) {
     auto flash = open_partitions();
     if (!flash) {
-        return flash.take_error();
+        co_return flash.take_error();
     }
-    auto opened = node::ControlPlaneStorage::open(*flash->journal, *flash->modules);
+    auto opened = co_await node::ControlPlaneStorage::open(loop, *flash->journal, *flash->modules, card,
+                                                           psram, machine);
     if (!opened) {
-        return opened.take_error();
+        co_return opened.take_error();
     }
     node::ControlPlaneStorage *storage = opened->release();
     use_files(storage->files());
     if (Error error = node::has_changed_role(machine) ? node::forget_worker(machine, "") : Error()) {
-        return error;
+        co_return error;
     }
     tell_heap("store");
-    return storage;
+    co_return storage;
 }
 
 } // namespace
@@ -51,7 +53,8 @@ void start_crypto_task() {
 
 async::Task<void> serve_cluster(async::Loop &loop, node::Options options, node::Machine &machine,
                                 node::Commands &commands, bool is_safe_boot) {
-    const auto storage = open_storage(machine);
+    size_t psram = psram_bytes();
+    const auto storage = co_await open_storage(loop, options.card, psram, machine);
     if (!storage) {
         const std::string state = words(text::roles::unreadable, storage.error().text());
         commands.note_state(state);
@@ -62,7 +65,7 @@ async::Task<void> serve_cluster(async::Loop &loop, node::Options options, node::
         co_return;
     }
     node::ServerOptions server;
-    server.psram_bytes = psram_bytes();
+    server.psram_bytes = psram;
     server.runs_pods = !is_safe_boot;
     node::size_own_node(options, server.psram_bytes);
     options.ingress_host = server.host;

@@ -1,6 +1,7 @@
 // The seam on ESP-IDF's drivers. An image has only those that its board needs (firmware/components.yaml).
 #pragma once
 
+#include "kube32/hardware/fwd.hpp"
 #include "kube32/hardware/seam.hpp"
 
 #include <esp_err.h>
@@ -13,6 +14,7 @@ hardware::Serial &uart_driver();
 hardware::Pulses &pulse_driver();
 hardware::PanelBus &panel_driver();
 hardware::SampleOut &audio_driver();
+hardware::CardSlot &card_driver(const hardware::Layout &layout);
 
 inline int32_t abi_error(esp_err_t error) {
     switch (error) {

@@ -7,6 +7,7 @@
 #include "node/peripherals.hpp"
 
 #include "kube32/generated/board.hpp"
+#include "kube32/hardware/card.hpp"
 #include "kube32/hardware/slow_calls.hpp"
 
 #include <freertos/FreeRTOS.h>
@@ -100,6 +101,15 @@ hardware::Board &start_hardware(async::Loop &loop, node::Machine &machine, node:
                                      [&machine, &commands] { return node::node_status(machine, commands); });
     commands.note_hardware(made);
     return *made;
+}
+
+hardware::Card *start_card([[maybe_unused]] async::Loop &loop, [[maybe_unused]] hardware::Board &started) {
+    if constexpr (has_sd) {
+        if (started.layout().sd.spi >= 0) {
+            return new hardware::Card(loop, *started.seam().slow, card_driver(started.layout()));
+        }
+    }
+    return nullptr;
 }
 
 } // namespace kube32::board

@@ -41,6 +41,7 @@ class Call final : public wasm::Client {
     std::string piece;   // of the body, which the client has not got yet
     bool ended = false;  // nothing more comes
     bool is_own = false; // the node's answer in the place of the pod
+    bool is_cut_off = false;
     Refused refused = Refused::no;
     std::string cause; // of call_failed
     uint32_t failed_status = 0;
@@ -75,6 +76,7 @@ class Call final : public wasm::Client {
         return int32_t(taken);
     }
     void end() override { news.set(); }
+    void cut_off() override { is_cut_off = true; }
     void answer(uint32_t code, std::string_view text) override {
         status = code;
         answer_headers = {{"Content-Type", "application/json"}};

@@ -73,6 +73,18 @@ async::Task<const ConfigSource::Keys *> ConfigSource::keys(bool is_secret, std::
     co_return &keys;
 }
 
+async::Task<std::string> ConfigSource::volume_of(const std::string &claim, Obstacle &obstacle) {
+    const client::Answer answer =
+        co_await api_.get(client::path_of("v1", space_, "persistentvolumeclaims", claim));
+    if (!answer.ok() || answer.object == nullptr) {
+        obstacle = config_obstacle(answer.is(404) ? words(text::statuses::claim_missing, claim) : answer.why);
+        is_unanswered = answer.status == 0 && !is_saved_;
+    } else if (!(*answer.object)["status"]["phase"].is("Bound")) {
+        obstacle = config_obstacle(words(text::statuses::claim_unbound, claim));
+    }
+    co_return obstacle ? std::string() : (*answer.object)["spec"]["volumeName"].text();
+}
+
 async::Task<Variables> ConfigSource::env_from(JsonView entry, Obstacle &obstacle) {
     if (is_saved_) {
         co_return given.env_from; // those of all entries together

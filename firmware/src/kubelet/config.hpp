@@ -43,6 +43,8 @@ class ConfigSource {
     // The files of a configMap or secret volume.
     async::Task<Files> files(std::string volume, bool is_secret, JsonView wanted, Obstacle &obstacle);
 
+    // The name of the volume that a claim is bound to.
+    async::Task<std::string> volume_of(const std::string &claim, Obstacle &obstacle);
     // A token of the pod's ServiceAccount.
     async::Task<std::string> token(client::ObjectPtr pod, JsonView wanted, Obstacle &obstacle);
 

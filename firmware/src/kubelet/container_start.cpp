@@ -5,11 +5,13 @@
 #include "files_reader.hpp"
 #include "pod.hpp"
 #include "settings.hpp"
+#include "storage/pod_storage.hpp"
 #include "words.hpp"
 
 #include "kube32/base/memory.hpp"
 #include "kube32/formats/k32s_reader.hpp"
 #include "kube32/formats/sha256.hpp"
+#include "kube32/generated/board.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/platform/files.hpp"
@@ -142,12 +144,18 @@ async::Task<std::optional<Exit>> Container::start_run() {
     settings.uid = pod_.uid();
     settings.board = node_.hardware;
     settings.claim = pod_.claim();
+    if constexpr (board::has_sd) {
+        if (node_.facts.card != nullptr) {
+            settings.storage = std::make_shared<PodStorage>(node_.loop, *node_.facts.card, record_.image,
+                                                            pod->annotation(names::ann_blobs));
+        }
+    }
     settings.restored = is_kept_ || is_moved;
     settings.is_guarded = pod_.is_guarded();
     const bool is_restored = settings.restored;
     ModulePtr module;
     if (!obstacle) {
-        module = co_await node_.modules.load(pod, own, obstacle);
+        module = co_await node_.modules.load(pod, own, obstacle, node_.facts.card);
     }
     if (!obstacle && record_.is_init && wasm::entry_point(*module).empty()) {
         obstacle = config_obstacle(words(text::statuses::init_stays, name()), true);

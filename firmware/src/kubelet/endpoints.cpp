@@ -6,6 +6,7 @@
 #include "words.hpp"
 
 #include "kube32/base/memory.hpp"
+#include "kube32/generated/board.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/hardware/board.hpp"
@@ -118,6 +119,13 @@ async::Task<void> Endpoints::handle(net::Exchange &exchange) {
         co_await board_hardware(exchange, path.substr(std::min(first.size() + 2, path.size())),
                                 request.query);
         co_return;
+    }
+    if constexpr (board::has_sd) {
+        if (node_.facts.card != nullptr && (first == "storage" || first == "claims")) {
+            co_await card_files(exchange, first == "claims",
+                                path.substr(std::min(first.size() + 2, path.size())));
+            co_return;
+        }
     }
     if (first == "storage") {
         co_await refuse(exchange, "ServiceUnavailable", words(text::storage::none, node_.facts.name));

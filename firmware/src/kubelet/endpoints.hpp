@@ -29,6 +29,7 @@ class Endpoints final : public net::Handler {
     async::Task<void> answer(net::Exchange &exchange, PodPtr pod, proxy::PodRequest request);
     bool is_api_server(const net::Exchange &exchange) const;
     async::Task<void> routes(Request request);
+    async::Task<void> card_files(net::Exchange &exchange, bool is_claim, std::string_view escaped);
     async::Task<void> logs(Request request);
     async::Task<void> checkpoint(Request request);
     async::Task<void> thaw(Request request);

@@ -2,11 +2,14 @@
 #include "endpoints.hpp"
 
 #include "query.hpp"
+#include "storage/layout.hpp"
 
 #include "kube32/base/memory.hpp"
+#include "kube32/generated/board.hpp"
 #include "kube32/generated/messages_fit.hpp"
 #include "kube32/json/text.hpp"
 #include "kube32/platform/system.hpp"
+#include "kube32/wasm/device_call.hpp"
 
 #include <algorithm>
 
@@ -86,6 +89,11 @@ async::Task<void> Endpoints::capacity(Request request) {
     const bool has_pool = memory::pod_pool_bytes() != 0;
     JsonText text;
     text.json.begin_object();
+    if constexpr (board::has_sd) {
+        if (node_.facts.card != nullptr) {
+            co_await storage::put_bundles(*node_.facts.card, text);
+        }
+    }
     put_limits(text);
     put(text, "freeBytes", has_pool ? memory::pod_pool_free_bytes() : node_.free_bytes());
     if (has_pool) {
@@ -135,6 +143,17 @@ async::Task<void> Endpoints::footprint(Request request) {
         put_instance(text, *run);
         put_files(text, found.pod->empty_dirs());
         put(text, "configBytes", found.container->saved_config_bytes());
+        if constexpr (board::has_sd) {
+            const auto &imports = run->module().imports;
+            if (node_.facts.card != nullptr &&
+                std::count(imports.begin(), imports.end(), uint16_t(wasm::AbiFunctionId::k32_resp_asset))) {
+                const std::string bundle(storage::bundle_name(found.container->record().image));
+                const bool has_files = co_await storage::has_assets(*node_.facts.card, bundle);
+                if (has_files) {
+                    text.put("assets", bundle);
+                }
+            }
+        }
     }
     text.json.end_object();
     const std::string body = text.take();

@@ -60,7 +60,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
                 *this,
                 events_,
                 tokens_,
-                {options_.name, options_.ip, options_.memory_bytes},
+                {options_.name, options_.ip, options_.memory_bytes, options_.card},
                 options_.folder,
                 [this] { return options_.memory_bytes - std::min(options_.memory_bytes, used_bytes()); },
                 options_.firmware},
@@ -184,7 +184,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     async::Task<void> become_ready();
 
     async::Task<void> keep_status();
-    async::Task<void> changed(bool was_full);
+    async::Task<void> changed(bool was_full, bool had_card);
     async::Task<bool> report();
     void tell_news();
     NodeNow now() const;
@@ -296,10 +296,11 @@ async::Task<void> Kubelet::State::keep_status() {
     while (true) {
         has_changed_.clear();
         const bool was_full = is_nearly_full(options_, used_bytes());
+        const bool had_card = has_card(options_);
         const bool reported = co_await report();
         if (reported) {
             tell_news();
-            co_await async::within(loop_, limits::node_status_ms, changed(was_full));
+            co_await async::within(loop_, limits::node_status_ms, changed(was_full, had_card));
         } else {
             co_await loop_.sleep(retry_ms);
         }
@@ -308,8 +309,9 @@ async::Task<void> Kubelet::State::keep_status() {
 
 // There is news for the Node. A pod that leaves a full board makes room: until the Node says so, the
 // scheduler sends nothing here.
-async::Task<void> Kubelet::State::changed(bool was_full) {
-    while (!has_changed_.is_set() && is_nearly_full(options_, used_bytes()) == was_full) {
+async::Task<void> Kubelet::State::changed(bool was_full, bool had_card) {
+    while (!has_changed_.is_set() && has_card(options_) == had_card &&
+           is_nearly_full(options_, used_bytes()) == was_full) {
         co_await loop_.sleep(look_ms);
     }
 }

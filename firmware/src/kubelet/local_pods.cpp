@@ -31,7 +31,7 @@ class CallBody final : public proxy::Body {
         const size_t count = std::min(into.size(), call_->piece.size());
         std::memcpy(into.data(), call_->piece.data(), count);
         call_->piece.erase(0, count);
-        co_return int32_t(count);
+        co_return count == 0 && call_->is_cut_off ? -1 : int32_t(count);
     }
 
   private:
@@ -123,7 +123,7 @@ async::Task<PodAnswer> LocalPods::ask(PodPtr pod, const proxy::PodRequest &reque
     answer.fate = Fate::answered;
     answer.status = call->status;
     answer.headers = call->answer_headers;
-    answer.length = call->ended ? int64_t(call->piece.size()) : -1;
+    answer.length = call->ended && !call->is_cut_off ? int64_t(call->piece.size()) : -1;
     answer.body = std::move(body);
     co_return answer;
 }

@@ -1,9 +1,11 @@
 // Modules: from the API server, from files, in memory.
 #include "modules.hpp"
 
+#include "storage/layout.hpp"
 #include "words.hpp"
 
 #include "kube32/formats/sha256.hpp"
+#include "kube32/generated/board.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_oci.hpp"
@@ -169,7 +171,8 @@ async::Task<Error> Modules::translate(Loaded &into) {
     co_return reader.take_error();
 }
 
-async::Task<ModulePtr> Modules::load(client::ObjectPtr pod, JsonView container, Obstacle &obstacle) {
+async::Task<ModulePtr> Modules::load(client::ObjectPtr pod, JsonView container, Obstacle &obstacle,
+                                     [[maybe_unused]] hardware::Card *card) {
     const std::string image = container["image"].text();
     const std::string name = module_of(image);
     if (name.empty()) {
@@ -187,6 +190,19 @@ async::Task<ModulePtr> Modules::load(client::ObjectPtr pod, JsonView container, 
     }
     const async::Turn::Taken turn = co_await turn_.take();
     std::string digest = pinned;
+    if constexpr (board::has_sd) {
+        if (card != nullptr && image.starts_with(names::image_stored)) {
+            const Error error = co_await storage::cache_module(*card, image, folder_, digest);
+            if (!error && !digest.empty()) {
+                make_room(digest);
+            }
+            if (error) {
+                obstacle = error.kind() == ErrorKind::refused ? refused(error.text())
+                                                              : missing(std::string(error.text()));
+                co_return nullptr;
+            }
+        }
+    }
     ModulePtr module = find(digest);
     if (module == nullptr) {
         module = co_await load(name, digest, obstacle);

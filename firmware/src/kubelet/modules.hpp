@@ -23,7 +23,8 @@ class Modules {
         : loop_(loop), api_(api), folder_(std::move(folder)), is_shared_(is_shared), turn_(loop) {}
 
     // The module of a container. `obstacle` says why there is none. A pod that names no digest gets one.
-    async::Task<ModulePtr> load(client::ObjectPtr pod, JsonView container, Obstacle &obstacle);
+    async::Task<ModulePtr> load(client::ObjectPtr pod, JsonView container, Obstacle &obstacle,
+                                hardware::Card *card = nullptr);
     // The Node's status.images: the largest first.
     std::string images() const;
     // Somebody found the flash full: the modules that no pod has go. False when there were none.

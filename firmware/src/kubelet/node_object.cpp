@@ -9,6 +9,7 @@
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/hardware/board.hpp"
+#include "kube32/hardware/card.hpp"
 #include "kube32/json/text.hpp"
 
 #include <array>
@@ -44,7 +45,10 @@ void put_or_remove(JsonText &text, JsonView old, std::string_view name, std::str
 
 // The Node as it was, if it described hardware. Otherwise such entries are a user's, and stay.
 JsonView with_hardware(const client::ObjectPtr &before) {
-    return before != nullptr && before->has_annotation(names::ann_hardware) ? before->whole() : JsonView();
+    return before != nullptr && (before->has_annotation(names::ann_hardware) ||
+                                 before->annotation(names::ann_storage) == "true")
+               ? before->whole()
+               : JsonView();
 }
 
 void write_hardware_resources(JsonText &text, JsonView old, const Options &options) {
@@ -60,6 +64,7 @@ void write_hardware_resources(JsonText &text, JsonView old, const Options &optio
         }
         put_or_remove(text, old, name, amount);
     }
+    put_or_remove(text, old, names::resource_sd, has_card(options) ? decimal(options.pods) : "");
 }
 
 void write_status(JsonText &text, const client::ObjectPtr &before, const Options &options,
@@ -176,6 +181,10 @@ void write_status(JsonText &text, const client::ObjectPtr &before, const Options
 
 } // namespace
 
+bool has_card(const Options &options) {
+    return options.card != nullptr && options.card->is_mounted();
+}
+
 bool is_nearly_full(const Options &options, uint64_t used_bytes) {
     return options.memory_bytes < used_bytes + limits::node_memory_pressure_bytes;
 }
@@ -210,9 +219,11 @@ std::string node_object(const client::ObjectPtr &before, const Options &options,
     text.json.end_object();
     const bool had_left = before != nullptr && before->has_annotation(names::ann_left);
     text.begin("annotations");
-    text.put(names::ann_storage, "false");
+    text.put(names::ann_storage, has_card(options) ? "true" : "false");
     put_or_remove(text, old["annotations"], names::ann_hardware, layout.offer);
-    put_or_remove(text, old["annotations"], names::ann_capabilities, layout.capabilities);
+    std::string capabilities(layout.capabilities);
+    capabilities += !has_card(options) ? "" : capabilities.empty() ? "SD" : ",SD";
+    put_or_remove(text, old["annotations"], names::ann_capabilities, capabilities);
     std::array<char, 32> mops{};
     snprintf(mops.data(), mops.size(), "%.1f", now.mops);
     text.put(names::ann_interp_mops, mops.data());

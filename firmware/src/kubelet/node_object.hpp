@@ -20,6 +20,8 @@ struct NodeNow {
 // Whether pods leave so little of their memory that the Node has MemoryPressure.
 bool is_nearly_full(const Options &options, uint64_t used_bytes);
 
+bool has_card(const Options &options);
+
 // The whole object, also as a merge patch. `before` is the server's, nothing if it has none.
 std::string node_object(const client::ObjectPtr &before, const Options &options, const NodeNow &now);
 

@@ -4,6 +4,7 @@
 #include "words.hpp"
 
 #include "kube32/generated/messages.hpp"
+#include "kube32/hardware/fwd.hpp"
 #include "kube32/platform/files.hpp"
 
 #include <cstdint>
@@ -45,7 +46,8 @@ inline Obstacle short_of(uint64_t bytes, uint64_t largest) {
 struct NodeFacts {
     std::string name;
     std::string ip;
-    uint64_t memory_bytes = 0; // for pods
+    uint64_t memory_bytes = 0;      // for pods
+    hardware::Card *card = nullptr; // also if its slot is empty
 };
 
 } // namespace kube32::kubelet

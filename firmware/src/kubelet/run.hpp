@@ -23,6 +23,8 @@
 
 namespace kube32::kubelet {
 
+class PodStorage;
+
 struct Event {
     std::string topic;
     std::string payload;
@@ -73,6 +75,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
         bool is_guarded = false; // the pod may be started elsewhere when its node is out of reach
         hardware::Board *board = nullptr;
         std::shared_ptr<hardware::Claim> claim = {};
+        std::shared_ptr<PodStorage> storage = {};
     };
     enum Holder : uint8_t { move = 1, fence = 2, start = 4, save = 8 };
 
@@ -183,6 +186,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     std::optional<int32_t> chip_milli_degrees() override;
     bool has_device(abi::Grant grant) override;
     std::optional<int32_t> call_device(const wasm::DeviceCall &call) override;
+    bool call_storage(const wasm::DeviceCall &call, std::string_view path) override;
     wasm::Trap poll() override;
 
     // --- wasm::Carried ---

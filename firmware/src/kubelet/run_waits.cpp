@@ -1,7 +1,10 @@
 // What a call waits for in its middle: time, room, a message, an answer, a device.
 #include "run.hpp"
 
+#include "storage/pod_storage.hpp"
+
 #include "kube32/base/time.hpp"
+#include "kube32/generated/board.hpp"
 #include "kube32/hardware/board.hpp"
 
 #include <algorithm>
@@ -83,11 +86,24 @@ std::optional<int32_t> Run::chip_milli_degrees() {
 }
 
 bool Run::has_device(abi::Grant grant) {
+    if (grant == abi::Grant::sd) {
+        return settings_.storage != nullptr && settings_.storage->has_card();
+    }
     return settings_.claim != nullptr && settings_.claim->has(grant);
 }
 
 std::optional<int32_t> Run::call_device(const DeviceCall &call) {
     return settings_.claim->call(call, device_call_);
+}
+
+bool Run::call_storage([[maybe_unused]] const DeviceCall &call, [[maybe_unused]] std::string_view path) {
+    if constexpr (board::has_sd) {
+        if (auto task = settings_.storage ? settings_.storage->start(call, path, host_) : std::nullopt) {
+            device_call_ = std::move(*task);
+            return true;
+        }
+    }
+    return false;
 }
 
 // An interrupt cancels the call. The drivers finish what is under way on their own buffers.

@@ -1,8 +1,10 @@
-// emptyDir, configMap, secret, downwardAPI and projected volumes.
+// emptyDir, configMap, secret, downwardAPI and projected volumes, and those on the node's storage.
 #include "volumes.hpp"
 
+#include "storage/layout.hpp"
 #include "words.hpp"
 
+#include "kube32/generated/board.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
@@ -137,6 +139,17 @@ async::Task<std::unique_ptr<Mounted>> Mounted::make(client::ObjectPtr pod, JsonV
             co_return nullptr;
         }
     }
+    // A container that mounts no claim still finds the files of the pod's first one.
+    for (const JsonView volume : (*pod)["spec"]["volumes"]) {
+        if (volume["persistentVolumeClaim"] && node.card != nullptr && made->table().claim() == nullptr) {
+            co_await made->mount(pod, JsonView(), volume, empty_dirs, source, node, environment, obstacle);
+            if (obstacle) {
+                obstacle.kind = Obstacle::Kind::mount;
+                obstacle.volume = volume["name"].text();
+                co_return nullptr;
+            }
+        }
+    }
     const std::string path = container["terminationMessagePath"].text();
     if (!path.empty()) { // a volume at the same path goes before it
         auto file = std::make_unique<wasm::MemoryVolume>(limits::pod_last_words_bytes);
@@ -186,7 +199,21 @@ async::Task<void> Mounted::mount(client::ObjectPtr pod, JsonView mount, JsonView
             own->second->put(below + "/", "");
         }
     } else {
-        const bool is_storage = volume["persistentVolumeClaim"] || volume["ephemeral"] || volume["csi"];
+        const bool is_storage = storage::is_stored(volume);
+        if constexpr (board::has_sd) {
+            if (is_storage && node.card != nullptr && node.card->is_mounted()) {
+                std::string directory =
+                    co_await storage::directory_of(*node.card, *pod, volume, below, source, obstacle);
+                bool is_read_only = mount["readOnly"].is("true");
+                for (const JsonView member : volume) {
+                    is_read_only = is_read_only || member["readOnly"].is("true");
+                }
+                mounts_.push_back({mount["mountPath"].text("/volumes/" + name), nullptr, is_read_only,
+                                   volume["persistentVolumeClaim"] || volume["ephemeral"],
+                                   std::move(directory)});
+                co_return;
+            }
+        }
         obstacle = config_obstacle(is_storage ? words(text::statuses::volume_storage, name, node.name)
                                               : words(text::statuses::volume_type, name));
         co_return;

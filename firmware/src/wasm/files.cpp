@@ -74,20 +74,16 @@ FileTable::Place FileTable::resolve(std::string_view path) const {
     return {};
 }
 
-// What Linux does before a file is open: 0, or the error. Makes the file if it may.
-int32_t FileTable::prepare(const Place &place, uint32_t flags) const {
-    if (place.mount == nullptr) {
-        return K32_ERR_NOENT;
-    }
+// Errors come in the same order as on Linux.
+int32_t FileTable::check_access(const Mount &mount, FileKind kind, uint32_t flags) {
     const bool writes = (flags & access) != K32_FS_O_RDONLY;
-    if (place.mount->read_only && (writes || flags & K32_FS_O_TRUNC)) {
+    if (mount.read_only && (writes || flags & K32_FS_O_TRUNC)) {
         return K32_ERR_PERM;
     }
-    const FileKind kind = place.mount->volume->look(place.path);
     if (kind == FileKind::none) {
         return !(flags & K32_FS_O_CREAT) ? int32_t(K32_ERR_NOENT)
-               : place.mount->read_only  ? int32_t(K32_ERR_PERM)
-                                         : place.mount->volume->create(place.path);
+               : mount.read_only         ? int32_t(K32_ERR_PERM)
+                                         : 0;
     }
     if (kind == FileKind::directory && writes) {
         return K32_ERR_ISDIR;
@@ -98,17 +94,35 @@ int32_t FileTable::prepare(const Place &place, uint32_t flags) const {
     return kind == FileKind::directory ? int32_t(K32_ERR_ISDIR) : 0;
 }
 
-int32_t FileTable::open(std::string_view path, uint32_t flags) {
+size_t FileTable::first_free() const {
+    size_t descriptor = 0;
+    while (descriptor < open_.size() && !open_[descriptor].path.empty()) {
+        descriptor++;
+    }
+    return descriptor;
+}
+
+int32_t FileTable::check_open(std::string_view path, uint32_t flags) const {
     if (flags & ~known_flags || (flags & access) == access || path.empty() ||
         path.find('\0') != std::string_view::npos) {
         return K32_ERR_INVAL;
     }
-    const auto free = std::find_if(open_.begin(), open_.end(), [](const Open &o) { return !o.file; });
-    if (free == open_.end() && open_.size() >= abi::files) {
-        return K32_ERR_MFILE;
+    return first_free() < abi::files ? 0 : int32_t(K32_ERR_MFILE);
+}
+
+int32_t FileTable::open(std::string_view path, uint32_t flags) {
+    if (const int32_t error = check_open(path, flags)) {
+        return error;
     }
     Place place = resolve(path);
-    if (const int32_t error = prepare(place, flags)) {
+    if (place.mount == nullptr) {
+        return K32_ERR_NOENT;
+    }
+    const FileKind kind = place.mount->volume->look(place.path);
+    if (const int32_t error = check_access(*place.mount, kind, flags)) {
+        return error;
+    }
+    if (const int32_t error = kind == FileKind::none ? place.mount->volume->create(place.path) : 0) {
         return error;
     }
     std::unique_ptr<File> file = place.mount->volume->open(place.path);
@@ -121,18 +135,30 @@ int32_t FileTable::open(std::string_view path, uint32_t flags) {
             return error;
         }
     }
-    Open opened{std::move(file), std::string(path), place.mount->volume, std::move(place.path), flags, 0};
-    const auto descriptor = int32_t(free - open_.begin());
-    if (free == open_.end()) {
+    return add({std::move(file), std::string(path), place.mount->volume, std::move(place.path), flags, 0});
+}
+
+int32_t FileTable::add(Open opened) {
+    const size_t descriptor = first_free();
+    if (descriptor == open_.size()) {
         open_.push_back(std::move(opened));
     } else {
-        *free = std::move(opened);
+        open_[descriptor] = std::move(opened);
     }
-    return descriptor;
+    return int32_t(descriptor);
+}
+
+bool FileTable::is_open(const Volume *volume, std::string_view place) const {
+    for (const Open &file : open_) {
+        if (!file.path.empty() && file.volume == volume && file.place == place) {
+            return true;
+        }
+    }
+    return false;
 }
 
 FileTable::Open *FileTable::find(uint32_t descriptor) {
-    return descriptor < open_.size() && open_[descriptor].file ? &open_[descriptor] : nullptr;
+    return descriptor < open_.size() && !open_[descriptor].path.empty() ? &open_[descriptor] : nullptr;
 }
 
 int32_t FileTable::read(uint32_t descriptor, MutableBytes into) {
@@ -161,20 +187,19 @@ int32_t FileTable::write(uint32_t descriptor, Bytes data) {
 
 int32_t FileTable::seek(uint32_t descriptor, int32_t offset, uint32_t origin) {
     Open *file = find(descriptor);
-    if (file == nullptr) {
-        return K32_ERR_BADF;
-    }
+    return file == nullptr ? int32_t(K32_ERR_BADF) : file->seek(offset, origin, file->file->size());
+}
+
+int32_t FileTable::Open::seek(int32_t offset, uint32_t origin, uint32_t size) {
     if (origin != K32_SEEK_SET && origin != K32_SEEK_CUR && origin != K32_SEEK_END) {
         return K32_ERR_INVAL;
     }
-    const int64_t start = origin == K32_SEEK_SET   ? 0
-                          : origin == K32_SEEK_CUR ? int64_t(file->position)
-                                                   : int64_t(file->file->size());
+    const int64_t start = origin == K32_SEEK_SET ? 0 : origin == K32_SEEK_CUR ? position : size;
     if (start + offset < 0 || start + offset > int64_t(largest)) {
         return K32_ERR_INVAL;
     }
-    file->position = uint32_t(start + offset);
-    return int32_t(file->position);
+    position = uint32_t(start + offset);
+    return int32_t(position);
 }
 
 int32_t FileTable::size(uint32_t descriptor) {
@@ -188,6 +213,7 @@ int32_t FileTable::close(uint32_t descriptor) {
         return K32_ERR_BADF;
     }
     file->file.reset();
+    file->path.clear();
     return 0;
 }
 
@@ -202,11 +228,9 @@ int32_t FileTable::remove(std::string_view path) {
     if (place.mount->read_only) {
         return K32_ERR_PERM;
     }
-    const Volume *volume = place.mount->volume;
-    const bool is_open = std::any_of(open_.begin(), open_.end(), [&](const Open &o) {
-        return o.file && o.volume == volume && o.place == place.path;
-    });
-    return is_open || place.path.empty() ? int32_t(K32_ERR_INVAL) : place.mount->volume->remove(place.path);
+    return is_open(place.mount->volume, place.path) || place.path.empty()
+               ? int32_t(K32_ERR_INVAL)
+               : place.mount->volume->remove(place.path);
 }
 
 int32_t FileTable::list(std::string_view path, std::vector<std::string> &names) {

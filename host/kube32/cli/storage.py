@@ -10,8 +10,8 @@ from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.modules import check_name, read_module
 from kube32.client.api import ApiError
-from kube32.contract import resource_of
-from kube32.formats.objects import Obj, status_of
+from kube32.contract import NAMES, resource_of
+from kube32.formats.objects import Obj, annotation, status_of
 
 _IMAGES, _BLOBS = "images", "blobs"
 
@@ -45,10 +45,11 @@ async def _refuse_board(cluster: Cluster, node: str) -> None:
         found = await cluster.client.get("Node", node)
     except ApiError:
         return  # the upload needs no permission to read Nodes, and reports a missing one itself
-    if (status_of(found).get("nodeInfo") or {}).get("kernelVersion") == "k32node":
+    is_board = (status_of(found).get("nodeInfo") or {}).get("kernelVersion") == "k32node"
+    if is_board and annotation(found, NAMES.ann_storage) != "true":
         raise CliError(
-            f"node {node} is a board, and boards have no storage for assets, blobs or modules. "
-            "Push modules without --node; push assets and blobs to a kube32-sim node that has storage",
+            f"node {node} is a board, and boards have no storage for assets, blobs or modules without a microSD card. "
+            "Insert one with FAT32, or push modules without --node",
             code=1,
         )
 

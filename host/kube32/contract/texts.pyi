@@ -195,6 +195,30 @@ class Capacity:
     def memory(self) -> str:
         """the control plane is low on memory; try again in 1 s"""
 
+class Card:
+    def mounted(self) -> str:
+        """the microSD card is mounted"""
+    def removed(self) -> str:
+        """the microSD card was removed"""
+    def unreadable(self) -> str:
+        """the microSD card has no FAT file system; format it as FAT32 (exFAT is not supported)"""
+    def full(self) -> str:
+        """the microSD card is full"""
+    def failed(self, *, code: object) -> str:
+        """the microSD card returned error {code}"""
+    def journal_path(self, *, path: object) -> str:
+        """\"{path}\" belongs to the control plane's journal"""
+    def journal_moved(self) -> str:
+        """the cluster's objects have moved to the microSD card, which must stay inserted from now on"""
+    def journal_stays(self, *, cause: object) -> str:
+        """the journal stays in flash: {cause}"""
+    def journal_psram(self) -> str:
+        """a journal on microSD needs 8 MB of PSRAM"""
+    def journal_foreign(self, *, path: object) -> str:
+        """{path} belongs to another cluster"""
+    def journal_missing(self) -> str:
+        """the cluster's objects are on a microSD card; insert it and restart"""
+
 class Devices:
     def placement(self) -> str:
         """exactly one of nodeName and nodeSelector is required"""
@@ -2260,6 +2284,7 @@ class Firmware:
 class Texts:
     admission: Admission
     capacity: Capacity
+    card: Card
     devices: Devices
     egress: Egress
     fit: Fit

@@ -14,6 +14,8 @@ import wasmtime
 from tests.conftest import SimCluster
 from tests.patience import PATIENCE, PATIENCE_S
 
+pytestmark = pytest.mark.both_control_planes
+
 # Answers GET /PATH with that file of the image, or with 404 and no text. Its first request writes a file, if it may.
 WEB = """(module
   (import "env" "k32_resp_begin" (func $begin (param i32 i32 i32)))
@@ -36,11 +38,12 @@ STORAGE = "/api/v1/nodes/control/proxy/storage"
 
 
 @pytest.fixture(scope="module")
-def desk(tmp_path_factory: pytest.TempPathFactory) -> Iterator[SimCluster]:
+def desk(tmp_path_factory: pytest.TempPathFactory, control_plane_kind: str) -> Iterator[SimCluster]:
     """One node, with a pod port."""
-    found = SimCluster(tmp_path_factory.mktemp("desk"))
+    found = SimCluster(tmp_path_factory.mktemp("desk"), control_plane_kind=control_plane_kind)
+    card = ["--hardware", "cardputer"] if control_plane_kind == "firmware" else []
     try:
-        found.control_plane("control", "--pod-port", "0")
+        found.control_plane("control", "--pod-port", "0", *card)
         yield found
     finally:
         found.close()

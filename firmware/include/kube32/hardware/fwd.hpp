@@ -4,6 +4,8 @@
 namespace kube32::hardware {
 
 class Board;
+class Card;
+class CardSlot;
 class Claim;
 struct NodeStatus;
 

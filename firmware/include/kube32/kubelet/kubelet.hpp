@@ -38,6 +38,7 @@ struct Options {
     std::string update_key; // and what proves firmware there: it never travels
     Firmware *firmware = nullptr;
     hardware::Board *hardware = nullptr;
+    hardware::Card *card = nullptr;
     // On the control plane's own node: it listens here instead of on `port`, and reads the API server's
     // module files.
     net::PipePort *pipe = nullptr;

@@ -43,6 +43,8 @@ struct Mount {
     Volume *volume;
     bool read_only = false;
     bool claim = false; // a PersistentVolumeClaim's
+    // Instead of a volume: a directory of the node's storage (PodServices::call_storage).
+    std::string directory = {};
 };
 
 // The open files of one container, by descriptor: the lowest free number from 0. Paths are absolute.
@@ -66,14 +68,16 @@ class FileTable {
     // Calls `found` with the text of each open file, which keeps the pod from moving.
     template <class Found> void blockers(Found found) const {
         for (uint32_t descriptor = 0; descriptor < open_.size(); descriptor++) {
-            if (open_[descriptor].file) {
+            if (!open_[descriptor].path.empty()) {
                 found(blocker_text(descriptor));
             }
         }
     }
 
-  private:
+    // The steps of the calls above, for files on the node's storage, which have neither `file` nor `volume`.
     struct Open {
+        int32_t seek(int32_t offset, uint32_t origin, uint32_t size);
+
         std::unique_ptr<File> file;
         std::string path; // as the pod gave it
         const Volume *volume;
@@ -86,12 +90,20 @@ class FileTable {
         std::string path;
     };
     Place resolve(std::string_view path) const;
-    int32_t prepare(const Place &place, uint32_t flags) const;
+    int32_t check_open(std::string_view path, uint32_t flags) const;
+    // 0 if what was found may be opened, or created.
+    static int32_t check_access(const Mount &mount, FileKind found, uint32_t flags);
+    // Returns the descriptor.
+    int32_t add(Open opened);
     Open *find(uint32_t descriptor);
+    bool is_open(const Volume *volume, std::string_view place) const;
+
+  private:
+    size_t first_free() const;
     std::string blocker_text(uint32_t descriptor) const;
 
     std::vector<Mount> mounts_;
-    std::vector<Open> open_; // an entry without a file is free
+    std::vector<Open> open_; // an entry without a path is free
 };
 
 } // namespace kube32::wasm

@@ -31,6 +31,15 @@ class PodHost final : public Host {
     // whether there is one: a pod that fails takes back what the client has not seen.
     void open(const Request &request, Client &client);
     bool close(Trap trap);
+    // For k32_resp_asset. `take_response` adds headers and sends the head; the body and its end are the
+    // caller's.
+    const Request &request() const { return *response_.request; }
+    Client &take_response(uint32_t status, const ResponseHeaders &headers) {
+        response_.begun = response_.sent = response_.ended = true;
+        response_.headers.insert(response_.headers.end(), headers.begin(), headers.end());
+        response_.client->head(status, response_.headers);
+        return *response_.client;
+    }
 
   private:
     friend struct HostCall;

@@ -41,6 +41,8 @@ class Client {
     // when nobody reads any more.
     virtual int32_t body(Bytes piece) = 0;
     virtual void end() = 0;
+    // Instead of `end`: the rest of the body does not come.
+    virtual void cut_off() { end(); }
     // The node's answer in the place of the pod, which made none.
     virtual void answer(uint32_t status, std::string_view body) = 0;
 };
@@ -116,6 +118,9 @@ class PodServices {
     virtual bool has_device(abi::Grant) { return false; }
     // The result of a call to a device that the node has; nothing if the call must wait.
     virtual std::optional<int32_t> call_device(const DeviceCall &) { return abi::K32_ERR_NODEV; }
+    // Whether a file, asset or blob function is for the node's storage. Then it has begun, and the call must
+    // wait as for a device. The second argument is its checked path, if it has one.
+    virtual bool call_storage(const DeviceCall &, std::string_view) { return false; }
     // Looked at every some thousand loop heads and calls: deadline or interrupted end the call, paused lets
     // others run first.
     virtual Trap poll() = 0;

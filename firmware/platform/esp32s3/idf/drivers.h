@@ -166,6 +166,33 @@ struct spi_bus_config_t {
 };
 esp_err_t spi_bus_initialize(spi_host_device_t host, const spi_bus_config_t *config, int dma);
 
+// --- esp_log.h
+enum esp_log_level_t { ESP_LOG_NONE };
+void esp_log_level_set(const char *tag, esp_log_level_t level);
+
+// --- driver/sdspi_host.h
+struct sdmmc_host_t {
+    int slot;
+};
+struct sdspi_device_config_t {
+    spi_host_device_t host_id;
+    gpio_num_t gpio_cs;
+};
+#define SDSPI_HOST_DEFAULT() {}
+#define SDSPI_DEVICE_CONFIG_DEFAULT() {}
+
+// --- sdmmc_cmd.h
+struct sdmmc_card_t;
+esp_err_t sdmmc_get_status(sdmmc_card_t *card);
+
+// --- esp_vfs_fat.h
+struct esp_vfs_fat_mount_config_t {
+    int max_files;
+};
+esp_err_t esp_vfs_fat_sdspi_mount(const char *path, const sdmmc_host_t *host, const sdspi_device_config_t *device,
+                                  const esp_vfs_fat_mount_config_t *options, sdmmc_card_t **card);
+esp_err_t esp_vfs_fat_sdcard_unmount(const char *path, sdmmc_card_t *card);
+
 // --- esp_lcd_panel_io.h
 using esp_lcd_panel_io_handle_t = struct PanelIo *;
 struct esp_lcd_panel_io_event_data_t;

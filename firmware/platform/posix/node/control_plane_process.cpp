@@ -155,7 +155,9 @@ async::Task<Error> ControlPlaneProcess::run(async::Loop &loop, Options options, 
     if (error) {
         co_return error;
     }
-    auto storage = ControlPlaneStorage::open(journal, modules);
+    hardware::Card *const journal_card = line_.options.keeps_pods ? options.card : nullptr;
+    auto storage =
+        co_await ControlPlaneStorage::open(loop, journal, modules, journal_card, server.psram_bytes, machine);
     if (!storage) {
         co_return storage.error().kind() != ErrorKind::refused
             ? storage.take_error()

@@ -2,10 +2,25 @@
 #include "hardware.hpp"
 
 #include "kube32/base/words.hpp"
+#include "kube32/generated/board.hpp"
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/platform/heap.hpp"
 
+#include <sys/stat.h>
+
+#include <cerrno>
+
 namespace kube32::node {
+
+Error SimulatedHardware::insert_card(async::Loop &loop, const std::string &folder, Options &options) {
+    constexpr size_t driver_bytes = 4096; // SPI bus, card and FAT volume
+    if ((mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) || access((folder + "/").c_str(), W_OK) != 0) {
+        return Error(ErrorKind::argument, folder + ": " + std::strerror(errno));
+    }
+    card_memory_ = hardware::models::driver_memory(driver_bytes);
+    options.card = &card_.emplace(loop, folder).card();
+    return {};
+}
 
 Error SimulatedHardware::start(async::Loop &loop, CommandLine &line, Machine &machine, Commands &commands) {
     const std::string name = line.hardware.empty() ? machine.setting("board") : line.hardware;
@@ -31,7 +46,9 @@ Error SimulatedHardware::start(async::Loop &loop, CommandLine &line, Machine &ma
         loop, layout, models_->seam(), [&machine, &commands] { return node_status(machine, commands); },
         models_.get());
     commands.note_hardware(line.options.hardware = &*board_);
-    return {};
+    return !board::has_sd || layout.sd.spi < 0
+               ? Error()
+               : insert_card(loop, line.options.data_dir + "/card", line.options);
 }
 
 } // namespace kube32::node

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "command_line.hpp"
+#include "folder_card.hpp"
 #include "models/simulated_board.hpp"
 
 #include "node/peripherals.hpp"
@@ -14,8 +15,12 @@ class SimulatedHardware {
     Error start(async::Loop &loop, CommandLine &line, Machine &machine, Commands &commands);
 
   private:
+    Error insert_card(async::Loop &loop, const std::string &folder, Options &options);
+
     std::unique_ptr<hardware::models::SimulatedBoard> models_;
     std::optional<hardware::Board> board_;
+    hardware::models::DriverMemory card_memory_ = hardware::models::driver_memory();
+    std::optional<FolderCard> card_;
 };
 
 } // namespace kube32::node

@@ -64,25 +64,30 @@ uint64_t HostCall::k32_need() {
     return result(!all_granted ? int32_t(K32_ERR_PERM) : all_here ? 0 : int32_t(K32_ERR_NODEV));
 }
 
+bool HostCall::waits_for_storage(std::string_view place) {
+    const bool waits = services().call_storage({AbiFunctionId(number), a, memory}, place);
+    if (waits) {
+        pause({Wish::Kind::device, 0, 0, {}});
+    }
+    return waits;
+}
+
 uint64_t HostCall::k32_blob_open() {
-    return result(K32_ERR_NODEV);
+    return waits_for_storage() ? 0 : result(K32_ERR_NODEV);
 }
 
-// No blob can be open.
+// Without storage, no blob can be open.
 uint64_t HostCall::k32_blob_size() {
-    return result(K32_ERR_BADF);
+    return waits_for_storage() ? 0 : result(K32_ERR_BADF);
 }
-
 uint64_t HostCall::k32_blob_read() {
-    return result(K32_ERR_BADF);
+    return k32_blob_size();
 }
-
 uint64_t HostCall::k32_blob_mapped() {
-    return result(K32_ERR_BADF);
+    return k32_blob_size();
 }
-
 uint64_t HostCall::k32_blob_close() {
-    return result(K32_ERR_BADF);
+    return k32_blob_size();
 }
 
 } // namespace kube32::wasm

@@ -57,23 +57,25 @@ int32_t HostCall::path(uint32_t pointer, uint32_t length, bool root, std::string
 uint64_t HostCall::k32_fs_open() {
     std::string place;
     const int32_t error = path(a[0], a[1], false, place);
-    return result(error != 0 ? error : services().files().open(place, a[2]));
+    return result(error != 0 || waits_for_storage(place) ? error : services().files().open(place, a[2]));
 }
 
 uint64_t HostCall::k32_fs_read() {
     const uint32_t length = std::min(a[2], file_piece_bytes);
-    return result(memory.holds(a[1], length) ? services().files().read(a[0], room(a[1], length))
-                                             : int32_t(K32_ERR_FAULT));
+    return result(memory.holds(a[1], length) && !waits_for_storage()
+                      ? services().files().read(a[0], room(a[1], length))
+                      : int32_t(K32_ERR_FAULT));
 }
 
 uint64_t HostCall::k32_fs_write() {
     const uint32_t length = std::min(a[2], file_piece_bytes);
-    return result(memory.holds(a[1], length) ? services().files().write(a[0], bytes(a[1], length))
-                                             : int32_t(K32_ERR_FAULT));
+    return result(memory.holds(a[1], length) && !waits_for_storage()
+                      ? services().files().write(a[0], bytes(a[1], length))
+                      : int32_t(K32_ERR_FAULT));
 }
 
 uint64_t HostCall::k32_fs_seek() {
-    return result(services().files().seek(a[0], int32_t(a[1]), a[2]));
+    return waits_for_storage() ? 0 : result(services().files().seek(a[0], int32_t(a[1]), a[2]));
 }
 
 uint64_t HostCall::k32_fs_close() {
@@ -81,7 +83,7 @@ uint64_t HostCall::k32_fs_close() {
 }
 
 uint64_t HostCall::k32_fs_size() {
-    return result(services().files().size(a[0]));
+    return waits_for_storage() ? 0 : result(services().files().size(a[0]));
 }
 
 // Names with a line end each; whole names only.
@@ -92,7 +94,7 @@ uint64_t HostCall::k32_fs_list() {
     std::string place;
     std::vector<std::string> names;
     int32_t error = path(a[0], a[1], true, place);
-    error = error != 0 ? error : services().files().list(place, names);
+    error = error != 0 || waits_for_storage(place) ? error : services().files().list(place, names);
     if (error != 0) {
         return result(error);
     }
@@ -112,7 +114,7 @@ uint64_t HostCall::k32_fs_list() {
 uint64_t HostCall::k32_fs_remove() {
     std::string place;
     const int32_t error = path(a[0], a[1], false, place);
-    return result(error != 0 ? error : services().files().remove(place));
+    return result(error != 0 || waits_for_storage(place) ? error : services().files().remove(place));
 }
 
 } // namespace kube32::wasm

@@ -77,6 +77,8 @@ struct HostCall {
     int32_t path(uint32_t pointer, uint32_t length, bool root, std::string &found) const;
     // device
     uint64_t device();
+    // Pauses the call if the node's storage takes it. What the function returns then does not count.
+    bool waits_for_storage(std::string_view place = {});
     // wasi
     using StringList = std::optional<JoinedString> (PodServices::*)(uint32_t);
     std::pair<uint32_t, uint32_t> sizes_of(StringList list);

@@ -113,7 +113,7 @@ uint64_t HostCall::k32_resp_end() {
     return 0;
 }
 
-// A file of the image. Modules here have none beside them, so that none is found.
+// A file of the image. A node without storage finds none.
 uint64_t HostCall::k32_resp_asset() {
     const PodHost::Response &response = host.response_;
     if (response.request == nullptr || response.begun || a[1] == 0 || !memory.holds(a[0], a[1])) {
@@ -122,7 +122,10 @@ uint64_t HostCall::k32_resp_asset() {
     if (a[1] > file_path_bytes) {
         return result(K32_ERR_NAMETOOLONG);
     }
-    return result(a[2] == 0 || (a[2] >= 100 && a[2] < 600) ? K32_ERR_NOENT : K32_ERR_INVAL);
+    if (a[2] != 0 && (a[2] < 100 || a[2] >= 600)) {
+        return result(K32_ERR_INVAL);
+    }
+    return waits_for_storage(text(a[0], a[1])) ? 0 : result(K32_ERR_NOENT);
 }
 
 } // namespace kube32::wasm

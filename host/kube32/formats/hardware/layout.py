@@ -98,7 +98,7 @@ class Layout:
     @property
     def components(self) -> set[str]:
         """The firmware components that drive it."""
-        return {"pins"} | {"display", "keyboard", "speaker"} & self.parts.keys()
+        return {"pins"} | {"display", "keyboard", "speaker", "sd"} & self.parts.keys()
 
     @property
     def offer(self) -> str:

@@ -1,0 +1,106 @@
+// The microSD card: a node's own storage. Every operation runs on the task for slow calls.
+//
+// Callers hold no file open, so the card can be removed and inserted at any time, and FAT never has one file
+// open twice. Paths are relative to the card's root. Negative results are errors of the pod ABI.
+#pragma once
+
+#include "kube32/async/tasks.hpp"
+#include "kube32/base/bytes.hpp"
+#include "kube32/hardware/slow_calls.hpp"
+
+#include <string>
+
+namespace kube32::hardware {
+
+// The platform's part: it puts the card's files below a directory of the C library. These calls block.
+class CardSlot {
+  public:
+    enum class State : uint8_t { empty, unreadable, mounted };
+
+    virtual const char *root() const = 0;
+    // Never formats the card.
+    virtual State mount() = 0;
+    virtual void unmount() = 0;
+    virtual bool responds() = 0;
+
+  protected:
+    ~CardSlot() = default;
+};
+
+class CardJob;
+
+class Card {
+  public:
+    // The most that one read or write moves.
+    static constexpr size_t piece_bytes = 4096;
+    static constexpr uint32_t at_end = UINT32_MAX;
+
+    // Blocks while it mounts a card that is inserted.
+    Card(async::Loop &loop, SlowCalls &slow, CardSlot &slot);
+
+    bool is_mounted() const { return state_ == CardSlot::State::mounted; }
+    // For the journal, which keeps a file open: from now on, a removed card is not mounted again.
+    void pin() { is_pinned_ = true; }
+    std::string absolute(std::string_view path) const;
+
+    // A file's size; K32_ERR_ISDIR for a directory.
+    async::Task<int32_t> size(std::string_view path);
+    // `into` gets up to `most` bytes; returns how many.
+    async::Task<int32_t> read(std::string_view path, uint32_t at, size_t most, std::string &into);
+    // Writes into an existing file and returns the position after the data. A gap is filled with zeros.
+    async::Task<int32_t> write(std::string_view path, uint32_t at, Bytes data, bool is_durable = true);
+    // Creates or empties a file.
+    async::Task<int32_t> create(std::string_view path);
+    // With its parents.
+    async::Task<int32_t> make_directory(std::string_view path);
+    // A file or an empty directory; K32_ERR_EXIST for another directory.
+    async::Task<int32_t> remove(std::string_view path);
+    async::Task<int32_t> remove_all(std::string path);
+    // Replaces a file at `to`.
+    async::Task<int32_t> rename(std::string_view from, std::string_view to);
+    // `into` gets the first names after `after` that fit into `most` bytes, sorted, one in each line. Those
+    // of directories end with `mark`. Returns the number of bytes.
+    async::Task<int32_t> list(std::string_view path, std::string_view after, char mark, size_t most,
+                              std::string &into);
+
+    // Uploads share one temporary file.
+    async::Turn upload;
+
+  private:
+    friend class CardJob;
+    async::Task<int32_t> run(std::shared_ptr<CardJob> job, std::string *into = nullptr);
+    async::Task<void> watch(async::Loop &loop);
+    void note(CardSlot::State state);
+
+    SlowCalls &slow_;
+    CardSlot &slot_;
+    CardSlot::State state_ = CardSlot::State::empty;
+    bool is_pinned_ = false;
+    // Only jobs use this. Consecutive pieces of one file share a descriptor, because FAT opens files slowly.
+    struct {
+        CardSlot::State state = CardSlot::State::empty;
+        int descriptor = -1;
+        int mode = 0;
+        std::string path;
+    } open_;
+    async::Tasks tasks_;
+};
+
+// Reads the names in a directory, in order, a few at a time.
+class CardListing {
+  public:
+    CardListing(Card &card, std::string_view path) : card_(card), path_(path) {}
+    // False at the end, or with `error`.
+    async::Task<bool> next();
+
+    std::string name;
+    bool is_directory = false;
+    int32_t error = 0;
+
+  private:
+    Card &card_;
+    const std::string path_;
+    std::string lines_, last_;
+};
+
+} // namespace kube32::hardware

@@ -1,0 +1,66 @@
+// A microSD card on SPI, mounted at /sd by ESP-IDF's FAT driver.
+#include "drivers.hpp"
+
+#include "kube32/hardware/card.hpp"
+
+#include <driver/sdspi_host.h>
+#include <driver/spi_master.h>
+#include <esp_log.h>
+#include <esp_vfs_fat.h>
+#include <sdmmc_cmd.h>
+
+namespace kube32::board {
+
+namespace {
+
+class CardDriver final : public hardware::CardSlot {
+  public:
+    explicit CardDriver(const hardware::Layout &layout)
+        : host_(layout.sd.spi == 2 ? SPI2_HOST : SPI3_HOST), select_(layout.sd.cs) {
+        spi_bus_config_t bus{};
+        bus.mosi_io_num = layout.sd.mosi;
+        bus.miso_io_num = layout.sd.miso;
+        bus.sclk_io_num = layout.sd.sclk;
+        bus.quadwp_io_num = bus.quadhd_io_num = -1;
+        bus.data4_io_num = bus.data5_io_num = bus.data6_io_num = bus.data7_io_num = -1;
+        has_bus_ = spi_bus_initialize(host_, &bus, SPI_DMA_CH_AUTO) == ESP_OK;
+        // An empty slot is probed every few seconds, which these would log as errors.
+        for (const char *tag :
+             {"vfs_fat_sdmmc", "sdmmc_common", "sdmmc_sd", "sdmmc_io", "sdspi_transaction"}) {
+            esp_log_level_set(tag, ESP_LOG_NONE);
+        }
+    }
+
+    const char *root() const override { return "/sd"; }
+
+    State mount() override {
+        sdmmc_host_t host = SDSPI_HOST_DEFAULT();
+        host.slot = host_;
+        sdspi_device_config_t device = SDSPI_DEVICE_CONFIG_DEFAULT();
+        device.host_id = host_;
+        device.gpio_cs = gpio_num_t(select_);
+        esp_vfs_fat_mount_config_t options{};
+        options.max_files = 2; // the current job's, and the journal
+        const esp_err_t error =
+            has_bus_ ? esp_vfs_fat_sdspi_mount(root(), &host, &device, &options, &card_) : ESP_ERR_NOT_FOUND;
+        return error == ESP_OK ? State::mounted : error == ESP_FAIL ? State::unreadable : State::empty;
+    }
+
+    void unmount() override { esp_vfs_fat_sdcard_unmount(root(), card_); }
+    bool responds() override { return sdmmc_get_status(card_) == ESP_OK; }
+
+  private:
+    const spi_host_device_t host_;
+    const int select_;
+    bool has_bus_;
+    sdmmc_card_t *card_ = nullptr;
+};
+
+} // namespace
+
+hardware::CardSlot &card_driver(const hardware::Layout &layout) {
+    static CardDriver driver(layout);
+    return driver;
+}
+
+} // namespace kube32::board

@@ -1,0 +1,235 @@
+// The card's operations, with the POSIX calls that behave alike on Linux and on ESP-IDF's FAT.
+#include "card_job.hpp"
+
+#include "kube32/generated/abi.hpp"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+
+namespace kube32::hardware {
+
+namespace {
+
+// The zeros that one job writes into a gap, so that other jobs get their turn.
+constexpr off_t gap_step_bytes = 16384;
+
+int32_t card_error() {
+    switch (errno) {
+    case ENOENT:
+    case ENOTDIR:
+        return abi::K32_ERR_NOENT;
+    case EEXIST:
+    case ENOTEMPTY:
+        return abi::K32_ERR_EXIST;
+    case EISDIR:
+        return abi::K32_ERR_ISDIR;
+    case EACCES:
+    case EROFS:
+        return abi::K32_ERR_PERM;
+    case EINVAL:
+        return abi::K32_ERR_INVAL;
+    case ENOSPC:
+        return abi::K32_ERR_NOSPC;
+    case ENOMEM:
+        return abi::K32_ERR_NOMEM;
+    default:
+        return abi::K32_ERR_IO;
+    }
+}
+
+int32_t write_whole(int file, const void *data, size_t bytes) {
+    errno = ENOSPC; // for a short write
+    return ::write(file, data, bytes) == ssize_t(bytes) ? 0 : card_error();
+}
+
+} // namespace
+
+CardJob::CardJob(Card &card, Operation operation, std::string_view relative_path)
+    : path(card.absolute(relative_path)), card_(card), operation_(operation), is_pinned_(card.is_pinned_),
+      replacement_(path + "~new") {
+    if (relative_path.find('\\') != relative_path.npos) { // FAT takes it for a separator
+        result = abi::K32_ERR_INVAL;
+    }
+}
+
+void CardJob::work() {
+    if (operation_ != &CardJob::read && operation_ != &CardJob::write) {
+        close();
+    }
+    const bool may_run = card_.open_.state == CardSlot::State::mounted || operation_ == &CardJob::probe;
+    result = may_run ? (this->*operation_)() : int32_t(abi::K32_ERR_IO);
+    if (may_run && result < 0 && result != abi::K32_ERR_AGAIN) {
+        close();
+        probe();
+        result = card_.open_.state == CardSlot::State::mounted ? result : int32_t(abi::K32_ERR_IO);
+    }
+    state = card_.open_.state;
+}
+
+int32_t CardJob::probe() {
+    CardSlot::State &now = card_.open_.state;
+    if (now != CardSlot::State::mounted) {
+        now = is_pinned_ ? now : card_.slot_.mount();
+    } else if (!card_.slot_.responds()) {
+        now = CardSlot::State::empty;
+        if (!is_pinned_) {
+            card_.slot_.unmount();
+        }
+    }
+    return 0;
+}
+
+int CardJob::open(int mode) {
+    auto &kept = card_.open_;
+    if (kept.descriptor < 0 || kept.mode != mode || kept.path != path) {
+        close();
+        kept.descriptor = ::open(path.c_str(), mode, 0600);
+        kept.mode = mode;
+        kept.path.swap(path);
+    }
+    return kept.descriptor;
+}
+
+int32_t CardJob::close() {
+    const int file = std::exchange(card_.open_.descriptor, -1);
+    if (file < 0) {
+        return 0;
+    }
+    const int32_t error = card_.open_.mode == O_RDONLY || fsync(file) == 0 ? 0 : card_error();
+    return ::close(file) == 0 ? error : card_error();
+}
+
+// FAT cannot rename onto a file. This finishes a replacement that a power cut interrupted.
+int32_t CardJob::size() {
+    struct stat status{};
+    if (stat(path.c_str(), &status) != 0 &&
+        (errno != ENOENT || ::rename(replacement_.c_str(), path.c_str()) != 0 ||
+         stat(path.c_str(), &status) != 0)) {
+        return card_error();
+    }
+    return S_ISDIR(status.st_mode) ? int32_t(abi::K32_ERR_ISDIR)
+                                   : int32_t(std::min<uint64_t>(uint64_t(status.st_size), INT32_MAX));
+}
+
+int32_t CardJob::read() {
+    const int file = open(O_RDONLY);
+    const ssize_t got =
+        file < 0 || lseek(file, off_t(at), SEEK_SET) < 0 ? -1 : ::read(file, data.data(), data.size());
+    return got < 0 ? card_error() : int32_t(got);
+}
+
+// FAT leaves whatever was on the card in a gap, so it is written. K32_ERR_AGAIN while some of it is left.
+int32_t CardJob::write() {
+    static constexpr char zeros[512] = {};
+    const int file = open(O_WRONLY);
+    const off_t size_before = file < 0 ? -1 : lseek(file, 0, SEEK_END);
+    if (size_before < 0) {
+        return card_error();
+    }
+    const off_t start = at == Card::at_end ? size_before : off_t(at);
+    int32_t error = uint64_t(start) + data.size() > INT32_MAX ? int32_t(abi::K32_ERR_NOSPC) : 0;
+    for (off_t end = size_before; end < start && error == 0;) {
+        const off_t bytes = std::min<off_t>(start - end, sizeof zeros);
+        error = end - size_before < gap_step_bytes ? write_whole(file, zeros, size_t(bytes))
+                                                   : int32_t(abi::K32_ERR_AGAIN);
+        end += bytes;
+    }
+    if (error == 0) {
+        error = lseek(file, start, SEEK_SET) < 0 ? card_error() : write_whole(file, data.data(), data.size());
+    }
+    if (error == abi::K32_ERR_NOSPC && ftruncate(file, size_before) != 0) {
+        error = card_error();
+    }
+    if (error == 0 && is_durable) {
+        error = close();
+    }
+    return error != 0 ? error : int32_t(start + off_t(data.size()));
+}
+
+int32_t CardJob::create() {
+    return open(O_WRONLY | O_CREAT | O_TRUNC) < 0 ? card_error() : close();
+}
+
+int32_t CardJob::make_directory() {
+    for (size_t end = std::strlen(card_.slot_.root()); end < path.size();) {
+        end = std::min(path.find('/', end + 1), path.size());
+        const char cut = std::exchange(path[end], '\0');
+        const bool exists = mkdir(path.c_str(), 0700) == 0 || errno == EEXIST;
+        path[end] = cut;
+        if (!exists) {
+            return card_error();
+        }
+    }
+    const int32_t found = size();
+    return found == abi::K32_ERR_ISDIR ? 0 : found < 0 ? found : int32_t(abi::K32_ERR_EXIST);
+}
+
+int32_t CardJob::remove() {
+    if (size() != abi::K32_ERR_ISDIR) {
+        unlink(replacement_.c_str());
+        return unlink(path.c_str()) == 0 ? 0 : card_error();
+    }
+    // FAT reports a directory that is not empty as EACCES.
+    return rmdir(path.c_str()) == 0 ? 0 : errno == EACCES ? int32_t(abi::K32_ERR_EXIST) : card_error();
+}
+
+int32_t CardJob::rename() {
+    if (size() < 0) {
+        return ::rename(other.c_str(), path.c_str()) == 0 ? 0 : card_error();
+    }
+    unlink(replacement_.c_str());
+    const bool is_staged = ::rename(other.c_str(), replacement_.c_str()) == 0 && unlink(path.c_str()) == 0;
+    return is_staged ? std::min<int32_t>(size(), 0) : card_error();
+}
+
+// Sorts by insertion within `data`, dropping the last names when it is full.
+int32_t CardJob::list() {
+    DIR *directory = opendir(path.c_str());
+    if (directory == nullptr) {
+        return card_error();
+    }
+    const size_t most = data.size();
+    bool is_cut = false;
+    data.clear();
+    char line[258];
+    while (const dirent *entry = (errno = 0, readdir(directory))) {
+        size_t length = std::string_view(entry->d_name).copy(line, sizeof line - 2);
+        if (std::string_view("..").starts_with({line, length}) ||
+            std::memchr(line, '\n', length) != nullptr) {
+            continue;
+        }
+        line[length] = mark;
+        length += entry->d_type == DT_DIR;
+        line[length] = '\n';
+        const std::string_view name(line, length);
+        size_t place = 0;
+        for (size_t end;
+             (end = data.find('\n', place)) != data.npos && data.compare(place, end - place, name) < 0;) {
+            place = end + 1;
+        }
+        if (name <= other || (is_cut && place == data.size())) {
+            continue;
+        }
+        is_cut |= data.size() + length >= most;
+        while (data.size() + length >= most && data.size() > place) {
+            data.resize(data.rfind('\n', data.size() - 2) + 1);
+        }
+        if (data.size() + length < most) {
+            data.insert(place, line, length + 1);
+        }
+    }
+    const int32_t outcome = errno != 0 ? card_error() : int32_t(data.size());
+    closedir(directory);
+    // ESP-IDF answers the next stat() of the last name from a cache, even after a write. This clears it.
+    struct stat unused;
+    stat(path.c_str(), &unused);
+    return outcome;
+}
+
+} // namespace kube32::hardware

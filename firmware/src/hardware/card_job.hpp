@@ -1,0 +1,43 @@
+// One blocking operation on the card. It does not allocate, because it runs outside the event loop.
+#pragma once
+
+#include "kube32/hardware/card.hpp"
+
+namespace kube32::hardware {
+
+class CardJob final : public SlowJob {
+  public:
+    using Operation = int32_t (CardJob::*)();
+    CardJob(Card &card, Operation operation, std::string_view relative_path);
+    void work() override;
+
+    int32_t probe();
+    int32_t size();
+    int32_t read();
+    int32_t write();
+    int32_t create();
+    int32_t make_directory();
+    int32_t remove();
+    int32_t rename();
+    int32_t list();
+
+    std::string path;
+    std::string other; // the source of a rename, or the name after which a list begins
+    std::string data;  // sized by the caller; the job may shorten it
+    uint32_t at = 0;
+    char mark = '/';
+    bool is_durable = true;
+    int32_t result = 0; // an error from the start keeps the job from running
+    CardSlot::State state = CardSlot::State::empty;
+
+  private:
+    int open(int mode);
+    int32_t close();
+
+    Card &card_;
+    const Operation operation_;
+    const bool is_pinned_;
+    const std::string replacement_; // a complete file that is about to take the place of `path`
+};
+
+} // namespace kube32::hardware

@@ -1,0 +1,40 @@
+// The host functions of one container that use the card: files of its claims, assets and blobs.
+#pragma once
+
+#include "../call.hpp"
+
+#include "kube32/hardware/card.hpp"
+#include "kube32/wasm/device_call.hpp"
+#include "kube32/wasm/pod.hpp"
+
+namespace kube32::kubelet {
+
+class PodStorage {
+  public:
+    // `blob_names` is the pod's annotation kube32.io/blobs.
+    PodStorage(async::Loop &loop, hardware::Card &card, std::string_view image, std::string blob_names);
+
+    bool has_card() const { return card_.is_mounted(); }
+    // The task that yields the call's result; nothing if the call is not about the card. The arguments of
+    // file and asset functions have been checked, and `path` is their path, if they have one.
+    std::optional<async::Task<int32_t>> start(const wasm::DeviceCall &call, std::string_view path,
+                                              wasm::PodHost &host);
+
+  private:
+    async::Task<int32_t> open(wasm::FileTable &files, std::string path, uint32_t flags);
+    async::Task<int32_t> use_path(wasm::FileTable &files, std::string path, wasm::DeviceCall call);
+    async::Task<int32_t> use_descriptor(wasm::FileTable &files, wasm::DeviceCall call);
+    async::Task<int32_t> read(const std::string &path, uint32_t at, MutableBytes into);
+    async::Task<int32_t> open_blob(wasm::DeviceCall call);
+    async::Task<int32_t> use_blob(wasm::DeviceCall call);
+    async::Task<int32_t> respond_with_asset(wasm::PodHost &host, std::string name, uint32_t status);
+    async::Task<int32_t> send_file(const std::string &path, wasm::Client &client);
+
+    async::Loop &loop_;
+    hardware::Card &card_;
+    const std::string bundle_;
+    std::string blob_names_;
+    std::array<std::string, abi::K32_BLOB_MAX_OPEN> blobs_; // paths, by handle
+};
+
+} // namespace kube32::kubelet

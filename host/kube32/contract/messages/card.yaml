@@ -1,0 +1,12 @@
+# The microSD card of a node with the firmware.
+mounted:      "the microSD card is mounted"
+removed:      "the microSD card was removed"
+unreadable:   "the microSD card has no FAT file system; format it as FAT32 (exFAT is not supported)"
+full:         "the microSD card is full"
+failed:       "the microSD card returned error {code}"
+journal_path: "\"{path}\" belongs to the control plane's journal"
+journal_moved:   "the cluster's objects have moved to the microSD card, which must stay inserted from now on"
+journal_stays:   "the journal stays in flash: {cause}"
+journal_psram:   "a journal on microSD needs 8 MB of PSRAM"
+journal_foreign: "{path} belongs to another cluster"
+journal_missing: "the cluster's objects are on a microSD card; insert it and restart"

@@ -1,0 +1,181 @@
+"""Claims, assets, blobs and the journal on the microSD card of the firmware, which is a folder here."""
+
+import json
+import signal
+from contextlib import closing, contextmanager
+
+import pytest
+import wasmtime
+
+from kube32.contract import NAMES
+from tests.conftest import SimCluster
+from tests.contract.prober import RESULTS, Room, prober
+from tests.e2e.pods.test_images_and_files import WEB
+from tests.e2e.support.devkit import Devkit
+from tests.patience import PATIENCE, PATIENCE_S
+
+NODES = ("control", "board")
+READ, WRITE, CREATE, EXCLUSIVE, TRUNCATE, APPEND = 0, 2, 0x40, 0x80, 0x200, 0x400
+IO_ERROR = -5
+
+
+@pytest.fixture(scope="module")
+def desk(tmp_path_factory):
+    """The simulator's node `control`, as the reference, and a Cardputer."""
+    with closing(SimCluster(tmp_path_factory.mktemp("card"), control_plane_kind="simulator")) as cluster:
+        cluster.control_plane("control", "--capability", "SD")
+        cluster.board("board", "--hardware", "cardputer")
+        yield cluster
+
+
+@contextmanager
+def running(desk, node, name, wasm, has_claim=True):
+    """A pod with a claim at /data, from a module on the node's storage. Yields its proxy path."""
+    (desk.folder / f"{name}.wasm").write_bytes(wasm)
+    desk.cli("push", str(desk.folder / f"{name}.wasm"), "--node", node)
+    container = {
+        "name": "main",
+        "image": f"wasm://sd/{name}",
+        "volumeMounts": [{"name": "data", "mountPath": "/data"}],
+        "securityContext": {"capabilities": {"add": ["SD"]}},
+    }
+    spec = {
+        "nodeSelector": {"kubernetes.io/hostname": node},
+        "containers": [container],
+        "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": f"{name}-{node}"}}],
+    }
+    if not has_claim:
+        spec = {"nodeName": node, "containers": [{"name": "main", "image": container["image"]}]}
+    metadata = {"name": name, "annotations": {NAMES.ann_blobs: "model.bin"}}
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}
+    desk.kubectl("apply", "-f", "-", stdin=json.dumps(pod))
+    try:
+        desk.kubectl("wait", "--for=condition=Ready", f"pod/{name}", PATIENCE)
+        yield f"/api/v1/namespaces/default/pods/{name}/proxy"
+    finally:
+        desk.kubectl("delete", "pod", name, PATIENCE)
+
+
+def reporting(*calls):
+    """A module that answers a request with the results of the calls, and the start of their buffers."""
+    answer = [
+        ("k32_resp_begin", 200, ""),
+        ("k32_resp_write", RESULTS, 4 * len(calls)),
+        ("k32_resp_write", 8192, 512),
+    ]
+    return prober([*calls, *answer], "k32_handle")
+
+
+def results(desk, proxy):
+    status, _, body = desk.http("GET", f"{proxy}/")
+    assert status == 200, body
+    return list(memoryview(body[:-512]).cast("i")), body[-512:]
+
+
+def test_files_and_blobs_behave_as_on_the_simulator(desk):
+    wasm = reporting(
+        ("k32_fs_open", "a", READ),
+        ("k32_fs_open", "a", WRITE | CREATE),
+        ("k32_fs_write", 0, "hello world"),
+        ("k32_fs_seek", 0, -5, 2),
+        ("k32_fs_read", 0, Room(8)),
+        ("k32_fs_seek", 0, 16, 0),
+        ("k32_fs_write", 0, "far"),
+        ("k32_fs_open", "/data/a", WRITE | APPEND),
+        ("k32_fs_write", 1, "!"),
+        ("k32_fs_size", 0),
+        ("k32_fs_open", "a", READ),
+        ("k32_fs_read", 2, Room(32)),
+        ("k32_fs_write", 2, "x"),
+        ("k32_fs_close", 2),
+        ("k32_fs_open", "a", WRITE | CREATE | EXCLUSIVE),
+        ("k32_fs_open", "../b", WRITE | CREATE),
+        ("k32_fs_open", "/data", READ),
+        ("k32_fs_open", "a", WRITE | TRUNCATE),
+        ("k32_fs_size", 2),
+        ("k32_fs_list", "/data", Room(32)),
+        *[("k32_fs_close", descriptor) for descriptor in range(4)],
+        ("k32_fs_remove", "a"),
+        ("k32_fs_remove", "a"),
+        ("k32_fs_open", "deep/b", WRITE | CREATE),
+        ("k32_blob_open", "other.bin"),
+        ("k32_blob_open", "model.bin"),
+        ("k32_blob_size", 0),
+        ("k32_blob_read", 0, 2, Room(16)),
+        ("k32_blob_close", 0),
+        ("k32_blob_size", 0),
+    )
+    found = {}
+    for node in NODES:
+        assert desk.http("PUT", f"/api/v1/nodes/{node}/proxy/storage/blobs/model.bin", b"weights")[0] == 201
+        with running(desk, node, "files", wasm) as proxy:
+            found[node] = results(desk, proxy)
+    assert found["board"] == found["control"]
+    assert b"hello world\0\0\0\0\0far!" in found["board"][1] and b"ights" in found["board"][1]
+
+
+def test_an_asset_larger_than_the_heap_is_pushed_and_served(desk, tmp_path):
+    content = bytes(range(251)) * 2400
+    (tmp_path / "web").mkdir()
+    (tmp_path / "web/large.png").write_bytes(content)
+    desk.cli("push", str(tmp_path / "web"), "--node", "board")
+    with running(desk, "board", "web", wasmtime.wat2wasm(WEB), has_claim=False) as proxy:
+        status, headers, body = desk.http("GET", f"{proxy}/large.png")
+        assert (status, headers["Content-Type"], body == content) == (200, "image/png", True)
+        desk.cli("push", str(desk.folder / "web.wasm"))  # a migration needs the module in the cluster
+        assert "lacks the assets of image web" in desk.cli("move", "web", "--to", "control", code=1)
+        desk.cli("push", str(tmp_path / "web"), "--node", "control")
+        desk.cli("push", str(desk.folder / "web.wasm"), "--node", "control")
+        for node in NODES:
+            desk.cli("move", "web", "--to", node)
+
+
+def test_a_pulled_card_is_an_error_until_it_is_back(desk):
+    def offers_storage():
+        node = desk.get("node/board")
+        return node["metadata"]["annotations"][NAMES.ann_storage], NAMES.resource_sd in node["status"][
+            "capacity"
+        ]
+
+    card = desk.folder / "board/card"
+    wasm = reporting(
+        ("k32_fs_open", "log", WRITE | CREATE | APPEND),
+        ("k32_fs_write", 0, "x"),
+        ("k32_fs_size", 0),
+        ("k32_fs_close", 0),
+    )
+    with running(desk, "board", "logger", wasm) as proxy:
+        assert results(desk, proxy)[0] == [0, 1, 1, 0]
+        pulled = card.rename(desk.folder / "pulled")
+        try:
+            assert results(desk, proxy)[0][0] == IO_ERROR
+            desk.until("the card is withdrawn", lambda: offers_storage() == ("false", False))
+        finally:
+            pulled.rename(card)
+        desk.until("the card is offered", lambda: offers_storage() == ("true", True))
+        assert results(desk, proxy)[0] == [0, 1, 2, 0]
+
+
+def test_the_journal_moves_to_the_card_and_needs_it_from_then_on(tmp_path_factory):
+    with closing(Devkit(tmp_path_factory.mktemp("journal"))) as devkit:
+        card = devkit.folder / "control/card"
+        with_card = ("--psram", "8Mi", "--hardware", "cardputer")
+        for name, arguments in (("flash", ()), ("card", with_card)):
+            process = devkit.boot(*arguments)
+            devkit.put(name, f"written to {name}")
+            devkit.cli("push", "examples/counter/counter.wasm", "--name", name)
+            process.stop(signal.SIGKILL)
+        (journal,) = card.rglob("journal.img")
+        assert journal.stat().st_size == 4 << 20 and b"written to card" in journal.read_bytes()
+
+        pulled = card.rename(devkit.folder / "pulled")
+        for arguments in ((), with_card):  # no card, then a blank one
+            process = devkit.boot(*arguments, wait=False)
+            assert process.popen.wait(PATIENCE_S) != 0 and "insert it and restart" in process.log
+
+        card.rename(devkit.folder / "blank")
+        pulled.rename(card)
+        devkit.boot(*with_card)
+        assert len(devkit.get("configmaps", "flash", "card")["items"]) == 2
+        assert devkit.http("GET", "/apis/kube32.io/v1/modules/flash/data")[0] == 200
+        assert devkit.http("DELETE", "/api/v1/nodes/control/proxy/storage/store/journal.img")[0] == 403
