@@ -69,7 +69,9 @@ def string(value: Any, missing: str = "") -> str:
 
 def has_condition(status: Obj, kind: str) -> bool:
     """Whether the condition of this type is True."""
-    return any(c.get("type") == kind and c.get("status") == "True" for c in maps(status, "conditions"))
+    return next(
+        (c.get("status") == "True" for c in maps(status, "conditions") if c.get("type") == kind), False
+    )
 
 
 def with_more(shown: list[str], count: int, most: int, missing: str = "") -> str:
