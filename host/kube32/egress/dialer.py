@@ -89,7 +89,7 @@ class Dialer:
 
     async def _send(self, call: ServiceCall, base: str) -> tuple[int, bytes]:
         url = urlsplit(call.url)
-        tls = url.scheme == "https" and await asyncio.to_thread(lambda: self._tls)
+        tls = await asyncio.to_thread(lambda: self._tls) if url.scheme == "https" else None
         automatic = ("Accept", "Accept-Encoding", "Content-Type", "User-Agent")
         async with (
             aiohttp.ClientSession(auto_decompress=False, skip_auto_headers=automatic) as session,
@@ -99,7 +99,7 @@ class Dialer:
                 headers=[("Host", url.netloc), *(row for row in call.headers if is_for_servers(row[0]))],
                 data=call.body or None,
                 allow_redirects=False,
-                ssl=tls,
+                ssl=tls or True,
                 server_hostname=url.hostname if tls else None,
             ) as response,
         ):
