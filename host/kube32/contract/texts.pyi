@@ -659,7 +659,7 @@ class Roles:
     def unknown(self) -> str:
         """the roles are worker and control-plane"""
     def no_psram(self) -> str:
-        """a control plane needs PSRAM, and none was found"""
+        """a control plane needs PSRAM, and none was found: an empty cluster with one snapshot takes 313 KB, and the chip has about 315 KB for everything"""
     def no_component(self) -> str:
         """this image has no control plane: flash one whose board file lists the component control-plane"""
     def on_trial(self) -> str:

@@ -1,6 +1,6 @@
 # A board's role, and the console commands of a control plane.
 unknown: "the roles are worker and control-plane"
-no_psram: "a control plane needs PSRAM, and none was found"
+no_psram: "a control plane needs PSRAM, and none was found: an empty cluster with one snapshot takes 313 KB, and the chip has about 315 KB for everything"
 no_component: "this image has no control plane: flash one whose board file lists the component control-plane"
 on_trial: "the role cannot change until the firmware update is confirmed or rolled back"
 needs_restart: "the role has changed: K32_CMD:REBOOT applies it"
