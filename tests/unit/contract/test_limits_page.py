@@ -52,6 +52,17 @@ SHOWN = {
         "pod_backoff_max_ms",
     ),
 }
+BOARD_CLUSTER = (
+    "nodes",
+    "pods",
+    "own_pods",
+    "objects",
+    "events",
+    "module_bytes",
+    "node_ports",
+    "watches",
+    "user_connections",
+)
 
 
 def shown(name: str, number: int) -> str:
@@ -74,6 +85,14 @@ def tables() -> Iterator[str]:
         for name in names:
             numbers = [shown(name, limits_for(profile)[name]) for profile in PROFILES]
             yield f"| {notes[name]['note']} | {' | '.join(numbers)} |\n"
+    constants = load("limits.yaml")["constants"]
+    pool = {**notes["snapshot_pool_bytes"], "value": limits_for("board-psram").snapshot_pool_bytes}
+    rows = {name: constants[f"cluster_{name}"] for name in BOARD_CLUSTER} | {"snapshot_pool_bytes": pool}
+    yield "\n## Control plane on a board\n\nThese add to, or replace, the limits of `board-psram`.\n\n"
+    yield "| Limit | 2 MB of PSRAM | 8 MB |\n|---|--:|--:|\n"
+    for name, row in rows.items():
+        large = constants.get(f"cluster_large_{name}", row)
+        yield f"| {row['note']} | {shown(name, row['value'])} | {shown(name, large['value'])} |\n"
 
 
 def test_the_page_has_the_numbers_of_the_contract() -> None:
