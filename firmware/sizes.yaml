@@ -42,9 +42,9 @@ stacks:
   loading a module:
     from:
     - kube32::wasm::Module::load
-    bytes: 2400
+    bytes: 2416
     path:
-    - kube32::wasm::Module::load 768
+    - kube32::wasm::Module::load 784
     - kube32::wasm::Loader::step 32
     - kube32::wasm::Loader::body 80
     - kube32::wasm::FunctionTranslator::translate 48
@@ -59,7 +59,7 @@ stacks:
     - kube32::wasm::FunctionTranslator::fail 144
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::append 32
+    - std::__cxx11::basic_string::push_back 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -85,7 +85,7 @@ stacks:
     - kube32::wasm::{anonymous}::out_of_memory_trap 112
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::append 32
+    - std::__cxx11::basic_string::push_back 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -104,12 +104,12 @@ stacks:
     - kube32::SnapshotReader::step 64
     - kube32::SnapshotReader::read_section_header 96
     - kube32::SnapshotReader::end_section 48
-    - kube32::SnapshotReader::read_events 144
+    - kube32::SnapshotReader::read_channels 144
     - kube32::SnapshotReader::take_text 144
     - kube32::SnapshotReader::too_many 192
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::append 32
+    - std::__cxx11::basic_string::push_back 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -131,10 +131,10 @@ stacks:
     - memcpy 32
 code:
   base: 3174
-  formats: 35967
+  formats: 43943
   json: 9204
-  storage: 83318
-  wasm: 102922
+  storage: 87628
+  wasm: 106990
 static_ram:
   base: 33
 functions:
@@ -178,6 +178,13 @@ functions:
   formats/k32s_sections kube32::SnapshotReader::read_table: 680
   formats/k32s_sections kube32::SnapshotReader::take_text: 314
   formats/k32s_writer kube32::SnapshotWriter::emit: 1271
+  formats/quantity kube32::Quantity::parse: 1212
+  formats/quantity kube32::Quantity::text[abi:cxx11]: 528
+  formats/quantity kube32::human_bytes[abi:cxx11]: 325
+  formats/strings kube32::parse_integer: 532
+  formats/times kube32::human_duration[abi:cxx11]: 276
+  formats/times kube32::parse_duration_ms: 484
+  formats/times kube32::unix_micros: 769
   json/edits _ZN6kube3212_GLOBAL__N_14Copy3runEm$constprop$0: 378
   json/json kube32::Json::same: 719
   json/json std::__introsort_loop: 308
@@ -198,16 +205,18 @@ functions:
   storage/entry kube32::Entry::same_content: 512
   storage/event_ring kube32::EventRing::append: 273
   storage/event_ring kube32::EventRing::lose: 363
-  storage/flash_files kube32::FlashFiles::FlashFiles: 552
-  storage/flash_files kube32::FlashFiles::below: 409
+  storage/flash_files kube32::FlashFiles::FlashFiles: 660
+  storage/flash_files kube32::FlashFiles::below: 386
+  storage/flash_files kube32::FlashFiles::entries: 479
   storage/flash_files kube32::FlashFiles::flush: 259
   storage/flash_files kube32::FlashFiles::hold: 351
   storage/flash_files kube32::FlashFiles::is_named: 325
   storage/flash_files kube32::FlashFiles::keep: 335
-  storage/flash_files kube32::FlashFiles::read: 287
+  storage/flash_files kube32::FlashFiles::note: 299
+  storage/flash_files kube32::FlashFiles::read: 283
   storage/flash_files kube32::FlashFiles::release: 273
   storage/flash_files kube32::FlashFiles::start_of_room: 283
-  storage/flash_files std::vector::_M_realloc_insert: 455
+  storage/flash_files std::vector::_M_realloc_insert: 672
   storage/flash_log kube32::FlashLog::Batch::~Batch: 260
   storage/flash_log kube32::FlashLog::FlashLog: 1304
   storage/flash_log kube32::FlashLog::append: 270
@@ -243,13 +252,15 @@ functions:
   storage/flash_memory kube32::MemoryFlash::program: 651
   storage/flash_memory std::vector::_M_realloc_insert: 411
   storage/flash_memory std::vector::vector: 278
-  storage/journal kube32::Journal::Journal: 1250
-  storage/journal kube32::Journal::check: 339
+  storage/journal kube32::Journal::Journal: 1274
+  storage/journal kube32::Journal::check: 335
   storage/journal kube32::Journal::commit: 493
+  storage/journal kube32::Journal::commit_file: 380
   storage/journal kube32::Journal::flush_due: 296
   storage/journal kube32::Journal::full_text[abi:cxx11]: 1261
-  storage/journal kube32::Journal::note: 628
+  storage/journal kube32::Journal::note: 632
   storage/journal kube32::Journal::take: 450
+  storage/journal kube32::Journal::work_ahead: 274
   storage/journal std::_Deque_base::_Deque_base: 276
   storage/journal std::vector::_M_realloc_insert: 382
   storage/log_writer kube32::LogWriter::open: 289
@@ -282,7 +293,9 @@ functions:
   storage/store_readers kube32::Store::tell_next: 291
   storage/store_readers std::__introsort_loop: 333
   storage/store_readers std::vector::_M_realloc_insert: 478
+  storage/watch_hub kube32::WatchStream::feed: 351
   wasm/abi/calls kube32::wasm::HostCall::k32_http_call: 1250
+  wasm/abi/files kube32::wasm::HostCall::k32_fs_list: 256
   wasm/abi/files kube32::wasm::HostCall::path: 771
   wasm/abi/grants kube32::abi::grant_keys: 600
   wasm/abi/grants kube32::abi::grants: 304
@@ -300,14 +313,13 @@ functions:
   wasm/far kube32::wasm::far: 2373
   ? wasm/files _ZSt16__introsort_loopIN9__gnu_cxx17__normal_iteratorIPNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEESt6vectorIS7_SaIS7_EEEEiNS0_5__ops15_Iter_less_iterEEvT_SF_T0_T1_$isra$0
   : 257
-  wasm/files kube32::wasm::FileTable::open: 537
-  wasm/files kube32::wasm::FileTable::remove: 328
+  wasm/files kube32::wasm::FileTable::open: 371
   wasm/files kube32::wasm::FileTable::resolve: 604
   wasm/instance kube32::wasm::Instance::call: 279
   wasm/instance kube32::wasm::Instance::ended: 318
   wasm/instance kube32::wasm::Instance::make: 802
   wasm/instance std::__cxx11::basic_string::_M_replace: 323
-  wasm/interpreter kube32::wasm::interpret: 25917
+  wasm/interpreter kube32::wasm::interpret: 28917
   wasm/loader kube32::wasm::Loader::Loader: 306
   wasm/loader kube32::wasm::Loader::finish: 260
   wasm/loader kube32::wasm::Loader::next_section: 476
@@ -315,7 +327,7 @@ functions:
   wasm/loader kube32::wasm::Loader::section: 295
   wasm/loader kube32::wasm::Module::~Module: 294
   wasm/loader_code kube32::wasm::Loader::body: 395
-  wasm/loader_code kube32::wasm::Loader::code: 372
+  wasm/loader_code kube32::wasm::Loader::code: 417
   wasm/loader_code kube32::wasm::Loader::data: 595
   wasm/loader_code kube32::wasm::Loader::elements: 587
   wasm/loader_types kube32::wasm::Loader::constant: 552
@@ -329,14 +341,14 @@ functions:
   wasm/memory_volume kube32::wasm::MemoryVolume::list: 302
   wasm/memory_volume kube32::wasm::MemoryVolume::put: 308
   wasm/memory_volume std::vector::_M_realloc_insert: 531
-  wasm/places kube32::wasm::places_of: 1303
+  wasm/places kube32::wasm::places_of: 1315
   wasm/state kube32::wasm::Carried::put_section: 269
   wasm/state kube32::wasm::StateExpectation::StateExpectation: 784
   wasm/symbols kube32::wasm::SymbolParser::item: 605
   wasm/symbols kube32::wasm::demangled[abi:cxx11]: 373
   wasm/translator kube32::wasm::FunctionTranslator::fail: 270
   wasm/translator kube32::wasm::FunctionTranslator::instruction: 701
-  wasm/translator kube32::wasm::FunctionTranslator::pass: 481
+  wasm/translator kube32::wasm::FunctionTranslator::pass: 485
   wasm/translator kube32::wasm::FunctionTranslator::read_locals: 383
   wasm/translator kube32::wasm::FunctionTranslator::select: 364
   wasm/translator kube32::wasm::FunctionTranslator::variable: 460
@@ -350,8 +362,8 @@ functions:
   wasm/translator_control kube32::wasm::FunctionTranslator::control: 344
   wasm/translator_control kube32::wasm::FunctionTranslator::end: 288
   wasm/translator_control kube32::wasm::FunctionTranslator::write_table: 372
-  wasm/translator_numeric kube32::wasm::FunctionTranslator::binary: 647
-  wasm/translator_numeric kube32::wasm::FunctionTranslator::load: 398
-  wasm/translator_numeric kube32::wasm::FunctionTranslator::numeric_op: 405
-  wasm/translator_numeric kube32::wasm::FunctionTranslator::store: 460
+  wasm/translator_numeric kube32::wasm::FunctionTranslator::binary: 695
+  wasm/translator_numeric kube32::wasm::FunctionTranslator::load: 426
+  wasm/translator_numeric kube32::wasm::FunctionTranslator::numeric_op: 409
+  wasm/translator_numeric kube32::wasm::FunctionTranslator::store: 548
   wasm/work kube32::wasm::Work::table: 270
