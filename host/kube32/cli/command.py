@@ -9,6 +9,7 @@ import click
 
 from kube32 import __version__
 from kube32.cli import backup_verbs, move_verb, pod_verbs
+from kube32.cli.board import board
 from kube32.cli.bridge import bridge
 from kube32.cli.cluster import Cluster, Target, run_in_cluster, run_verb
 from kube32.cli.conformance import conformance
@@ -281,6 +282,7 @@ def node_add(context: click.Context, name: str, output: str) -> None:
     run_in_cluster(context.obj, verb)
 
 
+app.add_command(board)
 app.add_command(find)
 app.add_command(firmware)
 app.add_command(bridge)

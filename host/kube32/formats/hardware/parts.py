@@ -11,7 +11,15 @@ REGISTERS = 256
 _MODELS = ("registers", "pca9548a", "bme688")
 _NAME = re.compile(r"[A-Za-z0-9_-]{1,32}")
 _OPTION = re.compile(r"([a-z0-9]+)(?::(0x[0-9a-fA-F]{2}))?(?:@([0-7]))?")
-_VALUE_DEFAULTS = {"register": -1, "bytes": 1, "scale": 1, "offset": 0, "min": -1e9, "max": 1e9, "value": 0}
+_VALUE_DEFAULTS = {
+    "register": -1,
+    "bytes": 1,
+    "scale": 1,
+    "offset": 0,
+    "min": -(10**9),
+    "max": 10**9,
+    "value": 0,
+}
 
 
 def _require(holds: object, field: object) -> None:

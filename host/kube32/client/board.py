@@ -1,0 +1,52 @@
+"""A node's `hardware` endpoint, through the API server (docs/reference/hardware.md)."""
+
+from collections.abc import AsyncGenerator
+from urllib.parse import quote
+
+import orjson
+
+from kube32.client.api import ApiClient
+from kube32.contract import KUBELET, resource_of
+from kube32.contract.hardware import LIMITS
+from kube32.formats.hardware.screen import Screen
+from kube32.formats.objects import Obj
+
+
+class RemoteBoard:
+    """Every method raises ApiError with the node's words."""
+
+    def __init__(self, client: ApiClient, node: str) -> None:
+        self._client = client
+        self._proxy = resource_of("Node").object_path("", quote(node, safe=""), "proxy")
+
+    async def request(
+        self, method: str, *path: str, body: bytes | None = None, after: int | None = None
+    ) -> bytes:
+        """Returns the response's body."""
+        endpoint = KUBELET["hardware"]
+        url, query = self._proxy + endpoint.path(*path), endpoint.query(after=after)
+        async with await self._client.raw(method, url, query=query, body=body, timeout_s=180) as response:
+            await self._client.check(response)
+            return await response.read()
+
+    async def state(self, after: int | None = None) -> Obj:
+        """With `after`, the node waits a moment for a state with another change number."""
+        found: Obj = orjson.loads(await self.request("GET", after=after))
+        return found
+
+    async def states(self) -> AsyncGenerator[Obj, None]:
+        """The state now, at each change, and at least once a second."""
+        after = None
+        while True:
+            yield (state := await self.state(after))
+            after = state["change"]
+
+    async def screen(self, state: Obj) -> Screen:
+        """The pixels now. `state` gives their number."""
+        pixels = await self.request("GET", "screen")
+        return Screen(state["display"]["width"], state["display"]["height"], pixels)
+
+    async def type(self, codes: bytes) -> None:
+        """Returns when the last key is in the node's queue."""
+        for at in range(0, len(codes), LIMITS.key_queue):
+            await self.request("POST", "keys", body=codes[at : at + LIMITS.key_queue])
