@@ -80,6 +80,7 @@ def _fill(plan: Plan) -> None:
     pod = manifests.pod_of(plan.main)
     assert pod is not None
     manifests.run_module(pod, plan.name, plan.data, plan.info, plan.flags)
+    manifests.avoid_rolling_update(plan.main)
     if needs_of(plan.info).files:
         manifests.add_claim(pod, plan.name)
     if plan.flags.port:
@@ -149,6 +150,7 @@ async def send(cluster: Cluster, plan: Plan, replace: bool, quiet: bool) -> Depl
         if obj is plan.main and current is not None:
             before = copy.deepcopy(current)
             manifests.run_module(current["spec"]["template"], plan.name, plan.data, plan.info, plan.flags)
+            manifests.avoid_rolling_update(current)
             sent = await cluster.client.update("Deployment", current)
         else:
             before, sent = await _apply(cluster, obj)
@@ -245,6 +247,13 @@ async def _apply(cluster: Cluster, obj: Obj) -> tuple[Obj | None, Obj]:
     resource, namespace = _resource(obj), obj["metadata"].get("namespace") or cluster.namespace
     name = obj["metadata"]["name"]
     before = await replaced(cluster, namespace=namespace).found(resource.kind, name)
+    is_recreated = resource.kind == "Deployment" and (obj.get("spec") or {}).get("strategy") == {
+        "type": "Recreate"
+    }
+    if is_recreated and before is not None and "rollingUpdate" in before["spec"].get("strategy", {}):
+        # An apply keeps the defaulted rollingUpdate, which is invalid with Recreate.
+        patch = {"spec": {"strategy": {"type": "Recreate", "rollingUpdate": None}}}
+        await cluster.client.patch(resource, name, patch, namespace)
     try:
         return before, await cluster.client.apply(resource, obj, namespace, manager=_MANAGER)
     except ApiError as error:

@@ -7,6 +7,7 @@ from kube32.cli.errors import CliError
 from kube32.cli.modules import Needs, needs_of
 from kube32.contract import LIMITS, NAMES
 from kube32.formats import topics
+from kube32.formats.hardware.requests import request_of
 from kube32.formats.images import module_of
 from kube32.formats.objects import Obj
 from kube32.formats.quantity import parse as parse_quantity
@@ -32,7 +33,11 @@ class PodFlags:
 
 def new_pod(name: str) -> Obj:
     """A pod without a controller, with an emptyDir at /tmp."""
-    container = {"name": name, "volumeMounts": [{"name": "tmp", "mountPath": "/tmp"}]}
+    container = {
+        "name": name,
+        "ports": [{"name": "http", "containerPort": POD_PORT}],
+        "volumeMounts": [{"name": "tmp", "mountPath": "/tmp"}],
+    }
     return {
         "apiVersion": "v1",
         "kind": "Pod",
@@ -81,7 +86,19 @@ def run_module(pod: Obj, name: str, data: bytes, info: ModuleInfo, flags: PodFla
         container.setdefault("resources", {}).setdefault("limits", {})["memory"] = flags.memory
     if flags.node:
         pod["spec"]["nodeName"] = flags.node
-    _grant(container, needs_of(info), flags.hardware or "")
+    _grant(container, needs_of(info), flags.hardware or "", annotations)
+
+
+def avoid_rolling_update(obj: Obj) -> None:
+    """A new pod would wait for the pins of the old one, so a Deployment with the default strategy gets Recreate."""
+    if (
+        obj["kind"] == "Deployment"
+        and (request := request_of(obj["spec"]["template"]))
+        and request.needs_pins
+    ):
+        default = {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": "25%", "maxUnavailable": "25%"}}
+        if obj["spec"].get("strategy") in (None, {}, default):
+            obj["spec"]["strategy"] = {"type": "Recreate"}
 
 
 def container_of(pod: Obj, name: str) -> Obj:
@@ -95,13 +112,17 @@ def container_of(pod: Obj, name: str) -> Obj:
     raise CliError(f"none of the {len(containers)} containers has the image {NAMES.image_prefix}{name}")
 
 
-def _grant(container: Obj, needs: Needs, hardware: str) -> None:
+def _grant(container: Obj, needs: Needs, hardware: str, annotations: Obj) -> None:
     """Requests what is needed, unless the container asks for it already, perhaps by another name."""
     resources = container.setdefault("resources", {})
-    asked = {**(resources.get("limits") or {}), **(resources.get("requests") or {})}
+    asked = {**(resources.get("limits") or {}), **(resources.get("requests") or {}), **_devices(hardware)}
     security = container.get("securityContext") or {}
     capabilities = list((security.get("capabilities") or {}).get("add") or [])
-    missing = [grant for grant in needs.grants if not grant.asked(set(asked), set(capabilities))]
+    missing = [
+        grant
+        for grant in needs.grants
+        if not grant.asked(set(asked), set(capabilities)) and not any(map(annotations.get, grant.annotations))
+    ]
     wanted = {grant.resources[0]: "1" for grant in missing if grant.resources} | _devices(hardware)
     if wanted:
         resources["requests"] = {**(resources.get("requests") or {}), **wanted}

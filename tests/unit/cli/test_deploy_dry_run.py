@@ -112,3 +112,16 @@ def test_a_port_is_a_number_or_nothing(file: Path) -> None:
     assert [obj["kind"] for obj in planned(str(file), "--port", "80")] == ["Pod", "Service"]
     assert [obj["kind"] for obj in planned(str(file), "--port", "")] == ["Pod"]
     assert "is not a valid integer" in refused(str(file), "--port", "http")
+
+
+def test_a_new_pod_names_its_port_http(file):
+    (pod,) = planned(str(file))
+    assert pod["spec"]["containers"][0]["ports"] == [{"name": "http", "containerPort": 7000}]
+
+
+def test_a_named_pin_replaces_the_counted_one():
+    (pod,) = planned("examples/blink/blink.wasm", "--hardware", "gpio-input-0")
+    assert set(pod["spec"]["containers"][0]["resources"]["requests"]) == {
+        "hardware.kube32.io/led",
+        "esp32.io/gpio-input-0",
+    }
