@@ -2,8 +2,10 @@
 
 from typing import Any
 
+from kube32.contract import NAMES
 from kube32.formats.objects import (
     Obj,
+    annotation,
     condition,
     containers,
     is_deleting,
@@ -37,6 +39,9 @@ def node_item(node: Obj) -> Item:
         "cordoned": bool(spec_of(node).get("unschedulable")),
         "roles": sorted(label.removeprefix(_ROLE) for label in labels_of(node) if label.startswith(_ROLE)),
         "system": " ".join(str(info[k]) for k in ("operatingSystem", "architecture") if info.get(k)),
+        "board": labels_of(node).get(NAMES.label_board, "board")
+        if annotation(node, NAMES.ann_hardware)
+        else "",
         "pods": whole_quantity(room.get("pods")) or 0,
         "memory": whole_quantity(room.get("memory")) or 0,
     }

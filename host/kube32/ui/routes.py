@@ -9,7 +9,9 @@ import orjson
 from aiohttp import web
 
 from kube32.client.api import ApiClient, ApiError
+from kube32.client.board import RemoteBoard
 from kube32.client.polling import followed_log
+from kube32.ui import hardware
 from kube32.ui.actions import Actions
 from kube32.ui.feed import Feed
 
@@ -41,6 +43,14 @@ def routes(client: ApiClient, feed: Feed, actions: Actions) -> list[web.RouteDef
             raise web.HTTPBadRequest(text='"to" is the name of a node')
         return await actions.move(request.match_info["namespace"], request.match_info["name"], to)
 
+    async def watch_board(request: web.Request) -> web.StreamResponse:
+        async with aclosing(hardware.frames(RemoteBoard(client, request.match_info["name"]))) as lines:
+            return await _stream(request, "application/x-ndjson", lines)
+
+    async def operate_board(request: web.Request) -> None:
+        board = RemoteBoard(client, request.match_info["name"])
+        await hardware.send_input(board, request.match_info["input"], (await _body(request)).get("value"))
+
     def on_node(act: Callable[[str], Awaitable[None]]) -> Handler:
         return _action(lambda request: act(request.match_info["name"]))
 
@@ -53,6 +63,8 @@ def routes(client: ApiClient, feed: Feed, actions: Actions) -> list[web.RouteDef
         web.post("/api/nodes/{name}/cordon", on_node(actions.cordon)),
         web.post("/api/nodes/{name}/uncordon", on_node(actions.uncordon)),
         web.post("/api/nodes/{name}/empty", on_node(actions.empty)),
+        web.get("/api/nodes/{name}/hardware", watch_board),
+        web.post(r"/api/nodes/{name}/hardware/{input:keys|[a-z]+/[\w-]+}", _action(operate_board)),
     ]
 
 

@@ -1,5 +1,6 @@
 // The nodes as cards with their pods as chips. A pod that moves is seen travelling from one card to the other.
 
+import { openDevice } from "./device.js";
 import { $, arrange, bytes, el, some, write } from "./dom.js";
 import { letGo } from "./drag.js";
 import { byName, cluster, idOf, item, items, lookOf } from "./state.js";
@@ -65,6 +66,7 @@ function newCard(node, leave, back) {
     el("div", { class: "room", "aria-hidden": "true" }, el("i")),
     el("ul"),
     el("p", { class: "none quiet" }, "no pods"),
+    el("button", { type: "button", class: "hardware", onclick: () => openDevice(name) }),
     el("div", { class: "leaving", role: "status" }));
 }
 
@@ -85,6 +87,8 @@ function drawCard(card, node, pods) {
   $(".room", card).hidden = !known;
   $(".room i", card).style.width = `${Math.min(100, (100 * used) / (node.memory || 1))}%`;
   $(".none", card).hidden = pods.length > 0;
+  $(".hardware", card).hidden = !node.board;
+  write($(".hardware", card), `Open ${node.board}`);
   drawLeaving($(".leaving", card), node, items("leaving").find((l) => l.node === node.name));
 }
 

@@ -40,23 +40,29 @@ export async function read(url, told, signal) {
   }
 }
 
+// The same for a stream of JSON lines. `heard` is called for each piece.
+export function readLines(url, told, signal, heard = () => {}) {
+  let rest = "";
+  return read(url, (text) => {
+    heard();
+    const lines = (rest + text).split("\n");
+    rest = lines.pop();
+    for (const line of lines) told(JSON.parse(line));
+  }, signal);
+}
+
 // Follows the feed for ever. `told` gets each line, `lost` the reason whenever the server does not answer.
 export async function follow(told, lost) {
   for (;;) {
     const stop = new AbortController();
-    let rest = "", silence;
+    let silence;
     const listen = () => {
       clearTimeout(silence);
       silence = setTimeout(() => stop.abort(), PATIENCE_MS);
     };
     listen();
     try {
-      await read("/api/feed", (text) => {
-        listen();
-        const lines = (rest + text).split("\n");
-        rest = lines.pop();
-        for (const line of lines) told(JSON.parse(line));
-      }, stop.signal);
+      await readLines("/api/feed", told, stop.signal, listen);
       lost("");
     } catch (error) {
       lost(error.code === 403 ? error.message : "");

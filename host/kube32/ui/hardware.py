@@ -1,0 +1,38 @@
+"""The virtual board's stream and inputs. They use the node's `hardware` endpoint with the user's permissions."""
+
+import asyncio
+import base64
+from collections.abc import AsyncGenerator
+
+import orjson
+from aiohttp import web
+
+from kube32.client.api import ApiError
+from kube32.client.board import RemoteBoard
+from kube32.contract.hardware import KEYBOARD
+
+_FRAME_S = 1 / 60
+_PHYSICAL_FRAME_S = 0.25  # each request takes CPU time from the board's pods
+
+
+async def frames(board: RemoteBoard) -> AsyncGenerator[bytes, None]:
+    """JSON lines: the key layout, then each state, with the pixels if they have changed. An error ends them."""
+    yield orjson.dumps({"layout": vars(KEYBOARD)}) + b"\n"
+    shown = None
+    try:
+        async for state in board.states():
+            line: dict[str, object] = {"state": state}
+            if state["simulated"] and state.get("display", {}).get("version") != shown:
+                shown = state["display"]["version"]
+                line["pixels"] = base64.b64encode(await board.request("GET", "screen")).decode()
+            yield orjson.dumps(line) + b"\n"
+            await asyncio.sleep(_FRAME_S if state["simulated"] else _PHYSICAL_FRAME_S)
+    except ApiError as error:
+        yield orjson.dumps({"error": error.message or str(error)}) + b"\n"
+
+
+async def send_input(board: RemoteBoard, path: str, value: object) -> None:
+    """Types keys, or sets a pin, an ADC channel or a part."""
+    if not isinstance(value, str):
+        raise web.HTTPBadRequest(text='"value" is not a string')
+    await board.request("POST" if path == "keys" else "PUT", *path.split("/"), body=value.encode())

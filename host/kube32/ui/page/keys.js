@@ -1,0 +1,40 @@
+// The Cardputer's keyboard. Fn and Shift latch until the next key.
+
+import { el } from "./dom.js";
+
+const SILENT = ["Fn", "Shift", "Ctrl", "Opt", "Alt"];
+const SHORT = { Backspace: "del", Enter: "ok", Tab: "tab", Space: "spc", Shift: "Aa", Fn: "fn", Ctrl: "ctl", Opt: "opt", Alt: "alt" };
+
+export function drawKeys(place, layout, typed) {
+  const silent = [...SILENT];
+  const latched = (at) => keys[at].getAttribute("aria-pressed") === "true";
+  const modifiers = [layout.fn_key, layout.shift_key];
+  const nameOf = (code) => Object.keys(layout.named).find((name) => layout.named[name] === code);
+
+  function press(at) {
+    if (modifiers.includes(at)) return keys[at].setAttribute("aria-pressed", !latched(at));
+    const code = (latched(layout.fn_key) && layout.with_fn[layout.plain[at]]) || (latched(layout.shift_key) ? layout.shifted : layout.plain)[at];
+    for (const modifier of modifiers) keys[modifier].setAttribute("aria-pressed", false);
+    if (code !== "\0") typed(code);
+  }
+
+  const keys = [...layout.plain].map((code, at) => {
+    const name = code === "\0" ? silent.shift() : nameOf(code) ?? code;
+    const shifted = layout.shifted[at].toLowerCase() === code ? "" : layout.shifted[at];
+    return el("button", {
+      type: "button",
+      class: name in SHORT && "named",
+      title: code in layout.with_fn && `Fn: ${nameOf(layout.with_fn[code])}`,
+      "aria-label": name,
+      "aria-pressed": modifiers.includes(at) && "false",
+      onclick: () => press(at),
+    }, SHORT[name] ?? name, el("small", {}, shifted));
+  });
+  place.replaceChildren(...keys);
+}
+
+// The code for a key of the computer's keyboard, if the Cardputer has one.
+export function codeOf(event, layout) {
+  if (event.metaKey || (event.ctrlKey && !event.altKey) || event.key === "Tab") return undefined;
+  return /^[ -~]$/.test(event.key) ? event.key : layout.named[event.key.replace("Arrow", "")];
+}

@@ -1,0 +1,55 @@
+// A board's pins and I2C parts, with their controls. Rows persist between states, so that a slider can be dragged.
+
+import { $, arrange, el, write } from "./dom.js";
+
+const rows = new Map();
+
+// `kind` tells rows with different controls apart.
+function row(name, kind, value, owners, controls = () => []) {
+  const key = `${name} ${kind}`;
+  if (!rows.has(key)) {
+    rows.set(key, el("li", { "data-row": name },
+      el("b", {}, name), el("output"), el("span", { class: "quiet" }), el("span", { class: "controls" }, ...controls())));
+  }
+  write($("output", rows.get(key)), value);
+  write($(".quiet", rows.get(key)), owners.join(", "));
+  return rows.get(key);
+}
+
+const choices = (name, values, chosen) => () =>
+  values.map((value) => el("button", { type: "button", "aria-label": `${name} ${value}`, onclick: () => chosen(value) }, value));
+
+function sliderRow(name, { value, min, max }, step, owners, moved) {
+  const made = row(name, `${min} ${max}`, `${value}`, owners, () =>
+    [el("input", { type: "range", min, max, step, "aria-label": name, onchange: (event) => moved(event.target.value) })]);
+  if ($("input", made) !== document.activeElement) $("input", made).value = value;
+  return made;
+}
+
+function pinRow({ pin, mode, level, hz, duty, owners }, state, send) {
+  const name = `GPIO ${pin}`;
+  if (mode === "adc" && state.simulated) {
+    return sliderRow(name, { value: state.adc[pin - 1], min: 0, max: 4095 }, 1, owners, (value) => send(`adc/${pin - 1}`, value));
+  }
+  const value = mode === "pwm" ? `PWM ${hz} Hz, ${Math.round(duty / 655.35)}%` : [mode, ["low", "high"][level]].filter(Boolean).join(", ");
+  const settable = state.simulated && level !== undefined && mode !== "output";
+  return row(name, settable, value, owners, choices(name, settable ? ["low", "high", "open"] : [], (to) => send(`pins/${pin}`, to)));
+}
+
+function partRows([name, part], send) {
+  const change = (fields) => send(`parts/${name}`, JSON.stringify(fields));
+  const place = `0x${part.address.toString(16)}${part.channel < 0 ? "" : `, channel ${part.channel}`}`;
+  return [
+    row(name, "part", part.state, [place], choices(name, ["ok", "absent", "stuck"], (state) => change({ state }))),
+    ...Object.entries(part.values).map(([key, value]) => sliderRow(`${name} ${key}`, value, 0.1, [], (to) => change({ [key]: Number(to) }))),
+  ];
+}
+
+export function drawWiring(list, state, send) {
+  const pins = [...state.pins].sort((a, b) => !a.owners.length - !b.owners.length);
+  arrange(list, [
+    ...(state.warnings ?? []).map((warning) => row("Warning", warning, "", [warning])),
+    ...Object.entries(state.parts ?? {}).flatMap((part) => partRows(part, send)),
+    ...pins.map((pin) => pinRow(pin, state, send)),
+  ]);
+}
