@@ -15,8 +15,10 @@ from kube32.formats.wasm_module import ModuleInfo, parse_module
 
 EXAMPLES = Path(__file__).parents[3] / "examples"
 BUILD = runpy.run_path(str(EXAMPLES / "build.py"))
-NAMES_OF_ALL = ("counter", "echo", "entry", "events", "hello")
+WITH_HARDWARE = ("blink", "notepad", "sensor", "webhook")
+NAMES_OF_ALL = sorted(("counter", "echo", "entry", "events", "hello", *WITH_HARDWARE))
 KIND = {
+    **dict.fromkeys(WITH_HARDWARE, "request"),
     "counter": "request",
     "echo": "request",
     "entry": "entry-point",
@@ -24,6 +26,10 @@ KIND = {
     "hello": "entry-point",
 }
 ABI_EXPORTS = {
+    "blink": {"k32_init", "k32_tick"},
+    "notepad": {"k32_init", "k32_tick", "k32_alloc", "k32_handle"},
+    "sensor": {"k32_alloc", "k32_handle"},
+    "webhook": {"k32_init", "k32_tick"},
     "counter": {"k32_init", "k32_alloc", "k32_handle", "k32_tick", "k32_restored"},
     "echo": {"k32_alloc", "k32_handle"},
     "entry": {"_start"},
@@ -40,7 +46,7 @@ def manifest(name: str) -> dict[str, Any]:
     """The example's pod, or its Job's template under the Job's name."""
     pod = EXAMPLES / name / "pod.yaml"
     if pod.exists():
-        parsed: dict[str, Any] = yaml.safe_load(pod.read_text())
+        parsed: dict[str, Any] = next(yaml.safe_load_all(pod.read_text()))
         return parsed
     job = yaml.safe_load((EXAMPLES / name / "job.yaml").read_text())
     return {"apiVersion": "v1", "kind": "Pod", "metadata": job["metadata"], **job["spec"]["template"]}
@@ -106,14 +112,14 @@ def test_a_manifest_names_its_module_and_room_for_it(name: str) -> None:
     (container,) = pod["spec"]["containers"]
     assert (pod["apiVersion"], pod["kind"], pod["metadata"]["name"]) == ("v1", "Pod", name)
     assert container["image"] == f"{NAMES.image_prefix}{name}"
-    assert container["resources"]["limits"]["memory"] == "64Ki"
+    assert container["resources"]["limits"]["memory"] == ("8Ki" if name in WITH_HARDWARE else "64Ki")
 
 
 @pytest.mark.parametrize("name", NAMES_OF_ALL)
 def test_a_manifest_requests_what_the_module_needs(name: str) -> None:
     (container,) = manifest(name)["spec"]["containers"]
     needed = {ABI.functions[i.name].grant for i in parse_module(committed(name), LIMITS).imports} - {""}
-    assert grants_of(container) == needed
+    assert grants_of(container, manifest(name)) == needed
 
 
 def test_the_manifests_annotations_are_the_contracts() -> None:
