@@ -6,6 +6,7 @@ from typing import Any, NamedTuple
 
 import wasmtime
 
+from kube32.conformance import remote_calls
 from kube32.conformance.errors import Unmet
 from kube32.conformance.normalize import without, without_numbers
 from kube32.conformance.session import DATA, OCTETS, Session, manifest
@@ -33,6 +34,8 @@ class State(NamedTuple):
 @cache
 def module_bytes(name: str) -> bytes:
     """A module of data/, or one of the examples."""
+    if name == remote_calls.MODULE:
+        return bytes(wasmtime.wat2wasm(remote_calls.source()))
     source = DATA / f"{name}.wat"
     if source.exists():
         return bytes(wasmtime.wat2wasm(source.read_text(encoding="utf-8")))

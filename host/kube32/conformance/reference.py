@@ -51,6 +51,8 @@ def _node_options(node: Node) -> list[str]:
     )
     options = ["--profile", limits.profile, "--memory", str(memory)]
     options += ["--cpu", offered["cpu"], "--pods", offered["pods"]]
+    if node.built_in_board:
+        options += ["--hardware", node.built_in_board]
     for name, amount in offered.items():
         if name.startswith((NAMES.resource_hardware_prefix, NAMES.resource_esp32_prefix)) and amount != "0":
             options += ["--resource", f"{name}={amount}"]

@@ -3,6 +3,7 @@
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
+from functools import cache
 from pathlib import Path
 
 import orjson
@@ -12,11 +13,13 @@ from kube32.client.http import HttpTransport
 from kube32.client.kubeconfig import ClusterAccess, load_kubeconfig
 from kube32.conformance.errors import CannotRun
 from kube32.contract import K32S, NAMES, PROFILES, RESOURCES, Limits, limits_for
+from kube32.formats import boards
 from kube32.formats.cluster_limits import PROFILE, control_plane_limits
 from kube32.formats.footprint import ceilings
-from kube32.formats.objects import Obj, is_true, labels_of, name_of, spec_of, status_of, uid_of
+from kube32.formats.objects import Obj, annotation, is_true, labels_of, name_of, spec_of, status_of, uid_of
 
 _SMALL_PSRAM_BYTES = 2 << 20
+_layouts = cache(boards.layouts)
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,6 +28,13 @@ class Node:
 
     obj: Obj
     capacity: Obj
+    hardware: Obj = field(default_factory=dict)
+
+    @property
+    def built_in_board(self) -> str:
+        """The name under which kube32-sim simulates the same hardware; "" if there is none."""
+        layout = _layouts().get(self.hardware["board"]) if self.hardware else None
+        return layout.name if layout and layout.offer == annotation(self.obj, NAMES.ann_hardware) else ""
 
     @property
     def name(self) -> str:
@@ -115,7 +125,9 @@ class Side:
     async def _node(self, obj: Obj) -> Node:
         if not is_true(obj, "Ready"):
             return Node(obj, {})
-        return Node(obj, await self._get(f"/api/v1/nodes/{name_of(obj)}/proxy/capacity"))
+        proxy = f"/api/v1/nodes/{name_of(obj)}/proxy"
+        hardware = await self._get(f"{proxy}/hardware") if annotation(obj, NAMES.ann_hardware) else {}
+        return Node(obj, await self._get(f"{proxy}/capacity"), hardware)
 
     async def _served(self) -> set[str]:
         groups = [group["preferredVersion"]["groupVersion"] for group in (await self._get("/apis"))["groups"]]

@@ -1,0 +1,118 @@
+"""Steps of the hardware scenarios: a pod that calls host functions on request, on a simulated board."""
+
+import struct
+from collections.abc import Awaitable, Callable
+from functools import wraps
+from typing import Any
+
+from kube32.client.board import RemoteBoard
+from kube32.conformance import pods
+from kube32.conformance.errors import Skipped
+from kube32.conformance.remote_calls import BUFFER, FUNCTIONS, HEAD, MEMORY, MODULE
+from kube32.conformance.scenario import Scenario, scenario
+from kube32.conformance.session import OCTETS, Session
+from kube32.conformance.side import Node, Side
+from kube32.formats.objects import Obj
+
+
+class Bench:
+    """One board in one scenario."""
+
+    def __init__(self, s: Session, node: Node) -> None:
+        self.s = s
+        self.node = node.name
+        self.remote = RemoteBoard(s.side.client, node.name)
+        self.buffer = b""
+        """The pod's buffer after the last call."""
+        self._path = s.path("Node", node.name, "proxy") + "/hardware/"
+
+    async def create(self, name: str, resources: str = "", *, bound: bool = True, **settings: str) -> None:
+        """Creates a pod with resources such as "esp32.io/gpio-1", and annotations such as i2c_device="..."."""
+        limits = {"memory": str(MEMORY), **dict.fromkeys(resources.split(), "1")}
+        annotations = {f"kube32.io/{key.replace('_', '-')}": value for key, value in settings.items()}
+        place: Obj = {
+            "nodeName": self.node if bound else "",
+            "nodeSelector": {"kubernetes.io/hostname": self.node},
+        }
+        await pods.create_pod(
+            self.s, name, annotations, module=MODULE, container={"resources": {"limits": limits}}, **place
+        )
+
+    async def start(self, name: str, resources: str = "", **settings: str) -> None:
+        """The same, through the scheduler, and waits until it runs."""
+        await self.create(name, resources, bound=False, **settings)
+        await pods.ready(self.s, name)
+
+    async def call(self, pod: str, function: str, *arguments: int, data: bytes = b"") -> int:
+        """Calls a host function with `data` at the address BUFFER."""
+        head = HEAD.pack(FUNCTIONS.index(function), *[*arguments, *[0] * 7][:7])
+        body = head + data.ljust(MEMORY - BUFFER, b"\0")
+        response = await self.s.send("POST", self.s.path("Pod", pod, "proxy") + "/", body, OCTETS)
+        self.s.expect(f"status of {function}", response.code, 200)
+        self.buffer = response.data[HEAD.size :]
+        return int(struct.unpack_from("<i", response.data)[0])
+
+    async def expect(self, result: int, pod: str, function: str, *arguments: int, data: bytes = b"") -> None:
+        """A call that must have this result, and must leave the same buffer on both clusters."""
+        step = f"{pod}: {function}{arguments}"
+        self.s.expect(f"{self.node}, {step}", await self.call(pod, function, *arguments, data=data), result)
+        self.s.observe(step, self.buffer.rstrip(b"\0").hex(" "))
+
+    async def put(self, path: str, body: Any, code: int = 200, *, undo: bytes | None = None) -> None:
+        """Sets an input. `undo` is its value after the scenario."""
+        if undo is not None:
+            self.s.cleanup.push_async_callback(self.s.send, "PUT", self._path + path, undo)
+        await self.s.compare(
+            f"{path} {body!s:.40}", code, "POST" if path == "keys" else "PUT", self._path + path, body
+        )
+
+    async def plug(self, parts: dict[str, Obj]) -> None:
+        """Connects parts until the scenario ends."""
+        for name, definition in parts.items():
+            self.s.cleanup.push_async_callback(self.s.send, "DELETE", f"{self._path}parts/{name}")
+            await self.put(f"parts/{name}", definition)
+
+    async def expect_pin(self, number: int, **fields: Any) -> None:
+        """Observes a pin's state, which must have these fields."""
+        pin = next(pin for pin in (await self.remote.state())["pins"] if pin["pin"] == number)
+        self.s.expect(f"{self.node}, GPIO {number}", pin, pin | fields)
+        self.s.observe(f"GPIO {number}", pin)
+
+    async def expect_warnings(self, *warnings: str) -> None:
+        """Checks what the models have noticed, and clears it."""
+        self.s.expect(f"warnings of {self.node}", (await self.remote.state())["warnings"], list(warnings))
+        await self.remote.request("DELETE", "warnings")
+
+
+def _boards(side: Side, device: str) -> list[Node]:
+    """Never physical ones: anything may be wired to their pins."""
+    return [
+        node
+        for node in side.schedulable
+        if node.built_in_board
+        and node.hardware["simulated"]
+        and device in node.hardware
+        and side.subject in ("", node.name)
+    ]
+
+
+def on_each_board(device: str = "pins") -> Callable[[Callable[[Bench], Awaitable[None]]], Scenario]:
+    """Makes a scenario that runs on every simulated board with a device. The models must notice no misuse."""
+
+    def make(steps: Callable[[Bench], Awaitable[None]]) -> Scenario:
+        @wraps(steps)
+        async def run(s: Session) -> None:
+            for node in _boards(s.side, device):
+                bench = Bench(s, node)
+                state = await bench.remote.state()
+                entries = [entry for entry in (*state["pins"], *state.values()) if isinstance(entry, dict)]
+                if state["parts"] or state["warnings"] or any(entry.get("owners") for entry in entries):
+                    raise Skipped(f"the hardware of node {node.name} has pods, parts or warnings")
+                await steps(bench)
+                for pod in await s.items("Pod"):
+                    await s.delete("Pod", pod["metadata"]["name"])
+                await bench.expect_warnings()
+
+        return scenario(on_node=True, only_if=lambda side: bool(_boards(side, device)))(run)
+
+    return make
