@@ -214,6 +214,16 @@ async def test_a_pod_that_a_user_moved_is_left_there_for_a_while(cell: Cell) -> 
     await until(cell, arrived(cell, "swift", "a"))
 
 
+async def test_a_dry_run_starts_no_cooldown(cell: Cell) -> None:
+    await annotated(cell, "swift", FASTEST)
+    await start(cell)
+    await cell.checkpoint(pod="swift", action="Check")
+    assert (await cell.finish())["status"]["phase"] == "Completed"
+    await speed(cell, a="7", b="400")
+    await asyncio.sleep(5)
+    assert node_of(cell, "swift") == "b"
+
+
 # --- periodic checkpoints ---
 
 

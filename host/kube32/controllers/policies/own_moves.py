@@ -11,7 +11,7 @@ from kube32.client.informer import Informer
 from kube32.contract import NAMES, Limits, resource_of
 from kube32.controllers.checkpoint.record import FINAL
 from kube32.formats.blockers import blockers_of
-from kube32.formats.checkpoints import is_import, phase_of
+from kube32.formats.checkpoints import is_import, is_open, phase_of
 from kube32.formats.objects import (
     Key,
     Obj,
@@ -48,7 +48,7 @@ class OwnMoves:
 
     def _on_checkpoint(self, kind: str, checkpoint: Obj, old: Obj | None) -> None:
         asked = NAMES.label_trigger not in labels_of(checkpoint)
-        arrived = phase_of(checkpoint) == "Completed" and phase_of(old or {}) != "Completed"
+        arrived = phase_of(checkpoint) == "Completed" and is_open(old or {})
         if asked and arrived and kind == "MODIFIED":
             self._note((namespace_of(checkpoint), str(spec_of(checkpoint).get("podName"))))
 
