@@ -191,7 +191,8 @@ class ApiServer:
         if verb == "get":
             return get.handle(call)
         if verb == "list":
-            await note_listing(call)
+            if resource.builtin == "Pod" and not info.namespace and not call.agent:
+                await note_listing(call.store, request.q("fieldSelector"))
             return lists.handle(call)
         if verb == "watch":
             return as_messages(request, watch.handle(call), events=True)

@@ -5,21 +5,18 @@ A drain does not see the pods that are in transit, so the server marks their Che
 
 from contextlib import suppress
 
-from kube32.api.call import Call
 from kube32.contract import NAMES, resource_of
 from kube32.formats.checkpoints import is_eviction, is_open
 from kube32.formats.objects import Obj, spec_of, status_of
 from kube32.store import JournalFailed, NotFound, StorageFull, Store
 
 
-async def note_listing(call: Call) -> None:
-    """Runs before a list. It recognizes the one that `kubectl drain` sends after the cordon."""
-    if call.resource.builtin != "Pod" or call.info.namespace or call.agent:
-        return
-    field, _, node = call.request.q("fieldSelector").partition("=")
+async def note_listing(store: Store, field_selector: str) -> None:
+    """Runs before a user lists the pods of all namespaces. It recognizes what `kubectl drain` sends after the cordon."""
+    field, _, node = field_selector.partition("=")
     with suppress(JournalFailed):
-        if field == "spec.nodeName" and mark_drained(call.store, node):
-            await call.store.settle()  # so that the list includes a rollback that came just before the mark
+        if field == "spec.nodeName" and mark_drained(store, node):
+            await store.settle()  # so that the list includes a rollback that came just before the mark
 
 
 def mark_drained(store: Store, node: str) -> bool:
