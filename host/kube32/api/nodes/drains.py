@@ -12,7 +12,7 @@ from kube32.store import JournalFailed, NotFound, StorageFull, Store
 
 
 async def note_listing(store: Store, field_selector: str) -> None:
-    """Runs before a user lists the pods of all namespaces. It recognizes what `kubectl drain` sends after the cordon."""
+    """Runs before a user lists the pods of all namespaces. It recognizes the request of `kubectl drain`."""
     field, _, node = field_selector.partition("=")
     with suppress(JournalFailed):
         if field == "spec.nodeName" and mark_drained(store, node):
