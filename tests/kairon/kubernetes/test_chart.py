@@ -81,7 +81,7 @@ def test_drain_waits_for_the_migration_and_a_quota_holds(kairon):
     kairon.machine("first", nodeName="a")
     kairon.reach("first", "Running")
     kairon.machine("second")
-    kairon.says("second", "MachineQuota")
+    kairon.says("second", "quota one")
     kairon.until("the guard", lambda: kairon.api("/api/v1/namespaces/kairon-drain/pods")["items"])
     kairon.run("kubectl", "drain", "a")
     assert kairon.status("first")["nodeName"] == "b"

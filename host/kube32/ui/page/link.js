@@ -20,7 +20,7 @@ export async function act(path, body = {}) {
   try {
     response = await fetch(path, { method: "POST", headers, body: JSON.stringify(body) });
   } catch {
-    throw new Error("kube32-cli ui is not responding");
+    throw new Error(`${document.documentElement.dataset.program ?? "kube32-cli ui"} is not responding`);
   }
   if (!response.ok) throw new Error(await response.text());
   return response.json();
