@@ -225,7 +225,7 @@ async def _holds(remote: RemoteBoard, state: Obj, kind: str, value: str) -> bool
     levels = {str(pin["pin"]): pin.get("level") for pin in state["pins"]}
     if number not in levels or level not in _LEVELS:
         raise CliError(f"{value!r} is not PIN=0 or PIN=1; the pins are {', '.join(levels)}")
-    return levels[number] == (_LEVELS[level] == "high")
+    return bool(levels[number] == (_LEVELS[level] == "high"))
 
 
 @board.command()

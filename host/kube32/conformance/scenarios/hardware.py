@@ -175,7 +175,7 @@ async def i2c_bus(b: Bench) -> None:
     await b.put("parts/twin", normalized("twin", table), 409)
     await b.put("parts/twin", normalized("twin", table) | {"address": 128}, 400)
     await b.put("parts/table", {"t": -1.5})
-    for wrong in ({"t": 1, "u": 1}, {"t": "1"}, {"state": "odd"}, []):
+    for wrong in ({"t": 1, "u": 1}, {"t": "1"}, {"state": "odd"}, [1]):
         await b.put("parts/table", wrong, 400)
     await b.put("parts/other", {}, 404)
     await b.start("a", "esp32.io/i2c-bus-0", i2c_bus_0="sda=1, scl=2, hz=10000")

@@ -103,7 +103,7 @@ class Layout:
     @property
     def offer(self) -> str:
         """The Node's annotation kube32.io/hardware."""
-        found = {
+        found: dict[str, object] = {
             "pins": self.free,
             "byName": [pin for pin in self.free if pin in _STRAPPING],
             "input": self.input,
