@@ -1,0 +1,138 @@
+"""Pods on simulated boards: the firmware's drivers on their models, and the Python node."""
+
+import json
+import struct
+
+import pytest
+from kube32_build import build
+
+from tests.conftest import ROOT, SimCluster
+from tests.e2e.boards.test_board_services import command
+from tests.e2e.boards.test_tiny import cardputer, heap
+from tests.e2e.cli.test_ui import shown
+from tests.e2e.support.browser import browser
+from tests.e2e.support.world import World
+from tests.patience import PATIENCE_S
+
+CARDPUTER = ("--hardware", "cardputer", "--sim-i2c", "bme688")
+
+
+def run_examples(cluster, node, *names):
+    for name in names:
+        cluster.cli("push", f"examples/{name}/{name}.wasm")
+        manifest = (ROOT / "examples" / name / "pod.yaml").read_text()
+        cluster.kubectl(
+            "apply", "-f", "-", stdin=manifest.replace("spec:\n", f"spec:\n  nodeName: {node}\n", 1)
+        )
+        World(cluster).ready(name)
+
+
+def wait(cluster, node, *condition):
+    cluster.cli("board", node, "wait", *condition, "--timeout", str(PATIENCE_S))
+
+
+def use_three_drivers(cluster, node):
+    world = World(cluster)
+    wait(cluster, node, "text", "no pods")
+    run_examples(cluster, node, "blink", "sensor")
+    wait(cluster, node, "text", "sensor")
+    run_examples(cluster, node, "notepad")
+    wait(cluster, node, "led", "200000")
+    cluster.cli("board", node, "set", "bme688", "temperature_c=-3.5")
+    assert json.loads(world.ask("sensor")) == {"temperature_c": -3.5}
+    cluster.cli("board", node, "set", "bme688", "state=stuck")
+    assert json.loads(cluster.http("GET", "/api/v1/namespaces/default/pods/sensor/proxy/")[2]) == {
+        "error": -110
+    }
+    cluster.cli("board", node, "type", "Hellp")
+    cluster.cli("board", node, "press", "Backspace", "o", "!")
+    wait(cluster, node, "text", "Hello!")
+    assert world.ask("notepad") == b"Hello!\n"
+    assert json.loads(cluster.cli("board", node, "show", "-o", "json"))["warnings"] == []
+
+
+@pytest.fixture
+def cluster(tmp_path_factory):
+    found = SimCluster(tmp_path_factory.mktemp("hardware"))
+    try:
+        yield found
+    finally:
+        found.close()
+
+
+async def test_a_virtual_cardputer_works_from_the_command_line_and_the_browser(cluster, tmp_path):
+    cluster.control_plane("desk", *CARDPUTER)
+    use_three_drivers(cluster, "desk")
+    assert "timed out" in cluster.cli("board", "desk", "wait", "text", "Hellp", "--timeout", "0.2", code=1)
+    assert "not a key" in cluster.cli("board", "desk", "press", "F1", code=2)
+    cluster.cli("board", "desk", "plug", "bme688")
+    cluster.cli("board", "desk", "screenshot", str(tmp_path / "screen.png"))
+    assert struct.unpack_from(">II", (tmp_path / "screen.png").read_bytes(), 16) == (240, 135)
+    with shown(cluster) as address:
+        async with browser(tmp_path / "profile") as page:
+            await page.open(address, 800, 860)
+            await page.click("article .hardware")
+            await page.reads("#device .wiring", "default/blink")
+            for key in ("Enter", "Shift", "t"):
+                await page.click(f'.keys [aria-label="{key}"]')
+            for key in "yped in a browser.":
+                await page.press(key, key)
+            wait(cluster, "desk", "text", "Typed in a browser.")
+            pixels = cluster.http("GET", "/api/v1/nodes/desk/proxy/hardware/screen")[2]
+            white = sum(at for at, (color,) in enumerate(struct.iter_unpack("<H", pixels)) if color == 0xFFFF)
+            image = (
+                "document.querySelector('canvas').getContext('2d').getImageData(0, 0, 240, 135).data.buffer"
+            )
+            await page.until(
+                f"new Int32Array({image}).reduce((sum, c, at) => sum + at * (c === -1), 0) === {white}"
+            )
+            await page.picture(tmp_path / "cardputer.png")
+            await page.size(390, 800)
+            assert (
+                await page.run("((d) => d.scrollWidth - d.clientWidth)(document.querySelector('#device'))")
+                == 0
+            )
+            assert page.errors == []
+
+
+def test_the_firmware_passes_its_self_test_until_pods_take_over(cluster):
+    cluster.control_plane()
+    cluster.board("board", *CARDPUTER, "--console", str(cluster.folder / "console"))
+    assert command(cluster, "K32_CMD:SELFTEST")[-1] == "K32_OK:SELFTEST"
+    results = {f"K32_SELFTEST:{part}=ok" for part in ("drawing", "beep", "colors")}
+    cluster.until("the results", lambda: results <= set(command(cluster, "K32_CMD:SELFTEST")))
+    run_examples(cluster, "board", "notepad")
+    assert "default/notepad holds" in command(cluster, "K32_CMD:SELFTEST")[-1]
+    assert command(cluster, "K32_CMD:KEY:typed") == ["K32_OK:KEY"]
+    wait(cluster, "board", "text", "typed")
+    cluster.kubectl("delete", "pod", "notepad")
+    use_three_drivers(cluster, "board")
+
+
+def test_the_firmware_and_the_python_node_give_equal_results_and_pixels(cluster):
+    cluster.control_plane()
+    for name in ("cardputer", "cardputer-adv"):
+        cluster.board(name, "--profile", "board", "--hardware", name)
+    said = cluster.cli("conformance", "--only", "hardware", "--strict", "--timeout", str(PATIENCE_S))
+    assert "9 alike, 0 different" in said
+
+
+def test_a_cardputer_runs_its_status_screen_and_three_drivers_in_its_heap(cluster):
+    try:
+        build.need_32_bits("cardputer")
+    except build.BuildError as missing:
+        pytest.skip(f"no 32-bit build: {missing}")
+    program = cardputer()
+    cluster.control_plane("control", "--plain", "127.0.0.1:0")
+    added = json.loads(cluster.cli("node", "add", "tiny", "-o", "json"))
+    join = ("--worker", "--join", added["server"], "--token", added["token"])
+    node = cluster.start(
+        "tiny", *join, *CARDPUTER, "--console", str(cluster.folder / "tiny.tty"), program=program, keeps=True
+    )
+    use_three_drivers(cluster, "tiny")
+    print(f"heap in use: {heap(cluster)} bytes")
+    assert [
+        pod["status"]["containerStatuses"][0]["restartCount"] for pod in cluster.get("pods")["items"]
+    ] == [0] * 3
+    assert node.stop() == 0
+    assert node.log.count("restart without state") == 3
