@@ -19,6 +19,7 @@ from bench import (
     control_plane,
     firmware,
     fleet,
+    hardware,
     interpreter,
     journal,
     machines,
@@ -45,6 +46,7 @@ BENCHES: dict[str, Callable[[], Path]] = {
     "control-plane": lambda: asyncio.run(control_plane.run()),
     "firmware": firmware.run,
     "fleet": lambda: asyncio.run(fleet.run()),
+    "hardware": lambda: asyncio.run(hardware.run()),
     "machines": lambda: asyncio.run(machines.run()),
 }
 

@@ -93,6 +93,10 @@ def test_board() -> None:
     found.has("NodePort rate, k32node / kube32-sim", "downtime, to k32node / to kube32-sim")
 
 
+def test_hardware() -> None:
+    outcome("hardware").has("key to pixel, kube32-sim", "key to pixel, k32node")
+
+
 def test_control_plane() -> None:
     found = outcome("control-plane")
     rates, costs = ("GET, 1 connection,", "durable PUT, 1 writer,"), ("start time,", "resident memory,")
