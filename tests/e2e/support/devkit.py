@@ -40,13 +40,13 @@ class Devkit(SimCluster):
     def journal(self):
         return self.folder / "control/kube32/store/journal.img"
 
-    def boot(self, *arguments, host="127.0.0.1", wait=True):
+    def boot(self, *arguments, host="127.0.0.1", wait=True, program=None):
         vars(self).pop("access", None)
         return self.start(
             "control",
             *("--control-plane", "--enable-flash", "--no-ingress", "--console", str(self.folder / "tty")),
             *("--listen", f"{host}:{self.port}", "--plain", f"{host}:{self.plain_port}", *arguments),
-            program=k32node(),
+            program=program or k32node(),
             wait=wait,
         )
 
@@ -74,11 +74,14 @@ class Devkit(SimCluster):
         return http.client.HTTPSConnection(host, port, context=context or default, timeout=PATIENCE_S)
 
     def store_facts(self):
+        return self.facts("STORE")
+
+    def facts(self, command):
         def ask():  # the console has one client at a time, and may not have noticed that the last one left
             with socket.socket(socket.AF_UNIX) as console, suppress(ConnectionError):
                 console.settimeout(PATIENCE_S)
                 console.connect(str(self.folder / "tty"))
-                console.sendall(b"K32_CMD:STORE\r")
+                console.sendall(f"K32_CMD:{command}\r".encode())
                 answer = ""
                 while "K32_OK" not in answer and (more := console.recv(4096)):
                     answer += more.decode()
