@@ -59,7 +59,7 @@ struct NodeAccess {
 
     // For a create, the name is in the body, so admit() checks it.
     Decision own_object(bool is_also_allowed) const {
-        if (asks("list watch")) {
+        if (asks("list watch") || asks("list watch", "status")) {
             return if_related(call.selected_name == node);
         }
         return is_also_allowed || asks("get update patch") ? if_related(call.name == node) : asks("create");
