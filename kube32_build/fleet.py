@@ -93,7 +93,7 @@ class Fleet:
             )
         return done.stdout
 
-    def api(self, path: str, method: str = "GET", body: object = None) -> Any:
+    def api(self, path: str, method: str = "GET", body: Any = None) -> Any:
         """Sends a request to Kubernetes as its admin. Returns the JSON, or None if a GET finds nothing."""
         headers = {"Content-Type": "application/strategic-merge-patch+json"} if method == "PATCH" else {}
         url = f"https://{HOST}:{self.kubernetes.port}{path}"

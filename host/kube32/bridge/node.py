@@ -109,7 +109,7 @@ class VirtualNode:
     async def _sync(self, name: str) -> None:
         seen = self._own.get("", name)
         node = self._written.newest(seen) if seen and uid_of(seen) == self._uid else await self.register()
-        status = status_of(node) | {
+        status: Obj = status_of(node) | {
             "addresses": [{"type": "InternalIP", "address": self._address}],
             "daemonEndpoints": {"kubeletEndpoint": {"Port": self._port}},
             "conditions": self._conditions(status_of(node).get("conditions") or []),

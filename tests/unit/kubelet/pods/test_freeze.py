@@ -136,7 +136,7 @@ async def test_a_freeze_waits_for_the_current_call(bench: Bench) -> None:
 
 async def test_a_call_that_outlasts_the_timeout_is_a_504_and_the_pod_goes_on(bench: Bench) -> None:
     node = await bench.node()
-    await bench.running("slow", SLEEPY)
+    await bench.running("slow", WAITS, container=IPC)
     call = asyncio.create_task(node.ask("slow"))
     await running_call(node, "slow")
     waiting = asyncio.create_task(node.ask("slow"))
@@ -144,6 +144,8 @@ async def test_a_call_that_outlasts_the_timeout_is_a_504_and_the_pod_goes_on(ben
     assert reply.status == 504
     assert reply.json["reason"] == "Timeout"
     assert reply.json["blockers"] == ["call k32_handle still running after 20 ms"]
+    for _ in (call, waiting):
+        assert node.kubelet.registry.feed("default", "go", b"!")
     assert (await call).status == (await waiting).status == 200
 
 
