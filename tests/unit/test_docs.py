@@ -10,6 +10,7 @@ from kube32.contract import NAMES
 ROOT = Path(__file__).parents[2]
 PAGES = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").rglob("*.md"))]
 NOT_FOR_PEOPLE = {
+    NAMES.ann_pull_error,
     NAMES.ann_wasm_sha256,
     NAMES.ann_wasm_stack,
     NAMES.ann_former_uids,

@@ -127,7 +127,7 @@ class Keeper:
             raise refused
         if (
             worker.context.claim is not None
-        ):  # without k32_init it would find unconfigured pins and an empty screen
+        ):  # a restored pod would find unconfigured pins and an empty screen
             raise NotMovable([text.hardware.not_saved()])
         async with self._frozen(worker, container) as state:
             if worker.hold is not None:
