@@ -84,6 +84,7 @@ class Catalog:
         link.unlink()
         sync_directory(self._folder)
         # Other nodes may share a directory outside this node's data, and their machines are not known here.
-        own = self._context.options.state.resolve().parent in file.parents
+        root = self._context.options.state.resolve().parent
+        own = file.parents[1] == root / "images" and not file.parents[1].is_mount()
         if own and all(other.resolve() != file for other in self._links()):
             file.unlink(missing_ok=True)
