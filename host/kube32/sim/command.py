@@ -64,6 +64,9 @@ _OF_CLI = (
     "firmware",
     "journal",
     "conformance",
+    "board",
+    "find",
+    "bridge",
 )
 
 
