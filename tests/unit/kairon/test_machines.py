@@ -172,6 +172,7 @@ async def test_what_cannot_be_says_so(world: World) -> None:
     await world.machine("missing", image={"path": "other.img"})
     await world.machine("digest", image={"path": "disk.img", "digest": f"sha256:{'0' * 64}"})
     await world.machine("tpm", security={"tpm": True})
+    await world.claim("data")
     await world.machine("claim", volumes=[{"name": "data", "claimName": "data"}])
     messages = {
         name: (await world.reach(name, "Error"))["status"]["message"]
