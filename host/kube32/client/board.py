@@ -7,7 +7,7 @@ import orjson
 
 from kube32.client.api import ApiClient
 from kube32.contract import KUBELET, resource_of
-from kube32.contract.hardware import LIMITS
+from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.hardware.screen import Screen
 from kube32.formats.objects import Obj
 
@@ -48,5 +48,5 @@ class RemoteBoard:
 
     async def type(self, codes: bytes) -> None:
         """Returns when the last key is in the node's queue."""
-        for at in range(0, len(codes), LIMITS.key_queue):
-            await self.request("POST", "keys", body=codes[at : at + LIMITS.key_queue])
+        for at in range(0, len(codes), HARDWARE_LIMITS.key_queue):
+            await self.request("POST", "keys", body=codes[at : at + HARDWARE_LIMITS.key_queue])

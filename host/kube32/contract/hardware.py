@@ -7,7 +7,7 @@ from kube32.contract.data import load
 
 _DATA = load("hardware.yaml")
 NAMES = SimpleNamespace(**_DATA["names"])
-LIMITS = SimpleNamespace(**_DATA["limits"])
+HARDWARE_LIMITS = SimpleNamespace(**_DATA["limits"])
 COLORS = SimpleNamespace(**_DATA["colors"])
 KEYBOARD = SimpleNamespace(**_DATA["keyboard"])
 SETTINGS: dict[str, dict[str, list[int]]] = _DATA["settings"]

@@ -129,8 +129,6 @@ class Constants(Mapping[str, int]):
     """8: connections from the control plane to kubelets"""
     cluster_proxy_requests: Final[int]
     """4: concurrent requests that the API server forwards to pods"""
-    cluster_sockets: Final[int]
-    """56: lwIP sockets"""
     cluster_large_psram_bytes: Final[int]
     """6291456: PSRAM from which the larger limits apply"""
     cluster_large_pods: Final[int]
@@ -554,7 +552,6 @@ class Limits(Constants):
         cluster_user_connections: int = ...,
         cluster_kubelet_connections: int = ...,
         cluster_proxy_requests: int = ...,
-        cluster_sockets: int = ...,
         cluster_large_psram_bytes: int = ...,
         cluster_large_pods: int = ...,
         cluster_large_own_pods: int = ...,

@@ -71,7 +71,6 @@ constants:
   cluster_user_connections:   {value: 20, note: "API connections of users"}
   cluster_kubelet_connections: {value: 8, note: "connections from the control plane to kubelets"}
   cluster_proxy_requests:     {value: 4, note: "concurrent requests that the API server forwards to pods"}
-  cluster_sockets:            {value: 56, note: "lwIP sockets"}
   cluster_large_psram_bytes:  {value: 6291456, note: "PSRAM from which the larger limits apply"}
   cluster_large_pods:         {value: 64, note: "pods"}
   cluster_large_own_pods:     {value: 8, note: "pods on the control plane's own node"}

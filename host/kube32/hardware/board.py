@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection
 from dataclasses import dataclass, field
 
 from kube32.contract import ABI, text
-from kube32.contract.hardware import LIMITS
+from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.hardware.allocation import Allocation, allocate, read_offer
 from kube32.formats.hardware.layout import Layout
 from kube32.formats.hardware.requests import Request
@@ -50,7 +50,7 @@ class Uart:
 class Speaker:
     """What has been played. `busy_until` is the monotonic time at which the last sound ends."""
 
-    tones: deque[Obj] = field(default_factory=lambda: deque(maxlen=LIMITS.tone_history))
+    tones: deque[Obj] = field(default_factory=lambda: deque(maxlen=HARDWARE_LIMITS.tone_history))
     tone_count: int = 0
     samples: int = 0
     crc32: int = 0
@@ -73,9 +73,9 @@ class Board:
         self.lock = threading.Lock()
         self.claims: list[Claim] = []
         self.pins = {number: Pin(number in layout.input) for number in sorted(layout.free + layout.input)}
-        self.adc = {pin - 1: 0 for pin in layout.free if 1 <= pin <= LIMITS.adc_channels}
+        self.adc = {pin - 1: 0 for pin in layout.free if 1 <= pin <= HARDWARE_LIMITS.adc_channels}
         if "battery" in layout.parts:
-            self.adc[layout.parts["battery"]["pin"] - 1] = LIMITS.simulated_battery
+            self.adc[layout.parts["battery"]["pin"] - 1] = HARDWARE_LIMITS.simulated_battery
         self.milli_degrees = ABI.limits["chip_milli_degrees"]
         self.screen = Screen(*layout.parts.get("display", {}).get("size", (0, 0)))
         self.screen_version = 0
@@ -107,9 +107,20 @@ class Board:
         if (battery := self.layout.parts.get("battery")) is None:
             return None
         millivolts = (
-            self.adc[battery["pin"] - 1] * LIMITS.adc_full_scale_mv // LIMITS.adc_max * battery["factor"]
+            self.adc[battery["pin"] - 1]
+            * HARDWARE_LIMITS.adc_full_scale_mv
+            // HARDWARE_LIMITS.adc_max
+            * battery["factor"]
         )
-        return int(max(0, min(100, (millivolts - LIMITS.battery_empty_mv) // LIMITS.battery_mv_per_percent)))
+        return int(
+            max(
+                0,
+                min(
+                    100,
+                    (millivolts - HARDWARE_LIMITS.battery_empty_mv) // HARDWARE_LIMITS.battery_mv_per_percent,
+                ),
+            )
+        )
 
     def set_mode(self, number: int, mode: str) -> None:
         """Also ends PWM."""
@@ -141,7 +152,9 @@ class Board:
             if not self.owners("keyboard"):
                 self.keys.clear()
             self.uarts |= {
-                port: Uart() for port in range(LIMITS.uart_ports) if f"uart-{port}" in allocation.buses
+                port: Uart()
+                for port in range(HARDWARE_LIMITS.uart_ports)
+                if f"uart-{port}" in allocation.buses
             }
             self.claims.append(claim)
             self.note_change()

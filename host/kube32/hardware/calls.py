@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from typing import Protocol
 
 from kube32.contract import ABI, text
-from kube32.contract.hardware import LIMITS
+from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.hardware.screen import Screen
 from kube32.hardware.board import MODES, Board, Claim
 from kube32.hardware.errors import AGAIN, BUSY, DENIED, FAULT, INVALID, NODEV, TIMEOUT
@@ -100,11 +100,14 @@ class Calls:
     def _k32_pwm_set(self, pin: int, hz: int, duty: int) -> int:
         if pin not in self._held.outputs:
             return DENIED
-        if not LIMITS.pwm_min_hz <= hz <= LIMITS.pwm_max_hz or duty > LIMITS.pwm_max_duty:
+        if (
+            not HARDWARE_LIMITS.pwm_min_hz <= hz <= HARDWARE_LIMITS.pwm_max_hz
+            or duty > HARDWARE_LIMITS.pwm_max_duty
+        ):
             return INVALID
         if (
             sum(number == pin or bool(other.pwm) for number, other in self._board.pins.items())
-            > LIMITS.pwm_outputs
+            > HARDWARE_LIMITS.pwm_outputs
         ):
             return BUSY
         self._board.pins[pin].pwm = hz, duty
@@ -138,13 +141,16 @@ class Calls:
             return DENIED
         if not self._memory.holds(data, length) or not self._memory.holds(out, count):
             return FAULT
-        if address > 0x7F or max(length, count) > LIMITS.i2c_bytes:
+        if address > 0x7F or max(length, count) > HARDWARE_LIMITS.i2c_bytes:
             return INVALID
-        if (length + count) * 9 * 1000 > LIMITS.i2c_timeout_ms * settings["hz"]:
+        if (length + count) * 9 * 1000 > HARDWARE_LIMITS.i2c_timeout_ms * settings["hz"]:
             return TIMEOUT
         found = self._through_mux(device, self._memory.read(data, length), count) if bus == 0 else NODEV
         if found == TIMEOUT:
-            self._sleep((LIMITS.i2c_timeout_ms if length + count else LIMITS.i2c_probe_timeout_ms) / 1000)
+            self._sleep(
+                (HARDWARE_LIMITS.i2c_timeout_ms if length + count else HARDWARE_LIMITS.i2c_probe_timeout_ms)
+                / 1000
+            )
         if isinstance(found, int):
             return found
         self._memory.write(out, found)
@@ -177,13 +183,13 @@ class Calls:
             return error
         uart = self._board.uarts[port]
         self._sleep(10 * length / self._held.buses[f"uart-{port}"]["baud"])
-        uart.sent = (uart.sent + self._memory.read(data, length))[-LIMITS.uart_buffer_bytes :]
+        uart.sent = (uart.sent + self._memory.read(data, length))[-HARDWARE_LIMITS.uart_buffer_bytes :]
         return self._changed(length)
 
     def _esp32_uart_read(self, port: int, out: int, length: int) -> int:
         if error := self._check_uart(port, out, length):
             return error
-        uart, end = self._board.uarts[port], time.monotonic() + LIMITS.uart_read_ms / 1000
+        uart, end = self._board.uarts[port], time.monotonic() + HARDWARE_LIMITS.uart_read_ms / 1000
         while len(uart.received) < length and time.monotonic() < end:
             self._sleep(_UART_POLL_S)
         taken, uart.received = uart.received[:length], uart.received[length:]
@@ -219,7 +225,7 @@ class Calls:
         return 0
 
     def _k32_display_text(self, x: int, y: int, pointer: int, length: int, ink: int, paper: int) -> int:
-        if length > LIMITS.text_bytes or not self._memory.holds(pointer, length):
+        if length > HARDWARE_LIMITS.text_bytes or not self._memory.holds(pointer, length):
             return FAULT
         x, y = _signed(x, y)
         self._screen().text(x, y, self._memory.read(pointer, length), ink, paper)
@@ -243,7 +249,7 @@ class Calls:
     def _k32_display_blit_pal(
         self, x: int, y: int, width: int, height: int, pointer: int, palette: int | None
     ) -> int:
-        if not all(0 < side <= LIMITS.bitmap_side for side in (width, height)):
+        if not all(0 < side <= HARDWARE_LIMITS.bitmap_side for side in (width, height)):
             return INVALID
         memory, size = self._memory, width * height * (2 if palette is None else 1)
         if not memory.holds(pointer, size) or (
@@ -266,10 +272,10 @@ class Calls:
             return 0
         if not self._speaker_is_free():
             return BUSY
-        rate, speaker = LIMITS.tone_rate, self._board.speaker
-        hz, ms = min(hz, rate // 2), min(ms, LIMITS.tone_max_ms)
+        rate, speaker = HARDWARE_LIMITS.tone_rate, self._board.speaker
+        hz, ms = min(hz, rate // 2), min(ms, HARDWARE_LIMITS.tone_max_ms)
         count, peak = ms * rate // 1000, _scaled(32767, percent)
-        fade = min(LIMITS.tone_fade_samples, count // 2)
+        fade = min(HARDWARE_LIMITS.tone_fade_samples, count // 2)
         speaker.tones.append({"hz": hz, "ms": ms})
         speaker.tone_count += 1
         levels = (peak * min(fade, i, count - 1 - i) // fade for i in range(count))
@@ -277,9 +283,9 @@ class Calls:
         return 0
 
     def _k32_audio_play(self, pointer: int, count: int, rate: int, percent: int) -> int:
-        if count > LIMITS.audio_max_rate or not self._memory.holds(pointer, 2 * count):
+        if count > HARDWARE_LIMITS.audio_max_rate or not self._memory.holds(pointer, 2 * count):
             return FAULT
-        if not LIMITS.audio_min_rate <= rate <= LIMITS.audio_max_rate:
+        if not HARDWARE_LIMITS.audio_min_rate <= rate <= HARDWARE_LIMITS.audio_max_rate:
             return INVALID
         if not self._speaker_is_free():
             return BUSY
@@ -290,7 +296,7 @@ class Calls:
 
     def _speaker_is_free(self) -> bool:
         """Whether the sounds of other pods end in time; if not, after waiting that time."""
-        most_s = LIMITS.speaker_wait_ms / 1000
+        most_s = HARDWARE_LIMITS.speaker_wait_ms / 1000
         if self._board.speaker.busy_until <= time.monotonic() + most_s:
             return True
         self._sleep(most_s)

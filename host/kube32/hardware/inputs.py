@@ -8,7 +8,7 @@ from contextlib import suppress
 import orjson
 
 from kube32.contract import text
-from kube32.contract.hardware import KEY_CODES, LIMITS
+from kube32.contract.hardware import HARDWARE_LIMITS, KEY_CODES
 from kube32.formats.hardware.parts import normalized
 from kube32.hardware.board import Board
 from kube32.hardware.errors import InputError, bad_input, no_input
@@ -31,7 +31,7 @@ async def type_keys(board: Board, codes: bytes) -> None:
     def has_space() -> bool:
         if not board.owners("keyboard"):
             raise InputError("Conflict", text.hardware.no_listener())
-        return bool(len(board.keys) < LIMITS.key_queue)
+        return bool(len(board.keys) < HARDWARE_LIMITS.key_queue)
 
     if "keyboard" not in board.layout.parts:
         raise no_input("keyboard")
@@ -39,7 +39,7 @@ async def type_keys(board: Board, codes: bytes) -> None:
         if code not in KEY_CODES:
             raise InputError("BadRequest", text.hardware.bad_key(code=code))
     for code in codes:
-        if not await _soon(has_space, LIMITS.key_wait_ms):
+        if not await _soon(has_space, HARDWARE_LIMITS.key_wait_ms):
             raise InputError("Conflict", text.hardware.queue_full())
         board.keys.append(code)
 
@@ -56,18 +56,20 @@ async def set_input(board: Board, path: str, body: bytes) -> None:
             board.pins[number].outside, reads = _LEVELS[body.strip()], board.pins[number].reads
             board.check_contention(number)
         elif kind == "adc" and number in board.adc:
-            board.adc[number] = _number(path, body, 0, LIMITS.adc_max)
+            board.adc[number] = _number(path, body, 0, HARDWARE_LIMITS.adc_max)
         elif path == "temperature":
             board.milli_degrees = _number(path, body, -40000, 125000)
         elif kind == "uart" and number in board.uarts:
-            board.uarts[number].received = (board.uarts[number].received + body)[: LIMITS.uart_buffer_bytes]
+            board.uarts[number].received = (board.uarts[number].received + body)[
+                : HARDWARE_LIMITS.uart_buffer_bytes
+            ]
         elif kind == "parts":
             _put_part(board, name, body)
         else:
             raise no_input(path)
         board.note_change()
     if reads:
-        await _soon(lambda: board.pins[number].reads != reads, LIMITS.input_wait_ms)
+        await _soon(lambda: board.pins[number].reads != reads, HARDWARE_LIMITS.input_wait_ms)
 
 
 def remove_input(board: Board, path: str) -> None:

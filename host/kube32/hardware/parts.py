@@ -3,7 +3,7 @@
 import math
 
 from kube32.contract import text
-from kube32.contract.hardware import LIMITS
+from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.hardware.parts import REGISTERS
 from kube32.formats.objects import Obj
 from kube32.hardware.errors import IO, NODEV, TIMEOUT, InputError, bad_input, no_input
@@ -89,8 +89,8 @@ class Parts:
         for other_name, other in self._parts.items():
             if other_name != name and (other.address, other.channel) == (part.address, part.channel):
                 raise InputError("Conflict", text.hardware.address_taken(part=other_name))
-        if len(self._parts.keys() | {name}) > LIMITS.part_count:
-            raise InputError("Conflict", text.hardware.many_parts(limit=LIMITS.part_count))
+        if len(self._parts.keys() | {name}) > HARDWARE_LIMITS.part_count:
+            raise InputError("Conflict", text.hardware.many_parts(limit=HARDWARE_LIMITS.part_count))
         self._parts[name] = part
 
     def change(self, name: str, changes: Obj) -> None:

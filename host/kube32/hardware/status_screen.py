@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from kube32 import __version__
 from kube32.contract import text
-from kube32.contract.hardware import COLORS, LIMITS
+from kube32.contract.hardware import COLORS, HARDWARE_LIMITS
 from kube32.formats.hardware.screen import Screen
 from kube32.hardware.board import Board
 
@@ -26,7 +26,7 @@ def refresh(board: Board, status: NodeStatus) -> None:
     if "display" not in board.layout.parts or board.owners("display"):
         return
     screen, battery = Screen(board.screen.width, board.screen.height), board.battery_percent
-    columns, words = screen.width // LIMITS.cell_width, text.hardware
+    columns, words = screen.width // HARDWARE_LIMITS.cell_width, text.hardware
     state = textwrap.wrap(words.not_ready(cause=status.problem) if status.problem else words.ready(), columns)
     rows = [
         (status.name, f"v{__version__}"),
@@ -39,11 +39,13 @@ def refresh(board: Board, status: NodeStatus) -> None:
         *(status.pods or [(words.no_pods(), "")]),
     ]
     state_color = COLORS.not_ready if status.problem else COLORS.ready
-    for number, (left, right) in enumerate(rows[: screen.height // LIMITS.cell_height]):
+    for number, (left, right) in enumerate(rows[: screen.height // HARDWARE_LIMITS.cell_height]):
         space = max(columns - len(right), 2)
         line = left[: space - bool(right)].ljust(space) + right
         color = state_color if 0 < number <= len(state) else COLORS.text
-        screen.text(0, number * LIMITS.cell_height, line.encode(), color, 0 if number else COLORS.title)
+        screen.text(
+            0, number * HARDWARE_LIMITS.cell_height, line.encode(), color, 0 if number else COLORS.title
+        )
     if screen.pixels != board.screen.pixels:
         board.screen = screen
         board.screen_version += 1

@@ -12,7 +12,7 @@ from functools import lru_cache
 from typing import Any
 
 from kube32.contract import ABI, NAMES, hardware, text
-from kube32.contract.hardware import LIMITS, SETTINGS
+from kube32.contract.hardware import HARDWARE_LIMITS, SETTINGS
 from kube32.formats.hardware.requests import ANNOTATION_PREFIX, DEVICES, Request, Settings
 from kube32.formats.needs import amounts
 from kube32.formats.objects import Obj, annotation, status_of
@@ -72,7 +72,7 @@ def read_offer(source: str) -> Offer:
 
     def pins(value: Any) -> list[int]:
         listed = value if isinstance(value, list) else []
-        return [pin for pin in listed if type(pin) is int and 0 <= pin < LIMITS.pin_count]
+        return [pin for pin in listed if type(pin) is int and 0 <= pin < HARDWARE_LIMITS.pin_count]
 
     found: Obj = {}
     with suppress(ValueError, RecursionError):
@@ -166,9 +166,9 @@ class _Allocator:
             self._take(pin, allowed=pin in made.inputs and pin in self._offer.input)
         for channel in sorted(made.channels - {self._offer.battery - 1}):
             self._take(channel + 1)
-        analog = range(1, LIMITS.adc_channels + 1)
+        analog = range(1, HARDWARE_LIMITS.adc_channels + 1)
         made.channels |= {pin - 1 for pin in self._choose("adc", "ADC channel", analog, preferred)}
-        made.outputs |= self._choose("gpio", "GPIO", range(LIMITS.pin_count), preferred)
+        made.outputs |= self._choose("gpio", "GPIO", range(HARDWARE_LIMITS.pin_count), preferred)
         return made
 
     def _take(self, pin: int, *, allowed: bool = False) -> None:
@@ -216,7 +216,7 @@ class _Allocator:
         for number in sorted(request.named[kind]):
             self._take_bus(kind, number, request.settings[f"{kind}-{number}"])
         left = request.counted[resource]
-        for number in range(LIMITS.uart_ports if kind == "uart" else LIMITS.i2c_buses):
+        for number in range(HARDWARE_LIMITS.uart_ports if kind == "uart" else HARDWARE_LIMITS.i2c_buses):
             name = f"{kind}-{number}"
             if (
                 left
@@ -252,7 +252,7 @@ class _Allocator:
         if pin < 0:
             raise Refused(text.hardware.needs_pins(annotation=NAMES.ann_rmt_tx))
         self._take(pin, allowed=pin == self._offer.infrared)
-        if sum(other.infrared is not None for other in self._held) >= LIMITS.infrared_outputs:
+        if sum(other.infrared is not None for other in self._held) >= HARDWARE_LIMITS.infrared_outputs:
             raise Refused(text.hardware.too_few(kind="RMT channel"))
         self._made.infrared = {**settings, "pin": pin}
 

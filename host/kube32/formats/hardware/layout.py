@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from kube32.contract import ABI
-from kube32.contract.hardware import LIMITS
+from kube32.contract.hardware import HARDWARE_LIMITS
 
 _ABSENT = range(22, 26)
 _STRAPPING = (3, 45, 46)  # read at reset, so granted by name only
@@ -28,7 +28,7 @@ class _Rule:
 
 
 def _is_pin(value: Any) -> bool:
-    return type(value) is int and 0 <= value < LIMITS.pin_count and value not in _ABSENT
+    return type(value) is int and 0 <= value < HARDWARE_LIMITS.pin_count and value not in _ABSENT
 
 
 def _pins(count: int | None = None) -> _Rule:
@@ -62,7 +62,7 @@ _PARTS: dict[str, dict[str, dict[str, _Rule]]] = {
     "internal_i2c": {"": _I2C},
     "sd": {"": {**_SPI, "miso": _PIN}},
     "infrared": {"": {"pin": _PIN}},
-    "battery": {"": {"pin": _number(1, LIMITS.adc_channels, is_pin=True), "factor": _number(1, 10)}},
+    "battery": {"": {"pin": _number(1, HARDWARE_LIMITS.adc_channels, is_pin=True), "factor": _number(1, 10)}},
 }
 _BUSES = {"i2c": (("0", "1"), _I2C), "uart": (("1", "2"), {"tx": _PIN, "rx": _PIN})}
 _PIN_LISTS = ("free", "input", "pulled_up")
@@ -118,10 +118,10 @@ class Layout:
         """The Node's extended resources. Each device is offered `shares` times."""
         counts = {
             "gpio": len(self.free),
-            "adc": sum(1 <= pin <= LIMITS.adc_channels for pin in self.free),
+            "adc": sum(1 <= pin <= HARDWARE_LIMITS.adc_channels for pin in self.free),
             "i2c": len(self.i2c),
             "uart": len(self.uart),
-            "rmt-tx": min(LIMITS.infrared_outputs, len(self.free) + ("infrared" in self.parts)),
+            "rmt-tx": min(HARDWARE_LIMITS.infrared_outputs, len(self.free) + ("infrared" in self.parts)),
             **dict.fromkeys(self.devices, shares),
         }
         return {ABI.grants[name].resources[0]: count for name, count in counts.items() if count}

@@ -5,7 +5,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 
 from kube32.contract import NAMES, text
-from kube32.contract.hardware import LIMITS, SETTINGS
+from kube32.contract.hardware import HARDWARE_LIMITS, SETTINGS
 from kube32.formats.grants import grants_of
 from kube32.formats.needs import amounts
 from kube32.formats.objects import Obj, annotation, metadata_of, spec_of
@@ -17,11 +17,11 @@ _RESOURCE = re.compile(
 )
 _NUMBER = re.compile(r"[0-9]{1,7}|0[xX][0-9a-fA-F]{1,7}")
 _COUNTS = {
-    "gpio": LIMITS.pin_count,
-    "gpio-input": LIMITS.pin_count,
-    "adc1-channel": LIMITS.adc_channels,
-    "i2c-bus": LIMITS.i2c_buses,
-    "uart": LIMITS.uart_ports,
+    "gpio": HARDWARE_LIMITS.pin_count,
+    "gpio-input": HARDWARE_LIMITS.pin_count,
+    "adc1-channel": HARDWARE_LIMITS.adc_channels,
+    "i2c-bus": HARDWARE_LIMITS.i2c_buses,
+    "uart": HARDWARE_LIMITS.uart_ports,
 }
 Settings = dict[str, int]
 

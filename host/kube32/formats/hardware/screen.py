@@ -5,9 +5,9 @@ import zlib
 from functools import lru_cache
 from itertools import pairwise
 
-from kube32.contract.hardware import FONT, LIMITS
+from kube32.contract.hardware import FONT, HARDWARE_LIMITS
 
-_WIDTH, _HEIGHT = LIMITS.cell_width, LIMITS.cell_height
+_WIDTH, _HEIGHT = HARDWARE_LIMITS.cell_width, HARDWARE_LIMITS.cell_height
 
 
 def _color(value: int) -> bytes:

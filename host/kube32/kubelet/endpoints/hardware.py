@@ -9,7 +9,7 @@ from functools import partial
 from aiohttp import web
 
 from kube32.contract import text
-from kube32.contract.hardware import LIMITS
+from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.objects import Obj, status_of
 from kube32.hardware import inputs, state, status_screen
 from kube32.hardware.board import Board
@@ -34,7 +34,7 @@ class HardwareEndpoint:
         board = self.board
         if board is None:
             raise not_found(text.hardware.no_hardware(node=self._node.node_name))
-        body = await read_body(request, LIMITS.input_bytes, self._node.limits)
+        body = await read_body(request, HARDWARE_LIMITS.input_bytes, self._node.limits)
         try:
             match request.method, path:
                 case "GET", "":
@@ -85,7 +85,7 @@ async def _wait_for_change(board: Board, after: str) -> None:
         board.listeners.add(listener)
     try:
         with suppress(TimeoutError):
-            async with asyncio.timeout(LIMITS.change_wait_ms / 1000):
+            async with asyncio.timeout(HARDWARE_LIMITS.change_wait_ms / 1000):
                 await changed.wait()
     finally:
         with board.lock:

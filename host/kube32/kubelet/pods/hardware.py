@@ -5,7 +5,7 @@ a container restarts.
 import asyncio
 from contextlib import suppress
 
-from kube32.contract.hardware import LIMITS, NAMES
+from kube32.contract.hardware import HARDWARE_LIMITS, NAMES
 from kube32.formats.disk import write_atomic
 from kube32.formats.hardware.allocation import Refused
 from kube32.formats.hardware.requests import request_of
@@ -38,7 +38,7 @@ async def claim_hardware(context: PodContext) -> bool:
             context.changed()
         if is_final:
             return False
-        await asyncio.sleep(LIMITS.grant_retry_ms / 1000)
+        await asyncio.sleep(HARDWARE_LIMITS.grant_retry_ms / 1000)
 
 
 def _try_claim(context: PodContext) -> None:
