@@ -110,5 +110,13 @@ async def _measure(server: Server, folder: Path) -> dict[str, float]:
         WRITE: Load(url, token, body=json.dumps(OBJECT).encode(), method="PUT"),
     }
     await drive(loads[GET], ROUND_S, folder)  # warm-up
-    rates = {figure: (await drive(load, ROUND_S, folder)).per_second for figure, load in loads.items()}
+    rates = {figure: await _rate(load, folder) for figure, load in loads.items()}
     return {**rates, START: server.start_s * 1000, MEMORY: sum(map(resident_bytes, server.pids)) / 1e6}
+
+
+async def _rate(load: Load, folder: Path) -> float:
+    """On a busy host a short round can end before the first response, so such a round is repeated for longer."""
+    for seconds in (ROUND_S, 3.0, 10.0, 60.0):
+        if rate := (await drive(load, seconds, folder)).per_second:
+            return rate
+    raise TimeoutError(f"no response from {load.url}")

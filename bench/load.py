@@ -65,7 +65,14 @@ async def drive(load: Load, seconds: float, folder: Path) -> Rate:
 
 
 async def _wrk(load: Load, seconds: float, folder: Path) -> Rate:
-    command = ["wrk", "-t1", f"-c{load.connections}", f"-d{max(1, round(seconds))}s", "--latency"]
+    command = [
+        "wrk",
+        "-t1",
+        f"-c{load.connections}",
+        f"-d{max(1, round(seconds))}s",
+        "--latency",
+        "--timeout=60s",
+    ]
     if load.token:
         command += ["-H", f"Authorization: Bearer {load.token}"]
     if load.body:
@@ -104,7 +111,7 @@ async def _own_load(load: Load, seconds: float) -> Rate:
         return load.body.replace(NAME.encode(), next(names)) if load.body else None
 
     async def one(session: aiohttp.ClientSession) -> None:
-        while (now := time.perf_counter()) - begun < seconds:
+        while (now := time.perf_counter()) - begun < seconds or not times:
             async with session.request(
                 load.method if load.body else "GET", load.url, data=body(), headers=headers
             ) as response:
