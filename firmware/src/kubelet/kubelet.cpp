@@ -279,6 +279,9 @@ async::Task<bool> Kubelet::State::report() {
         // The mark of a node that had left goes together with its cordon, which a patch of the status keeps.
         NodeNow status = now();
         status.is_leaving = status.is_leaving || !registered_.is_set();
+        if (registered_.is_set() && before->has_annotation(names::ann_interp_mops)) {
+            status.mops = 0; // keeps a speed that a user has set
+        }
         answer = co_await api_.patch(path + "/status", node_object(answer.object, options_, status));
     }
     // After the status: whoever finds new firmware in the annotations finds there whether it is on trial.

@@ -224,9 +224,11 @@ std::string node_object(const client::ObjectPtr &before, const Options &options,
     std::string capabilities(layout.capabilities);
     capabilities += !has_card(options) ? "" : capabilities.empty() ? "SD" : ",SD";
     put_or_remove(text, old["annotations"], names::ann_capabilities, capabilities);
-    std::array<char, 32> mops{};
-    snprintf(mops.data(), mops.size(), "%.1f", now.mops);
-    text.put(names::ann_interp_mops, mops.data());
+    if (now.mops > 0 || before == nullptr || !before->has_annotation(names::ann_interp_mops)) {
+        std::array<char, 32> mops{};
+        snprintf(mops.data(), mops.size(), "%.1f", now.mops);
+        text.put(names::ann_interp_mops, mops.data());
+    }
     if (options.firmware != nullptr) {
         const FirmwareState &state = options.firmware->state();
         text.put(names::ann_firmware_kind, state.kind);
