@@ -81,7 +81,11 @@ class OwnMoves final : public PlacementController {
         }
         std::string target;
         K32_TRY(cluster.placer->elsewhere(queries, pod, target));
-        return faster.contains(target) ? move(pod, target, "placement") : Failure();
+        if (!faster.contains(target)) {
+            // A node can regain capacity without any change to an object.
+            return poll(key_of(pod), uint32_t(limits::pressure_move_ms));
+        }
+        return move(pod, target, "placement");
     }
 
     // Moves the pod that requests the most memory, among those that another node takes.

@@ -39,6 +39,7 @@ class FastestNode:
         self._placer = Placer.of(bookings, nodes)
         self._moves = moves
         self._ratio = limits.faster_node_ratio
+        self._retry_s = limits.pressure_move_ms / 1000
         self._due: Deadlines[Key] = Deadlines()
         self._concerned: set[Key] = set()
         pods.subscribe(self._on_pod)
@@ -91,6 +92,9 @@ class FastestNode:
         wanted = self._ratio * mops_of(here or {})
         if not any(mops_of(node) >= wanted for node in self._nodes.items.values()):
             return None  # no need to query any node
+        if self._due.left_s(key_of(pod)) is None:
+            # A node can regain capacity without any change to an object.
+            self._due.set(key_of(pod), self._retry_s)
         place = await self._placer.elsewhere(pod)
         there = self._nodes.get("", place.node) if place.node is not None else None
         if here is None or there is None or not mops_of(here):
