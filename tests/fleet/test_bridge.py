@@ -232,3 +232,13 @@ def test_a_pod_that_is_deleted_in_the_site_fails(lab):
     lab.ready("lost")
     lab.run("kubectl", "-n", "k8s-default", "delete", "pod", "lost", site="shed")
     lab.until("its failure", lambda: lab.get("lost")["status"].get("reason") == "SitePodLost")
+
+
+def test_a_site_is_removed_by_its_label(lab):
+    kinds = "node,serviceaccount,role,rolebinding,clusterrole,clusterrolebinding"
+    lab.account("retired")
+    assert "kube32-bridge-retired" in lab.run("kubectl", "get", kinds, "-A", "-o", "name")
+    lab.run("kubectl", "delete", kinds, "-A", "-l", "kube32.io/site=retired")
+    remaining = lab.run("kubectl", "get", kinds, "-A", "-o", "name")
+    assert "kube32-bridge-retired" not in remaining
+    assert "kube32-bridge-shed" in remaining
