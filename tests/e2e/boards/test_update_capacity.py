@@ -4,7 +4,7 @@ from contextlib import closing
 
 from tests.conftest import SimCluster
 
-POD = """(module (memory (export "memory") 12) (func (export "k32_tick") (result i32) i32.const 0))"""
+POD = """(module (memory (export "memory") 12) (func (export "k32_tick") (param i32) (result i32) i32.const 0))"""
 
 
 def test_an_update_is_refused_until_the_pods_fit_in_flash(tmp_path):

@@ -1,6 +1,6 @@
 """The control plane works at all its limits inside a devkit's counted 32-bit heap, and the heap does not grow.
 
-KUBE32_SOAK_SECONDS is how long it runs (`make soak`); by default, two rounds.
+KUBE32_SOAK_SECONDS is how long it runs; by default, two rounds.
 """
 
 import json

@@ -60,7 +60,8 @@ async def test_both_consoles(kairon, tmp_path):
     async with dashboard(kairon, tmp_path, "--consoles") as page:
         await press(page, "db", "console")
         await page.reads("dialog", "Connected")
-        await page.call("Input.insertText", text='echo "<b>$((6*7))</b>"\n')
+        await page.call("Input.insertText", text='echo "<b>$((6*7))</b>"')
+        await page.call("Input.dispatchKeyEvent", type="keyDown", key="Enter", windowsVirtualKeyCode=13)
         await page.reads(".xterm-rows", "<b>42</b>")
         await page.picture(tmp_path / "console.png")
         await shows(page, "Connected")
