@@ -178,8 +178,12 @@ struct sdspi_device_config_t {
     spi_host_device_t host_id;
     gpio_num_t gpio_cs;
 };
-#define SDSPI_HOST_DEFAULT() {}
-#define SDSPI_DEVICE_CONFIG_DEFAULT() {}
+#define SDSPI_HOST_DEFAULT()                                                                                 \
+    {                                                                                                        \
+    }
+#define SDSPI_DEVICE_CONFIG_DEFAULT()                                                                        \
+    {                                                                                                        \
+    }
 
 // --- sdmmc_cmd.h
 struct sdmmc_card_t;
@@ -189,7 +193,8 @@ esp_err_t sdmmc_get_status(sdmmc_card_t *card);
 struct esp_vfs_fat_mount_config_t {
     int max_files;
 };
-esp_err_t esp_vfs_fat_sdspi_mount(const char *path, const sdmmc_host_t *host, const sdspi_device_config_t *device,
+esp_err_t esp_vfs_fat_sdspi_mount(const char *path, const sdmmc_host_t *host,
+                                  const sdspi_device_config_t *device,
                                   const esp_vfs_fat_mount_config_t *options, sdmmc_card_t **card);
 esp_err_t esp_vfs_fat_sdcard_unmount(const char *path, sdmmc_card_t *card);
 
