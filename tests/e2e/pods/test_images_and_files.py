@@ -48,7 +48,7 @@ def desk(tmp_path_factory: pytest.TempPathFactory, control_plane_kind: str) -> I
     finally:
         found.close()
 
-
+@pytest.fixture
 @pytest.fixture(scope="module")
 def web(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """web.wasm, and beside it the folder web."""
