@@ -48,8 +48,8 @@ def desk(tmp_path_factory: pytest.TempPathFactory, control_plane_kind: str) -> I
     finally:
         found.close()
 
+
 @pytest.fixture
-@pytest.fixture(scope="module")
 def web(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """web.wasm, and beside it the folder web."""
     folder = tmp_path_factory.mktemp("made")
