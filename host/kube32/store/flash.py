@@ -1,7 +1,6 @@
 """The flash under a log: what a log needs of it, and a flash that is a file."""
 
 import errno
-import fcntl
 import os
 import stat
 from contextlib import suppress
@@ -166,6 +165,8 @@ def _create(path: Path, size: int) -> None:
 
 
 def _lock(fd: int, path: Path) -> None:
+    import fcntl  # Unix only, and firmware builds import this module on Windows too
+
     try:
         fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except OSError as error:
