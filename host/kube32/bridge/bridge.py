@@ -38,6 +38,8 @@ class Options:
 
 async def run(upstream: ApiClient, site: ApiClient, options: Options, started: Callable[[int], None]) -> None:
     """Runs until cancelled. `started` gets the log endpoint's port. Raises BridgeError, ApiError or OSError."""
+    # Kubernetes sends no bookmarks for kinds that do not change. The heartbeat detects a lost uplink instead.
+    upstream = ApiClient(upstream.transport, bookmark_s=600)
     clusters = await Clusters.connect(options.name, upstream, site)
     await _check_access(clusters)
     async with AsyncExitStack() as stack:
