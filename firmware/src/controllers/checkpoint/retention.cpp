@@ -71,7 +71,7 @@ class Retention final : public PlacementController {
         return cluster.remove(checkpoint);
     }
 
-    // After a restart the time counts anew, and a user may have set or removed kube32.io/keep.
+    // A restart resets the timer, and a user may have set or removed kube32.io/keep.
     Failure correct_expiry(const Value &checkpoint, const Value &due_ms) {
         const int64_t due_s = due_ms ? now_s() + (due_ms.integer() - now_ms()) / 1000 : 0;
         if (std::llabs(unix_seconds(checkpoint.str("status.expiresAt")).value_or(0) - due_s) <
