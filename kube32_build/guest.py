@@ -59,6 +59,7 @@ _MODULES = [
     "virtio_pci_legacy_dev",
     "virtio_pci_modern_dev",
     "virtio_pci",
+    "virtio_mmio",
     "virtio_blk",
     "failover",
     "net_failover",
@@ -75,6 +76,7 @@ _FOLDERS = [
     "lib64",
     "modules",
     "proc",
+    "sbin",
     "sys",
     "tmp",
     "usr",
@@ -171,6 +173,9 @@ def _archive(root: Path, count: Path) -> Iterator[bytes]:
         yield _program(f"modules/{name}.ko", _one(root, f"lib/modules/*/kernel/**/{name}.ko").read_bytes())
     yield _program("init", _INIT.replace("{modules}", " ".join(_MODULES)).encode())
     yield _program("bin/count", count.read_bytes())
+    yield _program("bin/kairon-reseed", b"#!/bin/sh\nexec /bin/count --reseed\n")
+    # qemu-ga refuses to set the time without this program.
+    yield _entry("sbin/hwclock", stat.S_IFLNK | 0o777, b"/bin/busybox")
     yield _entry("TRAILER!!!", 0)
 
 
