@@ -60,6 +60,12 @@ kairon-chaos: $(VENV)/.test
 kairon-deaths: $(VENV)/.test
 	KAIRON_QEMU=require KAIRON_DEATHS=1 $(PYTEST) tests/kairon/test_deaths.py $(ARGS)
 
+# A guest writes continuously through N live migrations with a copied disk, and through stop, halt and cold migration.
+.PHONY: kairon-durability
+kairon-durability: $(VENV)/.test
+	KAIRON_QEMU=require KAIRON_DEATHS=1 KAIRON_MIGRATIONS=$(or $(N),200) PYTEST_TIMEOUT=0 \
+		$(PYTEST) -s tests/kairon/test_durability.py $(ARGS)
+
 # The Helm chart on upstream Kubernetes, with the tests that CI leaves out.
 .PHONY: kairon-kubernetes
 kairon-kubernetes: $(VENV)/.test

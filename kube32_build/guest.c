@@ -7,12 +7,18 @@
 //     count --busy DATABASE      writes into a large one without a pause
 //     count --transfers DATABASE says how many it has
 //     count --check DATABASE...  says whether they are consistent, also while they are written
+//     count --ledger FILE        appends numbered sectors, and prints each number once it is durable
+//     count --reseed             reseeds the kernel's random number generator
+#define _GNU_SOURCE // O_DIRECT
 #include "guest_database.h"
 
 #include <arpa/inet.h>
+#include <fcntl.h>
+#include <linux/random.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <time.h>
@@ -61,7 +67,26 @@ static void answer(int caller, long number, long ticks) {
         perror("answer");
 }
 
+// Each sector is written once and bypasses the page cache, so no later write can repair a lost one.
+static int ledger(const char *path) {
+    static _Alignas(4096) char sector[512 + 1];
+    int file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_DIRECT | O_DSYNC, 0644);
+    for (long number = 1; file >= 0; ++number) {
+        snprintf(sector, sizeof sector, "%-490.490s %20ld\n", path, number);
+        if (write(file, sector, 512) != 512)
+            break;
+        dprintf(STDOUT_FILENO, "%s %ld\n", path, number);
+        usleep(5000);
+    }
+    perror(path);
+    return 1;
+}
+
 int main(int count, char **words) {
+    if (count == 3 && strcmp(words[1], "--ledger") == 0)
+        return ledger(words[2]);
+    if (count == 2 && strcmp(words[1], "--reseed") == 0)
+        return ioctl(open("/dev/urandom", O_RDONLY), RNDRESEEDCRNG) != 0;
     if (count > 2 && strcmp(words[1], "--check") == 0) {
         int faults = 0;
         for (int at = 2; at < count; ++at)

@@ -248,7 +248,7 @@ class System:
         assert status < 300 or status == 404, f"{method} {kind} {name}: {status} {text.decode()}"
         return json.loads(text) if status < 300 else None
 
-    def boot(self) -> None:
+    def boot(self, *options: str) -> None:
         """Makes the machine; its guest answers when this returns."""
         if self.copied:
             (self.folder / "images" / "empty.img").write_bytes(bytes(_DISK))
@@ -258,7 +258,7 @@ class System:
             disk = ("--claim", "data")
         self.ctl(
             *("create", "web", "--kernel", "vmlinuz", *disk, "--memory", "128Mi"),
-            *("--forward", f"{self.port}:80"),
+            *("--forward", f"{self.port}:80", *options),
         )
         answers(self.here.address, self.port)
 

@@ -1,0 +1,92 @@
+"""A guest that writes continuously keeps every acknowledged write. `make kairon-durability` runs all cases."""
+
+import os
+import re
+from contextlib import contextmanager
+
+import pytest
+
+from tests.kairon.daemons import answers, until
+from tests.kairon.system import System
+from tests.patience import PATIENCE_S
+
+MIGRATIONS = int(os.environ.get("KAIRON_MIGRATIONS", "2"))
+
+
+def booted(folder, kernel, copied):
+    system = System(folder, kernel, copied=copied)
+    try:
+        system.start().boot("--guest-agent")
+        yield system
+    finally:
+        system.close()
+
+
+@pytest.fixture
+def local_disk(kernel, tmp_path_factory):
+    yield from booted(tmp_path_factory.mktemp("w"), kernel, copied=True)
+
+
+@pytest.fixture
+def pvc(kernel, tmp_path_factory):
+    yield from booted(tmp_path_factory.mktemp("w"), kernel, copied=False)
+
+
+def shell(system, script):
+    return system.ctl("exec", "web", "--timeout", str(PATIENCE_S), "--", "/bin/sh", "-ec", script)
+
+
+@contextmanager
+def writing(system):
+    """Runs a writer during the block, then reads back every sector that it acknowledged on the serial console."""
+    ledger, printed = f"/data/{os.urandom(4).hex()}", bytearray()
+    (log,) = system.here.root.glob("vms/*/console.log")
+    with log.open("rb") as console:  # stays readable after the machine is deleted
+
+        def acknowledged():
+            printed.extend(console.read())
+            return max(map(int, re.findall(rf"{ledger} (\d+)\s".encode(), printed)), default=0)
+
+        shell(system, f"setsid count --ledger {ledger} >/dev/ttyS0 2>&1 & echo $! >/tmp/writer")
+        until("the first write", acknowledged)
+        transactions = answers(system.here.address, system.port)[2]
+        yield
+        last = acknowledged()
+    assert answers(system.here.address, system.port)[2] >= transactions
+    output = shell(
+        system,
+        "[ ! -e /tmp/writer ] || kill $(cat /tmp/writer); sync; echo 3 >/proc/sys/vm/drop_caches;"
+        f"count --check /data/count.db; tr -s ' ' <{ledger}; rm {ledger}",
+    )
+    assert "consistent after" in output
+    stored = [int(number) for number in re.findall(rf"{ledger} (\d+)\n", output)]
+    assert stored == list(range(1, len(stored) + 1)) and len(stored) >= last
+
+
+def test_live_migrations_with_a_copied_disk(local_disk):
+    for number in range(MIGRATIONS):
+        target = local_disk.there
+        with writing(local_disk):
+            ticks = answers(local_disk.here.address, local_disk.port)[1]
+            migration = local_disk.migrate(**({"multifdChannels": 2} if number % 3 == 1 else {}))
+            local_disk.reaches(migration, "Succeeded")
+            local_disk.settles(migration, target)
+            assert answers(target.address, local_disk.port)[1] >= ticks, "the guest rebooted"
+        print(f"{number + 1} of {MIGRATIONS} migrations verified", flush=True)
+
+
+@pytest.mark.rare
+@pytest.mark.parametrize(
+    ("disk", "changes"),
+    [
+        ("pvc", ["stop", "halt", "migrate --strategy=cold", "migrate --strategy=live"]),
+        # Stop and cold migration discard a local disk by design.
+        ("local_disk", ["halt"]),
+    ],
+)
+def test_power_changes_and_cold_migration(request, disk, changes):
+    system = request.getfixturevalue(disk)
+    for change in changes:
+        with writing(system):
+            system.ctl(*change.split(), "web")
+            system.ctl("start", "web")
