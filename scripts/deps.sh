@@ -7,7 +7,8 @@ base="python3 python3-venv python3-dev git curl ca-certificates"
 native="cmake g++ gcc make libmbedtls-dev doctest-dev"
 sanitizers="clang lld libclang-rt-dev"
 machines="qemu-system-x86 qemu-utils qemu-block-extra libaio-dev libibverbs1 librdmacm1"
-tests="wabt iproute2 mmdebstrap cargo libstd-rust-dev-wasm32"
+machines="$machines iproute2 nftables conntrack"
+tests="wabt mmdebstrap cargo libstd-rust-dev-wasm32"
 tests="$tests wasi-libc libc++-dev-wasm32 libclang-rt-dev-wasm32 wrk"
 # The Xtensa test toolchain is built from files of Debian 12 (kube32_build/toolchain.yaml).
 bookworm="binutils-source binutils-xtensa-lx106 gcc-12-source gcc-xtensa-lx106 libstdc++-arm-none-eabi-dev patchelf
