@@ -57,6 +57,8 @@ class Images:
         self._loaded: dict[str, LoadedModule] = {}
         # Images that named a module, by digest, the newest first.
         self._names: dict[str, list[str]] = {}
+        # A listing sees a new file and its name together.
+        self._cache_lock = asyncio.Lock()
 
     async def load(self, pod: Obj, container: Obj) -> LoadedModule:
         """Returns a container's module. Raises ImageError if it is missing or refused."""
@@ -83,11 +85,12 @@ class Images:
         if pinned and found != pinned:
             raise _refused(text.module_refusals.digest(found=found, expected=pinned))
         module = await self._load(wasm)
-        await asyncio.to_thread(self._store, found, wasm)
+        async with self._cache_lock:
+            await asyncio.to_thread(self._store, found, wasm)
+            self._note(image, found)
         if not pinned:
             await self._pin(pod, pin, found)
         self._loaded[found] = module
-        self._note(image, found)
         return module
 
     def keep(self, digests: set[str]) -> None:
@@ -97,7 +100,8 @@ class Images:
 
     async def listed(self) -> list[Obj]:
         """The Node's status.images: cached modules, the largest first."""
-        sizes = await asyncio.to_thread(self._sizes)
+        async with self._cache_lock:
+            sizes = await asyncio.to_thread(self._sizes)
         self._names = {digest: names for digest, names in self._names.items() if digest in sizes}
         largest = sorted(sizes, key=lambda digest: (-sizes[digest], digest))[: self._limits.node_images]
         most = self._limits.node_image_names

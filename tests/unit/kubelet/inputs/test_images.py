@@ -171,3 +171,17 @@ async def test_modules_that_no_pod_uses_leave_the_cache_when_it_is_full(
         os.utime(tmp_path / f"{number:064x}.wasm", (number, number))
     assert sorted(int(p.stem, 16) for p in tmp_path.glob("*.wasm")) == [2, 3]
     assert [image["sizeBytes"] for image in await images.listed()] == [4, 3]
+
+
+async def test_a_cached_module_is_never_listed_without_its_name(bench, limits, engine, tmp_path, monkeypatch):
+    bench.cluster.module("hello", tools.wasm(OTHER))
+    images = Images(ApiClient(bench.cluster), engine, limits, tmp_path, NodeThreads())
+    listed = []
+
+    async def report_while_pinning(*_):
+        listed.extend(await images.listed())
+
+    monkeypatch.setattr(images, "_pin", report_while_pinning)
+    container = {"name": "main", "image": "wasm://hello"}
+    await images.load({"metadata": {}, "spec": {"containers": [container]}}, container)
+    assert [image["names"][1:] for image in listed] == [["wasm://hello"]]
