@@ -1,5 +1,6 @@
 """Whether a migration may begin, and to where. Blocked ones are asked again when something has changed."""
 
+from kairon.controller import sandboxes
 from kairon.controller.decisions import cluster_without
 from kairon.controller.nodes import Refusal, choose, cores_for
 from kairon.controller.offers import missing_hardware, takes_live
@@ -9,6 +10,7 @@ from kairon.kinds.machine import (
     Impossible,
     backend_of,
     has_own_disk,
+    is_sandbox,
     machine_of,
     node_of,
     nodes_of,
@@ -186,7 +188,7 @@ class Admission:
                 return "placement_live", ()
             if live and (missing := missing_hardware(view.offers(name_of(node)), machine)):
                 return "placement_hardware", (("missing", missing),)
-            return None if live else _devices(machine, node, source)
+            return None if live else _devices(machine, node, source) or sandboxes.refusal(view, machine, node)
 
         claims = await allocated_claims(view.client, machine) if wanted(machine) != "Stopped" else []
         volumes = await bound_volumes(view.client, machine)
@@ -230,6 +232,8 @@ def _obstacle(migration: Obj, machine: Obj) -> str:
     """Returns why no node could take the machine while it runs, "" if one may."""
     if backend_of(machine) not in _MOVES_LIVE:
         return words("why_backend", backend=backend_of(machine))
+    if is_sandbox(machine):
+        return words("why_sandbox")
     if spec_of(machine).get("deviceClaims"):
         return words("why_devices")
     if spec_of(migration).get("mode") == "post-copy":

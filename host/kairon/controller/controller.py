@@ -16,9 +16,9 @@ from kairon.controller.tallies import Tallies
 from kairon.controller.view import Settings, View
 from kairon.kinds.health import Health
 from kairon.kinds.machine import holder_of, machine_of, refusal_of
-from kairon.kinds.tables import phase_of
+from kairon.kinds.tables import NAMES, phase_of
 from kube32.client.api import ApiClient, ApiError
-from kube32.client.objects import Key, Obj, is_deleting, key_of, labels_of, spec_of, status_of
+from kube32.client.objects import Key, Obj, annotation, is_deleting, key_of, labels_of, spec_of, status_of
 from kube32.client.queue import NotYet, WorkQueue
 from kube32.client.tasks import Tasks
 
@@ -111,7 +111,8 @@ class Controller:
             self._wake_waiting()
 
     def _on_lease(self, kind: str, lease: Obj, old: Obj | None) -> None:
-        if kind == "ADDED":
+        offers, before = (annotation(one, NAMES.ann_capabilities) for one in (lease, old or {}))
+        if kind == "ADDED" or offers != before:
             self._wake_waiting()
 
     def _on_rule(self, kind: str, rule: Obj, old: Obj | None) -> None:

@@ -12,6 +12,8 @@ def cluster_without(view: View, machine: Obj) -> Cluster:
     key = key_of(machine)
     placed = ((node, other) for node, other in view.placed() if key_of(other) != key)
     found = Cluster(list(view.nodes.items.values()), placed, view.lives)
+    for _, node in view.nodes.items:
+        found.use[node].mib += view.offers(node).get("sandbox", {}).get("reservedMiB", 0)
     # A machine has its cores until it is gone, whether it runs or not; a migration has those of its target.
     for other in view.machines():
         if key_of(other) != key:

@@ -2,6 +2,7 @@
 
 from contextlib import suppress
 
+from kairon.controller import sandboxes
 from kairon.controller.decisions import cluster_without
 from kairon.controller.nodes import choose, cores_for
 from kairon.controller.quotas import refusals
@@ -13,6 +14,7 @@ from kairon.kinds.machine import (
     holder_of,
     node_of,
     requested_size,
+    template_of,
     wanted,
     wants_power,
 )
@@ -110,11 +112,14 @@ class Placement:
         return assigned and passed.get("status") == "True" and passed.get("observedGeneration") == now
 
     async def _with_resources(self, machine: Obj) -> Obj:
-        """Fills in the resources of the machine's instance type, once."""
+        """Fills in the resources of the machine's instance type or template, once."""
         spec = spec_of(machine)
         name, own = spec.get("instanceTypeName"), spec.get("resources") or {}
-        if not name or (own.get("cpu") and own.get("memory")):
+        if not (name or template_of(machine)) or (own.get("cpu") and own.get("memory")):
             return machine
+        if not name:
+            resources = sandboxes.template_resources(self._view, machine) | own
+            return await self._view.written_machines.change(machine, {"spec": {"resources": resources}})
         found = self._view.watches["MachineInstanceType"].get(namespace_of(machine), str(name))
         if found is None:
             raise Impossible(words("no_instance_type", name=name))
@@ -151,11 +156,19 @@ class Placement:
         )
         claims = await allocated_claims(view.client, machine)
         volumes = await bound_volumes(view.client, machine)
-        choice = choose(machine, cluster, only=node if bound else "", claims=claims, volumes=volumes)
+        choice = choose(
+            machine,
+            cluster,
+            only=node if bound else "",
+            claims=claims,
+            volumes=volumes,
+            # An existing sandbox no longer depends on its template.
+            more=lambda one: None if holder_of(machine) else sandboxes.refusal(view, machine, one),
+        )
         if not choice.nodes:
             await self._refuse(machine, "unscheduled", choice.reason)
             return
-        best = node if node in choice.nodes else choice.nodes[0]
+        best = node if node in choice.nodes else sandboxes.warm_first(view, machine, choice.nodes)[0]
         target = next(found for found in cluster.nodes if name_of(found) == best)
         # A halted VM restarts on the cores in its runtime's record.
         kept = cores(machine) if holder_of(machine) == best else []

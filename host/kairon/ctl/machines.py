@@ -117,6 +117,10 @@ class NewMachine:
     labels: Sequence[str] = ()
     guest_agent: bool = False
     pinned: bool = False
+    sandbox: bool = False
+    template: str = ""
+    http_ports: Sequence[int] = ()
+    egress: bool = False
 
 
 def _kept(obj: Obj) -> Obj:
@@ -161,21 +165,30 @@ def manifest(name: str, namespace: str, new: NewMachine) -> Obj:
         "network": _kept({"forwards": [_forward(text) for text in new.forwards]}),
         "cloudInit": _kept(cloud_init),
         "volumes": [{"name": "disk", "claimName": new.claim}] if new.claim else None,
-        "guestAgent": _kept({"enabled": new.guest_agent}),
+        "guestAgent": _kept({"enabled": new.guest_agent or bool(new.template)}),
         "nodeName": new.node,
     }
-    if not (new.image or new.kernel or new.claim):
+    spec = _kept(spec)
+    sandbox = _kept(
+        {"templateName": new.template, "httpProxyPorts": list(new.http_ports), "egress": new.egress}
+    )
+    if sandbox or new.sandbox:
+        if not (new.kernel or new.template):
+            raise CtlError("a sandbox needs --kernel or --template", 2)
+        spec["sandbox"] = sandbox
+    elif not (new.image or new.kernel or new.claim):
         raise CtlError("nothing to start from: give --image, --kernel or --claim", 2)
     machine = {
         "apiVersion": MACHINE.api_version,
         "kind": MACHINE.kind,
         "metadata": {"name": name, "namespace": namespace, **({"labels": labels} if labels else {})},
-        "spec": _kept(spec),
+        "spec": spec,
     }
     if not new.instance_type:
         try:
-            cpus(machine)
-            memory_mib(machine)
+            for given, check in ((new.cpu, cpus), (new.memory, memory_mib)):
+                if given or not new.template:
+                    check(machine)
         except Impossible as error:
             raise CtlError(str(error), 2) from None
     return machine

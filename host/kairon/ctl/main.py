@@ -4,8 +4,9 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import click
+from click.core import ParameterSource
 
-from kairon.ctl import fencing, helm, machines, migrations, operations, relay, snapshots
+from kairon.ctl import fencing, helm, machines, migrations, operations, relay, sandboxes, snapshots
 from kairon.ctl import install as installing
 from kairon.ctl.cluster import Target, run
 from kairon.ctl.global_options import Subcommand
@@ -116,6 +117,22 @@ def doctor(target: Target) -> None:
     is_flag=True,
     help="The guest runs qemu-guest-agent, which exec and quiesced snapshots require.",
 )
+@click.option(
+    "--sandbox", is_flag=True, help="Boot --kernel as a microVM. Implied by the next three options."
+)
+@click.option(
+    "--template",
+    default="",
+    show_default=False,
+    help="Sandbox template. It supplies the kernel, image, CPUs and memory.",
+)
+@click.option(
+    "--http-port",
+    type=click.IntRange(1, 65535),
+    multiple=True,
+    help="Sandbox port for the HTTP proxy; repeatable.",
+)
+@click.option("--egress", is_flag=True, help="Allow the sandbox to open outbound connections.")
 @_wait
 @click.pass_obj
 def create(
@@ -139,8 +156,16 @@ def create(
     label: Sequence[str],
     guest_agent: bool,
     wait: float,
+    sandbox: bool = False,
+    template: str = "",
+    http_port: Sequence[int] = (),
+    egress: bool = False,
 ) -> None:
     """Create a machine and wait until it is running."""
+    if template:
+        source = click.get_current_context().get_parameter_source
+        cpu = "" if source("cpu") is ParameterSource.DEFAULT else cpu
+        memory = "" if source("memory") is ParameterSource.DEFAULT else memory
     new = machines.NewMachine(
         image=image,
         cpu=cpu,
@@ -159,6 +184,10 @@ def create(
         labels=label,
         guest_agent=guest_agent,
         pinned=pin,
+        sandbox=sandbox,
+        template=template,
+        http_ports=http_port,
+        egress=egress,
     )
     run(target, lambda cluster: machines.create(cluster, name, new, wait))
 
@@ -231,6 +260,7 @@ def execute(target: Target, name: str, command: Sequence[str], timeout: int, cha
 
 
 main.commands.update(operations.commands.commands)
+main.commands.update(sandboxes.commands.commands)
 
 
 @main.command()

@@ -55,6 +55,16 @@ def backend_of(machine: Obj) -> str:
     return str((spec_of(machine).get("runtime") or {}).get("backend") or "auto")
 
 
+def is_sandbox(machine: Obj) -> bool:
+    """Whether spec.sandbox is set, even if it is empty."""
+    return spec_of(machine).get("sandbox") is not None
+
+
+def template_of(machine: Obj) -> str:
+    """The template that a sandbox is copied from, "" for none."""
+    return str((spec_of(machine).get("sandbox") or {}).get("templateName") or "")
+
+
 def _resources(machine: Obj) -> Obj:
     return spec_of(machine).get("resources") or {}
 

@@ -2,6 +2,9 @@
 
 from dataclasses import dataclass
 
+import aiohttp
+from aiohttp import web
+
 
 @dataclass(frozen=True, slots=True)
 class Route:
@@ -21,6 +24,7 @@ class Route:
 MACHINE_ROUTES = (
     Route("WS", "console", "serial"),
     Route("WS", "vnc", "vnc"),
+    Route("WS", "sandbox-http", "sandbox-http"),
     Route("POST", "exec", "qga/exec"),
     Route("POST", "agent", "agent"),
     Route("GET", "logs", "logs", needs_guest=False),
@@ -42,4 +46,23 @@ NODE_ROUTES = (
     Route("GET", "images", "", admin=True),
     Route("POST", "images", "", admin=True),
     Route("DELETE", "images", "", admin=True),
+    *(
+        Route(method, name, name, admin=True)
+        for name in ("templates", "pools")
+        for method in ("GET", "POST", "DELETE")
+    ),
 )
+
+
+async def stream_body(
+    request: web.Request, answer: aiohttp.ClientResponse, response: web.StreamResponse
+) -> web.StreamResponse:
+    """Sends `response` with the body of `answer`."""
+    await response.prepare(request)
+    try:
+        async for piece in answer.content.iter_any():
+            await response.write(piece)
+    except (aiohttp.ClientError, OSError):
+        if request.transport is not None:
+            request.transport.abort()  # a part must not look like the whole body
+    return response

@@ -78,6 +78,9 @@ placement_network_domain: {message: "{count} node(s) were in another network dom
 placement_volumes: {message: "{count} node(s) did not match a volume's node affinity"}
 placement_devices: {message: "{count} node(s) did not offer the machine's devices"}
 placement_hardware: {message: "{count} node(s) did not support {missing}"}
+placement_template: {message: "{count} node(s) did not have template {template}"}
+placement_template_size: {message: "{count} node(s) had template {template} with other resources ({size})"}
+no_template: {message: "no node has template {template}: kaironctl template build"}
 placement_live: {message: "{count} node(s) could not take the machine while it runs"}
 
 # Migrations
@@ -103,6 +106,7 @@ why_other_migration: {message: "migration {migration} of the same machine is und
 why_cluster_limit: {message: "{active} migrations are under way, {most} are allowed in the cluster"}
 why_node_limit: {message: "{active} migrations of node {node} are under way, {most} are allowed"}
 why_policy_limit: {message: "{active} migrations are under way that MigrationPolicy {policy} counts, it allows {most}"}
+why_sandbox: {message: a sandbox cannot be live-migrated}
 why_backend: {message: "machines of backend {backend} can only move cold"}
 why_volume: {message: "a machine with a {driver} volume of this mode can only move cold"}
 why_devices: {message: a machine with devices can only move cold}

@@ -65,6 +65,7 @@ class Catalog:
 
     async def _remove(self, name: str) -> None:
         records, link = await self._context.runtime.all(), self._folder / name
+        records += await self._context.runtime.templates()
         if not link.is_symlink():
             raise RuntimeFault(404, f"node {self._context.node} has no image {name}")
         file = link.resolve()

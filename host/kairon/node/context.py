@@ -33,6 +33,7 @@ class Options:
     # The allowed CSI drivers with their sockets.
     csi_drivers: dict[str, Path] = field(default_factory=dict)
     csi_secret_namespace: str = ""
+    sandbox_proxy: bool = True
 
 
 @dataclass(frozen=True, slots=True)

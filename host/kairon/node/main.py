@@ -1,7 +1,6 @@
 """The command kairon-node: one agent on each node that runs virtual machines."""
 
 import asyncio
-import json
 import logging
 import os
 import signal
@@ -16,6 +15,7 @@ import click
 from kairon.kinds.certificates import KUBECONFIG, files_of
 from kairon.kinds.health import Health, Measured
 from kairon.kinds.tables import MACHINE, MIGRATION, NAMES
+from kairon.node import capabilities
 from kairon.node.context import Context, Options
 from kairon.node.images import Images
 from kairon.node.machines import Machines
@@ -122,7 +122,7 @@ class Agent:
         waits = self._tasks.spawn(keep_lease, self.context.client, NAMES.system_namespace, name, own, every_s)
         while True:
             try:
-                await self._read_capabilities()
+                await capabilities.read(self.context)
                 break
             except (RuntimeFault, OSError) as error:
                 _LOG.warning("the runtime is not there yet: %s", str(error) or type(error).__name__)
@@ -132,18 +132,12 @@ class Agent:
         name = f"{NAMES.lease_node_prefix}{self.context.node}"
         await keep_lease(self.context.client, NAMES.system_namespace, name, self.context.told, every_s)
 
-    async def _read_capabilities(self) -> None:
-        offers = await self.context.runtime.capabilities()
-        if not self.context.options.live:
-            offers["migration"] = [{**row, "live": False} for row in offers.get("migration") or []]
-        self.context.told[NAMES.ann_capabilities] = json.dumps(offers, separators=(",", ":"))
-
     async def _refresh_capabilities(self) -> None:
         """The runtime may be restarted with another QEMU or accelerator."""
         while True:
             await asyncio.sleep(NAMES.agent_lease_s)
             with suppress(RuntimeFault, OSError, ValueError):
-                await self._read_capabilities()
+                await capabilities.read(self.context)
 
     async def stop(self) -> None:
         """Ends the agent. The machines run on."""
@@ -225,6 +219,7 @@ class Agent:
     help="Port of the relay for consoles, exec and diagnostics; 0 picks a free port.",
 )
 @click.option("--vnc", is_flag=True, help="Allow VNC consoles through the relay.")
+@click.option("--no-sandbox-proxy", is_flag=True, help="Refuse the HTTP proxy to sandboxes.")
 @click.option(
     "--health-port",
     default=NAMES.node_health_port,
@@ -265,6 +260,7 @@ def main(
     vnc: bool = False,
     third_party_csi_driver: Sequence[str] = (),
     third_party_csi_secret_namespace: str = "",
+    no_sandbox_proxy: bool = False,
 ) -> None:
     """Run the Machines assigned to this node through kairon-runtime.
 
@@ -296,6 +292,7 @@ def main(
         live=found is not None,
         health_port=health_port,
         vnc=vnc,
+        sandbox_proxy=not no_sandbox_proxy,
         csi_drivers=drivers,
         csi_secret_namespace=third_party_csi_secret_namespace,
     )

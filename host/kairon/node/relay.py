@@ -16,7 +16,6 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 from urllib.parse import quote
 
-import aiohttp
 import orjson
 from aiohttp import web
 from cryptography import x509
@@ -25,14 +24,15 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
 from kairon.kinds.machine import runtime_name
-from kairon.kinds.relay import MACHINE_ROUTES, NODE_ROUTES, Route
+from kairon.kinds.relay import MACHINE_ROUTES, NODE_ROUTES, Route, stream_body
 from kairon.kinds.tables import MACHINE, NAMES, words
 from kairon.kinds.websockets import Socket as Socket
 from kairon.kinds.websockets import splice
+from kairon.node import capabilities
 from kairon.node.catalog import Catalog
 from kairon.node.context import Context
 from kairon.node.images import Images
-from kairon.node.runtime import EXEC, RuntimeFault
+from kairon.node.runtime import EXEC, Record, RuntimeFault
 from kube32.client.api import ApiError
 from kube32.client.objects import Obj, Resource, annotation, metadata_of, name_of, namespace_of, spec_of
 
@@ -71,7 +71,12 @@ class Relay:
 
     async def _of_node(self, route: Route, request: web.Request) -> web.StreamResponse:
         await self._authorize(request, None)
-        return await (self._forward(request, route.target) if route.target else self._catalog.handle(request))
+        if not route.target:
+            return await self._catalog.handle(request)
+        response = await self._forward(request, route.target)
+        if route.method != "GET":
+            await capabilities.publish(self._context)
+        return response
 
     async def _of_machine(self, route: Route, request: web.Request) -> web.StreamResponse:
         context, name = self._context, request.match_info["name"]
@@ -86,6 +91,10 @@ class Relay:
         record = await context.runtime.find(runtime_name(machine))
         if not record.id or (route.needs_guest and record.status not in _ON):
             raise _Refused(409, f"machine {name} does not run: kaironctl start {name}")
+        if route.name == "sandbox-http":
+            return await self._proxy(request, machine, record)
+        if route.name == "vnc" and record.request.get("sandbox"):
+            raise _Refused(409, f"machine {name} is a sandbox and has no screen")
         if route.target == EXEC:
             return web.json_response(
                 await context.runtime.post(record, EXEC, orjson.loads(await request.read()))
@@ -94,6 +103,20 @@ class Relay:
             return await self._forward(request, f"vms/{record.id}/{route.target}")
         async with context.runtime.serial(record, route.target) as guest:
             return await splice(request, guest)
+
+    async def _proxy(self, request: web.Request, machine: Obj, record: Record) -> web.StreamResponse:
+        context, name, port = self._context, name_of(machine), request.query.get("port", "")
+        if not context.options.sandbox_proxy:
+            raise _Refused(403, f"the sandbox proxy is disabled on node {context.node} (--no-sandbox-proxy)")
+        if not record.request.get("sandbox"):
+            raise _Refused(409, f"machine {name} is not a sandbox")
+        if port not in map(str, (spec_of(machine).get("sandbox") or {}).get("httpProxyPorts") or []):
+            raise _Refused(403, f"port {port} is not in spec.sandbox.httpProxyPorts of machine {name}")
+        if record.status != "running":
+            raise _Refused(409, f"machine {name} is {record.status}: kaironctl start {name}")
+        async with context.runtime.serial(record, f"sandbox-http?port={port}") as guest:
+            # Pings would queue behind the data of a slow reader, and time out.
+            return await splice(request, guest, heartbeat_s=None)
 
     async def _authorize(self, request: web.Request, machine: Obj | None) -> None:
         """Uses up the caller's ticket, which must be on `machine` or on the Node."""
@@ -122,14 +145,7 @@ class Relay:
             request.method, path, params=request.query, data=body
         ) as answer:
             response = web.StreamResponse(status=answer.status, headers={"Content-Type": answer.content_type})
-            await response.prepare(request)
-            try:
-                async for piece in answer.content.iter_any():
-                    await response.write(piece)
-            except (aiohttp.ClientError, OSError):
-                if request.transport is not None:
-                    request.transport.abort()  # a part must not look like the whole body
-        return response
+            return await stream_body(request, answer, response)
 
 
 Handler = Callable[[web.Request], Awaitable[web.StreamResponse]]

@@ -4,7 +4,16 @@ from dataclasses import dataclass
 from typing import Any
 
 from kairon.kinds import disks
-from kairon.kinds.machine import Impossible, backend_of, cores, cpus, memory_mib, runtime_name
+from kairon.kinds.machine import (
+    Impossible,
+    backend_of,
+    cores,
+    cpus,
+    is_sandbox,
+    memory_mib,
+    runtime_name,
+    template_of,
+)
 from kairon.kinds.tables import words
 from kube32.client.objects import Obj, spec_of, uid_of
 
@@ -18,8 +27,6 @@ _NOT_OFFERED = (
     ("network", "bridge"),
     ("network", "parent"),
     ("network", "tapName"),
-    ("sandbox", "templateName"),
-    ("sandbox", "httpProxyPorts"),
     ("serviceFabric", "services"),
 )
 _CLOUD_INIT = {
@@ -53,7 +60,7 @@ def request_for(machine: Obj, parts: Parts) -> Obj:
     for part, field in _NOT_OFFERED:
         if (spec.get(part) or {}).get(field):
             raise Impossible(words("not_offered", field=f"spec.{part}.{field}"))
-    if not (parts.image or parts.kernel or parts.volumes):
+    if not (parts.image or parts.kernel or parts.volumes or is_sandbox(machine)):
         raise Impossible(words("no_disk"))
     resources = spec.get("resources") or {}
     backend = backend_of(machine)
@@ -79,6 +86,7 @@ def request_for(machine: Obj, parts: Parts) -> Obj:
             "agent": {"enabled": True} if (spec.get("guestAgent") or {}).get("console") else None,
             "volumes": list(parts.volumes),
             "vfio_devices": list(parts.devices),
+            "sandbox": _sandbox(machine),
         }
     )
 
@@ -90,6 +98,12 @@ def _network(network: Obj) -> Obj:
     ]
     mac = str(network.get("mac") or "").lower()
     return _kept({"mode": network.get("mode", "user"), "mac": mac, "forwards": forwards})
+
+
+def _sandbox(machine: Obj) -> Obj | None:
+    if not is_sandbox(machine):
+        return None
+    return {"template": template_of(machine), "egress": bool(spec_of(machine)["sandbox"].get("egress"))}
 
 
 def _cloud_init(spec: Obj) -> Obj:
@@ -112,13 +126,14 @@ def changed_since(machine: Obj, request: Obj) -> list[str]:
     spec = spec_of(machine)
     now, then = _network(spec.get("network") or {}), request.get("network") or {}
     has_image = request.get("image") or ""
-    image = (spec.get("image") or {"path": ""}).get("path")
+    image = (spec.get("image") or {"path": None if template_of(machine) else ""}).get("path")
     claims = {one["name"]: one["claimName"] for one in spec.get("volumes") or []}
     has_claims = {one["name"]: disks.claim_in(one) for one in request.get("volumes") or []}
     pairs = {
         "spec.volumes": (claims, has_claims),
         "spec.image": (has_image if image is None else image, has_image),
         "spec.network.forwards": (now.get("forwards") or [], then.get("forwards") or []),
+        "spec.sandbox": (_sandbox(machine), request.get("sandbox")),
         "spec.cloudInit": (_cloud_init(spec.get("cloudInit") or {}), _kept(request.get("cloud_init") or {})),
     }
     return [field for field, (wanted, has) in pairs.items() if wanted != has]

@@ -137,7 +137,14 @@ class Runtime:
 
     async def create(self, request: Obj) -> Record:
         """Makes and starts a machine; the same one if it is there already."""
-        return Record.of(await self._call("POST", "/v1/vms", request))
+        path = "/v1/sandboxes" if "sandbox" in request else "/v1/vms"
+        return Record.of(await self._call("POST", path, request))
+
+    async def templates(self) -> list[Record]:
+        """Returns the name and request of every sandbox template."""
+        if "sandbox" not in await self.capabilities():
+            return []
+        return [Record.of(item) for item in (await self._call("GET", "/v1/templates"))["items"]]
 
     async def power(self, record: Record, verb: str) -> Record:
         """Does start, stop, pause or resume."""

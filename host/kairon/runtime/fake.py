@@ -15,7 +15,7 @@ from urllib.parse import urlsplit
 
 from kairon.runtime.errors import BadRequest, NoRoom, NotOffered, Unheard, VmmFault
 from kairon.runtime.records import Disk, Machine, Options
-from kairon.runtime.vmm import Changed, Guest, Progress
+from kairon.runtime.vmm import Changed, Guest, Progress, Template
 
 _FILE = "fake.json"
 _TICKS_A_SECOND = 100
@@ -146,6 +146,13 @@ class FakeGuest:
             return int(before != self.state["frozen"])
         return [] if command == "guest-network-get-interfaces" else {}
 
+    async def save_template(self, folder: Path) -> None:
+        await self.stop(0)
+        (folder / _FILE).write_text(json.dumps(self.state))
+
+    async def open_port(self, port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+        raise NotOffered("a simulated guest has no ports")
+
     async def plug(self, vcpus: int = 0, memory_mib: int = 0) -> None:
         """Nothing to do: the record has the numbers."""
 
@@ -274,6 +281,12 @@ class Fake:
         saved = self._state(folder).get("saved", {})
         guest = self._guest(folder, changed, count=saved[tag] if tag else 0, saved=saved)
         guest.become("paused" if still else "running")
+        return guest
+
+    async def clone(self, machine: Machine, folder: Path, changed: Changed, template: Template) -> Guest:
+        await self.prepare(machine, folder)
+        guest = self._guest(folder, changed, count=self._state(template.folder)["count"])
+        guest.become("paused")
         return guest
 
     def _guest(self, folder: Path, changed: Changed, **state: Any) -> FakeGuest:

@@ -18,7 +18,7 @@ from kairon.runtime import agent, records
 from kairon.runtime.cgroups import Groups, parse, pin
 from kairon.runtime.errors import BadRequest, Conflict, NoRoom, NotFound, NotOffered, RuntimeFault, VmmFault
 from kairon.runtime.request import Limits, VmRequest
-from kairon.runtime.vmm import Guest, Vmm
+from kairon.runtime.vmm import Guest, Template, Vmm
 
 _LOG = logging.getLogger(__name__)
 # Of a Unix socket's path, without the final zero.
@@ -64,7 +64,7 @@ class Held:
 
     def write(self) -> None:
         """Makes the record durable. Raises NoRoom or another RuntimeFault."""
-        with _disk_faults(self.folder):
+        with disk_faults(self.folder):
             self.record.write(self.folder)
 
     def answer(self) -> dict[str, Any]:
@@ -173,15 +173,22 @@ class Machines:
         """The machine of that name, if there is one."""
         return self._by_name.get(name)
 
-    async def create(self, request: VmRequest) -> tuple[Held, bool]:
-        """Makes and starts a machine; True if it is new. The same request again finds the same machine."""
+    def check(self, request: VmRequest) -> None:
+        """Raises NotOffered for a backend or cores that this node lacks."""
         if request.backend not in ("auto", self.vmm.backend):
             raise NotOffered(f"backend {request.backend} is not offered here, only {self.vmm.backend}")
         _check_cpuset(request)
+
+    async def create(
+        self, request: VmRequest, *, template: Template | None = None, unclaimed: bool = False
+    ) -> tuple[Held, bool]:
+        """Makes and starts a machine; True if it is new. The same request again finds the same machine."""
+        self.check(request)
         async with self._making:
             known = self._by_name.get(request.name)
             if known is None:
                 held = self._folder(records.new(request, self.vmm.backend))
+                held.record.unclaimed = unclaimed
         if known is not None:
             if known.record.request != request:
                 raise Conflict(f"machine {request.name} is there already, made from another request")
@@ -191,9 +198,10 @@ class Machines:
             return known, False
         async with held.lock:
             try:
-                await self.vmm.prepare(held.record, held.folder)
+                if template is None:
+                    await self.vmm.prepare(held.record, held.folder)
                 held.write()
-                await self._start(held)
+                await self._start(held, template=template)
             except BaseException as error:
                 await self._forget(held)
                 if isinstance(error, RuntimeFault):
@@ -201,9 +209,21 @@ class Machines:
                 raise
         return held, True
 
+    def claim(self, held: Held, request: VmRequest) -> None:
+        """Turns a running, unclaimed machine into the one of `request`. Raises Conflict if that name is taken."""
+        record = held.record
+        if request.name in self._by_name:
+            raise Conflict(f"machine {request.name} is there already, made from another request")
+        del self._by_name[record.request.name]
+        record.request, record.wanted, record.unclaimed = request, "running", False
+        record.created_at = records.now()
+        self._know(held)
+        held.write()
+        self._restrict(held)
+
     def _folder(self, record: records.Machine) -> Held:
         held = Held(self.root / record.id, record)
-        with _disk_faults(self.root):
+        with disk_faults(self.root):
             held.folder.mkdir(mode=0o700)
         self._know(held)
         return held
@@ -257,9 +277,13 @@ class Machines:
         if held.guest is not None and self._groups.frozen(held.record.id):
             await self._groups.freeze(held.record.id, held.guest.pid, False)
 
-    async def _start(self, held: Held, tag: str = "") -> None:
+    async def _start(self, held: Held, tag: str = "", template: Template | None = None) -> None:
         self._groups.remove(held.record.id)  # it may still be frozen
-        guest = await self.vmm.start(held.record, held.folder, lambda: self._changed(held), tag)
+        if template is None:
+            guest = await self.vmm.start(held.record, held.folder, lambda: self._changed(held), tag)
+        else:
+            with disk_faults(held.folder):
+                guest = await self.vmm.clone(held.record, held.folder, lambda: self._changed(held), template)
         held.guest, held.record.error = guest, ""
         held.record.pid, held.record.started, held.record.wanted = guest.pid, guest.started, "running"
         held.write()
@@ -346,7 +370,7 @@ class Machines:
             if disk is None:
                 raise NotFound(f"machine {held.record.request.name} has no raw volume {name}")
             size += -size % _SECTOR
-            with _disk_faults(Path(disk.path)):
+            with disk_faults(Path(disk.path)):
                 if size <= (await asyncio.to_thread(os.stat, disk.path)).st_size:
                     return
                 if held.guest is None:
@@ -498,7 +522,7 @@ def _trim(log: Path) -> None:
 
 
 @contextmanager
-def _disk_faults(folder: Path) -> Iterator[None]:
+def disk_faults(folder: Path) -> Iterator[None]:
     """Turns what the file system says of something in `folder` into what the API answers."""
     try:
         yield

@@ -210,7 +210,7 @@ class Migrations:
             proofs=proofs,
         )
         # Older runtimes refuse unknown fields.
-        unused = {"uuid", "agent"} - record.request.model_dump(exclude_defaults=True).keys()
+        unused = {"uuid", "agent", "sandbox"} - record.request.model_dump(exclude_defaults=True).keys()
         plain = {
             at: {"claim", "driver"} for at, volume in enumerate(record.request.volumes) if not volume.driver
         }

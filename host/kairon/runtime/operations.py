@@ -3,9 +3,9 @@
 import asyncio
 from contextlib import aclosing, closing
 
-from aiohttp import WSMsgType, web
+from aiohttp import web
 
-from kairon.kinds.websockets import until_one_ends
+from kairon.kinds.websockets import tunnel
 from kairon.runtime import agent, guest_files
 from kairon.runtime.cgroups import Groups
 from kairon.runtime.errors import BadRequest, NotFound, NotOffered, RuntimeFault, VmmFault
@@ -95,18 +95,7 @@ class Operations:
         except OSError as error:
             raise VmmFault(f"the screen is not available: {error.strerror}") from None
         socket = web.WebSocketResponse(heartbeat=20)
-
-        async def show() -> None:
-            while data := await reader.read(65536):
-                await socket.send_bytes(data)
-
-        async def send() -> None:
-            async for message in socket:
-                if message.type is WSMsgType.BINARY:
-                    writer.write(message.data)
-                    await writer.drain()
-
         with closing(writer):
             await socket.prepare(request)
-            await until_one_ends(show(), send())
+            await tunnel(socket, reader, writer)
         return socket

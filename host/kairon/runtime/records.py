@@ -91,6 +91,8 @@ class Machine(BaseModel):
     hold: Hold | None = None
     # The live migration that brought it here and was committed.
     arrived: Hold | None = None
+    # A pool member or the guest of a template build. It does not outlive the daemon.
+    unclaimed: bool = False
 
     def proofs(self) -> dict[str, Path]:
         """For each volume a file beside its disk, by which the target of a live migration sees that it is the same."""
@@ -119,8 +121,12 @@ def new(request: VmRequest, backend: str) -> Machine:
         vcpus=request.vcpus,
         memory_mib=request.memory_mib,
     )
-    now = datetime.now(UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
-    return Machine(id=identity, created_at=now, request=request, hardware=hardware)
+    return Machine(id=identity, created_at=now(), request=request, hardware=hardware)
+
+
+def now() -> str:
+    """The time, for `created_at`."""
+    return datetime.now(UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
 
 
 def mac_of(name: str) -> str:

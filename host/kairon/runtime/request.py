@@ -7,6 +7,7 @@ from pydantic import BaseModel, ConfigDict, Field, ValidationError, model_valida
 from kairon.runtime.errors import BadRequest
 
 Name = Annotated[str, Field(pattern=r"^[A-Za-z0-9][A-Za-z0-9._-]*$", max_length=253)]
+ShortName = Annotated[Name, Field(max_length=63)]
 Port = Annotated[int, Field(ge=1, le=65535)]
 M = TypeVar("M", bound=BaseModel)
 # A century: the end of a much longer life is no date.
@@ -82,6 +83,13 @@ class Limits(Strict):
     pids_max: Annotated[int, Field(ge=1)] | None = None
 
 
+class Sandbox(Strict):
+    """Makes the machine a microVM. Without `egress` it cannot open connections."""
+
+    template: str = ""
+    egress: bool = False
+
+
 class VmRequest(Strict):
     """The whole body. `image` is copied on write, `volumes` are written themselves; the first disk boots."""
 
@@ -107,6 +115,28 @@ class VmRequest(Strict):
     volumes: list[Volume] = []
     vfio_devices: list[str] = []
     ttl_seconds: Annotated[int, Field(ge=0, le=_LONGEST_LIFE_S)] = 0
+    sandbox: Sandbox | None = None
+
+    @property
+    def template(self) -> str:
+        """The name of the template that the machine is copied from, if any."""
+        return self.sandbox.template if self.sandbox else ""
+
+    @model_validator(mode="after")
+    def _fits_a_microvm(self) -> "VmRequest":
+        if self.sandbox is None:
+            return self
+        if not (self.kernel or self.template):
+            raise ValueError("a sandbox needs a kernel or a template")
+        for feature, given in (
+            ("PCI devices", self.vfio_devices),
+            ("CPU hotplug", self.max_vcpus),
+            ("memory hotplug", self.max_memory_mib),
+            (f"network mode {self.network.mode}", self.network.mode != "user"),
+        ):
+            if given:
+                raise ValueError(f"a sandbox cannot have {feature}")
+        return self
 
     @model_validator(mode="after")
     def _fits(self) -> "VmRequest":
@@ -116,7 +146,7 @@ class VmRequest(Strict):
             raise ValueError(
                 f"max_memory_mib {self.max_memory_mib} is less than memory_mib {self.memory_mib}"
             )
-        if not (self.image or self.kernel or self.volumes):
+        if not (self.image or self.kernel or self.volumes or self.template):
             raise ValueError("one of image, kernel and volumes is needed, or there is nothing to boot")
         return self
 

@@ -21,6 +21,7 @@ from kairon.runtime.http import whole as whole
 from kairon.runtime.machines import Held, Machines
 from kairon.runtime.operations import Operations
 from kairon.runtime.request import Limits, Name, Strict, VmRequest, read
+from kairon.runtime.sandboxes.service import Sandboxes
 
 _LOG = logging.getLogger(__name__)
 _OPEN = ("/healthz", "/readyz", "/metrics")
@@ -57,7 +58,9 @@ class Fault(Strict):
 def application(machines: Machines, groups: Groups, freezes: Freezes, token: str = "") -> web.Application:
     """Everything below one listener; with a `token`, for its holders only."""
     app = web.Application(middlewares=[_faults, _only_for(token)], client_max_size=_LARGEST_BODY)
-    app.add_routes(Routes(machines, groups, freezes).table())
+    routes = Routes(machines, groups, freezes)
+    app.add_routes(routes.table())
+    routes.sandboxes.install(app)
     app.add_routes(Operations(machines, groups).table())
     return app
 
@@ -105,6 +108,7 @@ class Routes:
     def __init__(self, machines: Machines, groups: Groups, freezes: Freezes) -> None:
         self.machines, self.groups, self.freezes = machines, groups, freezes
         self.consoles = console.Consoles()
+        self.sandboxes = Sandboxes(machines)
 
     def table(self) -> list[web.RouteDef]:
         """All routes."""
@@ -138,7 +142,6 @@ class Routes:
             "frozen": self.frozen,
             "network/migration/export": self.export,
         }
-        not_offered = [f"{vm}/console", "/v1/sandboxes", "/v1/pools"]
         return [
             web.get("/healthz", _well),
             web.get("/readyz", _well),
@@ -152,14 +155,16 @@ class Routes:
             *(web.post(f"{vm}/{name}", self._verb(act)) for name, act in verbs.items()),
             *(web.post(f"{vm}/{name}", act) for name, act in posts.items()),
             *(web.get(f"{vm}/{name}", act) for name, act in gets.items()),
-            *(web.route("*", path, _not_offered) for path in not_offered),
+            web.route("*", f"{vm}/console", _not_offered),
         ]
 
     def _held(self, request: web.Request) -> Held:
         return self.machines.get(request.match_info["id"])
 
     async def capabilities(self, request: web.Request) -> web.Response:
-        return web.json_response(self.machines.vmm.capabilities())
+        return web.json_response(
+            self.machines.vmm.capabilities() | {"sandbox": self.sandboxes.capabilities()}
+        )
 
     async def metrics(self, request: web.Request) -> web.Response:
         return web.Response(body=metrics.text(self.machines), headers={"Content-Type": metrics.TYPE})
@@ -173,7 +178,7 @@ class Routes:
 
     async def create(self, request: web.Request) -> web.Response:
         wanted = read(VmRequest, await body(request))
-        held, new = await whole(self.machines.create(wanted))
+        held, new = await whole(self.sandboxes.create(wanted))
         return web.json_response(held.answer(), status=201 if new else 200)
 
     async def list(self, request: web.Request) -> web.Response:

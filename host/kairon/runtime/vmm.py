@@ -1,5 +1,6 @@
 """What a virtual machine monitor must do for the daemon. `qemu` does it for real, `fake.py` without a guest."""
 
+import asyncio
 from collections.abc import Callable
 from dataclasses import asdict, dataclass
 from pathlib import Path
@@ -29,6 +30,14 @@ class Progress:
         return {
             w[0] + "".join(p.capitalize() for p in w[1:]): getattr(self, name) for name, w in words.items()
         }
+
+
+@dataclass(frozen=True, slots=True)
+class Template:
+    """The directory with a saved guest, and the record of the machine that it ran in."""
+
+    folder: Path
+    record: Machine
 
 
 class Channel(Protocol):
@@ -83,6 +92,12 @@ class Guest(Channel, Protocol):
     async def delete_snapshot(self, tag: str) -> None:
         """Deletes a saved state."""
 
+    async def save_template(self, folder: Path) -> None:
+        """Writes a paused guest's state and local disk into `folder`, and ends the process."""
+
+    async def open_port(self, port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+        """Connects to a TCP port of a sandbox."""
+
     async def plug(self, vcpus: int = 0, memory_mib: int = 0) -> None:
         """Adds processors and memory."""
 
@@ -123,6 +138,9 @@ class Vmm(Protocol):
         """Boots it, or goes on from the state that was saved as `tag`. `still`: no processor begins, as when only the
         disks of a machine that is off are to be sent.
         """
+
+    async def clone(self, machine: Machine, folder: Path, changed: Changed, template: Template) -> Guest:
+        """Chooses the hardware, copies the disk and loads the state of a template. The guest is paused."""
 
     async def find(self, machine: Machine, folder: Path, changed: Changed) -> Guest | None:
         """The process of a machine, if it still runs."""

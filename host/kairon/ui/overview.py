@@ -5,7 +5,7 @@ from collections.abc import Callable
 from http import HTTPStatus
 
 from kairon.ctl.cluster import Cluster, error_text
-from kairon.kinds.machine import has_own_disk, is_cancellable, node_of
+from kairon.kinds.machine import has_own_disk, is_cancellable, is_sandbox, node_of
 from kairon.kinds.tables import MACHINE, MIGRATION, NAMES, SNAPSHOT, phase_of
 from kube32.client.api import ApiError
 from kube32.client.objects import (
@@ -26,6 +26,7 @@ def _machine(machine: Obj) -> Obj:
     return {
         "node": node_of(machine),
         "size": f"{resources.get('cpu', '?')} CPU, {resources.get('memory', '?')}",
+        "sandbox": is_sandbox(machine),
         "localDisk": has_own_disk(machine),
         "volumes": bool(spec.get("volumes")),
     }

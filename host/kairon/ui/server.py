@@ -16,6 +16,7 @@ from kairon.kinds.websockets import Socket, splice
 from kairon.ui import libraries
 from kairon.ui.actions import perform
 from kairon.ui.overview import overview
+from kairon.ui.sandboxes import SandboxApi
 from kube32.client.api import ApiError
 from kube32.client.tasks import Tasks
 from kube32.ui import gate
@@ -47,6 +48,7 @@ class Dashboard:
                 web.post("/api/overview", self._overview),
                 web.post("/api/{action}", self._act),
                 web.get("/socket/{token}", self._socket),
+                *SandboxApi(self._cluster).routes(),
             ]
         )
         app.on_response_prepare.extend([gate.add_headers, self._allow_consoles])

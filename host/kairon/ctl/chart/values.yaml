@@ -27,6 +27,9 @@ node:
 # Allows VNC through the agents.
 console: {enabled: false}
 
+# Allows the HTTP proxy to the ports in spec.sandbox.httpProxyPorts.
+sandboxes: {httpProxy: true}
+
 migration:
   # 0 is unlimited.
   maxConcurrentPerNode: 0

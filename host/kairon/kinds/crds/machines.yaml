@@ -195,9 +195,11 @@ spec:
                     console: {type: boolean, default: false, description: "The guest runs a second qemu-guest-agent on the virtio-serial port dev.zyvor.kairon.agent.0, for exec and files."}
                 sandbox:
                   type: object
+                  description: "Runs the machine as a microVM, from spec.runtime.kernel or a template."
                   properties:
-                    templateName: {type: string, description: "Not supported: a machine that sets it is not started."}
-                    httpProxyPorts: {type: array, items: {type: integer, minimum: 1, maximum: 65535}, description: "Not supported: a machine that sets it is not started."}
+                    egress: {type: boolean, description: "Allow outbound connections. Fixed at creation."}
+                    templateName: {type: string, description: "Template on the node to resume from. It supplies the kernel, image and resources."}
+                    httpProxyPorts: {type: array, items: {type: integer, minimum: 1, maximum: 65535}, description: "Guest ports that the HTTP proxy may reach. Can be changed while the machine runs."}
                 serviceFabric:
                   type: object
                   description: "Not supported: a machine that lists services is not started."

@@ -9,7 +9,7 @@ from pathlib import Path
 from urllib.parse import unquote
 
 from kairon.runtime.errors import BadRequest
-from kairon.runtime.qemu.host import PROGRAM, Host
+from kairon.runtime.qemu.host import PROGRAM, Host, emulated_tsc_khz
 from kairon.runtime.records import Disk, Machine
 
 _TLS_1_3 = "NORMAL:-VERS-ALL:+VERS-TLS1.3"
@@ -19,6 +19,7 @@ _DIMMS = 16
 # Emulating, QEMU 7.2 loses writes to pages that it has just sent, and the guest crashes at its new node: what it
 # knows of a page as "written already" is only forgotten if the memory is no multiple of 256 KiB.
 ODD_KIB = 8
+MICROVM = "microvm"
 
 
 def command(
@@ -33,15 +34,18 @@ def command(
     words += ["-accel", fast, "-cpu", hardware.cpu_model, "-rtc", "base=utc"]
     words += _processors_and_memory(machine)
     words += _channels(folder)
+    if hardware.machine_type != MICROVM:
+        words += ["-vga", "std", "-vnc", f"unix:{_quoted(folder / 'vnc.sock')}"]
     for disk in hardware.disks:
-        words += _disk(disk)
+        words += _disk(disk, _virtio(machine, "blk"))
     words += _network(machine, host)
     words += _agents(machine, folder)
-    words += ["-object", "rng-random,id=rng0,filename=/dev/urandom", "-device", "virtio-rng-pci,rng=rng0"]
+    words += ["-object", "rng-random,id=rng0,filename=/dev/urandom"]
+    words += ["-device", f"{_virtio(machine, 'rng')},rng=rng0"]
     for number, address in enumerate(machine.request.vfio_devices):
         words += ["-device", f"vfio-pci,id=host{number},host={_quoted(address)}"]
     if machine.request.kernel:
-        words += _kernel(host.image(machine.request.kernel))
+        words += _kernel(host.image(machine.request.kernel), _kernel_arguments(machine))
     if tag:
         words += ["-loadvm", tag]
     if incoming or still:
@@ -56,6 +60,11 @@ def _quoted(text: str | Path) -> str:
     return str(text).replace(",", ",,")
 
 
+def _virtio(machine: Machine, kind: str) -> str:
+    """A microvm has no PCI bus: its devices are virtio-mmio."""
+    return f"virtio-{kind}-{'device' if machine.hardware.machine_type == MICROVM else 'pci'}"
+
+
 def _processors_and_memory(machine: Machine) -> Iterator[str]:
     hardware, request = machine.hardware, machine.request
     most = max(request.max_vcpus or 0, hardware.vcpus)
@@ -65,7 +74,7 @@ def _processors_and_memory(machine: Machine) -> Iterator[str]:
     if request.max_memory_mib and request.max_memory_mib > hardware.memory_mib:
         memory += f",slots={_DIMMS},maxmem={request.max_memory_mib}M"
     yield from ("-m", memory)
-    kind = hardware.machine_type
+    kind = hardware.machine_type + (",rtc=on" if hardware.machine_type == MICROVM else "")
     if request.hugepages or request.numa_node is not None:
         words = "memory-backend-memfd,hugetlb=on" if request.hugepages else "memory-backend-ram"
         if request.numa_node is not None:
@@ -92,19 +101,18 @@ def processor(model: str, number: int) -> dict[str, str | int]:
 
 
 def _channels(folder: Path) -> Iterator[str]:
-    """Monitor, serial line and screen: Unix sockets, so that QEMU never writes into a pipe of the daemon."""
+    """Monitor and serial line: Unix sockets, so that QEMU never writes into a pipe of the daemon."""
     yield from _channel("qmp", folder / "qmp.sock")
     yield from ("-mon", "chardev=qmp,mode=control")
     log = f",logfile={_quoted(folder / 'console.log')},logappend=on"
     yield from _channel("serial", folder / "serial.sock", log)
     yield from ("-serial", "chardev:serial")
-    yield from ("-vga", "std", "-vnc", f"unix:{_quoted(folder / 'vnc.sock')}")
 
 
 def _agents(machine: Machine, folder: Path) -> Iterator[str]:
     request = machine.request
     if request.qga.enabled or request.agent.enabled:
-        yield from ("-device", "virtio-serial-pci,id=ports")
+        yield from ("-device", f"{_virtio(machine, 'serial')},id=ports")
     if request.qga.enabled:
         yield from _channel("qga", folder / "qga.sock")
         yield from ("-device", "virtserialport,bus=ports.0,chardev=qga,id=agent,name=org.qemu.guest_agent.0")
@@ -139,7 +147,7 @@ def _protocol(disk: Disk) -> dict[str, object]:
     }
 
 
-def _disk(disk: Disk) -> Iterator[str]:
+def _disk(disk: Disk, driver: str) -> Iterator[str]:
     only_read = disk.kind == "seed"
     file = {
         **_protocol(disk),
@@ -156,7 +164,7 @@ def _disk(disk: Disk) -> Iterator[str]:
         "discard": "unmap",
     }
     yield from ("-blockdev", json.dumps(layer))
-    device = {"driver": "virtio-blk-pci", "id": f"drive-{disk.name}", "drive": f"disk-{disk.name}"}
+    device = {"driver": driver, "id": f"drive-{disk.name}", "drive": f"disk-{disk.name}"}
     yield from ("-device", json.dumps(device))
 
 
@@ -165,18 +173,31 @@ def _network(machine: Machine, host: Host) -> Iterator[str]:
         f",hostfwd={one.protocol}:{host.address}:{one.host_port}-:{one.guest_port}"
         for one in machine.request.network.forwards
     )
+    if sandbox := machine.request.sandbox:
+        yield from ("-netdev", f"user,id=net0,restrict={'off' if sandbox.egress else 'on'}{forwards}")
+        yield from ("-device", f"virtio-net-device,id=nic0,netdev=net0,mac={machine.hardware.mac}")
+        return
     yield from ("-netdev", f"user,id=net0{forwards}")
     # Without a ROM for booting from the network, whose size would have to be the same on both ends.
     yield from ("-device", f"virtio-net-pci,id=nic0,netdev=net0,mac={machine.hardware.mac},romfile=")
 
 
-def _kernel(kernel: Path) -> Iterator[str]:
+def _kernel_arguments(machine: Machine) -> list[str]:
+    """An emulated microvm has no HPET or PM timer. Linux hangs if calibrating against the PIT fails, as under load."""
+    if (machine.hardware.machine_type, machine.hardware.accelerator) != (MICROVM, "tcg"):
+        return []
+    return [f"tsc_early_khz={emulated_tsc_khz()}", "tsc=reliable", "no_timer_check"]
+
+
+def _kernel(kernel: Path, arguments: list[str]) -> Iterator[str]:
     """A kernel that QEMU boots itself, with the initrd and the command line that lie beside it."""
     yield from ("-kernel", str(kernel))
     if (initrd := kernel.with_name(f"{kernel.name}.initrd")).exists():
         yield from ("-initrd", str(initrd))
     if (line := kernel.with_name(f"{kernel.name}.cmdline")).exists():
-        yield from ("-append", line.read_text(encoding="utf-8").strip())
+        arguments = [*arguments, line.read_text(encoding="utf-8").strip()]
+    if arguments:
+        yield from ("-append", " ".join(arguments))
 
 
 def credentials(folder: Path, end: str) -> dict[str, object]:

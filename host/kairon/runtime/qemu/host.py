@@ -107,3 +107,12 @@ def machine_types() -> tuple[str, ...]:
         raise NotOffered(f"{PROGRAM} -M help names no PC: {done.stderr.strip()}")
     types = re.findall(r"^(pc-(?:i440fx|q35)-\S+)", done.stdout, re.MULTILINE)
     return (newest[1], *(name for name in types if name != newest[1]))
+
+
+@functools.cache
+def emulated_tsc_khz() -> int:
+    """The TSC frequency of an emulated guest. On x86 it is the host's, which is half its BogoMIPS."""
+    found = re.search(
+        r"^bogomips\s*: ([0-9.]+)", Path("/proc/cpuinfo").read_text(encoding="utf-8"), re.MULTILINE
+    )
+    return round(float(found[1]) * 500) if found else 1_000_000

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from kairon.runtime.errors import NotOffered, VmmFault
-from kairon.runtime.qemu import command, process
+from kairon.runtime.qemu import command, microvm, process
 from kairon.runtime.qemu.guest import Agent
 from kairon.runtime.qemu.host import Host
 from kairon.runtime.qemu.monitor import Monitor
@@ -48,6 +48,7 @@ class QemuGuest:
         self._transfer: Transfer | None = None
         self._news = asyncio.Event()
         self._jobs = asyncio.Event()
+        self._connecting = asyncio.Lock()
         self._stopping = False
         self._watcher: asyncio.Task[None] | None = None
 
@@ -250,7 +251,17 @@ class QemuGuest:
                 return [one["name"] for one in device["image"].get("snapshots", [])]
         return []
 
+    async def save_template(self, folder: Path) -> None:
+        await microvm.save_state(self.monitor, self.folder, folder / microvm.STATE)
+        await self.stop(0)
+        for disk in self.machine.hardware.disks:
+            await asyncio.to_thread(microvm.copy, Path(disk.path), folder)
+
     # Inside and around the guest.
+
+    async def open_port(self, port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+        async with self._connecting:  # QEMU listens with a backlog of one
+            return await asyncio.open_connection(*await microvm.forwarded(self.monitor, port))
 
     async def ask_agent(
         self, command: str, arguments: dict[str, Any], patience_s: float, listens_s: float = 0

@@ -9,13 +9,13 @@ from typing import Any
 from kairon.runtime import disks, seed
 from kairon.runtime.errors import NotOffered, VmmFault
 from kairon.runtime.qemu import host as hosts
-from kairon.runtime.qemu import process, transfer
-from kairon.runtime.qemu.command import ODD_KIB, command, credentials, own_option
+from kairon.runtime.qemu import microvm, process, transfer
+from kairon.runtime.qemu.command import MICROVM, ODD_KIB, command, credentials, own_option
 from kairon.runtime.qemu.host import Host
 from kairon.runtime.qemu.machine import QemuGuest
 from kairon.runtime.qemu.monitor import Monitor
 from kairon.runtime.records import Disk, Machine
-from kairon.runtime.vmm import Changed, Guest
+from kairon.runtime.vmm import Changed, Guest, Template
 
 _PORTS = 10
 
@@ -52,7 +52,9 @@ class Qemu:
     async def prepare(self, machine: Machine, folder: Path) -> None:
         request, hardware = machine.request, machine.hardware
         self._use_accelerator(machine)
-        hardware.machine_type = (await asyncio.to_thread(hosts.machine_types))[0]
+        hardware.machine_type = (
+            MICROVM if request.sandbox else (await asyncio.to_thread(hosts.machine_types))[0]
+        )
         if request.image:
             image = self.host.image(request.image)
             hardware.disks.append(await disks.overlay("own", image, folder / "disk.qcow2"))
@@ -94,6 +96,29 @@ class Qemu:
             self._use_accelerator(machine)
         guest = QemuGuest(machine, folder, self.host, changed)
         return await self._launch(guest, command(machine, folder, self.host, tag=tag, still=still))
+
+    async def clone(self, machine: Machine, folder: Path, changed: Changed, template: Template) -> Guest:
+        hardware = template.record.hardware.model_copy(update={"uuid": machine.hardware.uuid}, deep=True)
+        stale = f"template {template.folder.name} must be rebuilt"
+        if hardware.accelerator != self._accelerator:
+            raise NotOffered(f"{stale}: it was saved with {hardware.accelerator}, not {self._accelerator}")
+        for disk in hardware.disks:
+            if await asyncio.to_thread(disks.digest, self.host.image(machine.request.image)) != disk.base:
+                raise NotOffered(f"{stale}: image {machine.request.image} has changed")
+            saved = template.folder / Path(disk.path).name
+            disk.path = str(await asyncio.to_thread(microvm.copy, saved, folder))
+        machine.hardware = hardware
+        guest = QemuGuest(machine, folder, self.host, changed)
+        await self._launch(guest, command(machine, folder, self.host, incoming=True))
+        try:
+            await microvm.load_state(guest.monitor, folder, template.folder / microvm.STATE)
+            await guest.look()
+        except BaseException as error:
+            await guest.stop(0)
+            if isinstance(error, VmmFault | OSError):
+                raise VmmFault(f"{stale}: {process.last_words(folder / 'qemu.log') or error}") from None
+            raise
+        return guest
 
     async def _launch(self, guest: QemuGuest, words: list[str]) -> QemuGuest:
         try:

@@ -28,7 +28,7 @@ const BUTTONS = {
       ["snapshot", "Snapshot", row.volumes, ask({ name: "" }, "The name is optional.")],
       ["logs", "Logs", row.node, async (action) => sheet(`Logs of ${row.name}`, el("pre", {}, await send(action, row)))],
       ["console", "Console", on, openConsole],
-      ["vnc", "VNC", on, openConsole],
+      ["vnc", "VNC", on && !row.sandbox, openConsole],
       ["exec", "Exec", runs && cluster.admin, ask({ command: "" })],
       ["state", "VM state", on && cluster.admin,
         ask({ action: ["list", "save", "restore", "delete"], tag: "" }, "A restore discards everything since that state.")],

@@ -13,6 +13,7 @@
 }}
 {{- with $node.claims }}{{ $args = append $args (print "--claims=" .) }}{{ end }}
 {{- if .Values.console.enabled }}{{ $args = append $args "--vnc" }}{{ end }}
+{{- if not .Values.sandboxes.httpProxy }}{{ $args = append $args "--no-sandbox-proxy" }}{{ end }}
 {{- range $node.vfioAllow }}{{ $args = append $args (print "--vfio-allow=" .) }}{{ end }}
 {{- range $driver, $socket := $node.thirdPartyCSIDrivers }}
   {{- if not $state }}{{ fail "CSI drivers need migration.stateHostPath, in a directory that they mount" }}{{ end }}

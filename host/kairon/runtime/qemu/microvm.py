@@ -1,0 +1,71 @@
+"""What QEMU does for sandboxes: saving and loading a template's state, and connections to a guest's ports."""
+
+import asyncio
+import re
+import shutil
+import socket
+from pathlib import Path
+
+from kairon.runtime.errors import VmmFault
+from kairon.runtime.qemu.monitor import Monitor
+from kairon.runtime.vmm import ENDED
+from kube32.formats.disk import atomic_file
+
+# Not 127.0.0.1, which every guest with user-mode networking reaches as 10.0.2.2.
+_PROXY_ADDRESS = "127.32.0.1"
+_STATE_TIMEOUT_S = 600
+STATE = "state"
+
+
+def copy(file: Path, folder: Path) -> Path:
+    """Copies a disk into `folder`, durably, and returns its new path."""
+    with file.open("rb") as source, atomic_file(folder / file.name) as target:
+        shutil.copyfileobj(source, target)
+    return folder / file.name
+
+
+async def save_state(monitor: Monitor, folder: Path, file: Path) -> None:
+    """Writes a paused guest's migration stream to `file`. A socket carries it: `file:` URIs need QEMU 8.2."""
+    loop, path = asyncio.get_running_loop(), str(folder / "state.sock")
+    await monitor.ask("migrate-set-parameters", max_bandwidth=1 << 40)
+    with socket.create_server(path, family=socket.AF_UNIX) as listener, atomic_file(file) as output:
+        listener.setblocking(False)
+        await monitor.ask("migrate", uri=f"unix:{path}")
+        async with asyncio.timeout(_STATE_TIMEOUT_S):
+            with (await loop.sock_accept(listener))[0] as stream:
+                while data := await loop.sock_recv(stream, 1 << 20):
+                    await asyncio.to_thread(output.write, data)
+            await _completed(monitor)
+
+
+async def load_state(monitor: Monitor, folder: Path, file: Path) -> None:
+    """Loads such a file into a QEMU that was started with `-incoming defer`."""
+    loop, path = asyncio.get_running_loop(), str(folder / "state.sock")
+    await monitor.ask("migrate-incoming", uri=f"unix:{path}")
+    async with asyncio.timeout(_STATE_TIMEOUT_S):
+        with socket.socket(socket.AF_UNIX) as stream, file.open("rb") as state:
+            stream.setblocking(False)
+            await loop.sock_connect(stream, path)
+            await loop.sock_sendfile(stream, state)
+        await _completed(monitor)
+
+
+async def _completed(monitor: Monitor) -> None:
+    while (info := await monitor.ask("query-migrate")).get("status") not in ENDED:  # noqa: ASYNC110
+        await asyncio.sleep(0.01)
+    if info["status"] != "completed":
+        raise VmmFault(f"the transfer of the VM state failed: {info.get('error-desc', info['status'])}")
+
+
+async def forwarded(monitor: Monitor, port: int) -> tuple[str, int]:
+    """The loopback address that leads to a guest's TCP port. QEMU keeps the table, so it survives the daemon."""
+
+    async def hmp(line: str) -> str:
+        return str(await monitor.ask("human-monitor-command", command_line=line))
+
+    rule = re.compile(rf"TCP\[HOST_FORWARD\] +\d+ +{re.escape(_PROXY_ADDRESS)} +(\d+) +\S+ +{port} ")
+    if not (found := rule.search(await hmp("info usernet"))):
+        error = await hmp(f"hostfwd_add net0 tcp:{_PROXY_ADDRESS}:0-:{port}")
+        if not (found := rule.search(await hmp("info usernet"))):
+            raise VmmFault(f"cannot forward port {port}: {error.strip()}")
+    return _PROXY_ADDRESS, int(found[1])
