@@ -8,8 +8,9 @@ from kairon.runtime.errors import VmmFault
 from kairon.runtime.vmm import Channel
 
 # Linux uses what is written to /dev/urandom only at its next reseed, up to a minute later. RNDRESEEDCRNG (0x5207)
-# forces one, and microvm has no VM generation ID device that would.
+# forces one, and microvm has no VM generation ID device that would. It fails until /dev/random is readable.
 _RESEED = """echo {seed} >/dev/urandom
+head -c1 /dev/random >/dev/null
 has() {{ command -v "$1" >/dev/null; }}
 if has kairon-reseed; then kairon-reseed
 elif has perl; then perl -e 'ioctl(STDIN, 0x5207, 0) or die "$!\\n"' </dev/urandom

@@ -1,0 +1,117 @@
+"""Sandboxes on QEMU's microvm, with kaironctl. All tests share one template."""
+
+import json
+import os
+import re
+import signal
+import socket
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from tests.conftest import SimCluster
+from tests.e2e.support.vms import VmCluster
+from tests.kairon.daemons import count, kill_machines, until
+from tests.patience import PATIENCE_S
+
+BOOT = ("--kernel=vmlinuz", "--memory=128Mi")
+SETUP = "echo memory >/tmp/f; echo disk >/data/f; sync; until netstat -ltn | grep :80; do sleep 1; done; date -s @1000000000"
+
+
+@pytest.fixture(scope="module")
+def vms(kernel, tmp_path_factory):
+    cluster = SimCluster(tmp_path_factory.mktemp("s"))
+    root = cluster.folder / "a-vms"
+    try:
+        found = VmCluster(cluster)
+        found.root = root
+        for name in ("vmlinuz", "vmlinuz.initrd", "vmlinuz.cmdline"):
+            (found.images / name).write_bytes(kernel.with_name(name).read_bytes())
+        (found.images / "blank").write_bytes(bytes(16 << 20))
+        found.controller()
+        found.node("a", 33, "--cpu=8", vmm="qemu")
+        cluster.until("the node", lambda: "1 node can run" in found.ctl("doctor", code=None))
+        found.ctl("template", "build", "a", "base", *BOOT, "--image=blank", "--run", SETUP)
+        found.ctl("pool", "set", "a", "warm", "--template=base", "--size=1")
+        cluster.until("the pool", lambda: pool(found)["ready"])
+        found.ctl("create", "pooled", "--template=base", "--http-port=80")
+        found.ctl("create", "copied", "--template=base", "--egress")
+        yield found
+    finally:
+        cluster.close()
+        kill_machines(root)
+
+
+def pool(vms):
+    return json.loads(vms.ctl("pool", "list", "a"))["items"][0]
+
+
+def shell(vms, name, script):
+    return vms.ctl("exec", name, "--", "/bin/sh", "-ec", script).split()
+
+
+def test_copies_have_the_saved_state_and_their_own_disk_clock_and_random_numbers(vms):
+    assert pool(vms)["claimed"] == 1
+    script = "echo 3 >/proc/sys/vm/drop_caches; cat /tmp/f /data/f /proc/sys/kernel/random/uuid; date +%s; rm /data/f; sync"
+    first, second = (shell(vms, name, script) for name in ("pooled", "copied"))
+    assert first[:2] == second[:2] == ["memory", "disk"]
+    assert first[2] != second[2]
+    assert all(abs(int(output[3]) - time.time()) < 86400 for output in (first, second))
+
+
+def test_the_proxy_serves_concurrent_requests_to_listed_ports_only(vms):
+    assert "httpProxyPorts" in vms.ctl("proxy", "copied", "80", code=1)
+    log = vms.start("proxy", "kaironctl", "proxy", "pooled", "80").folder / "log.txt"
+    port = int(until("the proxy", lambda: re.search(r"http://127.0.0.1:(\d+)/", log.read_text()))[1])
+    with ThreadPoolExecutor(4) as threads:
+        numbers = threads.map(lambda _: count("127.0.0.1", port, PATIENCE_S)[0], range(8))
+    assert len(set(numbers)) == 8
+
+
+def test_outbound_connections_need_egress(vms):
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        script = f"nc 10.0.2.2 {server.getsockname()[1]} -e true && echo open || echo closed"
+        assert [shell(vms, name, script) for name in ("pooled", "copied")] == [["closed"], ["open"]]
+
+
+@pytest.mark.rare
+def test_a_killed_pool_member_is_replaced(vms):
+    def members():
+        records = (json.loads(path.read_text()) for path in vms.root.glob("vms/*/vm.json"))
+        return {record["pid"] for record in records if record["unclaimed"] and record["wanted"] == "paused"}
+
+    (pid,) = until("a member", members)
+    os.kill(pid, signal.SIGKILL)
+    until("another member", lambda: pool(vms)["ready"] and members() - {pid})
+
+
+@pytest.mark.rare
+def test_a_halted_sandbox_boots_from_its_disk(vms):
+    shell(vms, "copied", "echo unsynced >/data/g")
+    vms.ctl("halt", "copied")
+    vms.ctl("start", "copied")
+    assert shell(vms, "copied", "cat /data/g; [ ! -e /tmp/f ]") == ["unsynced"]
+    assert "did not shut down" not in (vms.cluster.folder / "a-runtime/log.txt").read_text()
+
+
+@pytest.mark.rare
+def test_a_failing_command_fails_the_build(vms):
+    output = vms.ctl("template", "build", "a", "bad", *BOOT, "--run=echo broken >&2; exit 3", code=1)
+    assert "exit code 3: broken" in output and not (vms.root / "templates/bad").exists()
+
+
+@pytest.mark.parametrize(
+    ("file", "cause"), [("images/blank", "image blank has changed"), ("a-vms/templates/base/state", "")]
+)
+def test_a_stale_or_damaged_template_is_refused(vms, file, cause):
+    path = vms.cluster.folder / file
+    original = path.rename(path.with_name("original"))
+    try:
+        path.write_bytes(original.read_bytes()[: 1 << 20])
+        vms.ctl("create", path.name, "--template=base", "--egress", "--wait=0")
+        expected = f"template base must be rebuilt: {cause}"
+        vms.cluster.until(expected, lambda: expected in str(vms.machine(path.name).get("status")))
+        vms.ctl("delete", path.name)
+    finally:
+        original.rename(path)
