@@ -77,6 +77,7 @@ class Move:
         self.gone = gone
         self._told = False
         self._waits = False
+        self._totals: Obj = {}
 
     @property
     def migration(self) -> Obj:
@@ -152,7 +153,7 @@ class Move:
         if phase_of(self.migration).name == "Starting" and not self._told and entry.transfer:
             self._report.say("transferring", {"sessionID": entry.id, "transferID": entry.transfer})
         self._told = True
-        self._report.say(event, None, **values)
+        self._report.say(event, self._totals, **values)
 
     def _departure(self) -> Departure:
         target = nodes_of(self.migration)[1]
@@ -285,7 +286,8 @@ class Move:
             state = await self._arrival(entry)
         finally:
             heartbeat.cancel()
-        self._report.say(fields=_counters(state))
+        # Reported with the outcome: a status update now would compete with the commit for CPU time.
+        self._totals = _counters(state)
         if not entry.guessed:
             await self._target.loaded(entry)
             self._check_cancel()
@@ -391,7 +393,7 @@ class Move:
                 if fault.status not in _NEVER:
                     raise
         if phase_of(self.migration).name in _BEFORE_CUTOVER:
-            self._report.say(entry.event, why=entry.why)
+            self._report.say(entry.event, self._totals, why=entry.why)
             await self._report.written()
         await self._target.forget(entry)
         self._journal.drop(entry.id)

@@ -23,7 +23,8 @@ class ScriptedMonitor:
             case "job-dismiss":
                 self.jobs = []
             case "query-migrate":
-                return {"status": next(self.states), "total-time": 1}
+                passes = self.commands.count((command, arguments))
+                return {"status": next(self.states), "total-time": 1, "ram": {"dirty-sync-count": passes}}
         return self.jobs
 
     async def ask(self, command, **arguments):
@@ -42,6 +43,12 @@ async def commands(folder, *states, **options):
 async def test_pre_switchover_reported_twice_is_continued_once(clock, tmp_path):
     names = [name for name, _ in await commands(tmp_path, "pre-switchover", "pre-switchover")]
     assert names.count("block-job-cancel") == names.count("migrate-continue") == 1
+
+
+async def test_the_downtime_limit_grows_with_the_passes_up_to_the_maximum(clock, tmp_path):
+    for maximum, expected in ((0, [5, 20, 80, 300]), (50, [5, 20, 50]), (2, [2])):
+        sent = await commands(tmp_path, *["active"] * 8, maxDowntimeMs=maximum)
+        assert [given["downtime-limit"] for _, given in sent if "downtime-limit" in given] == expected
 
 
 async def test_the_bandwidth_limit_covers_the_disk_copy_but_not_the_last_writes(clock, tmp_path):

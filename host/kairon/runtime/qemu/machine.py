@@ -311,10 +311,11 @@ class QemuGuest:
         await self.look()
 
     async def take_over(self, paused: bool) -> None:
-        if await self.look() == "receiving":
+        if self.status != "paused" and await self.look() == "receiving":
             raise VmmFault("the guest has not been loaded yet")
-        with suppress(VmmFault):  # no disk was copied, or it was stopped by a first try
-            await self.monitor.ask("nbd-server-stop")
+        if any(disk.kind == "own" for disk in self.machine.hardware.disks):
+            with suppress(VmmFault):  # an earlier attempt has stopped it
+                await self.monitor.ask("nbd-server-stop")
         await self.monitor.ask("cont")
         if paused:
             await self.monitor.ask("stop")

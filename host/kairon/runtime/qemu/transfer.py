@@ -22,9 +22,10 @@ from kairon.runtime.vmm import ENDED, Progress
 CAPABILITIES = ("late-block-activate", "events")
 _SCHEME = "qemu+tls"
 _BYTES_A_MBIT = 125_000
-# What QEMU may use if nobody sets a limit, and the pause that it plans for.
+# What QEMU may use if nobody sets a limit, and the longest pause that it may plan for.
 _BANDWIDTH = 1 << 30
 _DOWNTIME_MS = 300
+FIRST_DOWNTIME_MS = 5
 _COUNT_S = 0.25
 _CANCEL_S = 2.0
 # States of a guest that has not left, and of a migration that goes on.
@@ -58,6 +59,7 @@ class Transfer:
         self._mirrors = Mirrors(monitor, url.hostname, int(query.get("disks", ["0"])[0]), peer, copies)
         self._task: asyncio.Task[None] | None = None
         self._changed: Callable[[], None] = lambda: None
+        self._limit_ms = self._downtime_limit_ms(0)
 
     async def begin(self, changed: Callable[[], None]) -> None:
         """Raises NotOffered or VmmFault if it cannot begin; the rest goes on by itself."""
@@ -92,11 +94,18 @@ class Transfer:
             "tls-creds": "tls",
             "tls-hostname": self._peer,
             "max-bandwidth": options.bandwidthMbps * _BYTES_A_MBIT or _BANDWIDTH,
-            "downtime-limit": options.maxDowntimeMs or _DOWNTIME_MS,
+            "downtime-limit": self._limit_ms,
         }
         if options.multifdChannels:
             found["multifd-channels"] = options.multifdChannels
         return found
+
+    def _downtime_limit_ms(self, passes: int) -> int:
+        """QEMU pauses the guest as soon as the rest fits the limit, even if one more pass would leave far less.
+
+        So the limit starts low, and quadruples with each pass after the second.
+        """
+        return min(FIRST_DOWNTIME_MS << 2 * max(0, passes - 2), self._options.maxDowntimeMs or _DOWNTIME_MS)
 
     async def _guarded(self, work: Any) -> None:
         try:
@@ -132,6 +141,10 @@ class Transfer:
             if info.get("status") == "pre-switchover" and not self._mirrors.finished:
                 await self._mirrors.finish()
                 await self._monitor.ask("migrate-continue", state="pre-switchover")
+            limit_ms = self._downtime_limit_ms(info.get("ram", {}).get("dirty-sync-count", 0))
+            if info.get("status") == "active" and limit_ms > self._limit_ms:
+                self._limit_ms = limit_ms
+                await self._monitor.give("migrate-set-parameters", {"downtime-limit": limit_ms})
             self._read(info)
             self._changed()
             if self.progress.phase not in ENDED:
