@@ -2,7 +2,7 @@
 
 import os
 import re
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 
 import pytest
 
@@ -38,20 +38,31 @@ def shell(system, script):
 
 @contextmanager
 def writing(system):
-    """Runs a writer during the block, then reads back every sector that it acknowledged on the serial console."""
-    ledger, printed = f"/data/{os.urandom(4).hex()}", bytearray()
-    (log,) = system.here.root.glob("vms/*/console.log")
-    with log.open("rb") as console:  # stays readable after the machine is deleted
+    """Runs a writer during the block, then reads back every sector that it acknowledged on the serial console.
 
-        def acknowledged():
-            printed.extend(console.read())
-            return max(map(int, re.findall(rf"{ledger} (\d+)\s".encode(), printed)), default=0)
+    Yields a function that waits until the writer has acknowledged a write on the machine's current node.
+    """
+    ledger = f"/data/{os.urandom(4).hex()}"
+
+    def acknowledged(console):
+        console.seek(0)
+        return max(map(int, re.findall(rf"{ledger} (\d+)\s".encode(), console.read())), default=0)
+
+    with ExitStack() as stack:
+        consoles = []
+
+        def writes_here():
+            (log,) = system.here.root.glob("vms/*/console.log")
+            consoles.append(
+                stack.enter_context(log.open("rb"))
+            )  # stays readable after the machine is deleted
+            until("a write", lambda: acknowledged(consoles[-1]))
 
         shell(system, f"setsid count --ledger {ledger} >/dev/ttyS0 2>&1 & echo $! >/tmp/writer")
-        until("the first write", acknowledged)
+        writes_here()
         transactions = answers(system.here.address, system.port)[2]
-        yield
-        last = acknowledged()
+        yield writes_here
+        last = max(map(acknowledged, consoles))
     assert answers(system.here.address, system.port)[2] >= transactions
     output = shell(
         system,
@@ -64,14 +75,15 @@ def writing(system):
 
 
 def test_live_migrations_with_a_copied_disk(local_disk):
-    for number in range(MIGRATIONS):
-        target = local_disk.there
-        with writing(local_disk):
-            ticks = answers(local_disk.here.address, local_disk.port)[1]
-            migration = local_disk.migrate(**({"multifdChannels": 2} if number % 3 == 1 else {}))
-            local_disk.reaches(migration, "Succeeded")
-            local_disk.settles(migration, target)
-            assert answers(target.address, local_disk.port)[1] >= ticks, "the guest rebooted"
+    """A lost sector stays lost in later copies, so one check covers ten migrations."""
+    for first in range(0, MIGRATIONS, 10):
+        with writing(local_disk) as writes_here:
+            for number in range(first, min(first + 10, MIGRATIONS)):
+                target = local_disk.there
+                migration = local_disk.migrate(**({"multifdChannels": 2} if number % 3 == 1 else {}))
+                local_disk.reaches(migration, "Succeeded")
+                local_disk.settles(migration, target)
+                writes_here()  # a reboot would have ended the writer
         print(f"{number + 1} of {MIGRATIONS} migrations verified", flush=True)
 
 
