@@ -66,6 +66,11 @@ kairon-durability: $(VENV)/.test
 	KAIRON_QEMU=require KAIRON_DEATHS=1 KAIRON_MIGRATIONS=$(or $(N),200) PYTEST_TIMEOUT=0 \
 		$(PYTEST) -s tests/kairon/test_durability.py $(ARGS)
 
+# Sandboxes on QEMU, with the tests that CI leaves out.
+.PHONY: kairon-sandboxes
+kairon-sandboxes: $(VENV)/.test
+	KAIRON_QEMU=require KAIRON_DEATHS=1 $(PYTEST) tests/kairon/test_sandboxes.py $(ARGS)
+
 # The Helm chart on upstream Kubernetes, with the tests that CI leaves out.
 .PHONY: kairon-kubernetes
 kairon-kubernetes: $(VENV)/.test

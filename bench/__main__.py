@@ -24,6 +24,7 @@ from bench import (
     journal,
     machines,
     move,
+    qemu,
     requests,
     scale,
     snapshot,
@@ -48,6 +49,7 @@ BENCHES: dict[str, Callable[[], Path]] = {
     "fleet": lambda: asyncio.run(fleet.run()),
     "hardware": lambda: asyncio.run(hardware.run()),
     "machines": lambda: asyncio.run(machines.run()),
+    "qemu": lambda: asyncio.run(qemu.run()),
 }
 
 

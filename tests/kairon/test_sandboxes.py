@@ -10,13 +10,15 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from tests.bench.shortened import outcome
 from tests.conftest import SimCluster
 from tests.e2e.support.vms import VmCluster
 from tests.kairon.daemons import count, kill_machines, until
 from tests.patience import PATIENCE_S
 
 BOOT = ("--kernel=vmlinuz", "--memory=128Mi")
-SETUP = "echo memory >/tmp/f; echo disk >/data/f; sync; until netstat -ltn | grep :80; do sleep 1; done; date -s @1000000000"
+SETUP = "echo memory >/tmp/f; echo disk >/data/f; sync;"
+SETUP += "until netstat -ltn | grep :80; do sleep 1; done; date -s @1000000000"
 
 
 @pytest.fixture(scope="module")
@@ -38,6 +40,7 @@ def vms(kernel, tmp_path_factory):
         found.ctl("create", "pooled", "--template=base", "--http-port=80")
         found.ctl("create", "copied", "--template=base", "--egress")
         yield found
+        found.ctl("pool", "remove", "a", "warm")
     finally:
         cluster.close()
         kill_machines(root)
@@ -53,7 +56,8 @@ def shell(vms, name, script):
 
 def test_copies_have_the_saved_state_and_their_own_disk_clock_and_random_numbers(vms):
     assert pool(vms)["claimed"] == 1
-    script = "echo 3 >/proc/sys/vm/drop_caches; cat /tmp/f /data/f /proc/sys/kernel/random/uuid; date +%s; rm /data/f; sync"
+    script = "echo 3 >/proc/sys/vm/drop_caches; cat /tmp/f /data/f /proc/sys/kernel/random/uuid;"
+    script += "date +%s; rm /data/f; sync"
     first, second = (shell(vms, name, script) for name in ("pooled", "copied"))
     assert first[:2] == second[:2] == ["memory", "disk"]
     assert first[2] != second[2]
@@ -115,3 +119,8 @@ def test_a_stale_or_damaged_template_is_refused(vms, file, cause):
         vms.ctl("delete", path.name)
     finally:
         original.rename(path)
+
+
+@pytest.mark.rare
+def test_the_benchmark_runs(kernel):
+    outcome("qemu").has("downtime, Kairon / QEMU's defaults", "cold boot / warm pool")
