@@ -19,6 +19,7 @@ from kube32_build.build import ROOT, BuildError, build
 from kube32.api.identity.pki import make_request
 from tests.contract.modules_gen import generate
 from tests.contract.pods import GOLDEN
+from tests.fuzz.api_seeds import PARSERS
 
 SECONDS = int(os.environ.get("KUBE32_FUZZ_SECONDS", "5"))
 # It needs the whole node compiled, which takes longer than all others together: only `make fuzz` has the time.
@@ -46,6 +47,7 @@ ANSWERS = [
     "HTTP/1.0 404 \r\n\r\nuntil the end",
 ]
 SEEDS = {
+    **{f"fuzz_api-{parser}": seeds for parser, seeds in PARSERS.items()},
     "fuzz_module": lambda: [
         *(path.read_bytes() for path in sorted(ROOT.glob("examples/*/*.wasm"))),
         *(path.read_bytes() for path in sorted(GOLDEN.glob("*.wasm"))),
@@ -97,7 +99,8 @@ def targets(name: str = "all") -> Path:
 def test_nothing_that_is_read_does_harm(target: str) -> None:
     if "KUBE32_FUZZ_SECONDS" not in os.environ:
         pytest.skip("make fuzz runs it: to compile the firmware for that takes minutes")
-    program = targets(LARGE if target == LARGE else "all") / target
+    name, _, parser = target.partition("-")
+    program = targets(name if name == LARGE or parser else "all") / name
     corpus, found = CORPUS / target, CORPUS / f"{target}-found"
     corpus.mkdir(parents=True, exist_ok=True)
     found.mkdir(parents=True, exist_ok=True)
@@ -114,6 +117,7 @@ def test_nothing_that_is_read_does_harm(target: str) -> None:
             f"-artifact_prefix={found}/",
             corpus,
         ],
+        env=os.environ | {"KUBE32_FUZZ_PARSER": parser},
         capture_output=True,
         text=True,
         errors="replace",
