@@ -92,7 +92,7 @@ test-all: $(VENV)/.test
 	$(PYTEST) $(SIDE_BY_SIDE) --cpu-time $(ARGS)
 
 # Long campaigns have no per-test timeout.
-chaos moves load powercut workday tiny kill fuzz admission differential kairon-chaos: export PYTEST_TIMEOUT = 0
+chaos moves load powercut workday tiny soak kill fuzz admission differential kairon-chaos: export PYTEST_TIMEOUT = 0
 
 # More of what the tests do for some seconds only. BOARD=1: one of the nodes has the firmware of the boards.
 chaos: $(VENV)/.test
@@ -143,6 +143,11 @@ wear: $(VENV)/.test
 workday: $(VENV)/.test
 	KUBE32_WORKDAY_ROUNDS=$(or $(ROUNDS),5000000) KUBE32_WORKDAY_SEED=$(or $(SEED),$(shell date +%s)) \
 		$(PYTEST) tests/contract/test_board_heap.py -k day -s
+
+# The control plane at its limits, in a devkit's heap.
+.PHONY: soak
+soak: $(VENV)/.test
+	KUBE32_SOAK_SECONDS=$(or $(SECONDS),1200) $(PYTEST) tests/e2e/control_plane/test_soak.py -s
 
 # k32node with a Cardputer's heap: pods, moves, requests and allocations that fail, at random.
 .PHONY: tiny
