@@ -123,6 +123,11 @@ async def probe(s: Session, name: str, command: str = "count", kind: str = "Pod"
     return State(*_STATE.unpack(response.data))
 
 
+def has_live_footprint(status: Obj) -> bool:
+    """Whether the node reported the pod's footprint. The control plane does not wait for a slow node."""
+    return "moduleBytes" in status.get("footprint", {})
+
+
 async def checkpoint(s: Session, name: str, pod: str, phase: str, **spec: Any) -> Any:
     """Creates a Checkpoint, waits for its result, which must be `phase`, and observes and returns its status."""
     await s.create("Checkpoint", name, spec={"podName": pod, **spec})
@@ -131,6 +136,9 @@ async def checkpoint(s: Session, name: str, pod: str, phase: str, **spec: Any) -
         raise Unmet(f"Checkpoint {name}: expected {phase}, got {status['phase']}: {status.get('message')}")
     # The size depends on the timestamps in the pod's log. The expiry is added later.
     seen = without(status, "snapshotSha256", "sizeBytes", "expiresAt", "dataGone", "dataLasts", "nodes")
+    if has_live_footprint(status):
+        s.observe(f"footprint of {name}", status["footprint"], optional=True)
+    seen.pop("footprint", None)
     s.observe(f"Checkpoint {name}", {**seen, "message": without_numbers(status.get("message", ""))})
     return status
 

@@ -95,7 +95,8 @@ def _compare(tested: Session, reference: Session, result: Result) -> None:
     against_firmware = any(theirs.is_firmware and not ours.is_firmware for ours, theirs in pairs)
     ended_early = bool(result.problems)
     for step in tested.observations | reference.observations:
-        if ended_early and not (step in tested.observations and step in reference.observations):
+        may_lack = ended_early or step in tested.optional or step in reference.optional
+        if may_lack and not (step in tested.observations and step in reference.observations):
             continue
         result.compared += 1
         for found in differences(

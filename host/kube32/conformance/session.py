@@ -71,17 +71,20 @@ class Session:
         self.nodes = [node.name for node in side.schedulable]
         self.normalize = Normalizer(settings.run)
         self.observations: dict[str, Any] = {}
+        self.optional: set[str] = set()
         self.failures: list[str] = []
         self.cleanup = AsyncExitStack()
 
-    def observe(self, step: str, value: Any) -> None:
-        """Records a JSON value for the comparison."""
+    def observe(self, step: str, value: Any, *, optional: bool = False) -> None:
+        """Records a JSON value for the comparison. An optional one is compared if both clusters record it."""
         label = step = step.replace(self.settings.run, "conformance")
         count = 1
         while label in self.observations:
             count += 1
             label = f"{step} ({count})"
         self.observations[label] = self.normalize(value)
+        if optional:
+            self.optional.add(label)
 
     def expect(self, step: str, found: Any, expected: Any = True) -> None:
         """Fails the scenario unless the values are equal, but lets it continue."""

@@ -8,11 +8,12 @@ import pytest
 from kube32.conformance import report
 from kube32.conformance.compare import Difference, accepted_reason, differences
 from kube32.conformance.normalize import Normalizer, without_numbers
-from kube32.conformance.runner import Result
+from kube32.conformance.runner import Result, _compare
 from kube32.conformance.samples import SAMPLES, variations
 from kube32.conformance.scenario import all_scenarios
 from kube32.conformance.scenarios.kubectl import DOCUMENTED
-from kube32.conformance.session import DATA, manifest
+from kube32.conformance.session import DATA, Session, Settings, manifest
+from kube32.conformance.side import Side
 from kube32.contract import RESOURCES, STORED, paths
 
 A, B, C = (str(UUID(int=number)) for number in range(3))
@@ -92,3 +93,15 @@ def test_the_data_is_complete():
     assert len({one.name for one in all_scenarios()}) == len(all_scenarios())
     for file in (DATA / "snapshots").iterdir():
         assert file.read_bytes() == (paths.ROOT / "tests/contract/golden" / file.name).read_bytes()
+
+
+@pytest.mark.parametrize(
+    ("optional", "values", "problems"), [(True, [1], 0), (True, [1, 2], 1), (False, [1], 1)]
+)
+def test_only_an_optional_observation_may_be_missing(tmp_path, optional, values, problems):
+    settings, result = Settings("run-1", tmp_path, 1, False), Result("a/b")
+    sessions = [Session(Side(label, None, None, None), settings, "n") for label in "ab"]
+    for session, value in zip(sessions, values, strict=False):
+        session.observe("step", value, optional=optional)
+    _compare(*sessions, result)
+    assert len(result.problems) == problems

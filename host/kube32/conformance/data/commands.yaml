@@ -95,7 +95,7 @@
     - {run: kubectl rollout restart deployment/web, says: "restarted"}
     - {run: kubectl rollout status deployment/web --timeout=60s, says: "successfully rolled out"}
     - {run: kubectl wait --for=condition=Available deployment/web --timeout=60s, says: "condition met"}
-    - {run: kubectl logs deployment/web, says: ""}
+    - {run: kubectl logs deployment/web, says: "", again: true}  # kubectl may choose a terminating pod
     - {run: kubectl autoscale deployment web --max=5, refused: ".", why: "there is no HorizontalPodAutoscaler"}
 
 - area: Services and Ingresses

@@ -57,6 +57,9 @@
       (call $log (i32.const 80) (i32.const 7))))
     (if (call $is (i32.const 0x77)) (then  ;; wait
       (call $delay (i32.const 2000))))
+    (if (call $is (i32.const 0x62)) (then  ;; block
+      (call $log (i32.const 80) (i32.const 7))
+      (call $delay (i32.const 600000))))
     (if (call $is (i32.const 0x66)) (then  ;; fail-restores
       (global.set $refuses_restore (i32.const 1))))
     (if (call $is (i32.const 0x68)) (then  ;; hang-restores

@@ -8,7 +8,7 @@ from kube32.conformance.kubectl import kubectl, started, timeout_flag
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.contract import NAMES
-from kube32.formats.objects import annotation, name_of, node_of
+from kube32.formats.objects import Obj, annotation, name_of, node_of
 
 _NEVER = {NAMES.ann_migration: "Never"}
 
@@ -18,9 +18,12 @@ async def _drain_command(s: Session) -> list[str]:
     return ["drain", s.nodes[0], f"--pod-selector=conformance={s.namespace}", timeout_flag(s)]
 
 
+def _eviction(name: str) -> Obj:
+    return {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}}
+
+
 async def _evict(s: Session, name: str, code: int = 201) -> None:
-    body = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}}
-    await s.compare(f"evict {name}", code, "POST", s.path("Pod", name, "eviction"), body)
+    await s.compare(f"evict {name}", code, "POST", s.path("Pod", name, "eviction"), _eviction(name))
 
 
 async def _places(s: Session) -> dict[str, str]:
@@ -38,6 +41,17 @@ async def evictions(s: Session) -> None:
     await _evict(s, "probe")
     await pods.triggered(s, "eviction", "Completed")
     s.expect("count", (await pods.probe(s, "probe")).counter, 2)
+
+
+@scenario("Deployment")
+async def owner_replaces(s: Session) -> None:
+    """An evicted pod that cannot migrate is deleted, and its owner starts another."""
+    await pods.run_deployment(s, "web", 1, module="endless")
+    (evicted,) = await _places(s)
+    await s.call("POST", s.path("Pod", evicted, "eviction"), _eviction(evicted))
+    await s.gone("Pod", evicted)
+    (replacement,) = await s.until("a new pod", lambda: _places(s))
+    await pods.ready(s, replacement)
 
 
 @scenario(nodes=2)

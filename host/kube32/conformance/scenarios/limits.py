@@ -32,6 +32,7 @@ async def _fill(s: Session, kind: str, fields: Obj, most: int) -> Obj:
 
 @scenario(disruptive=True, only_if=lambda side: side.limits.profile != "laptop")
 async def watches(s: Session) -> None:
+    await pods.run_pod(s, "probe")
     async with AsyncExitStack() as stack:
         try:
             for _ in range(s.side.limits.watch_streams + 1):
@@ -41,6 +42,9 @@ async def watches(s: Session) -> None:
             s.observe("refusal", refusal.body)
         else:
             raise Unmet("no watch was refused")
+        await s.compare(
+            "followed log", 429, "GET", f"{s.path('Pod', 'probe', 'log')}?follow=true&limitBytes=1"
+        )
         await s.create("Secret", "meanwhile")
 
 

@@ -8,8 +8,11 @@ from kube32.conformance import pods
 from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session
+from kube32.conformance.side import Side
 from kube32.contract import NAMES
 from kube32.formats.objects import annotation, is_deleting, labels_of, name_of, node_of, uid_of
+
+_LARGE_BYTES = 256 * 1024  # of data/large.wat
 
 
 async def _arrived(s: Session, name: str) -> Any:
@@ -130,6 +133,45 @@ async def rollback(s: Session) -> None:
     s.expect("node", node_of(await _arrived(s, "probe")), s.nodes[0])
     s.expect("count", (await pods.probe(s, "probe")).counter, 2)
     await pods.observe_event(s, "probe", "MoveFailed")
+    await s.event("probe", "Restored")
+
+
+@scenario(nodes=2, on_node=True)
+async def call_outlasts_the_freeze(s: Session) -> None:
+    pod = await pods.run_pod(s, "probe", {NAMES.ann_execution_budget: "10m"})
+    call = asyncio.create_task(s.send("GET", s.path("Pod", "probe", "proxy/block")))
+    try:
+        log = s.path("Pod", "probe", "log")
+        await s.until("the call", lambda: s.call("GET", log), lambda text: "request" in text)
+        status = await pods.move(s, "move", "probe", s.nodes[1], "Failed")
+    finally:
+        call.cancel()
+        await asyncio.gather(call, return_exceptions=True)
+    s.expect("blockers", status["blockers"], ["call k32_handle still running after 10000 ms"])
+    s.expect("the pod stays", uid_of(await pods.ready(s, "probe")), uid_of(pod))
+
+
+def _nodes_for_large_pod(side: Side) -> list[str]:
+    return [
+        node.name
+        for node in side.schedulable
+        if node.capacity["freeBytes"] - node.capacity.get("podOverheadBytes", 0) >= _LARGE_BYTES
+    ]
+
+
+@scenario(
+    only_if=lambda side: (
+        side.limits.snapshot_pool_bytes <= _LARGE_BYTES and len(_nodes_for_large_pod(side)) > 1
+    )
+)
+async def larger_than_the_pool(s: Session) -> None:
+    """The snapshot cannot be stored, so the pod continues on its node."""
+    target, source = _nodes_for_large_pod(s.side)[:2]
+    pod = await pods.run_pod(s, "large", module="large", memory=str(_LARGE_BYTES), nodeName=source)
+    await pods.move(s, "move", "large", target, "Failed")
+    path = s.path("Pod", "large", "proxy/")
+    await s.until("a response", lambda: s.send("GET", path), lambda response: response.code == 200)
+    s.expect("the pod stays", uid_of(await pods.ready(s, "large")), uid_of(pod))
 
 
 @scenario(nodes=2, disruptive=True)

@@ -11,7 +11,8 @@ from kube32.contract import NAMES
 from kube32.formats.objects import condition, is_true, name_of, node_of
 
 _AUTO = {NAMES.ann_migration: "Auto"}
-_PERIODIC = {NAMES.ann_checkpoint_interval: "10s"}
+# The first Checkpoint is taken at once, and no second one replaces it while a scenario uses it.
+_HOURLY = {NAMES.ann_checkpoint_interval: "1h"}
 
 
 @scenario()
@@ -48,17 +49,21 @@ async def annotations(s: Session) -> None:
 
 @scenario()
 async def periodic_checkpoints(s: Session) -> None:
-    await pods.run_pod(s, "probe", _PERIODIC)
+    await pods.run_pod(s, "probe", _HOURLY)
     first = await pods.triggered(s, "periodic", "Saved")
     s.observe("Checkpoint", [first["spec"], first["metadata"]["labels"]])
     waiting = sample(s, "Pod")
     waiting["metadata"]["annotations"] = {NAMES.ann_restore_from: name_of(first)}
     await s.call("POST", s.path("Pod"), waiting)
-    await s.until(
-        "a newer Checkpoint beside the one that restore-from names",
-        lambda: s.items("Checkpoint", "?fieldSelector=status.phase=Saved"),
-        lambda items: len(items) == 2,
-    )
+    await s.patch("Pod", "probe", metadata={"annotations": {NAMES.ann_checkpoint_interval: "10s"}})
+    seen = {name_of(first)}
+    for cause in ("the new interval", "the timer"):
+        found = await s.until(
+            f"a Checkpoint for {cause} beside the one that restore-from names",
+            lambda: s.items("Checkpoint", "?fieldSelector=status.phase=Saved"),
+            lambda items: len(items) == 2 and not seen.issuperset(map(name_of, items)),
+        )
+        seen.update(map(name_of, found))
     await s.get("Checkpoint", name_of(first))
     await s.delete("Pod", name_of(waiting))
     await s.gone("Checkpoint", name_of(first))
@@ -112,6 +117,7 @@ async def memory_pressure(s: Session) -> None:
     s.cleanup.push_async_callback(nodes.untainted, s, node)
     s.cleanup.push_async_callback(report, "False")
     await s.until("a migration", lambda: report("True"))  # repeated, because the kubelet corrects it
+    await report("False")  # or the next pod would leave a minute later
     s.observe("pod", (await pods.triggered(s, "memory-pressure", "Completed"))["spec"]["podName"])
     s.expect(
         "pods that left", [name_of(pod) for pod in await s.items("Pod") if node_of(pod) != node], ["large"]
@@ -123,7 +129,7 @@ async def node_loss(s: Session) -> None:
     worker = await nodes.temporary_worker(s)
     await pods.run_pod(s, "probe", nodeName=worker.name)
     await pods.probe(s, "probe")
-    await s.patch("Pod", "probe", metadata={"annotations": _PERIODIC})
+    await s.patch("Pod", "probe", metadata={"annotations": _HOURLY})
     saved = await pods.triggered(s, "periodic", "Saved")
     await worker.stop()
     await s.wait(

@@ -3,6 +3,7 @@
 import hashlib
 import struct
 from dataclasses import replace
+from typing import Any
 
 from kube32.conformance import pods
 from kube32.conformance.normalize import without
@@ -102,6 +103,20 @@ async def save_and_restore(s: Session) -> None:
     )
     s.expect("the clock continues", state.time_ms >= edited.pod_time_ms)
     await pods.observe_event(s, "copy", "Restored")
+
+
+@scenario(on_node=True)
+async def container_and_footprint(s: Session) -> None:
+    async def save() -> Any:
+        await s.delete("Checkpoint", "main")
+        await s.create("Checkpoint", "main", spec={"podName": "probe", "containerName": "main"})
+        return (await pods.in_phase(s, "Checkpoint", "main", "Saved"))["status"]
+
+    await pods.run_pod(s, "probe")
+    await pods.checkpoint(s, "other", "probe", "Failed", containerName="other")
+    s.observe(
+        "footprint", (await s.until("a complete footprint", save, pods.has_live_footprint))["footprint"]
+    )
 
 
 def _with_unknown_section(data: bytes) -> bytes:

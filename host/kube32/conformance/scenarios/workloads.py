@@ -52,10 +52,12 @@ async def deployment(s: Session) -> None:
     s.observe("created", _settled(await pods.run_deployment(s, "web", 1)))
     (first,) = await _pods(s, 1)
     _observe_owned(s, first)
-    await s.delete("Pod", name_of(first))
-    await pods.ready(s, name_of((await _pods(s, 1))[0]))
-    await pods.rolled_out(s, "web")
     await s.compare("scale", 200, "PATCH", s.path("Deployment", "web", "scale"), {"spec": {"replicas": 2}})
+    await pods.rolled_out(s, "web")
+    # A deletion does not change the generation, so the status cannot be compared until the next rollout.
+    await s.delete("Pod", name_of(first))
+    for pod in await _pods(s, 2):
+        await pods.ready(s, name_of(pod))
     await pods.rolled_out(s, "web")
     for step, strategy in (("rolling", {}), ("recreated", {"type": "Recreate", "rollingUpdate": None})):
         template = {"metadata": {"labels": {"step": step}}}
