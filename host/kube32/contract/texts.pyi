@@ -710,6 +710,8 @@ class Workloads:
         """{kind} {name} is not listed: Endpoints, EndpointSlices and ReplicaSets together may have {limit} bytes (cluster_computed_bytes). Pods and traffic are not affected"""
     def routes_full(self, *, kind: object, limit: object) -> str:
         """Requests are not routed to this {kind}: the route table may have {limit} bytes (routes_bytes)"""
+    def kubelets_busy(self, *, limit: object) -> str:
+        """none of the {limit} connections to other nodes is available (cluster_kubelet_connections)"""
     def logs_busy(self, *, limit: object) -> str:
         """{limit} logs of pods on other nodes are being followed, which is the limit (cluster_kubelet_connections)"""
 

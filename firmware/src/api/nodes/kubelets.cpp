@@ -4,6 +4,7 @@
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_migration.hpp"
+#include "kube32/generated/messages_workloads.hpp"
 #include "kube32/generated/names.hpp"
 
 namespace kube32::api {
@@ -16,6 +17,9 @@ struct KubeletLink {
     std::string node, address;
     std::string proof;
     uint64_t used_ms = 0;
+    bool is_local = false;
+    bool is_unlinked = false;
+    bool has_idle = false; // the client may be keeping its one idle socket
 };
 
 namespace {
@@ -53,13 +57,37 @@ Failure kubelet_failure(const KubeletLink &link, const Error *error) {
 
 } // namespace
 
+bool CountedUse::take(size_t &counter, size_t limit, size_t amount) {
+    if (counter_ == nullptr && counter + amount <= limit) {
+        counter_ = &counter;
+        amount_ = amount;
+        counter += amount;
+    }
+    return counter_ != nullptr;
+}
+
+void CountedUse::release() {
+    if (counter_ != nullptr) {
+        *std::exchange(counter_, nullptr) -= amount_;
+    }
+}
+
 KubeletStream::KubeletStream() : answer_ms(uint32_t(limits::kubelet_answer_ms)) {}
 
-KubeletStream::~KubeletStream() = default;
+KubeletStream::~KubeletStream() {
+    close();
+}
 
 void KubeletStream::close() {
-    response_.reset();
+    if (response_) {
+        response_.reset();
+        link_->has_idle = !link_->is_local;
+        if (link_->is_unlinked) {
+            link_->client.renew();
+        }
+    }
     link_.reset();
+    connection_.release();
 }
 
 async::Task<int32_t> KubeletStream::read(MutableBytes into) {
@@ -95,9 +123,21 @@ void Kubelets::changed(Kind, const Value &old, const Value &now) {
 void Kubelets::unlink(std::string_view node) {
     for (auto &link : links_) {
         if (link->node == node) {
+            link->is_unlinked = true;
+            link->client.renew();
             link.swap(links_.back());
             links_.pop_back();
             return;
+        }
+    }
+}
+
+void Kubelets::close_surplus_idle() {
+    size_t open = busy_connections_;
+    for (const auto &link : links_) {
+        if (link->has_idle && ++open > limits::cluster_kubelet_connections) {
+            link->client.renew();
+            link->has_idle = false;
         }
     }
 }
@@ -127,6 +167,7 @@ Failure Kubelets::link_to(std::string_view node, std::shared_ptr<KubeletLink> &i
         into = std::make_shared<KubeletLink>(cluster_.loop,
                                              credentials.kubelet_place(node, host, uint16_t(port)));
         into->node = node;
+        into->is_local = credentials.is_local(node);
         into->address = std::move(address);
         into->proof = credentials.proof_of(node);
         links_.push_back(into);
@@ -140,6 +181,17 @@ async::Task<Failure> Kubelets::request(std::string_view node, net::Client::Reque
     into.close();
     K32_CO_TRY(link_to(node, into.link_));
     KubeletLink &link = *into.link_;
+    const size_t limit = limits::cluster_kubelet_connections;
+    const uint64_t end_ms = cluster_.loop.now_ms() +
+                            (into.caller == Caller::control_plane ? into.answer_ms : limits::proxy_hold_ms);
+    while (!link.is_local && !into.connection_.take(busy_connections_, limit - size_t(into.caller))) {
+        if (cluster_.loop.now_ms() >= end_ms) {
+            co_return never_sent(unavailable(say(text::workloads::kubelets_busy, limit), 1));
+        }
+        co_await cluster_.loop.sleep(10);
+    }
+    link.has_idle = false; // this request takes it
+    close_surplus_idle();
     std::vector<net::Header> headers;
     std::string bearer;
     if (!link.proof.empty()) {
@@ -154,6 +206,7 @@ async::Task<Failure> Kubelets::request(std::string_view node, net::Client::Reque
     }
     auto response = co_await async::within(cluster_.loop, into.answer_ms, link.client.ask(request));
     if (!response || !*response) {
+        into.connection_.release();
         co_return kubelet_failure(link, response ? &response->error() : nullptr);
     }
     into.response_.emplace(std::move(**response));

@@ -25,21 +25,6 @@ void serve_workloads(Cluster &cluster) {
     cluster.serve("PodMetrics", resource_metrics);
 }
 
-bool CountedUse::take(size_t &counter, size_t limit, size_t amount) {
-    if (counter_ == nullptr && counter + amount <= limit) {
-        counter_ = &counter;
-        amount_ = amount;
-        counter += amount;
-    }
-    return counter_ != nullptr;
-}
-
-void CountedUse::release() {
-    if (counter_ != nullptr) {
-        *std::exchange(counter_, nullptr) -= amount_;
-    }
-}
-
 Forwarding::Forwarding(Cluster &cluster) : cluster_(cluster), slot_queue_(cluster.loop) {
     for (const Kind kind : {Kind::Checkpoint, Kind::Node, Kind::Service, Kind::Pod}) {
         cluster.subscribe(kind, *this);

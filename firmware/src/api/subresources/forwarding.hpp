@@ -8,23 +8,6 @@
 
 namespace kube32::api {
 
-// Adds to a counter for as long as it exists.
-class CountedUse {
-  public:
-    CountedUse() = default;
-    ~CountedUse() { release(); }
-    CountedUse(const CountedUse &) = delete;
-    CountedUse &operator=(const CountedUse &) = delete;
-
-    // False if the counter would exceed `limit`. True without a change if it was taken before.
-    bool take(size_t &counter, size_t limit, size_t amount = 1);
-    void release();
-
-  private:
-    size_t *counter_ = nullptr;
-    size_t amount_ = 0;
-};
-
 // Events and samples use one connection to a node at a time.
 struct NodeTraffic {
     NodeTraffic(async::Loop &loop, std::string_view node) : name(node), events(loop), sampling(loop) {}

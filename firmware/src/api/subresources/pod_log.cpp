@@ -99,6 +99,7 @@ class LogReader final : public Component {
         K32_TRY(call_.verb == "get" ? call_.existing(pod) : method_not_allowed());
         K32_TRY(read_log_query(call_, query_));
         K32_TRY(choose_container(pod, container_));
+        stream.caller = Caller::user;
         stream.is_endless = query_.has("follow");
         return stream.is_endless ? watch_slot_.take(call_) : Failure();
     }
@@ -150,7 +151,8 @@ class LogReader final : public Component {
             target_ +=
                 cat(contains(target_, "?") ? "&" : "?", parameter.key(), "=", net::escaped(parameter.str()));
         }
-        const size_t limit = limits::cluster_kubelet_connections;
+        // They hold their connections indefinitely, so they may not take them all.
+        const size_t limit = limits::cluster_kubelet_connections / 2;
         if (stream.is_endless && node != call_.cluster.own_node &&
             !connection_.take(call_.cluster.forwarding->followed_logs, limit)) {
             return too_many_requests(say(text::workloads::logs_busy, limit));

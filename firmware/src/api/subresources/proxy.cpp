@@ -108,6 +108,7 @@ net::Client::Request ProxiedRequest::outgoing() {
 
 async::Task<void> ProxiedRequest::send_to_node() {
     Cluster &cluster = call_.cluster;
+    stream_.caller = Caller::user;
     failure = co_await shared_.take_slot(call_.name, slot_);
     if (!failure && call_.rest == "firmware" && call_.method == "PUT") {
         if (!cluster.credentials->proof_of(call_.name).empty()) {
@@ -162,7 +163,10 @@ Failure ProxiedRequest::left_node(std::string_view name) const {
 async::Task<void> ProxiedRequest::send_to_pod(std::string_view pod) {
     failure = locate(pod);
     // A pod's own call must not wait for a slot, which the request that the pod is serving may have.
-    if (!failure && !(is_from_node_ && call_.exchange->request.headers.find(names::header_chain))) {
+    stream_.caller = is_from_node_ && call_.exchange->request.headers.find(names::header_chain)
+                         ? Caller::pod
+                         : Caller::user;
+    if (!failure && stream_.caller == Caller::user) {
         failure = co_await shared_.take_slot(node_, slot_);
     }
     if (!failure) {

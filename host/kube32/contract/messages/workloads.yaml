@@ -12,4 +12,5 @@ proxy_busy:      "{limit} requests to pods on other nodes are in progress, which
 claim_elsewhere: "claim {namespace}/{name} belongs to node {node}"
 computed_full:   "{kind} {name} is not listed: Endpoints, EndpointSlices and ReplicaSets together may have {limit} bytes (cluster_computed_bytes). Pods and traffic are not affected"
 routes_full:     "Requests are not routed to this {kind}: the route table may have {limit} bytes (routes_bytes)"
+kubelets_busy:   "none of the {limit} connections to other nodes is available (cluster_kubelet_connections)"
 logs_busy:       "{limit} logs of pods on other nodes are being followed, which is the limit (cluster_kubelet_connections)"

@@ -10,6 +10,27 @@ namespace kube32::api {
 
 struct KubeletLink;
 
+// Adds to a counter for as long as it exists.
+class CountedUse {
+  public:
+    CountedUse() = default;
+    ~CountedUse() { release(); }
+    CountedUse(const CountedUse &) = delete;
+    CountedUse &operator=(const CountedUse &) = delete;
+
+    // False if the counter would exceed `limit`. True without a change if it was taken before.
+    bool take(size_t &counter, size_t limit, size_t amount = 1);
+    void release();
+
+  private:
+    size_t *counter_ = nullptr;
+    size_t amount_ = 0;
+};
+
+// Who needs a connection to a kubelet. The value is how many connections must remain for the callers before
+// it.
+enum class Caller : uint8_t { control_plane, pod, user };
+
 // A kubelet's response, whose body is read as it arrives. It can be used for one request after another.
 class KubeletStream final : public net::BodySource {
   public:
@@ -22,6 +43,7 @@ class KubeletStream final : public net::BodySource {
     bool is_endless = false;
     // Whether the last read failed on that limit.
     bool has_stalled = false;
+    Caller caller = Caller::control_plane;
 
     const net::ResponseHead &head() const { return response_->head; }
     uint32_t status() const { return head().status; }
@@ -35,6 +57,7 @@ class KubeletStream final : public net::BodySource {
     friend class Kubelets;
     std::shared_ptr<KubeletLink> link_;
     std::optional<net::Response> response_;
+    CountedUse connection_;
 };
 
 // The status of a response, or of the failure to get one, and its body or Status.
@@ -50,6 +73,7 @@ class Kubelets final : public Component {
 
     // 404 for an unknown node, 502 if the peer is not its kubelet, 503 if it is unreachable, 504 if it does
     // not respond in time. If nothing was sent, the failure has the header names::header_not_delivered.
+    // It waits for one of the cluster_kubelet_connections, and fails with 503 if none becomes free.
     // The arguments must outlive the task. Set `is_sent_once` in requests for pods.
     async::Task<Failure> request(std::string_view node, net::Client::Request request, KubeletStream &into);
     // A request without a body, whose response is a small JSON document.
@@ -64,8 +88,10 @@ class Kubelets final : public Component {
   private:
     Failure link_to(std::string_view node, std::shared_ptr<KubeletLink> &into);
     void unlink(std::string_view node);
+    void close_surplus_idle();
 
     Cluster &cluster_;
+    size_t busy_connections_ = 0;
     std::vector<std::shared_ptr<KubeletLink>> links_;
 };
 
