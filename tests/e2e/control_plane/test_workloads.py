@@ -108,3 +108,27 @@ def test_commands_of_the_cli(devkit, tmp_path):
     devkit.cli("restore", snapshot, "--name", "copy")
     assert devkit.http("GET", "/api/v1/namespaces/default/pods/copy/proxy/")[0] == 200
     devkit.until("there are metrics", lambda: "copy" in devkit.kubectl("top", "pods", code=None))
+
+
+def test_administrative_commands_of_the_cli(devkit, tmp_path):
+    devkit.board("a", "--hardware", "devkit")
+    devkit.cli("board", "a", "pin", "0", "low")
+    assert "devkit" in devkit.cli("board", "a", "show").lower()
+    assert "control" in devkit.cli("firmware", "status")
+
+    viewer = tmp_path / "viewer.kubeconfig"
+    devkit.cli("user", "add", "viewer", "--role", "view", "-o", str(viewer))
+    assert "viewer" in devkit.cli("user", "list")
+    assert "control" in devkit.kubectl(f"--kubeconfig={viewer}", "get", "nodes")
+    devkit.cli("user", "remove", "viewer")
+    assert "Unauthorized" in devkit.kubectl(f"--kubeconfig={viewer}", "get", "--raw", "/api", code=1)
+
+    kept, token = devkit.put("kept", "1"), devkit.access[2]
+    assert devkit.processes["control"].stop() == 0
+    assert json.loads(devkit.cli("journal", "stats", str(devkit.journal), "-o", "json"))
+    dump = devkit.cli("journal", "dump", "--live", str(devkit.journal))
+    assert "/registry/configmaps/default/kept" in dump and token not in dump
+    devkit.cli("journal", "salvage", str(devkit.journal), "--to", str(tmp_path / "salvaged.img"))
+    (tmp_path / "salvaged.img").replace(devkit.journal)
+    devkit.boot()
+    assert devkit.access[2] == token and devkit.get("configmap/kept") == kept
