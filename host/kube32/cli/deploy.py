@@ -177,7 +177,7 @@ async def _check(cluster: Cluster, plan: Plan) -> None:
         try:
             await cluster.client.apply(_resource(obj), obj, namespace, manager=_MANAGER, dry_run=True)
         except ApiError as error:
-            # A namespace that is made together with it; a board, which has no server-side apply.
+            # A namespace that is made together with it; an older server without server-side apply.
             if error.code not in (HTTPStatus.NOT_FOUND, HTTPStatus.UNSUPPORTED_MEDIA_TYPE):
                 raise
 
@@ -259,7 +259,7 @@ async def _apply(cluster: Cluster, obj: Obj) -> tuple[Obj | None, Obj]:
     except ApiError as error:
         if error.code != HTTPStatus.UNSUPPORTED_MEDIA_TYPE:
             raise
-    # A board has no server-side apply.
+    # The board profiles of earlier releases have no server-side apply.
     if before is None:
         return before, await cluster.client.create(resource, obj, namespace)
     return before, await cluster.client.patch(resource, name, obj, namespace, type="strategic")

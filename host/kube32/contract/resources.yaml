@@ -115,7 +115,6 @@ resources:
     key: events
     persist: never
     openapi: io.k8s.api.events.v1.Event
-    profiles: [laptop, sim, board-psram]
     columns:
       - {name: Last Seen, type: string, value: "fn:event_last_seen"}
       - {name: Type, type: string, value: .type}
@@ -704,7 +703,7 @@ resources:
 
 # Features that not every profile has.
 features:
-  server_side_apply: {profiles: [laptop, sim, board-psram], note: "PATCH with application/apply-patch+yaml, managedFields"}
+  server_side_apply: {profiles: [laptop, sim, board-psram, board], note: "PATCH with application/apply-patch+yaml, managedFields"}
   update_managers:   {profiles: [laptop, sim], note: "managedFields also for writes other than applies"}
   port_forward:      {profiles: [laptop, sim], note: "pods/portforward by WebSocket and SPDY"}
   compression:       {profiles: [laptop, sim], note: "gzip of large answers"}

@@ -1,4 +1,4 @@
-"""Helm 4 and k9s with their defaults, against both control planes with a devkit's profile."""
+"""Helm 4 and k9s with their defaults, against both control planes with a devkit's profile, and the smallest profile."""
 
 import os
 import pty
@@ -6,6 +6,7 @@ import re
 import select
 import subprocess
 import termios
+from functools import partial
 
 import pytest
 from kube32_build.kubernetes import program
@@ -13,8 +14,6 @@ from kube32_build.kubernetes import program
 from tests.conftest import ROOT, SimCluster
 from tests.e2e.support.world import World
 from tests.patience import PATIENCE
-
-pytestmark = pytest.mark.both_control_planes
 
 HOOK = """\
 apiVersion: batch/v1
@@ -47,25 +46,47 @@ VIEWS = {
 
 
 @pytest.fixture
-def devkit(own_cluster: SimCluster, monkeypatch):
+def options():
+    return "--profile", "board-psram"
+
+
+@pytest.fixture
+def devkit(own_cluster: SimCluster, options, monkeypatch):
     for name in [name for name in os.environ if name.startswith(("XDG_", "HELM_", "K9S_"))]:
         monkeypatch.delenv(name)
-    own_cluster.control_plane("control", "--profile", "board-psram", "--enable-flash", "--no-ingress")
+    own_cluster.control_plane("control", *options, "--enable-flash", "--no-ingress")
     for name, example in (("nginx", "echo"), ("busybox", "hello")):
         World(own_cluster).push(name, (ROOT / "examples" / example / f"{example}.wasm").read_bytes())
     return own_cluster
 
 
-def test_helm_installs_upgrades_rolls_back_and_uninstalls_its_sample_chart_with_hooks(devkit, tmp_path):
-    def helm(*arguments):
-        return devkit.run(program("helm"), f"--kubeconfig={devkit.kubeconfig}", *arguments)
+@pytest.fixture
+def helm(devkit):
+    return partial(devkit.run, program("helm"), f"--kubeconfig={devkit.kubeconfig}")
 
+
+@pytest.fixture
+def chart(helm, tmp_path):
+    helm("create", str(tmp_path / "web"))
+    (tmp_path / "web/templates/hook.yaml").write_text(HOOK)
+    return tmp_path / "web"
+
+
+@pytest.mark.simulator_only("the firmware needs PSRAM")
+@pytest.mark.parametrize(
+    "options", [("--profile", "board", "--memory", "1Mi")]
+)  # for the hook beside the pod
+def test_the_smallest_profile_serves_helms_hooks_and_the_events_that_k9s_reads(devkit, helm, chart):
+    assert "STATUS: deployed" in helm("install", "web", str(chart), PATIENCE)
+    assert "uninstalled" in helm("uninstall", "web", PATIENCE)
+    devkit.until("there are Events", lambda: devkit.get("events.events.k8s.io")["items"])
+
+
+@pytest.mark.both_control_planes
+def test_helm_installs_upgrades_rolls_back_and_uninstalls_its_sample_chart_with_hooks(devkit, helm, chart):
     def available():
         return devkit.get("deployment", "web")["status"]["availableReplicas"]
 
-    chart = tmp_path / "web"
-    helm("create", str(chart))
-    (chart / "templates" / "hook.yaml").write_text(HOOK)
     assert "STATUS: deployed" in helm("install", "web", str(chart), "--wait", PATIENCE)
     assert "path: /x" in devkit.kubectl("get", "--raw", "/api/v1/namespaces/default/services/web:80/proxy/x")
     helm("upgrade", "web", str(chart), "--set=replicaCount=2", "--wait", PATIENCE)
@@ -77,6 +98,7 @@ def test_helm_installs_upgrades_rolls_back_and_uninstalls_its_sample_chart_with_
     assert devkit.kubectl("get", "deployments,jobs,secrets,services", "-o", "name") == "service/kubernetes\n"
 
 
+@pytest.mark.both_control_planes
 def test_k9s_shows_twelve_kinds(devkit, tmp_path):
     devkit.kubectl("create", "deployment", "sample", "--image=nginx")
     devkit.kubectl("create", "configmap", "sample-settings")

@@ -282,7 +282,6 @@ def test_a_board_gives_roles_by_groups(own_cluster: SimCluster, tmp_path: Path) 
 
 
 def test_a_cluster_with_a_boards_limits_takes_deployments_again_and_again(own_cluster: SimCluster) -> None:
-    """It has no server-side apply."""
     own_cluster.control_plane("control", "--profile", "board")
     deploy = ("deploy", "examples/echo/echo.wasm", "--name", "echo", "--port", "80")
     assert "service/echo created" in own_cluster.cli(*deploy)

@@ -392,9 +392,9 @@ async def test_kubectls_annotation_allows_and_follows_its_server_side_apply(api:
 
 
 class TestReducedApply:
-    @pytest.fixture
-    def limits(self):
-        return limits_for("board-psram")
+    @pytest.fixture(params=["board-psram", "board"])
+    def limits(self, request):
+        return limits_for(request.param)
 
     async def test_an_update_owns_nothing_and_is_overwritten(self, api, apply):
         created = await api.create(f"{CORE}/configmaps", config_map(data={"k": "0"}))
@@ -416,7 +416,8 @@ class TestReducedApply:
 
 class TestProfileWithoutServerSideApply:
     @pytest.fixture
-    def limits(self) -> Limits:
+    def limits(self, monkeypatch) -> Limits:
+        monkeypatch.setattr("kube32.api.apply.managed.is_offered", lambda limits: False)
         return limits_for("board")
 
     async def test_an_apply_is_refused_with_a_sentence(self, apply: Applier) -> None:
