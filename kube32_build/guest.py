@@ -96,6 +96,7 @@ ip link set lo up
 ip address add 10.0.2.15/24 dev eth0
 ip link set eth0 up
 ip route add default via 10.0.2.2
+udhcpc -i eth0 -f -q -n -t 20 -s /bin/leased >/dev/null 2>&1 &
 kept=
 if [ -b /dev/vda ]; then
     mount -t ext4 /dev/vda /data 2>/dev/null || {
@@ -114,6 +115,13 @@ for button in /dev/input/event*; do
 done
 setsid sh -c 'while :; do sh </dev/ttyS0 >/dev/ttyS0 2>&1; sleep 1; done' &
 exec /bin/count $kept
+"""
+# A tap network leases another address than user-mode networking, which is configured without waiting for DHCP.
+_LEASED = b"""#!/bin/sh
+[ "$1" = bound ] && [ "$serverid" != 10.0.2.2 ] || exit 0
+ip address del 10.0.2.15/24 dev eth0
+ip address add $ip/$mask dev eth0
+ip route add default via $router
 """
 
 
@@ -172,6 +180,7 @@ def _archive(root: Path, count: Path) -> Iterator[bytes]:
     for name in _MODULES:
         yield _program(f"modules/{name}.ko", _one(root, f"lib/modules/*/kernel/**/{name}.ko").read_bytes())
     yield _program("init", _INIT.replace("{modules}", " ".join(_MODULES)).encode())
+    yield _program("bin/leased", _LEASED)
     yield _program("bin/count", count.read_bytes())
     yield _program("bin/kairon-reseed", b"#!/bin/sh\nexec /bin/count --reseed\n")
     # qemu-ga refuses to set the time without this program.
