@@ -17,6 +17,7 @@ from kairon.kinds import files
 from kairon.runtime import agent, records
 from kairon.runtime.cgroups import Groups, parse, pin
 from kairon.runtime.errors import BadRequest, Conflict, NoRoom, NotFound, NotOffered, RuntimeFault, VmmFault
+from kairon.runtime.network.taps import Taps
 from kairon.runtime.request import Limits, VmRequest
 from kairon.runtime.vmm import Guest, Template, Vmm
 
@@ -82,8 +83,8 @@ class Held:
             "disk": own.get("own") or own.get("volume"),
             "seed_disk": own.get("seed"),
             "log_path": str(self.folder / "console.log"),
-            "guest_ip": "10.0.2.15" if record.request.network.mode == "user" and guest else None,
-            "tap_name": None,
+            "guest_ip": record.guest_ip if guest else None,
+            "tap_name": record.tap_name or None,
             "error": (guest.error if guest else "") or record.error or None,
             "created_at": record.created_at,
             "network_quiesced": record.network_quiesced,
@@ -102,7 +103,7 @@ class Held:
 class Machines:
     """What the routes ask. One change a machine at a time; everything durable before it is answered."""
 
-    def __init__(self, root: Path, vmm: Vmm, groups: Groups) -> None:
+    def __init__(self, root: Path, vmm: Vmm, groups: Groups, taps: Taps | None = None) -> None:
         longest = root / "vms" / ("x" * 36) / _LONGEST_SOCKET
         if len(str(longest).encode()) > _LONGEST_PATH:
             raise BadRequest(
@@ -110,6 +111,7 @@ class Machines:
             )
         self.root = root / "vms"
         self.vmm, self._groups = vmm, groups
+        self.taps = taps or Taps()
         self._held: dict[str, Held] = {}
         self._by_name: dict[str, Held] = {}
         self._making = asyncio.Lock()
@@ -119,6 +121,7 @@ class Machines:
     async def open(self) -> None:
         """Finds the machines of a former daemon, with those that still run."""
         self.root.mkdir(parents=True, exist_ok=True, mode=0o700)
+        await self.taps.open()
         for folder in sorted(self.root.iterdir()):
             if not _is_identity(folder.name):
                 _LOG.warning("%s is left alone: it is no machine", folder)
@@ -135,12 +138,17 @@ class Machines:
         held = Held(folder, records.read(folder))
         held.guest = await self.vmm.find(held.record, folder, lambda: self._changed(held))
         if held.guest is None and held.record.wanted == "creating":
+            await self.taps.detach(held.record)
             shutil.rmtree(folder)
             return
         if held.guest is not None and held.record.wanted == "creating":
             held.record.wanted = "running"
         _LOG.info("machine %s is %s", held.record.request.name, held.status)
         self._know(held)
+        await self._attach(held)
+
+    async def _attach(self, held: Held) -> None:
+        await self.taps.attach(held.record, lambda: held.status == "running")
 
     async def trim_logs(self) -> None:
         """What guests print must not fill the host's disk. QEMU goes on at the new end of a file that was emptied."""
@@ -151,6 +159,7 @@ class Machines:
 
     async def close(self) -> None:
         """Lets go of all machines; they run on."""
+        await self.taps.close()
         for timer in self._timers.values():
             timer.cancel()
         for held in self._held.values():
@@ -199,6 +208,7 @@ class Machines:
         async with held.lock:
             try:
                 if template is None:
+                    self.taps.assign(held.record)
                     await self.vmm.prepare(held.record, held.folder)
                 held.write()
                 await self._start(held, template=template)
@@ -279,6 +289,7 @@ class Machines:
 
     async def _start(self, held: Held, tag: str = "", template: Template | None = None) -> None:
         self._groups.remove(held.record.id)  # it may still be frozen
+        await self._attach(held)
         if template is None:
             guest = await self.vmm.start(held.record, held.folder, lambda: self._changed(held), tag)
         else:
@@ -288,6 +299,7 @@ class Machines:
         held.record.pid, held.record.started, held.record.wanted = guest.pid, guest.started, "running"
         held.write()
         self._restrict(held)
+        self.taps.changed()
         held.tell()
 
     def _restrict(self, held: Held) -> None:
@@ -395,6 +407,7 @@ class Machines:
         if held.guest is not None:
             await held.guest.stop(shutdown_s)
         held.guest, held.gone = None, True
+        await self.taps.detach(held.record)
         if held.record.hold is not None:
             held.record.remove_proofs()
         # Without its record the rest is removed by the next start, should this one be cut short.
@@ -429,6 +442,7 @@ class Machines:
 
     def _changed(self, held: Held) -> None:
         """The guest's state is new: perhaps it has ended."""
+        self.taps.changed()
         guest = held.guest
         if guest is not None and guest.status in ("stopped", "failed") and held.record.hold is None:
             held.guest, held.record.error = None, guest.error
@@ -451,7 +465,9 @@ class Machines:
             held = self._folder(record)
         async with held.lock:
             try:
+                self.taps.assign(record)
                 held.write()
+                await self._attach(held)
                 guest, endpoint = await self.vmm.receive(
                     record, held.folder, record.hold.peer, lambda: self._changed(held)
                 )
@@ -476,6 +492,7 @@ class Machines:
 
     async def lay_open(self, held: Held) -> None:
         """Starts the process of a machine that is off, and stays so: its disks can be sent then."""
+        await self._attach(held)
         guest = await self.vmm.start(held.record, held.folder, lambda: self._changed(held), still=True)
         held.guest, held.record.error = guest, ""
         held.record.pid, held.record.started = guest.pid, guest.started

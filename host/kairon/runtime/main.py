@@ -4,6 +4,7 @@ import asyncio
 import logging
 import signal
 import sys
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -17,6 +18,9 @@ from kairon.runtime.fake import Fake
 from kairon.runtime.freezes import Freezes
 from kairon.runtime.machines import Machines
 from kairon.runtime.migrations import Migrations
+from kairon.runtime.network.taps import Taps
+from kairon.runtime.network.tools import drop_ambient_capabilities
+from kairon.runtime.network.uplink import Uplink
 from kairon.runtime.qemu.host import Certificates, Host
 from kairon.runtime.qemu.vmm import Qemu
 from kairon.runtime.vmm import Vmm
@@ -39,12 +43,13 @@ class Daemon:
     _freezes: Freezes | None = None
     _runners: list[web.AppRunner] | None = None
     _trimmer: asyncio.Task[None] | None = None
+    uplink: Uplink | None = None
 
     async def start(self) -> None:
         """Listens once all machines are known."""
         self.root.mkdir(parents=True, exist_ok=True, mode=0o700)
         groups = cgroups.Groups(cgroups.mount())
-        self.machines = Machines(self.root.resolve(), self.vmm, groups)
+        self.machines = Machines(self.root.resolve(), self.vmm, groups, Taps(self.uplink))
         await self.machines.open()
         self._trimmer = asyncio.get_running_loop().create_task(self.machines.trim_logs())
         self._freezes = Freezes(self.machines)
@@ -131,6 +136,23 @@ class Daemon:
 @click.option("--migration-cert", type=_FILE, help="Node certificate, issued for the node name.")
 @click.option("--migration-key", type=_FILE, help="Private key of the node certificate.")
 @click.option(
+    "--tap-network",
+    default="",
+    show_default=False,
+    metavar="CIDR",
+    help="IPv4 range of guests in tap mode; the same on all nodes of a link.",
+)
+@click.option(
+    "--tap-uplink",
+    default="",
+    show_default=False,
+    metavar="INTERFACE",
+    help="Interface on which the tap network is reachable.",
+)
+@click.option(
+    "--tap-dns", multiple=True, metavar="ADDRESS", help="DNS server for guests in tap mode; repeatable."
+)
+@click.option(
     "--ready-file", type=click.Path(path_type=Path), help="Write the port to this file once listening."
 )
 def main(
@@ -148,15 +170,20 @@ def main(
     migration_cert: Path | None,
     migration_key: Path | None,
     ready_file: Path | None,
+    tap_network: str = "",
+    tap_uplink: str = "",
+    tap_dns: Sequence[str] = (),
 ) -> None:
     """Manage a node's QEMU processes.
 
     Machines keep running when the daemon exits, and it reattaches to them on restart.
     """
+    drop_ambient_capabilities()
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s", stream=sys.stderr)
     token = token_file.read_text(encoding="utf-8").strip() if token_file else ""
     given = (migration_ca, migration_cert, migration_key)
     try:
+        uplink = Uplink.parse(tap_uplink, tap_network, tap_dns)
         found = files_of(certificates or root / "certificates", given)
     except ValueError as error:
         raise click.UsageError(str(error)) from None
@@ -167,7 +194,9 @@ def main(
         accelerator="" if accelerator == "auto" else accelerator,
         ports=_ports(migration_ports),
     )
-    daemon = Daemon(root, Fake() if vmm == "fake" else Qemu(host), listen, adapter_socket, token)
+    daemon = Daemon(
+        root, Fake() if vmm == "fake" else Qemu(host), listen, adapter_socket, token, uplink=uplink
+    )
     try:
         asyncio.run(_run(daemon, ready_file))
     except (RuntimeFault, OSError, ValueError) as error:

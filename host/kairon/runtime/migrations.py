@@ -15,6 +15,7 @@ from kairon.kinds.naming import runtime_name
 from kairon.runtime import records
 from kairon.runtime.errors import BadRequest, Conflict, NotFound, NotOffered, RuntimeFault, Unprocessable
 from kairon.runtime.machines import Held, Machines
+from kairon.runtime.network import flows as connections
 from kairon.runtime.records import Hold, Options
 from kairon.runtime.request import Name, Strict, VmRequest
 from kairon.runtime.vmm import Progress
@@ -41,6 +42,7 @@ class Offer(Strict):
     hardware: records.Hardware
     created_at: str = ""
     proofs: dict[str, Proof] = Field(default_factory=dict)
+    flows: list[connections.Flow] = Field(default_factory=list)
 
 
 class Session(BaseModel):
@@ -130,7 +132,14 @@ class Migrations:
             peer=session.sourceNode,
             options=Options(multifdChannels=session.multifdChannels),
         )
-        return (await self._machines.receive(record))[0]
+        held, _ = await self._machines.receive(record)
+        if tap := record.request.network.tap:
+            try:
+                await connections.replace(tap.address, offer.flows)
+            except RuntimeFault:
+                await self.abort(session.id)
+                raise
+        return held
 
     async def commit(self, session: str) -> None:
         """The guest is here from now on, and only here: it runs, unless it was paused or off."""
@@ -215,7 +224,12 @@ class Migrations:
             at: {"claim", "driver"} for at, volume in enumerate(record.request.volumes) if not volume.driver
         }
         excluded: dict[str, Any] = {**dict.fromkeys(unused, True), "volumes": plain}
-        return offer.model_dump(mode="json", exclude={"request": excluded})
+        if tap := record.request.network.tap:
+            offer.flows = await connections.tracked(tap.address)
+            return offer.model_dump(mode="json", exclude={"request": excluded})
+        return offer.model_dump(
+            mode="json", exclude={"request": excluded | {"network": {"tap"}}, "flows": True}
+        )
 
     async def start(self, order: Start) -> dict[str, Any]:
         """Begins to send the guest."""

@@ -73,6 +73,14 @@ class Hold(Strict):
     options: Options = Options()
 
 
+class Addressing(Strict):
+    """The IP configuration of a guest on a tap. `address` includes the prefix length."""
+
+    address: str
+    gateway: str
+    dns: list[str]
+
+
 class Machine(BaseModel):
     """One machine. `wanted` is what the last caller asked for; `creating` until it has started once."""
 
@@ -85,6 +93,7 @@ class Machine(BaseModel):
     started: int = 0
     limits: Limits = Limits()
     network_quiesced: bool = False
+    addressing: Addressing | None = None
     # From before the guest's agent is asked to freeze them until it has thawed them.
     files_frozen: bool = False
     error: str = ""
@@ -93,6 +102,22 @@ class Machine(BaseModel):
     arrived: Hold | None = None
     # A pool member or the guest of a template build. It does not outlive the daemon.
     unclaimed: bool = False
+
+    @property
+    def tap_name(self) -> str:
+        """The name of its tap and its nftables table, "" if it has none."""
+        return f"kairon{uuid.UUID(self.id).hex[:9]}" if self.request.network.tap else ""
+
+    @property
+    def guest_ip(self) -> str | None:
+        """The address that DHCP offers to the guest."""
+        network = self.request.network
+        return network.tap.address if network.tap else "10.0.2.15" if network.mode == "user" else None
+
+    @property
+    def static_network(self) -> bool:
+        """Whether the seed disk configures the network."""
+        return self.request.network.tap is not None and self.request.network.tap.static
 
     def proofs(self) -> dict[str, Path]:
         """For each volume a file beside its disk, by which the target of a live migration sees that it is the same."""

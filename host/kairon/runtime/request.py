@@ -1,14 +1,18 @@
 """What a machine is made from: the body of POST /v1/vms, with FluxVM's names. What is not known is refused by name."""
 
+from ipaddress import IPv4Address
 from typing import Annotated, Any, Literal, TypeVar
 
-from pydantic import BaseModel, ConfigDict, Field, ValidationError, model_validator
+from pydantic import AfterValidator, BaseModel, ConfigDict, Field, ValidationError, model_validator
 
+from kairon.kinds.network_values import canonical_cidr, canonical_ports
 from kairon.runtime.errors import BadRequest
 
 Name = Annotated[str, Field(pattern=r"^[A-Za-z0-9][A-Za-z0-9._-]*$", max_length=253)]
 ShortName = Annotated[Name, Field(max_length=63)]
 Port = Annotated[int, Field(ge=1, le=65535)]
+Address = Annotated[str, AfterValidator(lambda text: str(IPv4Address(text)))]
+Cidr = Annotated[str, AfterValidator(canonical_cidr)]
 M = TypeVar("M", bound=BaseModel)
 # A century: the end of a much longer life is no date.
 _LONGEST_LIFE_S = 100 * 365 * 24 * 3600
@@ -28,12 +32,46 @@ class Forward(Strict):
     protocol: Literal["tcp", "udp"] = "tcp"
 
 
+class Policy(Strict):
+    """Egress rules. A limit of 0 is none."""
+
+    name: str
+    audit: bool = False
+    default_allow: bool = False
+    allow_cidrs: list[Cidr] = []
+    deny_cidrs: list[Cidr] = []
+    allow_ports: list[Annotated[str, AfterValidator(canonical_ports)]] = []
+    allow_icmp: bool = False
+    max_egress_mbps: Annotated[int, Field(ge=0, le=100_000)] = 0
+    max_egress_pps: Annotated[int, Field(ge=0, le=100_000_000)] = 0
+
+    @property
+    def restricts(self) -> bool:
+        """Whether traffic needs an allow rule."""
+        return bool(self.allow_cidrs or self.allow_ports or not self.default_allow)
+
+
+class Tap(Strict):
+    """The settings of mode tap. With `static`, cloud-init configures the address."""
+
+    address: Address
+    static: bool = False
+    policies: list[Policy] = []
+
+
 class Network(Strict):
     """The machine's network card; `mac` empty: made from the machine's name."""
 
     mode: Literal["user", "tap", "macvtap"] = "user"
     mac: Annotated[str, Field(pattern=r"^([0-9a-f]{2}(:[0-9a-f]{2}){5})?$")] = ""
     forwards: list[Forward] = []
+    tap: Tap | None = None
+
+    @model_validator(mode="after")
+    def _fits(self) -> "Network":
+        if self.tap is not None and (self.mode != "tap" or self.forwards):
+            raise ValueError("tap needs mode tap, and excludes forwards")
+        return self
 
 
 class WriteFile(Strict):

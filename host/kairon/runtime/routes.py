@@ -8,7 +8,7 @@ from typing import Annotated, Any
 from aiohttp import web
 from pydantic import Field
 
-from kairon.runtime import agent, console, metrics, records
+from kairon.runtime import agent, console, metrics
 from kairon.runtime.cgroups import Groups
 from kairon.runtime.errors import Conflict, NotOffered, RuntimeFault
 from kairon.runtime.fake import Fake
@@ -19,6 +19,7 @@ from kairon.runtime.http import body as body
 from kairon.runtime.http import number as number
 from kairon.runtime.http import whole as whole
 from kairon.runtime.machines import Held, Machines
+from kairon.runtime.network import routes as network
 from kairon.runtime.operations import Operations
 from kairon.runtime.request import Limits, Name, Strict, VmRequest, read
 from kairon.runtime.sandboxes.service import Sandboxes
@@ -62,6 +63,7 @@ def application(machines: Machines, groups: Groups, freezes: Freezes, token: str
     app.add_routes(routes.table())
     routes.sandboxes.install(app)
     app.add_routes(Operations(machines, groups).table())
+    app.add_routes(network.NetworkRoutes(machines).table())
     return app
 
 
@@ -163,7 +165,9 @@ class Routes:
 
     async def capabilities(self, request: web.Request) -> web.Response:
         return web.json_response(
-            self.machines.vmm.capabilities() | {"sandbox": self.sandboxes.capabilities()}
+            self.machines.vmm.capabilities()
+            | self.machines.taps.capabilities()
+            | {"sandbox": self.sandboxes.capabilities()}
         )
 
     async def metrics(self, request: web.Request) -> web.Response:
@@ -323,17 +327,14 @@ class Routes:
 
     async def _quiesced(self, request: web.Request, quiesced: bool) -> web.Response:
         held = self._held(request)
-        async with held.lock:
-            held.record.network_quiesced = quiesced
-            held.write()
+        await whole(network.update(self.machines, held, quiesced=quiesced))
         return web.json_response(held.answer())
 
     async def export(self, request: web.Request) -> web.Response:
-        return web.json_response({"network": records.as_json(self._held(request).record.request.network)})
+        return web.json_response(await network.export(self._held(request)))
 
     async def restore(self, request: web.Request) -> web.Response:
-        """The forwards came with the machine's record, so there is nothing left to do."""
-        await body(request)
+        await network.restore(self._held(request), await body(request))
         return web.json_response(self._held(request).answer())
 
 

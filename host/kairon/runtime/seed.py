@@ -8,7 +8,7 @@ from typing import Any
 
 import pycdlib
 
-from kairon.runtime.records import Machine
+from kairon.runtime.records import Addressing, Machine
 from kairon.runtime.request import CloudInit
 
 _LABEL = "cidata"
@@ -24,6 +24,8 @@ def write(path: Path, machine: Machine) -> None:
         "meta-data": json.dumps({"instance-id": _instance_id(machine, wanted), "local-hostname": name})
         + "\n",
     }
+    if machine.static_network and machine.addressing is not None:
+        files["network-config"] = json.dumps(_network_config(machine.hardware.mac, machine.addressing)) + "\n"
     disk = pycdlib.PyCdlib()
     disk.new(interchange_level=3, joliet=3, rock_ridge="1.09", vol_ident=_LABEL)
     for number, (called, text) in enumerate(files.items()):
@@ -32,6 +34,17 @@ def write(path: Path, machine: Machine) -> None:
     disk.write(str(path))
     disk.close()
     path.chmod(0o600)
+
+
+def _network_config(mac: str, addressing: Addressing) -> dict[str, Any]:
+    card = {
+        "match": {"macaddress": mac},
+        "set-name": "eth0",
+        "addresses": [addressing.address],
+        "routes": [{"to": "0.0.0.0/0", "via": addressing.gateway}],
+        "nameservers": {"addresses": addressing.dns},
+    }
+    return {"version": 2, "ethernets": {"eth0": card}}
 
 
 def _instance_id(machine: Machine, wanted: CloudInit) -> str:

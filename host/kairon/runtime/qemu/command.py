@@ -177,7 +177,8 @@ def _network(machine: Machine, host: Host) -> Iterator[str]:
         yield from ("-netdev", f"user,id=net0,restrict={'off' if sandbox.egress else 'on'}{forwards}")
         yield from ("-device", f"virtio-net-device,id=nic0,netdev=net0,mac={machine.hardware.mac}")
         return
-    yield from ("-netdev", f"user,id=net0{forwards}")
+    tap = f"tap,id=net0,ifname={machine.tap_name},script=no,downscript=no"
+    yield from ("-netdev", tap if machine.tap_name else f"user,id=net0{forwards}")
     # Without a ROM for booting from the network, whose size would have to be the same on both ends.
     yield from ("-device", f"virtio-net-pci,id=nic0,netdev=net0,mac={machine.hardware.mac},romfile=")
 

@@ -61,7 +61,7 @@ class Qemu:
         for volume in request.volumes:
             found = Disk(name=volume.name, kind="volume", path=volume.path, format=volume.format)
             hardware.disks.append(found)
-        if request.cloud_init is not None:
+        if request.cloud_init is not None or machine.static_network:
             path = folder / "seed.iso"
             await asyncio.to_thread(seed.write, path, machine)
             hardware.disks.append(Disk(name="seed", kind="seed", path=str(path), format="raw"))
@@ -76,8 +76,10 @@ class Qemu:
     def _check(self, machine: Machine) -> None:
         """What this node cannot give is refused before anything is started."""
         request = machine.request
-        if request.network.mode != "user":
-            raise NotOffered(f"network mode {request.network.mode} is not offered here, only user")
+        if request.network.mode != "user" and request.network.tap is None:
+            raise NotOffered(
+                f"network mode {request.network.mode} is not offered here, only user, or tap with an address"
+            )
         for address in request.vfio_devices:
             if not Path("/sys/bus/pci/devices", address).exists():
                 raise NotOffered(f"this node has no PCI device {address}")

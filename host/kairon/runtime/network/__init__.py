@@ -1,0 +1,1 @@
+"""Tap networking: devices, routes, DHCP and nftables rules."""
