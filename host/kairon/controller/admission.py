@@ -1,6 +1,7 @@
 """Whether a migration may begin, and to where. Blocked ones are asked again when something has changed."""
 
 from kairon.controller import sandboxes
+from kairon.controller.addresses import tap_refusal
 from kairon.controller.decisions import cluster_without
 from kairon.controller.nodes import Refusal, choose, cores_for
 from kairon.controller.offers import missing_hardware, takes_live
@@ -184,6 +185,8 @@ class Admission:
         view, cluster = self._view, cluster_without(self._view, machine)
 
         def more(node: Obj) -> Refusal | None:
+            if refusal := tap_refusal(view, machine, node):
+                return refusal
             if live and not takes_live(view.offers(name_of(source)), view.offers(name_of(node)), machine):
                 return "placement_live", ()
             if live and (missing := missing_hardware(view.offers(name_of(node)), machine)):

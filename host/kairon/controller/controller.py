@@ -8,6 +8,7 @@ from kairon.controller.claims import Claims
 from kairon.controller.drain import DrainGuards
 from kairon.controller.metrics import Metrics
 from kairon.controller.migrations import Migrations
+from kairon.controller.network_policies import NetworkPolicies
 from kairon.controller.placement import Placement
 from kairon.controller.reach import Reach
 from kairon.controller.restores import Restores
@@ -38,6 +39,7 @@ class Controller:
         self._queue: WorkQueue[Task] = WorkQueue()
         self._tasks = Tasks()
         tallies, placement, reach = Tallies(self.view), Placement(self.view), Reach(self.view)
+        self._policies = NetworkPolicies(self.view)
         self._work: dict[str, Callable[[Key], Awaitable[float | None]]] = {
             "Machine": placement.reconcile,
             "MachineMigration": Migrations(self.view).reconcile,
@@ -47,6 +49,8 @@ class Controller:
             "MachineSnapshot": Snapshots(self.view).reconcile,
             "MachineSnapshotRestore": Restores(self.view).reconcile,
             "PersistentVolumeClaim": Claims(self.view).reconcile,
+            "MachineNetworkPolicy": self._policies.reconcile,
+            "CiliumNetworkPolicy": self._policies.sync_cilium,
             "reach": reach.reconcile,
             "drain": DrainGuards(self.view).reconcile,
         }
@@ -71,6 +75,9 @@ class Controller:
             view.claims.subscribe(lambda kind, obj, old: self._look_at_claim(obj))
             for kind in ("MachineQuota", "MachineDisruptionBudget", "MachineInstanceType", "MigrationPolicy"):
                 view.watches[kind].subscribe(self._on_rule)
+            # Not awaited: a cluster that lacks this CRD still schedules machines.
+            self._policies.watch.subscribe(self._on_network_policy)
+            self._tasks.spawn(self._policies.watch.run)
             self._tasks.spawn(self._look_for_ever)
             self._queue.add(_DRAIN)
             await self._queue.run(self._decide)
@@ -120,6 +127,11 @@ class Controller:
             self._wake_waiting()
             self._tally()
 
+    def _on_network_policy(self, kind: str, policy: Obj, old: Obj | None) -> None:
+        if kind != "MODIFIED" or spec_of(policy) != spec_of(old or {}):
+            self._queue.add(("CiliumNetworkPolicy", key_of(policy)))
+            self._tally()
+
     def _look_at_claim(self, claim: Obj) -> None:
         if is_deleting(claim):
             self._queue.add(("PersistentVolumeClaim", key_of(claim)))
@@ -139,6 +151,8 @@ class Controller:
             self._look_at_claim(claim)
 
     def _tally(self) -> None:
+        for key in self._policies.watch.items:
+            self._queue.add_after(("MachineNetworkPolicy", key), _TALLY_S)
         for kind in ("MachineQuota", "MachineDisruptionBudget"):
             for key in self.view.watches[kind].items:
                 self._queue.add_after((kind, key), _TALLY_S)

@@ -43,6 +43,11 @@ _PATH = click.Path(path_type=Path)
     is_flag=True,
     help="Migrate machines off every cordoned node, and make kubectl drain wait for them.",
 )
+@click.option(
+    "--cilium-policy-sync",
+    is_flag=True,
+    help="Mirror MachineNetworkPolicies with spec.cilium.sync into CiliumNetworkPolicies.",
+)
 @click.option("--health-host", default="127.0.0.1", help="Listen address for /healthz, /readyz and /metrics.")
 @click.option(
     "--health-port",
@@ -63,10 +68,11 @@ def main(
     health_host: str,
     health_port: int,
     identity: str,
+    cilium_policy_sync: bool = False,
 ) -> None:
     """Schedule Machines and coordinate their migrations."""
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s")
-    settings = Settings(max_migrations, max_migrations_per_node, evacuate_cordoned)
+    settings = Settings(max_migrations, max_migrations_per_node, evacuate_cordoned, cilium_policy_sync)
     try:
         name = identity or f"{socket.gethostname()}_{os.getpid()}"
         asyncio.run(_run(kubeconfig, settings, name, health_host, health_port))

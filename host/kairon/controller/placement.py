@@ -3,6 +3,7 @@
 from contextlib import suppress
 
 from kairon.controller import sandboxes
+from kairon.controller.addresses import status_with_address, tap_refusal
 from kairon.controller.decisions import cluster_without
 from kairon.controller.nodes import choose, cores_for
 from kairon.controller.quotas import refusals
@@ -163,7 +164,10 @@ class Placement:
             claims=claims,
             volumes=volumes,
             # An existing sandbox no longer depends on its template.
-            more=lambda one: None if holder_of(machine) else sandboxes.refusal(view, machine, one),
+            more=lambda one: (
+                (None if holder_of(machine) else sandboxes.refusal(view, machine, one))
+                or tap_refusal(view, machine, one)
+            ),
         )
         if not choice.nodes:
             await self._refuse(machine, "unscheduled", choice.reason)
@@ -191,7 +195,11 @@ class Placement:
         return await self._view.written_machines.change(machine, patch)
 
     async def _pass(self, machine: Obj) -> None:
-        before = status_of(machine)
+        try:
+            before = status_with_address(self._view, machine)
+        except Impossible as error:
+            await self._refuse(machine, "unscheduled", str(error))
+            return
         generation = metadata_of(machine).get("generation")
         text = words("scheduled", node=node_of(machine))
         conditions = with_condition(

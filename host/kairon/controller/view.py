@@ -31,6 +31,7 @@ class Settings:
     migrations_per_cluster: int = 0
     migrations_per_node: int = 0
     evacuate_cordoned: bool = False
+    cilium_policy_sync: bool = False
 
 
 class View:

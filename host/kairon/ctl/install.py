@@ -35,7 +35,7 @@ _SERVED_S = 30
 _TOKEN = "kubernetes.io/service-account-token"
 
 
-async def install(cluster: Cluster, storage: bool = False) -> None:
+async def install(cluster: Cluster, storage: bool = False, cilium: bool = False) -> None:
     """Makes or updates the kinds, the namespace and the accounts. It may be repeated.
 
     With `storage` the kind of a CSI snapshot controller is made too, if there is none.
@@ -48,7 +48,8 @@ async def install(cluster: Cluster, storage: bool = False) -> None:
     for definition in found:
         await cluster.client.apply(_DEFINITION, definition, manager=_MANAGER)
         print(f"{definition['metadata']['name']} installed")
-    for obj in read("install.yaml") + (read("storage_rbac.yaml") if storage else []):
+    manifests = ["install.yaml", *["storage_rbac.yaml"] * storage, *["cilium_rbac.yaml"] * cilium]
+    for obj in (obj for name in manifests for obj in read(name)):
         meta = obj["metadata"]
         await cluster.client.apply(obj["kind"], obj, meta.get("namespace", ""), manager=_MANAGER)
         print(f"{obj['kind']} {meta['name']} installed")

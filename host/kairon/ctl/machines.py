@@ -14,6 +14,7 @@ from kairon.kinds.tables import (
     INSTANCE_TYPE,
     MACHINE,
     MIGRATION,
+    NETWORK_POLICY,
     POLICY,
     QUOTA,
     RESTORE,
@@ -39,6 +40,7 @@ KINDS: dict[str, Resource] = {
     "quotas": QUOTA,
     "budgets": BUDGET,
     "migrationpolicies": POLICY,
+    "networkpolicies": NETWORK_POLICY,
     "instancetypes": INSTANCE_TYPE,
 }
 _COLUMNS: dict[str, tuple[tuple[str, str], ...]] = {
@@ -84,6 +86,11 @@ _COLUMNS: dict[str, tuple[tuple[str, str], ...]] = {
         ("HEALTHY", "status.currentHealthy"),
         ("ALLOWED", "status.disruptionsAllowed"),
     ),
+    "MachineNetworkPolicy": (
+        ("PHASE", "status.phase"),
+        ("MACHINES", "status.observedMachines"),
+        ("MESSAGE", "status.message"),
+    ),
     "MigrationPolicy": (("MBPS", "spec.bandwidthMbps"), ("MAX", "spec.maxConcurrent")),
     "MachineInstanceType": (("CPU", "spec.cpu"), ("MEMORY", "spec.memory")),
 }
@@ -117,6 +124,7 @@ class NewMachine:
     labels: Sequence[str] = ()
     guest_agent: bool = False
     pinned: bool = False
+    tap: bool = False
     sandbox: bool = False
     template: str = ""
     http_ports: Sequence[int] = ()
@@ -162,7 +170,9 @@ def manifest(name: str, namespace: str, new: NewMachine) -> Obj:
         "instanceTypeName": new.instance_type,
         "resources": _kept(resources) if not new.instance_type else None,
         "runtime": _kept({"kernel": new.kernel, "backend": new.backend}),
-        "network": _kept({"forwards": [_forward(text) for text in new.forwards]}),
+        "network": _kept(
+            {"mode": "tap" if new.tap else "", "forwards": [_forward(text) for text in new.forwards]}
+        ),
         "cloudInit": _kept(cloud_init),
         "volumes": [{"name": "disk", "claimName": new.claim}] if new.claim else None,
         "guestAgent": _kept({"enabled": new.guest_agent or bool(new.template)}),
@@ -178,6 +188,8 @@ def manifest(name: str, namespace: str, new: NewMachine) -> Obj:
         spec["sandbox"] = sandbox
     elif not (new.image or new.kernel or new.claim):
         raise CtlError("nothing to start from: give --image, --kernel or --claim", 2)
+    if new.tap and new.forwards:
+        raise CtlError("--forward needs --network user: a tap machine is reached at its own address", 2)
     machine = {
         "apiVersion": MACHINE.api_version,
         "kind": MACHINE.kind,

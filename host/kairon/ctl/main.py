@@ -44,10 +44,13 @@ def main(context: click.Context, kubeconfig: Path | None, context_name: str, nam
     is_flag=True,
     help="Also install the VolumeSnapshot CRD and the RBAC role for kairon-storage.",
 )
+@click.option(
+    "--cilium", is_flag=True, help="Also install the RBAC role for kairon-controller --cilium-policy-sync."
+)
 @click.pass_obj
-def install(target: Target, storage: bool) -> None:
+def install(target: Target, storage: bool, cilium: bool = False) -> None:
     """Install or update Kairon's CRDs and RBAC objects."""
-    run(target, lambda cluster: installing.install(cluster, storage))
+    run(target, lambda cluster: installing.install(cluster, storage, cilium))
 
 
 @main.command()
@@ -100,6 +103,12 @@ def doctor(target: Target) -> None:
     "--node", default="", show_default=False, help="Node to run on.  [default: chosen by the controller]"
 )
 @click.option("--pin", is_flag=True, help="Pin each vCPU to a dedicated core.")
+@click.option(
+    "--network",
+    type=click.Choice(["user", "tap"]),
+    default="user",
+    help="user is NAT; tap gives the guest an address on the nodes' link.",
+)
 @click.option(
     "--forward",
     multiple=True,
@@ -156,6 +165,7 @@ def create(
     label: Sequence[str],
     guest_agent: bool,
     wait: float,
+    network: str = "user",
     sandbox: bool = False,
     template: str = "",
     http_port: Sequence[int] = (),
@@ -184,6 +194,7 @@ def create(
         labels=label,
         guest_agent=guest_agent,
         pinned=pin,
+        tap=network == "tap",
         sandbox=sandbox,
         template=template,
         http_ports=http_port,
@@ -199,7 +210,11 @@ def create(
 @click.option("-o", "--output", type=click.Choice(["json"]), help="Output format.")
 @click.pass_obj
 def get(target: Target, what: str, name: str, everywhere: bool, output: str | None) -> None:
-    """List machines, migrations, snapshots, restores, quotas, budgets, migrationpolicies or instancetypes."""
+    """List Kairon resources.
+
+    KIND is machines, migrations, snapshots, restores, quotas, budgets, migrationpolicies, networkpolicies or
+    instancetypes.
+    """
     run(target, lambda cluster: machines.get(cluster, what, name, everywhere, output == "json"))
 
 

@@ -12,6 +12,7 @@ from kairon.ctl import tickets
 from kairon.ctl.cluster import Cluster, Target, run
 from kairon.ctl.errors import CtlError
 from kairon.ctl.global_options import Subcommand
+from kairon.kinds.relay import NETWORK_VIEWS
 from kube32.formats.disk import atomic_file
 
 _GUEST_PATH = re.compile(r"([a-z0-9][a-z0-9.-]*):(.*)", re.DOTALL)
@@ -131,6 +132,15 @@ _machine_command("freeze", "Suspend a machine's process with the cgroup freezer.
 _machine_command("thaw", "Resume a frozen machine.", "thawed")
 _machine_command("pressure", "Print a machine's CPU, memory and I/O pressure (PSI).")
 _machine_command("cpuset", "Print the host CPUs that a machine may use.")
+
+
+@commands.command()
+@click.argument("view", type=click.Choice(NETWORK_VIEWS))
+@click.argument("name")
+@click.pass_obj
+def network(target: Target, view: str, name: str) -> None:
+    """Print a tap machine's policies, counters, connections or drops as JSON."""
+    relayed(target, "GET", f"network-{view}", name)
 
 
 @commands.command()

@@ -35,7 +35,7 @@
     - {apiGroups: [kairon.zyvor.dev], resources: ["*"], verbs: [get, list, watch]}
     # Neither quotas nor status, in which the controller admits a machine.
     - apiGroups: [kairon.zyvor.dev]
-      resources: [machines, machinemigrations, machinesnapshots, machinesnapshotrestores, machinedisruptionbudgets, machineinstancetypes, migrationpolicies]
+      resources: [machines, machinemigrations, machinesnapshots, machinesnapshotrestores, machinedisruptionbudgets, machineinstancetypes, migrationpolicies, machinenetworkpolicies]
       verbs: [create, update, patch, delete]
 - apiVersion: rbac.authorization.k8s.io/v1
   kind: ClusterRole

@@ -20,6 +20,7 @@ class Route:
     needs_guest: bool = True
 
 
+NETWORK_VIEWS = ("effective", "stats", "flows", "drop-reasons")
 # Below /machines/NAMESPACE/NAME/ at the relay, and /v1/vms/ID/ at the runtime.
 MACHINE_ROUTES = (
     Route("WS", "console", "serial"),
@@ -33,6 +34,7 @@ MACHINE_ROUTES = (
     Route("GET", "pressure", "pressure"),
     Route("GET", "cpuset", "cpuset"),
     Route("GET", "frozen", "frozen"),
+    *(Route("GET", f"network-{view}", f"network/{view}") for view in NETWORK_VIEWS),
     Route("POST", "freeze", "freeze", admin=True),
     Route("POST", "thaw", "thaw", admin=True),
     Route("GET", "states", "snapshots", admin=True, needs_guest=False),

@@ -100,6 +100,7 @@ RESTORE = _kind("MachineSnapshotRestore", "machinesnapshotrestores")
 QUOTA = _kind("MachineQuota", "machinequotas")
 BUDGET = _kind("MachineDisruptionBudget", "machinedisruptionbudgets")
 POLICY = _kind("MigrationPolicy", "migrationpolicies")
+NETWORK_POLICY = _kind("MachineNetworkPolicy", "machinenetworkpolicies")
 INSTANCE_TYPE = _kind("MachineInstanceType", "machineinstancetypes")
 VOLUME_SNAPSHOT = custom("snapshot.storage.k8s.io", "v1", "VolumeSnapshot", "volumesnapshots")
 

@@ -48,6 +48,17 @@ claim_provisioned: {message: "PersistentVolumeClaim {name} is being provisioned 
 claim_deleting: {message: "PersistentVolumeClaim {name} is being deleted"}
 claim_not_expanded: {message: "the disks cannot be matched to the sizes of their PersistentVolumeClaims: {why}"}
 claim_size: {message: "PersistentVolumeClaim {name} asks for no storage"}
+needs_network_mode: {message: "spec.network.{field} needs spec.network.mode {mode}"}
+tap_no_address: {message: "the machine has no tap address: stop it, then start it"}
+tap_exhausted: {message: "the tap network {subnet} has no free address"}
+policy_needs_tap: {message: "not enforced on machines without a tap network: {machines}"}
+policy_pending: {message: "waiting for the nodes of: {machines}"}
+policy_unused: {message: "no running machine is selected"}
+policy_invalid: {message: "{why}; the policy denies every destination until it is fixed"}
+cilium_disabled: {message: "Cilium sync is disabled: start kairon-controller with --cilium-policy-sync"}
+cilium_missing: {message: "the CiliumNetworkPolicy CRD is not installed"}
+cilium_foreign: {message: "CiliumNetworkPolicy {name} exists and does not belong to this policy"}
+cilium_partial: {message: "a CiliumNetworkPolicy cannot express {fields}"}
 not_offered: {message: "{field} is not offered by this node's runtime"}
 devices_missing: {message: "ResourceClaim {name} is not allocated: Kubernetes allocates a claim when a Pod that names it is scheduled"}
 device_elsewhere: {message: "the devices of ResourceClaim {name} are not on node {node}"}
@@ -81,6 +92,7 @@ placement_hardware: {message: "{count} node(s) did not support {missing}"}
 placement_template: {message: "{count} node(s) did not have template {template}"}
 placement_template_size: {message: "{count} node(s) had template {template} with other resources ({size})"}
 no_template: {message: "no node has template {template}: kaironctl template build"}
+placement_tap: {message: "{count} node(s) did not have the tap network (kairon-runtime --tap-network)"}
 placement_live: {message: "{count} node(s) could not take the machine while it runs"}
 
 # Migrations

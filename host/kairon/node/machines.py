@@ -17,7 +17,9 @@ from kairon.kinds.machine import (
     runtime_name,
     wanted,
 )
+from kairon.kinds.network import address_of, wants_tap
 from kairon.kinds.tables import MACHINE, NAMES, TEXTS, action, phase_of, ready_text, words
+from kairon.node import network
 from kairon.node.bound_volumes import BoundVolumes
 from kairon.node.context import Context
 from kairon.node.devices import Devices
@@ -105,6 +107,7 @@ class Machines:
             async with asyncio.TaskGroup() as group:
                 group.create_task(self._queue.run(self._look_at, _WORKERS))
                 group.create_task(self._look_for_ever())
+                group.create_task(network.watch_policies(self._context, self._queue.add))
         finally:
             await self._images.close()
 
@@ -159,6 +162,8 @@ class Machines:
         if (migration := self._holder(machine)) is not None:
             if is_deleting(machine):
                 await self._say_held(machine, migration)
+            elif address_of(machine):
+                await network.enforce(context, machine, await context.runtime.find(runtime_name(machine)))
             return
         if is_deleting(machine):
             await self._remove(machine)
@@ -214,6 +219,8 @@ class Machines:
     async def _carry_out(self, machine: Obj) -> None:
         power = wanted(machine)
         record = await self._context.runtime.find(runtime_name(machine))
+        if power in _ON:
+            record = await network.enforce(self._context, machine, record)
         expansion = await self._expand_volumes(machine, record) if power != "Stopped" else ""
         while (todo := action(power, record.status)).call:
             if todo.call == "create" and adopts_only(machine):
@@ -300,6 +307,7 @@ class Machines:
             kernel=await self._images.path({"path": kernel}),
             volumes=await self._volumes.disks(machine),
             devices=await self._devices.addresses(machine),
+            policies=tuple(await network.current_rules(self._context, machine) if wants_tap(machine) else ()),
         )
         return request_for(machine, parts)
 
@@ -366,6 +374,7 @@ class Machines:
             or note
             or ("" if phase == "Running" and reason == "Running" else text),
             "observedGeneration": generation,
+            "network": network.network_status(machine, record),
             "guestIP": record.guest_ip,
             "guestIPs": [record.guest_ip] if record.guest_ip else [],
             "conditions": with_condition(before.get("conditions") or [], "Ready", ready, reason, text),

@@ -14,6 +14,7 @@ from kairon.kinds.machine import (
     runtime_name,
     template_of,
 )
+from kairon.kinds.network import address_of, wants_tap
 from kairon.kinds.tables import words
 from kube32.client.objects import Obj, spec_of, uid_of
 
@@ -22,13 +23,15 @@ _NOT_OFFERED = (
     ("security", "secureBoot"),
     ("security", "tpm"),
     ("network", "netns"),
-    ("network", "dataplaneRequired"),
+    ("network", "podUID"),
+    ("network", "macvtapMode"),
     ("network", "ciliumAttach"),
     ("network", "bridge"),
     ("network", "parent"),
     ("network", "tapName"),
     ("serviceFabric", "services"),
 )
+_NEEDS_TAP = ("staticNetwork", "dataplaneRequired", "dataplaneMode")
 _CLOUD_INIT = {
     "hostname": "hostname",
     "user": "user",
@@ -46,12 +49,13 @@ def _kept(body: Obj) -> Obj:
 
 @dataclass(frozen=True, slots=True)
 class Parts:
-    """What the node has found for a machine: files, and PCI addresses."""
+    """What the node has found for a machine: files, PCI addresses and network policies."""
 
     image: str = ""
     kernel: str = ""
     volumes: tuple[Obj, ...] = ()
     devices: tuple[str, ...] = ()
+    policies: tuple[Obj, ...] = ()
 
 
 def request_for(machine: Obj, parts: Parts) -> Obj:
@@ -80,7 +84,7 @@ def request_for(machine: Obj, parts: Parts) -> Obj:
             "cpuset": pinned or resources.get("cpuSet"),
             "numa_node": resources.get("numaNode"),
             "hugepages": resources.get("hugepages") or None,
-            "network": _network(spec.get("network") or {}),
+            "network": _network(spec.get("network") or {}) | _tap(machine, parts),
             "cloud_init": _cloud_init(spec.get("cloudInit") or {}),
             "qga": {"enabled": True} if (spec.get("guestAgent") or {}).get("enabled") else None,
             "agent": {"enabled": True} if (spec.get("guestAgent") or {}).get("console") else None,
@@ -104,6 +108,26 @@ def _sandbox(machine: Obj) -> Obj | None:
     if not is_sandbox(machine):
         return None
     return {"template": template_of(machine), "egress": bool(spec_of(machine)["sandbox"].get("egress"))}
+
+
+def _tap(machine: Obj, parts: Parts) -> Obj:
+    network = spec_of(machine).get("network") or {}
+    if (dataplane := network.get("dataplaneMode", "legacy")) != "legacy":
+        raise Impossible(words("not_offered", field=f"spec.network.dataplaneMode {dataplane}"))
+    fields, mode = (("forwards",), "user") if wants_tap(machine) else (_NEEDS_TAP, "tap")
+    if field := next(filter(network.get, fields), None):
+        raise Impossible(words("needs_network_mode", field=field, mode=mode))
+    if not wants_tap(machine):
+        return {}
+    if not (address := address_of(machine)):
+        raise Impossible(words("tap_no_address"))
+    return {
+        "tap": {
+            "address": address,
+            "static": bool(network.get("staticNetwork")),
+            "policies": list(parts.policies),
+        }
+    }
 
 
 def _cloud_init(spec: Obj) -> Obj:
@@ -132,6 +156,11 @@ def changed_since(machine: Obj, request: Obj) -> list[str]:
     pairs = {
         "spec.volumes": (claims, has_claims),
         "spec.image": (has_image if image is None else image, has_image),
+        "spec.network.mode": (now["mode"], then.get("mode", "user")),
+        "spec.network.staticNetwork": (
+            bool((spec.get("network") or {}).get("staticNetwork")),
+            bool((then.get("tap") or {}).get("static")),
+        ),
         "spec.network.forwards": (now.get("forwards") or [], then.get("forwards") or []),
         "spec.sandbox": (_sandbox(machine), request.get("sandbox")),
         "spec.cloudInit": (_cloud_init(spec.get("cloudInit") or {}), _kept(request.get("cloud_init") or {})),

@@ -47,6 +47,7 @@ class Record:
     memory_mib: int = 0
     machine_type: str = ""
     accelerator: str = ""
+    tap_name: str = ""
 
     @classmethod
     def of(cls, body: Obj) -> "Record":
@@ -60,6 +61,7 @@ class Record:
         return cls(
             **words,
             request=request,
+            tap_name=str(body.get("tap_name") or ""),
             held=bool(body.get("migration")),
             session=str(arrived.get("session") or ""),
             source=str(arrived.get("peer") or ""),

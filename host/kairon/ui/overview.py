@@ -6,7 +6,8 @@ from http import HTTPStatus
 
 from kairon.ctl.cluster import Cluster, error_text
 from kairon.kinds.machine import has_own_disk, is_cancellable, is_sandbox, node_of
-from kairon.kinds.tables import MACHINE, MIGRATION, NAMES, SNAPSHOT, phase_of
+from kairon.kinds.network import address_of
+from kairon.kinds.tables import MACHINE, MIGRATION, NAMES, NETWORK_POLICY, SNAPSHOT, phase_of
 from kube32.client.api import ApiError
 from kube32.client.objects import (
     Obj,
@@ -27,6 +28,7 @@ def _machine(machine: Obj) -> Obj:
         "node": node_of(machine),
         "size": f"{resources.get('cpu', '?')} CPU, {resources.get('memory', '?')}",
         "sandbox": is_sandbox(machine),
+        "address": address_of(machine),
         "localDisk": has_own_disk(machine),
         "volumes": bool(spec.get("volumes")),
     }
@@ -64,6 +66,7 @@ _LISTS: dict[str, tuple[Resource | str, Callable[[Obj], Obj]]] = {
     "machines": (MACHINE, _machine),
     "migrations": (MIGRATION, _migration),
     "snapshots": (SNAPSHOT, _snapshot),
+    "policies": (NETWORK_POLICY, lambda policy: {"machine": spec_of(policy).get("machineName")}),
     "nodes": ("Node", _node),
 }
 

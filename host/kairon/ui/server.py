@@ -12,6 +12,7 @@ from aiohttp import web
 from kairon.ctl import tickets
 from kairon.ctl.cluster import Cluster, error_text
 from kairon.ctl.errors import CtlError
+from kairon.kinds.relay import NETWORK_VIEWS
 from kairon.kinds.websockets import Socket, splice
 from kairon.ui import libraries
 from kairon.ui.actions import perform
@@ -24,6 +25,7 @@ from kube32.ui.rights import may
 
 _PAGES = (Path(__file__).with_name("page"), Path(gate.__file__).with_name("page"))
 _CONNECT_S = 60
+_NETWORK_VIEW = "/api/v1/machines/{namespace}/{name}/network-{view:" + "|".join(NETWORK_VIEWS) + "}"
 
 
 class Dashboard:
@@ -47,6 +49,7 @@ class Dashboard:
                 web.get(r"/libraries/{path:@[a-z]+(/[\w-]+)+\.(css|m?js)}", _library),
                 web.post("/api/overview", self._overview),
                 web.post("/api/{action}", self._act),
+                web.get(_NETWORK_VIEW, self._network),
                 web.get("/socket/{token}", self._socket),
                 *SandboxApi(self._cluster).routes(),
             ]
@@ -78,6 +81,11 @@ class Dashboard:
         if action in ("console", "vnc"):
             return web.json_response(await self._open(cluster, form["object"], action))
         return web.json_response(await perform(cluster, action, form["object"], form))
+
+    async def _network(self, request: web.Request) -> web.Response:
+        path = request.match_info
+        cluster = replace(self._cluster, namespace=path["namespace"])
+        return web.json_response(await tickets.call(cluster, "GET", f"network-{path['view']}", path["name"]))
 
     async def _open(self, cluster: Cluster, name: str, route: str) -> str:
         """Returns a single-use path: a browser's WebSocket can neither send the page's key nor read a refusal."""

@@ -30,6 +30,10 @@ console: {enabled: false}
 # Allows the HTTP proxy to the ports in spec.sandbox.httpProxyPorts.
 sandboxes: {httpProxy: true}
 
+network:
+  # Mirrors MachineNetworkPolicies that set spec.cilium.sync into CiliumNetworkPolicies.
+  ciliumPolicySync: {enabled: false}
+
 migration:
   # 0 is unlimited.
   maxConcurrentPerNode: 0

@@ -76,21 +76,21 @@ spec:
                   type: object
                   default: {}
                   properties:
-                    mode: {type: string, default: user, enum: [user, tap, macvtap], description: "Only user is supported."}
+                    mode: {type: string, default: user, enum: [user, tap, macvtap], description: "user (NAT) or tap; macvtap is not supported. Fixed at creation."}
                     netns: {type: boolean, default: false, description: "Not supported: a machine that sets it is not started."}
-                    staticNetwork: {type: boolean, default: false, description: "Accepted for compatibility with upstream Kairon; has no effect."}
-                    dataplaneRequired: {type: boolean, default: false, description: "Not supported: a machine that sets it is not started."}
-                    dataplaneMode: {type: string, enum: [legacy, ebpf, cilium], description: "Accepted for compatibility with upstream Kairon; has no effect."}
+                    staticNetwork: {type: boolean, default: false, description: "Configure the address through cloud-init instead of DHCP. Needs mode tap."}
+                    dataplaneRequired: {type: boolean, default: false, description: "Start only if network policies can be enforced, which needs mode tap."}
+                    dataplaneMode: {type: string, enum: [legacy, ebpf, cilium], description: "Only legacy, which means nftables, is supported. Needs mode tap."}
                     ciliumAttach: {type: boolean, description: "Not supported: a machine that sets it is not started."}
                     bridge: {type: string, description: "Not supported: a machine that sets it is not started."}
                     parent: {type: string, description: "Not supported: a machine that sets it is not started."}
                     mac: {type: string, pattern: "^([0-9A-Fa-f]{2}:){5}[0-9A-Fa-f]{2}$", description: "MAC address of the guest."}
                     tapName: {type: string, description: "Not supported: a machine that sets it is not started."}
-                    podUID: {type: string, description: "Accepted for compatibility with upstream Kairon; has no effect."}
-                    macvtapMode: {type: string, enum: [bridge, vepa, private, passthru], description: "Accepted for compatibility with upstream Kairon; has no effect."}
+                    podUID: {type: string, description: "Not supported: a machine that sets it is not started."}
+                    macvtapMode: {type: string, enum: [bridge, vepa, private, passthru], description: "Not supported: a machine that sets it is not started."}
                     forwards:
                       type: array
-                      description: "Node ports forwarded to the guest. Fixed at creation."
+                      description: "Node ports forwarded to the guest in mode user. Fixed at creation."
                       items:
                         type: object
                         required: [hostPort, guestPort]
@@ -261,4 +261,4 @@ spec:
                       message: {type: string}
                       lastTransitionTime: {type: string, format: date-time}
                       observedGeneration: {type: integer, format: int64}
-                network: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "Defined for compatibility with upstream Kairon; never set."}
+                network: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "In mode tap: the allocated guestIP, tapName and dataplane.policyFingerprint."}

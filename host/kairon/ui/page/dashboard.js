@@ -1,9 +1,10 @@
-// The four lists and their buttons.
+// The lists and their buttons.
 
 import { openConsole } from "./consoles.js";
 import { ask, send, sheet } from "./dialogs.js";
 import { $, arrange, el, write } from "./dom.js";
 import { act } from "./link.js";
+import { showNetwork } from "./network.js";
 import { notice } from "./notices.js";
 
 const REFRESH_MS = 1500;
@@ -27,6 +28,7 @@ const BUTTONS = {
         ask({ node: ["", ...nodes()], strategy: ["auto", "live", "cold"] }, "Without a node, the scheduler chooses.")(...target)],
       ["snapshot", "Snapshot", row.volumes, ask({ name: "" }, "The name is optional.")],
       ["logs", "Logs", row.node, async (action) => sheet(`Logs of ${row.name}`, el("pre", {}, await send(action, row)))],
+      ["network", "Network", on && row.address, showNetwork],
       ["console", "Console", on, openConsole],
       ["vnc", "VNC", on && !row.sandbox, openConsole],
       ["exec", "Exec", runs && cluster.admin, ask({ command: "" })],
@@ -46,6 +48,7 @@ const BUTTONS = {
     ["restore", "Restore", row.phase === "Succeeded",
       ask({ claim: "", volume: "" }, "Creates a new PVC. Name the volume if the snapshot has several.")],
   ],
+  policies: () => [],
   nodes: (row) => [
     ["evacuate", "Drain", cluster.admin, ask({}, "Cordons the node and migrates its machines.")],
     ["uncordon", "Uncordon", cluster.admin && row.cordoned],
@@ -64,7 +67,7 @@ function button(row, [action, label, , perform = send]) {
 }
 
 function entry(list, row) {
-  const facts = [row.namespace, row.machine, row.node, row.route, row.size, row.created, row.cordoned && "cordoned"];
+  const facts = [row.namespace, row.machine, row.node, row.address, row.route, row.size, row.created, row.cordoned && "cordoned"];
   return el("li", { class: "entry", "data-name": row.name },
     el("b", {}, row.name),
     el("span", { "data-phase": row.phase }, row.phase),

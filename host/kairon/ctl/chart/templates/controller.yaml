@@ -1,4 +1,5 @@
 {{- if ne .Release.Namespace "kairon-system" }}{{ fail "install Kairon with --namespace kairon-system" }}{{ end }}
+{{- if dig "ciliumAttach" "enabled" false .Values.network }}{{ fail "network.ciliumAttach is not supported: Cilium 1.18 removed external workloads" }}{{ end }}
 {{- $args := list
   "--health-host=$(POD_IP)"
   "--health-port=8083"
@@ -6,14 +7,18 @@
   (print "--max-migrations-per-node=" .Values.migration.maxConcurrentPerNode)
 }}
 {{- if .Values.controller.evacuateCordoned }}{{ $args = append $args "--evacuate-cordoned" }}{{ end }}
+{{- if .Values.network.ciliumPolicySync.enabled }}
+  {{- $args = append $args "--cilium-policy-sync" }}
+  {{- include "kairon.role" (list "controller" "" (list "cilium.io ciliumnetworkpolicies get,create,update,delete")) }}
+{{- end }}
 {{- include "kairon.workload" (dict "values" .Values "program" "controller" "args" $args "port" 8083) }}
 {{- include "kairon.role" (list "controller" "" (list
   "kairon.zyvor.dev machines list,watch,patch,delete"
   "kairon.zyvor.dev machinemigrations list,watch,create,patch,delete"
   "kairon.zyvor.dev machinesnapshots get,list,watch,patch"
   "kairon.zyvor.dev machinesnapshotrestores,machinequotas,machinedisruptionbudgets list,watch"
-  "kairon.zyvor.dev machineinstancetypes,migrationpolicies list,watch"
-  "kairon.zyvor.dev machines/status,machinemigrations/status,machinesnapshots/status patch"
+  "kairon.zyvor.dev machineinstancetypes,migrationpolicies,machinenetworkpolicies list,watch"
+  "kairon.zyvor.dev machines/status,machinemigrations/status,machinesnapshots/status,machinenetworkpolicies/status patch"
   "kairon.zyvor.dev machinesnapshotrestores/status,machinequotas/status,machinedisruptionbudgets/status patch"
   "core nodes list,watch,patch"
   "core persistentvolumeclaims get,list,watch,create,patch"

@@ -34,6 +34,7 @@
 {{- include "kairon.role" (list "node" "" (list
   "kairon.zyvor.dev machines,machinemigrations get,list,watch,patch"
   "kairon.zyvor.dev machines/status,machinemigrations/status patch"
+  "kairon.zyvor.dev machinenetworkpolicies list,watch"
   "core nodes,persistentvolumeclaims get,patch"
   "core persistentvolumes get"
   "core events create,patch"
