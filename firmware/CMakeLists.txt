@@ -86,7 +86,9 @@ else()
 endif()
 # In 32 bits GCC 12 breaks down over the loop when it optimizes more, and speed does not matter there.
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT KUBE32_CAPPED)
-  set_source_files_properties(src/wasm/interpreter.cpp PROPERTIES COMPILE_OPTIONS "${KUBE32_INTERPRETER_FLAGS}")
+  # The parameter copies the second handler of a superinstruction into the first. Boards jump to it, to save IRAM.
+  set_source_files_properties(src/wasm/interpreter.cpp PROPERTIES
+    COMPILE_OPTIONS "${KUBE32_INTERPRETER_FLAGS};--param=max-goto-duplication-insns=40")
 elseif(KUBE32_CAPPED)
   # On i386 the loop exceeds the 64 KiB that a 16-bit handler offset reaches.
   set_property(SOURCE src/wasm/interpreter.cpp APPEND PROPERTY COMPILE_DEFINITIONS KUBE32_DISPATCH_TABLE)

@@ -53,7 +53,37 @@ void Emitter::check_handler(unsigned number) const {
 
 void Emitter::op(unsigned number) {
     check_handler(number);
+    if (live_) {
+        begin_instruction(here());
+    }
     unit(codes_[number]);
+}
+
+void Emitter::begin_instruction(uint32_t at) {
+    static constexpr struct {
+        uint16_t first, second, both;
+    } pairs[] = {
+#define K32_PAIR(name, first, units, statements, second, label) {first, second, op_##name},
+#include "pairs.inc"
+    };
+    if (recent_[0] != nowhere && recent_[1] != nowhere && !no_memory_) {
+        Unit &first = code_[start_ + recent_[0]];
+        const Unit second = code_[start_ + recent_[1]];
+        for (const auto &pair : pairs) {
+            if (first == codes_[pair.first] && second == codes_[pair.second]) {
+                check_handler(pair.both);
+                first = Unit(codes_[pair.both]);
+                break;
+            }
+        }
+    }
+    recent_ = {recent_[1], recent_[2], at};
+}
+
+void Emitter::pair_remaining() {
+    for (size_t i = 0; i < recent_.size(); i++) {
+        begin_instruction(nowhere);
+    }
 }
 
 void Emitter::push(uint8_t type, Operand::Kind kind, uint32_t place, uint64_t value) {

@@ -10,6 +10,8 @@
 #include "kube32/base/array.hpp"
 #include "kube32/wasm/module.hpp"
 
+#include <array>
+
 namespace kube32::wasm {
 
 // Whether a constant fits a 16-bit immediate.
@@ -94,6 +96,10 @@ class Emitter {
         return to_end_ == here() && to_op_ == number + form + TO;
     }
     bool fuse(unsigned fused);
+    // Records that an instruction begins at `at`, and pairs those that can no longer change (pairs.inc).
+    void begin_instruction(uint32_t at);
+    void retract_newest() { recent_ = {nowhere, recent_[0], recent_[1]}; }
+    void pair_remaining();
     void copy(uint32_t slot, const Operand &operand);
     void set_slot(uint32_t slot);
     bool set_in_place(uint32_t slot);
@@ -123,6 +129,8 @@ class Emitter {
     uint32_t compare_at_ = 0;
     uint32_t compare_end_ = nowhere;
     unsigned compare_op_ = none_op;
+    // Where the last instructions begin, the newest last. The last two can still change.
+    std::array<uint32_t, 3> recent_{nowhere, nowhere, nowhere};
     friend class FunctionTranslator;
 };
 

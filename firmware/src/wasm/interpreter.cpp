@@ -500,6 +500,13 @@ offset:
     BOTH(name, form, cls, expression, PRODUCT_##cls(xs, ys), SLOT_##cls(pc[units]), units + 1)
     FORMS_C(MUL_ADD, mul_add_i32, i32, x + y)
     FORMS_F(MUL_ADD, mul_add_f32, f32, sum(x, y))
+#define K32_PAIR(name, first, units, statements, second, label)                                              \
+    name:                                                                                                    \
+    {                                                                                                        \
+        statements pc += units;                                                                              \
+        goto label;                                                                                          \
+    }
+#include "pairs.inc"
 select_32_a:
     SET_i32(ACC_i32 != 0 ? SLOT_i32(pc[1]) : SLOT_i32(pc[2]));
     NEXT(3);

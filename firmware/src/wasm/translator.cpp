@@ -80,6 +80,7 @@ bool FunctionTranslator::pass(Bytes body) {
     live_ = true;
     too_large_ = no_memory_ = false;
     error_ = Error();
+    recent_.fill(nowhere);
     forget();
     const FuncType &type = module_.type_of(index_);
     unit(0); // the frame's slots, known at the end

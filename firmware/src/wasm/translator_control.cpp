@@ -202,6 +202,7 @@ bool FunctionTranslator::end() {
         if (live_) {
             give_back(label);
         }
+        pair_remaining();
         live_ = true;
         labels_.pop();
         return true;
@@ -401,6 +402,7 @@ FunctionTranslator::Condition FunctionTranslator::condition_of(Operand &operand,
             if ((from_slot || compare == base + AI) && code_.back() == 0) {
                 const uint32_t slot = from_slot ? uint32_t(code_[start_ + at + 1]) : 0;
                 code_.truncate(start_ + at);
+                retract_newest();
                 const bool set = base == i32_ne;
                 return from_slot ? Condition{set ? op_br_if_s : op_br_unless_s,
                                              set ? op_br_if_back_s : op_br_unless_back_s, nowhere, true, slot}
@@ -452,6 +454,7 @@ bool FunctionTranslator::write_step(const Condition &condition) {
         code_[start_ + step_at_] = Unit(codes_[with_slot ? op_step_s : op_step_i]);
         code_[start_ + condition.patch_at] = code_.back(); // what it is compared with
         code_.pop();
+        retract_newest();
     }
     forget_newest();
     return true;
