@@ -1,6 +1,7 @@
 """Fixtures: real kube32-sim processes, the real kubectl, and what the examples hold."""
 
 import base64
+import gc
 import http.client
 import itertools
 import json
@@ -48,6 +49,12 @@ settings.register_profile(
 )
 settings.register_profile("search", settings.get_profile("steady"), derandomize=False, print_blob=True)
 settings.load_profile("steady")
+
+
+def pytest_collection_finish():
+    """A full garbage collection over all collected tests would stall a test's event loop past its timeouts."""
+    gc.collect()
+    gc.freeze()
 
 
 def _worker_ports() -> Iterator[int]:

@@ -190,13 +190,14 @@ async def test_a_commit_without_a_good_answer_waits_for_a_person(live: LiveWorld
 
 
 async def test_a_forced_end_starts_the_machine_from_its_disk(live: LiveWorld) -> None:
+    live.a.machine.state["count"] = before = 10**9
     live.b.fake.faults.ask("commit fails", 1000)
     await live.world.migrate("web", "move", strategy="live")
     await live.world.reach("move", "NeedsRecovery")
     await confirm(live, "ForceAbort", "DestinationNotCommitted")
     await stayed(live, "Failed")
     # It may have run there: what the source has in memory is old.
-    assert live.a.machine.count < 100
+    assert live.a.machine.count < before
 
 
 async def test_a_full_disk_at_the_source_is_named_and_waited_for(

@@ -84,8 +84,8 @@ async def top(world: World) -> Top:
 
 
 async def test_a_first_answer_is_the_mean_since_the_start(top: Top) -> None:
-    top.pod("web", age_s=100)
-    top.kubelet.pod("web", 5_000_000_000, 3 * MI)
+    top.pod("web", age_s=10_000)
+    top.kubelet.pod("web", 500_000_000_000, 3 * MI)
     node = await top.get(f"{BASE}/nodes/devkit")
     assert (node["kind"], node["apiVersion"]) == ("NodeMetrics", "metrics.k8s.io/v1beta1")
     assert node["usage"] == {"cpu": "100000000n", "memory": "65536Ki"} and node["window"] == "30s"
@@ -120,12 +120,12 @@ async def test_later_answers_are_the_rate_since_the_one_before(top: Top) -> None
 
 
 async def test_a_container_and_a_node_that_began_anew_are_not_compared_with_before(top: Top) -> None:
-    top.pod("web", age_s=10)
+    top.pod("web", age_s=1000)
     top.kubelet.pod("web", 900_000_000_000)
     await top.get(PODS)
     top.next_window()
     top.kubelet.clock_ms += 20_000
-    top.kubelet.pod("web", 1_000_000_000)
+    top.kubelet.pod("web", 100_000_000_000)
     usage = (await top.get(f"{PODS}/web"))["containers"][0]["usage"]
     assert int(usage["cpu"].removesuffix("n")) == pytest.approx(100_000_000, rel=0.15)
     top.next_window()

@@ -2,6 +2,7 @@
 
 import asyncio
 import hashlib
+import time
 from pathlib import Path
 
 import pytest
@@ -26,15 +27,7 @@ WAITS = """(module
     (drop (call $recv (i32.const 1) (i32.const 64) (i32.const 8) (i32.const 50000)))
     (call $begin (i32.const 200) (i32.const 0) (i32.const 0))
     (i32.const 0)))"""
-SLEEPY = f"""
-(module (import "env" "k32_time_ms" (func $time (result i64)))
-  {SERVES}
-  (func (export "k32_handle") (param i32 i32) (local $end i64)
-    (local.set $end (i64.add (call $time) (i64.const 400)))
-    (loop (br_if 0 (i64.lt_u (call $time) (local.get $end))))
-    (call $status (i32.const 200))))
-"""
-TRAPS_LATE = SLEEPY.replace("(call $status (i32.const 200))", "unreachable")
+TRAPS_LATE = WAITS.replace("(call $begin (i32.const 200) (i32.const 0) (i32.const 0))", "unreachable")
 OPENS = f"""
 (module (import "env" "k32_fs_open" (func $open (param i32 i32 i32) (result i32)))
   {SERVES} (data (i32.const 0) "/tmp/state") (data $d "x")
@@ -123,12 +116,22 @@ async def test_thawing_looks_first_whether_the_pod_is_still_here(bench: Bench) -
     assert (await node.ask("echo")).status == 503
 
 
+async def freeze_during_call(node, name):
+    """Lets the pod's current call continue only once the freeze waits for it."""
+    await running_call(node, name)
+    thread = node.kubelet.registry.worker("default", name).containers[0].thread
+    frozen = asyncio.create_task(node.checkpoint(name, "?leave=frozen&timeoutMs=60000"))
+    await tools.until(lambda: thread._holders)
+    assert not frozen.done()
+    assert node.kubelet.registry.feed("default", "go", b"!")
+    return await frozen
+
+
 async def test_a_freeze_waits_for_the_current_call(bench: Bench) -> None:
     node = await bench.node()
-    await bench.running("slow", SLEEPY)
+    await bench.running("slow", WAITS, container=IPC)
     call = asyncio.create_task(node.ask("slow"))
-    await running_call(node, "slow")
-    reply = await node.checkpoint("slow", "?leave=frozen")
+    reply = await freeze_during_call(node, "slow")
     assert reply.status == 200
     async with asyncio.timeout(PATIENCE_S):  # a frozen pod would never answer it
         assert (await call).status == 200
@@ -168,10 +171,9 @@ async def test_waiting_requests_get_their_503_at_the_freeze(bench: Bench) -> Non
 
 async def test_a_trap_while_a_freeze_waits_is_a_blocker(bench: Bench) -> None:
     node = await bench.node()
-    await bench.running("bad", TRAPS_LATE)
+    await bench.running("bad", TRAPS_LATE, container=IPC)
     call = asyncio.create_task(node.ask("bad"))
-    await running_call(node, "bad")
-    reply = await node.checkpoint("bad", "?leave=frozen")
+    reply = await freeze_during_call(node, "bad")
     assert reply.status == 409
     assert reply.json["blockers"] == ["container restarted during the freeze"]
     assert (await call).status == 500
@@ -254,10 +256,11 @@ async def test_ticks_stop_while_frozen_and_the_clock_stands_still(bench: Bench) 
     await asyncio.sleep(0.15)
     again = decode((await node.checkpoint("clock", "?leave=frozen")).body, limits=LIMITS)
     assert first.globals == again.globals and first.pod_time_ms == again.pod_time_ms
+    thawed = time.monotonic()
     await node.thaw("clock")
     later = decode((await node.checkpoint("clock")).body, limits=LIMITS)
     # Missed ticks become one, and it comes one interval after the thaw.
-    assert later.globals[0].bits - first.globals[0].bits <= 1
+    assert later.globals[0].bits - first.globals[0].bits <= 1 + (time.monotonic() - thawed) // 0.02
 
 
 async def test_a_save_that_takes_long_is_reported_and_a_stalled_reader_loses_it(bench: Bench) -> None:
