@@ -27,6 +27,8 @@ def test_the_site_is_a_tainted_node_with_its_capacity_and_a_lease(lab):
     assert node["status"]["capacity"]["pods"] == str(pods)
     assert node["status"]["allocatable"]["hardware.kube32.io/led"] == "2"
     assert {"key": "kube32.io/site", "value": "shed", "effect": "NoSchedule"} in node["spec"]["taints"]
+    version = lab.in_site("node", "shed")["status"]["nodeInfo"]["kubeletVersion"]
+    assert node["status"]["nodeInfo"]["kubeletVersion"] == version != ""
     lease = lab.until(
         "a Lease", lambda: lab.api("/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/shed")
     )
@@ -142,7 +144,8 @@ def test_readiness_waits_for_its_gates(lab):
         ("probe", {"container": {"livenessProbe": {"exec": {"command": ["true"]}}}}, "livenessProbe.exec"),
         ("path", {"volumes": [{"name": "v", "hostPath": {"path": "/x"}}]}, 'volume "v": hostPath'),
         ("tick", {"annotations": {"kube32.io/tick-interval": "soon"}}, "kube32.io/tick-interval"),
-        ("nowhere", {"annotations": {"kube32.io/site-node": "attic"}}, "Unschedulable: in the site"),
+        ("nowhere", {"annotations": {"kube32.io/site-node": "attic"}}, "Unschedulable: in the site shed"),
+        ("typo", {"annotations": {"kube32.io/site-node": "lotf"}}, 'kube32.io/site-node is "lotf"'),
     ],
 )
 def test_the_status_names_what_the_site_cannot_run(lab, name, fields, cause):
@@ -205,6 +208,25 @@ def test_the_account_is_confined_to_its_site(lab):
     ):
         with pytest.raises(BuildError, match=cause):
             lab.run("kubectl", *command.split(), "--kubeconfig", lab.credentials, stdin=node)
+
+
+def test_a_missing_permission_names_the_flag_that_grants_it(lab):
+    with pytest.raises(BuildError, match="--print-manifests --name barn"):
+        lab.run("kube32-cli", "bridge", "--name", "barn", "--to", lab.credentials, site="shed")
+    public = "/api/v1/namespaces/kube-public"
+    lab.until("the default account", lambda: lab.api(f"{public}/serviceaccounts/default"))
+    pod = lab.template("outside", container={"envFrom": [{"configMapRef": {"name": "settings"}}]})
+    lab.api(f"{public}/pods", "POST", pod)
+    lab.until("the hint", lambda: "--allow-namespace" in waiting(lab.api(f"{public}/pods/outside")))
+    lab.api(f"{public}/pods/outside", "DELETE")
+    lab.until("its deletion", lambda: lab.api(f"{public}/pods/outside") is None)
+
+
+def test_exec_is_refused_with_the_reason(lab):
+    lab.pod("shell")
+    lab.ready("shell")
+    with pytest.raises(BuildError, match="serves logs only"):
+        lab.run("kubectl", "exec", "shell", "--", "sh")
 
 
 def test_objects_of_others_are_left_alone(lab):

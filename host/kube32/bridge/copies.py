@@ -30,7 +30,9 @@ def _refusals() -> Iterator[None]:
     except ApiError as error:
         if error.is_conflict:
             raise
-        raise Refused(str(error)) from None
+        unreadable = error.code == 403 and "cannot get resource" in str(error)
+        hint = "; grant access with kube32-cli bridge --print-manifests --allow-namespace NS"
+        raise Refused(f"{error}{hint if unreadable else ''}") from None
 
 
 class Copies:

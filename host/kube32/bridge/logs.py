@@ -20,6 +20,15 @@ from kube32.formats.text_files import TextError, read_text
 
 _OPTIONS = ("follow", "limitBytes", "previous", "sinceSeconds", "sinceTime", "tailLines", "timestamps")
 _PEM_BYTES = 1 << 20
+# For exec and attach, the API server passes on only a Status.
+_LOGS_ONLY = {
+    "apiVersion": "v1",
+    "kind": "Status",
+    "status": "Failure",
+    "reason": "BadRequest",
+    "code": 400,
+    "message": "a Kube32 site serves logs only: no exec, attach, port-forward or metrics",
+}
 
 
 async def tls_context(
@@ -80,9 +89,7 @@ class Logs:
             )
         parts = request.path.split("/")
         if request.method != "GET" or len(parts) != 5 or parts[1] != "containerLogs":
-            raise web.HTTPNotImplemented(
-                text="a Kube32 site serves logs only: no exec, attach, port-forward or metrics"
-            )
+            return web.json_response(_LOGS_ONLY, status=400)
         copy = self._clusters.copy_of((parts[2], parts[3]))
         if copy is None:
             raise web.HTTPBadRequest(text=f'pod "{parts[3]}" is not in the site; its status names the cause')

@@ -112,6 +112,7 @@ class VirtualNode:
         status: Obj = status_of(node) | {
             "addresses": [{"type": "InternalIP", "address": self._address}],
             "daemonEndpoints": {"kubeletEndpoint": {"Port": self._port}},
+            "nodeInfo": (status_of(node).get("nodeInfo") or {}) | {"kubeletVersion": self._version()},
             "conditions": self._conditions(status_of(node).get("conditions") or []),
         }
         for field, total in self._resources().items():
@@ -120,6 +121,12 @@ class VirtualNode:
                     key: f"{value}m" if key == "cpu" else str(value) for key, value in total.items()
                 }
         await self._written.change_status(node, status)
+
+    def _version(self) -> str:
+        """The version that most of the site's nodes report."""
+        infos = (status_of(node).get("nodeInfo") or {} for node in self._nodes.items.values())
+        versions = sorted(str(info.get("kubeletVersion", "")) for info in infos)
+        return max(versions, key=versions.count, default="")
 
     def _resources(self) -> dict[str, dict[str, int]]:
         """Allocatable is what the usable nodes offer, less the requests of the site's own pods."""

@@ -5,6 +5,7 @@ from kube32.bridge.translate import Refused, images_of
 from kube32.client.conditions import with_condition
 from kube32.formats.objects import (
     Obj,
+    annotation,
     condition,
     is_deleting,
     is_finished,
@@ -72,7 +73,10 @@ def mirrored(pod: Obj, copy: Obj, address: str) -> Obj:
     """The status of its copy. There is no podIP, so Kubernetes publishes no unreachable endpoint."""
     scheduled = condition(copy, "PodScheduled") or {}
     if scheduled.get("status") == "False":
-        status = refused(pod, Refused(f"in the site: {scheduled.get('message', '')}", "Unschedulable"))
+        cause = f"in the site {node_of(pod)}: {scheduled.get('message', '')}"
+        if wanted := annotation(pod, names.SITE_NODE):
+            cause += f' ({names.SITE_NODE} is "{wanted}")'
+        status = refused(pod, Refused(cause, "Unschedulable"))
     elif is_deleting(copy) and not is_deleting(pod):
         status = _not_ready(pod, "SitePodDeleted", "the pod is being deleted in the site", None)
     elif not is_finished(copy) and not status_of(copy).get("containerStatuses"):

@@ -134,6 +134,7 @@ def bridge(
         raise click.UsageError("--to KUBECONFIG is required, unless you pass --print-manifests")
     from kube32.bridge.bridge import Options, run
     from kube32.bridge.clusters import BridgeError
+    from kube32.client.api import ApiError
     from kube32.client.connect import connect
 
     async def verb(site: Cluster) -> int:
@@ -164,6 +165,11 @@ def bridge(
                 await work
         except BridgeError as error:
             raise CliError(str(error), 1) from None
+        except ApiError as error:
+            if error.code != 403:
+                raise
+            hint = f"--to needs the account that --print-manifests --name {name} creates"
+            raise CliError(f"{error}\n{hint}", 1) from None
         except OSError as error:
             raise CliError(f"cannot bridge {site.server} to {server}: {str(error) or 'timed out'}") from None
         finally:
