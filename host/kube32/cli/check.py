@@ -98,7 +98,7 @@ def show(facts: Obj) -> None:
         "memory": pages,
         "constructors": facts["constructor"] and f"{facts['constructor']}, once at a fresh start",
         "WASI": ", ".join(facts["wasi"]),
-        "WASI errors": unsupported
+        "WASI stubs": unsupported
         and f"{unsupported}: a call returns an error; WASI has no files or sockets here",
         "requests": ", ".join(facts["resources"]),
         "capabilities": ", ".join(facts["capabilities"]),

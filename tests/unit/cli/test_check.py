@@ -94,7 +94,7 @@ TICK = '(func (export "k32_tick") (param i32) {})'
         (imported("fd_close", "i32") + START, "WASI          fd_close\n"),
         (
             imported("sock_shutdown", "i32 i32") + START,
-            "WASI errors   sock_shutdown: a call returns an error",
+            "WASI stubs    sock_shutdown: a call returns an error",
         ),
         (imported("k32_led_set", "i32") + START, "not there     wasi_snapshot_preview1.k32_led_set: "),
         ('(memory 1) (func (export "_initialize"))' + TICK.format(""), "constructors  _initialize"),
