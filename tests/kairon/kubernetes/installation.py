@@ -34,6 +34,7 @@ class Installation(Fleet):
             "migration": {"stateHostPath": f"{self.folder}/$(NODE_NAME)/state"},
             "storage": {"enabled": True, "installSnapshotCRD": True},
             "console": {"enabled": True},
+            "network": {"ciliumPolicySync": {"enabled": True}},
         }
         controllers = "persistentvolume-binder,pvc-protection,pv-protection,garbagecollector,"
         controllers += "serviceaccount,clusterrole-aggregation"

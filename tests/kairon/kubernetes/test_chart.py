@@ -1,5 +1,7 @@
 """The chart's programs and the dashboard, with simulated guests."""
 
+import json
+
 import pytest
 import yaml
 from kube32_build.steps import BuildError
@@ -7,7 +9,7 @@ from kube32_build.steps import BuildError
 from kairon.ctl import tickets
 from kairon.ctl.cluster import Cluster
 from kairon.kinds.relay import MACHINE_ROUTES, NODE_ROUTES
-from kairon.kinds.tables import read
+from kairon.kinds.tables import NETWORK_POLICY, read
 from kube32.client.api import ApiError
 from kube32.client.connect import connect
 from tests.kairon.kubernetes import csi_driver
@@ -132,6 +134,46 @@ def test_the_accounts_are_separate_and_the_alerts_are_included(kairon):
             )
     rendered = yaml.safe_load_all(kairon.helm("template", "--set=image=x,alerts.enabled=true"))
     assert [obj["spec"] for obj in rendered if obj["kind"] == "PrometheusRule"] == [read("alerts.yaml")]
+
+
+def test_a_network_policy_is_mirrored_for_cilium(kairon):
+    mirrors = "/apis/cilium.io/v2/namespaces/default/ciliumnetworkpolicies"
+    plural = "machinenetworkpolicies"
+
+    def create(name):
+        spec = {"selector": {"app": "web"}, "policy": {}, "cilium": {"sync": True}}
+        kind = {"apiVersion": NETWORK_POLICY.api_version, "kind": NETWORK_POLICY.kind}
+        return kairon.api(f"{KAIRON}/{plural}", "POST", {**kind, "metadata": {"name": name}, "spec": spec})
+
+    def change(**spec):
+        kairon.run("kubectl", "patch", "kmnp", "edge", "--type=merge", "-p", json.dumps({"spec": spec}))
+
+    def reports(name, text):
+        kairon.until(text, lambda: text in kairon.status(name, plural).get("ciliumSyncMessage", ""))
+
+    uid = create("edge")["metadata"]["uid"]
+    reports("edge", "CRD is not installed")
+    schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
+    spec = {
+        "group": "cilium.io",
+        "scope": "Namespaced",
+        "names": {"kind": "CiliumNetworkPolicy", "plural": "ciliumnetworkpolicies"},
+        "versions": [{"name": "v2", "served": True, "storage": True, "schema": schema}],
+    }
+    definition = {"metadata": {"name": "ciliumnetworkpolicies.cilium.io"}, "spec": spec}
+    kairon.api("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", "POST", definition)
+    kairon.until("the CRD is served", lambda: kairon.api(mirrors))
+    for cidr in ("10.0.0.0/8", "10.1.0.0/16"):
+        change(policy={"allowCidrs": [cidr]})
+        kairon.until(cidr, lambda cidr=cidr: cidr in str(kairon.api(f"{mirrors}/edge")))
+    assert kairon.api(f"{mirrors}/edge")["metadata"]["ownerReferences"][0]["uid"] == uid
+    change(cilium={"sync": False})
+    kairon.until("the mirror is deleted", lambda: not kairon.api(f"{mirrors}/edge"))
+    foreign = {"apiVersion": "cilium.io/v2", "kind": "CiliumNetworkPolicy", "metadata": {"name": "taken"}}
+    foreign = kairon.api(mirrors, "POST", foreign)
+    create("taken")
+    reports("taken", "does not belong")
+    assert kairon.api(f"{mirrors}/taken") == foreign
 
 
 def test_a_local_volume_decides_the_node_and_has_one_user(kairon, tmp_path):
