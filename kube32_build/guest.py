@@ -96,7 +96,7 @@ ip link set lo up
 ip address add 10.0.2.15/24 dev eth0
 ip link set eth0 up
 ip route add default via 10.0.2.2
-udhcpc -i eth0 -f -q -n -t 20 -s /bin/leased >/dev/null 2>&1 &
+udhcpc -i eth0 -f -q -t 20 -s /bin/leased >/dev/null 2>&1 &
 kept=
 if [ -b /dev/vda ]; then
     mount -t ext4 /dev/vda /data 2>/dev/null || {
