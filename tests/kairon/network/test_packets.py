@@ -3,6 +3,7 @@
 import asyncio
 import fcntl
 import io
+import os
 import socket
 import struct
 import sys
@@ -48,18 +49,14 @@ class Host:
         rows = (await self.runtime.get(self.vm, "network/drop-reasons"))["items"]
         return {"audit " * row["audit"] + row["reason"]: row for row in rows}
 
-    def send(self, address, port, source=GUEST, data=b"x"):
-        """Sends a UDP datagram from the guest's port 4000."""
+    def send(self, address, port, source=GUEST, data=b"x", source_port=4000):
+        """Sends a UDP datagram from the guest."""
         ends = socket.inet_aton(source) + socket.inet_aton(address)
         header = struct.pack("!BxH4xBB", 0x45, 28 + len(data), 64, socket.IPPROTO_UDP)
         checksum = -int.from_bytes(header + ends) % 0xFFFF
-        udp = struct.pack("!HHH2x", 4000, port, 8 + len(data)) + data
-        self.frame(0x0800, header + checksum.to_bytes(2) + ends + udp)
-
-    def frame(self, kind, packet):
-        self.tap.write(
-            bytes.fromhex(taps._GATEWAY_MAC.replace(":", "") + "525400000001") + kind.to_bytes(2) + packet
-        )
+        udp = struct.pack("!HHH2x", source_port, port, 8 + len(data)) + data
+        ethernet = bytes.fromhex(taps._GATEWAY_MAC.replace(":", "") + "525400000001 0800")
+        self.tap.write(ethernet + header + checksum.to_bytes(2) + ends + udp)
 
     def delivers(self, address, port, source=GUEST):
         """The kernel processes a frame within the write, so there is nothing to wait for."""
@@ -147,6 +144,16 @@ async def test_invalid_addresses_are_dropped_without_a_policy(host):
     stats = await host.runtime.get(host.vm, "network/stats")
     assert stats["egress"]["packets"] == stats["dropped"]["packets"] == 2
     assert not output("ip", "-6", "address", "show", host.vm.tap_name)
+
+
+async def test_dhcp_passes_any_policy_and_counts_no_drop(host):
+    await host.apply({"deny_cidrs": ["0.0.0.0/0"]})
+    discover = b"\1\1\6".ljust(236, b"\0") + bytes([99, 130, 83, 99, 53, 1, 1, 255])
+    host.send("255.255.255.255", 67, "0.0.0.0", discover, 68)
+    os.set_blocking(host.tap.fileno(), False)
+    offer = await asyncio.to_thread(until, "an offer", lambda: host.tap.read(1500))
+    assert socket.inet_ntoa(offer[58:62]) == GUEST
+    assert not await host.drops()
 
 
 async def test_a_full_list_of_recent_peers_does_not_let_packets_through(host):

@@ -52,6 +52,8 @@ def script(device: str, tap: Tap, quiesced: bool) -> str:
             "meta nfproto != ipv4 goto not-ipv4",
             f"ip saddr {{ 0.0.0.0, {tap.address} }} {_DHCP} limit rate 10/second accept",
             f"{_DHCP} goto rate-limit",
+            # Not counted: the kernel loops the runtime's own DHCP broadcasts back.
+            "ip daddr 255.255.255.255 udp sport 67 drop",
             f"ip saddr != {tap.address} goto invalid-address",
             "ip daddr 127.0.0.0/8 goto invalid-address",
         ],
