@@ -1,6 +1,6 @@
-// The op table: what the interpreter can do. Opcodes, handlers, names, the translator's choices and `k32core
-// ops` come from these rows. Numeric expressions are over x and y; what they mean for WebAssembly is in the
-// second column, the opcode (0xFC00 + n for the prefixed ones).
+// The op table: what the interpreter can do. Opcodes, handlers, names, the translator's choices and `k32core ops` come
+// from these rows. Numeric expressions are over x and y; what they mean for WebAssembly is in the second column, the opcode
+// (0xFC00 + n for the prefixed ones).
 //
 // K32_BIN(family, name, opcode, class, expression)      class -> class
 // K32_DIV(name, opcode, class, guard, expression)       like BIN; the guard may trap
@@ -10,13 +10,12 @@
 // K32_UNT(name, opcode, from, to, guard, expression)    like UN; the guard may trap
 // K32_LOAD(name, opcode, class, memory type, expression over m)
 // K32_STORE(name, opcode, class, memory type)
-// K32_STOREF(name, opcode, class, memory type)          only from the accumulator; else like the store of the
-// same width K32_OP(name, units)                                   everything else; units are those of the
-// whole instruction
+// K32_STOREF(name, opcode, class, memory type)          only from the accumulator; else like the store of the same width
+// K32_OP(name, units)                                   everything else; units are those of the whole instruction
 //
-// Families say which forms have a handler. A form names where x and y come from: S a slot of the frame, A the
-// accumulator, I a 16-bit constant (sign-extended), W a constant of full width. `to` forms also write the
-// result into a slot; forms in place into the slot that they name first.
+// Families say which forms have a handler. A form names where x and y come from: S a slot of the frame, A the accumulator,
+// I a 16-bit constant (sign-extended), W a constant of full width. `to` forms also write the result into a slot; forms in
+// place into the slot that they name first.
 //   C  SS AS SI AI SW AW, each also with `to`    commutative; in place: SS AS SI SW
 //   N  SS AS SA, each also with `to`             in place: SS SA
 //   S  SS AS SA SI AI, each also with `to`       shifts; in place: SI
@@ -71,8 +70,7 @@
 #define K32_UN_FAR(name, opcode, from, to, expression) K32_UN(name, opcode, from, to, expression)
 #endif
 #ifndef K32_UNT_FAR
-#define K32_UNT_FAR(name, opcode, from, to, guard, expression)                                               \
-    K32_UNT(name, opcode, from, to, guard, expression)
+#define K32_UNT_FAR(name, opcode, from, to, guard, expression) K32_UNT(name, opcode, from, to, guard, expression)
 #endif
 #ifndef K32_LOAD
 #define K32_LOAD(name, opcode, cls, type, expression)
@@ -108,7 +106,7 @@ K32_BIN_WIDE(C, i64_add, 0x7C, i64, x + y)
 K32_BIN_WIDE(N, i64_sub, 0x7D, i64, x - y)
 K32_BIN_WIDE(C, i64_mul, 0x7E, i64, product64(x, y))
 K32_DIV_FAR(i64_div_s, 0x7F, i64, CHECK_ZERO(y) CHECK_OVERFLOW(x == 1ull << 63 && y == ~0ull),
-            uint64_t(int64_t(x) / int64_t(y)))
+        uint64_t(int64_t(x) / int64_t(y)))
 K32_DIV_FAR(i64_div_u, 0x80, i64, CHECK_ZERO(y), x / y)
 K32_DIV_FAR(i64_rem_s, 0x81, i64, CHECK_ZERO(y), y == ~0ull ? 0 : uint64_t(int64_t(x) % int64_t(y)))
 K32_DIV_FAR(i64_rem_u, 0x82, i64, CHECK_ZERO(y), x % y)
@@ -191,19 +189,17 @@ K32_UN_FAR(f64_trunc, 0x9D, f64, f64, canonical(__builtin_trunc(x)))
 K32_UN_FAR(f64_nearest, 0x9E, f64, f64, canonical(__builtin_rint(x)))
 K32_UN_FAR(f64_sqrt, 0x9F, f64, f64, canonical(__builtin_sqrt(x)))
 K32_UN(i32_wrap_i64, 0xA7, i64, i32, uint32_t(x))
-K32_UNT_FAR(i32_trunc_f32_s, 0xA8, f32, i32, CHECK_RANGE(x, -2147483904.0f, 2147483648.0f),
-            uint32_t(int32_t(x)))
+K32_UNT_FAR(i32_trunc_f32_s, 0xA8, f32, i32, CHECK_RANGE(x, -2147483904.0f, 2147483648.0f), uint32_t(int32_t(x)))
 K32_UNT_FAR(i32_trunc_f32_u, 0xA9, f32, i32, CHECK_RANGE(x, -1.0f, 4294967296.0f), uint32_t(x))
-K32_UNT_FAR(i32_trunc_f64_s, 0xAA, f64, i32, CHECK_RANGE(x, -2147483649.0, 2147483648.0),
-            uint32_t(int32_t(x)))
+K32_UNT_FAR(i32_trunc_f64_s, 0xAA, f64, i32, CHECK_RANGE(x, -2147483649.0, 2147483648.0), uint32_t(int32_t(x)))
 K32_UNT_FAR(i32_trunc_f64_u, 0xAB, f64, i32, CHECK_RANGE(x, -1.0, 4294967296.0), uint32_t(x))
 K32_UN(i64_extend_i32_s, 0xAC, i32, i64, uint64_t(int64_t(int32_t(x))))
 K32_UN(i64_extend_i32_u, 0xAD, i32, i64, uint64_t(x))
 K32_UNT_FAR(i64_trunc_f32_s, 0xAE, f32, i64, CHECK_RANGE(x, -9223373136366403584.0f, 9223372036854775808.0f),
-            uint64_t(int64_t(x)))
+        uint64_t(int64_t(x)))
 K32_UNT_FAR(i64_trunc_f32_u, 0xAF, f32, i64, CHECK_RANGE(x, -1.0f, 18446744073709551616.0f), uint64_t(x))
 K32_UNT_FAR(i64_trunc_f64_s, 0xB0, f64, i64, CHECK_RANGE(x, -9223372036854777856.0, 9223372036854775808.0),
-            uint64_t(int64_t(x)))
+        uint64_t(int64_t(x)))
 K32_UNT_FAR(i64_trunc_f64_u, 0xB1, f64, i64, CHECK_RANGE(x, -1.0, 18446744073709551616.0), uint64_t(x))
 K32_UN(f32_convert_i32_s, 0xB2, i32, f32, single_s(x))
 K32_UN(f32_convert_i32_u, 0xB3, i32, f32, single_u(x))
@@ -224,17 +220,15 @@ K32_UN(i32_extend16_s, 0xC1, i32, i32, uint32_t(int32_t(int16_t(x))))
 K32_UN(i64_extend8_s, 0xC2, i64, i64, uint64_t(int64_t(int8_t(x))))
 K32_UN(i64_extend16_s, 0xC3, i64, i64, uint64_t(int64_t(int16_t(x))))
 K32_UN(i64_extend32_s, 0xC4, i64, i64, uint64_t(int64_t(int32_t(x))))
-K32_UN_FAR(i32_trunc_sat_f32_s, 0xFC00, f32, i32,
-           uint32_t(saturated<int32_t>(x, -2147483648.0f, 2147483648.0f)))
+K32_UN_FAR(i32_trunc_sat_f32_s, 0xFC00, f32, i32, uint32_t(saturated<int32_t>(x, -2147483648.0f, 2147483648.0f)))
 K32_UN_FAR(i32_trunc_sat_f32_u, 0xFC01, f32, i32, saturated<uint32_t>(x, 0.0f, 4294967296.0f))
-K32_UN_FAR(i32_trunc_sat_f64_s, 0xFC02, f64, i32,
-           uint32_t(saturated<int32_t>(x, -2147483648.0, 2147483648.0)))
+K32_UN_FAR(i32_trunc_sat_f64_s, 0xFC02, f64, i32, uint32_t(saturated<int32_t>(x, -2147483648.0, 2147483648.0)))
 K32_UN_FAR(i32_trunc_sat_f64_u, 0xFC03, f64, i32, saturated<uint32_t>(x, 0.0, 4294967296.0))
 K32_UN_FAR(i64_trunc_sat_f32_s, 0xFC04, f32, i64,
-           uint64_t(saturated<int64_t>(x, -9223372036854775808.0f, 9223372036854775808.0f)))
+       uint64_t(saturated<int64_t>(x, -9223372036854775808.0f, 9223372036854775808.0f)))
 K32_UN_FAR(i64_trunc_sat_f32_u, 0xFC05, f32, i64, saturated<uint64_t>(x, 0.0f, 18446744073709551616.0f))
 K32_UN_FAR(i64_trunc_sat_f64_s, 0xFC06, f64, i64,
-           uint64_t(saturated<int64_t>(x, -9223372036854775808.0, 9223372036854775808.0)))
+       uint64_t(saturated<int64_t>(x, -9223372036854775808.0, 9223372036854775808.0)))
 K32_UN_FAR(i64_trunc_sat_f64_u, 0xFC07, f64, i64, saturated<uint64_t>(x, 0.0, 18446744073709551616.0))
 
 K32_LOAD(i32_load, 0x28, i32, uint32_t, m)
@@ -256,64 +250,64 @@ K32_STOREF(f32_store, 0x38, f32, uint32_t)
 K32_STOREF(f64_store, 0x39, f64, uint64_t)
 
 K32_OP(unreachable, 1)
-K32_OP(stack_exhausted, 1) // a function whose frame no stack could hold
-K32_OP(exit, 1)            // back to who called the function
-K32_OP(poll, 1)            // looks at the deadline
-K32_OP(br, 2)              // displacement
-K32_OP(br_back, 2)         // to a loop: counts
-K32_OP(br_far, 3)          // 32-bit displacement
+K32_OP(stack_exhausted, 1)   // a function whose frame no stack could hold
+K32_OP(exit, 1)              // back to who called the function
+K32_OP(poll, 1)              // looks at the deadline
+K32_OP(br, 2)                // displacement
+K32_OP(br_back, 2)           // to a loop: counts
+K32_OP(br_far, 3)            // 32-bit displacement
 K32_OP(br_back_far, 3)
-K32_OP(br_if_a, 2) // displacement
-K32_OP(br_if_s, 3) // slot, displacement
+K32_OP(br_if_a, 2)           // displacement
+K32_OP(br_if_s, 3)           // slot, displacement
 K32_OP(br_unless_a, 2)
 K32_OP(br_unless_s, 3)
 K32_OP(br_if_back_a, 2)
 K32_OP(br_if_back_s, 3)
 K32_OP(br_unless_back_a, 2)
 K32_OP(br_unless_back_s, 3)
-K32_OP(step, 4) // slot, 16-bit constant that is added to it, displacement of a branch back if it is not 0
-K32_OP(step_down, 4) // the same with -1, as most loops count
-K32_OP(step_s, 5)    // slot, constant, slot that it is compared with, displacement
-K32_OP(step_i, 5)    // slot, constant, constant that it is compared with, displacement
-K32_OP(br_table, 2) // index in the accumulator; count, then count + 1 displacements from each one's own place
+K32_OP(step, 4)              // slot, 16-bit constant that is added to it, displacement of a branch back if it is not 0
+K32_OP(step_down, 4)         // the same with -1, as most loops count
+K32_OP(step_s, 5)            // slot, constant, slot that it is compared with, displacement
+K32_OP(step_i, 5)            // slot, constant, constant that it is compared with, displacement
+K32_OP(br_table, 2)          // index in the accumulator; count, then count + 1 displacements from each one's own place
 K32_OP(br_table_far, 3)
-K32_OP(ret, 1)    // a single result is in the accumulator
-K32_OP(ret_32, 2) // slot
+K32_OP(ret, 1)               // a single result is in the accumulator
+K32_OP(ret_32, 2)            // slot
 K32_OP(ret_64, 2)
 K32_OP(ret_f32, 2)
 K32_OP(ret_f64, 2)
-K32_OP(call, 3) // slot of the first argument, function
+K32_OP(call, 3)              // slot of the first argument, function
 K32_OP(call_host, 3)
-K32_OP(call_indirect, 5) // slot of the first argument, slot of the index, table, type
-K32_OP(enter, 3)         // first slot to clear, slots
-K32_OP(enter_null, 3)    // the same for null references
-K32_OP(get_32, 2)        // slot -> accumulator
+K32_OP(call_indirect, 5)     // slot of the first argument, slot of the index, table, type
+K32_OP(enter, 3)             // first slot to clear, slots
+K32_OP(enter_null, 3)        // the same for null references
+K32_OP(get_32, 2)            // slot -> accumulator
 K32_OP(get_64, 2)
 K32_OP(get_f32, 2)
 K32_OP(get_f64, 2)
-K32_OP(set_32, 2) // accumulator -> slot
+K32_OP(set_32, 2)            // accumulator -> slot
 K32_OP(set_64, 2)
 K32_OP(set_f32, 2)
 K32_OP(set_f64, 2)
-K32_OP(copy_32, 3) // to, from; the accumulator stays
+K32_OP(copy_32, 3)           // to, from; the accumulator stays
 K32_OP(copy_32_twice, 5)
 K32_OP(copy_64, 3)
-K32_OP(copy_n, 4)     // to, from, slots
-K32_OP(const_32, 4)   // to, constant
-K32_OP(const_32_i, 3) // to, 16-bit constant
+K32_OP(copy_n, 4)            // to, from, slots
+K32_OP(const_32, 4)          // to, constant
+K32_OP(const_32_i, 3)        // to, 16-bit constant
 K32_OP(const_64, 6)
 K32_OP(const_64_i, 3)
-K32_OP(const_a_i, 2)  // 16-bit constant -> accumulator
-K32_OP(offset, 4)     // address slot, constant: the sum, which must not wrap, to the accumulator
-K32_OP(load_32_si, 3) // slot, 16-bit constant: i32.load from their sum, which may wrap
+K32_OP(const_a_i, 2)         // 16-bit constant -> accumulator
+K32_OP(offset, 4)            // address slot, constant: the sum, which must not wrap, to the accumulator
+K32_OP(load_32_si, 3)        // slot, 16-bit constant: i32.load from their sum, which may wrap
 K32_OP(load_32_si_to, 4)
-K32_OP(load_32_sw, 4) // slot, constant
+K32_OP(load_32_sw, 4)        // slot, constant
 K32_OP(load_32_sw_to, 5)
-K32_OP(load_32_ai, 2) // the same with the accumulator
+K32_OP(load_32_ai, 2)        // the same with the accumulator
 K32_OP(load_32_ai_to, 3)
 K32_OP(load_32_aw, 3)
 K32_OP(load_32_aw_to, 4)
-K32_OP(load_8_si, 3) // i32.load8_u
+K32_OP(load_8_si, 3)         // i32.load8_u
 K32_OP(load_8_si_to, 4)
 K32_OP(load_8_sw, 4)
 K32_OP(load_8_sw_to, 5)
@@ -321,27 +315,27 @@ K32_OP(load_8_ai, 2)
 K32_OP(load_8_ai_to, 3)
 K32_OP(load_8_aw, 3)
 K32_OP(load_8_aw_to, 4)
-K32_OP(load_32_at, 3) // constant address
+K32_OP(load_32_at, 3)        // constant address
 K32_OP(load_32_at_to, 4)
-K32_OP(index_s, 5) // slot, count, constant: (slot << count) + constant
+K32_OP(index_s, 5)           // slot, count, constant: (slot << count) + constant
 K32_OP(index_s_to, 6)
 K32_OP(index_a, 4)
 K32_OP(index_a_to, 5)
-K32_OP(load_index_s, 5) // i32.load from there
+K32_OP(load_index_s, 5)      // i32.load from there
 K32_OP(load_index_s_to, 6)
 K32_OP(load_index_a, 4)
 K32_OP(load_index_a_to, 5)
-K32_OP(xorshift_left, 2) // count: accumulator ^ (accumulator << count)
+K32_OP(xorshift_left, 2)     // count: accumulator ^ (accumulator << count)
 K32_OP(xorshift_left_to, 3)
 K32_OP(xorshift_right, 2)
 K32_OP(xorshift_right_to, 3)
-K32_OP(store_32_sum_s, 4) // slot, 16-bit constant, slot: i32.store of the last to the sum of the others
-K32_OP(store_32_sum_i, 4) // the value is a 16-bit constant
+K32_OP(store_32_sum_s, 4)    // slot, 16-bit constant, slot: i32.store of the last to the sum of the others
+K32_OP(store_32_sum_i, 4)    // the value is a 16-bit constant
 K32_OP(store_8_sum_s, 4)
 K32_OP(store_8_sum_i, 4)
-K32_OP(add_shl_s, 4)    // slot, count, slot: (first << count) + second
-K32_OP(add_shl_s_to, 5) // the result also goes to a slot
-K32_OP(add_shl_a, 3)    // the same, shifting the accumulator
+K32_OP(add_shl_s, 4)         // slot, count, slot: (first << count) + second
+K32_OP(add_shl_s_to, 5)      // the result also goes to a slot
+K32_OP(add_shl_a, 3)         // the same, shifting the accumulator
 K32_OP(add_shl_a_to, 4)
 K32_OP(xor_shl_s, 4)
 K32_OP(xor_shl_s_to, 5)
@@ -372,31 +366,31 @@ K32_OP(mul_add_f32_sw, 5)
 K32_OP(mul_add_f32_sw_to, 6)
 K32_OP(mul_add_f32_aw, 4)
 K32_OP(mul_add_f32_aw_to, 5)
-K32_OP(select_32_a, 3) // condition in the accumulator: slot if not 0, slot if 0
+K32_OP(select_32_a, 3)       // condition in the accumulator: slot if not 0, slot if 0
 K32_OP(select_64_a, 3)
-K32_OP(select_32_s, 4) // slot of the condition, slot if not 0, slot if 0
+K32_OP(select_32_s, 4)       // slot of the condition, slot if not 0, slot if 0
 K32_OP(select_64_s, 4)
-K32_OP(global_get_32, 2) // global -> accumulator
+K32_OP(global_get_32, 2)     // global -> accumulator
 K32_OP(global_get_64, 2)
 K32_OP(global_get_f32, 2)
 K32_OP(global_get_f64, 2)
-K32_OP(global_set_32, 3) // slot, global
+K32_OP(global_set_32, 3)     // slot, global
 K32_OP(global_set_64, 3)
-K32_OP(global_set_32_a, 2) // accumulator -> global
+K32_OP(global_set_32_a, 2)   // accumulator -> global
 K32_OP(global_set_64_a, 2)
 K32_OP(memory_size, 1)
-K32_OP(memory_grow, 2) // slot of the operands; the result goes to the accumulator
+K32_OP(memory_grow, 2)       // slot of the operands; the result goes to the accumulator
 K32_OP(memory_copy, 2)
 K32_OP(memory_fill, 2)
-K32_OP(memory_init, 3) // slot of the operands, segment
+K32_OP(memory_init, 3)       // slot of the operands, segment
 K32_OP(data_drop, 2)
-K32_OP(table_get, 3) // slot of the operands, table
+K32_OP(table_get, 3)         // slot of the operands, table
 K32_OP(table_set, 3)
 K32_OP(table_size, 2)
 K32_OP(table_grow, 3)
 K32_OP(table_fill, 3)
-K32_OP(table_copy, 4) // slot of the operands, to, from
-K32_OP(table_init, 4) // slot of the operands, table, segment
+K32_OP(table_copy, 4)        // slot of the operands, to, from
+K32_OP(table_init, 4)        // slot of the operands, table, segment
 K32_OP(elem_drop, 2)
 
 #define K32_PAIR(name, first, units, statements, second, label) K32_OP(name, units)
