@@ -23,6 +23,7 @@ struct Options {
     bool keeps_pods = true; // that are still here when it stops
     std::string ingress_host;
     uint16_t ingress_port = 0;
+    bool any_ingress_port = false;    // if that one is in use
     std::optional<uint16_t> pod_port; // where programs on this machine ask for pods by name
     uint64_t memory_bytes = limits::node_memory_bytes;
     uint32_t pods = limits::node_pods;

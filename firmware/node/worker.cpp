@@ -66,6 +66,7 @@ kubelet::Options kubelet_options(const Options &options, std::string proof) {
     made.proof = std::move(proof);
     made.ingress_host = options.ingress_host;
     made.ingress_port = options.ingress_port;
+    made.any_ingress_port = options.any_ingress_port;
     made.pod_port = options.pod_port;
     made.folder = options.data_dir;
     made.memory_bytes = options.memory_bytes;

@@ -91,6 +91,9 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
         mops_ = measured_mops();
         if (!error && !options_.ingress_host.empty()) {
             error = services_.open_ingress(options_.ingress_host, options_.ingress_port);
+            if (error && options_.any_ingress_port) {
+                error = services_.open_ingress(options_.ingress_host, 0);
+            }
             options_.ingress_port = services_.listeners().ingress_port();
         }
         if (!error && options_.pod_port) {

@@ -1,5 +1,6 @@
 """The options of k32node --control-plane."""
 
+import json
 import subprocess
 
 import pytest
@@ -26,6 +27,18 @@ def test_a_wrong_option_is_named_and_nothing_is_written(tmp_path, options, error
     )
     assert done.returncode == 2 and error in done.stderr
     assert not list(tmp_path.iterdir())
+
+
+def test_control_planes_that_start_together_each_get_an_ingress_port(blank):
+    options = ("--control-plane", "--listen", "127.0.0.1:0")
+    processes = [blank.start(f"c{number}", *options, program=k32node(), wait=False) for number in range(4)]
+    addresses = set()
+    for process in processes:
+        ready = process.folder / "ready.json"
+        blank.until("it has started", lambda p=process, r=ready: r.exists() or p.popen.poll() is not None)
+        assert ready.exists(), process.log
+        addresses.add(json.loads(ready.read_text())["ingress"])
+    assert len(addresses) == len(processes)
 
 
 def test_credentials_are_private_and_ephemeral_never_deletes_a_cluster(devkit):

@@ -26,6 +26,7 @@ struct Options {
     // Where to listen for Ingresses; nowhere without a host.
     std::string ingress_host;
     uint16_t ingress_port = 0;
+    bool any_ingress_port = false; // if that one is in use
     // Where programs on this machine ask for pods by name; nowhere without one, 0: any.
     std::optional<uint16_t> pod_port;
     uint64_t memory_bytes = 0;

@@ -172,8 +172,8 @@ async::Task<Error> ControlPlaneProcess::run(async::Loop &loop, Options options, 
     }
     if (line_.has_ingress && options.ingress_host.empty()) {
         options.ingress_host = options.listen;
-        const bool is_taken = bool(net::Listener(loop).open(options.listen, default_ingress_port));
-        options.ingress_port = is_taken ? 0 : default_ingress_port;
+        options.ingress_port = default_ingress_port;
+        options.any_ingress_port = true;
     }
     server.on_serving = [this, name = options.name] { return announce(name); };
     CryptoThread crypto;
