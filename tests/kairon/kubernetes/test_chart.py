@@ -176,6 +176,17 @@ def test_a_network_policy_is_mirrored_for_cilium(kairon):
     assert kairon.api(f"{mirrors}/taken") == foreign
 
 
+def test_a_sandbox_is_scheduled_to_its_pool(kairon):
+    kairon.ctl("template", "build", "b", "base", "--kernel=vmlinuz", "--memory=128Mi")
+    kairon.ctl("pool", "set", "b", "warm", "--template=base", "--size=1")
+    kairon.until("the pool", lambda: '"ready": 1' in kairon.ctl("pool", "list", "b"))
+    kairon.create("Machine", "job", sandbox={"templateName": "base"})
+    assert kairon.reach("job", "Running")["appliedMemoryMiB"] == 128
+    assert '"claimed": 1' in kairon.ctl("pool", "list", "b")
+    kairon.ctl("pool", "remove", "b", "warm")
+    assert "--no-sandbox-proxy" in kairon.helm("template", "--set=image=x,sandboxes.httpProxy=false")
+
+
 def test_a_local_volume_decides_the_node_and_has_one_user(kairon, tmp_path):
     term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": ["b"]}]}
     kairon.claim(
