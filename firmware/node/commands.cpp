@@ -22,6 +22,7 @@ namespace {
 constexpr std::string_view prefix = "K32_CMD:";
 constexpr std::string_view line_end = "\r\n";
 constexpr std::string_view restart = "REBOOT";
+constexpr std::string_view forced_restart = "REBOOT:force";
 constexpr std::string_view get_kubeconfig = "KUBECONFIG";
 
 // What was typed, with "?" for what would control a terminal.
@@ -174,9 +175,14 @@ std::string Commands::answer(std::string_view line) {
     if (command == get_kubeconfig) {
         return kubeconfig();
     }
-    if (command == restart) {
+    if (command == restart && kubelet_ != nullptr) {
+        if (const std::string cause = kubelet_->unsavable(); !cause.empty()) {
+            return words(text::console::refused, restart, cause + ", or send K32_CMD:REBOOT:force");
+        }
+    }
+    if (command == restart || command == forced_restart) {
         restarts_ = true;
-        return words(text::console::ok, command);
+        return words(text::console::ok, restart);
     }
     const size_t colon = command.find(':');
     const std::string_view name = command.substr(0, colon);

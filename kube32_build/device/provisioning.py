@@ -159,8 +159,11 @@ def provision(port: Port, settings: Settings, patience_s: float) -> dict[str, st
         # The clock survives the restart, so the cluster's first objects have timestamps.
         _store(console, settings.commands() + [f"TIME:{int(time.time())}"] * settings.control_plane)
         began = time.monotonic()
+        answer = None
         with suppress(DeviceError):  # the chip's own USB is gone before it answers
-            console.ask("REBOOT", ANSWER_S)
+            answer = console.ask("REBOOT", ANSWER_S)
+        if answer is not None and answer.refused:
+            raise DeviceError(f"the settings are stored, but the board refuses {answer.text}", Exit.NOT_SEEN)
     return _await_result(port, began, patience_s, settings)
 
 

@@ -18,6 +18,8 @@ class Endpoints final : public net::Handler {
           authorization_(proof.empty() ? "" : "Bearer " + proof), update_key_(std::move(update_key)) {}
     async::Task<void> handle(net::Exchange &exchange) override;
     bool ends_with_client(const net::RequestHead &request) const override;
+    // Why a reboot could lose the state of pods; empty if all of it fits in flash.
+    std::string unsavable();
 
   private:
     struct Request {
@@ -43,8 +45,6 @@ class Endpoints final : public net::Handler {
     async::Task<void> firmware(Request request);
     async::Task<void> tell_firmware(net::Exchange &exchange);
     async::Task<void> take_firmware(Request &request);
-    // Why a reboot could lose the state of pods; empty if all of it fits in flash.
-    std::string unsavable();
     async::Task<bool> try_firmware(Request &request);
     async::Task<void> read_rest(net::Exchange &exchange);
     async::Task<Error> write_firmware(net::Exchange &exchange, const Image &image, uint64_t size);

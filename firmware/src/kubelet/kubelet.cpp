@@ -167,6 +167,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     }
     bool lease_is_fresh() override { return lease_.is_fresh(); }
     wasm::ChannelHub &channels() override { return channels_; }
+    std::string unsavable() { return endpoints_.unsavable(); }
 
   private:
     // --- Lease::Listener ---
@@ -377,6 +378,10 @@ Error Kubelet::connect(net::Tls *server) {
 
 async::Signal &Kubelet::ready() {
     return state_->ready;
+}
+
+std::string Kubelet::unsavable() const {
+    return state_->unsavable();
 }
 
 bool Kubelet::is_ready() const {

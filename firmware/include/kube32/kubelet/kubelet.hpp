@@ -73,6 +73,8 @@ class Kubelet {
     void describe(hardware::NodeStatus &status) const;
     // When its Lease was last renewed, on the clock of `platform::boot_ms`; 0: not yet.
     uint64_t renewed_ms() const;
+    // Why a reboot could lose the state of pods; empty if all of it fits in flash.
+    std::string unsavable() const;
     // Has the pods go on elsewhere: at most `node_leave_ms`.
     async::Task<void> leave();
     // Saves the state of the pods that are still here: the next life of this node goes on with it. Returns
