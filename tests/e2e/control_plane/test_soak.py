@@ -5,6 +5,7 @@ KUBE32_SOAK_SECONDS is how long it runs; by default, two rounds.
 
 import json
 import os
+import ssl
 import time
 from collections import Counter
 from contextlib import ExitStack, closing
@@ -58,11 +59,20 @@ class Soak:
     def close(self):
         self.connection.close()
 
+    def send(self, connection, *request):
+        """Reconnects once: at its connection limit, the server closes one that has been idle for a second."""
+        try:
+            connection.request(*request)
+            return connection.getresponse()
+        except (ConnectionError, ssl.SSLEOFError):
+            self.statuses["reconnected"] += 1
+            connection.close()
+            connection.request(*request)
+            return connection.getresponse()
+
     def ask(self, method, path, body=None, media="application/json", accept="*/*", allowed=()):
-        self.connection.request(
-            method, path, encoded(body), self.headers | {"Content-Type": media, "Accept": accept}
-        )
-        response = self.connection.getresponse()
+        headers = self.headers | {"Content-Type": media, "Accept": accept}
+        response = self.send(self.connection, method, path, encoded(body), headers)
         data = response.read()
         self.statuses[response.status] += 1
         assert response.status < 300 or response.status in allowed, (method, path, data, self.heap())
@@ -129,10 +139,18 @@ class Soak:
         assert f"{CONSTANTS.cluster_objects} objects" in answer["message"]
         self.ask("DELETE", f"{CONFIG_MAPS}/{self.values.popitem()[0]}")  # for the Checkpoint of a move
 
-    def move(self, pod, node):
-        done = self.devkit.world.checkpoint(pod, action="Move", targetNode=node)
-        assert done["status"]["phase"] == "Completed", (done["status"], self.heap())
-        self.ask("DELETE", f"{CHECKPOINTS}/{done['metadata']['name']}")
+    def move(self, pod, **target):
+        def result():
+            status = self.ask("GET", f"{CHECKPOINTS}/{name}")["status"]
+            return status["phase"] in ("Completed", "Failed") and status
+
+        spec = {"podName": pod, "action": "Move", "target": target}
+        name = self.ask("POST", CHECKPOINTS, {"metadata": {"generateName": f"{pod}-"}, "spec": spec})[
+            "metadata"
+        ]["name"]
+        status = self.devkit.until("the migration ends", result)
+        assert status["phase"] == "Completed", (status, self.heap())
+        self.ask("DELETE", f"{CHECKPOINTS}/{name}")
         self.devkit.until("the Checkpoint has gone", lambda: not self.ask("GET", CHECKPOINTS)["items"])
         self.calls[pod] += 1
         assert int.from_bytes(self.ask("GET", f"{CORE}/pods/{pod}/proxy/"), "little") == self.calls[pod]
@@ -153,8 +171,8 @@ class Soak:
         self.ask("DELETE", f"{CORE}/pods?labelSelector=app={app}&limit=1")
         self.settle()
         pod = rng.choice(OWN_PODS)
-        self.move(pod, rng.choice(WORKERS))
-        self.move(pod, "control")
+        self.move(pod)
+        self.move(pod, nodeName="control")
         self.ask("POST", CONFIG_MAPS, b"[" * 100_000, allowed=(400, 503))
         listed = {
             item["metadata"]["name"]: item["data"].get("k") for item in self.ask("GET", CONFIG_MAPS)["items"]
@@ -177,8 +195,7 @@ class Soak:
             assert all(json.loads(watch.readline())["type"] != "ERROR" for watch in watches)
 
     def watch(self, connection, target):
-        connection.request("GET", target, headers=self.headers)
-        response = connection.getresponse()
+        response = self.send(connection, "GET", target, None, self.headers)
         if response.status == 200:
             return response
         assert response.status == 429, response.read()
