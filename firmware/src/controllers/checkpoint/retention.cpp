@@ -35,20 +35,21 @@ class Retention final : public PlacementController {
 
     void changed(Kind, const Value &old, const Value &now) override {
         const std::string key = key_of(now ? now : old);
+        Value &finished = (now ? now : old).is("spec.action", "Check") ? dry_runs_ : finished_;
         if (!expires(now)) {
             due_.erase(key);
-            finished_.remove(key);
+            finished.remove(key);
             drop(key);
         } else if (!due_.has(key)) {
             due_.set(key, now_ms() + int64_t(limits::checkpoint_retention_ms));
             add(key);
             if (is_over(now)) {
-                finished_.push(key);
+                finished.push(key);
             }
-            if (finished_.size() > limits::finished_moves) {
-                due_.set(finished_.item(0), 0);
-                add(finished_.item(0));
-                finished_.erase_item(0);
+            if (finished.size() > limits::finished_moves) {
+                due_.set(finished.item(0), 0);
+                add(finished.item(0));
+                finished.erase_item(0);
             }
         }
         if (is_backup(now)) {
@@ -84,6 +85,7 @@ class Retention final : public PlacementController {
 
     Value due_;      // by key
     Value finished_; // the keys of Completed and Failed ones, the oldest first
+    Value dry_runs_; // the same of Checks, which must not displace the others
 };
 
 } // namespace

@@ -3,7 +3,7 @@ that has failed still waits for its pod's end (evictions.py).
 
 Time counts on our own clock, from when we saw them finished ("Retention" in the specification). Saved periodic
 Checkpoints follow another rule, and those with the annotation kube32.io/keep stay. status.expiresAt says when a saved
-state goes, for people: the wall clock deletes nothing. Of moves, whose data is gone anyway, `finished_moves` are kept
+state goes, for people: the wall clock deletes nothing. Of moves, whose data is obsolete, `finished_moves` are kept
 at most: a pod that goes to and fro would fill the store.
 """
 
@@ -49,6 +49,8 @@ class Retention:
         self._due: Deadlines[_Ticket] = Deadlines()
         # The oldest first.
         self._moves: dict[_Ticket, None] = {}
+        # Counted apart, so that a dry run deletes no record of a migration.
+        self._dry_runs: dict[_Ticket, None] = {}
         self._untold: WorkQueue[_Ticket] = WorkQueue()
         checkpoints.subscribe(self._on_checkpoint)
 
@@ -59,21 +61,22 @@ class Retention:
 
     def _on_checkpoint(self, kind: str, checkpoint: Obj, old: Obj | None) -> None:
         ticket = key_of(checkpoint), uid_of(checkpoint)
+        finished = self._dry_runs if spec_of(checkpoint).get("action") == "Check" else self._moves
         if kind == "DELETED" or not _expires(checkpoint):
             self._due.drop(ticket)
-            self._moves.pop(ticket, None)
+            finished.pop(ticket, None)
         elif ticket not in self._due:
             self._due.set(ticket, self._keep_s)
             if phase_of(checkpoint) in FINAL and phase_of(checkpoint) != "Saved":
-                self._moves[ticket] = None
-                self._drop_oldest()
+                finished[ticket] = None
+                self._drop_oldest(finished)
         if kind != "DELETED" and is_backup(checkpoint):
             self._untold.add(ticket)
 
-    def _drop_oldest(self) -> None:
-        while len(self._moves) > self._most_moves:
-            oldest = next(iter(self._moves))
-            del self._moves[oldest]
+    def _drop_oldest(self, finished: dict[_Ticket, None]) -> None:
+        while len(finished) > self._most_moves:
+            oldest = next(iter(finished))
+            del finished[oldest]
             self._due.set(oldest, 0.0)
 
     async def run(self) -> None:
