@@ -1,6 +1,7 @@
 // Checks of memory and of object counts, before work begins.
 #include "capacity.hpp"
 
+#include "kube32/api/formats/checkpoints.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages_capacity.hpp"
 #include "kube32/storage/store.hpp"
@@ -95,12 +96,12 @@ Failure check_working_memory(std::string_view body, const Value &stored, size_t 
     return fits ? Failure() : out_of_memory();
 }
 
-Failure check_capacity(const Call &call, std::string_view name, const Value &current, size_t bytes) {
+Failure check_capacity(const Call &call, const Value &object, const Value &current, size_t bytes) {
     const Cluster &cluster = call.cluster;
     const Capacity &capacity = cluster.capacity;
     const Kind kind = call.resource->id;
     const auto exceeded = [&](size_t limit, Arg what) {
-        return forbidden_because(*call.resource, name, say(text::capacity::exceeded, limit, what));
+        return forbidden_because(*call.resource, name_of(object), say(text::capacity::exceeded, limit, what));
     };
     if (kind == Kind::Lease) {
         // Nodes must always be able to renew theirs, and there are few of them.
@@ -111,6 +112,9 @@ Failure check_capacity(const Call &call, std::string_view name, const Value &cur
     }
     if (current || kind == Kind::Event) {
         return {};
+    }
+    if (kind == Kind::Checkpoint && call.is_agent() && is_periodic(object)) {
+        return {}; // it replaces an older one, and a refusal would leave the pod unprotected
     }
     if (kind == Kind::Node || kind == Kind::Pod) {
         const size_t limit = kind == Kind::Node ? capacity.nodes : capacity.pods;

@@ -9,7 +9,7 @@ namespace kube32::api {
 // is the number of copies of them that are completely split at the same time.
 Failure check_working_memory(std::string_view body, const Value &stored = Value::none(), size_t trees = 2);
 // 403, naming the limit, unless the cluster can take an object of `bytes` in place of `current`.
-Failure check_capacity(const Call &call, std::string_view name, const Value &current, size_t bytes);
+Failure check_capacity(const Call &call, const Value &object, const Value &current, size_t bytes);
 // Drops the oldest Events until they are within their limits.
 void trim_events(Cluster &cluster);
 

@@ -65,7 +65,7 @@ Failure put(Call &call, const Value &current, Value &object) {
     const size_t stored_bytes =
         bytes + (current ? 0 : cat(",\"resourceVersion\":\"\"", cluster.store.revision() + 1).size());
     K32_TRY(check_size(call, name, stored_bytes));
-    K32_TRY(check_capacity(call, name, current, stored_bytes));
+    K32_TRY(check_capacity(call, object, current, stored_bytes));
     K32_TRY(check_memory(bytes));
     std::string json;
     json.reserve(bytes);

@@ -8,6 +8,7 @@ import orjson
 from kube32.api.call import Call
 from kube32.api.status import forbidden_because
 from kube32.contract import STORED, text
+from kube32.formats.checkpoints import is_periodic
 from kube32.formats.objects import Obj, key_of, name_of, spec_of
 
 
@@ -32,6 +33,8 @@ def _exceeded(call: Call, old: Obj | None, new: Obj) -> str:
             return text.admission.node_port_limit(limit=limits.cluster_node_ports)
     if old is not None or resource.builtin == "Event":
         return ""
+    if resource.builtin == "Checkpoint" and call.agent and is_periodic(new):
+        return ""  # it replaces an older one, and a refusal would leave the pod unprotected
     most = {"Node": limits.cluster_nodes, "Pod": limits.cluster_pods}.get(resource.builtin)
     if most is not None and store.count(resource.prefix) >= most:
         return text.capacity.exceeded(limit=most, what=resource.plural)
