@@ -96,8 +96,14 @@ chaos moves load powercut workday tiny soak kill fuzz admission differential kai
 
 # More of what the tests do for some seconds only. BOARD=1: one of the nodes has the firmware of the boards.
 chaos: $(VENV)/.test
+ifeq ($(CONTROL_PLANE),firmware)
+	KUBE32_CHAOS_SECONDS=$(or $(SECONDS),300) KUBE32_CHAOS_PACE=$(PACE) KUBE32_CHAOS_SEED=$(or $(SEED),$(shell date +%s)) $(PYTEST) tests/e2e/chaos/devkit_campaign.py -s
+else ifneq ($(filter-out simulator,$(CONTROL_PLANE)),)
+	$(error CONTROL_PLANE=$(CONTROL_PLANE): give simulator or firmware)
+else
 	$(if $(BOARD),$(BIN)/kube32-build build --target k32node)
 	KUBE32_NODE_PROGRAM=$(if $(BOARD),build/native/k32node) KUBE32_CHAOS_MOVES=$(or $(N),100) KUBE32_CHAOS_SEED=$(or $(SEED),$(shell date +%s)) $(PYTEST) tests/e2e/migration/test_chaos.py -s
+endif
 
 # No request may fail while the only pod of a Service moves.
 moves: $(VENV)/.test

@@ -25,7 +25,7 @@ def counter(pages: int) -> str:
     return f"""
 (module
   (import "env" "k32_random" (func $random (result i32)))
-  {serves(f"{pages} {pages}")}
+  {serves(f"{pages} {pages}", room=0x1000)}
   (global $count (mut i32) (i32.const 0))
   (func (export "k32_init")
     (i32.store (i32.const 0) (call $random)) (i32.store (i32.const 4) (call $random)))

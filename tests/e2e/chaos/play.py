@@ -44,9 +44,13 @@ _BALLAST, _BALLAST_PAGES = "ballast", 110
 class Play:
     """Pods with a client each. `losses`: for each pod when it may have lost its state."""
 
+    sizes = SIZES
+    ballast_pages = _BALLAST_PAGES
+
     parties: Parties
     pods: tuple[str, ...]
     seed: int
+    pause_s: float = 0.05
     clients: dict[str, Client] = field(default_factory=dict)
     losses: dict[str, list[Loss]] = field(default_factory=dict)
     ends: Counter[str] = field(default_factory=Counter)
@@ -58,10 +62,14 @@ class Play:
     _connections: list[http.client.HTTPSConnection] = field(default_factory=list)
 
     def begin(self) -> None:
-        """Deploys the pods, each with a ConfigMap, and starts their clients."""
-        for pages in {*SIZES, _BALLAST_PAGES}:
+        self.deploy()
+        self.start_clients()
+
+    def deploy(self) -> None:
+        """Deploys the pods, each with a ConfigMap."""
+        for pages in {*self.sizes, self.ballast_pages}:
             self.parties.world.push(f"counter-{pages}", bytes(wasmtime.wat2wasm(counter(pages))))
-        ballast = self.parties.world.pod_of(f"counter-{_BALLAST_PAGES}", _BALLAST, CONTROL_PLANE)
+        ballast = self.parties.world.pod_of(f"counter-{self.ballast_pages}", _BALLAST, CONTROL_PLANE)
         # Who kills the control plane kills its node.
         self._ask("PATCH", f"/api/v1/nodes/{CONTROL_PLANE}", {"spec": {"unschedulable": True}})
         for number, pod in enumerate(self.pods):
@@ -70,8 +78,12 @@ class Play:
             self._deploy(pod, self.parties.nodes[number % len(self.parties.nodes)])
         for pod in (str(ballast["metadata"]["name"]), *self.pods):
             self.parties.world.ready(pod)
+
+    def start_clients(self) -> None:
         for number, pod in enumerate(self.pods):
-            client = Client(self.parties.cluster, pod, self.parties.nodes, self.seed * 1000 + number)
+            client = Client(
+                self.parties.cluster, pod, self.parties.nodes, self.seed * 1000 + number, pause_s=self.pause_s
+            )
             self.clients[pod] = client
             client.start()
 
@@ -84,10 +96,13 @@ class Play:
         self._threads.shutdown()
         for connection in self._connections:
             connection.close()
+        return self.complaints()
+
+    def complaints(self) -> list[str]:
         return [
             f"{pod}: {complaint}"
             for pod, client in self.clients.items()
-            for complaint in complaints(client.answers, self.losses[pod])
+            for complaint in complaints(client.answers[:], self.losses[pod])
         ]
 
     def play(self, one: Round) -> None:
@@ -165,7 +180,7 @@ class Play:
                 seen = json.dumps(self._ask("GET", f"{_PODS}/{pod}")[1]) if pod else ""
                 refusal = self.clients[pod].last_refusal if pod else ""
                 raise AssertionError(f"not within {PATIENCE_S} s: {what}. {refusal} {seen}")
-            time.sleep(_LOOK_S * 2)
+            time.sleep(self.pause_s)
 
     # --- faults ---
 
@@ -234,7 +249,7 @@ class Play:
         saved: dict[str, float] = {}
         for checkpoint in found:
             status = checkpoint.get("status") or {}
-            if status.get("phase") == "Saved":
+            if status.get("phase") == "Saved" and (self.parties.firmware is None or "dataGone" not in status):
                 age_s = (wall - datetime.fromisoformat(status["takenAt"])).total_seconds()
                 pod = checkpoint["spec"]["podName"]
                 saved[pod] = max(saved.get(pod, 0.0), now_s - age_s)
@@ -321,12 +336,18 @@ class Play:
     def _config(self, pod: str) -> None:
         self._ask("POST", _CONFIGS, {"metadata": {"name": pod}, "data": {"greeting": "hello"}})
 
+    def _is_periodic(self, pod: str) -> bool:
+        return self.pods.index(pod) % _SAVED == 1
+
+    def _resources(self, pod: str) -> Obj:
+        return {}
+
     def _deploy(self, pod: str, node: str) -> None:
-        image = f"wasm://counter-{SIZES[self.pods.index(pod) % len(SIZES)]}"
+        image = f"wasm://counter-{self.sizes[self.pods.index(pod) % len(self.sizes)]}"
         reference = {"configMapKeyRef": {"name": pod, "key": "greeting"}}
         container = {"name": "main", "image": image, "env": [{"name": "GREETING", "valueFrom": reference}]}
-        spec = {"nodeName": node, "containers": [container]}
-        annotations = {_INTERVAL: "10s"} if self.pods.index(pod) % _SAVED == 1 else {}
+        spec = {"nodeName": node, "containers": [{**container, "resources": self._resources(pod)}]}
+        annotations = {_INTERVAL: "10s"} if self._is_periodic(pod) else {}
         self._ask("POST", _PODS, {"metadata": {"name": pod, "annotations": annotations}, "spec": spec})
 
     def _ask(self, method: str, path: str, body: Obj | None = None) -> tuple[int, Obj]:

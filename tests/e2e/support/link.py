@@ -107,6 +107,15 @@ class Link:
 
         self._do(forget())
 
+    def reset(self) -> None:
+        """Closes all connections at both ends, including forgotten ones."""
+
+        async def reset() -> None:
+            for writer in self._writers:
+                writer.transport.abort()
+
+        self._do(reset())
+
     def close(self) -> None:
         """Ends the link."""
         self._loop.call_soon_threadsafe(self._stopped.set)

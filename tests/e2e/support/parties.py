@@ -4,11 +4,10 @@ import json
 import signal
 from dataclasses import dataclass, field
 from pathlib import Path
-from urllib.parse import urlsplit
 
 import yaml
 
-from tests.conftest import OTHER_PROGRAM, SimCluster
+from tests.conftest import OTHER_PROGRAM, SimCluster, node_program, own_port
 from tests.e2e.durability.test_journal_kill import serves
 from tests.e2e.support.link import Link
 from tests.e2e.support.world import Obj, World
@@ -23,7 +22,8 @@ class Parties:
     """What each of them keeps on its disk outlives its death.
 
     If `linked`, each worker reaches the control plane by one of the `links`. All processes get the `options`. With
-    KUBE32_NODE_PROGRAM the `boards` are that program, by default the second worker. `sizes` are options by worker.
+    KUBE32_NODE_PROGRAM the `boards` are that program, by default the second worker. `sizes` are options by process.
+    With `firmware`, that program is the control plane, and the `boards` are always k32node.
     """
 
     cluster: SimCluster
@@ -33,6 +33,7 @@ class Parties:
     links: dict[str, Link] = field(default_factory=dict)
     sizes: dict[str, tuple[str, ...]] = field(default_factory=dict)
     boards: tuple[str, ...] = ()
+    firmware: Path | None = None
     world: World = field(init=False)
     _listen: str = ""
 
@@ -41,13 +42,22 @@ class Parties:
 
     def start(self) -> None:
         """Starts all of them."""
-        control = self.cluster.control_plane(CONTROL, *self.options, keeps=True)
-        address = urlsplit(control.facts["url"])
-        self._listen = f"{address.hostname}:{address.port}"
+        port = own_port()
+        self._listen = f"127.0.0.1:{port}"
+        self._start_control(wait=True)
         for name in self.nodes:
             if self.linked:
-                self.links[name] = Link(int(address.port or 0))
+                self.links[name] = Link(port)
             self.revive(name)
+
+    def _start_control(self, *, wait: bool) -> None:
+        options = ("--listen", self._listen, *self.options, *self.sizes.get(CONTROL, ()))
+        if self.firmware is None:
+            self.cluster.start(CONTROL, *options, keeps=True, wait=wait)
+        else:
+            self.cluster.start(
+                CONTROL, "--control-plane", *options, keeps=True, wait=wait, program=self.firmware
+            )
 
     def kill(self, name: str, number: signal.Signals = signal.SIGKILL) -> None:
         """Ends a process. SIGKILL leaves it no time for anything."""
@@ -65,12 +75,12 @@ class Parties:
     def revive(self, name: str) -> None:
         """Starts a process again that was killed."""
         if name == CONTROL:
-            self.cluster.start(CONTROL, "--listen", self._listen, *self.options, keeps=True, wait=False)
+            self._start_control(wait=False)
             self.cluster.until("the API server answers", lambda: serves(self.cluster))
         else:
             access = ["--worker", "--kubeconfig", str(self._kubeconfig(name)), *self.sizes.get(name, ())]
-            if OTHER_PROGRAM and name in (self.boards or self.nodes[1:2]):
-                self.cluster.start(name, *access, keeps=True, program=Path(OTHER_PROGRAM).absolute())
+            if (OTHER_PROGRAM or self.firmware) and name in (self.boards or self.nodes[1:2]):
+                self.cluster.start(name, *access, keeps=True, program=node_program())
             else:
                 self.cluster.start(name, *access, *self.options, keeps=True)
 
