@@ -114,14 +114,19 @@ def test_data_outlive_a_restart_and_a_checkpoint_without_data_says_so(own_cluste
     own_cluster.cli("checkpoint", "lost")
     (name,) = {c["metadata"]["name"] for c in own_cluster.get("checkpoints")["items"]} - {gone["name"]}
     process.stop()
-    (file,) = (own_cluster.folder / "control" / "snapshots").glob(f"*/{gone['uid']}.*")
-    file.unlink()
+    on_disk = own_cluster.control_plane_kind == "simulator"  # a board keeps snapshots in RAM only
+    if on_disk:
+        (file,) = (own_cluster.folder / "control" / "snapshots").glob(f"*/{gone['uid']}.*")
+        file.unlink()
     own_cluster.control_plane("control", "--enable-flash")
     assert " DataGone " in own_cluster.kubectl("get", "checkpoint", gone["name"])
     said = own_cluster.cli("restore", gone["name"], "--name", "found", code=1)
     assert f"checkpoint {gone['name']} has no data: the control plane has restarted since" in said
     assert "NotFound" in own_cluster.kubectl("get", "pod", "found", code=1)
-    assert "restored" in own_cluster.cli("restore", name, "--name", "found")
+    if on_disk:
+        assert "restored" in own_cluster.cli("restore", name, "--name", "found")
+    else:
+        assert " DataGone " in own_cluster.kubectl("get", "checkpoint", name)
 
 
 @pytest.mark.parametrize("verb", ["checkpoint", "restore"])

@@ -9,11 +9,13 @@ from tests.conftest import SimCluster
 from tests.e2e.support.world import WITNESS, World
 from tests.patience import PATIENCE
 
+pytestmark = pytest.mark.both_control_planes
+
 
 @pytest.fixture(scope="module")
-def world(tmp_path_factory: pytest.TempPathFactory) -> Iterator[World]:
+def world(tmp_path_factory: pytest.TempPathFactory, control_plane_kind: str) -> Iterator[World]:
     """A control plane with a node, and the worker desk."""
-    cluster = SimCluster(tmp_path_factory.mktemp("drain"))
+    cluster = SimCluster(tmp_path_factory.mktemp("drain"), control_plane_kind=control_plane_kind)
     try:
         cluster.control_plane()
         cluster.worker("desk")

@@ -24,6 +24,8 @@ LARGE = f"""(module {serves("8 8")}
     (call $status (i32.const 200))
     (drop (call $write (i32.const 0) (i32.const 1)))))"""
 DRAIN = ("--ignore-daemonsets", "--force", PATIENCE)
+# A board's snapshot pool, on a node with more capacity than the three small pods of a devkit.
+SMALL_POOL = ("--profile", "board-psram", "--pods", "8", "--memory", "8000Ki")
 
 
 @pytest.fixture(scope="module")
@@ -117,9 +119,10 @@ def test_the_only_node_is_drained_and_its_pods_go_on_afterwards(own_cluster: Sim
     assert [count(cluster, pod) for pod in ("alone", web)] == [2, 3]
 
 
+@pytest.mark.both_control_planes
 def test_pods_that_the_control_plane_has_no_room_for_wait_on_their_node(own_cluster: SimCluster) -> None:
     cluster = own_cluster
-    cluster.control_plane(CONTROL, "--profile", "board-psram")  # room for three such snapshots
+    cluster.control_plane(CONTROL, *SMALL_POOL)  # room for three such snapshots
     cluster.cli("push", COUNTER)
     pods = [f"p{number}" for number in range(5)]
     for pod in pods:
@@ -135,11 +138,12 @@ def test_pods_that_the_control_plane_has_no_room_for_wait_on_their_node(own_clus
     assert [count(cluster, pod) for pod in pods] == [2] * len(pods)
 
 
+@pytest.mark.both_control_planes
 def test_a_pod_larger_than_all_room_for_states_is_drained_with_its_state(
     own_cluster: SimCluster, tmp_path: Path
 ) -> None:
     cluster = own_cluster
-    cluster.control_plane(CONTROL, "--profile", "board-psram")  # room for 256 KiB
+    cluster.control_plane(CONTROL, *SMALL_POOL)  # room for 256 KiB
     cluster.deploy_wat(tmp_path, "large", LARGE)
     cluster.worker(DESK)
     ask = ("get", "--raw", "/api/v1/namespaces/default/pods/large/proxy/")

@@ -16,12 +16,17 @@ from kube32.contract import LIMITS, text
 from kube32.formats import legacy
 from tests.conftest import SimCluster
 from tests.e2e.support.world import HAS_PROC, RESTORE_FROM, World, forget_peak, peak_memory
+from tests.plugins import control_planes
 
 pytestmark = pytest.mark.skipif(not HAS_PROC, reason="memory of other processes is read from /proc")
 
 HUGE = 0xFFFFFFFF
 # What a server may take for reading one: far below what any of the lies claims, or brings along.
 ALLOWED_BYTES = 4 << 20
+# A board refuses an upload beyond its 256 KiB snapshot pool with 413, without reading it.
+EVENTS, PAGES, ELEMENTS = (
+    (30_000, 3, 40_000) if control_planes.DEFAULT == "firmware" else (1_000_000, 200, 60_000)
+)
 DATA = "/apis/kube32.io/v1/namespaces/default/checkpoints/a8/data"
 OCTETS = {"Content-Type": "application/octet-stream"}
 POD = '(module (memory 1 1) (data (i32.const 9) "a8") (func (export "k32_handle") (param i32 i32)))'
@@ -69,7 +74,7 @@ LIES: dict[str, tuple[Callable[[], bytes], str]] = {
         text.refusals.section_length(name="TABLE", length=408),
     ),
     "events": (
-        lambda: snapshot(section(5, struct.pack("<HI", 0, 0) * 1_000_000)),
+        lambda: snapshot(section(5, struct.pack("<HI", 0, 0) * EVENTS, 6_000_000)),
         text.refusals.section_limit(
             name="EVENTS",
             found=6_000_000,
@@ -131,13 +136,13 @@ def test_the_announced_length_alone_takes_no_memory(world: World) -> None:
     ("data", "cause"),
     [
         (
-            lambda: snapshot(memory=200 * 65536, pages=200),
-            text.refusals.memory_limit(limit=65536, found=200 * 65536),
+            lambda: snapshot(memory=PAGES * 65536, pages=PAGES),
+            text.refusals.memory_limit(limit=65536, found=PAGES * 65536),
         ),
         (lambda: snapshot(image=bytes(32)), text.refusals.image(found="0" * 64, expected=IMAGE.hex())),
         (
-            lambda: snapshot(section(3, struct.pack("<II", 0, 60_000) + bytes(240_000))),
-            text.refusals.table_mismatch(index=0, found=60_000),
+            lambda: snapshot(section(3, struct.pack("<II", 0, ELEMENTS) + bytes(4 * ELEMENTS))),
+            text.refusals.table_mismatch(index=0, found=ELEMENTS),
         ),
         (
             lambda: snapshot(section(2, struct.pack("<IBQ", 0, 0x7F, 0))),

@@ -1,11 +1,19 @@
 """What a move restores is the module that the pod runs, whatever its name means by now (user demand, A2)."""
 
+import signal
 from collections.abc import Callable
+from contextlib import closing
 
 import pytest
 import wasmtime
 
+from kube32.contract import K32L, limits_for
+from kube32.formats.k32l.records import Geometry
+from kube32.store.flash import FileFlash
+from kube32.store.flash_log import Write
+from kube32.store.journal import open_log
 from tests.conftest import SimCluster
+from tests.e2e.support.parties import CONTROL, Parties
 from tests.e2e.support.world import Obj, World
 from tests.wat import SERVES
 
@@ -94,14 +102,30 @@ def test_a_new_pod_of_the_name_runs_what_was_pushed_last(cluster: SimCluster) ->
     world.delete("a2-news-1", "a2-news-2")
 
 
-def test_a_module_whose_bytes_are_gone_refuses_the_move_before_the_freeze(cluster: SimCluster) -> None:
-    world = World(cluster)
+def lose_module(parties: Parties, digest: str) -> None:
+    folder = parties.cluster.folder / CONTROL
+    if parties.cluster.control_plane_kind == "simulator":
+        (folder / "modules" / f"{digest}.wasm").unlink()
+    else:
+        parties.kill(CONTROL, signal.SIGTERM)
+        limits = limits_for("board-psram")
+        geometry = Geometry(limits.journal_bytes // K32L.sector_bytes)
+        with closing(FileFlash.open(folder / "kube32/store/journal.img", geometry)) as flash:
+            log = open_log(flash, limits)
+            log.commit([Write(f"/files/modules/{digest}.wasm".encode(), None, log.reserved)])
+        parties.revive(CONTROL)
+
+
+def test_a_module_whose_bytes_are_gone_refuses_the_move_before_the_freeze(own_cluster: SimCluster) -> None:
+    parties = Parties(own_cluster, ("node-a", "node-b"))
+    parties.start()
+    world = parties.world
     wasm = bytes(wasmtime.wat2wasm(module("a2-lost", 1)))
     digest = world.push("a2-lost", wasm)
     world.pod_of("a2-lost", "a2-lost", "node-a", env=traps_on("-"))
     ready = world.ready("a2-lost")
     assert world.ask("a2-lost") == b"11"
-    (cluster.folder / "control" / "modules" / f"{digest}.wasm").unlink()
+    lose_module(parties, digest)
     status = world.move("a2-lost", "node-b")
     assert status["phase"] == "Failed"
     assert status["blockers"] == [f"module {digest} is no longer stored"]

@@ -13,15 +13,18 @@ from dataclasses import dataclass, field
 
 import aiohttp
 
-from kube32.contract import LIMITS
+from kube32.contract import LIMITS, limits_for
 from tests.conftest import SimCluster
 from tests.patience import PATIENCE, PATIENCE_S
+from tests.plugins import control_planes
 
 MOVES = int(os.environ.get("KUBE32_STEADY_MOVES", "6"))
 DRAINS = int(os.environ.get("KUBE32_STEADY_DRAINS", "1"))
 RATE = int(os.environ.get("KUBE32_STEADY_RATE", "40"))
 # A machine that cannot keep up with the rate gets fewer requests, not ever more.
 CONNECTIONS = RATE // 2
+if control_planes.DEFAULT == "firmware":  # a board answers further requests with 503
+    CONNECTIONS = limits_for("board-psram").proxy_held_requests
 COUNTER = "examples/counter/counter.wasm"
 NODES = ["node-b", "control", "node-a"]
 

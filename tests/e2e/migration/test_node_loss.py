@@ -78,6 +78,7 @@ def test_a_worker_that_hung_never_runs_a_pod_that_was_restored_elsewhere(parties
     parties.cluster.until("the worker has dropped it", lambda: world.json("GET", gone)["items"] == [])
 
 
+@pytest.mark.simulator_only("a board keeps snapshots in RAM, so a restart loses them")
 def test_a_killed_control_plane_brings_its_pods_back_from_disk(parties: Parties) -> None:
     world = parties.world
     saved_again(parties)
