@@ -46,7 +46,9 @@ struct Drivers {
     bool has_lent_led = false; // a pod has set it, and it keeps that color
     uint32_t change = 1;
     async::Signal changed;
-    async::Turn typing;
+    async::Turn typing, scanning;
+    I2cAddresses missed_addresses; // labelled, but absent from the last scan
+    bool has_reported_scan_setting = false;
     Facts report; // what each driver took of the heap, and what the self-test has seen
     void record(std::string_view name, std::string value);
     async::Tasks tasks, status_task, keyboard_task;

@@ -33,7 +33,7 @@ void describe_pin(Drivers &drivers, uint32_t pin, JsonText &state) {
     state.json.name("owners");
     state.json.begin_array();
     for (const Holding &holding : drivers.holdings) {
-        if (contains(holding.pins, pin)) {
+        if (contains(holding.pins, pin) && !holding.owner.empty()) { // a scan has no owner
             state.json.string(holding.owner);
             peripheral = peripheral_on(holding, pin);
             is_held = true;

@@ -29,7 +29,14 @@ Error PodWorker::try_claim() {
 }
 
 async::Task<bool> PodWorker::claim_hardware() {
-    for (std::string told; !is_stopping();) {
+    const bool needs_pins = hardware::request_of(pod_->whole()).needs_pins();
+    for (std::string told;;) {
+        if (needs_pins) {
+            co_await node_.hardware->wait_for_scan();
+        }
+        if (is_stopping()) {
+            break;
+        }
         const Error error = try_claim();
         if (!error) {
             co_return true;

@@ -2,6 +2,8 @@
 
 names:
   label_simulator: kube32.io/simulator  # "true" on a Node whose hardware is simulated
+  label_i2c_scan: kube32.io/i2c-scan    # the owner's setting for I2C discovery
+  label_i2c_prefix: i2c.kube32.io/0x    # with two hex digits: an address that discovery found
   counted_pins: K32_GPIO_PINS           # variable: the pins chosen for `esp32.io/gpio: N`
   counted_channels: K32_ADC_CHANNELS    # variable: the channels chosen for `esp32.io/adc: N`
   reason_waiting: HardwareInUse

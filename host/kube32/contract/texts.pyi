@@ -382,6 +382,8 @@ class Hardware:
         """the LED turns red, green, blue for 30 s. Press the button on GPIO 0, then repeat this command for the results."""
     def self_test_screen(self) -> str:
         """a white frame on all four edges, four bars in their named colors, a beep, and the LED in red, green, blue for 30 s. Type and press G0, then repeat this command for the results."""
+    def bad_scan_setting(self, *, label: object) -> str:
+        """I2C discovery is off: the label {label} must be true, false, or a multiplexer's address from 0x70 to 0x77"""
 
 class Identity:
     def request_malformed(self) -> str:

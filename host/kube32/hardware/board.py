@@ -12,6 +12,7 @@ from kube32.formats.hardware.layout import Layout
 from kube32.formats.hardware.requests import Request
 from kube32.formats.hardware.screen import Screen
 from kube32.formats.objects import Obj
+from kube32.hardware.errors import NODEV, TIMEOUT
 from kube32.hardware.parts import Parts
 
 MODES = ("input", "output", "pull-up", "pull-down")
@@ -132,6 +133,23 @@ class Board:
         """Records a warning if two outputs meet."""
         if self.pins[number].mode == "output" and self.pins[number].outside is not None:
             self.warnings.add(text.hardware.contention(pin=number))
+
+    def transfer(self, device: dict[str, int], data: bytes, count: int) -> bytes | int:
+        """A transfer on I2C bus 0, through the device's multiplexer. The bytes read, or an error of the pod ABI."""
+        found = self._deselect()
+        if not found and device["mux"] >= 0:
+            self.open_mux = device["mux"]
+            found = self.parts.transfer(device["mux"], bytes([1 << device["channel"]]), 0)
+        found = found or self.parts.transfer(device["addr"], data, count)
+        if found != TIMEOUT:
+            self._deselect()
+        return found
+
+    def _deselect(self) -> bytes | int:
+        if self.open_mux and (error := self.parts.transfer(self.open_mux, b"\0", 0)) and error != NODEV:
+            return error
+        self.open_mux = 0
+        return 0
 
     def _reset(self, numbers: Collection[int]) -> None:
         for number in self.pins.keys() & numbers:

@@ -145,7 +145,7 @@ class Calls:
             return INVALID
         if (length + count) * 9 * 1000 > HARDWARE_LIMITS.i2c_timeout_ms * settings["hz"]:
             return TIMEOUT
-        found = self._through_mux(device, self._memory.read(data, length), count) if bus == 0 else NODEV
+        found = self._board.transfer(device, self._memory.read(data, length), count) if bus == 0 else NODEV
         if found == TIMEOUT:
             self._sleep(
                 (HARDWARE_LIMITS.i2c_timeout_ms if length + count else HARDWARE_LIMITS.i2c_probe_timeout_ms)
@@ -155,23 +155,6 @@ class Calls:
             return found
         self._memory.write(out, found)
         return count or length
-
-    def _through_mux(self, device: dict[str, int], data: bytes, count: int) -> bytes | int:
-        board, found = self._board, self._deselect()
-        if not found and device["mux"] >= 0:
-            board.open_mux = device["mux"]
-            found = board.parts.transfer(device["mux"], bytes([1 << device["channel"]]), 0)
-        found = found or board.parts.transfer(device["addr"], data, count)
-        if found != TIMEOUT:
-            self._deselect()
-        return found
-
-    def _deselect(self) -> bytes | int:
-        board = self._board
-        if board.open_mux and (error := board.parts.transfer(board.open_mux, b"\0", 0)) and error != NODEV:
-            return error
-        board.open_mux = 0
-        return 0
 
     def _check_uart(self, port: int, pointer: int, length: int) -> int:
         if f"uart-{port}" not in self._held.buses:

@@ -67,6 +67,11 @@ class Board {
     // As `allocate`; it also starts the drivers.
     Error claim(const Request &request, Bits preferred, std::unique_ptr<Claim> &into);
 
+    // Scans I2C bus 0 if that is allowed. Returns a merge patch for the Node with these labels, or nothing.
+    async::Task<std::string> discover(JsonView labels);
+    // A scan holds the pins of its bus. Afterwards none runs until the caller next suspends.
+    async::Task<void> wait_for_scan();
+
     // --- the kubelet's `hardware` endpoint ---
     std::string state();
     async::Task<void> wait_for_change(uint32_t after);

@@ -48,3 +48,4 @@ no_board:       "this board's type is not set, so no pin is driven. Send K32_CMD
 self_test_busy: "pod {pod} holds a built-in device; delete it first"
 self_test_led:  "the LED turns red, green, blue for 30 s. Press the button on GPIO 0, then repeat this command for the results."
 self_test_screen: "a white frame on all four edges, four bars in their named colors, a beep, and the LED in red, green, blue for 30 s. Type and press G0, then repeat this command for the results."
+bad_scan_setting: "I2C discovery is off: the label {label} must be true, false, or a multiplexer's address from 0x70 to 0x77"

@@ -16,6 +16,7 @@ from kube32.formats.footprint import allocatable_bytes
 from kube32.formats.objects import Obj, annotation, condition, metadata_of, status_of
 from kube32.formats.times import now_rfc3339
 from kube32.hardware.board import Board
+from kube32.hardware.discovery import Discovery
 from kube32.kubelet.node.info import node_info
 
 _LOG = logging.getLogger(__name__)
@@ -68,6 +69,7 @@ class NodeStatus:
         self._name = name
         self._limits = limits
         self._options = options
+        self._discovery = Discovery(options.hardware) if options.hardware else None
         self._port = port
         self._interp_mops = interp_mops
         self._memory_used = memory_used
@@ -124,6 +126,9 @@ class NodeStatus:
             await self._take_over()
         await self._report()
         self.registered.set()
+        labels = metadata_of(self.node).get("labels") or {}
+        if self._discovery and (changes := self._discovery.label_changes(labels)):
+            self.node = await self._client.patch("Node", self._name, {"metadata": {"labels": changes}})
 
     def _tell_reach(self) -> None:
         """Says here too what the control plane has found: it cannot ask this node, and who sits at it can mend that."""

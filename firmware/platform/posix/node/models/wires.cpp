@@ -55,6 +55,9 @@ std::optional<bool> Wires::level(uint32_t pin) const {
     if (keys != nullptr && keys->pulls_low(pin)) {
         return false;
     }
+    if (state.peripheral != nullptr && std::string_view(state.peripheral) == "I2C") {
+        return true; // its driver enables the pull-ups
+    }
     // Resistors on the board are stronger than the chip's.
     const Bits resistors =
         layout.input | bit(uint32_t(layout.internal_i2c.sda)) | bit(uint32_t(layout.internal_i2c.scl));
