@@ -1,6 +1,7 @@
 // I2C and UART.
 #include "drivers.hpp"
 
+#include <driver/gpio.h>
 #include <driver/i2c_master.h>
 #include <driver/uart.h>
 #include <esp_timer.h>
@@ -85,6 +86,7 @@ class UartDriver final : public hardware::Serial {
         config.data_bits = UART_DATA_8_BITS;
         config.stop_bits = UART_STOP_BITS_1;
         config.source_clk = UART_SCLK_DEFAULT;
+        gpio_pullup_en(gpio_num_t(settings.pins[1])); // or an unconnected RX receives noise
         esp_err_t error = uart_driver_install(number, hardware::uart_buffer_bytes, 0, 0, nullptr, 0);
         error = error != ESP_OK ? error : uart_param_config(number, &config);
         error = error != ESP_OK ? error

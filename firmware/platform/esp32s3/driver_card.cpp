@@ -3,6 +3,7 @@
 
 #include "kube32/hardware/card.hpp"
 
+#include <driver/gpio.h>
 #include <driver/sdspi_host.h>
 #include <driver/spi_master.h>
 #include <esp_log.h>
@@ -24,6 +25,8 @@ class CardDriver final : public hardware::CardSlot {
         bus.quadwp_io_num = bus.quadhd_io_num = -1;
         bus.data4_io_num = bus.data5_io_num = bus.data6_io_num = bus.data7_io_num = -1;
         has_bus_ = spi_bus_initialize(host_, &bus, SPI_DMA_CH_AUTO) == ESP_OK;
+        // ESP-IDF leaves MISO floating, and zeros from an empty slot are the status of a healthy card.
+        gpio_pullup_en(gpio_num_t(layout.sd.miso));
         // An empty slot is probed every few seconds, which these would log as errors.
         for (const char *tag :
              {"vfs_fat_sdmmc", "sdmmc_common", "sdmmc_sd", "sdmmc_io", "sdspi_transaction"}) {

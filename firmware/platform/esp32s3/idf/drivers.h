@@ -17,6 +17,7 @@ struct gpio_config_t {
 };
 esp_err_t gpio_config(const gpio_config_t *config);
 esp_err_t gpio_set_level(gpio_num_t pin, uint32_t level);
+esp_err_t gpio_pullup_en(gpio_num_t pin);
 int gpio_get_level(gpio_num_t pin);
 
 // --- esp_private/esp_gpio_reserve.h
