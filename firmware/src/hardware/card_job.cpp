@@ -43,6 +43,11 @@ int32_t card_error() {
     }
 }
 
+// FAT reports a new name for which it has no space as EACCES.
+int32_t creation_error() {
+    return errno == EACCES ? int32_t(abi::K32_ERR_NOSPC) : card_error();
+}
+
 int32_t write_whole(int file, const void *data, size_t bytes) {
     errno = ENOSPC; // for a short write
     return ::write(file, data, bytes) == ssize_t(bytes) ? 0 : card_error();
@@ -153,7 +158,8 @@ int32_t CardJob::write() {
 }
 
 int32_t CardJob::create() {
-    return open(O_WRONLY | O_CREAT | O_TRUNC) < 0 ? card_error() : close();
+    const bool is_new = size() == abi::K32_ERR_NOENT;
+    return open(O_WRONLY | O_CREAT | O_TRUNC) >= 0 ? close() : is_new ? creation_error() : card_error();
 }
 
 int32_t CardJob::make_directory() {
@@ -163,7 +169,7 @@ int32_t CardJob::make_directory() {
         const bool exists = mkdir(path.c_str(), 0700) == 0 || errno == EEXIST;
         path[end] = cut;
         if (!exists) {
-            return card_error();
+            return creation_error();
         }
     }
     const int32_t found = size();
@@ -181,11 +187,13 @@ int32_t CardJob::remove() {
 
 int32_t CardJob::rename() {
     if (size() < 0) {
-        return ::rename(other.c_str(), path.c_str()) == 0 ? 0 : card_error();
+        return ::rename(other.c_str(), path.c_str()) == 0 ? 0 : creation_error();
     }
     unlink(replacement_.c_str());
-    const bool is_staged = ::rename(other.c_str(), replacement_.c_str()) == 0 && unlink(path.c_str()) == 0;
-    return is_staged ? std::min<int32_t>(size(), 0) : card_error();
+    if (::rename(other.c_str(), replacement_.c_str()) != 0) {
+        return creation_error();
+    }
+    return unlink(path.c_str()) == 0 ? std::min<int32_t>(size(), 0) : card_error();
 }
 
 // Sorts by insertion within `data`, dropping the last names when it is full.
