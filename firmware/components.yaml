@@ -45,6 +45,7 @@ sd:
   sdkconfig:
     CONFIG_SPI_MASTER_ISR_IN_IRAM: false
     CONFIG_FATFS_LFN_HEAP: true
+    CONFIG_FATFS_API_ENCODING_UTF_8: true
     # FatFs sizes its buffers by the larger of the card's sector and that of wear levelling.
     CONFIG_FATFS_SECTOR_512: true
     CONFIG_WL_SECTOR_SIZE_512: true
