@@ -13,7 +13,7 @@
 namespace kube32::node {
 
 Error SimulatedHardware::insert_card(async::Loop &loop, const std::string &folder, Options &options) {
-    constexpr size_t driver_bytes = 4096; // SPI bus, card and FAT volume
+    constexpr size_t driver_bytes = 8192; // 6,348 for the FAT volume; the SPI bus and the card are estimated
     if ((mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) || access((folder + "/").c_str(), W_OK) != 0) {
         return Error(ErrorKind::argument, folder + ": " + std::strerror(errno));
     }
