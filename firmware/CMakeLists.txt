@@ -197,6 +197,7 @@ if(TARGET kube32_node AND NOT KUBE32_CAPPED)
   target_compile_definitions(k32tests PRIVATE ${EXAMPLES})
   add_executable(k32api EXCLUDE_FROM_ALL tests/api_driver/main.cpp ${UNCOUNTED})
   target_link_libraries(k32api PRIVATE kube32_node)
+  include(tests/card/target.cmake)
 
   # The control plane with a fake clock and scripted kubelets, for tests/contract/controllers.
   set(CLOCK _ZN6kube328platform12monotonic_nsEv)

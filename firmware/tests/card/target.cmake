@@ -1,0 +1,12 @@
+# k32card: the chip's microSD driver on a model of ESP-IDF, for tests/contract/test_card_driver.py.
+foreach(header driver/gpio driver/sdspi_host driver/spi_master esp_err esp_log esp_vfs_fat sdmmc_cmd)
+  file(CONFIGURE OUTPUT idf/${header}.h CONTENT "#include \"platform/esp32s3/idf/idf.h\"\n")
+endforeach()
+add_executable(k32card EXCLUDE_FROM_ALL
+  tests/main.cpp tests/card/card_test.cpp tests/card/esp_idf_model.cpp platform/esp32s3/driver_card.cpp ${UNCOUNTED})
+target_include_directories(k32card PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/idf)
+target_link_libraries(k32card PRIVATE kube32_node)
+target_compile_options(k32card PRIVATE -O0)
+foreach(call open read write lseek ftruncate fsync close stat mkdir unlink rmdir rename opendir readdir closedir)
+  target_link_options(k32card PRIVATE -Wl,--wrap=${call})
+endforeach()

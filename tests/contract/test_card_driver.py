@@ -1,0 +1,13 @@
+"""The chip's microSD driver on a model of ESP-IDF: firmware/tests/card."""
+
+import subprocess
+
+from kube32_build.build import build
+
+from tests.patience import PATIENCE_S
+
+
+def test_the_card_driver_passes_on_the_model():
+    program = build("native", target="k32card") / "k32card"
+    done = subprocess.run([program], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
