@@ -8,6 +8,7 @@
 #include "kube32/wasm/grants.hpp"
 
 #include <algorithm>
+#include <vector>
 
 namespace kube32::hardware {
 
@@ -63,7 +64,16 @@ void add_container(Request &request, JsonView container, bool is_init) {
     }
     Request::Counts counted{};
     const JsonView requests = container["resources"]["requests"];
-    for (const JsonView entry : requests.size() != 0 ? requests : container["resources"]["limits"]) {
+    std::vector<JsonView> entries;
+    for (const JsonView entry : requests) {
+        entries.push_back(entry);
+    }
+    for (const JsonView entry : container["resources"]["limits"]) {
+        if (!requests[entry.name()]) { // a template's limits become its pods' requests
+            entries.push_back(entry);
+        }
+    }
+    for (const JsonView entry : entries) {
         const std::string name = entry.name();
         const uint64_t amount = client::quantity(entry.text()).value_or(0);
         if (amount == 0) {

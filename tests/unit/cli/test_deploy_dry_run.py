@@ -125,3 +125,14 @@ def test_a_named_pin_replaces_the_counted_one():
         "hardware.kube32.io/led",
         "esp32.io/gpio-input-0",
     }
+
+
+@pytest.mark.parametrize("requests", ["", "requests: {memory: 8Ki}, "])
+def test_a_deployment_with_a_pin_is_recreated(file, requests):
+    manifest = POD_YAML.replace("hardware.kube32.io/ipc", "esp32.io/gpio-2").replace(
+        "limits:", f"{requests}limits:"
+    )
+    (file.parents[1] / "pod.yaml").write_text(manifest)
+    (file.parents[1] / "main.c").write_text("")
+    (deployment,) = planned(str(file.parents[1]))
+    assert deployment["spec"]["strategy"] == {"type": "Recreate"}

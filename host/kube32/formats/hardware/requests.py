@@ -68,7 +68,9 @@ def request_of(pod: Obj) -> Request | None:
 def _add(request: Request, container: Obj) -> Counter[str]:
     """Adds the container's devices and named resources, and returns its counted ones."""
     resources = container.get("resources") or {}
-    listed = resources.get("requests") or resources.get("limits") or {}
+    listed = dict(resources.get("requests") or {})
+    for name, amount in (resources.get("limits") or {}).items():
+        listed.setdefault(name, amount)  # a template's limits become its pods' requests
     extended = {name: amount for name, amount in listed.items() if "/" in name}
     if extended or container.get("securityContext"):
         request.devices.update(grants_of(container).intersection(DEVICES))
