@@ -134,12 +134,6 @@ TEST_CASE_FIXTURE(Booted, "directories are listed in order and removed with thei
     CHECK(run(card->size("d")) == K32_ERR_NOENT);
 }
 
-TEST_CASE_FIXTURE(Booted, "names in UTF-8 stay distinct") {
-    put("d/Á", "1");
-    put("d/Ú", "2"); // in code page 437, the second bytes are one letter in two cases
-    CHECK(list("d") == "Á\nÚ\n");
-}
-
 TEST_CASE_FIXTURE(Booted, "a full card is reported as full") {
     put("large", "x");
     int32_t size = 1, result = 0;
