@@ -13,6 +13,7 @@
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/hardware/board.hpp"
 #include "kube32/json/text.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/system.hpp"
@@ -295,6 +296,13 @@ async::Task<bool> Kubelet::State::report() {
     }
     if (answer.ok()) {
         registered_.set();
+    }
+    if (answer.ok() && before != nullptr && options_.hardware != nullptr && options_.hardware->has_layout()) {
+        answer.object = nullptr;
+        std::string patch = co_await options_.hardware->discover((*before)["metadata"]["labels"]);
+        if (!patch.empty()) {
+            co_await api_.patch(path, std::move(patch)); // the next scan repeats it if it fails
+        }
     }
     co_return answer.ok();
 }

@@ -1,0 +1,58 @@
+"""When the simulated board scans its I2C bus, and which labels follow."""
+
+import pytest
+
+from kube32.formats import boards
+from kube32.formats.hardware.parts import from_option
+from kube32.formats.hardware.requests import request_of
+from kube32.hardware.board import Board
+from kube32.hardware.discovery import Discovery
+
+SCAN = "kube32.io/i2c-scan"
+DIRECT = {"i2c.kube32.io/0x70": "bus-0", "i2c.kube32.io/0x76": "bus-0"}
+ALL = DIRECT | {"i2c.kube32.io/0x77": "bus-0.mux-70.2"}
+
+
+@pytest.fixture
+def board():
+    made = Board(boards.board("cardputer").hardware[0])
+    for name, part in from_option("pahub,bme688:0x76,bme688@2,bme688@5").items():
+        made.parts.define(name, part)
+    return made
+
+
+@pytest.mark.parametrize(
+    ("setting", "grant", "labels"),
+    [
+        ("", "", {}),
+        ("true", "", DIRECT),
+        ("0x70", "", ALL),
+        ("0x71", "", DIRECT),
+        ("yes", "", {}),
+        ("", "addr=0x76", DIRECT),
+        ("", "addr=0x40,mux=0x70:0", ALL),
+        ("false", "addr=0x76", {}),
+        ("true", "esp32.io/gpio-1", {}),
+        ("true", "esp32.io/i2c-bus-0", {}),
+        ("true", "esp32.io/gpio-input-0", DIRECT),
+    ],
+)
+def test_the_setting_and_the_grants_decide_what_is_scanned(board, caplog, setting, grant, labels):
+    if "/" in grant:
+        board.claim(request_of({"spec": {"containers": [{"resources": {"limits": {grant: "1"}}}]}}))
+    elif grant:
+        board.claim(request_of({"metadata": {"annotations": {"kube32.io/i2c-device": grant}}}))
+    assert Discovery(board).label_changes({SCAN: setting}) == labels
+    assert ("I2C discovery is off" in caplog.text) == (setting == "yes")
+
+
+def test_a_label_is_removed_by_the_second_complete_scan_without_its_part(board):
+    discovery, labels = Discovery(board), {SCAN: "0x70", "i2c.kube32.io/0x20": "bus-1", **ALL}
+    for state in ("absent", "ok", "absent", "stuck", "stuck"):
+        board.parts.change("bme688", {"state": state})
+        assert discovery.label_changes(labels) == {}
+    board.parts.remove("bme688")
+    board.pins[2].outside = False
+    assert discovery.label_changes(labels) == {}
+    board.pins[2].outside = None
+    assert discovery.label_changes(labels) == {"i2c.kube32.io/0x76": None}
