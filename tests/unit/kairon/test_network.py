@@ -6,9 +6,13 @@ import json
 
 import pycdlib
 import pytest
+from tests.unit.controllers.peers import eventually
+from tests.unit.kairon.test_rbac import may
 from tests.unit.kairon.world import MemoryRuntime
 
 from kairon.controller.cilium import translate
+from kairon.ctl.cluster import Cluster
+from kairon.ctl.install import install
 from kairon.kinds.tables import MACHINE, NETWORK_POLICY
 from kairon.runtime import records, seed
 from kairon.runtime.network import dhcp
@@ -96,14 +100,14 @@ async def test_a_policy_applies_from_boot_and_follows_labels_edits_and_deletion(
     )
     for app, count in (("other", 0), ("web", 1)):
         await tapped.client.patch(MACHINE, "web", {"metadata": {"labels": {"app": app}}}, "default")
-        await tapped.until(lambda count=count: len(tap["policies"]) == count)
+        await eventually(lambda count=count: len(tap["policies"]) == count)
     await tapped.client.patch(
         NETWORK_POLICY, "p", {"spec": {"policy": {"allowPorts": ["tcp/70000"]}}}, "default"
     )
     assert "tcp/70000" in (await policy_status(tapped, phase="Error", observedMachines=1))["message"]
     assert tap["policies"][0]["deny_cidrs"] == ["0.0.0.0/0"]
     await tapped.client.delete(NETWORK_POLICY, "p", "default")
-    await tapped.until(lambda: not tap["policies"])
+    await eventually(lambda: not tap["policies"])
 
 
 async def test_a_policy_reports_where_it_is_not_enforced(tapped):
@@ -223,3 +227,10 @@ TRANSLATIONS = [
 def test_translation_for_cilium(policy, expected):
     spec = translate({"metadata": {"name": "p"}, "spec": {"selector": {"a": "b"}, "policy": policy}})
     assert spec == (expected and {"endpointSelector": {"matchLabels": {"a": "b"}}, **expected})
+
+
+async def test_access_to_cilium_is_opt_in(world):
+    request = ("system:serviceaccount:kairon-system:kairon", "create", "ciliumnetworkpolicies", "cilium.io")
+    assert not await may(world, *request)
+    await install(Cluster(world.client, "default"), cilium=True)
+    assert await may(world, *request)
