@@ -48,6 +48,7 @@ claim_provisioned: {message: "PersistentVolumeClaim {name} is being provisioned 
 claim_deleting: {message: "PersistentVolumeClaim {name} is being deleted"}
 claim_not_expanded: {message: "the disks cannot be matched to the sizes of their PersistentVolumeClaims: {why}"}
 claim_size: {message: "PersistentVolumeClaim {name} asks for no storage"}
+fields_ignored: {reason: FieldsIgnored, type: Warning, message: "no effect in network mode user: {fields}"}
 needs_network_mode: {message: "spec.network.{field} needs spec.network.mode {mode}"}
 tap_no_address: {message: "the machine has no tap address: stop it, then start it"}
 tap_exhausted: {message: "the tap network {subnet} has no free address"}

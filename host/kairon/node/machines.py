@@ -25,7 +25,7 @@ from kairon.node.context import Context
 from kairon.node.devices import Devices
 from kairon.node.images import Images
 from kairon.node.owners import Owners
-from kairon.node.request import Parts, changed_since, host_limits, request_for
+from kairon.node.request import Parts, changed_since, host_limits, ineffective_fields, request_for
 from kairon.node.runtime import Record, RuntimeFault
 from kairon.node.strangers import Strangers
 from kairon.node.volumes import Volumes
@@ -285,6 +285,8 @@ class Machines:
                 pass  # the volumes of its last stay here may be in teardown
             request = await self._request(machine)
             await self._confirm(machine)
+            if fields := ineffective_fields(machine):
+                self._context.events.record(machine, TEXTS["fields_ignored"], fields=", ".join(fields))
             return await runtime.create(request)
         if verb == "delete":
             return await runtime.delete(record)

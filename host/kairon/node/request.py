@@ -23,15 +23,13 @@ _NOT_OFFERED = (
     ("security", "secureBoot"),
     ("security", "tpm"),
     ("network", "netns"),
-    ("network", "podUID"),
-    ("network", "macvtapMode"),
     ("network", "ciliumAttach"),
     ("network", "bridge"),
     ("network", "parent"),
     ("network", "tapName"),
     ("serviceFabric", "services"),
 )
-_NEEDS_TAP = ("staticNetwork", "dataplaneRequired", "dataplaneMode")
+_NO_EFFECT_IN_USER_MODE = ("staticNetwork", "dataplaneMode", "podUID", "macvtapMode")
 _CLOUD_INIT = {
     "hostname": "hostname",
     "user": "user",
@@ -110,15 +108,24 @@ def _sandbox(machine: Obj) -> Obj | None:
     return {"template": template_of(machine), "egress": bool(spec_of(machine)["sandbox"].get("egress"))}
 
 
+def ineffective_fields(machine: Obj) -> list[str]:
+    """The fields to warn about. They cannot be refused, because released versions run such machines."""
+    network = {} if wants_tap(machine) else spec_of(machine).get("network") or {}
+    return [f"spec.network.{field}" for field in _NO_EFFECT_IN_USER_MODE if network.get(field)]
+
+
 def _tap(machine: Obj, parts: Parts) -> Obj:
     network = spec_of(machine).get("network") or {}
-    if (dataplane := network.get("dataplaneMode", "legacy")) != "legacy":
-        raise Impossible(words("not_offered", field=f"spec.network.dataplaneMode {dataplane}"))
-    fields, mode = (("forwards",), "user") if wants_tap(machine) else (_NEEDS_TAP, "tap")
-    if field := next(filter(network.get, fields), None):
+    field, mode = ("forwards", "user") if wants_tap(machine) else ("dataplaneRequired", "tap")
+    if network.get(field):
         raise Impossible(words("needs_network_mode", field=field, mode=mode))
     if not wants_tap(machine):
         return {}
+    if (dataplane := network.get("dataplaneMode", "legacy")) != "legacy":
+        raise Impossible(words("not_offered", field=f"spec.network.dataplaneMode {dataplane}"))
+    for field in ("podUID", "macvtapMode"):
+        if network.get(field):
+            raise Impossible(words("not_offered", field=f"spec.network.{field}"))
     if not (address := address_of(machine)):
         raise Impossible(words("tap_no_address"))
     return {
@@ -158,7 +165,7 @@ def changed_since(machine: Obj, request: Obj) -> list[str]:
         "spec.image": (has_image if image is None else image, has_image),
         "spec.network.mode": (now["mode"], then.get("mode", "user")),
         "spec.network.staticNetwork": (
-            bool((spec.get("network") or {}).get("staticNetwork")),
+            wants_tap(machine) and bool((spec.get("network") or {}).get("staticNetwork")),
             bool((then.get("tap") or {}).get("static")),
         ),
         "spec.network.forwards": (now.get("forwards") or [], then.get("forwards") or []),

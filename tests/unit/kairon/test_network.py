@@ -137,31 +137,34 @@ async def test_the_schema_rejects_malformed_and_unsupported_rules(world):
             await apply(world, selector={}, policy={field: value})
 
 
-async def test_no_network_field_is_ignored(tapped):
+async def test_unsupported_network_fields_are_refused(tapped):
     cases = {
-        "podUID is not offered": {"podUID": "1"},
-        "macvtapMode is not offered": {"macvtapMode": "vepa"},
-        "dataplaneMode ebpf is not offered": {"dataplaneMode": "ebpf"},
-        "dataplaneMode needs spec.network.mode tap": {"dataplaneMode": "legacy"},
+        "podUID is not offered": {**TAP, "podUID": "1"},
+        "macvtapMode is not offered": {**TAP, "macvtapMode": "vepa"},
+        "dataplaneMode ebpf is not offered": {**TAP, "dataplaneMode": "ebpf"},
         "dataplaneRequired needs spec.network.mode tap": {"dataplaneRequired": True},
-        "staticNetwork needs spec.network.mode tap": {"staticNetwork": True},
         "forwards needs spec.network.mode user": {**TAP, "forwards": [{"hostPort": 1, "guestPort": 1}]},
     }
     for number, (cause, network) in enumerate(cases.items()):
         await tapped.machine(f"m{number}", network=network)
         await reports(tapped, f"m{number}", cause)
-    assert not tapped.runtimes["a"].vms
-    await tapped.change(
-        "m6",
-        network={
-            "forwards": None,
-            "staticNetwork": True,
-            "dataplaneRequired": True,
-            "dataplaneMode": "legacy",
-        },
-    )
-    await tapped.reach("m6", "Running")
-    assert tap_of(tapped, "m6")["static"]
+        assert not tapped.runtimes["a"].vms
+        await tapped.client.delete(MACHINE, f"m{number}", "default")
+    supported = {"staticNetwork": True, "dataplaneRequired": True, "dataplaneMode": "legacy"}
+    await tapped.machine("static", network=TAP | supported)
+    await tapped.reach("static", "Running")
+    assert tap_of(tapped, "static")["static"]
+
+
+async def test_a_user_mode_machine_runs_with_a_warning_about_ineffective_fields(tapped):
+    async def warnings():
+        return [e for e in (await tapped.client.list("Event")).items if e["reason"] == "FieldsIgnored"]
+
+    network = {"staticNetwork": True, "dataplaneMode": "ebpf", "podUID": "1", "macvtapMode": "vepa"}
+    await tapped.machine("old", network=network)
+    assert not (await tapped.reach("old", "Running"))["status"]["message"]
+    event = (await eventually(warnings))[0]
+    assert event["type"] == "Warning" and all(field in event["message"] for field in network)
 
 
 def test_the_seed_disk_has_the_static_address(tmp_path):

@@ -78,16 +78,16 @@ spec:
                   properties:
                     mode: {type: string, default: user, enum: [user, tap, macvtap], description: "user (NAT) or tap; macvtap is not supported. Fixed at creation."}
                     netns: {type: boolean, default: false, description: "Not supported: a machine that sets it is not started."}
-                    staticNetwork: {type: boolean, default: false, description: "Configure the address through cloud-init instead of DHCP. Needs mode tap."}
+                    staticNetwork: {type: boolean, default: false, description: "Configure the address through cloud-init instead of DHCP. In mode user it only causes a warning."}
                     dataplaneRequired: {type: boolean, default: false, description: "Start only if network policies can be enforced, which needs mode tap."}
-                    dataplaneMode: {type: string, enum: [legacy, ebpf, cilium], description: "Only legacy, which means nftables, is supported. Needs mode tap."}
+                    dataplaneMode: {type: string, enum: [legacy, ebpf, cilium], description: "Only legacy, which means nftables, is supported. In mode user it only causes a warning."}
                     ciliumAttach: {type: boolean, description: "Not supported: a machine that sets it is not started."}
                     bridge: {type: string, description: "Not supported: a machine that sets it is not started."}
                     parent: {type: string, description: "Not supported: a machine that sets it is not started."}
                     mac: {type: string, pattern: "^([0-9A-Fa-f]{2}:){5}[0-9A-Fa-f]{2}$", description: "MAC address of the guest."}
                     tapName: {type: string, description: "Not supported: a machine that sets it is not started."}
-                    podUID: {type: string, description: "Not supported: a machine that sets it is not started."}
-                    macvtapMode: {type: string, enum: [bridge, vepa, private, passthru], description: "Not supported: a machine that sets it is not started."}
+                    podUID: {type: string, description: "Not supported: refused in mode tap; a warning in mode user."}
+                    macvtapMode: {type: string, enum: [bridge, vepa, private, passthru], description: "Not supported: refused in mode tap; a warning in mode user."}
                     forwards:
                       type: array
                       description: "Node ports forwarded to the guest in mode user. Fixed at creation."
