@@ -181,8 +181,11 @@ async def _first_response_ms(cluster: Cluster, new: machines.NewMachine) -> floa
 
     async def responds() -> bool:
         # QEMU would resend a SYN that the booting guest missed only after seconds, so the request is repeated.
-        async with guest_session(cluster, "s", 80) as session, asyncio.timeout(sized(0.25, 5)):
-            return bool(await (await session.get("http://localhost/")).read())
+        timeout_s = max(0.25, (time.perf_counter() - began) / 20)
+        async with guest_session(cluster, "s", 80) as session, asyncio.timeout(timeout_s):
+            with suppress(aiohttp.ClientError):  # the service does not listen yet
+                return bool(await (await session.get("http://localhost/")).read())
+        return False
 
     began = time.perf_counter()
     await cluster.client.create(MACHINE, machines.manifest("s", cluster.namespace, new), cluster.namespace)
