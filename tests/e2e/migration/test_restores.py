@@ -112,7 +112,10 @@ def test_a_pod_restored_again_and_again_over_three_nodes_loses_nothing(cluster: 
     for earlier, later in itertools.pairwise(seen):
         assert later.requests == earlier.requests + 1
         assert later.time_ms >= earlier.time_ms and later.ticks >= earlier.ticks
-        assert later.tick_times[: earlier.ticks] == earlier.tick_times
+        # On a slow machine, the pod's ring of tick times wraps around.
+        dropped = (later.ticks - len(later.tick_times)) - (earlier.ticks - len(earlier.tick_times))
+        kept = earlier.tick_times[dropped:]
+        assert later.tick_times[: len(kept)] == kept
     assert seen[-1].calls == "IH" + "RH" * hops
     x = seen[0].kept
     for _ in range(hops):
