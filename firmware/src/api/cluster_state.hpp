@@ -28,6 +28,7 @@ struct Cluster::State final : Subscriber {
     std::vector<std::unique_ptr<Component>> components;
     size_t user_streams = 0;
     size_t node_streams = 0;
+    std::vector<WatchStream *> node_watches; // the oldest first
     size_t request_bytes = 0;
 };
 

@@ -9,7 +9,7 @@ from contextlib import ExitStack, closing
 from email.utils import parsedate_to_datetime
 from pathlib import Path
 
-from kube32.contract import CONSTANTS, LIMITS
+from kube32.contract import CONSTANTS, LIMITS, limits_for
 from kube32.formats.join_secrets import join_secret
 from tests.e2e.control_plane.test_identity import join, join_token
 from tests.e2e.support.clocks import make_clocks
@@ -17,6 +17,25 @@ from tests.e2e.support.devkit import CONFIG_MAPS, k32node
 from tests.e2e.support.machines import two_machines
 from tests.e2e.support.world import WITNESS
 from tests.patience import PATIENCE_S
+
+
+def test_abandoned_watches_of_one_node_do_not_lock_out_another(devkit):
+    tokens = {name: join(devkit, name)[1]["status"]["token"] for name in "ab"}
+    with ExitStack() as stack:
+
+        def watch(node):
+            connection = stack.enter_context(closing(devkit.connection()))
+            path = f"/api/v1/pods?watch=1&fieldSelector=spec.nodeName={node}"
+            connection.request("GET", path, headers={"Authorization": f"Bearer {tokens[node]}"})
+            return stack.enter_context(connection.getresponse())
+
+        # The board's own kubelet has one slot.
+        *abandoned, current = [watch("a") for _ in range(limits_for("board-psram").node_watch_streams - 1)]
+        assert watch("b").status == 429
+        assert {(response.status, response.read()) for response in abandoned} == {(200, b"")}
+        devkit.until("the other node has a slot", lambda: watch("b").status == 200)
+        devkit.world.deploy("new", WITNESS, "a")
+        assert json.loads(current.readline())["object"]["metadata"]["name"] == "new"
 
 
 def test_users_cannot_take_the_connections_of_nodes(devkit):

@@ -37,6 +37,7 @@ class Watch final : WatchStream {
     explicit Watch(Call &call)
         : WatchStream(call.cluster.state().hub, prefix_of(*call.resource, call.ns)), call_(call),
           changed_(call.cluster.loop) {}
+    ~Watch() override { std::erase(call_.cluster.state().node_watches, static_cast<WatchStream *>(this)); }
 
     // 410 if the resourceVersion is too old or in the future.
     Failure open() {
@@ -53,7 +54,7 @@ class Watch final : WatchStream {
         } else if (!resume(since == 0 ? current : since)) {
             return {410, say(text::answers::expired, since, oldest())};
         }
-        K32_TRY(slot_.take(call_));
+        K32_TRY(take_slot());
         const std::string_view seconds = call_.q("timeoutSeconds");
         if (!seconds.empty() && (!is_digits(seconds) || seconds.size() > 10)) {
             return bad_request(say(text::requests::bad_timeout, seconds));
@@ -102,6 +103,32 @@ class Watch final : WatchStream {
     bool matches(const EntryPtr &entry) const override { return selector_.matches(value_of(entry)); }
     void wake() override { changed_.set(); }
     uint64_t now_ms() const { return call_.cluster.loop.now_ms(); }
+
+    // A node that repeats a watch has abandoned the earlier one, whose connection may never report that. When
+    // the nodes' slots run out, such watches end, so that the refused node succeeds on its retry.
+    Failure take_slot() {
+        Failure refusal = slot_.take(call_);
+        if (call_.user.node().empty()) {
+            return refusal;
+        }
+        auto &watches = call_.cluster.state().node_watches;
+        watches.push_back(this);
+        for (size_t newer = 1; refusal && newer < watches.size(); newer++) {
+            for (size_t older = 0; older < newer; older++) {
+                static_cast<Watch *>(watches[older])
+                    ->end_if_repeated(static_cast<Watch *>(watches[newer])->call_);
+            }
+        }
+        return refusal;
+    }
+
+    void end_if_repeated(const Call &newer) {
+        if (newer.user.name == call_.user.name && newer.resource == call_.resource && newer.ns == call_.ns &&
+            newer.q("fieldSelector") == call_.q("fieldSelector")) {
+            end_ms_ = 0;
+            wake();
+        }
+    }
 
     Value bookmark(uint64_t revision) {
         bookmark_ms_ = now_ms() + limits::watch_bookmark_ms;
