@@ -78,6 +78,28 @@ async def test_the_dashboard_migrates_cancels_recovers_and_restores(kairon, tmp_
     kairon.reach("reader", "Running")
 
 
+@pytest.mark.rare
+async def test_the_dashboard_changes_power_states_and_drains(kairon, tmp_path):
+    kairon.machine("power", nodeName="a")
+    kairon.reach("power", "Running")
+    async with dashboard(kairon, tmp_path) as page:
+        for button, phase in (("halt", "Halted"), ("stop", "Stopped")):
+            await press(page, "power", button)
+            await page.click("dialog [type=submit]")
+            await page.reads("[data-name=power]", phase)
+            await press(page, "power", "start")
+            await page.reads("[data-name=power]", "Running")
+        await press(page, "a", "evacuate")
+        await page.click("dialog [type=submit]")
+        await page.reads("[data-name=a]", "cordoned")
+        kairon.until("the migration", lambda: kairon.status("power")["nodeName"] == "b")
+        await page.run("document.querySelector('[data-action=close]')?.click()")
+        await press(page, "a", "uncordon")
+        kairon.until("the uncordon", lambda: not kairon.api("/api/v1/nodes/a")["spec"].get("unschedulable"))
+    with pytest.raises(BuildError, match="network mode tap"):
+        kairon.ctl("network", "stats", "power")
+
+
 def test_drain_waits_for_the_migration_and_a_quota_holds(kairon):
     kairon.create("MachineQuota", "one", maxMachines=1)
     kairon.machine("first", nodeName="a")
