@@ -1,6 +1,6 @@
 """make conformance: runs `kube32-cli conformance` against a temporary cluster with the firmware as control plane.
 
-Its workers are the firmware with a Cardputer's limits and the simulator. Arguments are passed to the command.
+Its workers are the firmware as a Cardputer and the simulator. Arguments are passed to the command.
 """
 
 import asyncio
@@ -25,10 +25,10 @@ async def run(firmware: str, arguments: list[str]) -> int:
         laptop = NodeProcess("laptop", folder)
         for node in (devkit, cardputer, laptop):
             stack.push_async_callback(node.stop)
-        options = ("--control-plane", "--enable-flash", "--no-ingress", "--listen")
+        options = ("--control-plane", "--enable-flash", "--no-ingress", "--hardware", "devkit", "--listen")
         facts = await devkit.start(*options, "127.0.0.1:0")
         join = ("--worker", "--ephemeral", "--kubeconfig", facts["workerKubeconfig"])
-        await cardputer.start(*join, "--profile", "board")
+        await cardputer.start(*join, "--profile", "board", "--hardware", "cardputer")
         await laptop.start(*join)
 
         async def power_cycle() -> None:

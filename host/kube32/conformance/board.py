@@ -12,7 +12,8 @@ from kube32.conformance.remote_calls import BUFFER, FUNCTIONS, HEAD, MEMORY, MOD
 from kube32.conformance.scenario import Scenario, scenario
 from kube32.conformance.session import OCTETS, Session
 from kube32.conformance.side import Node, Side
-from kube32.formats.objects import Obj
+from kube32.contract.hardware import NAMES
+from kube32.formats.objects import Obj, condition
 
 
 class Bench:
@@ -43,6 +44,25 @@ class Bench:
         await self.create(name, resources, bound=False, **settings)
         await pods.ready(self.s, name)
 
+    async def expect_unschedulable(self, cause: str, resources: str = "", **settings: str) -> None:
+        """The scheduler may give other causes first, such as the memory pressure of an earlier scenario."""
+        await self.create("unscheduled", resources, bound=False, **settings)
+        await self.s.wait(
+            "Pod",
+            "unscheduled",
+            f'to be refused with "{cause}"',
+            lambda pod: cause in (condition(pod, "PodScheduled") or {})["message"],
+        )
+        await self.s.delete("Pod", "unscheduled")
+
+    async def delete(self, name: str) -> None:
+        """Deletes a pod. The node releases its hardware only after the transfer that is in progress."""
+        await self.s.delete("Pod", name)
+        owner = f"{self.s.namespace}/{name}"
+        await self.s.until(
+            f"the release of {name}'s hardware", self.remote.state, lambda state: owner not in _owners(state)
+        )
+
     async def call(self, pod: str, function: str, *arguments: int, data: bytes = b"") -> int:
         """Calls a host function with `data` at the address BUFFER."""
         head = HEAD.pack(FUNCTIONS.index(function), *[*arguments, *[0] * 7][:7])
@@ -67,7 +87,13 @@ class Bench:
         )
 
     async def plug(self, parts: dict[str, Obj]) -> None:
-        """Connects parts until the scenario ends."""
+        """Connects parts until the scenario ends. Discovery is off meanwhile, because its labels would stay."""
+        setting = NAMES.label_i2c_scan
+        before = (await self.s.get("Node", self.node))["metadata"]["labels"].get(setting)
+        self.s.cleanup.push_async_callback(
+            self.s.patch, "Node", self.node, metadata={"labels": {setting: before}}
+        )
+        await self.s.patch("Node", self.node, metadata={"labels": {setting: "false"}})
         for name, definition in parts.items():
             self.s.cleanup.push_async_callback(self.s.send, "DELETE", f"{self._path}parts/{name}")
             await self.put(f"parts/{name}", definition)
@@ -82,6 +108,11 @@ class Bench:
         """Checks what the models have noticed, and clears it."""
         self.s.expect(f"warnings of {self.node}", (await self.remote.state())["warnings"], list(warnings))
         await self.remote.request("DELETE", "warnings")
+
+
+def _owners(state: Obj) -> set[str]:
+    entries = [entry for entry in (*state["pins"], *state.values()) if isinstance(entry, dict)]
+    return {owner for entry in entries for owner in entry.get("owners", ())}
 
 
 def _boards(side: Side, device: str) -> list[Node]:
@@ -105,12 +136,11 @@ def on_each_board(device: str = "pins") -> Callable[[Callable[[Bench], Awaitable
             for node in _boards(s.side, device):
                 bench = Bench(s, node)
                 state = await bench.remote.state()
-                entries = [entry for entry in (*state["pins"], *state.values()) if isinstance(entry, dict)]
-                if state["parts"] or state["warnings"] or any(entry.get("owners") for entry in entries):
+                if state["parts"] or state["warnings"] or _owners(state):
                     raise Skipped(f"the hardware of node {node.name} has pods, parts or warnings")
                 await steps(bench)
                 for pod in await s.items("Pod"):
-                    await s.delete("Pod", pod["metadata"]["name"])
+                    await bench.delete(pod["metadata"]["name"])
                 await bench.expect_warnings()
 
         return scenario(on_node=True, only_if=lambda side: bool(_boards(side, device)))(run)

@@ -114,7 +114,7 @@ def test_the_firmware_and_the_python_node_give_equal_results_and_pixels(cluster)
     for name in ("cardputer", "cardputer-adv"):
         cluster.board(name, "--profile", "board", "--hardware", name)
     said = cluster.cli("conformance", "--only", "hardware", "--strict", "--timeout", str(PATIENCE_S))
-    assert "9 alike, 0 different" in said
+    assert "10 alike, 0 different" in said
 
 
 def test_a_cardputer_runs_its_status_screen_and_three_drivers_in_its_heap(cluster):

@@ -8,10 +8,12 @@ import zlib
 from kube32.conformance import pods
 from kube32.conformance.board import Bench, on_each_board
 from kube32.conformance.remote_calls import BUFFER, MEMORY
+from kube32.conformance.samples import sample
+from kube32.conformance.scenario import scenario
+from kube32.conformance.session import Session, manifest
 from kube32.contract import ABI
 from kube32.contract.hardware import KEY_CODES
 from kube32.formats.hardware.parts import from_option, normalized
-from kube32.formats.objects import condition
 
 PERM, AGAIN, FAULT, NODEV, INVAL, TIMEOUT = (
     ABI.errors[f"K32_ERR_{name}"] for name in ("PERM", "AGAIN", "FAULT", "NODEV", "INVAL", "TIMEOUT")
@@ -46,7 +48,7 @@ async def gpio(b: Bench) -> None:
     await b.expect(INVAL, "a", "k32_pwm_set", 1, 50, 65536)
     await b.expect(0, "a", "k32_pwm_set", 1, 50, 4915)
     await b.expect_pin(1, mode="pwm", hz=50, duty=4915)
-    await b.s.delete("Pod", "a")
+    await b.delete("a")
     await b.expect_pin(1, mode="input", level=0, owners=[])
 
 
@@ -56,13 +58,18 @@ async def grants(b: Bench) -> None:
     await b.start("holder", "esp32.io/gpio-1")
     taken = f"GPIO 1 is in use by pod {s.namespace}/holder"
     reserved = "GPIO 19 is reserved for the USB port"
-    for pin, cause in ((1, taken), (19, reserved)):
-        await b.create("unscheduled", f"esp32.io/gpio-{pin}", bound=False)
-        pod = await s.wait("Pod", "unscheduled", "to be refused", lambda pod: condition(pod, "PodScheduled"))
-        message = (condition(pod, "PodScheduled") or {}).get("message", "")
-        s.expect(message, cause in message)
-        s.observe("scheduler", message)
-        await s.delete("Pod", "unscheduled")
+    for cause, resources, settings in (
+        (taken, "esp32.io/gpio-1", {}),
+        (taken, "esp32.io/adc1-channel-0", {}),
+        (taken, "esp32.io/uart-1", {"uart_1": "tx=1,rx=2"}),
+        (reserved, "esp32.io/gpio-19", {}),
+        ("GPIO 0 is input only", "esp32.io/gpio-0", {}),
+        ("GPIO 23 is not available", "esp32.io/gpio-23", {}),
+        ("GPIO 2 is requested for two purposes", "esp32.io/gpio-2 esp32.io/rmt-tx", {"rmt_tx": "pin=2"}),
+        ("both whole and by address", "esp32.io/i2c-bus-0", {"i2c_device": "addr=0x40"}),
+        ("hz must be 1000 to 1000000", "esp32.io/i2c-bus-0", {"i2c_bus_0": "hz=5"}),
+    ):
+        await b.expect_unschedulable(cause, resources, **settings)
     await b.create("refused", "esp32.io/gpio-19")
     status = (await pods.in_phase(s, "Pod", "refused", "Failed"))["status"]
     s.expect("reserved pin", (status["reason"], status["message"]), ("CapabilityAdmissionFailed", reserved))
@@ -80,6 +87,18 @@ async def grants(b: Bench) -> None:
     await b.expect_pin(1, owners=[f"{s.namespace}/waiter"])
 
 
+@scenario("Deployment")
+async def rolling_update_warning(s: Session) -> None:
+    spec = sample(s, "Deployment")["spec"]
+    resources = {"requests": {"memory": "8Ki"}, "limits": {"esp32.io/gpio-1": "1"}}
+    spec["template"]["spec"]["containers"][0]["resources"] = resources
+    response = await s.send(
+        "POST", s.path("Deployment") + "?dryRun=All", manifest("Deployment", "a", spec=spec)
+    )
+    s.expect("the warning", any("Recreate" in warning for warning in response.warnings))
+    s.observe("warnings", response.warnings)
+
+
 @on_each_board("led")
 async def led_adc_and_temperature(b: Bench) -> None:
     await b.start("a", "hardware.kube32.io/led hardware.kube32.io/chip-temp esp32.io/adc1-channel-1")
@@ -95,7 +114,7 @@ async def led_adc_and_temperature(b: Bench) -> None:
     await b.expect(0, "a", "esp32_chip_temp_read", BUFFER)
     b.s.expect("temperature", b.buffer[:4], struct.pack("<i", -5500))
     await b.expect(FAULT, "a", "esp32_chip_temp_read", MEMORY - 3)
-    await b.s.delete("Pod", "a")
+    await b.delete("a")
     b.s.expect("LED after the pod", (await b.remote.state())["led"], {"owners": [], "color": "#12a4f1"})
 
 
@@ -143,7 +162,7 @@ async def display(b: Bench) -> None:
     screen = await b.remote.screen(state)
     s.expect("text", screen.shows("ABCDEFGHIJKLMNOPQRSTUVWXYZ"))
     s.observe("pixels", zlib.crc32(screen.pixels))
-    await s.delete("Pod", "a")
+    await b.delete("a")
     await s.until("the status screen", lambda: b.remote.screen(state), lambda screen: screen.shows("Ready "))
 
 
@@ -159,7 +178,7 @@ async def keyboard(b: Bench) -> None:
             "keys", [await b.call("a", "k32_key_read") for _ in range(len(typed) + 1)], [*typed, AGAIN]
         )
     await b.remote.type(b"stale")
-    await b.s.delete("Pod", "a")
+    await b.delete("a")
     await b.start("next", "hardware.kube32.io/keyboard")
     await b.expect(AGAIN, "next", "k32_key_read")
 
@@ -209,6 +228,8 @@ async def i2c_by_address(b: Bench) -> None:
     await b.put("parts/bme688", {"temperature_c": 86}, 400)
     for name, channel in (("a", 2), ("b", 5)):
         await b.start(name, i2c_device=f"bus=0,addr=0x77,mux=0x70:{channel}")
+    await b.expect_unschedulable("I2C address 0x77 is in use", i2c_device="addr=0x77")
+    await b.expect_unschedulable("I2C bus 0 is in use", "esp32.io/i2c-bus-0")
     for name, degrees in (("a", 22), ("b", 30)):
         await b.expect(4, name, "esp32_i2c_write", 0, 0x77, BUFFER, 4, data=b"\x71\x20\x74\x55")
         await b.expect(17, name, "k32_i2c_transfer", 0, 0x77, BUFFER, 1, BUFFER, 17, data=b"\x1d")
@@ -218,7 +239,7 @@ async def i2c_by_address(b: Bench) -> None:
     await b.put("parts/bme688", {"state": "slow"})
     probes = await asyncio.gather(*(b.call(name, "esp32_i2c_write", 0, 0x77, 0, 0) for name in "ab"))
     b.s.expect("a slow part beside a sound one", probes, [TIMEOUT, 0])
-    await b.s.delete("Pod", "a")
+    await b.delete("a")
     await b.expect(0, "b", "esp32_i2c_write", 0, 0x77, 0, 0)
 
 
@@ -234,7 +255,7 @@ async def uart_and_infrared(b: Bench) -> None:
         await b.expect(received, "a", "esp32_uart_read", 1, BUFFER, wanted)
     await b.expect(PERM, "a", "esp32_uart_write", 0, BUFFER, 1)
     await b.expect(FAULT, "a", "esp32_uart_read", 1, MEMORY, 1)
-    await b.s.delete("Pod", "a")
+    await b.delete("a")
     await b.start("b", "esp32.io/rmt-tx", rmt_tx="pin=2,carrier=36000")
     durations = [9000, 65535, 560, 1, 40000]
     await b.expect(6, "b", "esp32_rmt_send", BUFFER, 6, data=struct.pack("<6H", *durations, 99))
