@@ -92,7 +92,7 @@ async::Task<std::string> Board::discover(JsonView labels) {
     Request request;
     request.device = route_to(0);
     std::unique_ptr<Claim> bus;
-    if (!muxes || !memory::has_room(memory::Work::grows, 0) || drivers.claim(request, 0, bus)) {
+    if (!muxes || !memory::has_room(memory::Work::keeps, 0) || drivers.claim(request, 0, bus)) {
         co_return std::string();
     }
     std::array<uint8_t, last_i2c_address + 1> segments;

@@ -8,6 +8,7 @@ from kube32_build import build
 
 from tests.conftest import ROOT, SimCluster
 from tests.e2e.boards.test_board_services import command
+from tests.e2e.boards.test_devices import CORE, DEVICES, Desk
 from tests.e2e.boards.test_tiny import cardputer, heap
 from tests.e2e.cli.test_ui import shown
 from tests.e2e.support.browser import browser
@@ -49,6 +50,19 @@ def use_three_drivers(cluster, node):
     wait(cluster, node, "text", "Hello!")
     assert world.ask("notepad") == b"Hello!\n"
     assert json.loads(cluster.cli("board", node, "show", "-o", "json"))["warnings"] == []
+
+
+def read_three_devices(cluster, node):
+    desk = Desk(cluster)
+    place = {"nodeSelector": {"kubernetes.io/hostname": node}}
+    wiring = {"bme688": {}, "button": {"pins": {"pin": 0}}, "chip-temp": {}}
+    services = {name: desk.create(name, driver=name, **place, **spec) for name, spec in wiring.items()}
+    for name, service in services.items():
+        desk.wait(service, lambda answer: answer.get("ok"))
+        wait(cluster, node, "text", f"{name}-driver")
+    desk.wait(f"/api/v1/nodes/{node}", lambda found: "i2c.kube32.io/0x77" in found["metadata"]["labels"])
+    desk.send("DELETE", DEVICES)
+    desk.wait(f"{CORE}/pods", lambda pods: not pods["items"])
 
 
 @pytest.fixture
@@ -129,6 +143,7 @@ def test_a_cardputer_runs_its_status_screen_and_three_drivers_in_its_heap(cluste
     node = cluster.start(
         "tiny", *join, *CARDPUTER, "--console", str(cluster.folder / "tiny.tty"), program=program, keeps=True
     )
+    read_three_devices(cluster, "tiny")
     use_three_drivers(cluster, "tiny")
     print(f"heap in use: {heap(cluster)} bytes")
     assert [
