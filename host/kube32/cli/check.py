@@ -100,6 +100,9 @@ def show(facts: Obj) -> None:
         "WASI": ", ".join(facts["wasi"]),
         "WASI stubs": unsupported
         and f"{unsupported}: a call returns an error; WASI has no files or sockets here",
+        "on exit": "a Deployment restarts it; to run it once, use kube32-cli push and kubectl create job"
+        if "_start" in facts["exports"]
+        else "",
         "requests": ", ".join(facts["resources"]),
         "capabilities": ", ".join(facts["capabilities"]),
         "volumes": "a persistentVolumeClaim, for its files" if facts["files"] else "",

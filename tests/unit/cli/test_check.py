@@ -91,6 +91,7 @@ TICK = '(func (export "k32_tick") (param i32) {})'
         pytest.param(
             START + f"(func {'nop ' * 30000})", "warning       30009 bytes of code", id="large code"
         ),
+        (START, "on exit       a Deployment restarts it"),
         (imported("fd_close", "i32") + START, "WASI          fd_close\n"),
         (
             imported("sock_shutdown", "i32 i32") + START,
