@@ -13,6 +13,7 @@ from kube32.conformance.errors import CannotRun, Skipped, Unmet
 from kube32.conformance.scenario import Scenario
 from kube32.conformance.session import Session, Settings, manifest
 from kube32.conformance.side import Side
+from kube32.formats.objects import is_true, name_of, spec_of
 
 
 @dataclass(slots=True)
@@ -64,10 +65,27 @@ async def uninterrupted(work: Awaitable[object]) -> None:
         raise
 
 
+async def _await_memory(session: Session) -> None:
+    """A node reports the memory pressure of the previous scenario until its next status update."""
+    usable = {node.name for node in session.side.schedulable}
+
+    async def under_pressure() -> list[str]:
+        return [
+            name_of(node)
+            for node in await session.items("Node")
+            if is_true(node, "MemoryPressure")
+            or any(taint["key"].endswith("/memory-pressure") for taint in spec_of(node).get("taints") or ())
+        ]
+
+    if usable:
+        await session.until("the end of memory pressure", under_pressure, usable.isdisjoint)
+
+
 async def _run_steps(scenario: Scenario, session: Session, result: Result) -> None:
     try:
         session.folder.mkdir(parents=True)
         await uninterrupted(session.create("Namespace", session.namespace))
+        await _await_memory(session)
         await scenario.steps(session)
     except Skipped as reason:
         result.skipped = str(reason)
