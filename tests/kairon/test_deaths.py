@@ -48,6 +48,7 @@ def judged(system: System, boots: bool = False) -> Iterator[Judge]:
     judge = Judge(system)
     try:
         yield judge
+        until("the guest answers", lambda: judge.told)
     finally:
         judge.end()
     judge.give_verdict(boots)
