@@ -69,6 +69,7 @@ class DevkitPlay(Play):
             over.set()
         writer.result()
         self._allow_displaced(begun_s)
+        assert len(self._ask("GET", _PODS)[1]["items"]) == CONSTANTS.cluster_pods
         found = self._ask("GET", f"{_CONFIGS}?labelSelector=record")[1]["items"]
         stored = {item["metadata"]["name"]: item["data"]["value"] for item in found}
         assert stored == {name: value for name, value in self.records.items() if value is not None}
@@ -121,7 +122,6 @@ class DevkitPlay(Play):
         """The heap in use without what grows up to a limit: Checkpoints, Events, the workers' connections and the
         text of Pods, which record their last restart. Prints the level after each step.
         """
-        assert len(self._ask("GET", _PODS)[1]["items"]) == CONSTANTS.cluster_pods
         for name in [name for name, value in self.records.items() if value is None]:
             self._create_record(name, "0" * 8)
         levels = [self._idle_heap()]
