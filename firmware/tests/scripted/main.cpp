@@ -75,7 +75,11 @@ class Scripted final : net::Handler {
     Scripted(async::Loop &loop, const char *folder) : loop_(loop), credentials_(loop, folder, "") {
         cluster_.credentials = &credentials_;
         cluster_.authenticate = [](api::Call &call) {
-            call.user = {"admin", make_json("[$]", names::group_masters)};
+            if (const std::string_view node = call.header("X-Node"); !node.empty()) {
+                call.user = {cat(names::user_node_prefix, node), make_json("[$]", names::group_nodes)};
+            } else {
+                call.user = {"admin", make_json("[$]", names::group_masters)};
+            }
             return api::Failure();
         };
         cluster_.modules = &cluster_.add<api::ModuleStore>(cluster_, cat(folder, "/modules"));

@@ -119,9 +119,25 @@ class Firmware(Transport):
     _limit = property(fset=lambda self, size: self.command("limit", bytes=size))
 
 
+class AsNode(Transport):
+    def __init__(self, firmware, node):
+        self._firmware, self._node = firmware, node
+
+    async def send(self, method, path, *, headers=None, **rest):
+        return await self._firmware.send(
+            method, path, headers={**(headers or {}), "X-Node": self._node}, **rest
+        )
+
+    async def close(self):
+        pass
+
+
 class FirmwareCell(Cell):
     def _connect(self):
         self.client = ApiClient(self.server)
+
+    def client_of(self, node):
+        return ApiClient(AsNode(self.server, node))
 
     async def add_node(self, name, **allocatable):
         node = await super().add_node(name, **allocatable)

@@ -7,15 +7,16 @@ from tests.unit.controllers.peers import Cell, Obj
 from kube32.contract import NAMES
 
 
-async def evict(cell: Cell, pod: str = "echo", **options: Any) -> None:
-    """As kubectl drain does it."""
+async def evict(cell: Cell, pod: str = "echo", *, by_node: str = "", **options: Any) -> None:
+    """As kubectl drain does it, or a worker that stops."""
     eviction = {
         "apiVersion": "policy/v1",
         "kind": "Eviction",
         "metadata": {"name": pod, "namespace": "default"},
         "deleteOptions": options,
     }
-    await cell.client.create("Pod", eviction, "default", name=pod, subresource="eviction")
+    client = cell.client_of(by_node) if by_node else cell.client
+    await client.create("Pod", eviction, "default", name=pod, subresource="eviction")
 
 
 async def cordon(cell: Cell, *nodes: str) -> None:

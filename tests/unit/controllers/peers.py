@@ -196,6 +196,11 @@ class Cell:
         self.client = ApiClient(InProcessTransport(server, server.cluster.credentials.admin_token, loop))
         self.transport = Intercepted(server, server.cluster.credentials.controller_token, loop)
 
+    def client_of(self, node: str) -> ApiClient:
+        """A client with the credentials of a kubelet."""
+        token = self.server.cluster.credentials.local_node_credentials(node, []).token
+        return ApiClient(InProcessTransport(self.server, token, asyncio.get_running_loop()))
+
     @classmethod
     async def make(cls, folder: Path) -> "Cell":
         """A running API server without nodes."""

@@ -173,6 +173,41 @@ async def test_a_pod_whose_move_fails_while_its_worker_restarts_stays_with_it(ce
     assert not cell.pod()["metadata"].get("deletionTimestamp")
 
 
+@pytest.mark.parametrize("registers_again", [False, True])
+async def test_a_stopping_worker_keeps_its_bare_pod_although_its_node_was_deleted(cell, registers_again):
+    before = await cell.add_pod()
+    await cell.client.delete("Node", "a")
+    if registers_again:
+        await cell.add_node("a")
+    cell.kubelets.nodes["a"].on_checkpoint = lambda: json_answer(409, reason="NotMovable", blockers=["busy"])
+    await evict(cell, by_node="a")
+    name = (await evictions(cell))[0]["metadata"]["name"]
+    await cell.until(lambda: cell.checkpoints.get("default", name))
+    await cell.start()
+    await cell.until(lambda: cell.checkpoints.get("default", name) is None or not is_intact(cell, before))
+    assert is_intact(cell, before)
+    await cordon(cell, "b", "c")
+    with pytest.raises(ApiError, match="stays with node a"):
+        await evict(cell, by_node="a")
+
+
+def is_intact(cell, pod):
+    metadata = cell.pod()["metadata"]
+    return metadata.get("uid") == pod["metadata"]["uid"] and "deletionTimestamp" not in metadata
+
+
+@pytest.mark.parametrize("annotations", [{}, {NAMES.ann_restore_from: "expired"}])
+async def test_a_stopping_worker_hands_back_a_bare_pod_that_has_not_started(cell, annotations):
+    await cell.push_module()
+    cell.kubelets.nodes["a"].on_pod = lambda pod: None
+    spec = {"nodeName": "a", "containers": [{"name": "main", "image": "wasm://m"}]}
+    metadata = {"name": "echo", "namespace": "default", "annotations": annotations}
+    await cell.client.create("Pod", {"metadata": metadata, "spec": spec})
+    await evict(cell, by_node="a")
+    after = await cell.client.get("Pod", "echo", "default")
+    assert not after["spec"].get("nodeName") and "deletionTimestamp" not in after["metadata"]
+
+
 async def test_a_state_that_nobody_else_can_restore_stays_frozen_until_the_uncordon(cell: Cell) -> None:
     await cell.keep_alive("a", "b", "c")
     await cell.add_pod()

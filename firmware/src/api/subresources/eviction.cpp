@@ -28,13 +28,22 @@ Failure about_pod(const Call &call, uint32_t code, Arg message) {
     return Failure(code, message).with_details(object_details(*call.resource, call.name));
 }
 
+// Whether the pod's worker is stopping. Only then does it evict its own pods, and its mark is lost if the
+// Node is deleted meanwhile.
+bool is_leaving(const Call &call, const Value &node) {
+    return !call.user.node().empty() || is_marked(node, names::ann_left);
+}
+
 // Whether the pod has yet to start, and would be missed if it were deleted.
-bool can_start_elsewhere(const Value &pod, const Value &node, const Value &awaited) {
-    if (restore_from(pod)) {
-        return has_data(awaited) && (!is_open(awaited) || is_stored(awaited)) && !is_daemon_pod(pod);
+bool can_start_elsewhere(const Call &call, const Value &pod, const Value &node, const Value &awaited) {
+    if (is_open(awaited) && !is_stored(awaited)) {
+        return false;
+    }
+    if (has_data(awaited)) {
+        return !is_daemon_pod(pod);
     }
     return !has_started(pod) && !is_deleting(pod) && !is_finished(pod) && !controller_of(pod) &&
-           is_marked(node, names::ann_left);
+           is_leaving(call, node);
 }
 
 bool was_evicted(const Cluster &cluster, const Value &pod) {
@@ -133,7 +142,7 @@ Failure Evictor::evict(Call &call, NodeQueries &queries, const DeleteOptions &op
     if (was_evicted(cluster, pod) || (in_transit && !is_cordoned(node))) {
         return {};
     }
-    if (moves && can_start_elsewhere(pod, node, awaited)) {
+    if (moves && can_start_elsewhere(call, pod, node, awaited)) {
         Value unbound = replacement_of(pod, {});
         return call.dry_run || node_of(pod).empty() ? Failure() : writes::put(call, pod, unbound);
     }
@@ -175,7 +184,7 @@ Failure Evictor::migrate(Call &call, NodeQueries &queries, const Value &pod, con
     Value checkpoint = new_checkpoint(pod, "eviction", make_json("{podUID:$,action:'Move'}", uid_of(pod)));
     // With these marks, the eviction is withdrawn when the node is back or uncordoned.
     checkpoint.set_at("metadata.annotations",
-                      make_json("{$:?,$:?}", names::ann_left, is_marked(node, names::ann_left) ? "true" : "",
+                      make_json("{$:?,$:?}", names::ann_left, is_leaving(call, node) ? "true" : "",
                                 names::ann_drained, is_cordoned(node) ? "true" : ""));
     // Not authorized again: whoever may evict a pod need not be allowed to save it.
     Call creation(call.cluster, Kind::Checkpoint, "create", call.ns, {});
@@ -185,8 +194,8 @@ Failure Evictor::migrate(Call &call, NodeQueries &queries, const Value &pod, con
 
 Failure Evictor::check_disruption(Call &call, const Value &pod, const Value &node, std::string_view why,
                                   bool moves) {
-    if (!controller_of(pod) && is_marked(node, names::ann_left)) {
-        return about_pod(call, 409, say(text::answers::stays_with_node, call.name, why, name_of(node)));
+    if (!controller_of(pod) && is_leaving(call, node)) {
+        return about_pod(call, 409, say(text::answers::stays_with_node, call.name, why, node_of(pod)));
     }
     const std::string refusal = budget_refusal(call.cluster, pod);
     if (refusal.empty()) {

@@ -14,6 +14,7 @@ from kube32.api.admission.fields import check_fields
 from kube32.api.call import Call, warning_headers
 from kube32.api.http import Response
 from kube32.api.nodes.drains import mark_drained
+from kube32.api.rbac import authorizer
 from kube32.api.routes import RequestInfo
 from kube32.api.schema import bodies
 from kube32.api.status import ApiFailure, dump, object_details, success
@@ -143,9 +144,11 @@ def _can_start_elsewhere(call: Call, pod: Obj) -> bool:
 
 def _waits_for_leaving_node(call: Call, pod: Obj) -> bool:
     """Whether nobody would make the pod again that has come to a node just when its process was told to end."""
-    if has_started(pod) or is_deleting(pod) or is_finished(pod) or annotation(pod, NAMES.ann_restore_from):
+    if has_started(pod) or is_deleting(pod) or is_finished(pod):
         return False
-    return controller_of(pod) is None and _is_leaving(_node(call, node_of(pod)))
+    if any(awaits(pod, move) and not is_stored(move) for move in _open_moves(call, pod)):
+        return False
+    return controller_of(pod) is None and _is_leaving(call, pod)
 
 
 def _waits_for_state(call: Call, pod: Obj) -> bool:
@@ -199,7 +202,7 @@ def _move(call: Call, pod: Obj, *, waits: bool) -> None:
     resource, namespace = resource_of("Checkpoint"), namespace_of(pod)
     node = _node(call, node_of(pod))
     # Such an eviction is over when the node is back, or takes pods again.
-    marks = {NAMES.ann_left: "true"} if _is_leaving(node) else {}
+    marks = {NAMES.ann_left: "true"} if _is_leaving(call, pod) else {}
     if _is_cordoned(node):
         marks[NAMES.ann_drained] = "true"
     info = RequestInfo("create", resource, namespace=namespace)
@@ -224,9 +227,8 @@ def _move(call: Call, pod: Obj, *, waits: bool) -> None:
 
 def _check_owner(call: Call, pod: Obj, cause: str) -> None:
     """Raises ApiFailure 409 if the pod would be lost for good because a worker was stopped: it comes back with it."""
-    node = _node(call, node_of(pod))
-    if controller_of(pod) is None and node is not None and _is_leaving(node):
-        why = text.answers.stays_with_node(pod=name_of(pod), cause=cause, node=name_of(node))
+    if controller_of(pod) is None and _is_leaving(call, pod):
+        why = text.answers.stays_with_node(pod=name_of(pod), cause=cause, node=node_of(pod))
         raise ApiFailure(409, why, details=object_details(call.resource, name_of(pod)))
 
 
@@ -302,9 +304,14 @@ def _node(call: Call, name: str) -> Obj | None:
     return None if found is None else found.obj
 
 
-def _is_leaving(node: Obj | None) -> bool:
-    """Whether the process of the node was told to end, which drains it."""
-    return node is not None and annotation(node, NAMES.ann_left) == "true"
+def _is_leaving(call: Call, pod: Obj) -> bool:
+    """Whether the pod's worker is stopping.
+
+    Only then does it evict its own pods, and its mark is lost if the Node is deleted meanwhile.
+    """
+    if authorizer.node_of(call.user) is not None:
+        return True
+    return annotation(_node(call, node_of(pod)) or {}, NAMES.ann_left) == "true"
 
 
 def _is_cordoned(node: Obj | None) -> bool:
