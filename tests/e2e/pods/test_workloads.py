@@ -99,6 +99,7 @@ class PodCount:
         self._popen.terminate()
         self._popen.wait(PATIENCE_S)
         self._thread.join(PATIENCE_S)
+        self._popen.stdout.close()
 
 
 @pytest.mark.both_control_planes
