@@ -74,8 +74,13 @@ def test_a_control_plane_that_is_stopped_while_a_pod_is_on_its_way_costs_nothing
     parties.kill(CONTROL, signal.SIGINT)
     parties.resume(TARGET)
     parties.revive(CONTROL)
-    assert parties.ended(move)["phase"] == "Completed"
-    goes_on(parties, "stopped", TARGET)
+    status = parties.ended(move)
+    # The shutdown waits 15 s for the migration, in which the suspended target's Lease may expire.
+    if status["message"] == f"node {TARGET} is not Ready; the pod went back to {SOURCE}":
+        goes_on(parties, "stopped", SOURCE, restored=0)
+    else:
+        assert status["phase"] == "Completed"
+        goes_on(parties, "stopped", TARGET)
 
 
 @pytest.mark.parametrize("victim", [TARGET, CONTROL])
