@@ -7,6 +7,7 @@
 
 #include <array>
 #include <cmath>
+#include <utility>
 
 namespace kube32::client {
 
@@ -137,8 +138,31 @@ async::Task<Answer> Api::read(net::Response &response, bool is_kept) {
     co_return answer;
 }
 
+class Api::Pending {
+  public:
+    explicit Pending(Api &api) : api_(api), period_(api.period_) { api_.pending_now_++; }
+    Pending(const Pending &) = delete;
+    ~Pending() {
+        if (period_ == api_.period_) {
+            api_.pending_now_--;
+        } else if (uint16_t(period_ + 1) == api_.period_) {
+            api_.pending_before_--;
+        }
+    }
+
+  private:
+    Api &api_;
+    const uint16_t period_;
+};
+
+bool Api::has_stalled_request() {
+    period_++;
+    return std::exchange(pending_before_, std::exchange(pending_now_, 0)) != 0;
+}
+
 async::Task<Answer> Api::answer(std::string_view method, std::string path, std::string_view type,
                                 std::string body, bool is_kept) {
+    const Pending pending(*this);
     const auto whole = [](Api &api, std::string_view method_, std::string path_, std::string_view type_,
                           std::string body_, bool is_kept_) -> async::Task<Answer> {
         auto response = co_await api.open(method_, std::move(path_), type_, std::move(body_));

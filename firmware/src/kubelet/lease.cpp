@@ -81,9 +81,12 @@ async::Task<void> Lease::keep() {
     bool was_renewed = true;
     while (true) {
         const bool is_renewed = co_await renew();
-        if (!is_renewed) {
+        // If other requests have taken the half-open connections, the renewal succeeds on a new one.
+        const bool has_stalled = api_.has_stalled_request();
+        if (!is_renewed || has_stalled) {
             api_.renew();
-        } else if (!was_renewed) {
+        }
+        if (is_renewed && (!was_renewed || has_stalled)) {
             listener_.recovered();
         }
         was_renewed = is_renewed;

@@ -33,10 +33,10 @@ class Folder {
 class ApiServer final : public net::Handler {
   public:
     struct Answer {
-        uint32_t status = 200;
+        uint32_t status = 200; // 0: none comes, as on a half-open connection
         std::string text = "{}";
     };
-    explicit ApiServer(async::Loop &loop) : server_(loop, *this, nullptr) {
+    explicit ApiServer(async::Loop &loop) : loop_(loop), server_(loop, *this, nullptr) {
         if (server_.open("127.0.0.1", 0)) {
             std::abort();
         }
@@ -51,10 +51,14 @@ class ApiServer final : public net::Handler {
         std::string body;
         co_await exchange.read_all(body, limits::api_body_bytes);
         const Answer answer = says(exchange.request.method, exchange.request.target);
+        while (answer.status == 0) {
+            co_await loop_.sleep(1000);
+        }
         co_await exchange.answer(answer.status, "application/json", answer.text);
     }
 
   private:
+    async::Loop &loop_;
     net::Server server_;
 };
 

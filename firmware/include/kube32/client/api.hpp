@@ -99,8 +99,11 @@ class Api {
     void use_token(const std::string &token) { authorization_ = token.empty() ? "" : "Bearer " + token; }
     // Connections from before are not used again.
     void renew() { client_.renew(); }
+    // Call it periodically: whether a request of the previous period has been unanswered for all of this one.
+    bool has_stalled_request();
 
   private:
+    class Pending;
     async::Task<Answer> answer(std::string_view method, std::string path, std::string_view type,
                                std::string body, bool is_kept);
     async::Task<Answer> read(net::Response &response, bool is_kept);
@@ -109,6 +112,8 @@ class Api {
     net::Client client_;
     std::string authorization_;
     std::string_view agent_;
+    // Unanswered requests, by the period in which they began.
+    uint16_t period_ = 0, pending_now_ = 0, pending_before_ = 0;
 };
 
 } // namespace kube32::client
