@@ -22,6 +22,7 @@ from kube32.kubelet.node.info import node_info
 _LOG = logging.getLogger(__name__)
 _RETRY_FIRST_S = 0.25
 _RETRY_MAX_S = 10.0
+_PRESSURE_POLL_S = 0.5
 
 
 @dataclass(slots=True)
@@ -79,6 +80,7 @@ class NodeStatus:
         self._sent: Obj | None = None
         self._sent_at = 0.0
         self._again = False
+        self._had_pressure = False
         self._wake = asyncio.Event()
         self._unreached = ""
         self._changes: dict[str, str] = {}
@@ -103,8 +105,21 @@ class NodeStatus:
                 pause_s = backoff.pause_s()
             with suppress(TimeoutError):
                 async with asyncio.timeout(pause_s):
-                    await self._wake.wait()
+                    await self._change()
             self._wake.clear()
+
+    async def _change(self) -> None:
+        """Waits for `send_again`, or for memory pressure to begin or end: the scheduler acts on the reported state."""
+        while not self._wake.is_set():
+            with suppress(TimeoutError):
+                async with asyncio.timeout(_PRESSURE_POLL_S):
+                    await self._wake.wait()
+            if self._has_pressure() != self._had_pressure:
+                self._had_pressure = not self._had_pressure  # a failed update is retried with backoff
+                return
+
+    def _has_pressure(self) -> bool:
+        return self._options.memory_bytes - self._memory_used() < self._limits.node_memory_pressure_bytes
 
     def send_again(self) -> None:
         """The server may have lost the last report, and with it where the node is reached: a whole one goes at once."""
@@ -237,8 +252,7 @@ class NodeStatus:
         }
 
     def _conditions(self, before: Obj) -> list[Obj]:
-        free = self._options.memory_bytes - self._memory_used()
-        is_short = free < self._limits.node_memory_pressure_bytes
+        is_short = self._had_pressure = self._has_pressure()
         words = text.node_conditions
         found = [
             _condition("MemoryPressure", True, words.memory_short_reason(), words.memory_short())

@@ -18,7 +18,8 @@ HUNGRY = f"""(module {serves("1 8")}
 
 @pytest.fixture
 def limits() -> Limits:
-    return LIMITS.replace(node_status_ms=20, pod_image_retry_ms=20)
+    """No periodic status update: a change of the memory pressure must be reported by itself."""
+    return LIMITS.replace(node_status_ms=10**9, pod_image_retry_ms=20)
 
 
 def pressure(bench: Bench) -> str:
