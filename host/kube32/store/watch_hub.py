@@ -6,7 +6,7 @@ watch. watch_stream.py says what a watch goes through.
 """
 
 import asyncio
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Hashable, Iterator
 from threading import Lock, RLock
 
 from kube32.contract import Limits
@@ -44,6 +44,7 @@ class WatchHub:
         # By prefix, so that a change costs only the watches that it may concern.
         self._streams: dict[str, list[WatchStream]] = {}
         self._releases: dict[WatchStream, Callable[[], None]] = {}
+        self._identities: dict[WatchStream, Hashable] = {}  # the oldest first
         self._places: _Places = _Places(limits) if places is None else places._places
         self._turned = 0.0
         with self.lock:
@@ -83,6 +84,7 @@ class WatchHub:
         initial_events_end: bool = False,
         counted: bool = True,
         node: bool = False,
+        identity: Hashable = None,
     ) -> WatchStream:
         """Returns a watch of the keys under `prefix`, which is within `resource_prefix` ("/registry/pods/").
 
@@ -91,6 +93,9 @@ class WatchHub:
         list with a marked BOOKMARK; `bookmarks` asks for the others. Raises WatchExpired if the ring has lost
         an event of the resource later than N, if N is before the boot revision or is not in use yet;
         TooManyStreams if `counted` and no place is free; `node`: a node's place.
+
+        A newer watch with the same `identity` means that the client has abandoned the older one, whose connection
+        may never report that. When a watch with an identity is refused, abandoned ones end, so that its retry succeeds.
         """
         resource = resource_of_key(resource_prefix)
         if not prefix.startswith(resource_prefix) or resource.count("/") != 3:
@@ -99,10 +104,17 @@ class WatchHub:
         with self.lock:
             if since:
                 self._check(since, resource)
-            release = self.take_stream(node=node) if counted else None
+            try:
+                release = self.take_stream(node=node) if counted else None
+            except TooManyStreams:
+                if identity is not None:
+                    self._end_abandoned(identity)
+                raise
             stream = WatchStream(self, scope, self._limits, since or 0)
             if release is not None:
                 self._releases[stream] = release
+                if identity is not None:
+                    self._identities[stream] = identity
             self._streams.setdefault(prefix, []).append(stream)
             try:
                 if since:
@@ -115,6 +127,13 @@ class WatchHub:
             if self._closed:
                 stream.close()
         return stream
+
+    def _end_abandoned(self, refused: Hashable) -> None:
+        newer = {refused}
+        for stream, identity in reversed(list(self._identities.items())):
+            if identity in newer:
+                stream.close()
+            newer.add(identity)
 
     def _check(self, since: int, resource: str) -> None:
         oldest = self._ring.oldest(resource)
@@ -140,6 +159,7 @@ class WatchHub:
                 streams.remove(stream)
                 if not streams:
                     del self._streams[stream.scope.prefix]
+            self._identities.pop(stream, None)
             release = self._releases.pop(stream, None)
             if release is not None:
                 release()

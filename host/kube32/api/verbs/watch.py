@@ -48,6 +48,7 @@ def handle(call: Call) -> Response:
     since = _since(call, initial)
     name = selectors.selected_name(request.q("fieldSelector"))
     one = bool(name) and (bool(call.info.namespace) or not call.resource.namespaced)
+    is_node = call.user.name.startswith(NAMES.user_node_prefix)
     try:
         stream = call.hub.open(
             call.prefix + name if one else call.prefix,
@@ -57,7 +58,8 @@ def handle(call: Call) -> Response:
             bookmarks=bookmarks,
             initial_events_end=initial is True,
             counted=request.remote,
-            node=call.user.name.startswith(NAMES.user_node_prefix),
+            node=is_node,
+            identity=(call.user.name, call.prefix, request.q("fieldSelector")) if is_node else None,
         )
     except TooManyStreams as error:
         raise too_many_requests(str(error)) from None

@@ -314,3 +314,24 @@ async def test_nodes_find_a_place_when_users_have_taken_all_of_theirs(api: Api) 
     assert node.status == 200
     for response in [*users, node]:
         await response.body.aclose()
+
+
+async def test_watches_that_a_node_has_repeated_end_when_the_slots_run_out(api: Api) -> None:
+    async def watch(node: str, path: str = "") -> Any:
+        user = {"Impersonate-User": f"system:node:{node}", "Impersonate-Group": "system:nodes"}
+        path = path or f"/api/v1/pods?watch=true&fieldSelector=spec.nodeName%3D{node}"
+        return await api.response("GET", path, remote=True, headers=user)
+
+    hub, slots = api.server.cluster.hub, limits_for("sim").node_watch_streams
+    own_node = await watch("a", "/api/v1/nodes?watch=true&fieldSelector=metadata.name%3Da")
+    of_another = await watch("b")
+    *abandoned, current = [await watch("a") for _ in range(slots - 2)]
+    assert hub.stream_count == slots
+    assert (await watch("c")).status == 429
+    assert hub.stream_count == 3
+    assert [piece for response in abandoned async for piece in response.body] == []
+    retried = await watch("c")
+    assert retried.status == 200
+    for response in (own_node, of_another, current, retried):
+        await response.body.aclose()
+    assert hub.stream_count == 0
