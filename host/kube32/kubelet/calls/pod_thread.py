@@ -349,7 +349,7 @@ class PodThread:
     def _clock_starts(self) -> None:
         # After a restore the clock goes on from the snapshot's time. Pods may take 0 for "not set".
         if not self.instance.restored:
-            self._clock.set(max(1, self._threads.age_ms))
+            self._clock.set(1)
         self._clock.thaw()
 
     def _wait_for_turn(self) -> bool:

@@ -247,6 +247,15 @@ async def test_a_pod_or_container_that_is_not_there_is_a_404(bench: Bench) -> No
     assert reply.json["message"] == "pod default/echo has no container other"
 
 
+async def test_the_clock_of_a_new_container_does_not_include_the_uptime_of_its_node(bench: Bench) -> None:
+    node = await bench.node()
+    node.kubelet._services.threads._began_ns -= 3600 * 10**9
+    created = time.monotonic()
+    await bench.running("echo")
+    snapshot = decode((await node.checkpoint("echo")).body, limits=LIMITS)
+    assert 0 < snapshot.pod_time_ms <= 1 + (time.monotonic() - created) * 1000
+
+
 async def test_ticks_stop_while_frozen_and_the_clock_stands_still(bench: Bench) -> None:
     node = await bench.node()
     ticking = """(module (memory 1) (global $n (mut i32) (i32.const 0))
