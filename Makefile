@@ -119,6 +119,7 @@ mixed: $(VENV)/.test
 # Compares the firmware's control plane with the simulator. ARGS="--only migration" selects scenarios.
 .PHONY: conformance
 conformance: $(VENV)/.test
+	@mkdir -p build
 	$(BIN)/python scripts/conformance.py --junit build/conformance.xml $(ARGS)
 
 # The end-to-end tests of migration, drains, policies and workloads, with the firmware as control plane.
