@@ -7,6 +7,8 @@ from xml.etree import ElementTree
 
 import pytest
 
+from kube32.conformance import suite
+from kube32.conformance.scenario import Scenario
 from tests import warm
 from tests.conftest import BIN, ROOT, SimCluster, own_port
 from tests.patience import PATIENCE_S
@@ -80,6 +82,19 @@ def test_a_missing_node_is_a_skip_and_with_strict_a_failure(tested, smaller):
     command = ("conformance", f"--against={smaller.kubeconfig}", "--only=rollback")
     assert "skipped: needs 2 schedulable nodes; the reference cluster has 1" in tested.cli(*command)
     assert "skipped with --strict" in tested.cli(*command, "--strict", code=1)
+
+
+async def test_with_strict_a_scenario_that_the_reference_cannot_run_is_a_failure(smaller, monkeypatch):
+    async def steps(session):
+        session.observe("step", session.side.label)
+
+    lonely = Scenario("api/lonely", steps, only_if=lambda side: side.label == "tested")
+    monkeypatch.setattr(suite, "all_scenarios", lambda: [lonely])
+    results = []
+    await suite.run(suite.Options(smaller.kubeconfig, strict=True), results)
+    assert [result.problems for result in results] == [
+        ["not compared, with --strict: it does not apply to the reference"]
+    ]
 
 
 @pytest.mark.parametrize(

@@ -49,6 +49,8 @@ def _node_options(node: Node) -> list[str]:
     memory = int(parse_quantity(offered["memory"])) + (
         0 if limits.node_memory_virtual else limits.pod_stack_bytes
     )
+    if not limits.node_memory_virtual:  # the Node's figure is rounded down
+        memory = max(memory, node.capacity["freeBytes"] + sum(node.capacity["pods"].values()))
     options = ["--profile", limits.profile, "--memory", str(memory)]
     options += ["--cpu", offered["cpu"], "--pods", offered["pods"]]
     if node.built_in_board:

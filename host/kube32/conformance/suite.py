@@ -76,6 +76,8 @@ async def run(options: Options, results: list[Result]) -> None:
             print(f"[{number}/{len(applicable)}] {scenario.name} ... ", end="", flush=True)
             able = [side for side in sides if _takes_part(side, scenario)]
             result = await run_scenario(scenario, able, settings, number)
+            if options.strict and options.against is None and len(able) < len(sides):
+                result.problems.append("not compared, with --strict: it does not apply to the reference")
             if options.strict and result.skipped:
                 result.problems.append(f"skipped with --strict: {result.skipped}")
             results.append(result)
