@@ -242,6 +242,51 @@ def test_a_restart_keeps_and_forgets_the_same_writes(case: str, kind: str, wait:
     )
 
 
+def test_a_heartbeat_reaches_the_journal_after_ten_minutes(tmp_path: Path) -> None:
+    key = "/registry/nodes/n"
+    for wait_ms, expected in ((590_000, "first"), (601_000, "second")):
+        lines = [
+            f"put {key} - user {obj('Node', 'n', status={'heartbeat': 'first'})}",
+            f"put {key} - agent {obj('Node', 'n', status={'heartbeat': 'second'})}",
+            f"later {wait_ms}",
+            "restart",
+            f"get {key}",
+        ]
+        compare(lines, tmp_path)
+        assert f'"heartbeat":"{expected}"' in firmware(lines, tmp_path)[-1]
+
+
+def test_pending_updates_coalesce_and_unchanged_content_is_not_written(tmp_path: Path) -> None:
+    """The object comes back with its first revision only if neither update reached the flash."""
+    first, changed = (obj("Pod", "p", status={"phase": phase}) for phase in ("Pending", "Running"))
+    lines = [
+        f"put {POD} - user {first}",
+        f"put {POD} - agent {changed}",
+        f"put {POD} - agent {first}",
+        "later 2000",
+        "restart",
+        f"get {POD}",
+    ]
+    compare(lines, tmp_path)
+    created, _, reverted, *_, recovered = firmware(lines, tmp_path)
+    assert recovered == created != reverted
+
+
+def test_revisions_are_reserved_in_blocks_and_never_go_back(tmp_path: Path) -> None:
+    """Leases are not journaled, so only the RevisionMark records know of their revisions."""
+    block = LIMITS.journal_revision_block
+    renewals = [
+        f"put /registry/leases/d/l - agent {obj('Lease', 'l', spec={'n': n})}" for n in range(block + 5)
+    ]
+    lines = [*renewals, "restart", renewals[0], "restart", renewals[0]]
+    compare(lines, tmp_path)
+    first, *_, last, second_boot, third_boot = (
+        int(line.split()[1]) for line in firmware(lines, tmp_path) if line.startswith("entry ")
+    )
+    assert first + block < last < second_boot <= last + 2 * block
+    assert third_boot == second_boot + block
+
+
 def test_periodic_checkpoints_are_not_journalled_and_others_are(tmp_path: Path) -> None:
     labels = {"metadata": {"labels": {"kube32.io/trigger": "periodic"}}}
     compare(

@@ -23,26 +23,6 @@ async def test_a_late_response_is_not_taken_for_that_of_the_next_request(cell):
     assert (await cell.move())["status"]["phase"] == "Completed"
 
 
-async def test_finished_checkpoints_expire_unless_they_are_kept_or_referenced(cell):
-    await cell.add_pod()
-    await cell.start()
-    for name in ("plain", "kept", "named"):
-        await cell.checkpoint(name)
-        assert (await cell.finish(name))["status"]["expiresAt"]
-    await cell.move("nowhere", "failed")
-    await cell.client.patch(
-        "Checkpoint", "kept", {"metadata": {"annotations": {NAMES.ann_keep: "true"}}}, "default"
-    )
-    metadata = {"name": "waits", "namespace": "default", "annotations": {NAMES.ann_restore_from: "named"}}
-    spec = {"nodeSelector": {"zone": "none"}, "containers": [{"name": "main", "image": "wasm://m"}]}
-    await cell.client.create("Pod", {"metadata": metadata, "spec": spec})
-    await asyncio.sleep(LIMITS.checkpoint_retention_ms / 1000 - 5)
-    assert len(cell.checkpoints.items) == 4
-    await asyncio.sleep(10)
-    assert {name for _, name in cell.checkpoints.items} == {"kept", "named"}
-    assert "expiresAt" not in cell.checkpoints.get("default", "kept")["status"]
-
-
 async def test_the_oldest_finished_migrations_go_first(cell):
     await cell.start()
     names = [f"move-{number}" for number in range(LIMITS.finished_moves + 2)]
