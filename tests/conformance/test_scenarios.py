@@ -16,8 +16,10 @@ from kube32.conformance.side import connected
 from tests.conftest import BIN, SimCluster
 from tests.patience import PATIENCE_S
 
-# These wait for half a minute or more, or need production lease timers.
+# These wait for 20 seconds or more, or need production lease timers.
 ONLY_IN_MAKE_CONFORMANCE = (
+    "drain/stopped-worker-gives-up",
+    "policies/memory-pressure",
     "migration/rollback-after-timeout",
     "store/periodic-bookmark",
     "policies/node-loss",

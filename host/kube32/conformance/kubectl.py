@@ -1,16 +1,18 @@
-"""Runs kubectl in a scenario's namespace."""
+"""Runs kubectl and kube32-cli in a scenario's namespace."""
 
 import asyncio
 import os
 import shutil
 import signal
 import sys
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager, suppress
+from collections.abc import AsyncIterator, Sequence
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from pathlib import Path
 
 from kube32.conformance.errors import CannotRun, Unmet
 from kube32.conformance.session import Session
+
+_CLI = (sys.executable, "-P", "-c", "from kube32.cli.main import main; main()")
 
 
 def find_kubectl() -> str:
@@ -23,11 +25,18 @@ def find_kubectl() -> str:
     return found
 
 
-@asynccontextmanager
-async def started(s: Session, *words: str, editor: str = "") -> AsyncIterator[asyncio.subprocess.Process]:
+def started(
+    s: Session, *words: str, editor: str = ""
+) -> AbstractAsyncContextManager[asyncio.subprocess.Process]:
     """A kubectl process whose stdout includes its errors. It is killed when the block ends."""
+    return _started(s, "kubectl", [find_kubectl(), f"--cache-dir={s.folder.parent / 'cache'}"], words, editor)
+
+
+@asynccontextmanager
+async def _started(
+    s: Session, name: str, program: Sequence[str], words: Sequence[str], editor: str = ""
+) -> AsyncIterator[asyncio.subprocess.Process]:
     options = [f"--context={s.side.access.context}", f"--namespace={s.namespace}"]
-    options.append(f"--cache-dir={s.folder.parent / 'cache'}")
     if s.side.kubeconfig:
         options.append(f"--kubeconfig={s.side.kubeconfig}")
     # The user's preferences would change the output. The Go settings save a third of its CPU time.
@@ -40,7 +49,7 @@ async def started(s: Session, *words: str, editor: str = "") -> AsyncIterator[as
         "GOMAXPROCS": "1",
     }
     process = await asyncio.create_subprocess_exec(
-        find_kubectl(),
+        *program,
         *options,
         *words,
         stdin=asyncio.subprocess.DEVNULL,
@@ -53,7 +62,7 @@ async def started(s: Session, *words: str, editor: str = "") -> AsyncIterator[as
         async with asyncio.timeout(2 * s.settings.timeout_s):
             yield process
     except TimeoutError:
-        raise Unmet(f"kubectl {' '.join(words)} timed out") from None
+        raise Unmet(f"{name} {' '.join(words)} timed out") from None
     finally:
         if process.returncode is None:
             with suppress(ProcessLookupError):
@@ -74,6 +83,14 @@ async def kubectl(s: Session, *words: str, code: int = 0) -> str:
     if found != code:
         raise Unmet(f"kubectl {' '.join(words)}: expected exit code {code}, got {found}\n{output:.1500}")
     return output
+
+
+async def cli(s: Session, *words: str) -> None:
+    """Runs a kube32-cli command that must succeed."""
+    async with _started(s, "kube32-cli", _CLI, words) as process:
+        output, _ = await process.communicate()
+    if process.returncode:
+        raise Unmet(f"kube32-cli {' '.join(words)}: {output.decode(errors='replace'):.1500}")
 
 
 def timeout_flag(s: Session) -> str:

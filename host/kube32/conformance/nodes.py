@@ -3,7 +3,7 @@
 from typing import Any
 
 from kube32.conformance.errors import Skipped
-from kube32.conformance.session import Session
+from kube32.conformance.session import STRATEGIC, Session
 from kube32.conformance.simulator import NodeProcess
 from kube32.contract import JOIN_PATH, NAMES
 from kube32.formats.objects import Obj, metadata_of, spec_of
@@ -32,8 +32,19 @@ async def set_speed(s: Session, name: str, mops: int) -> None:
     await s.patch("Node", name, metadata={"annotations": {NAMES.ann_interp_mops: str(mops)}})
 
 
+async def set_condition(s: Session, name: str, kind: str, status: str) -> None:
+    """Sets a condition in the kubelet's place. A running kubelet corrects it with its next status update."""
+    patch = {"status": {"conditions": [{"type": kind, "status": status}]}}
+    await s.call("PATCH", s.path("Node", name, "status"), patch, STRATEGIC)
+
+
 def join_request(**spec: Any) -> Obj:
     return {"apiVersion": "kube32.io/v1", "kind": "Join", "spec": spec}
+
+
+def tolerations(s: Session) -> list[Obj]:
+    """Lets the scheduler place a pod on a temporary worker."""
+    return [{"key": s.settings.run, "operator": "Exists"}]
 
 
 async def temporary_worker(s: Session) -> NodeProcess:

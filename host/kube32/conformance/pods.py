@@ -1,5 +1,6 @@
 """Steps that scenarios share: uploading modules, running the probe pod, checkpoints and migrations."""
 
+import base64
 import struct
 from functools import cache
 from typing import Any, NamedTuple
@@ -11,9 +12,11 @@ from kube32.conformance.errors import Unmet
 from kube32.conformance.normalize import without, without_numbers
 from kube32.conformance.session import DATA, OCTETS, Session, manifest
 from kube32.contract import NAMES, paths
+from kube32.formats import k32s
+from kube32.formats.footprint import ANY_NODE
 from kube32.formats.objects import Obj, is_true
 
-_STATE = struct.Struct("<9iq")
+_STATE = struct.Struct("<9iq2i4s2i")
 
 
 class State(NamedTuple):
@@ -29,6 +32,17 @@ class State(NamedTuple):
     sent: int
     ticks: int
     time_ms: int
+    last_event: int
+    """The first byte of its payload."""
+    restores_at_last_event: int
+    setting: bytes
+    random: int
+    in_call: int
+
+
+def state_in(snapshot: k32s.Snapshot) -> State:
+    """The state in a probe's snapshot."""
+    return State(*_STATE.unpack_from(snapshot.memory))
 
 
 @cache
@@ -80,6 +94,20 @@ async def create_pod(s: Session, name: str, annotations: Obj | None = None, **op
     if annotations:
         pod["metadata"]["annotations"] = annotations
     return await s.create("Pod", name, **pod)
+
+
+def inline(source: str) -> Obj:
+    """The options of `create_pod` for a module that is embedded in the pod. `source` is WebAssembly text."""
+    return {
+        "annotations": {NAMES.ann_wasm_base64: base64.b64encode(wasmtime.wat2wasm(source)).decode()},
+        "container": {"image": f"{NAMES.image_inline}main"},
+    }
+
+
+def on_nodes(*names: str) -> Obj:
+    """An affinity that keeps a pod on these nodes."""
+    term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": names}]}
+    return {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}}
 
 
 async def ready(s: Session, name: str) -> Any:
@@ -169,12 +197,22 @@ async def import_snapshot(s: Session, name: str, data: bytes | None = None) -> s
     return path
 
 
-async def observe_event(s: Session, name: str, reason: str) -> None:
+async def observe_event(s: Session, name: str, reason: str) -> str:
+    """Waits for an Event, observes it and returns its message."""
     event = await s.event(name, reason)
     seen = [event["type"], event["source"].get("component"), without_numbers(event["message"])]
     s.observe(f"Event {reason} of {name}", seen)
+    return str(event["message"])
 
 
-def kubelet_path(s: Session, endpoint: str, pod: str) -> str:
-    """An endpoint of the first node's kubelet for a pod's container."""
-    return s.path("Node", s.nodes[0], f"proxy/{endpoint}/{s.namespace}/{pod}/main")
+def kubelet_path(s: Session, endpoint: str, pod: str, node: str = "") -> str:
+    """An endpoint of a node's kubelet for a pod's container. The default is the first node."""
+    return s.path("Node", node or s.nodes[0], f"proxy/{endpoint}/{s.namespace}/{pod}/main")
+
+
+async def snapshot(s: Session, pod: str, node: str = "", query: str = "") -> k32s.Snapshot:
+    """Takes a snapshot through the kubelet."""
+    response = await s.send("POST", kubelet_path(s, "checkpoint", pod, node) + query)
+    if response.code != 200:
+        raise Unmet(f"snapshot of {pod}: {response}")
+    return k32s.decode(response.data, limits=ANY_NODE)

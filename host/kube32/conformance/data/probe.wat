@@ -1,10 +1,13 @@
 ;; The scenarios' request pod. It fits in 4 KiB and has state in every place that migrates.
-;; The first letter of a GET's path is a command. Every response is bytes 0 to 43: see State in pods.py.
+;; The first letter of a GET's path is a command. Every response is bytes 0 to 63: see State in pods.py.
+;; A restore hangs on the node that the variable NODE names, if the variable HANG_<that name> is set.
 (module
   (import "env" "k32_resp_begin" (func $begin (param i32 i32 i32)))
   (import "env" "k32_resp_write" (func $write (param i32 i32) (result i32)))
   (import "env" "k32_log" (func $log (param i32 i32)))
   (import "env" "k32_time_ms" (func $time (result i64)))
+  (import "env" "k32_env_get" (func $env (param i32 i32 i32 i32) (result i32)))
+  (import "env" "k32_random" (func $random (result i32)))
   (import "env" "esp32_delay_ms" (func $delay (param i32)))
   (import "env" "k32_fs_open" (func $open (param i32 i32 i32) (result i32)))
   (import "env" "k32_fs_close" (func $close (param i32) (result i32)))
@@ -16,9 +19,16 @@
   (global $count (mut i32) (i32.const 0))
   (global $file (mut i32) (i32.const 0))
   (global $refuses_restore (mut i32) (i32.const 0))
+  (global $i64 (mut i64) (i64.const 0))
+  (global $f32 (mut f32) (f32.const 0))
+  (global $f64 (mut f64) (f64.const 0))
+  (global $funcref (mut funcref) (ref.null func))
   (data (i32.const 64) "started")
   (data (i32.const 80) "request")
   (data (i32.const 96) "/data/file")
+  (data (i32.const 112) "SETTING")
+  (data (i32.const 120) "NODE")
+  (data (i32.const 128) "HANG_")
 
   (func $increment (param $at i32)
     (i32.store (local.get $at) (i32.add (i32.load (local.get $at)) (i32.const 1))))
@@ -32,12 +42,17 @@
     (i32.store (i32.const 24) (call $channel (i32.const 64) (i32.const 0)))
     (call $log (i32.const 64) (i32.const 7))
     (i32.const 0))
-  (func (export "k32_restored") (result i32)
+  (func (export "k32_restored") (result i32) (local $length i32)
     (call $increment (i32.const 16))
-    (if (i32.load (i32.const 48)) (then (call $delay (i32.const 600000))))
+    (local.set $length (call $env (i32.const 120) (i32.const 4) (i32.const 133) (i32.const 256)))
+    (if (i32.ge_s (call $env (i32.const 128) (i32.add (local.get $length) (i32.const 5)) (i32.const 400) (i32.const 4))
+                  (i32.const 0))
+      (then (call $delay (i32.const 600000))))
     (global.get $refuses_restore))
-  (func (export "k32_event") (param i32 i32 i32 i32) (result i32)
+  (func (export "k32_event") (param i32 i32) (param $payload i32) (param i32) (result i32)
     (call $increment (i32.const 20))
+    (i32.store (i32.const 44) (i32.load8_u (local.get $payload)))
+    (i32.store (i32.const 48) (i32.load (i32.const 16)))
     (i32.const 0))
   (func (export "k32_tick") (param i32) (result i32)
     (call $increment (i32.const 32))
@@ -47,6 +62,10 @@
     (if (call $is (i32.const 0x63)) (then  ;; count
       (call $increment (i32.const 0))
       (global.set $count (i32.add (global.get $count) (i32.const 1)))
+      (global.set $i64 (i64.const -2))
+      (global.set $f32 (f32.const -nan:0x200001))
+      (global.set $f64 (f64.const 0.1))
+      (global.set $funcref (ref.func $increment))
       (table.set (i32.const 0) (ref.func $increment))
       (i32.store (i32.const 28) (call $send (i32.load (i32.const 24)) (i32.const 0) (i32.const 4)))))
     (if (call $is (i32.const 0x6f)) (then  ;; open
@@ -56,18 +75,21 @@
     (if (call $is (i32.const 0x6c)) (then  ;; log
       (call $log (i32.const 80) (i32.const 7))))
     (if (call $is (i32.const 0x77)) (then  ;; wait
-      (call $delay (i32.const 2000))))
+      (i32.store (i32.const 60) (i32.const 1))
+      (call $delay (i32.const 2000))
+      (i32.store (i32.const 60) (i32.const 0))))
     (if (call $is (i32.const 0x62)) (then  ;; block
       (call $log (i32.const 80) (i32.const 7))
       (call $delay (i32.const 600000))))
     (if (call $is (i32.const 0x66)) (then  ;; fail-restores
       (global.set $refuses_restore (i32.const 1))))
-    (if (call $is (i32.const 0x68)) (then  ;; hang-restores
-      (i32.store (i32.const 48) (i32.const 1))))
+    (if (call $is (i32.const 0x65)) (then  ;; environment
+      (drop (call $env (i32.const 112) (i32.const 7) (i32.const 52) (i32.const 4)))
+      (i32.store (i32.const 56) (call $random))))
     (if (call $is (i32.const 0x74)) (then unreachable))  ;; trap
     (i32.store (i32.const 4) (global.get $count))
     (i32.store (i32.const 8) (i32.eqz (ref.is_null (table.get (i32.const 0)))))
     (i64.store (i32.const 36) (call $time))
     (call $begin (i32.const 200) (i32.const 0) (i32.const 0))
-    (drop (call $write (i32.const 0) (i32.const 44)))
+    (drop (call $write (i32.const 0) (i32.const 64)))
     (i32.const 200)))

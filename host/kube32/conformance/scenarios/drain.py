@@ -1,6 +1,8 @@
 """Evictions and `kubectl drain`: pods that can migrate do, with their state. Only the scenario's pods are evicted."""
 
+import asyncio
 import signal
+import time
 
 from kube32.conformance import nodes, pods
 from kube32.conformance.errors import Unmet
@@ -8,7 +10,7 @@ from kube32.conformance.kubectl import kubectl, started, timeout_flag
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, annotation, name_of, node_of
+from kube32.formats.objects import Obj, annotation, is_deleting, name_of, node_of
 
 _NEVER = {NAMES.ann_migration: "Never"}
 
@@ -28,6 +30,15 @@ async def _evict(s: Session, name: str, code: int = 201) -> None:
 
 async def _places(s: Session) -> dict[str, str]:
     return {name_of(pod): node_of(pod) for pod in await s.items("Pod")}
+
+
+async def _protect(s: Session, app: str) -> None:
+    """Creates a budget that allows no disruption of an app's only pod."""
+    await s.create(
+        "PodDisruptionBudget", app, spec={"selector": {"matchLabels": {"app": app}}, "minAvailable": 1}
+    )
+    budget = await s.wait("PodDisruptionBudget", app, "to count", lambda obj: obj["status"]["currentHealthy"])
+    s.observe("budget", budget["status"])
 
 
 @scenario(nodes=2)
@@ -112,13 +123,7 @@ async def without_eviction(s: Session) -> None:
 async def disruption_budget(s: Session) -> None:
     """kubectl evicts by name. If the pod migrates while kubectl waits, it is not evicted from its new node."""
     await pods.run_pod(s, "calm", _NEVER)
-    await s.create(
-        "PodDisruptionBudget", "calm", spec={"selector": {"matchLabels": {"app": "calm"}}, "minAvailable": 1}
-    )
-    budget = await s.wait(
-        "PodDisruptionBudget", "calm", "to count", lambda obj: obj["status"]["currentHealthy"]
-    )
-    s.observe("budget", budget["status"])
+    await _protect(s, "calm")
     async with started(s, *await _drain_command(s), "--force") as drain:
         assert drain.stdout is not None
         while "will retry" not in (line := (await drain.stdout.readline()).decode()):
@@ -155,3 +160,30 @@ async def stopped_worker(s: Session) -> None:
     )
     await pods.triggered(s, "eviction", "Completed")
     s.expect("count", (await pods.probe(s, "probe")).counter, 2)
+
+
+@scenario("DaemonSet", "PodDisruptionBudget", disruptive=True)
+async def stopped_worker_gives_up(s: Session) -> None:
+    """After Ctrl-C it does not evict a DaemonSet's pod, and waits 20 s for a pod that a budget protects."""
+    worker = await nodes.temporary_worker(s)
+    # The namespace's deletion would otherwise wait for the stopped kubelet.
+    s.cleanup.push_async_callback(s.send, "DELETE", f"{s.path('Pod')}?gracePeriodSeconds=0")
+    for kind, name in (("DaemonSet", "agent"), ("Deployment", "calm")):
+        s.cleanup.push_async_callback(s.delete, kind, name)
+    template = await pods.template(
+        s, "agent", affinity=pods.on_nodes(worker.name), tolerations=nodes.tolerations(s)
+    )
+    await s.create(
+        "DaemonSet", "agent", spec={"selector": {"matchLabels": {"app": "agent"}}, "template": template}
+    )
+    (agent,) = await s.until("the DaemonSet's pod", lambda: _places(s))
+    await pods.ready(s, agent)
+    await pods.run_deployment(s, "calm", 1, module="endless", nodeName=worker.name)
+    await _protect(s, "calm")
+    before, started_at = await _places(s), time.monotonic()
+    async with asyncio.timeout(s.settings.timeout_s):
+        await worker.stop(signal.SIGINT)
+    s.expect("the worker waits", time.monotonic() - started_at >= s.side.limits.node_leave_ms / 1000)
+    s.expect("mark", annotation(await s.get("Node", worker.name), NAMES.ann_left), "true")
+    kept = {name_of(pod): node_of(pod) for pod in await s.items("Pod") if not is_deleting(pod)}
+    s.expect("pods", kept, before)

@@ -11,7 +11,7 @@ import aiohttp
 
 from kube32.conformance import nodes, pods
 from kube32.conformance.errors import Skipped, Unmet
-from kube32.conformance.kubectl import attempt, kubectl, started, timeout_flag
+from kube32.conformance.kubectl import attempt, cli, kubectl, started, timeout_flag
 from kube32.conformance.normalize import without
 from kube32.conformance.scenario import Scenario, scenario
 from kube32.conformance.session import DATA, Session
@@ -157,3 +157,23 @@ async def documented_manifests(s: Session) -> None:
             await s.delete(kind, name)
             await s.call("DELETE", s.path("Pod"))
             await s.until("the removal of the pods", lambda: s.items("Pod"), lambda items: not items)
+
+
+@scenario(nodes=2, kubectl=True)
+async def checkpoints(s: Session) -> None:
+    """`kube32-cli move` and `checkpoint`, and the columns of `kubectl get ckpt`."""
+    await pods.run_pod(s, "probe")
+    await pods.probe(s, "probe")
+    await cli(s, "move", "probe", "--to", s.nodes[1])
+    await cli(s, "checkpoint", "probe")
+    state = await pods.probe(s, "probe")
+    s.expect("count and restores", (state.counter, state.restores), (2, 1))
+    columns = ["NAME", "POD", "ACTION", "PHASE", "NODE", "SIZE", "AGE"]
+    for options, expected in (((), columns), (("-o", "wide"), [*columns, "TARGET", "NEW POD", "MESSAGE"])):
+        header, *rows = (await kubectl(s, "get", "ckpt", *options)).splitlines()
+        s.expect("columns", re.split(r"  +", header.strip()), expected)
+        s.expect(
+            "rows",
+            sorted(row.split()[1:5] for row in rows),
+            [["probe", "Move", "Completed", s.nodes[0]], ["probe", "Save", "Saved", s.nodes[1]]],
+        )

@@ -34,14 +34,20 @@ async def _fill(s: Session, kind: str, fields: Obj, most: int) -> Obj:
 async def watches(s: Session) -> None:
     await pods.run_pod(s, "probe")
     async with AsyncExitStack() as stack:
-        try:
-            for _ in range(s.side.limits.watch_streams + 1):
+
+        async def watch() -> ApiError | None:
+            try:
                 await stack.enter_async_context(s.watch(f"{s.path('Secret')}?watch=1"))
-        except ApiError as refusal:
-            s.expect("status and Retry-After", (refusal.code, refusal.retry_after_s), (429, 1))
-            s.observe("refusal", refusal.body)
-        else:
+            except ApiError as error:
+                return error
+            return None
+
+        for number in range(s.side.limits.watch_streams):  # an earlier scenario's watch may still be closing
+            await s.until(f"a slot for watch {number + 1}", watch, lambda error: error is None)
+        if (refusal := await watch()) is None:
             raise Unmet("no watch was refused")
+        s.expect("status and Retry-After", (refusal.code, refusal.retry_after_s), (429, 1))
+        s.observe("refusal", refusal.body)
         await s.compare(
             "followed log", 429, "GET", f"{s.path('Pod', 'probe', 'log')}?follow=true&limitBytes=1"
         )

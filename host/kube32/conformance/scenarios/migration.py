@@ -1,16 +1,26 @@
-"""Live migration on request: what carries over, targets, blockers and rollback."""
+"""Live migration on request: what carries over, targets and rollback."""
 
 import asyncio
+import re
 from datetime import datetime
 from typing import Any
 
-from kube32.conformance import pods
+from kube32.conformance import nodes, pods
 from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
-from kube32.conformance.session import OCTETS, Session
+from kube32.conformance.session import DATA, OCTETS, Session
 from kube32.conformance.side import Side
 from kube32.contract import NAMES
-from kube32.formats.objects import annotation, is_deleting, labels_of, name_of, node_of, uid_of
+from kube32.formats.objects import (
+    Obj,
+    annotation,
+    is_deleting,
+    labels_of,
+    name_of,
+    node_of,
+    uid_of,
+    version_of,
+)
 
 _LARGE_BYTES = 256 * 1024  # of data/large.wat
 
@@ -26,8 +36,20 @@ async def keeps_state(s: Session) -> None:
     pod = await pods.run_pod(s, "probe")
     before = await pods.probe(s, "probe")
     for moves, node in enumerate([*s.nodes[1:], s.nodes[0]], 1):
-        await pods.move(s, f"move-{moves}", "probe", node)
+        left = await pods.snapshot(s, "probe", node_of(pod))
+        status = await pods.move(s, f"move-{moves}", "probe", node)
         old, pod = pod, await _arrived(s, "probe")
+        s.expect(
+            "outcome",
+            [status.get(key) for key in ("nodeName", "targetNode", "newPodName")],
+            [node_of(old), node, "probe"],
+        )
+        arrived = await pods.snapshot(s, "probe", node)
+        s.expect(
+            "globals of each type, tables and channels",
+            (arrived.globals, arrived.tables, arrived.channels),
+            (left.globals, left.tables, left.channels),
+        )
         s.expect("a new UID", uid_of(pod) != uid_of(old))
         s.expect(
             "spec and labels",
@@ -46,8 +68,104 @@ async def keeps_state(s: Session) -> None:
         )
         if moves == 1:
             await pods.observe_event(s, "probe", "Moving")
-            await pods.observe_event(s, "probe", "Moved")
+            moved = await pods.observe_event(s, "probe", "Moved")
+            s.expect("the Event gives the downtime", bool(re.search(r"\d+ ms from the freeze", moved)))
     await s.compare("log", 200, "GET", s.path("Pod", "probe", "log"))
+
+
+@scenario(nodes=2, on_node=True)
+async def without_request_handler(s: Session) -> None:
+    """Modules with only k32_tick or only k32_event migrate too. They are embedded in their pods."""
+    source = (DATA / "probe.wat").read_text(encoding="utf-8")
+    for name, other in (("tick", "event"), ("event", "tick")):
+        await pods.run_pod(s, name, **pods.inline(re.sub(rf'\(export "k32_(handle|{other})"\)', "", source)))
+        await pods.move(s, name, name, s.nodes[1])
+        await _arrived(s, name)
+        state = pods.state_in(await pods.snapshot(s, name, s.nodes[1]))
+        s.expect(f"{name}: inits and restores", (state.inits, state.restores), (1, 1))
+        await s.delete("Pod", name)
+
+
+@scenario(nodes=2, on_node=True)
+async def replacement(s: Session) -> None:
+    """One write replaces the pod. It keeps its module although a newer one has the name, and the source stops it."""
+    await s.create("Module", s.namespace)
+    data, image = s.path("Module", s.namespace, "data"), f"{NAMES.image_prefix}{s.namespace}"
+    await s.call("PUT", data, pods.module_bytes("probe"), OCTETS)
+    old = await pods.run_pod(s, "probe", container={"image": image})
+    await s.call("PUT", data, pods.module_bytes("job"), OCTETS)
+    # Timestamps have whole seconds.
+    await s.until("a second", lambda: pods.probe(s, "probe", "state"), lambda state: state.time_ms > 1000)
+    path = f"{s.path('Pod')}?watch=1"
+    async with (
+        s.watch(path) as everywhere,
+        s.watch(f"{path}&fieldSelector=spec.nodeName={s.nodes[0]}") as on_source,
+        s.watch(f"{path}&fieldSelector=spec.nodeName={s.nodes[1]}") as on_target,
+    ):
+        await s.create(
+            "Checkpoint",
+            "move",
+            spec={"podName": "probe", "action": "Move", "target": {"nodeName": s.nodes[1]}},
+        )
+        while uid_of((replaced := await anext(everywhere))["object"]) == uid_of(old):
+            s.expect("the old pod is not deleted first", replaced["type"] != "DELETED")
+        while (left := await anext(on_source))["type"] != "DELETED":
+            pass
+        events = (replaced, left, await anext(on_target))
+    s.expect("event types", [event["type"] for event in events], ["MODIFIED", "DELETED", "ADDED"])
+    s.expect("revisions", len({version_of(event["object"]) for event in events}), 1)
+    new = replaced["object"]
+    s.observe("replacement", without(new, "managedFields"))
+    s.expect("restore-from", annotation(new, NAMES.ann_restore_from), "move")
+    s.expect("a new age", new["metadata"]["creationTimestamp"] > old["metadata"]["creationTimestamp"])
+    await pods.in_phase(s, "Checkpoint", "move", "Completed")
+    s.expect("restores", (await pods.probe(s, "probe")).restores, 1)
+    await s.until(
+        "the source to release the pod's memory",
+        lambda: s.call("GET", s.path("Node", s.nodes[0], "proxy/capacity")),
+        lambda capacity: f"{s.namespace}/probe" not in capacity["pods"],
+    )
+
+
+@scenario(nodes=2, on_node=True)
+async def files_and_configuration(s: Session) -> None:
+    """emptyDir files and the values from a ConfigMap travel with the pod."""
+    await s.create("ConfigMap", "settings", data={"SETTING": "old."})
+    container = {
+        "envFrom": [{"configMapRef": {"name": "settings"}}],
+        "volumeMounts": [{"name": "data", "mountPath": "/data"}],
+    }
+    await pods.run_pod(s, "probe", container=container, volumes=[{"name": "data", "emptyDir": {}}])
+    for command in ("open", "release"):
+        await pods.probe(s, "probe", command)
+    await s.patch("ConfigMap", "settings", data={"SETTING": "new."})
+    await pods.move(s, "move", "probe", s.nodes[1])
+    s.expect("setting", (await pods.probe(s, "probe", "environment")).setting, b"old.")
+    s.expect("file", b"file" in (await pods.snapshot(s, "probe", s.nodes[1])).own["FILES"])
+
+
+def _nodes_with_storage(side: Side) -> list[str]:
+    return [node.name for node in side.schedulable if "assets" in node.capacity]
+
+
+@scenario(only_if=lambda side: len(_nodes_with_storage(side)) > 1)
+async def assets(s: Session) -> None:
+    """They do not travel: the pod serves those of the node where it runs."""
+    source, target = _nodes_with_storage(s.side)[-2:]
+    image = (await pods.image(s, "site")).removeprefix(NAMES.image_prefix)
+    for node, content in ((source, b"source"), (target, b"target")):
+        folder = s.path("Node", node, f"proxy/storage/images/{image}")
+        for path in (folder, f"{folder}/index.html"):
+            s.cleanup.push_async_callback(s.send, "DELETE", path)
+        await s.call("PUT", f"{folder}/index.html", content, OCTETS)
+    await pods.run_pod(s, "site", module="site", nodeName=source)
+    path = s.path("Pod", "site", "proxy/")
+    s.expect("on the source", await s.compare("on the source", 200, "GET", path), "source")
+    await s.create(
+        "Checkpoint", "move", spec={"podName": "site", "action": "Move", "target": {"nodeName": target}}
+    )
+    await pods.in_phase(s, "Checkpoint", "move", "Completed")
+    s.expect("on the target", await s.compare("on the target", 200, "GET", path), "target")
 
 
 @scenario(nodes=2, on_node=True)
@@ -89,6 +207,11 @@ async def targets(s: Session) -> None:
     await pods.move(s, "unknown-pod", "absent", s.nodes[1], "Failed")
     nowhere, second = {"example.com/nowhere": "true"}, {"kubernetes.io/hostname": s.nodes[1]}
     await pods.checkpoint(s, "no-match", "probe", "Failed", action="Move", target={"nodeSelector": nowhere})
+    await pods.run_pod(s, "pinned", nodeSelector={"kubernetes.io/hostname": s.nodes[0]})
+    await pods.checkpoint(
+        s, "own-selector", "pinned", "Failed", action="Move", target={"nodeSelector": second}
+    )
+    await s.delete("Pod", "pinned")
     await pods.checkpoint(s, "check", "probe", "Completed", action="Check", target={"nodeName": s.nodes[1]})
     await pods.checkpoint(s, "selector", "probe", "Completed", action="Move", target={"nodeSelector": second})
     s.expect("node", node_of(await _arrived(s, "probe")), s.nodes[1])
@@ -99,29 +222,66 @@ async def targets(s: Session) -> None:
 
 @scenario(nodes=2)
 async def blockers(s: Session) -> None:
+    """Those that the control plane finds in the pod's spec."""
+    capabilities = ["DISPLAY", "KEYBOARD", "SPEAKER", "SD", "CHIP_TEMP"]
+    resources = ["esp32.io/gpio", NAMES.resource_i2c, "hardware.kube32.io/led"]
     grants = {
-        "resources": {
-            "limits": {
-                "memory": "4Ki",
-                "hardware.kube32.io/led": "1",
-                "esp32.io/gpio": "1",
-                NAMES.resource_i2c: "1",
-            }
-        },
-        "securityContext": {"capabilities": {"add": ["DISPLAY", "KEYBOARD", "SPEAKER", "SD", "CHIP_TEMP"]}},
+        "resources": {"limits": {"memory": "4Ki", **dict.fromkeys(resources, "1")}},
+        "securityContext": {"capabilities": {"add": capabilities}},
     }
-    volumes = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]
-    unplaced = {"nodeName": None, "nodeSelector": {"example.com/nowhere": "true"}}
+    volumes = [
+        {"name": "data", "persistentVolumeClaim": {"claimName": "claim"}},
+        {"name": "card", "csi": {"driver": NAMES.volume_driver_sd}},
+    ]
+    unplaced: Obj = {"nodeName": None, "nodeSelector": {"example.com/nowhere": "true"}}
     await pods.create_pod(s, "grants", container=grants, volumes=volumes, **unplaced)
-    await pods.run_pod(s, "never", {NAMES.ann_migration: "Never"})
-    await pods.run_pod(s, "endless", module="endless")
-    for name, count in (("grants", 9), ("never", 1), ("endless", 1)):
-        uid = uid_of(await s.get("Pod", name))
-        status = await pods.move(s, name, name, s.nodes[1], "Failed")
-        s.expect(f"blockers of {name}", len(status["blockers"]), count)
-        await pods.observe_event(s, name, "MoveFailed")
-        s.expect(f"{name} stays", uid_of(await s.get("Pod", name)), uid)
+    await _expect_blocked(
+        s,
+        "grants",
+        *(f"grant {name}" for name in resources),
+        *(f"grant capability {name}" for name in capabilities),
+        *(f"volume claim {name} on node storage" for name in ("claim", "card")),
+    )
+    await pods.create_pod(s, "i2c", {NAMES.ann_i2c_device: "addr=0x40"}, **unplaced)
+    await _expect_blocked(s, "i2c", "grant kube32.io/i2c-device")
+    await pods.create_pod(s, "endless", module="endless", **unplaced)
+    await _expect_blocked(s, "endless", "entry point _start runs on its own thread")
+    never = {NAMES.ann_migration: "Never", NAMES.ann_checkpoint_interval: "10s"}
+    await pods.run_pod(s, "never", never)
+    await _expect_blocked(s, "never", "annotation kube32.io/migration: Never")
     await pods.checkpoint(s, "save", "never", "Failed")
+    await pods.run_pod(s, "witness", {NAMES.ann_checkpoint_interval: "1h"})
+    s.expect(
+        "periodically saved pod", (await pods.triggered(s, "periodic", "Saved"))["spec"]["podName"], "witness"
+    )
+
+
+@scenario(nodes=2, on_node=True)
+async def blockers_of_the_node(s: Session) -> None:
+    """Those that only the kubelet knows."""
+    endless = (DATA / "endless.wat").read_text(encoding="utf-8")
+    for export in ("_start", "app_main", "main"):
+        name = export.strip("_").replace("_", "-")
+        await pods.run_pod(s, name, **pods.inline(endless.replace("_start", export)))
+        await _expect_blocked(s, name, f"entry point {export} runs on its own thread")
+        await s.delete("Pod", name)
+    await pods.run_pod(s, "dropped", module="dropping")
+    await _expect_blocked(s, "dropped", "dropped data segment 0", "dropped element segment 0")
+    mount = {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}
+    await pods.run_pod(s, "files", container=mount, volumes=[{"name": "data", "emptyDir": {}}])
+    for _ in range(2):
+        await pods.probe(s, "files", "open")
+    await _expect_blocked(s, "files", *(f"open file /data/file (descriptor {number})" for number in range(2)))
+    s.expect("count", (await pods.probe(s, "files")).counter, 1)
+
+
+async def _expect_blocked(s: Session, name: str, *expected: str) -> None:
+    uid = uid_of(await s.get("Pod", name))
+    status = await pods.move(s, name, name, s.nodes[1], "Failed")
+    s.expect(f"blockers of {name}", sorted(status["blockers"]), sorted(expected))
+    message = await pods.observe_event(s, name, "MoveFailed")
+    s.expect(f"blockers that the Event of {name} omits", [one for one in expected if one not in message], [])
+    s.expect(f"{name} stays", uid_of(await s.get("Pod", name)), uid)
 
 
 @scenario(nodes=2, on_node=True)
@@ -133,7 +293,10 @@ async def rollback(s: Session) -> None:
     s.expect("node", node_of(await _arrived(s, "probe")), s.nodes[0])
     s.expect("count", (await pods.probe(s, "probe")).counter, 2)
     await pods.observe_event(s, "probe", "MoveFailed")
-    await s.event("probe", "Restored")
+    restored = await pods.observe_event(s, "probe", "Restored")
+    s.expect(
+        "the Event gives the Checkpoint and its age", bool(re.search(r"checkpoint move, \d.* old", restored))
+    )
 
 
 @scenario(nodes=2, on_node=True)
@@ -174,15 +337,63 @@ async def larger_than_the_pool(s: Session) -> None:
     s.expect("the pod stays", uid_of(await pods.ready(s, "large")), uid_of(pod))
 
 
+@scenario(only_if=lambda side: 0 < len(_nodes_for_large_pod(side)) < len(side.schedulable))
+async def target_without_capacity(s: Session) -> None:
+    large = _nodes_for_large_pod(s.side)
+    small = next(name for name in s.nodes if name not in large)
+    pod = await pods.run_pod(s, "large", module="large", memory=str(_LARGE_BYTES), nodeName=large[0])
+    status = await pods.move(s, "move", "large", small, "Failed")
+    s.expect("the refusal names memory", "memory" in status["message"])
+    s.expect("the pod stays", uid_of(await pods.ready(s, "large")), uid_of(pod))
+
+
+async def _stalled_migration(s: Session, name: str, source: str) -> None:
+    """Starts the migration `name` of a new pod that has counted once, and whose restore hangs on the second node."""
+    env = [
+        {"name": "NODE", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}},
+        {"name": f"HANG_{s.nodes[1]}", "value": "true"},
+    ]
+    await pods.run_pod(s, name, {NAMES.ann_execution_budget: "10m"}, container={"env": env}, nodeName=source)
+    await pods.probe(s, name)
+    await s.create(
+        "Checkpoint", name, spec={"podName": name, "action": "Move", "target": {"nodeName": s.nodes[1]}}
+    )
+    await pods.in_phase(s, "Checkpoint", name, "Moving")
+
+
+async def _rolled_back(s: Session, name: str) -> tuple[str, Obj]:
+    """The message of a failed migration, and the pod, which must have kept its state."""
+    status = (await pods.in_phase(s, "Checkpoint", name, "Failed"))["status"]
+    pod = await _arrived(s, name)
+    s.expect(f"count of {name}", (await pods.probe(s, name)).counter, 2)
+    s.observe(f"message of {name}", status["message"])
+    return status["message"], pod
+
+
+@scenario(nodes=2)
+async def cancel(s: Session) -> None:
+    await _stalled_migration(s, "probe", s.nodes[0])
+    moving = await s.patch("Checkpoint", "probe", spec={"cancel": True})
+    s.expect("an open migration has a finalizer", len(moving["metadata"]["finalizers"]), 1)
+    message, pod = await _rolled_back(s, "probe")
+    s.expect("cause and node", (message.startswith("cancelled"), node_of(pod)), (True, s.nodes[0]))
+
+
 @scenario(nodes=2, disruptive=True)
 async def rollback_after_timeout(s: Session) -> None:
-    """Occupies the target node for a minute."""
-    await pods.run_pod(s, "probe", {NAMES.ann_execution_budget: "10m"})
-    await pods.probe(s, "probe")
-    await pods.probe(s, "probe", "hang-restores")
-    await pods.move(s, "move", "probe", s.nodes[1], "Failed")
-    s.expect("node", node_of(await _arrived(s, "probe")), s.nodes[0])
-    s.expect("count", (await pods.probe(s, "probe")).counter, 2)
+    """One pod returns to its source. The other's source is not Ready, so the scheduler binds it. Takes a minute."""
+    worker = await nodes.temporary_worker(s)
+    await nodes.restore_afterwards(s, s.nodes[1])
+    await _stalled_migration(s, "returns", s.nodes[0])
+    await _stalled_migration(s, "rescheduled", worker.name)
+    await s.patch("Node", s.nodes[1], spec={"unschedulable": True})
+    await worker.stop()
+    await nodes.set_condition(s, worker.name, "Ready", "False")  # without waiting for its Lease to expire
+    message, pod = await _rolled_back(s, "returns")
+    s.expect("timeout and node", ("60 s" in message, node_of(pod)), (True, s.nodes[0]))
+    message, pod = await _rolled_back(s, "rescheduled")
+    s.expect("the message names the scheduler", message.endswith("the pod waits for the scheduler"))
+    s.expect("restores", (await pods.probe(s, "rescheduled")).restores, 1)
 
 
 @scenario(nodes=2, on_node=True)

@@ -3,16 +3,21 @@
 import asyncio
 import base64
 import hashlib
+import time
 
 from kube32.conformance import pods
 from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session
+from kube32.conformance.side import Node, Side
 from kube32.conformance.tables import observe_table
 from kube32.contract import K32S, NAMES
 from kube32.formats import k32s
 from kube32.formats.footprint import ANY_NODE
-from kube32.formats.objects import annotation, is_true
+from kube32.formats.objects import annotation, condition, is_true, spec_of
+
+_MARGIN_BYTES = 2048
+_TICK_MS = 100
 
 
 @scenario(on_node=True)
@@ -25,9 +30,51 @@ async def status(s: Session) -> None:
     await s.compare("unknown endpoint", 404, "GET", s.path("Node", s.nodes[0], "proxy/nothing"))
 
 
+def _small_nodes(side: Side) -> list[Node]:
+    """Those with a fixed pool that a pod of one page or less can fill up to the pressure threshold."""
+    return [
+        node
+        for node in side.schedulable
+        if not node.limits.node_memory_virtual
+        and 2 * _MARGIN_BYTES <= _bytes_before_pressure(node) <= K32S.page_bytes
+        and side.subject in ("", node.name)
+    ]
+
+
+def _bytes_before_pressure(node: Node) -> int:
+    free = node.capacity["freeBytes"] - node.capacity["podOverheadBytes"]
+    return int(free - node.limits.node_memory_pressure_bytes)
+
+
+@scenario(on_node=True, disruptive=True, only_if=lambda side: bool(_small_nodes(side)))
+async def memory_pressure(s: Session) -> None:
+    node = _small_nodes(s.side)[0]
+    s.cleanup.push_async_callback(s.send, "DELETE", s.path("Pod"))
+
+    async def reports(pressure: bool) -> None:
+        found = await s.wait(
+            "Node",
+            node.name,
+            f"to report MemoryPressure={pressure}",
+            lambda obj: is_true(obj, "MemoryPressure") == bool(spec_of(obj).get("taints")) == pressure,
+        )
+        s.observe("condition and taints", [condition(found, "MemoryPressure"), spec_of(found).get("taints")])
+
+    for name, excess in (("too-large", _MARGIN_BYTES), ("fits", -_MARGIN_BYTES)):
+        await pods.run_pod(s, name, memory=str(_bytes_before_pressure(node) + excess), nodeName=node.name)
+        if excess < 0:
+            await pods.run_pod(s, "another", nodeName=node.name)
+        await reports(True)
+        await s.delete("Pod", "another" if excess < 0 else name)
+        await reports(False)
+
+
 @scenario(on_node=True)
 async def request_pod(s: Session) -> None:
+    created_at = time.monotonic()
     s.observe("pod", without(await pods.run_pod(s, "probe"), "managedFields"))
+    clock_ms = (await pods.probe(s, "probe", "state")).time_ms
+    s.expect("the clock starts with the pod", 0 < clock_ms <= (time.monotonic() - created_at) * 1000 + 1)
     await observe_table(s, "Pod", "probe")
     s.expect("counts", [(await pods.probe(s, "probe")).counter for _ in range(3)], [1, 2, 3])
     await s.until("a tick", lambda: pods.probe(s, "probe", "state"), lambda state: state.ticks)
@@ -74,7 +121,7 @@ async def modules(s: Session) -> None:
 
 @scenario(on_node=True)
 async def freeze_and_thaw(s: Session) -> None:
-    await pods.run_pod(s, "probe", {NAMES.ann_topics: "news"})
+    await pods.run_pod(s, "probe", {NAMES.ann_topics: "news", NAMES.ann_tick_interval: f"{_TICK_MS}ms"})
     before = await pods.probe(s, "probe")
     checkpoint, thaw = (pods.kubelet_path(s, endpoint, "probe") for endpoint in ("checkpoint", "thaw"))
     await s.call("POST", checkpoint)
@@ -97,17 +144,26 @@ async def freeze_and_thaw(s: Session) -> None:
     s.observe_response("request while frozen", 503, refused)
     s.expect("Retry-After", refused.headers.get("Retry-After"), "1")
     held = s.side.limits.pod_held_events
-    for _ in range(held + 2):
-        await s.call("POST", s.path("Node", s.nodes[0], f"proxy/events/{s.namespace}/news"), b"event", OCTETS)
+    topic = s.path("Node", s.nodes[0], f"proxy/events/{s.namespace}/news")
+    for number in range(1, held + 3):
+        s.observe(f"event {number}", await s.call("POST", topic, bytes([number]), OCTETS))
+    await pods.observe_event(s, "probe", "EventDropped")
+    await s.call("POST", f"{checkpoint}?leave=running")  # must not end a freeze that it did not begin
+    await asyncio.sleep(10 * _TICK_MS / 1000)  # for a clock or ticks that wrongly continue
     s.expect(
         "the same snapshot again", (await s.send("POST", f"{checkpoint}?leave=frozen")).data == frozen.data
     )
 
-    await s.compare("thaw", 200, "POST", thaw)
+    thawed_at = time.monotonic()
+    s.expect("thaw", await s.compare("thaw", 200, "POST", thaw), {"thawed": True})
     await pods.ready(s, "probe")
     after = await pods.probe(s, "probe")
+    most_ms = (time.monotonic() - thawed_at) * 1000 + _TICK_MS
     s.expect("count, held events and restores", (after.counter, after.events, after.restores), (2, held, 0))
+    s.expect("the later events are dropped", after.last_event, held)
     s.expect("clock", before.time_ms <= snapshot.pod_time_ms <= after.time_ms)
+    s.expect("the clock stops during a freeze", after.time_ms - snapshot.pod_time_ms <= most_ms)
+    s.expect("ticks stop too", after.ticks - pods.state_in(snapshot).ticks <= most_ms / _TICK_MS + 1)
 
 
 @scenario(on_node=True)
@@ -115,12 +171,21 @@ async def checkpoint_refusals(s: Session) -> None:
     mount = {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}
     await pods.run_pod(s, "probe", container=mount, volumes=[{"name": "data", "emptyDir": {}}])
     path = pods.kubelet_path(s, "checkpoint", "probe")
-    await s.compare("unknown pod", 404, "POST", pods.kubelet_path(s, "checkpoint", "absent"))
-    await s.compare("unknown container", 404, "POST", f"{path}-other")
+    for step, absent in (
+        ("unknown pod", pods.kubelet_path(s, "checkpoint", "absent")),
+        ("unknown container", f"{path}-other"),
+        ("thaw of an unknown pod", pods.kubelet_path(s, "thaw", "absent")),
+    ):
+        s.expect(step, (await s.compare(step, 404, "POST", absent))["reason"], "NotFound")
     for query in ("leave=other", "timeoutMs=0", "timeoutMs=60001"):
         await s.compare(query, 400, "POST", f"{path}?{query}")
     await pods.probe(s, "probe", "open")
-    await s.compare("open file", 409, "POST", path)
+    refusal = await s.compare("open file", 409, "POST", path)
+    s.expect(
+        "refusal",
+        (refusal["reason"], refusal["blockers"]),
+        ("NotMovable", ["open file /data/file (descriptor 0)"]),
+    )
     await pods.checkpoint(s, "blocked", "probe", "Failed")
     await pods.observe_event(s, "probe", "CheckpointFailed")
     await pods.probe(s, "probe", "release")
@@ -145,6 +210,13 @@ async def freeze_timeout(s: Session) -> None:
                 "a timeout", lambda: s.send("POST", path), lambda r: b"k32_handle" in r.data
             )
             s.observe_response("during a long call", 504, response)
+            s.expect(
+                "refusal",
+                (response.body["reason"], response.body["blockers"]),
+                ("Timeout", ["call k32_handle still running after 1 ms"]),
+            )
+            patient = await pods.snapshot(s, "probe", query="?timeoutMs=60000")
+            s.expect("a snapshot waits for the end of the call", pods.state_in(patient).in_call, 0)
         finally:
             done.set()
 

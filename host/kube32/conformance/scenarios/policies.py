@@ -1,16 +1,19 @@
 """What the control plane does unasked: the Auto policy, periodic checkpoints and recovery from node loss."""
 
+import signal
+from datetime import datetime
 from typing import Any
 
 from kube32.conformance import nodes, pods
 from kube32.conformance.normalize import without
 from kube32.conformance.samples import sample
 from kube32.conformance.scenario import scenario
-from kube32.conformance.session import STRATEGIC, Session
+from kube32.conformance.session import Session
 from kube32.contract import NAMES
-from kube32.formats.objects import condition, is_true, name_of, node_of
+from kube32.formats.objects import annotation, condition, is_true, labels_of, name_of, node_of
 
 _AUTO = {NAMES.ann_migration: "Auto"}
+_FASTEST = {**_AUTO, NAMES.ann_placement: "fastest"}
 # The first Checkpoint is taken at once, and no second one replaces it while a scenario uses it.
 _HOURLY = {NAMES.ann_checkpoint_interval: "1h"}
 
@@ -81,9 +84,8 @@ async def faster_node(s: Session) -> None:
     for name in s.nodes:
         await nodes.restore_afterwards(s, name)
         await nodes.set_speed(s, name, 19 if name == second else 10)
-    fastest = {**_AUTO, NAMES.ann_placement: "fastest"}
     s.cleanup.push_async_callback(s.send, "DELETE", s.path("Pod"))
-    await pods.run_pod(s, "swift", fastest)
+    await pods.run_pod(s, "swift", _FASTEST)
     s.expect("restores below twice the speed", (await pods.probe(s, "swift")).restores, 0)
     await nodes.set_speed(s, second, 20)
     s.observe("spec", (await pods.triggered(s, "placement", "Completed"))["spec"])
@@ -94,7 +96,7 @@ async def faster_node(s: Session) -> None:
     )
 
     # The second pod's migration shows that the controller has seen the new speed.
-    await pods.run_pod(s, "witness", fastest, nodeName=second)
+    await pods.run_pod(s, "witness", _FASTEST, nodeName=second)
     await nodes.set_speed(s, first, 40)
     await s.wait("Pod", "witness", "to migrate", lambda pod: node_of(pod) == first and is_true(pod, "Ready"))
     s.expect("node during the cooldown", node_of(await s.get("Pod", "swift")), second)
@@ -103,43 +105,91 @@ async def faster_node(s: Session) -> None:
 
 
 @scenario(nodes=2, disruptive=True)
-async def memory_pressure(s: Session) -> None:
-    node = s.nodes[0]
-    await pods.run_pod(s, "large", _AUTO, memory="8Ki")
-    await pods.run_pod(s, "small", _AUTO, memory="4Ki")
-    await pods.run_pod(s, "largest-on-drain", memory="12Ki")
+async def faster_node_joins_and_leaves(s: Session) -> None:
+    """When it stops, the pod goes to the fastest of the nodes that it may run on, despite the cooldown."""
+    speeds = dict.fromkeys(s.nodes, 10**6) | {s.nodes[0]: 2, s.nodes[1]: 3}
+    for name, mops in speeds.items():
+        await nodes.restore_afterwards(s, name)
+        await nodes.set_speed(s, name, mops)
+    s.cleanup.push_async_callback(s.send, "DELETE", s.path("Pod"))
+    allowed = pods.on_nodes(*s.nodes[:2], s.namespace)  # the worker's name
+    await pods.run_pod(s, "swift", _FASTEST, affinity=allowed, tolerations=nodes.tolerations(s))
+    await pods.probe(s, "swift")
+    worker = await nodes.temporary_worker(s)
+    await nodes.set_speed(s, worker.name, 100)
+    joined = await pods.triggered(s, "placement", "Completed")
+    await worker.stop(signal.SIGTERM)
+    left = await pods.triggered(s, "eviction", "Completed")
+    s.expect("targets", [one["status"]["targetNode"] for one in (joined, left)], [worker.name, s.nodes[1]])
+    state = await pods.probe(s, "swift")
+    s.expect("count and restores", (state.counter, state.restores), (2, 2))
 
-    async def report(status: str) -> Any:
-        patch = {"status": {"conditions": [{"type": "MemoryPressure", "status": status}]}}
-        await s.call("PATCH", s.path("Node", node, "status"), patch, STRATEGIC)
-        return await s.items("Checkpoint")
+
+@scenario(nodes=2, disruptive=True)
+async def memory_pressure(s: Session) -> None:
+    """The Auto pod with the largest request leaves, and the next one a minute later."""
+    node = s.nodes[0]
+    await pods.run_pod(s, "smaller", _AUTO, memory="4Ki")
+    await pods.run_pod(s, "very-large", _AUTO, memory="8Ki")
+    await pods.run_pod(s, "on-drain", memory="12Ki")
+
+    async def report() -> Any:  # repeated, because the kubelet corrects it
+        await nodes.set_condition(s, node, "MemoryPressure", "True")
+        return sorted(await s.items("Checkpoint"), key=lambda one: one["metadata"]["creationTimestamp"])
 
     s.cleanup.push_async_callback(nodes.untainted, s, node)
-    s.cleanup.push_async_callback(report, "False")
-    await s.until("a migration", lambda: report("True"))  # repeated, because the kubelet corrects it
-    await report("False")  # or the next pod would leave a minute later
-    s.observe("pod", (await pods.triggered(s, "memory-pressure", "Completed"))["spec"]["podName"])
+    s.cleanup.push_async_callback(nodes.set_condition, s, node, "MemoryPressure", "False")
+    await s.until("a migration", report)
+    found = await s.until(
+        "a second migration", report, lambda items: items[1]["status"]["phase"] == "Completed"
+    )
+    s.expect("pods in order", [one["spec"]["podName"] for one in found], ["very-large", "smaller"])
+    s.expect("triggers", {labels_of(one)[NAMES.label_trigger] for one in found}, {"memory-pressure"})
+    first, second = (datetime.fromisoformat(one["metadata"]["creationTimestamp"]) for one in found)
+    # Timestamps have whole seconds.
+    s.expect("a minute apart", (second - first).total_seconds() >= s.side.limits.pressure_move_ms / 1000 - 1)
     s.expect(
-        "pods that left", [name_of(pod) for pod in await s.items("Pod") if node_of(pod) != node], ["large"]
+        "pods that stay", [name_of(pod) for pod in await s.items("Pod") if node_of(pod) == node], ["on-drain"]
     )
 
 
-@scenario(disruptive=True)
+@scenario("Deployment", disruptive=True)
 async def node_loss(s: Session) -> None:
+    """Pods with and without an owner resume from their periodic checkpoints. One whose restore fails restarts."""
     worker = await nodes.temporary_worker(s)
-    await pods.run_pod(s, "probe", nodeName=worker.name)
-    await pods.probe(s, "probe")
-    await s.patch("Pod", "probe", metadata={"annotations": _HOURLY})
-    saved = await pods.triggered(s, "periodic", "Saved")
+    await pods.run_deployment(s, "web", 1, nodeName=worker.name)
+    (owned,) = map(name_of, await s.items("Pod"))
+    for name in ("bare", "failing"):
+        await pods.run_pod(s, name, nodeName=worker.name)
+    await pods.probe(s, "failing", "fail-restores")
+    expected = {"bare": (2, 1), owned: (2, 1), "failing": (1, 0)}
+    for name in expected:
+        await pods.probe(s, name)
+        await s.patch("Pod", name, metadata={"annotations": _HOURLY})
+    saved = await s.until(
+        "a Checkpoint of each pod",
+        lambda: s.items("Checkpoint", "?fieldSelector=status.phase=Saved"),
+        lambda items: len(items) == len(expected),
+    )
+    await pods.probe(s, "bare")  # this count is repeated after the restore
     await worker.stop()
-    await s.wait(
-        "Pod", "probe", "to be restored", lambda pod: node_of(pod) in s.nodes and is_true(pod, "Ready")
-    )
-    state = await pods.probe(s, "probe")
-    s.expect("count and restores", (state.counter, state.restores), (2, 1))
-    s.expect(
-        "the Event names the Checkpoint", name_of(saved) in (await s.event("probe", "Restored"))["message"]
-    )
+    for name, counts in expected.items():
+        await s.wait(
+            "Pod",
+            name,
+            "to run on another node",
+            lambda pod: (
+                node_of(pod) in s.nodes
+                and is_true(pod, "Ready")
+                and not annotation(pod, NAMES.ann_restore_from)
+            ),
+        )
+        state = await pods.probe(s, name)
+        s.expect(f"count and restores of {name}", (state.counter, state.restores), counts)
+    (used,) = (name_of(one) for one in saved if one["spec"]["podName"] == "bare")
+    message = (await s.event("bare", "Restored"))["message"]
+    s.expect("the Event gives the Checkpoint and its age", used in message and message.endswith(" old"))
+    s.expect("type of the Event", (await s.event("failing", "MoveFailed"))["type"], "Warning")
     node = await s.wait("Node", worker.name, "to be tainted", lambda obj: len(obj["spec"]["taints"]) > 1)
     s.observe("lost node", [without(condition(node, "Ready"), "lastHeartbeatTime"), node["spec"]])
-    await pods.move(s, "to-lost", "probe", worker.name, "Failed")
+    await pods.move(s, "to-lost", "bare", worker.name, "Failed")

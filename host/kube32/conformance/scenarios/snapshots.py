@@ -7,6 +7,7 @@ from typing import Any
 
 from kube32.conformance import pods
 from kube32.conformance.normalize import without
+from kube32.conformance.raw import raw_status
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import DATA, OCTETS, Session, manifest
 from kube32.conformance.tables import observe_table
@@ -25,11 +26,14 @@ async def _round_trip(s: Session, name: str) -> None:
     data = (_GOLDEN / f"{name}.k32s").read_bytes()
     path = await pods.import_snapshot(s, name)
     stored = await s.compare(f"upload {name}", 200, "PUT", path, data, OCTETS, ignore=("managedFields",))
-    facts = [stored["status"].get(key, 0) for key in ("sizeBytes", "snapshotSha256", "podTimeMs")]
+    facts = [
+        stored["status"].get(key, 0) for key in ("sizeBytes", "snapshotSha256", "imageSha256", "podTimeMs")
+    ]
+    snapshot = k32s.decode(data, limits=ANY_NODE)
     s.expect(
         f"facts of {name}",
         facts,
-        [len(data), data[-K32S.trailer_bytes :].hex(), k32s.decode(data, limits=ANY_NODE).pod_time_ms],
+        [len(data), data[-K32S.trailer_bytes :].hex(), snapshot.image_sha256.hex(), snapshot.pod_time_ms],
     )
     download = await s.send("GET", path)
     s.expect(f"download of {name}", download.data == data)
@@ -59,6 +63,8 @@ async def damaged(s: Session) -> None:
     }.items():
         await s.compare(step, 422, "PUT", path, bad, OCTETS)
     await s.compare("content type", 415, "PUT", path, data)
+    chunked = f"Content-Type: {K32S.content_type}\r\nTransfer-Encoding: chunked\r\n"
+    s.expect("without Content-Length", await raw_status(s, f"PUT {path} HTTP/1.1", chunked), 411)
     await s.compare("unknown Checkpoint", 404, "PUT", s.path("Checkpoint", "absent", "data"), data, OCTETS)
     s.expect("the earlier data remains", (await s.send("GET", path)).data == data)
 
@@ -67,7 +73,9 @@ async def damaged(s: Session) -> None:
 async def status_subresource(s: Session) -> None:
     path, labels = s.path("Checkpoint", "a"), {"labels": {NAMES.label_trigger: "import"}}
     obj = manifest("Checkpoint", "a", metadata=labels, spec={"podName": "a"}, status={"message": "create"})
+    await s.compare("without a pod", 422, "POST", s.path("Checkpoint"), {**obj, "spec": {}})
     created = await s.compare("create", 201, "POST", s.path("Checkpoint"), obj)
+    s.expect("default action", created["spec"]["action"], "Save")
     patched = await s.compare("patch", 200, "PATCH", path, {"status": {"message": "patch"}})
     s.expect(
         "ignored messages", [o.get("status", {}).get("message") for o in (created, patched)], [None, None]
@@ -102,7 +110,41 @@ async def save_and_restore(s: Session) -> None:
         (2, 1, 1, 1),
     )
     s.expect("the clock continues", state.time_ms >= edited.pod_time_ms)
+    s.expect("k32_restored precedes the held event", state.restores_at_last_event, 1)
     await pods.observe_event(s, "copy", "Restored")
+
+
+@scenario(on_node=True)
+async def settings_from_the_spec(s: Session) -> None:
+    """A restored pod has the environment, topics, tick interval and limit of its own spec, and new randomness."""
+    await pods.run_pod(
+        s,
+        "probe",
+        {NAMES.ann_topics: "old", NAMES.ann_tick_interval: "1h"},
+        container={"env": [{"name": "SETTING", "value": "old."}]},
+    )
+    await pods.checkpoint(s, "saved", "probe", "Saved")
+    original = await pods.probe(s, "probe", "environment")
+    await pods.run_pod(
+        s,
+        "copy",
+        {NAMES.ann_restore_from: "saved", NAMES.ann_topics: "new", NAMES.ann_tick_interval: "100ms"},
+        memory="8Ki",
+        container={"env": [{"name": "SETTING", "value": "new."}]},
+    )
+    copy = await pods.probe(s, "copy", "environment")
+    s.expect("settings and restores", (original.setting, copy.setting, copy.restores), (b"old.", b"new.", 1))
+    s.expect("different random numbers", original.random != copy.random)
+    for topic in ("old", "new"):
+        path = s.path("Node", s.nodes[0], f"proxy/events/{s.namespace}/{topic}")
+        await s.call("POST", path, topic.encode(), OCTETS)
+    copy = await s.until(
+        "ticks and an event",
+        lambda: pods.probe(s, "copy", "state"),
+        lambda state: state.ticks > original.ticks + 2 and state.last_event == ord("n"),
+    )
+    s.expect("events", copy.events, 1)
+    s.expect("memory", (await pods.snapshot(s, "copy")).memory_bytes, 8192)
 
 
 @scenario(on_node=True)
@@ -129,11 +171,14 @@ def _with_unknown_section(data: bytes) -> bytes:
 async def failed_restores(s: Session) -> None:
     """The pod fails with RestoreError, and is then replaced by one that starts afresh."""
     snapshot = await _saved_probe(s)
+    first, *others = snapshot.globals
     for name, unfit in {
         "other-module": replace(snapshot, image_sha256=bytes(32)),
         "more-memory": replace(snapshot, memory_bytes=8192, memory=bytes(8192)),
         "other-globals": replace(snapshot, globals=snapshot.globals[:1]),
+        "global-type": replace(snapshot, globals=[replace(first, type="i64"), *others]),
         "other-tables": replace(snapshot, tables=[]),
+        "table-entry": replace(snapshot, tables=[k32s.Table(0, [1000])]),
         "no-data": None,
     }.items():
         await pods.import_snapshot(s, name, k32s.encode(unfit) if unfit else None)
@@ -143,6 +188,7 @@ async def failed_restores(s: Session) -> None:
                 pass
         ended = status["containerStatuses"][0]["state"]["terminated"]
         s.expect(name, (status["phase"], ended["reason"]), ("Failed", "RestoreError"))
+        s.expect(f"{name}: message", ended["message"].startswith("cannot restore the snapshot: "))
         s.observe(name, without(ended, "containerID", "startedAt"))
         await pods.ready(s, name)
         state = await pods.probe(s, name)

@@ -5,13 +5,14 @@ from functools import partial
 from typing import Any
 from urllib.parse import quote
 
-from kube32.conformance import pods
+from kube32.conformance import nodes, pods
 from kube32.conformance.errors import Unmet
 from kube32.conformance.normalize import without_numbers
 from kube32.conformance.samples import sample
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import TABLE, Session, manifest
-from kube32.formats.objects import is_true, name_of, version_of
+from kube32.contract import NAMES
+from kube32.formats.objects import is_true, name_of, node_of, version_of
 
 
 @scenario()
@@ -113,22 +114,52 @@ async def watch_from_the_future(s: Session) -> None:
 async def watch_history(s: Session) -> None:
     """Uses Leases, which cause no flash wear."""
     count = s.side.limits.watch_ring_events + 2
+    quiet = await s.create("Secret", "quiet")
     created = [await s.create("Lease", f"lease-{number}") for number in range(count)]
     await _expired(s, "evicted version", "Lease", version_of(created[0]))
     async with s.watch(f"{s.path('Lease')}?watch=1") as events:
         await _next_events(s, "more current objects than a stream buffers", events, *["ADDED"] * count)
+    async with s.watch(f"{s.path('Secret')}?watch=1&resourceVersion={version_of(quiet)}") as events:
+        await s.delete("Secret", "quiet")
+        await _next_events(s, "a kind that has lost no event does not expire", events, "DELETED")
+
+    async def replay() -> bool:
+        """Repeated if the writes of nodes displace the events first."""
+        written = [
+            version_of(await s.patch("Lease", "lease-0", spec={"leaseTransitions": number}))
+            for number in range(s.side.limits.watch_stream_buffer_events + 2)
+        ]
+        async with s.watch(f"{s.path('Lease')}?watch=1&resourceVersion={written[0]}") as events:
+            for version in written[1:]:
+                event = await anext(events, None)
+                if event is None or event["type"] == "ERROR":
+                    return False
+                s.expect("replayed version", version_of(event["object"]), version)
+        return True
+
+    await s.until("a replay of more events than a stream buffers", replay)
 
 
 @scenario()
 async def periodic_bookmark(s: Session) -> None:
-    async with s.watch(f"{s.path('Secret')}?watch=1&allowWatchBookmarks=true") as events:
-        await _next_events(s, "idle watch", events, "BOOKMARK")
+    path = f"{s.path('Secret')}?watch=1"
+    async with s.watch(path) as plain, s.watch(f"{path}&allowWatchBookmarks=true") as events:
+        (bookmark,) = await _next_events(s, "idle watch", events, "BOOKMARK")
+        await s.create("Secret", "a")
+        await _next_events(s, "without allowWatchBookmarks", plain, "ADDED")
+    async with s.watch(f"{path}&resourceVersion={version_of(bookmark['object'])}") as events:
+        await _next_events(s, "resumed from the bookmark", events, "ADDED")
 
 
 @scenario(power_cycle=True)
 async def power_loss(s: Session) -> None:
-    await pods.create_pod(s, "finished", module="job", restartPolicy="Never")
-    finished = await pods.in_phase(s, "Pod", "finished", "Succeeded")
+    finished = []
+    for module, phase in (("job", "Succeeded"), ("failing", "Failed")):
+        await pods.create_pod(s, module, module=module, restartPolicy="Never")
+        finished.append(await pods.in_phase(s, "Pod", module, phase))
+    has_cooldown = s.settings.disruptive and len(s.nodes) > 1
+    if has_cooldown:
+        await _start_cooldown(s)
     placed = {f"probe-{index}": node for index, node in enumerate(s.nodes[:2])}
     for name, node in placed.items():
         await pods.run_pod(s, name, nodeName=node)
@@ -140,22 +171,59 @@ async def power_loss(s: Session) -> None:
     volatile = [await s.call("POST", s.path(kind), sample(s, kind)) for kind in ("Lease", "Event")]
     await s.create("Secret", "deleted")
     await s.create("Secret", "kept")
+    await s.call("POST", f"{s.path('Secret')}?dryRun=All", manifest("Secret", "dry-run"))
+    await s.create("ConfigMap", "updated")
+    updated = await s.call(
+        "PUT", s.path("ConfigMap", "updated"), manifest("ConfigMap", "updated", data={"a": "1"})
+    )
     await s.delete("Secret", "deleted")
     kept = await s.patch("Secret", "kept", stringData={"last": "write"})
+    unjournaled = await s.patch("Lease", "sample", spec={"holderIdentity": "last"})
 
     await _power_cycle(s)
 
-    s.expect("acknowledged writes", await s.get("Secret", "kept"), kept)
-    await s.compare("deleted object", 404, "GET", s.path("Secret", "deleted"))
+    s.expect("acknowledged patch", await s.get("Secret", "kept"), kept)
+    s.expect("acknowledged update", await s.get("ConfigMap", "updated"), updated)
+    for name in ("deleted", "dry-run"):
+        await s.compare(name, 404, "GET", s.path("Secret", name))
     for obj in volatile:
         await s.compare(obj["kind"], 404, "GET", s.path(obj["kind"], name_of(obj)))
-    s.expect("versions continue", version_of(await s.create("Secret", "new")) > version_of(kept))
+    s.expect("versions continue", version_of(await s.create("Secret", "new")) > version_of(unjournaled))
     await _expired(s, "watch from before", "Secret", version_of(kept))
     await s.get("Checkpoint", "saved")
     data = await s.send("GET", s.path("Checkpoint", "saved", "data"))
     s.expect("snapshot", data.code, 200 if s.side.limits.profile == "laptop" else 404)
     await _check_pods(s, placed)
-    s.expect("finished pod", (await s.get("Pod", "finished"))["status"], finished["status"])
+    for pod in finished:
+        s.expect(f"finished pod {name_of(pod)}", (await s.get("Pod", name_of(pod)))["status"], pod["status"])
+    if has_cooldown:
+        await _migrate_to_faster(s, *s.nodes[:2])
+
+
+async def _start_cooldown(s: Session) -> None:
+    """Leaves a pod on the second node that may not migrate automatically for ten minutes, or until a restart."""
+    for name in s.nodes[:2]:
+        await nodes.restore_afterwards(s, name)
+    s.cleanup.push_async_callback(s.send, "DELETE", s.path("Pod"))
+    await pods.run_pod(
+        s,
+        "swift",
+        {NAMES.ann_migration: "Auto", NAMES.ann_placement: "fastest"},
+        affinity=pods.on_nodes(*s.nodes[:2]),
+    )
+    await _migrate_to_faster(s, s.nodes[1], s.nodes[0])
+    await pods.triggered(s, "placement", "Completed")
+
+
+async def _migrate_to_faster(s: Session, fast: str, slow: str) -> None:
+    async def read() -> Any:  # a kubelet that reconnects reports its measured speed again
+        await nodes.set_speed(s, slow, 1)
+        await nodes.set_speed(s, fast, 2)
+        return await s.get("Pod", "swift")
+
+    await s.until(
+        "a migration to the faster node", read, lambda pod: node_of(pod) == fast and is_true(pod, "Ready")
+    )
 
 
 async def _power_cycle(s: Session) -> None:

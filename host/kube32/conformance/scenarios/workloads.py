@@ -73,11 +73,7 @@ async def deployment(s: Session) -> None:
 
 @scenario("DaemonSet")
 async def daemonset(s: Session) -> None:
-    usable = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": s.nodes}]}
-    affinity = {
-        "nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [usable]}}
-    }
-    template = await pods.template(s, "agent", affinity=affinity)
+    template = await pods.template(s, "agent", affinity=pods.on_nodes(*s.nodes))
     await s.create(
         "DaemonSet", "agent", spec={"selector": {"matchLabels": {"app": "agent"}}, "template": template}
     )
