@@ -12,7 +12,7 @@ from kube32.contract import LIMITS
 from kube32.formats.k32s import decode, encode
 from kube32.wasm import Engine
 from kube32.wasm.host import Takes
-from tests.contract.firmware import run, script, word
+from tests.contract.firmware import emulated, run, script, word
 from tests.contract.make_golden import INDEX
 from tests.contract.pods import GOLDEN, Node
 from tests.contract.simulated import Simulated
@@ -64,6 +64,18 @@ def test_the_interpreter_restores_a_golden_snapshot_and_gives_it_back_bit_for_bi
     wanted = passed_on(name, tmp_path)
     assert answers[2] == f"ok {wanted[-32:].hex()}"
     assert (tmp_path / "again.k32s").read_bytes() == wanted
+
+
+@pytest.mark.parametrize("name", FACTS, ids=lambda name: f"xtensa-{name}")
+def test_a_snapshot_of_the_simulator_restores_on_another_architecture(name: str, tmp_path: Path) -> None:
+    again, commands = tmp_path / "again.k32s", tmp_path / "script.txt"
+    commands.write_text(
+        f"module {word(GOLDEN / f'{name}.wasm')} pod restore memory={FACTS[name]['memory']} grants=all\n"
+        f"restore {word(GOLDEN / f'{name}.k32s')}\n"
+        f"capture {word(again)}\n"
+    )
+    assert emulated("script", commands).stdout.split()[:3] == [b"ok"] * 3
+    assert again.read_bytes() == passed_on(name, tmp_path)
 
 
 def test_a_module_in_mapped_flash_does_the_same(tmp_path: Path) -> None:
