@@ -83,8 +83,31 @@ Api::Api(async::Loop &loop, net::Place place, std::string token, std::string_vie
     : loop_(loop), client_(loop, std::move(place)), authorization_(token.empty() ? "" : "Bearer " + token),
       agent_(agent) {}
 
+class Api::Pending {
+  public:
+    explicit Pending(Api &api) : api_(api), period_(api.period_) { api_.pending_now_++; }
+    Pending(const Pending &) = delete;
+    ~Pending() {
+        if (period_ == api_.period_) {
+            api_.pending_now_--;
+        } else if (uint16_t(period_ + 1) == api_.period_) {
+            api_.pending_before_--;
+        }
+    }
+
+  private:
+    Api &api_;
+    const uint16_t period_;
+};
+
+bool Api::has_stalled_request() {
+    period_++;
+    return std::exchange(pending_before_, std::exchange(pending_now_, 0)) != 0;
+}
+
 async::Task<Result<net::Response>> Api::open(std::string_view method, std::string path, std::string_view type,
                                              std::string body) {
+    const Pending pending(*this);
     const std::string authorization = authorization_; // `use_token` may replace it while this request waits
     const net::Header headers[] = {
         {"User-Agent", agent_}, {"Accept", "application/json"}, {"Authorization", authorization}};
@@ -138,31 +161,8 @@ async::Task<Answer> Api::read(net::Response &response, bool is_kept) {
     co_return answer;
 }
 
-class Api::Pending {
-  public:
-    explicit Pending(Api &api) : api_(api), period_(api.period_) { api_.pending_now_++; }
-    Pending(const Pending &) = delete;
-    ~Pending() {
-        if (period_ == api_.period_) {
-            api_.pending_now_--;
-        } else if (uint16_t(period_ + 1) == api_.period_) {
-            api_.pending_before_--;
-        }
-    }
-
-  private:
-    Api &api_;
-    const uint16_t period_;
-};
-
-bool Api::has_stalled_request() {
-    period_++;
-    return std::exchange(pending_before_, std::exchange(pending_now_, 0)) != 0;
-}
-
 async::Task<Answer> Api::answer(std::string_view method, std::string path, std::string_view type,
                                 std::string body, bool is_kept) {
-    const Pending pending(*this);
     const auto whole = [](Api &api, std::string_view method_, std::string path_, std::string_view type_,
                           std::string body_, bool is_kept_) -> async::Task<Answer> {
         auto response = co_await api.open(method_, std::move(path_), type_, std::move(body_));

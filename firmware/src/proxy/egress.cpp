@@ -41,9 +41,14 @@ async::Task<int32_t> call_outside(client::Api &api, const PodRequest &request, u
     if (message.empty()) {
         co_return abi::K32_ERR_NOMEM;
     }
-    std::string path =
+    const std::string path =
         egress_path(request) + "&timeout=" + decimal(int64_t(wait_ms)) + "&limit=" + decimal(capacity);
-    auto response = co_await api.open("POST", std::move(path), "message/http", std::move(message));
+    net::Client::Request call;
+    call.method = "POST";
+    call.target = path;
+    call.type = "message/http";
+    call.body = message;
+    auto response = co_await api.pass(call, true);
     if (!response) {
         co_return response.error().kind() == ErrorKind::cut ? abi::K32_ERR_IO : abi::K32_ERR_HOSTUNREACH;
     }

@@ -17,7 +17,7 @@ TEST_CASE("a node reconnects if a request hangs while its Lease is renewed") {
         int renewals = 0, reconnects = 0;
     } counts;
     kubelet::Lease lease(world.loop, world.api, "node", counts);
-    const auto hang = [&]() -> async::Task<void> { co_await world.api.get("/pods"); };
+    const auto hang = [&]() -> async::Task<void> { co_await world.api.open("GET", "/data"); };
     const auto test = [&]() -> async::Task<void> {
         async::Tasks tasks(world.loop);
         tasks.spawn(hang());

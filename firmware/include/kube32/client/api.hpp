@@ -100,6 +100,7 @@ class Api {
     // Connections from before are not used again.
     void renew() { client_.renew(); }
     // Call it periodically: whether a request of the previous period has been unanswered for all of this one.
+    // Requests of `pass` may take long, and do not count.
     bool has_stalled_request();
 
   private:
