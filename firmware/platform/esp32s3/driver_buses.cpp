@@ -60,11 +60,21 @@ class I2cDriver final : public hardware::I2cBus {
             return abi_error(error);
         }
         const bool is_late = esp_timer_get_time() - began_us >= 1000 * (timeout - 1);
+        if (!in.empty()) {
+            discard_read(device);
+        }
         const int32_t cause = probe(bus, address);
         return cause != 0 ? cause : int32_t(is_late ? abi::K32_ERR_TIMEOUT : abi::K32_ERR_IO);
     }
 
   private:
+    // ESP-IDF keeps the position and length of a failed read, and the interrupt of the next probe would copy
+    // that many bytes to an invalid address. A transmission resets both; this one sends only the address.
+    static void discard_read(i2c_master_dev_handle_t device) {
+        i2c_master_transmit_multi_buffer_info_t empty{};
+        i2c_master_multi_buffer_transmit(device, &empty, 1, hardware::i2c_probe_timeout_ms);
+    }
+
     int32_t probe(uint32_t bus, uint8_t address) {
         const esp_err_t error = i2c_master_probe(buses_[bus], address, hardware::i2c_probe_timeout_ms);
         if (error == ESP_ERR_TIMEOUT) { // a probe forgets the timeout, so no later call would clear the bus

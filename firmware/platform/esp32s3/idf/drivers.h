@@ -96,6 +96,7 @@ struct i2c_master_bus_config_t {
 struct i2c_device_config_t {
     uint32_t dev_addr_length, scl_speed_hz, scl_wait_us;
 };
+struct i2c_master_transmit_multi_buffer_info_t {};
 esp_err_t i2c_new_master_bus(const i2c_master_bus_config_t *config, i2c_master_bus_handle_t *bus);
 esp_err_t i2c_del_master_bus(i2c_master_bus_handle_t bus);
 esp_err_t i2c_master_bus_reset(i2c_master_bus_handle_t bus);
@@ -105,6 +106,9 @@ esp_err_t i2c_master_bus_add_device(i2c_master_bus_handle_t bus, const i2c_devic
 esp_err_t i2c_master_bus_rm_device(i2c_master_dev_handle_t device);
 esp_err_t i2c_master_device_change_address(i2c_master_dev_handle_t device, uint16_t address, int ms);
 esp_err_t i2c_master_transmit(i2c_master_dev_handle_t device, const uint8_t *out, size_t size, int ms);
+esp_err_t i2c_master_multi_buffer_transmit(i2c_master_dev_handle_t device,
+                                           i2c_master_transmit_multi_buffer_info_t *buffers, size_t count,
+                                           int ms);
 esp_err_t i2c_master_receive(i2c_master_dev_handle_t device, uint8_t *in, size_t size, int ms);
 esp_err_t i2c_master_transmit_receive(i2c_master_dev_handle_t device, const uint8_t *out, size_t out_size,
                                       uint8_t *in, size_t in_size, int ms);
