@@ -10,8 +10,10 @@
 #include "kube32/hardware/card.hpp"
 #include "kube32/hardware/slow_calls.hpp"
 
+#include <esp_attr.h>
 #include <freertos/FreeRTOS.h>
 #include <freertos/semphr.h>
+#include <freertos/task.h>
 #include <soc/soc_caps.h>
 
 #if SOC_TEMP_SENSOR_SUPPORTED
@@ -70,13 +72,33 @@ class SlowTask final : public hardware::SlowCalls {
     std::unique_ptr<async::Message> done_;
 };
 
+TaskHandle_t slow_task;
+
 void serve_slow_calls(void *task) {
+    slow_task = xTaskGetCurrentTaskHandle();
     while (true) {
         static_cast<SlowTask *>(task)->run_next();
     }
 }
 
 } // namespace
+
+extern "C" void *__real_heap_caps_aligned_alloc(size_t alignment, size_t size, uint32_t caps);
+
+// ESP-IDF's SPI driver allocates a DMA buffer of up to 516 bytes in every SD command, and reads from a null
+// pointer if that fails. So `k32_slow` waits for memory; a failure makes the node release part of its
+// reserve.
+extern "C" IRAM_ATTR void *__wrap_heap_caps_aligned_alloc(size_t alignment, size_t size, uint32_t caps) {
+    constexpr uint32_t retry_ms = 20;
+    while (true) {
+        void *block = __real_heap_caps_aligned_alloc(alignment, size, caps);
+        if (block != nullptr || size == 0 || slow_task == nullptr ||
+            xTaskGetCurrentTaskHandle() != slow_task) {
+            return block;
+        }
+        vTaskDelay(pdMS_TO_TICKS(retry_ms));
+    }
+}
 
 hardware::Board &start_hardware(async::Loop &loop, node::Machine &machine, node::Commands &commands) {
     static ChipThermometer thermometer;
