@@ -1,6 +1,6 @@
 // A BME688 on I2C, in forced mode. Registers and formulas: Bosch's data sheet.
 #define DESCRIPTION                                                                                          \
-    "\"readings\":{\"temperature_c\":\"C\",\"pressure_hpa\":\"hPa\",\"humidity_pct\":\"%\","                 \
+    "\"readings\":{\"temperature_c\":\"C\",\"pressure_hpa\":\"hPa\",\"humidity_pct\":\"%RH\","               \
     "\"gas_ohms\":\"ohm\"},\"actions\":[]"
 #include "driver.h"
 

@@ -15,7 +15,7 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
     pin = number_setting("PIN_PIN", 0, 255);
     active_level = choice_setting("CONFIG_ACTIVE", "low|high");
     debounce_ms = number_setting("CONFIG_DEBOUNCE_MS", 30, 500);
-    report_ms = number_setting("CONFIG_REPORT_MS", 0, 86400000);
+    report_ms = number_setting("CONFIG_REPORT_MS", 60000, 86400000);
     int32_t mode = modes[choice_setting("CONFIG_PULL", "up|down|none")];
     return is_misconfigured ? 1 : esp32_gpio_set_mode(pin, mode);
 }

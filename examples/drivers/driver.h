@@ -89,29 +89,42 @@ NOINLINE static uint32_t number_setting(const char *name, uint32_t fallback, uin
     return length ? value : fallback;
 }
 
-static void put_report(const char *error) {
+// Which members a report has, beside "ok" and its reading or error. Each level includes those before it.
+enum { BARE, WITH_NAMES, WITH_NODE, WITH_UPTIME };
+
+static void put_report(const char *error, uint32_t detail) {
     out_length = 0;
-    put_variable("{\"device\":\"", "DEVICE_NAME");
-    put_variable("\",\"driver\":\"", "DEVICE_DRIVER");
-    put_variable("\",\"node\":\"", "NODE_NAME");
+    put("{");
+    if (detail >= WITH_NAMES) {
+        put_variable("\"device\":\"", "DEVICE_NAME");
+        put_variable("\",\"driver\":\"", "DEVICE_DRIVER");
+        if (detail >= WITH_NODE)
+            put_variable("\",\"node\":\"", "NODE_NAME");
+        put("\",");
+    }
     if (error) {
-        put("\",\"ok\":false,\"error\":\"");
+        put("\"ok\":false,\"error\":\"");
         put(error);
         put("\"}\n");
         return;
     }
-    put_number("\",\"ok\":true,\"at\":", read_at_ms);
-    put_number(",\"uptime_ms\":", k32_time_ms());
+    put_number("\"ok\":true,\"at\":", read_at_ms);
+    if (detail >= WITH_UPTIME)
+        put_number(",\"uptime_ms\":", k32_time_ms());
     put(",\"readings\":{");
     put_readings();
     put("}}\n");
 }
 
-// Sends the current reading, or the failure, on the Device's topic.
+// Sends the current reading, or the failure, on the Device's topic. Upstream's subscribers take only small
+// events.
 static void publish(void) {
     char topic[64];
     read_at_ms = k32_unix_time_ms();
-    put_report(failure);
+    uint32_t detail = WITH_UPTIME;
+    do
+        put_report(failure, detail);
+    while (out_length > K32_MAX_EVENT_BYTES && detail-- > BARE);
     k32_publish(topic, variable("DEVICE_TOPIC", topic, sizeof topic), out, out_length);
 }
 
@@ -129,14 +142,41 @@ K32_EXPORT("k32_handle") int32_t k32_handle(uint32_t block, uint32_t length) {
                               : text_is(request.method, "GET") ? 0
                                                                : "use GET or POST";
         status = refusal ? 400 : failure ? 503 : 200;
-        put_report(refusal ? refusal : failure);
+        put_report(refusal ? refusal : failure, WITH_UPTIME);
     }
     answer_begin(status, "application/json");
     k32_resp_write(out, out_length);
     return 0;
 }
 
-#ifndef HAS_ACTIONS
+#ifdef HAS_ACTIONS
+NOINLINE static void trim(Text *text) {
+    while (text->length && text->at[0] <= ' ')
+        text->at++, text->length--;
+    while (text->length && text->at[text->length - 1] <= ' ')
+        text->length--;
+}
+
+// Stores the values of a JSON object in the order of `keys`, which are quoted and end with 0. Returns 0 if it
+// has any other member. No action takes a nested value, so a flat split is enough.
+static int read_members(Text body, const char *const *keys, Text *values) {
+    trim(&body);
+    if (body.length < 2 || body.at[0] != '{' || body.at[body.length - 1] != '}')
+        return 0;
+    for (Text rest = {body.at + 1, body.length - 2}; rest.length;) {
+        Text value = cut(&rest, ','), key = cut(&value, ':');
+        trim(&key);
+        trim(&value);
+        const char *const *known = keys;
+        while (*known && !text_is(key, *known))
+            known++;
+        if (!*known || !value.length)
+            return 0;
+        values[known - keys] = value;
+    }
+    return 1;
+}
+#else
 static const char *act(Text body) {
     (void)body;
     return "this driver has no actions";

@@ -1,5 +1,7 @@
 // An output pin, such as that of a relay or a lamp.
-#define DESCRIPTION "\"readings\":{\"on\":\"bool\"},\"actions\":[\"set\",\"toggle\"]"
+#define DESCRIPTION                                                                                          \
+    "\"readings\":{\"on\":\"bool\"},\"actions\":[{\"action\":\"set\",\"on\":\"bool\"},{\"action\":"          \
+    "\"toggle\"}]"
 #define HAS_ACTIONS
 #include "driver.h"
 
@@ -13,30 +15,13 @@ static void drive(void) {
     failure = esp32_gpio_write(pin, is_on != is_active_low) < 0 ? "the pin cannot be written" : 0;
 }
 
-static Text trimmed(Text text) {
-    while (text.length && text.at[0] <= ' ')
-        text.at++, text.length--;
-    while (text.length && text.at[text.length - 1] <= ' ')
-        text.length--;
-    return text;
-}
-
-// Anything but the members "action" and "on" is refused, so a flat split is enough.
 static const char *act(Text body) {
     static const char usage[] = "send the action toggle, or set with on true or false";
-    Text action = {0, 0}, on = {0, 0};
-    body = trimmed(body);
-    if (body.length < 2 || body.at[0] != '{' || body.at[body.length - 1] != '}')
+    static const char *const keys[] = {"\"action\"", "\"on\"", 0};
+    Text members[2] = {0};
+    if (!read_members(body, keys, members))
         return usage;
-    for (Text rest = {body.at + 1, body.length - 2}; rest.length;) {
-        Text value = cut(&rest, ','), key = trimmed(cut(&value, ':'));
-        if (text_is(key, "\"action\""))
-            action = trimmed(value);
-        else if (text_is(key, "\"on\""))
-            on = trimmed(value);
-        else
-            return usage;
-    }
+    Text action = members[0], on = members[1];
     if (text_is(action, "\"toggle\"") && !on.at)
         is_on = !is_on;
     else if (text_is(action, "\"set\"") && (text_is(on, "true") || text_is(on, "false")))

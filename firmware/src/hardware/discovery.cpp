@@ -88,7 +88,8 @@ async::Task<void> Board::wait_for_scan() {
 async::Task<std::string> Board::discover(JsonView labels) {
     Drivers &drivers = *drivers_;
     const async::Turn::Taken turn = co_await drivers.scanning.take();
-    const std::optional<I2cAddresses> muxes = scan_plan(drivers, labels[label_i2c_scan].text());
+    const std::string_view fallback = drivers.simulation != nullptr ? drivers.simulation->default_scan() : "";
+    const std::optional<I2cAddresses> muxes = scan_plan(drivers, labels[label_i2c_scan].text(fallback));
     Request request;
     request.device = route_to(0);
     std::unique_ptr<Claim> bus;

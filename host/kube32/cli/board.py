@@ -113,7 +113,7 @@ async def set_values(remote: RemoteBoard, target: str, values: Sequence[str]) ->
     """Set what a sensor measures.
 
     Examples: "bme688 temperature_c=30", "bme688 state=stuck" (ok, absent, slow or stuck), "adc 0=2048",
-    "chip temperature_c=55", and "uart 1=hello", which sends text to the pod.
+    "rfid tag=04a1b2c3" (or none), "chip temperature_c=55", and "uart 1=hello", which sends text to the pod.
     """
     given = pairs(values, "set")
     if target in ("adc", "uart"):
@@ -124,7 +124,9 @@ async def set_values(remote: RemoteBoard, target: str, values: Sequence[str]) ->
             raise CliError("set chip takes temperature_c, from -40 to 125")
         await remote.request("PUT", "temperature", body=b"%d" % round(1000 * degrees))
     else:
-        changes = {name: value if name == "state" else _number(name, value) for name, value in given.items()}
+        is_reader = "tag" in given and "tag" in (await remote.state()).get("parts", {}).get(target, {})
+        texts = ("state", "tag") if is_reader else ("state",)
+        changes = {name: value if name in texts else _number(name, value) for name, value in given.items()}
         await remote.request("PUT", "parts", target, body=orjson.dumps(changes))
 
 

@@ -33,7 +33,8 @@ def _rows(state: Obj) -> Iterator[tuple[str, str, list[str]]]:
     for name, part in state.get("parts", {}).items():
         place = f"{name}:{part['address']:#04x}" + (f"@{part['channel']}" if part["channel"] >= 0 else "")
         values = (f"{key}={value['value']:g}" for key, value in part["values"].items())
-        yield "I2C", " ".join([place, part["state"], *values]), []
+        tag = [f"tag={part['tag']}"] if "tag" in part else []
+        yield "I2C", " ".join([place, part["state"], *tag, *values]), []
     for port, sent in state.get("uart", {}).items():
         yield f"UART {port}", f"sent {repr(bytes.fromhex(sent))[1:]}", []
     if frame := state.get("infrared"):

@@ -7,6 +7,8 @@ drivers:
   button: {interval_ms: 50, pins: [pin], pin_resource: esp32.io/gpio-input-,
            settings: [CONFIG_ACTIVE, CONFIG_DEBOUNCE_MS, CONFIG_PULL, CONFIG_REPORT_MS]}
   chip-temp: {interval_ms: 10000, resource: hardware.kube32.io/chip-temp}
+  miniscale: {interval_ms: 1000, address: "0x26"}
+  rfid: {interval_ms: 200, address: "0x28"}
   switch: {interval_ms: 30000, pins: [pin], settings: [CONFIG_ACTIVE, CONFIG_INITIAL]}
 
 # For what a driver above leaves out, and for drivers that spec.image brings.

@@ -87,6 +87,16 @@ parts:
       temperature_c: {register: 0x22, bytes: 3, scale: 52428.8, offset: 6656008, min: -40, max: 85, value: 22}
       pressure_hpa: {register: 0x1F, bytes: 3, scale: -9600, offset: 16777224, min: 300, max: 1100, value: 1013}
       humidity_pct: {register: 0x25, bytes: 2, scale: 256, offset: 12800, min: 0, max: 100, value: 45}
+  miniscale:
+    model: miniscale
+    address: 0x26
+    registers: {0x20: [1], 0xFE: [4]}   # the button is not pressed; firmware version
+    values:   # the weight is the load before taring; the LED's values follow what a pod writes
+      weight_g: {register: 0x60, bytes: 4, scale: 100, min: 0, max: 5000}
+      led_r: {register: 0x30, min: 0, max: 255}
+      led_g: {register: 0x31, min: 0, max: 255}
+      led_b: {register: 0x32, min: 0, max: 255}
+  rfid: {model: mfrc522, address: 0x28}
 
 # Glyphs of 5 by 7 pixels for the codes 32 to 126: seven rows in hex, from the top. Bit 4 is the left pixel.
 font: >-

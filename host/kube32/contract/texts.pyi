@@ -348,6 +348,8 @@ class Hardware:
         """the key queue is full: no pod reads it"""
     def no_value(self, *, name: object) -> str:
         """the part has no value {name}"""
+    def tag_rule(self) -> str:
+        """a UID of 8, 14 or 20 hex digits, or none"""
     def bad_part(self, *, field: object) -> str:
         """invalid part: {field}"""
     def address_taken(self, *, part: object) -> str:

@@ -84,6 +84,7 @@ class Board:
         self.led: int | None = None  # until a pod sets it
         self.speaker = Speaker()
         self.parts = Parts()
+        self.default_scan = ""  # for a Node without the label kube32.io/i2c-scan
         self.open_mux = 0  # the address of a multiplexer that may still have a channel selected
         self.uarts: dict[int, Uart] = {}
         self.infrared: Obj | None = None

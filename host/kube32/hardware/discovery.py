@@ -4,6 +4,7 @@ import logging
 
 from kube32.contract import text
 from kube32.contract.hardware import NAMES, SETTINGS
+from kube32.formats.objects import Obj
 from kube32.hardware.board import Board
 from kube32.hardware.errors import NODEV, TIMEOUT
 
@@ -13,6 +14,12 @@ _ADDRESSES, _MUXES, _CHANNELS = (
     for field in ("addr", "mux", "channel")
 )
 _BUS = "bus-0"
+
+
+def default_scan(listed: dict[str, Obj]) -> str:
+    """The setting for a board that was given these parts. It is safe to scan a bus whose parts were listed."""
+    mux = listed.get("pahub", {}).get("address", 0)
+    return hex(mux) if mux in _MUXES else "true" if listed else ""
 
 
 class Discovery:
@@ -26,7 +33,7 @@ class Discovery:
     def label_changes(self, labels: dict[str, str]) -> dict[str, str | None]:
         """Scans if that is allowed. A busy part may miss one probe, so a label is removed at the second miss."""
         with self._board.lock:
-            muxes = self._plan(labels.get(NAMES.label_i2c_scan, ""))
+            muxes = self._plan(labels.get(NAMES.label_i2c_scan, self._board.default_scan))
             found = self._scan(muxes) if muxes is not None and self._is_usable() else None
         if found is None:
             return {}

@@ -1,14 +1,20 @@
-"""The simulated parts on I2C bus 0: tables of registers, a BME688, a PCA9548A. As in models/i2c_parts.cpp."""
+"""The simulated parts on I2C bus 0: tables of registers, and the built-in chips. As in models/i2c_parts.cpp."""
 
 import math
+import re
+import struct
 
 from kube32.contract import text
 from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.hardware.parts import REGISTERS
 from kube32.formats.objects import Obj
 from kube32.hardware.errors import IO, NODEV, TIMEOUT, InputError, bad_input, no_input
+from kube32.hardware.mfrc522 import Mfrc522, Tag
 
 _STATUS, _GAS, _CTRL_GAS, _CTRL_MEAS, _RESET = 0x1D, 0x2C, 0x71, 0x74, 0xE0
+_RAW, _GRAMS, _LED, _GAP, _TARE, _CENTIGRAMS, _OWN_ADDRESS = 0x00, 0x10, 0x30, 0x40, 0x50, 0x60, 0xFF
+_RAW_WHEN_EMPTY, _RAW_PER_CENTIGRAM = 1 << 23, 4
+_TAG = re.compile(r"none|[0-9a-fA-F]{8}([0-9a-fA-F]{6}){0,2}")
 
 
 class _Table:
@@ -74,7 +80,57 @@ class _Bme688(_Table):
                 registers[target] = value
 
 
-_MODELS = {"registers": _Table, "pca9548a": _Multiplexer, "bme688": _Bme688}
+class _MiniScale(_Table):
+    """The table holds the load, from which the unit computes its readings. A write sets the LED or tares."""
+
+    _tare = 0
+
+    def _load(self) -> int:
+        return int.from_bytes(self.registers[_CENTIGRAMS : _CENTIGRAMS + 4], "big", signed=True)
+
+    def write(self, data: bytes) -> None:
+        self.pointer = data[0]
+        for target, byte in enumerate(data[1:], data[0]):
+            if (target, byte) == (_TARE, 1):
+                self._tare = self._load()
+            for value in self.values.values():
+                if _LED <= target < _LED + 3 and value["register"] == target:
+                    value["value"] = byte
+        self._store_values()
+
+    def read(self, count: int) -> bytes:
+        shown, load = bytearray(self.registers), self._load()
+        struct.pack_into("<I", shown, _RAW, (_RAW_WHEN_EMPTY + load * _RAW_PER_CENTIGRAM) % 2**32)
+        struct.pack_into("<f", shown, _GRAMS, (load - self._tare) / 100)
+        struct.pack_into("<f", shown, _GAP, _RAW_PER_CENTIGRAM * 100)
+        struct.pack_into("<I", shown, _CENTIGRAMS, (load - self._tare) % 2**32)
+        shown[_OWN_ADDRESS] = self.address
+        return bytes(shown[self._advance()] for _ in range(count))
+
+
+class _Reader(_Table):
+    """All bytes of an access belong to one register."""
+
+    def __init__(self, definition: Obj) -> None:
+        super().__init__(definition)
+        self.chip = Mfrc522()
+
+    def write(self, data: bytes) -> None:
+        self.pointer = data[0] & 0x3F
+        for byte in data[1:]:
+            self.chip.write(self.pointer, byte)
+
+    def read(self, count: int) -> bytes:
+        return bytes(self.chip.read(self.pointer) for _ in range(count))
+
+
+_MODELS = {
+    "registers": _Table,
+    "pca9548a": _Multiplexer,
+    "bme688": _Bme688,
+    "miniscale": _MiniScale,
+    "mfrc522": _Reader,
+}
 
 
 class Parts:
@@ -94,18 +150,23 @@ class Parts:
         self._parts[name] = part
 
     def change(self, name: str, changes: Obj) -> None:
-        """Sets its `state` and its values."""
+        """Sets its `state`, its values, and the `tag` on a reader."""
         part = self._find(name)
         numbers = dict(changes)
         state = numbers.pop("state", part.state)
         if state not in ("ok", "absent", "slow", "stuck"):
             raise bad_input("state", "ok, absent, slow or stuck")
+        has_tag = isinstance(part, _Reader) and "tag" in numbers
+        if has_tag and not (isinstance(tag := numbers.pop("tag"), str) and _TAG.fullmatch(tag)):
+            raise bad_input("tag", text.hardware.tag_rule())
         for key, number in numbers.items():
             if (value := part.values.get(key)) is None:
                 raise InputError("BadRequest", text.hardware.no_value(name=key))
             if type(number) not in (int, float) or not value["min"] <= number <= value["max"]:
                 raise bad_input(key, f"{value['min']:.12g} to {value['max']:.12g}")
         part.state = state
+        if has_tag and isinstance(part, _Reader):
+            part.chip.tag = Tag(bytes.fromhex(changes["tag"].replace("none", "")))
         for key, number in numbers.items():
             part.values[key]["value"] = number
         part.values_changed()
@@ -141,6 +202,7 @@ class Parts:
                 "address": part.address,
                 "channel": part.channel,
                 "state": part.state,
+                **({"tag": part.chip.tag.uid.hex() or "none"} if isinstance(part, _Reader) else {}),
                 "values": {
                     key: {field: value[field] for field in ("value", "min", "max")}
                     for key, value in sorted(part.values.items())

@@ -5,6 +5,7 @@ from kube32.formats import boards
 from kube32.formats.hardware.layout import Layout
 from kube32.formats.hardware.parts import from_option
 from kube32.hardware.board import Board
+from kube32.hardware.discovery import default_scan
 from kube32.hardware.errors import InputError
 from kube32.kubelet.node.status import NodeOptions
 from kube32.sim.options import NodeFlags, StartError
@@ -17,10 +18,12 @@ def add_board(options: NodeOptions, flags: NodeFlags) -> None:
     layout = _layout("devkit" if flags.hardware == "generic" else flags.hardware)
     options.hardware = Board(layout)
     try:
-        for name, definition in from_option(flags.i2c_parts).items():
+        listed = from_option(flags.i2c_parts)
+        for name, definition in listed.items():
             options.hardware.parts.define(name, definition)
     except (ValueError, InputError) as error:
         raise StartError(f"--sim-i2c: {error}") from None
+    options.hardware.default_scan = default_scan(listed)
     options.resources = {
         name: str(count) for name, count in layout.capacity(options.pods).items()
     } | options.resources

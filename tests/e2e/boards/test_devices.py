@@ -4,12 +4,14 @@ import json
 
 import pytest
 
+from kube32.formats.hardware.parts import from_option
 from tests.conftest import SimCluster
 
 pytestmark = pytest.mark.both_control_planes
 CORE = "/api/v1/namespaces/default"
 DEVICES = "/apis/kube32.io/v1/namespaces/default/devices"
 HARDWARE = "/api/v1/nodes/card/proxy/hardware"
+PARTS = "pahub,bme688@2,miniscale@3,rfid"
 
 
 class Desk:
@@ -39,6 +41,17 @@ class Desk:
     def reads(self, service, **readings):
         return self.wait(service, lambda answer: answer.get("readings") == pytest.approx(readings, abs=0.02))
 
+    def listen(self, topic):
+        """Starts a subscriber. Returns a function that lists its events' payloads, the oldest first."""
+        self.cluster.cli("push", "examples/events/events.wasm")
+        listener = {
+            "metadata": {"name": "ears", "annotations": {"kube32.io/event-topics": topic}},
+            "spec": {"nodeName": "control", "containers": [{"name": "a", "image": "wasm://events"}]},
+        }
+        self.send("POST", f"{CORE}/pods", listener)
+        self.wait(f"{CORE}/pods/ears", lambda pod: pod["status"]["phase"] == "Running")
+        return lambda: [e["payload"] for e in self.send("GET", f"{CORE}/pods/ears/proxy/")[1]["events"][::-1]]
+
     def level(self, number):
         return next(pin["level"] for pin in self.send("GET", HARDWARE)[1]["pins"] if pin["pin"] == number)
 
@@ -49,7 +62,7 @@ def card_cluster(tmp_path_factory, control_plane_kind):
     try:
         cluster.control_plane()
         start = cluster.worker if control_plane_kind == "firmware" else cluster.board
-        start("card", "--hardware", "cardputer", "--sim-i2c", "pahub,bme688@2", "--label", "room=kitchen")
+        start("card", "--hardware", "cardputer", "--sim-i2c", PARTS, "--label", "room=kitchen")
         yield cluster
     finally:
         cluster.close()
@@ -60,6 +73,7 @@ def desk(card_cluster):
     desk = Desk(card_cluster)
     yield desk
     desk.send("DELETE", DEVICES)
+    desk.send("DELETE", f"{CORE}/pods/ears")
     desk.wait(f"{CORE}/pods", lambda pods: not pods["items"])
 
 
@@ -90,20 +104,73 @@ def test_a_sensor_is_read_through_its_service(desk):
 
 
 def test_a_button_counts_and_publishes_presses(desk):
-    desk.cluster.cli("push", "examples/events/events.wasm")
-    listener = {
-        "metadata": {"name": "ears", "annotations": {"kube32.io/event-topics": "device.bell"}},
-        "spec": {"nodeName": "control", "containers": [{"name": "a", "image": "wasm://events"}]},
-    }
-    desk.send("POST", f"{CORE}/pods", listener)
-    desk.wait(f"{CORE}/pods/ears", lambda pod: pod["status"]["phase"] == "Running")
+    heard = desk.listen("device.bell")
     bell = desk.create("bell", driver="button", pins={"pin": 0})
     desk.reads(bell, pressed=False, presses=0)
     for level, pressed in ((b"low", True), (b"open", False)):
         desk.send("PUT", f"{HARDWARE}/pins/0", level)
         desk.reads(bell, pressed=pressed, presses=1)
-    desk.wait(f"{CORE}/pods/ears/proxy/", lambda heard: "device.bell" in str(heard))
-    desk.send("DELETE", f"{CORE}/pods/ears")
+    desk.cluster.until("the event", lambda: '"presses":1' in "".join(heard()))
+
+
+def test_a_scale_weighs_tares_and_sets_its_led(desk):
+    def led():
+        values = desk.send("GET", HARDWARE)[1]["parts"]["miniscale"]["values"]
+        return [values[f"led_{color}"]["value"] for color in "rgb"]
+
+    scale = desk.create("scale", driver="miniscale", i2c={"mux": {"channel": 3}}, intervalMs=100)
+    desk.cluster.cli("board", "card", "set", "miniscale", "weight_g=250.05")
+    desk.reads(scale, weight_g=250.05, raw=2**23 + 100020)
+    assert desk.send("POST", scale, {"action": "tare"})[1]["readings"]["weight_g"] == 0
+    desk.cluster.cli("board", "card", "set", "miniscale", "weight_g=249.5")
+    desk.reads(scale, weight_g=-0.55, raw=2**23 + 99800)
+    for action, status, color in (
+        ({"action": "led", "r": 1, "g": 32, "b": 255}, 200, [1, 32, 255]),
+        ({"action": "led", "r": 256}, 400, [1, 32, 255]),
+        ({"action": "led", "r": -1}, 400, [1, 32, 255]),
+        ({"action": "led", "w": 1}, 400, [1, 32, 255]),
+        ({"action": "tare", "r": 1}, 400, [1, 32, 255]),
+        ({"g": 7, "action": "led"}, 200, [0, 7, 0]),
+    ):
+        assert (desk.send("POST", scale, action)[0], led()) == (status, color)
+    assert [each["action"] for each in desk.send("GET", f"{scale}describe")[1]["actions"]] == ["tare", "led"]
+    desk.cluster.cli("board", "card", "unplug", "miniscale")
+    assert desk.send("POST", scale, {"action": "tare"})[0] == 503
+
+
+def test_a_reader_reports_and_publishes_each_tag_once(desk):
+    def becomes(tag, present):
+        expected.append({"tag": tag, "present": present})
+        desk.wait(door, lambda answer: answer.get("readings") == expected[-1])
+        desk.cluster.until(
+            "the event", lambda: json.loads((heard() or ["{}"])[-1]).get("readings") == expected[-1]
+        )
+
+    heard, expected = desk.listen("device.door"), []
+    door = desk.create("door", driver="rfid")
+    desk.wait(door, lambda answer: answer.get("readings") == {"tag": None, "present": False})
+    for tag in ("04A1B2C3D4E580", "1a2b3c4d", "00010203040506078809"):
+        desk.cluster.cli("board", "card", "set", "rfid", f"tag={tag}")
+        becomes(tag.lower(), True)
+    assert f"rfid:0x28 ok tag={tag}" in desk.cluster.cli("board", "card", "show")
+    desk.cluster.cli("board", "card", "set", "rfid", "tag=none")
+    becomes(tag, False)
+    assert [json.loads(event)["readings"] for event in heard()[-4:]] == expected
+
+    desk.cluster.cli("board", "card", "unplug", "rfid")
+    desk.wait(door, lambda answer: answer.get("error") == "the reader does not answer")
+    desk.cluster.cli("board", "card", "set", "rfid", "state=ok", "tag=1a2b3c4d")
+    becomes("1a2b3c4d", True)
+
+
+def test_an_event_fits_an_upstream_subscriber(desk):
+    name = "air-in-the-kitchen-on-the-second-floor-by-the-door"
+    desk.send("PUT", f"{HARDWARE}/parts/bme688", from_option("bme688@2")["bme688"])
+    heard = desk.listen(f"device.{name}")
+    air = desk.create(name, driver="bme688", i2c={"mux": {"channel": 2}}, intervalMs=300)
+    event = desk.cluster.until("an event", heard)[0]
+    assert len(event) <= 200 < len(desk.cluster.http("GET", air)[2])
+    assert json.loads(event).keys() == {"ok", "at", "readings"}
 
 
 def test_a_switch_drives_its_pin(desk):
@@ -116,6 +183,10 @@ def test_a_switch_drives_its_pin(desk):
         ({"on": True, "action": "set"}, 200, 0),
     ):
         assert (desk.send("POST", lamp, action)[0], desk.level(1)) == (status, level)
+    assert desk.send("GET", f"{lamp}describe")[1]["actions"] == [
+        {"action": "set", "on": "bool"},
+        {"action": "toggle"},
+    ]
     desk.create("second", "Pending", driver="switch", pins={"pin": 1})
     desk.wait(f"{DEVICES}/second", lambda device: "GPIO 1" in device["status"].get("message", ""))
 

@@ -81,7 +81,7 @@ def test_discovery_labels_the_node_and_pods_select_it(desk, world):
         desk.until(f"the labels {labels}", lambda: all(found(node) == labels for node in NODES))
 
     desk.cli("push", "examples/counter/counter.wasm")
-    assert [found(node) for node in NODES] == [{}, {}]
+    both_find({"0x70": "bus-0", "0x76": "bus-0", "0x77": "bus-0.mux-70.2"})  # because of --sim-i2c
     desk.kubectl("label", "nodes", *NODES, "kube32.io/i2c-scan=true")
     both_find({"0x70": "bus-0", "0x76": "bus-0"})
     for node in NODES:
@@ -89,8 +89,29 @@ def test_discovery_labels_the_node_and_pods_select_it(desk, world):
         grant = {"kube32.io/i2c-device": "addr=0x77,mux=0x70:2"}
         create_pod(world, node, "counter", {}, grant, nodeSelector=selector)
         set_part(world, node, "absent")
-    desk.kubectl("label", "nodes", *NODES, "kube32.io/i2c-scan-")
     both_find({"0x70": "bus-0", "0x77": "bus-0.mux-70.2"})
+    desk.kubectl("label", "nodes", *NODES, "kube32.io/i2c-scan-")
+
+
+def test_a_board_without_listed_parts_is_scanned_only_once_it_is_labelled(desk, world, request):
+    def labels():
+        return world.json("GET", "/api/v1/nodes/bare")["metadata"]["labels"]
+
+    def beat():
+        before = world.json("GET", f"{LEASES}/bare")["spec"]["renewTime"]
+        desk.until("a renewal", lambda: world.json("GET", f"{LEASES}/bare")["spec"]["renewTime"] != before)
+
+    request.addfinalizer(desk.board("bare", "--hardware", "devkit").stop)
+    desk.cli("board", "bare", "plug", "rfid")
+    desk.cli("push", "examples/counter/counter.wasm")
+    create_pod(world, "waiting", "counter", {}, nodeSelector={"i2c.kube32.io/0x28": "bus-0"})
+    beat()
+    beat()
+    assert "i2c.kube32.io/0x28" not in labels()
+    desk.kubectl("label", "node", "bare", "kube32.io/i2c-scan=true")
+    world.ready("waiting")
+    world.json("DELETE", PODS)
+    desk.until("the pod is gone", lambda: not world.json("GET", PODS)["items"])
 
 
 @pytest.mark.parametrize("node", NODES)

@@ -6,7 +6,7 @@ from kube32.formats import boards
 from kube32.formats.hardware.parts import from_option
 from kube32.formats.hardware.requests import request_of
 from kube32.hardware.board import Board
-from kube32.hardware.discovery import Discovery
+from kube32.hardware.discovery import Discovery, default_scan
 
 SCAN = "kube32.io/i2c-scan"
 DIRECT = {"i2c.kube32.io/0x70": "bus-0", "i2c.kube32.io/0x76": "bus-0"}
@@ -44,6 +44,21 @@ def test_the_setting_and_the_grants_decide_what_is_scanned(board, caplog, settin
         board.claim(request_of({"metadata": {"annotations": {"kube32.io/i2c-device": grant}}}))
     assert Discovery(board).label_changes({SCAN: setting}) == labels
     assert ("I2C discovery is off" in caplog.text) == (setting == "yes")
+
+
+@pytest.mark.parametrize(
+    ("listed", "setting", "labels"),
+    [
+        ("", {}, {}),
+        ("bme688", {}, DIRECT),
+        ("pahub", {}, ALL),
+        ("pahub:0x20", {}, DIRECT),
+        ("pahub", {SCAN: "false"}, {}),
+    ],
+)
+def test_listed_parts_are_scanned_unless_the_owner_declines(board, listed, setting, labels):
+    board.default_scan = default_scan(from_option(listed))
+    assert Discovery(board).label_changes(setting) == labels
 
 
 def test_a_label_is_removed_by_the_second_complete_scan_without_its_part(board):

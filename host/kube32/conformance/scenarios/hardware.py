@@ -244,6 +244,49 @@ async def i2c_by_address(b: Bench) -> None:
 
 
 @on_each_board()
+async def scale_and_reader(b: Bench) -> None:
+    async def write(address: int, *frames: str) -> None:
+        for data in map(bytes.fromhex, frames):
+            await b.expect(len(data), "a", "esp32_i2c_write", 0, address, BUFFER, len(data), data=data)
+
+    async def read(address: int, register: int, count: int) -> bytes:
+        await b.expect(
+            count, "a", "k32_i2c_transfer", 0, address, BUFFER, 1, BUFFER, count, data=bytes([register])
+        )
+        return b.buffer[:count]
+
+    await b.plug(from_option("miniscale,rfid"))
+    await b.start("a", "esp32.io/i2c-bus-0")
+    await b.put("parts/miniscale", {"weight_g": 100.25})
+    await write(0x26, "5001", "30010203")
+    await b.put("parts/miniscale", {"weight_g": 90})
+    b.s.expect("centigrams", (await read(0x26, 0, 256))[0x60:0x64], struct.pack("<i", -1025))
+    await b.put("parts/miniscale", {"tag": "none"}, 400)
+    for wrong in ("", "1a2b3c", "1a2b3c4g", 11223344, None):
+        await b.put("parts/rfid", {"tag": wrong}, 400)
+    await b.put("parts/rfid", {"tag": "04A1B2C3D4E580"})
+    await write(0x28, "010f", "1483", "1540", "2a80", "010c")
+    # The CRC settings, a frame, its framing, and the answer.
+    for crc, frame, framing, answer in (
+        ("00", "52", "80", ""),
+        ("00", "26", "87", "4400"),
+        ("00", "9320", "80", "8804a1b29f"),
+        ("80", "93708804a1b29f", "80", "04"),
+        ("00", "9520", "80", "c3d4e58072"),
+        ("80", "9570c3d4e58072", "80", "00"),
+        ("00", "500057cd", "80", ""),
+        ("00", "26", "87", ""),
+        ("00", "52", "87", "4400"),
+    ):
+        await write(0x28, f"12{crc}", f"13{crc}", "047f", f"09{frame}", f"0d{framing}")
+        b.s.expect(f"events after {frame}", await read(0x28, 0x04, 1), b"\x60" if answer else b"\x41")
+        b.s.expect(f"answer to {frame}", (await read(0x28, 0x09, 6)).hex(), answer.ljust(12, "0"))
+    await write(0x28, "091234", "0103")
+    b.s.expect("CRC", await read(0x28, 0x22, 1) + await read(0x28, 0x21, 1), b"\x26\xcf")
+    b.s.observe("parts", (await b.remote.state())["parts"])
+
+
+@on_each_board()
 async def uart_and_infrared(b: Bench) -> None:
     await b.put("uart/1", b"early", 404)
     await b.start("a", "esp32.io/uart-1", uart_1="baud=1000000")

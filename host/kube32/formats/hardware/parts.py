@@ -8,7 +8,7 @@ from kube32.contract.hardware import PARTS
 from kube32.formats.objects import Obj
 
 REGISTERS = 256
-_MODELS = ("registers", "pca9548a", "bme688")
+_MODELS = ("registers", "pca9548a", "bme688", "miniscale", "mfrc522")
 _NAME = re.compile(r"[A-Za-z0-9_-]{1,32}")
 _OPTION = re.compile(r"([a-z0-9]+)(?::(0x[0-9a-fA-F]{2}))?(?:@([0-7]))?")
 _VALUE_DEFAULTS = {

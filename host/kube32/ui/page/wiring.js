@@ -3,6 +3,7 @@
 import { $, arrange, el, write } from "./dom.js";
 
 const rows = new Map();
+const TAGS = ["none", "1a2b3c4d", "04a1b2c3d4e580"];
 
 // `kind` tells rows with different controls apart.
 function row(name, kind, value, owners, controls = () => []) {
@@ -41,6 +42,7 @@ function partRows([name, part], send) {
   const place = `0x${part.address.toString(16)}${part.channel < 0 ? "" : `, channel ${part.channel}`}`;
   return [
     row(name, "part", part.state, [place], choices(name, ["ok", "absent", "stuck"], (state) => change({ state }))),
+    ...(part.tag ? [row(`${name} tag`, "tag", part.tag, [], choices(`${name} tag`, TAGS, (tag) => change({ tag })))] : []),
     ...Object.entries(part.values).map(([key, value]) => sliderRow(`${name} ${key}`, value, 0.1, [], (to) => change({ [key]: Number(to) }))),
   ];
 }

@@ -2,9 +2,11 @@
 #include "i2c_parts.hpp"
 
 #include "kube32/base/words.hpp"
+#include "kube32/formats/sha256.hpp"
 #include "kube32/generated/messages_hardware.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <cmath>
 #include <cstdio>
 
@@ -14,6 +16,9 @@ namespace {
 
 constexpr uint8_t bme_status = 0x1D, bme_gas = 0x2C, bme_ctrl_gas = 0x71, bme_ctrl_meas = 0x74,
                   bme_reset = 0xE0;
+constexpr uint8_t scale_raw = 0x00, scale_grams = 0x10, scale_led = 0x30, scale_gap = 0x40, scale_tare = 0x50,
+                  scale_centigrams = 0x60, scale_address = 0xFF;
+constexpr int64_t raw_when_empty = 1 << 23, raw_per_centigram = 4;
 
 Error bad_part(std::string_view field) {
     return Error::of(ErrorKind::argument, text::hardware::bad_part, field);
@@ -26,6 +31,25 @@ Error no_part(std::string_view name) {
 bool is_part_name(std::string_view name) {
     const auto is_plain = [](char c) { return std::isalnum(uint8_t(c)) != 0 || c == '-' || c == '_'; };
     return !name.empty() && name.size() <= 32 && std::all_of(name.begin(), name.end(), is_plain);
+}
+
+std::optional<std::vector<uint8_t>> from_hex(const std::string &digits) {
+    if (digits.size() % 2 != 0 || digits.find_first_not_of("0123456789abcdefABCDEF") != digits.npos) {
+        return std::nullopt;
+    }
+    std::vector<uint8_t> bytes;
+    for (size_t i = 0; i < digits.size(); i += 2) {
+        bytes.push_back(uint8_t(parse_number("0x" + digits.substr(i, 2))));
+    }
+    return bytes;
+}
+
+std::optional<Tag> tag_of(JsonView given) {
+    const std::optional<std::vector<uint8_t>> uid = from_hex(given.text());
+    const bool is_uid = uid && (uid->size() == 4 || uid->size() == 7 || uid->size() == 10);
+    return given.is("none")                          ? std::optional(Tag())
+           : is_uid && given.json().starts_with('"') ? std::optional(Tag(*uid))
+                                                     : std::nullopt;
 }
 
 // NaN, which fails every comparison, unless it is a number of moderate size.
@@ -68,12 +92,58 @@ void Parts::Part::write_bme688(uint8_t target, uint8_t value) {
     }
 }
 
+// A scale's table holds the load, from which the unit computes its readings.
+int64_t Parts::Part::scale_load() const {
+    uint32_t load = 0;
+    for (size_t i = 0; i < 4; i++) {
+        load = load << 8 | registers[scale_centigrams + i];
+    }
+    return int32_t(load);
+}
+
+void Parts::Part::write_scale(size_t target, uint8_t value) {
+    if (target == scale_tare && value == 1) {
+        tare = scale_load();
+    }
+    for (auto &[name, each] : values) {
+        if (target >= scale_led && target < scale_led + 3 && size_t(each.first) == target) {
+            each.value = value;
+        }
+    }
+    store_values();
+}
+
+std::array<uint8_t, 256> Parts::Part::scale_registers() const {
+    std::array<uint8_t, 256> shown = registers;
+    const int64_t load = scale_load();
+    store_le<uint32_t>(&shown[scale_raw], uint32_t(raw_when_empty + load * raw_per_centigram));
+    store_le<uint32_t>(&shown[scale_grams], std::bit_cast<uint32_t>(float(double(load - tare) / 100)));
+    store_le<uint32_t>(&shown[scale_gap], std::bit_cast<uint32_t>(float(raw_per_centigram * 100)));
+    store_le<uint32_t>(&shown[scale_centigrams], uint32_t(load - tare));
+    shown[scale_address] = uint8_t(address);
+    return shown;
+}
+
+// All bytes of an access to a reader belong to one register.
+void Parts::Part::read(MutableBytes in) {
+    const std::array<uint8_t, 256> shown = model == "miniscale" ? scale_registers() : registers;
+    for (uint8_t &byte : in) {
+        byte = model == "pca9548a"  ? pointer
+               : model == "mfrc522" ? reader.read(pointer & 0x3F)
+                                    : shown[pointer++];
+    }
+}
+
 void Parts::Part::write(Bytes out) {
     for (size_t i = 0; i < out.size(); i++) {
         if (i == 0 || model == "pca9548a" || (model == "bme688" && i % 2 == 0)) {
             pointer = out[i];
         } else if (model == "bme688") {
             write_bme688(pointer, out[i]);
+        } else if (model == "miniscale") {
+            write_scale(pointer + i - 1, out[i]);
+        } else if (model == "mfrc522") {
+            reader.write(pointer & 0x3F, out[i]);
         } else {
             registers[pointer++] = out[i];
         }
@@ -103,9 +173,7 @@ int32_t Parts::transfer(uint8_t address, Bytes out, MutableBytes in) {
         return responders == 0 ? abi::K32_ERR_NODEV : abi::K32_ERR_IO;
     }
     found->write(out);
-    for (uint8_t &byte : in) {
-        byte = found->model == "pca9548a" ? found->pointer : found->registers[found->pointer++];
-    }
+    found->read(in);
     return 0;
 }
 
@@ -114,21 +182,18 @@ Error Parts::define(std::string_view name, JsonView definition, int64_t address,
     part.model = definition["model"].text();
     part.address = address;
     part.channel = channel;
-    const std::string digits = definition["registers"].text("?");
-    const bool is_hex = digits.find_first_not_of("0123456789abcdefABCDEF") == digits.npos;
+    const std::optional<std::vector<uint8_t>> table = from_hex(definition["registers"].text("?"));
+    constexpr WordList known = "registers pca9548a bme688 miniscale mfrc522";
     const char *fault = !is_part_name(name)                                             ? "name"
-                        : !WordList("registers pca9548a bme688").has(part.model)        ? "model"
+                        : !known.has(part.model)                                        ? "model"
                         : address < 0x08 || address > 0x77                              ? "address"
                         : channel < -1 || channel > (part.model == "pca9548a" ? -1 : 7) ? "channel"
-                        : !is_hex || digits.size() % 2 != 0 || digits.size() > 2 * part.registers.size()
-                            ? "registers"
-                            : nullptr;
+                        : !table || table->size() > part.registers.size()               ? "registers"
+                                                                                        : nullptr;
     if (fault != nullptr) {
         return bad_part(fault);
     }
-    for (size_t i = 0; i < digits.size() / 2; i++) {
-        part.registers[i] = uint8_t(parse_number("0x" + digits.substr(2 * i, 2)));
-    }
+    std::copy(table->begin(), table->end(), part.registers.begin());
     for (const JsonView given : definition["values"]) {
         const Value value{given["register"].number(-1), given["bytes"].number(), real_of(given["scale"]),
                           real_of(given["offset"]),     real_of(given["min"]),   real_of(given["max"]),
@@ -161,6 +226,13 @@ Error Parts::change(Part &part, JsonView changes) {
                 return Error::of(ErrorKind::argument, text::hardware::bad_input, "state",
                                  "ok, absent, slow or stuck");
             }
+        } else if (given.name() == "tag" && changed.model == "mfrc522") {
+            const std::optional<Tag> tag = tag_of(given);
+            if (!tag) {
+                return Error::of(ErrorKind::argument, text::hardware::bad_input, "tag",
+                                 words(text::hardware::tag_rule));
+            }
+            changed.reader.tag = *tag;
         } else if (found == changed.values.end()) {
             return Error::of(ErrorKind::argument, text::hardware::no_value, given.name());
         } else if (Value &value = found->second;
@@ -219,6 +291,12 @@ Error Parts::add_listed(std::string_view option) {
                                  parse_number(channel))) {
             return error;
         }
+        default_scan = "true";
+    }
+    const auto mux = parts_.find("pahub");
+    if (mux != parts_.end() && mux->second.address >= i2c_device_rules[2].least) {
+        const uint8_t address[] = {uint8_t(mux->second.address)};
+        default_scan = "0x" + hex(address);
     }
     return {};
 }
@@ -230,6 +308,9 @@ void Parts::describe(JsonText &state) const {
         put_number(state, "address", part.address);
         put_number(state, "channel", part.channel);
         state.put("state", part.state);
+        if (part.model == "mfrc522") {
+            state.put("tag", part.reader.tag.uid().empty() ? "none" : hex(part.reader.tag.uid()));
+        }
         state.begin("values");
         for (const auto &[key, value] : part.values) {
             state.begin(key);

@@ -1,6 +1,7 @@
-// The simulated parts on I2C bus 0: tables of registers, a BME688, a PCA9548A. As in hardware/parts.py.
+// The simulated parts on I2C bus 0: tables of registers, and the built-in chips. As in hardware/parts.py.
 #pragma once
 
+#include "mfrc522.hpp"
 #include "wires.hpp"
 
 #include <map>
@@ -18,6 +19,9 @@ class Parts {
     int32_t transfer(uint8_t address, Bytes out, MutableBytes in);
     void describe(JsonText &state) const;
 
+    // What kube32.io/i2c-scan defaults to. It is safe to scan a bus whose parts were listed.
+    std::string default_scan;
+
   private:
     struct Value {
         int64_t first, bytes;
@@ -29,10 +33,16 @@ class Parts {
         std::array<uint8_t, 256> registers{};
         uint8_t pointer = 0; // a multiplexer's: its selected channels
         std::map<std::string, Value> values;
+        int64_t tare = 0; // a scale's
+        Mfrc522 reader;
 
         void store_values();
         void write(Bytes out);
+        void read(MutableBytes in);
         void write_bme688(uint8_t target, uint8_t value);
+        int64_t scale_load() const;
+        void write_scale(size_t target, uint8_t value);
+        std::array<uint8_t, 256> scale_registers() const;
     };
     Error define(std::string_view name, JsonView definition, int64_t address, int64_t channel);
     static Error change(Part &part, JsonView changes);

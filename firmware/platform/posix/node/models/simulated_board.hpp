@@ -19,6 +19,7 @@ class SimulatedBoard final : public Simulation, I2cBus, SlowCalls {
 
     bool level(uint32_t pin) override { return wires.level(pin).value_or(false); }
     uint32_t led_color() override { return pulses.led_color(); }
+    std::string_view default_scan() override { return parts.default_scan; }
     void describe(JsonText &state) override;
     void read_screen(uint32_t y, MutableBytes row) override;
     void type(uint32_t key, uint32_t modifier) override { keys.type(key, modifier); }
