@@ -173,6 +173,15 @@ def test_an_event_fits_an_upstream_subscriber(desk):
     assert json.loads(event).keys() == {"ok", "at", "readings"}
 
 
+def test_a_driver_runs_behind_a_service_that_is_not_its_own(desk, request):
+    spec = {"selector": {"kube32.io/driver": "chip-temp"}, "ports": [{"port": 80, "targetPort": 7000}]}
+    desk.send("POST", f"{CORE}/services", {"metadata": {"name": "shared"}, "spec": spec})
+    request.addfinalizer(lambda: desk.send("DELETE", f"{CORE}/services/shared"))
+    desk.reads(desk.create("shared", driver="chip-temp"), temperature_c=40)
+    assert "does not belong" in desk.send("GET", f"{DEVICES}/shared")[1]["status"]["message"]
+    assert desk.send("GET", f"{CORE}/services/shared")[1]["spec"]["selector"] == spec["selector"]
+
+
 def test_a_switch_drives_its_pin(desk):
     lamp = desk.create("lamp", driver="switch", pins={"pin": 1}, config={"active": "low", "initial": True})
     desk.reads(lamp, on=True)

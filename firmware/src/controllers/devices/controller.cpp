@@ -49,15 +49,19 @@ class DeviceController final : public Controller {
     }
 
   private:
+    // Says so if an object has the name of one of the Device's, but another owner.
+    static std::string conflict(const Value &owner, const Value &found) {
+        return !found || controller_of(found).is("uid", uid_of(owner))
+                   ? std::string()
+                   : say(text::devices::name_taken, found.at("kind"), name_of(found));
+    }
+
     // Makes one write, which queues the key again.
     Failure next_step(std::string_view key, const Value &owner) {
         const Value wanted = device::pod_of(owner, cluster.get(Kind::Node, owner.str("status.nodeName")));
         Value service = cluster.get(Kind::Service, key), pod = cluster.get(Kind::Pod, key_of(wanted));
-        for (const Value *found : {&service, &pod}) {
-            if (*found && !controller_of(*found).is("uid", uid_of(owner))) {
-                return report(owner, Value::none(), "Pending",
-                              say(text::devices::name_taken, found->at("kind"), name_of(*found)));
-            }
+        if (const std::string taken = conflict(owner, pod); !taken.empty()) {
+            return report(owner, Value::none(), "Pending", taken);
         }
         if (!service) {
             return cluster.create(Kind::Service, device::service_of(owner));
@@ -128,7 +132,10 @@ class DeviceController final : public Controller {
         return left_ms <= 0;
     }
 
-    Failure report(Value owner, const Value &pod, const char *phase, std::string_view message) {
+    Failure report(Value owner, const Value &pod, const char *phase, std::string_view cause) {
+        // The driver runs nevertheless: that Service may select it by its labels.
+        const std::string taken = conflict(owner, cluster.get(Kind::Service, key_of(owner)));
+        const std::string message = cat(cause, cause.empty() || taken.empty() ? "" : "; ", taken);
         const Value &named = owner.at("spec.nodeName"), &bound = pod.at("spec.nodeName");
         const Value status = make_json("{phase:$,nodeName:?,podName:?,message:?}", phase,
                                        named   ? named

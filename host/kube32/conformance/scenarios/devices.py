@@ -1,5 +1,7 @@
 """The objects that a Device gets. Its driver is never scheduled, so no hardware is touched."""
 
+import re
+
 from kube32.conformance.samples import sample
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
@@ -16,13 +18,16 @@ async def dependents(s: Session) -> None:
     await s.create("Service", "scale", spec={"ports": [{"port": 1}]})
     await s.create("Device", "scale", spec={**sample(s, "Device")["spec"], "driver": "own", **wiring})
     await s.wait(
-        "Device", "scale", "a conflict", lambda device: "does not belong" in device["status"]["message"]
+        "Device",
+        "scale",
+        "no node, and a conflict",
+        lambda device: re.search("nodes are available.*does not belong", device["status"]["message"]),
     )
-    await observe_table(s, "Device", "scale")
+    await observe_table(s, "Device", "scale", "Message")  # it counts the nodes
 
     await s.call("DELETE", s.path("Service", "scale"))
     await s.wait(
-        "Device", "scale", "no node", lambda device: "nodes are available" in device["status"]["message"]
+        "Device", "scale", "no conflict", lambda device: "does not belong" not in device["status"]["message"]
     )
     ignored = ("status", "managedFields")
     await s.compare("Service", 200, "GET", s.path("Service", "scale"), ignore=ignored)

@@ -69,13 +69,9 @@ class DeviceController:
             self._watches["Service"].get(*key_of(device)),
             self._watches["Pod"].get(*key_of(wanted)),
         )
-        for kind, found in (("Service", service), ("Pod", pod)):
-            if found and (controller_of(found) or {}).get("uid") != uid_of(device):
-                await self._report(
-                    device, {}, "Pending", text.devices.name_taken(kind=kind, name=name_of(found))
-                )
-                return
-        if service is None:
+        if conflict := _conflict(device, "Pod", pod):
+            await self._report(device, {}, "Pending", conflict)
+        elif service is None:
             await self._client.create("Service", service_of(device))
         elif pod is None:
             if not spec_of(device).get("image"):
@@ -126,7 +122,17 @@ class DeviceController:
 
     async def _report(self, device: Obj, pod: Obj, phase: str, message: str) -> None:
         node = spec_of(device).get("nodeName") or node_of(pod) or status_of(device).get("nodeName")
+        # The driver runs nevertheless: that Service may select it by its labels.
+        conflict = _conflict(device, "Service", self._watches["Service"].get(*key_of(device)))
+        message = "; ".join(filter(None, (message, conflict)))
         fields = {"phase": phase, "nodeName": node, "podName": pod and name_of(pod), "message": message}
         status = {name: value for name, value in fields.items() if value}
         if status != status_of(device):
             await self._client.update("Device", {**device, "status": status}, "status")
+
+
+def _conflict(device: Obj, kind: str, found: Obj | None) -> str:
+    """Says so if an object has the name of one of the Device's, but another owner."""
+    if not found or (controller_of(found) or {}).get("uid") == uid_of(device):
+        return ""
+    return text.devices.name_taken(kind=kind, name=name_of(found))
