@@ -40,4 +40,27 @@ bool grants_by_pin(const Value &node, std::string_view resource) {
     return hardware::is_pin_resource(resource) && annotation(node, names::ann_hardware);
 }
 
+std::string scan_label(const Value &node, const Value &selector) {
+    constexpr std::string_view behind_mux = "bus-0.mux-";
+    const Value &labels = labels_of(node);
+    const std::string_view setting = labels[hardware::label_i2c_scan].str();
+    std::string needed;
+    for (const Member &wanted : selector) {
+        const std::string_view value = wanted.str();
+        if (labels.has(wanted.key()) && labels[wanted.key()].str() == value) {
+            continue;
+        }
+        if (!wanted.key().starts_with(hardware::label_i2c_prefix) || !value.starts_with("bus-0")) {
+            return {};
+        }
+        if (value.starts_with(behind_mux)) {
+            needed = cat("0x", value.substr(behind_mux.size(), 2));
+        } else if (needed.empty() && !setting.starts_with("0x7")) {
+            needed = "true";
+        }
+    }
+    const bool helps = !needed.empty() && needed != setting && annotation(node, names::ann_hardware);
+    return helps ? cat(hardware::label_i2c_scan, "=", needed) : std::string();
+}
+
 } // namespace kube32::controllers

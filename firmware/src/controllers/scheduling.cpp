@@ -67,7 +67,11 @@ void Choice::check_rules(const Value &candidate, Refusals &found) const {
     }
     if (!has_labels(labels_of(candidate), pod.at("spec.nodeSelector")) ||
         !has_labels(labels_of(candidate), selector) || !matches_required_affinity(candidate, pod)) {
-        found.add(K32_REASON(selector));
+        if (const std::string label = scan_label(candidate, pod.at("spec.nodeSelector")); !label.empty()) {
+            found.add(K32_REASON(i2c_scan), label);
+        } else {
+            found.add(K32_REASON(selector));
+        }
     }
     if (const std::string_view name = missing_capability(candidate, pod); !name.empty()) {
         found.add(K32_REASON(capability), name);

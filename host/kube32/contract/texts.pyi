@@ -1540,6 +1540,8 @@ class Scheduling:
         """{count} node(s) were unschedulable"""
     def selector(self, *, count: object) -> str:
         """{count} node(s) didn't match Pod's node affinity/selector"""
+    def i2c_scan(self, *, count: object, label: object) -> str:
+        """{count} node(s) didn't match Pod's node affinity/selector (to discover I2C parts, label the node {label} if nothing else is wired to its I2C pins)"""
     def insufficient(self, *, count: object, resource: object) -> str:
         """{count} Insufficient {resource}"""
     def too_many_pods(self, *, count: object) -> str:
@@ -1596,6 +1598,8 @@ class NodeRefusals:
         """cordoned"""
     def selector(self) -> str:
         """its labels do not match"""
+    def i2c_scan(self, *, label: object) -> str:
+        """its labels do not match; I2C discovery needs {label}"""
     def insufficient(self, *, resource: object) -> str:
         """not enough {resource}"""
     def too_many_pods(self) -> str:

@@ -8,6 +8,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from dataclasses import dataclass
 
 from kube32.contract import NAMES, text
+from kube32.controllers.hardware_match import scan_label
 from kube32.controllers.load import Load
 from kube32.controllers.neighbours import Neighbours, matters
 from kube32.controllers.node_match import (
@@ -192,7 +193,8 @@ def _all_refusals(node: Obj, pod: Obj, limits: _Limits) -> Iterator[Refusal]:
             yield words.taint, (("key", taint.get("key", "")), ("value", taint.get("value", "")))
     selectors = (spec_of(pod).get("nodeSelector"), limits.extra_selector)
     if not all(matches_selector(node, s) for s in selectors) or not matches_required_affinity(node, pod):
-        yield words.selector, ()
+        label = scan_label(node, selectors[0] or {})
+        yield (words.i2c_scan, (("label", label),)) if label else (words.selector, ())
     capability = missing_capability(node, pod)
     if capability is not None:
         yield words.capability, (("name", capability),)

@@ -1,6 +1,7 @@
 """Devices with the built-in drivers on a simulated Cardputer. Each control plane gets the other kind of node."""
 
 import json
+import re
 
 import pytest
 
@@ -206,6 +207,36 @@ def test_a_deleted_driver_returns_to_the_node_that_was_chosen(desk):
     pinned = {"room": "kitchen", "kubernetes.io/hostname": "card"}
     desk.wait(f"{CORE}/pods/die-driver", lambda pod: pod.get("spec", {}).get("nodeSelector") == pinned)
     desk.reads(die, temperature_c=40)
+
+
+@pytest.mark.parametrize(
+    ("setting", "selector", "advice"),
+    [
+        (None, {"i2c.kube32.io/0x29": "bus-0", "room": "kitchen"}, "true"),
+        ("false", {"i2c.kube32.io/0x29": "bus-0"}, "true"),
+        ("true", {"i2c.kube32.io/0x29": "bus-0.mux-71.2"}, "0x71"),
+        ("true", {"i2c.kube32.io/0x29": "bus-0"}, None),
+        ("0x70", {"i2c.kube32.io/0x29": "bus-0"}, None),
+        (None, {"i2c.kube32.io/0x29": "bus-1"}, None),
+        (None, {"i2c.kube32.io/0x29": "bus-0", "room": "hall"}, None),
+    ],
+)
+def test_a_pod_that_waits_for_discovery_is_told_how_to_enable_it(desk, request, setting, selector, advice):
+    def label(value):
+        patch = json.dumps({"metadata": {"labels": {"kube32.io/i2c-scan": value}}}).encode()
+        desk.cluster.http(
+            "PATCH", "/api/v1/nodes/card", patch, {"Content-Type": "application/merge-patch+json"}
+        )
+
+    def advises(device):
+        message = device["status"].get("message", "")
+        found = re.findall(r"(\d) node[^,]*, label the node kube32.io/i2c-scan=(\w+)", message)
+        return "nodes are available" in message and found == [("1", advice)] * bool(advice)
+
+    label(setting)
+    request.addfinalizer(lambda: label(None))
+    desk.create("far", "Pending", driver="chip-temp", nodeSelector=selector)
+    desk.wait(f"{DEVICES}/far", advises)
 
 
 def test_an_invalid_setting_fails_the_driver_and_is_logged(desk):
