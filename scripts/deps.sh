@@ -18,7 +18,7 @@ packages="$base $native $sanitizers $machines $tests"
 if grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release; then packages="$packages $bookworm"; fi
 if [ "$(uname -m)" = x86_64 ]; then packages="$packages g++-multilib"; fi
 command -v npm >/dev/null || packages="$packages npm"
-command -v chromium >/dev/null || packages="$packages chromium"
+command -v chromium-headless-shell >/dev/null || packages="$packages chromium-headless-shell"
 
 if [ "${1:-}" = --list ]; then
     printf '%s\n' $packages
