@@ -29,6 +29,12 @@ void Placer::changed(Kind, const Value &old, const Value &now) {
     } else if (restore_from(now) && has_started(now)) {
         notes_.edit(key_of(now)).erase("refusals");
     }
+    // A snapshot's footprint shares the text of its Checkpoint, and would keep that in memory.
+    for (Member &notes : notes_.edit_each()) {
+        if (!is_current(notes["snapshot"])) {
+            notes.erase("snapshot");
+        }
+    }
 }
 
 bool Placer::is_current(const Value &note) const {
