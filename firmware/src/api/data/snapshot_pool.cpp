@@ -151,10 +151,14 @@ Failure SnapshotPool::evict_for(const Snapshot &incoming, size_t more) {
         excess += std::max<int64_t>(0, int64_t(other->size) - received[other->key_].integer());
     }
     Value victims;
-    for (const Handle &other : stored_) {
-        if (excess > 0 && !received.has(other->key_) && !is_in_use(other->key_)) {
-            victims.push(other->key_);
-            excess -= int64_t(other->size);
+    for (const bool is_obsolete : {true, false}) {
+        for (const Handle &other : stored_) {
+            if (excess > 0 && !received.has(other->key_) &&
+                is_over(cluster_.get(Kind::Checkpoint, other->key_)) == is_obsolete &&
+                !is_in_use(other->key_)) {
+                victims.push(other->key_);
+                excess -= int64_t(other->size);
+            }
         }
     }
     if (excess > 0) {

@@ -1,9 +1,9 @@
 """The snapshot pool: holds the data of Checkpoints outside the object store, in memory or in files.
 
-Implements "Checkpoint objects and data" of the specification. If space runs out, the oldest snapshots are
-dropped, except those that a move uses, a pod refers to or a user keeps. Without files bytes count as soon as they
-arrive, so that memory stays bounded. With files others go only when a snapshot is complete: it may break off, since
-nodes die.
+Implements "Checkpoint objects and data" of the specification. If space runs out, the snapshots of finished
+migrations are dropped and then the oldest, except those that a move uses, a pod refers to or a user keeps. Without
+files bytes count as soon as they arrive, so that memory stays bounded. With files others go only when a snapshot is
+complete: it may break off, since nodes die.
 """
 
 import asyncio
@@ -17,7 +17,7 @@ from typing import Any
 
 from kube32.api.data.snapshot_files import SnapshotDamaged, SnapshotFacts, SnapshotFiles, read_facts
 from kube32.contract import NAMES, Limits, resource_of, text
-from kube32.formats.checkpoints import is_kept, is_open
+from kube32.formats.checkpoints import is_kept, is_open, phase_of
 from kube32.store import Change, Entry, NotFound, StorageFull, Store
 
 _LOG = logging.getLogger(__name__)
@@ -144,6 +144,7 @@ class SnapshotPool:
     """All snapshots, by the store key of their Checkpoint.
 
     `protected` says which ones must not be dropped; `on_dropped` gets the key of each that was dropped for another.
+    The `obsolete` ones are dropped first.
     """
 
     def __init__(
@@ -152,8 +153,10 @@ class SnapshotPool:
         protected: Callable[[str], bool],
         on_dropped: Callable[[str], None] = lambda _: None,
         files: SnapshotFiles | None = None,
+        obsolete: Callable[[str], bool] = lambda _: False,
     ) -> None:
         self.files = files
+        self._obsolete = obsolete
         self._limit = limits.snapshot_pool_bytes
         self._protected = protected
         self._on_dropped = on_dropped
@@ -234,7 +237,7 @@ class SnapshotPool:
         if need <= 0:
             return
         dropped = []
-        for key, snapshot in self._stored.items():
+        for key, snapshot in sorted(self._stored.items(), key=lambda item: not self._obsolete(item[0])):
             if need <= 0:
                 break
             if key != incoming.key and not self._protected(key) and not self._is_replaced(key):
@@ -285,6 +288,7 @@ def make_pool(store: Store, limits: Limits, files: SnapshotFiles | None = None) 
         lambda key: is_in_use(store, key),
         lambda key: note_gone(store, key, text.answers.data_displaced()),
         files,
+        lambda key: _is_obsolete(store, key),
     )
     if files is not None:
         _take_up(pool, store, limits, files)
@@ -360,6 +364,12 @@ def is_in_use(store: Store, key: str) -> bool:
         (pod.obj["metadata"].get("annotations") or {}).get(NAMES.ann_restore_from) == metadata["name"]
         for pod in pods
     )
+
+
+def _is_obsolete(store: Store, key: str) -> bool:
+    """Whether the Checkpoint is that of a finished migration, after which any copy may be discarded."""
+    entry = store.get(key)
+    return entry is not None and phase_of(entry.obj) in ("Completed", "Failed")
 
 
 def uid_of(entry: Entry) -> str:

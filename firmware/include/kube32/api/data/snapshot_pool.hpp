@@ -1,7 +1,7 @@
 // The data of Checkpoints, in memory outside the object store.
 //
-// When space runs out the oldest snapshots are dropped, except those that a migration uses, a pod refers to
-// or a user keeps. Bytes count as soon as they arrive.
+// When space runs out the snapshots of finished migrations are dropped and then the oldest, except those that
+// a migration uses, a pod refers to or a user keeps. Bytes count as soon as they arrive.
 #pragma once
 
 #include "kube32/api/cluster.hpp"
