@@ -51,6 +51,11 @@ def checkpoint(context: click.Context, pod: str, output: str, keep: bool) -> Non
         if output:
             size = await checkpoints.download(cluster, name, output)
             print(f"{output}: {size} bytes, SHA-256 {status['snapshotSha256']}", file=told)
+        elif status.get("dataLasts") is False:
+            print(
+                "Warning: its data is lost when the control plane restarts. Use -o FILE for a backup.",
+                file=sys.stderr,
+            )
         elif status.get("expiresAt"):
             keep_it = f"kubectl annotate checkpoint {name} {NAMES.ann_keep}=true"
             print(f"it is deleted at {status['expiresAt']}. To keep it: {keep_it}")

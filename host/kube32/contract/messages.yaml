@@ -137,6 +137,7 @@ traps:
 events:
   Checkpointed:     {message: "Saved state to checkpoint {checkpoint} ({bytes} bytes)"}
   CheckpointFailed: {type: Warning, message: "Checkpoint {checkpoint} failed: {cause}"}
+  CheckpointDropped: {type: Warning, message: "The snapshot pool is full and dropped the pod's periodic checkpoint; if its node fails before the next one, it restarts without state"}
   Moving:           {message: "Moving from {source} to {target} with checkpoint {checkpoint}"}
   WaitsForNode:     {message: "Left {source} with its state saved in checkpoint {checkpoint}; it goes on as soon as a node has room"}
   MovesFromSource:  {type: Warning, reason: Moving, message: "Moving from {source} to {target}: {source} alone has its state, the control plane has no room for it. Keep {source} until the pod goes on"}
@@ -493,6 +494,7 @@ failures:
   waits_for_node:    "no other node had room; the pod waits for one with its state saved"
   waits_with_source: "no other node had room; the pod waits for one. Its state is on {node}: the control plane has no room for it"
   snapshot:          "node {node} sent no snapshot: {cause}"
+  exceeds_pool:      "its state ({size} bytes) does not fit the snapshot pool ({limit} bytes), so only a drain can migrate it"
   store:             "the snapshot could not be stored: {cause}"
   replacement:       "the replacement could not be written: {cause}"
   restore:           "the replacement failed to restore on {node}: {cause}"

@@ -6,6 +6,7 @@ from typing import Literal, TypeAlias
 EventName: TypeAlias = Literal[
     "Checkpointed",
     "CheckpointFailed",
+    "CheckpointDropped",
     "Moving",
     "WaitsForNode",
     "MovesFromSource",
@@ -1492,6 +1493,8 @@ class Failures:
         """no other node had room; the pod waits for one. Its state is on {node}: the control plane has no room for it"""
     def snapshot(self, *, node: object, cause: object) -> str:
         """node {node} sent no snapshot: {cause}"""
+    def exceeds_pool(self, *, size: object, limit: object) -> str:
+        """its state ({size} bytes) does not fit the snapshot pool ({limit} bytes), so only a drain can migrate it"""
     def store(self, *, cause: object) -> str:
         """the snapshot could not be stored: {cause}"""
     def replacement(self, *, cause: object) -> str:

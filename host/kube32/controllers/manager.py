@@ -181,7 +181,9 @@ class Controllers:
             FastestNode(pods, nodes, placer, moves, self._limits),
             FullNodes(Replacements(self._client), pods, nodes, checkpoints, placer.bookings),
             PeriodicSaves(self._client, pods, nodes, checkpoints),
-            PeriodicRetention(self._client, pods, checkpoints),
+            PeriodicRetention(
+                self._client, pods, checkpoints, self._recorder(NAMES.event_component_controller)
+            ),
         ]
 
     def _workloads(self, watches: dict[str, Informer]) -> list[_Controller]:

@@ -11,15 +11,17 @@ from typing import Any
 
 import pytest
 from tests.unit.controllers.clock import Clock
-from tests.unit.controllers.evicting import evict
+from tests.unit.controllers.evicting import evict, told
 from tests.unit.controllers.peers import (
     Cell,
     Obj,
+    eventually,
     json_answer,
     no_memory,
     restore_error,
     restore_from,
     running,
+    snapshot_bytes,
 )
 from tests.unit.controllers.workloads.world import deployment
 
@@ -295,6 +297,35 @@ async def saved(cell: Cell, name: str = "kept", marks: dict[str, str] = SAVED) -
         cell, lambda: next((c for c in own(cell, "periodic") if c["status"]["phase"] == "Saved"), None)
     )
     return checkpoint
+
+
+async def test_finished_migrations_do_not_displace_a_periodic_checkpoint(cell):
+    cell.server.cluster.pool._limit = 2 * len(snapshot_bytes())
+    name = (await saved(cell))["metadata"]["name"]
+    await cell.add_pod()
+    for number, node in enumerate("bcb"):
+        await cell.checkpoint(f"move-{number}", action="Move", target={"nodeName": node})
+        assert (await cell.finish(f"move-{number}"))["status"]["phase"] == "Completed"
+    found = {c["metadata"]["name"]: c for c in (await cell.client.list("Checkpoint", "default")).items}
+    assert {one for one in found if "dataGone" not in found[one]["status"]} == {name, "move-2"}
+
+
+async def test_a_pod_is_warned_when_the_full_pool_drops_its_periodic_checkpoint(cell):
+    cell.server.cluster.pool._limit = len(snapshot_bytes())
+    name = (await saved(cell))["metadata"]["name"]
+    await cell.add_pod()
+    await cell.checkpoint()
+    await until(cell, lambda: cell.checkpoints.get("default", name) is None)
+    assert "snapshot pool is full" in await eventually(lambda: told(cell, "CheckpointDropped"))
+
+
+async def test_a_dry_run_fails_for_a_pod_that_is_larger_than_the_snapshot_pool(cell):
+    await cell.add_pod()
+    cell.kubelets.nodes["a"].reports["footprint"] = {"memoryBytes": LIMITS.snapshot_pool_bytes}
+    await start(cell)
+    await cell.checkpoint(action="Check")
+    status = (await cell.finish())["status"]
+    assert status["phase"] == "Failed" and "snapshot pool" in status["message"]
 
 
 async def test_an_older_checkpoint_that_somebody_changes_does_not_become_the_latest(cell: Cell) -> None:

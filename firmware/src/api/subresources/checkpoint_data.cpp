@@ -81,7 +81,7 @@ Failure commit_snapshot(Cluster &cluster, Value &checkpoint, SnapshotMeter &mete
     incoming->headers.set(names::k32s_image_sha256, status.set("imageSha256", hex(meter.head.image_sha256)));
     incoming->headers.set(names::k32s_pod_time_ms, status.set("podTimeMs", meter.head.pod_time_ms));
     status.edit("footprint").update(meter.footprint());
-    if (is_open(current)) {
+    if (is_open(current) || is_kept(current)) {
         // Without a journal, a restart takes the Checkpoint along with its data.
         status.set("dataLasts", cluster.journal == nullptr);
     }

@@ -5,6 +5,7 @@
 #include "kube32/controllers/checkpoint/failure.hpp"
 #include "kube32/controllers/checkpoint/preparation.hpp"
 #include "kube32/controllers/placer.hpp"
+#include "kube32/generated/messages.hpp"
 
 namespace kube32::controllers {
 
@@ -25,6 +26,14 @@ Failure survey_nodes(Cluster &cluster, NodeQueries &queries, const Value &checkp
         rows.push(make_json("{name:$,reasons:$}", node.key(), choice.reasons_against(node)));
     }
     return {};
+}
+
+Failure check_size(const Cluster &cluster, const Value &footprint) {
+    const int64_t size = footprint["memoryBytes"].integer() + footprint["filesBytes"].integer() +
+                         footprint["configBytes"].integer();
+    const auto limit = int64_t(cluster.capacity.snapshot_pool_bytes);
+    // A snapshot also has a header.
+    return size < limit ? Failure() : Failure(step::failed, say(text::failures::exceeds_pool, size, limit));
 }
 
 } // namespace
@@ -50,6 +59,8 @@ Failure check_move(Cluster &cluster, NodeQueries &queries, const Value &checkpoi
     }
     if (blockers && !has_other_cause) {
         failure = blocked(blockers);
+    } else if (!failure) {
+        failure = check_size(cluster, plan.footprint);
     }
     Value status = failure ? failed_status(failure)
                            : make_json("{phase:'Completed',nodeName:$,targetNode:$,message:null}",

@@ -5,6 +5,8 @@
 #include "kube32/api/formats/policies.hpp"
 #include "kube32/controllers/controller.hpp"
 #include "kube32/controllers/migration.hpp"
+#include "kube32/generated/events.hpp"
+#include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 
 namespace kube32::controllers {
@@ -52,10 +54,13 @@ class PeriodicRetention final : public Controller {
                 last_failed = version_of(checkpoint);
             }
         }
+        bool is_dropped = false, is_saving = false;
         for (const Value &checkpoint : all) {
             if (!is_periodic(checkpoint) || is_deleting(checkpoint)) {
                 continue;
             }
+            is_dropped |= checkpoint.is("status.dataGone", text::answers::data_displaced);
+            is_saving |= !is_final(checkpoint);
             const bool is_orphan = orphans_.has(uid_of(checkpoint));
             const bool is_needed = !is_final(checkpoint) || restore_from(pod) == name_of(checkpoint) ||
                                    version_of(checkpoint) == latest || version_of(checkpoint) == last_failed;
@@ -65,6 +70,9 @@ class PeriodicRetention final : public Controller {
                 K32_TRY(cluster.patch(checkpoint,
                                       make_json("{metadata:{labels:{$:null}}}", names::label_trigger)));
             }
+        }
+        if (is_saved && is_dropped && latest == 0 && !is_saving) {
+            cluster.event(pod, names::event_component_controller, events::CheckpointDropped);
         }
         return {};
     }

@@ -35,7 +35,7 @@ from kube32.api.status import (
 )
 from kube32.api.subresources.proxy import passed_on
 from kube32.contract import K32S, KUBELET, Limits, resource_of, text
-from kube32.formats.checkpoints import awaits, is_import, is_open
+from kube32.formats.checkpoints import awaits, is_import, is_kept, is_open
 from kube32.formats.disk import is_full
 from kube32.formats.footprint import ANY_NODE, of_snapshot
 from kube32.formats.k32s import Reader, SnapshotRefused
@@ -224,7 +224,7 @@ def _store(cluster: Cluster, entry: Entry, incoming: Incoming, facts: SnapshotFa
         if is_import(checkpoint):
             taken = {"takenAt": rfc3339(facts.unix_time_ms / 1000)} if facts.unix_time_ms else {}
             status = {**status, **taken, "phase": "Saved"}
-        lasts = {"dataLasts": _lasts(cluster, incoming)} if is_open(checkpoint) else {}
+        lasts = {"dataLasts": _lasts(cluster, incoming)} if is_open(checkpoint) or is_kept(checkpoint) else {}
         checkpoint["status"] = {
             **status,
             **facts.status(incoming.size),

@@ -32,7 +32,7 @@ types:
       order: {type: int64, doc: "Sequence number of a periodic checkpoint. The highest is the newest."}
       expiresAt: {type: time, doc: "Approximate deletion time. The annotation kube32.io/keep: \"true\" prevents expiry."}
       dataGone: {type: string, doc: "Why the snapshot is no longer available. Unset while it is."}
-      dataLasts: {type: bool, doc: "For a Move: whether the snapshot survives a control plane restart."}
+      dataLasts: {type: bool, doc: "For a Move or a kept Checkpoint: whether the snapshot survives a control plane restart."}
       sizeBytes: {type: int64, doc: Size of the stored snapshot in bytes.}
       snapshotSha256: {type: string, doc: "The snapshot's trailer: SHA-256 of the bytes before it, in hex."}
       imageSha256: {type: string, doc: "SHA-256 of the pod's module, in hex. A restore into another module is refused."}

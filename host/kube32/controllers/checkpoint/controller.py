@@ -61,7 +61,7 @@ class CheckpointController:
         self._restores = Restores(replacements, pods, nodes, checkpoints, events, placer)
         preparation, turns = Preparation(client, placer), NodeTurns()
         self._snapshots = Snapshots(client, pods, limits)
-        self._checks = Checks(client, preparation, placer)
+        self._checks = Checks(client, preparation, placer, limits)
         self._saves = Saves(preparation, self._snapshots, turns, self._retention, events)
         self._tools = Tools(
             preparation,

@@ -8,9 +8,10 @@ its pod is deleted.
 """
 
 from kube32.client.api import ApiClient, ApiError
+from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
-from kube32.contract import NAMES
+from kube32.contract import NAMES, text
 from kube32.controllers.checkpoint.record import FINAL
 from kube32.formats.checkpoints import is_kept, is_periodic, latest_periodic, phase_of
 from kube32.formats.objects import (
@@ -22,6 +23,7 @@ from kube32.formats.objects import (
     name_of,
     namespace_of,
     spec_of,
+    status_of,
     uid_of,
     version_of,
 )
@@ -31,7 +33,10 @@ from kube32.formats.policies import saved_every_s
 class PeriodicRetention:
     """Follows Checkpoints and pods."""
 
-    def __init__(self, client: ApiClient, pods: Informer, checkpoints: Informer) -> None:
+    def __init__(
+        self, client: ApiClient, pods: Informer, checkpoints: Informer, events: EventRecorder | None = None
+    ) -> None:
+        self._events = events
         self._client = client
         self._pods = pods
         self._checkpoints = checkpoints
@@ -75,6 +80,17 @@ class PeriodicRetention:
         for checkpoint in found:
             if uid_of(checkpoint) not in stay and not is_kept(checkpoint):
                 await self._delete(checkpoint)
+        if self._events is not None and pod is not None and self._has_lost_its_checkpoint(pod, found):
+            self._events.event(pod, "CheckpointDropped")
+
+    def _has_lost_its_checkpoint(self, pod: Obj, finished: list[Obj]) -> bool:
+        """Whether the full pool has dropped the pod's checkpoint, and no other is stored or being taken."""
+        return (
+            saved_every_s(pod) is not None
+            and any(status_of(c).get("dataGone") == text.answers.data_displaced() for c in finished)
+            and latest_periodic(finished, key_of(pod)) is None
+            and all(phase_of(c) in FINAL for c in self._of(key_of(pod)))
+        )
 
     def _of(self, key: Key) -> list[Obj]:
         return [c for c in self._checkpoints.items.values() if is_periodic(c) and _pod_of(c) == key]
