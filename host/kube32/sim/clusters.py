@@ -93,7 +93,13 @@ class ClusterFolder:
     @property
     def lost_its_pods(self) -> bool:
         """Whether its process was killed, or the computer lost power, while there were pods: none was saved."""
-        return self.ready_file.exists() and not self.runs and any(self.path.glob("node*/pods/*"))
+        if not self.ready_file.exists() or self.runs:
+            return False
+        record = self.record
+        is_firmware = record is not None and bool(
+            record.board or record.control_plane
+        )  # it may have had pods
+        return is_firmware or any(self.path.glob("node*/pods/*"))
 
     @property
     def can_start(self) -> bool:

@@ -22,7 +22,7 @@ from kube32.sim.options import INGRESS_PORT, StartError, check_name, check_nodes
 _API = "127.0.0.1:6443"
 _INGRESS = f"127.0.0.1:{INGRESS_PORT}"
 _LOST = (
-    "It had ended without a stop, so the memory of its pods was not saved. They restart, or resume from their last "
+    "had ended without a stop, so the memory of its pods was not saved. They restart, or resume from their last "
     "periodic checkpoint: kubectl get events -A --field-selector reason=StateLost"
 )
 _FOLLOW_S = 0.1
@@ -233,7 +233,7 @@ def _start_boards(cluster: ClusterFolder, wanted: Sequence[str] = ()) -> None:
         record = one.record
         if record is not None and not one.runs:
             record.join = cluster.server
-            background.start(one, record)
+            _start_node(one, record)
             _tell_board(one, record)
 
 
@@ -252,7 +252,7 @@ def _start_simulated_workers(cluster: ClusterFolder) -> None:
         if worker.exists and worker.owner != cluster.name:
             raise StartError(f"{worker.path} exists, and is not a node of {cluster.name}: kube32-sim ls")
         if not worker.runs:
-            background.start(worker, Record(1, join=cluster.server, cluster=cluster.name))
+            _start_node(worker, Record(1, join=cluster.server, cluster=cluster.name))
 
 
 def _tell_board(board: ClusterFolder, record: Record) -> None:
@@ -307,7 +307,7 @@ def _start(cluster: ClusterFolder, record: Record, target: Path) -> None:
                 raise
     _tell(cluster, record, target)
     if lost:
-        print(_LOST)
+        print(cluster.name, _LOST)
 
 
 def _free(wanted: str, what: str, *, tell: bool) -> str:
@@ -423,7 +423,7 @@ def _start_worker(cluster: ClusterFolder, record: Record) -> None:
         if not owner.runs:
             raise StartError(f"its cluster {owner.name} does not run: kube32-sim start {owner.name}")
         record.join = owner.server
-    background.start(cluster, record)
+    _start_node(cluster, record)
     names = ", ".join(cluster.facts().get("nodes", [cluster.name]))
     print(f"{names} joined the cluster at {record.join}.")
     print(f"To stop the worker: kube32-sim stop {cluster.name}")
@@ -463,10 +463,14 @@ def stop(name: str) -> None:
     """Save pod state and stop a cluster."""
     with changing():
         cluster = find_cluster(name, lambda one: one.runs)
-        for board in cluster.boards():  # first: its pods go on in the cluster, and are saved there
-            if background.stop(board, lambda line: print(line, flush=True)):
+        # Workers hand their pods to a simulator, which saves them. A board has no capacity for them, so it stops
+        # first and each worker saves its own.
+        record = _record_or_none(cluster)
+        ran = bool(record and record.control_plane) and background.stop(cluster, _print)
+        for board in cluster.boards():
+            if background.stop(board, _print):
                 print(f"{'Board' if _is_board(board) else 'Worker'} {board.name} is stopped.", flush=True)
-        ran = background.stop(cluster, lambda line: print(line, flush=True))
+        ran |= background.stop(cluster, _print)
     kind = "Worker" if cluster.is_worker else "Cluster"
     print(f"{kind} {cluster.name} {'is stopped' if ran else 'did not run'}.")
 
@@ -494,15 +498,25 @@ def rm(name: str) -> None:
                     f"cluster {cluster.name} is deleted, but not its context {cluster.context}: {error}"
                 ) from None
     if was_worker:
-        print(
-            f"Worker {cluster.name} is deleted. Its cluster forgets it by: kubectl delete node {cluster.name}"
-        )
+        print(f"Worker {cluster.name} is deleted. To remove its Node: kubectl delete node {cluster.name}")
     else:
         print(f"Cluster {cluster.name} is deleted.")
     if contexts := choice(target) if target else []:
         print(
             f"kubectl has no current context now. To choose one: kubectl config use-context {' | '.join(contexts)}"
         )
+
+
+def _print(line: str) -> None:
+    print(line, flush=True)
+
+
+def _start_node(node: ClusterFolder, record: Record) -> None:
+    """Starts a worker or a board, and reports if it has lost its pods' state."""
+    lost = node.lost_its_pods
+    background.start(node, record)
+    if lost:
+        print(node.name, _LOST)
 
 
 def _record_or_none(cluster: ClusterFolder) -> Record | None:

@@ -42,18 +42,18 @@ async def moves_end(store: Store) -> None:
 async def leave(nodes: Sequence[SimNode], limits: Limits) -> None:
     """Drains the nodes of a worker, for a limited time, and says which pods stay and why."""
     departures = [node.departure() for node in nodes]
-    if any(departure.left for departure in departures):
-        hint = "; Ctrl-C once more does not wait for them" if sys.stderr.isatty() else ""
-        _say(f"the pods of {_names(nodes)} go to other nodes{hint}")
     try:
         async with asyncio.timeout(limits.node_leave_ms / 1000):
             await asyncio.gather(*(departure.announce() for departure in departures))
+            if any(departure.left for departure in departures):
+                hint = "; Ctrl-C once more does not wait for them" if sys.stderr.isatty() else ""
+                _say(f"the pods of {_names(nodes)} go to other nodes{hint}")
             await asyncio.gather(*(departure.empty() for departure in departures))
     except TimeoutError:
         _say(f"{_pods(departures)} did not leave within {limits.node_leave_ms // 1000} s")
     except (ApiError, OSError) as error:
         if pods := _pods(departures):
-            _say(f"the control plane does not help ({str(error) or type(error).__name__}): {pods} stay")
+            _say(f"not migrated without the control plane ({str(error) or type(error).__name__}): {pods}")
     for reason in [reason for departure in departures for reason in departure.stay.values()]:
         _say(reason)
 

@@ -159,10 +159,21 @@ def test_the_firmware_as_control_plane(home: Home) -> None:
     assert json.loads(home.type(*ASK))["count"] == 1
 
     assert "Cluster desk is stopped" in home.sim("stop")
-    home.sim("start")
+    assert "without a stop" not in home.sim("start")
     home.type("kubectl", "wait", "--for=condition=Ready", "pod/counter", PATIENCE)
     assert json.loads(home.type(*ASK))["count"] == 2
+    assert home.type("kubectl", "get", "pod", "counter", "-o", "jsonpath={.spec.nodeName}") == "desk-2"
     assert "k32node: serving" in home.sim("logs")
+    assert "lost when the control plane restarts" in home.type(
+        "kube32-cli", "checkpoint", "counter", "--keep"
+    )
+
+    for name in ("desk-2", "desk"):
+        os.kill(int((home.folder / ".kube32" / name / "lock").read_text()), signal.SIGKILL)
+        home.sim("logs", "-f", name)  # ends with the process
+    said = home.sim("start", "desk")
+    lost = {line.split()[0] for line in said.splitlines() if "ended without a stop" in line}
+    assert lost == {"desk", "desk-2"}
     home.sim("rm", "desk")
     assert not list((home.folder / ".kube32").iterdir())
 

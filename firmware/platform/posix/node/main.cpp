@@ -264,5 +264,8 @@ int main(int count, char **words) {
         platform::flush();
         return loader.start_anew();
     }
+    if (!line.ready_file.empty()) { // one that is left shows that the process was killed
+        platform::remove_file(line.ready_file);
+    }
     return code;
 }
