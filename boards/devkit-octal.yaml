@@ -16,7 +16,7 @@ heap_taken_bytes:
   wifi: 37000
   wifi_buffers: 51200 # 32 received frames of 1,600 bytes
   task_stacks: 30000  # those that must be internal
-  interpreter: 24576
+  interpreter: 31456
 interpreter: iram
 hardware:
   pins:
