@@ -11,7 +11,7 @@ heap_bytes: 315000
 heap_taken_bytes:
   wifi: 37000         # driver and TCP/IP
   wifi_buffers: 19200 # 12 received frames of 1,600 bytes
-  task_stacks: 36896
+  task_stacks: 38432
 # Where the interpreter's loop lies: in flash, or in iram, which is quicker and is heap otherwise.
 interpreter: flash
 hardware:

@@ -15,7 +15,7 @@ heap_bytes: 315000
 heap_taken_bytes:
   wifi: 37000
   wifi_buffers: 51200 # 32 received frames of 1,600 bytes
-  task_stacks: 30000  # those that must be internal
+  task_stacks: 31536  # those that must be internal
   interpreter: 31456
 interpreter: iram
 hardware:

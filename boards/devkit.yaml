@@ -14,7 +14,7 @@ heap_bytes: 315000
 heap_taken_bytes:
   wifi: 37000
   wifi_buffers: 51200 # 32 received frames of 1,600 bytes
-  task_stacks: 30000  # those that must be internal
+  task_stacks: 31536  # those that must be internal
 # In flash: this image also boots on boards without PSRAM, where these 31 KiB of iram are heap that pods need.
 interpreter: flash
 hardware:

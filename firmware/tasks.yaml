@@ -34,8 +34,8 @@ storage:
   from: kube32::board::{anonymous}::serve
   file: storage.cpp
 slow:
-  stack_bytes: 4096
-  note: driver calls that block
+  stack_bytes: 5632
+  note: driver calls that block; they are virtual, so the check misses up to 2,300 bytes of FAT and SD code
   from: kube32::board::{anonymous}::serve_slow_calls
   file: hardware.cpp
   component: pins
