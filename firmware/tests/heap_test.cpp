@@ -4,8 +4,11 @@
 
 #include "testing.hpp"
 
+#include "kube32/base/memory.hpp"
+
 #include <array>
 #include <cstdlib>
+#include <vector>
 
 using namespace kube32;
 
@@ -134,4 +137,43 @@ TEST_CASE("a board's heap in pieces refuses what would fit it in one") {
     CHECK(fits != nullptr);
     CHECK(after.live == before.live);
     CHECK(after.largest_gap == before.largest_gap);
+}
+
+TEST_CASE("the reserve recovers when small blocks have split every gap that could hold it") {
+    constexpr size_t reserve = 24576, gap = 10000;
+    const size_t whole = heap::use().largest_gap;
+    if (whole == 0) {
+        return; // only a board's build places its blocks
+    }
+    std::vector<void *> gaps, pins;
+    gaps.reserve(whole / gap + 32);
+    pins.reserve(whole / gap + 32);
+    memory::hold_back(reserve);
+    memory::lend();
+    while (void *block = take(gap)) {
+        gaps.push_back(block);
+        pins.push_back(take(1000));
+    }
+    for (void *block : gaps) {
+        give(block);
+    }
+    const size_t largest = heap::use().largest_gap;
+    const size_t before = heap::use().live;
+    memory::recover();
+    const size_t held = heap::use().live - before;
+    const bool admits = memory::has_room(memory::Work::grows, 2048);
+    const bool admits_too_large = memory::has_room(memory::Work::grows, reserve);
+    for (void *block : pins) {
+        give(block);
+    }
+    const size_t segmented_blocks = heap::use().blocks;
+    memory::has_room(memory::Work::grows, 0);
+    const size_t joined_blocks = heap::use().blocks;
+    memory::hold_back(0);
+    CHECK(largest < reserve);
+    CHECK(held >= reserve);
+    CHECK(admits);
+    CHECK(!admits_too_large);
+    CHECK(joined_blocks < segmented_blocks);
+    CHECK(heap::use().blocks == joined_blocks - 1);
 }

@@ -1,10 +1,12 @@
 // The block that is held back.
 #include "kube32/base/memory.hpp"
 
+#include <algorithm>
 #include <atomic>
 #include <cstdlib>
 #include <initializer_list>
 #include <new>
+#include <utility>
 
 namespace kube32::memory {
 
@@ -12,7 +14,8 @@ namespace {
 
 std::atomic<size_t> wanted_bytes = 0;
 std::atomic<size_t> held_bytes = 0;
-std::atomic<void *> held = nullptr;
+std::atomic<void *> held = nullptr; // a chain: each segment begins with the address of the next
+std::atomic<bool> is_segmented = false;
 std::atomic<bool> is_reserve_shared = false;
 LastResort last_resort = nullptr; // set and called by one thread
 void *last_resort_context = nullptr;
@@ -20,26 +23,67 @@ void *last_resort_context = nullptr;
 // Texts up to here grow without a question: the block is there for them.
 constexpr size_t small_text = 2048;
 
-// Called by `new` when it finds nothing; then it tries again.
-void give_free() {
-    void *block = held.exchange(nullptr);
-    if (block == nullptr) {
-        std::set_new_handler(nullptr); // the next try ends the program, as it has to
+void free_chain(void *chain) {
+    while (void *segment = chain) {
+        chain = *static_cast<void **>(segment);
+        std::free(segment);
     }
-    std::free(block);
 }
 
-// Holds a block of this size in place of the one that is there.
-bool hold(size_t bytes) {
-    std::free(held.exchange(nullptr));
-    void *block = std::malloc(bytes);
-    if (block == nullptr) {
-        return false;
+bool add_segment(void *&chain, size_t bytes) {
+    void *segment = std::malloc(std::max(bytes, sizeof chain));
+    if (segment != nullptr) {
+        *static_cast<void **>(segment) = std::exchange(chain, segment);
     }
-    held_bytes = bytes;
-    std::free(held.exchange(block));
-    std::set_new_handler(give_free);
+    return segment != nullptr;
+}
+
+// The segments are small, so that they fill small gaps and leave the large ones.
+bool add_small_segments(void *&chain, size_t bytes) {
+    const size_t each = wanted_bytes / 16;
+    for (size_t added = 0; added < bytes; added += each) {
+        if (each == 0 || !add_segment(chain, each)) {
+            return false;
+        }
+    }
     return true;
+}
+
+// Called by `new` when it finds nothing; then it tries again.
+void give_free() {
+    if (!lend()) {
+        std::set_new_handler(nullptr); // the next try ends the program, as it has to
+    }
+}
+
+void keep(void *chain, size_t bytes) {
+    held_bytes = bytes;
+    is_segmented = *static_cast<void **>(chain) != nullptr;
+    free_chain(held.exchange(chain));
+    std::set_new_handler(give_free);
+}
+
+// Holds `bytes` in place of what is held: one block if possible, else segments of which the first has at
+// least a quarter of the full reserve. One long-lived allocation, made while the reserve was released, can
+// split the only gap that held all of it.
+bool hold(size_t bytes) {
+    lend();
+    for (size_t first = bytes; first != 0 && first >= wanted_bytes / 4; first /= 2) {
+        void *chain = nullptr;
+        if (add_segment(chain, first)) {
+            const bool is_complete = add_small_segments(chain, bytes - first);
+            is_complete ? keep(chain, bytes) : free_chain(chain);
+            return is_complete;
+        }
+    }
+    return false;
+}
+
+// Whether the full reserve is held afterwards. Segments are placed anew: they would split the gaps that have
+// opened around them, and one block may fit again.
+bool hold_all() {
+    return !is_reserve_shared &&
+           ((held != nullptr && held_bytes == wanted_bytes && !is_segmented) || hold(wanted_bytes));
 }
 
 bool is_free(size_t bytes) {
@@ -54,7 +98,7 @@ bool is_free(size_t bytes) {
 
 void hold_back(size_t bytes) {
     wanted_bytes = bytes;
-    std::free(held.exchange(nullptr));
+    lend();
     std::set_new_handler(nullptr);
     if (bytes != 0) {
         hold(bytes);
@@ -81,9 +125,9 @@ void recover() {
 }
 
 bool lend() {
-    void *block = held.exchange(nullptr);
-    std::free(block);
-    return block != nullptr;
+    void *chain = held.exchange(nullptr);
+    free_chain(chain);
+    return chain != nullptr;
 }
 
 bool has_room_for(std::string &text, size_t more) {
@@ -117,7 +161,7 @@ bool has_room(Work work, size_t bytes) {
     if (wanted == 0) {
         return is_free(bytes);
     }
-    if (!is_reserve_shared && ((held != nullptr && held_bytes == wanted) || hold(wanted))) {
+    if (hold_all()) {
         // With what grows, tables grow that cannot say no.
         if (is_free(bytes + (work == Work::grows ? wanted / 4 : 0))) {
             return true;
@@ -132,6 +176,16 @@ bool has_room(Work work, size_t bytes) {
         }
     }
     return false;
+}
+
+bool has_room_for_small_blocks(size_t bytes) {
+    if (wanted_bytes == 0) {
+        return is_free(bytes);
+    }
+    void *chain = nullptr;
+    const bool is_there = hold_all() && add_small_segments(chain, bytes);
+    free_chain(chain);
+    return is_there;
 }
 
 } // namespace kube32::memory

@@ -119,7 +119,7 @@ Obstacle Container::room_for(const wasm::Module &module, std::optional<uint64_t>
     }
     // Its objects, tasks and log are not in the room for pods.
     const uint64_t beside = limits::pod_log_ring_bytes + limits::memory_reserve_bytes / 4;
-    if (!memory::has_room(memory::Work::grows, limits::pod_log_ring_bytes)) {
+    if (!memory::has_room_for_small_blocks(size_t(beside))) {
         return short_of(beside, platform::heap_largest_free());
     }
     const uint64_t largest = memory::largest_for_pod();

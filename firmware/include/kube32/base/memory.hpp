@@ -12,7 +12,7 @@
 
 namespace kube32::memory {
 
-// Holds `bytes` back from now on, 0: nothing.
+// Holds `bytes` back from now on, 0: nothing. In a fragmented heap the reserve consists of several segments.
 void hold_back(size_t bytes);
 // Takes the block back once there is room for it. Cheap while it is whole.
 void recover();
@@ -31,6 +31,8 @@ enum class Work {
 
 // Whether work may begin that takes `bytes` in one piece.
 bool has_room(Work work, size_t bytes);
+// Whether work may begin that grows by `bytes` in total, and needs no large block.
+bool has_room_for_small_blocks(size_t bytes);
 
 // Makes room for `more` bytes behind a text that may become large. False: it must not grow.
 bool has_room_for(std::string &text, size_t more);
