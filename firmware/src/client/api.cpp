@@ -2,8 +2,8 @@
 #include "kube32/client/api.hpp"
 
 #include "kube32/base/memory.hpp"
+#include "kube32/client/managed_fields.hpp"
 #include "kube32/generated/limits.hpp"
-#include "kube32/json/edits.hpp"
 
 #include <array>
 #include <cmath>
@@ -24,21 +24,6 @@ std::string exact(const std::string &text) {
     return std::string(text.data(), text.size());
 }
 
-// Who wrote which field is nothing for this node, and a third of many an object.
-bool without_owners(std::string &text, const Json &json) {
-    if (json.member(0, "metadata", "managedFields") == Json::none) {
-        return false;
-    }
-    constexpr std::string_view path[] = {"metadata", "managedFields"};
-    JsonEdit edit{path, {}};
-    std::string shorter;
-    StringSink sink(shorter);
-    JsonWriter writer(sink);
-    copy_edited(json, std::span(&edit, 1), writer);
-    text = exact(shorter);
-    return true;
-}
-
 } // namespace
 
 ObjectPtr Object::read(std::string text) {
@@ -49,10 +34,6 @@ ObjectPtr Object::read(std::string text) {
     made->text_ = std::move(text);
     Error error = Json::parse(made->text_, made->json_);
     if (error.kind() == ErrorKind::memory && memory::lend()) {
-        error = Json::parse(made->text_, made->json_);
-    }
-    if (!error && without_owners(made->text_, made->json_)) {
-        made->json_ = Json();
         error = Json::parse(made->text_, made->json_);
     }
     return error || made->json_.type(0) != Json::Type::object ? nullptr : made;
@@ -140,17 +121,22 @@ async::Task<Answer> Api::read(net::Response &response, bool is_kept) {
     const auto retry = response.head.headers.find("retry-after");
     answer.retry_after_ms =
         retry ? 1000 * uint32_t(std::strtoul(std::string(*retry).c_str(), nullptr, 10)) : 0;
-    if (answer.ok() && !is_kept) {
-        std::array<uint8_t, 256> piece;
-        int32_t got = 1;
-        while (got > 0) {
-            got = co_await response.read(piece);
-        }
-        co_return answer;
-    }
+    const bool is_wanted = is_kept || !answer.ok();
     std::string text;
-    const bool whole = co_await response.read_all(text, limits::api_body_bytes);
-    answer.object = whole ? Object::read(std::move(text)) : nullptr;
+    ManagedFieldsFilter filter(0);
+    std::array<uint8_t, 256> piece;
+    int32_t got = 1;
+    while (got > 0) {
+        got = co_await response.read(piece);
+        if (got > 0 && is_wanted) {
+            if (text.size() + size_t(got) > limits::api_body_bytes ||
+                !memory::has_room_for(text, size_t(got))) {
+                break;
+            }
+            filter.append(std::span(piece).first(size_t(got)), text);
+        }
+    }
+    answer.object = got == 0 && is_wanted ? Object::read(std::move(text)) : nullptr;
     if (!answer.ok()) {
         answer.why = answer.object == nullptr ? std::string() : (*answer.object)["message"].text();
         if (answer.why.empty()) {

@@ -91,9 +91,10 @@ async::Task<void> Watch::follow() {
         }
         listed_.clear();
         std::string().swap(pending_);
+        ManagedFieldsFilter filter(1);
         std::string line;
         while (true) {
-            const auto came = co_await async::within(loop_, silence_ms, next_line(**response, line));
+            const auto came = co_await async::within(loop_, silence_ms, next_line(**response, filter, line));
             if (!came) {
                 co_return;
             }
@@ -110,18 +111,17 @@ async::Task<void> Watch::follow() {
     }
 }
 
-async::Task<bool> Watch::next_line(net::Response &response, std::string &line) {
+async::Task<bool> Watch::next_line(net::Response &response, ManagedFieldsFilter &filter, std::string &line) {
     std::array<uint8_t, 512> piece;
-    size_t looked = 0;
+    bool has_line = true; // perhaps
     while (true) {
-        const size_t end = pending_.find('\n', looked);
+        const size_t end = has_line ? pending_.find('\n') : pending_.npos;
         if (end != pending_.npos) {
             std::string rest = pending_.substr(end + 1);
             pending_.resize(end);
             line = std::exchange(pending_, std::move(rest));
             co_return true;
         }
-        looked = pending_.size();
         const int32_t got = co_await response.read(piece);
         if (got <= 0) {
             co_return false;
@@ -135,7 +135,9 @@ async::Task<bool> Watch::next_line(net::Response &response, std::string &line) {
             back_off_ms_ = std::clamp(2 * back_off_ms_, watch_retry_ms, watch_retry_max_ms);
             co_return false;
         }
-        pending_.append(reinterpret_cast<const char *>(piece.data()), size_t(got));
+        const Bytes bytes = std::span(piece).first(size_t(got));
+        has_line = as_text(bytes).find('\n') != std::string_view::npos;
+        filter.append(bytes, pending_);
     }
 }
 

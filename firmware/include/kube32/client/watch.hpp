@@ -3,6 +3,7 @@
 #pragma once
 
 #include "kube32/client/api.hpp"
+#include "kube32/client/managed_fields.hpp"
 
 #include <map>
 #include <set>
@@ -32,7 +33,7 @@ class Watch {
   private:
     using Key = std::pair<std::string, std::string>;
     async::Task<void> follow();
-    async::Task<bool> next_line(net::Response &response, std::string &line);
+    async::Task<bool> next_line(net::Response &response, ManagedFieldsFilter &filter, std::string &line);
     static bool unwrap(std::string &line, std::string &type);
     bool take(std::string line);
     void end_list();
