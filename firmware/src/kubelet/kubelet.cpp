@@ -271,6 +271,7 @@ NodeNow Kubelet::State::now() const {
             !memory::has_room(memory::Work::grows, 0)};
 }
 
+// A parsed Node takes about 8 KB, so it is released before the next request, and answers are not kept.
 async::Task<bool> Kubelet::State::report() {
     const std::string path = client::path_of("v1", "", "nodes", options_.name);
     client::Answer answer = co_await api_.get(path);
@@ -279,29 +280,38 @@ async::Task<bool> Kubelet::State::report() {
         answer = co_await api_.create(client::path_of("v1", "", "nodes", ""),
                                       node_object(nullptr, options_, now()));
     }
-    const client::ObjectPtr before = answer.object;
-    if (answer.ok() && answer.object != nullptr) {
+    client::ObjectPtr before = std::move(answer.object);
+    client::ObjectPtr labels;
+    if (answer.ok() && before != nullptr) {
         // The mark of a node that had left goes together with its cordon, which a patch of the status keeps.
         NodeNow status = now();
         status.is_leaving = status.is_leaving || !registered_.is_set();
         if (registered_.is_set() && before->has_annotation(names::ann_interp_mops)) {
             status.mops = 0; // keeps a speed that a user has set
         }
-        answer = co_await api_.patch(path + "/status", node_object(answer.object, options_, status));
+        if (options_.hardware != nullptr && options_.hardware->has_layout()) {
+            const JsonView found = (*before)["metadata"]["labels"];
+            labels = client::Object::read(found ? found.json() : "{}");
+        }
+        std::string patch = node_object(before, options_, status);
+        if (is_new || registered_.is_set()) {
+            before = nullptr;
+        }
+        answer = co_await api_.tell("PATCH", path + "/status", client::patch_type, std::move(patch));
     }
     // After the status: whoever finds new firmware in the annotations finds there whether it is on trial.
     // What the node left behind when it stopped shows in the object from before.
-    if (answer.ok() && before != nullptr && !is_new && !registered_.is_set()) {
-        answer = co_await api_.patch(path, node_object(before, options_, now()));
+    if (answer.ok() && before != nullptr) {
+        std::string patch = node_object(std::exchange(before, nullptr), options_, now());
+        answer = co_await api_.tell("PATCH", path, client::patch_type, std::move(patch));
     }
     if (answer.ok()) {
         registered_.set();
     }
-    if (answer.ok() && before != nullptr && options_.hardware != nullptr && options_.hardware->has_layout()) {
-        answer.object = nullptr;
-        std::string patch = co_await options_.hardware->discover((*before)["metadata"]["labels"]);
-        if (!patch.empty()) {
-            co_await api_.patch(path, std::move(patch)); // the next scan repeats it if it fails
+    if (answer.ok() && labels != nullptr) {
+        std::string patch = co_await options_.hardware->discover(labels->whole());
+        if (!patch.empty()) { // the next scan repeats it if it fails
+            co_await api_.tell("PATCH", path, client::patch_type, std::move(patch));
         }
     }
     co_return answer.ok();
