@@ -71,8 +71,7 @@ uint32_t Run::random() {
 }
 
 std::optional<std::string_view> Run::env(std::string_view name) {
-    const auto found = environment_.find(std::string(name));
-    return found == environment_.end() ? std::nullopt : std::optional<std::string_view>(found->second);
+    return environment_.find(name);
 }
 
 std::optional<JoinedString> Run::argument(uint32_t index) {
@@ -83,8 +82,7 @@ std::optional<JoinedString> Run::variable(uint32_t index) {
     if (index >= environment_.size()) {
         return std::nullopt;
     }
-    const auto &[name, value] = *std::next(environment_.begin(), ptrdiff_t(index));
-    return JoinedString{{name, "=", value}};
+    return JoinedString{{environment_.name(index), "=", environment_.value(index)}};
 }
 
 void Run::set_times(uint64_t pod_ms, uint64_t unix_ms) {
@@ -187,7 +185,7 @@ std::vector<Event> Run::take_late_events() {
     }
     const size_t first = std::max(*sealed_, passed_on_);
     passed_on_ = events_.size();
-    return {events_.begin() + ptrdiff_t(first), events_.end()};
+    return {event_at(first), events_.cend()};
 }
 
 // --- what comes from outside

@@ -7,6 +7,7 @@
 
 #include "call.hpp"
 #include "log.hpp"
+#include "packed_variables.hpp"
 #include "publisher.hpp"
 
 #include "kube32/async/tasks.hpp"
@@ -15,7 +16,7 @@
 #include "kube32/wasm/pod.hpp"
 #include "kube32/wasm/state.hpp"
 
-#include <deque>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -83,10 +84,10 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     ~Run() override;
 
     // What the pod finds around it, before its first call.
-    void surround(std::map<std::string, std::string> environment, std::vector<std::string> arguments,
+    void surround(const std::map<std::string, std::string> &environment, std::vector<std::string> arguments,
                   wasm::FileTable files) {
         arguments_ = std::move(arguments);
-        environment_ = std::move(environment);
+        environment_ = PackedVariables(environment);
         files_ = std::move(files);
     }
     // Makes the instance; its start function may wait, which `live` goes on with. Error as Instance::start.
@@ -196,8 +197,8 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     uint32_t channel_handle(uint32_t place) const override { return channels_.handle(place); }
     std::string_view channel_name(uint32_t place) const override { return channels_.name(place); }
     uint32_t events() const override;
-    std::string_view event_topic(uint32_t place) const override { return events_[place].topic; }
-    Bytes event_payload(uint32_t place) const override { return as_bytes(events_[place].payload); }
+    std::string_view event_topic(uint32_t place) const override { return event_at(place)->topic; }
+    Bytes event_payload(uint32_t place) const override { return as_bytes(event_at(place)->payload); }
     std::span<const wasm::SharedText> shared_parts(uint16_t type) const override {
         const auto found = packed.find(type);
         return found == packed.end() ? std::span<const wasm::SharedText>() : found->second;
@@ -213,6 +214,9 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     using Progress = wasm::Pod::Progress;
     enum class Next : uint8_t { nothing, request, event, tick };
 
+    std::list<Event>::const_iterator event_at(size_t place) const {
+        return std::next(events_.begin(), ptrdiff_t(place));
+    }
     void hold(Holder holder);
     void enter_freeze();
     void leave_freeze();
@@ -237,7 +241,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     Settings settings_;
     const PublisherPtr publisher_;
     wasm::ChannelTable channels_;
-    std::map<std::string, std::string> environment_;
+    PackedVariables environment_;
     std::vector<std::string> arguments_;
     wasm::FileTable files_;
     wasm::PodHost host_;
@@ -247,8 +251,9 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     async::Signal begun_;
     async::Signal stir_; // something that the run waits for may be there
     async::Signal rest_; // a freeze holds, or the run has ended
-    std::deque<CallPtr> requests_;
-    std::deque<Event> events_;
+    // Lists, because an empty std::deque holds over 500 bytes.
+    std::list<CallPtr> requests_;
+    std::list<Event> events_;
     size_t first_events_ = 0; // held ones, which go before everything else
     bool events_turn_ = false;
     uint64_t next_tick_ms_ = 0;

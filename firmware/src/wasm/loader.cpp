@@ -277,6 +277,10 @@ bool Loader::finish() {
         return refuse(Error(ErrorKind::io, hash_failed));
     }
     module_.digest = *digest;
+    const auto shrink = [](auto &...arrays) { (arrays.shrink(), ...); };
+    shrink(module_.types, module_.type_codes, module_.imports, module_.missing, module_.function_types,
+           module_.globals, module_.tables, module_.names, module_.exports, module_.element_segments,
+           module_.elements, module_.data_segments);
     return !options_.pod_rules || pod_rules();
 }
 
