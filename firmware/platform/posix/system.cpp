@@ -4,6 +4,7 @@
 #include "board.hpp"
 
 #include "kube32/generated/limits.hpp"
+#include "kube32/platform/heap.hpp"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -160,7 +161,10 @@ std::vector<FolderEntry> folder_entries(const std::string &path) {
         return mounted()->entries(*inner);
     }
     std::vector<FolderEntry> found;
-    DIR *folder = opendir(path.c_str());
+    DIR *folder = [&path] {
+        const heap::OffBoard machine; // glibc's 32 KiB buffer; a board lists its flash files without one
+        return opendir(path.c_str());
+    }();
     while (const dirent *entry = folder == nullptr ? nullptr : readdir(folder)) {
         const std::string name(entry->d_name);
         struct stat facts{};
