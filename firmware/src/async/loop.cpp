@@ -76,7 +76,10 @@ struct Loop::Poll {
     std::vector<pollfd> sockets;
 };
 
-Loop::Loop() : poll_(std::make_unique<Poll>()), wakes_(loopback()) {}
+Loop::Loop() : poll_(std::make_unique<Poll>()), wakes_(loopback()) {
+    constexpr size_t usual_sockets = 32; // the list never shrinks: grown later, it would split a large gap
+    poll_->sockets.reserve(usual_sockets);
+}
 
 Loop::~Loop() {
     if (wakes_ >= 0) {

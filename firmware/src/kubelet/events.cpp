@@ -22,11 +22,21 @@ constexpr size_t most_remembered = 32;
 constexpr int tries = 3;
 constexpr uint32_t event_retry_ms = 500;
 constexpr uint32_t event_look_ms = 20;
-// As in client-go: more messages than this, for one reason and within this time, become one Event.
-constexpr size_t most_similar = 10;
 constexpr uint64_t similar_ms = 600000;
 
+std::string event_name(const std::string &object, uint64_t suffix) {
+    std::array<char, 32> number{};
+    snprintf(number.data(), number.size(), ".%llx", static_cast<unsigned long long>(suffix));
+    return object.substr(0, 230) + number.data();
+}
+
 } // namespace
+
+Events::Events(async::Loop &loop, client::Api &api, std::string node)
+    : loop_(loop), api_(api), node_(std::move(node)), tasks_(loop) {
+    written_.reserve(most_remembered);
+    similar_.reserve(most_remembered);
+}
 
 uint64_t Events::id_of(const std::string &text) {
     Sha256 hash;
@@ -82,25 +92,27 @@ void Events::add(const client::Object &about, std::string part, std::string_view
 
 bool Events::is_one_of_many(const std::string &subject, const std::string &message) {
     const uint64_t now = loop_.now_ms();
+    const auto subject_id = uint32_t(id_of(subject));
     auto known = std::find_if(similar_.begin(), similar_.end(),
-                              [&](const Similar &entry) { return entry.subject == id_of(subject); });
+                              [&](const Similar &entry) { return entry.subject == subject_id; });
     if (known == similar_.end() || now - known->since_ms > similar_ms) {
         if (known != similar_.end()) {
             similar_.erase(known);
         } else if (similar_.size() >= most_remembered) {
-            similar_.pop_front();
+            similar_.erase(similar_.begin());
         }
-        similar_.push_back({id_of(subject), now, {}});
+        similar_.push_back({now, subject_id});
         known = similar_.end() - 1;
     }
-    const uint64_t id = id_of(message);
-    if (std::find(known->messages.begin(), known->messages.end(), id) != known->messages.end()) {
+    const auto id = uint32_t(id_of(message));
+    const auto end = known->messages.begin() + known->count;
+    if (std::find(known->messages.begin(), end, id) != end) {
         return false;
     }
-    if (known->messages.size() >= most_similar) {
+    if (known->count >= most_similar) {
         return true;
     }
-    known->messages.push_back(id);
+    known->messages[known->count++] = id;
     return false;
 }
 
@@ -139,24 +151,22 @@ async::Task<client::Answer> Events::write_one(const Event &event) {
         patch.put("message", event.message);
         patch.put("lastTimestamp", event.time);
         patch.json.end_object();
-        const std::string path = client::path_of("v1", event.space, "events", again.name);
+        const std::string path =
+            client::path_of("v1", event.space, "events", event_name(event.name, again.suffix));
         client::Answer answer = co_await api_.tell("PATCH", path, client::patch_type, patch.take());
         if (!answer.is(404)) {
             again.count -= answer.ok() ? 0 : 1;
-            written_.push_back(std::move(again));
+            written_.push_back(again);
             co_return answer;
         }
     }
-    std::array<char, 32> number{};
-    snprintf(number.data(), number.size(), ".%llx",
-             static_cast<unsigned long long>(platform::unix_us() * 1000 + serial_++ % 1000));
-    const std::string name = event.name.substr(0, 230) + number.data();
+    const uint64_t suffix = platform::unix_us() * 1000 + serial_++ % 1000;
     JsonText whole;
     whole.json.begin_object();
     whole.put("apiVersion", "v1");
     whole.put("kind", "Event");
     whole.begin("metadata");
-    whole.put("name", name);
+    whole.put("name", event_name(event.name, suffix));
     whole.put("namespace", event.space);
     whole.json.end_object();
     whole.begin("involvedObject");
@@ -189,10 +199,10 @@ async::Task<client::Answer> Events::write_one(const Event &event) {
     client::Answer answer = co_await api_.tell("POST", client::path_of("v1", event.space, "events", ""),
                                                client::json_type, whole.take());
     if (answer.ok()) {
-        written_.push_back({event.key(), name});
-        if (written_.size() > most_remembered) {
-            written_.pop_front();
+        if (written_.size() >= most_remembered) {
+            written_.erase(written_.begin());
         }
+        written_.push_back({event.key(), suffix});
     }
     co_return answer;
 }

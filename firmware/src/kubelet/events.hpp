@@ -6,7 +6,7 @@
 #include "kube32/generated/events.hpp"
 
 #include <array>
-#include <deque>
+#include <list>
 #include <string>
 #include <vector>
 
@@ -17,8 +17,7 @@ namespace kube32::kubelet {
 // dropped.
 class Events {
   public:
-    Events(async::Loop &loop, client::Api &api, std::string node)
-        : loop_(loop), api_(api), node_(std::move(node)), tasks_(loop) {}
+    Events(async::Loop &loop, client::Api &api, std::string node);
 
     // `part`: of the object, such as "spec.containers{web}"; may be empty.
     template <size_t Fields, class... Values>
@@ -55,16 +54,20 @@ class Events {
         bool is_combined = false;
         uint64_t key() const { return is_combined ? id_of(subject) : id_of(subject + message); }
     };
-    // An Event that is there, and different messages for one subject.
+    // As in client-go: more messages than this, for one reason and within a time, become one Event.
+    static constexpr size_t most_similar = 10;
+    // An Event that is there, and different messages for one subject. These records outlive their pods, so
+    // they own no heap blocks, which would fragment the heap.
     struct Written {
         uint64_t key = 0;
-        std::string name;
+        uint64_t suffix = 0; // of the Event's name
         uint64_t count = 1;
     };
     struct Similar {
-        uint64_t subject = 0;
         uint64_t since_ms = 0;
-        std::vector<uint64_t> messages;
+        uint32_t subject = 0;
+        uint32_t count = 0;
+        std::array<uint32_t, most_similar> messages{};
     };
 
     client::ObjectPtr own_node() const;
@@ -77,9 +80,9 @@ class Events {
     async::Loop &loop_;
     client::Api &api_;
     const std::string node_;
-    std::deque<Event> waiting_;
-    std::deque<Written> written_; // the latest last
-    std::deque<Similar> similar_;
+    std::list<Event> waiting_;
+    std::vector<Written> written_; // the latest last
+    std::vector<Similar> similar_;
     uint32_t serial_ = 0;
     bool is_writing_ = false;
     async::Tasks tasks_;

@@ -4,6 +4,7 @@
 #include "storage/layout.hpp"
 #include "words.hpp"
 
+#include "kube32/base/memory.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/limits.hpp"
@@ -67,8 +68,13 @@ std::string module_of(std::string_view image) {
 }
 
 ModulePtr Modules::find(const std::string &digest) {
-    const auto found = loaded_.find(digest);
-    return found == loaded_.end() ? nullptr : found->second.lock();
+    ModulePtr found;
+    loaded_.each([&](async::Waiter &entry) {
+        if (auto &loaded = static_cast<Loaded &>(entry); hex(loaded.module.digest) == digest) {
+            found = ModulePtr(loaded.shared_from_this(), &loaded.module);
+        }
+    });
+    return found;
 }
 
 std::string Modules::file_of(const std::string &digest) const {
@@ -154,16 +160,25 @@ async::Task<std::string> Modules::why_missing(std::string name, std::string dige
                              : words(text::statuses::image_digest, name, digest);
 }
 
-// In slices: pods, Lease and requests go on meanwhile.
-async::Task<Error> Modules::translate(Loaded &into) {
+// In slices: pods, Lease and requests go on meanwhile. With `displaces_reserve` the code may take the
+// reserve's place, as long as the reserve fits elsewhere after each step.
+async::Task<Error> Modules::translate(Loaded &into, bool displaces_reserve) {
+    into.module = wasm::Module();
     const wasm::AbiImports imports;
     wasm::LoadOptions options;
     options.imports = &imports;
     wasm::MemorySource source(into.file.content(), true);
     wasm::ModuleReader reader(source, options, into.module);
     uint64_t begun_ns = platform::monotonic_ns();
-    while (reader.step()) {
-        if (platform::monotonic_ns() - begun_ns > slice_ns) {
+    for (bool has_more = true; has_more;) {
+        if (displaces_reserve) {
+            memory::lend();
+        }
+        has_more = reader.step();
+        if (displaces_reserve && !memory::has_room_for_small_blocks(0)) {
+            co_return Error(ErrorKind::memory, "");
+        }
+        if (has_more && platform::monotonic_ns() - begun_ns > slice_ns) {
             co_await loop_.turn_of_others();
             begun_ns = platform::monotonic_ns();
         }
@@ -213,7 +228,7 @@ async::Task<ModulePtr> Modules::load(client::ObjectPtr pod, JsonView container, 
     if (obstacle || module == nullptr) {
         co_return nullptr;
     }
-    note(image, digest);
+    note(container["image"], digest);
     co_return module;
 }
 
@@ -233,7 +248,13 @@ async::Task<ModulePtr> Modules::load(std::string name, std::string &digest, Obst
         }
         loaded->file = platform::KeptFile(file_of(digest));
     }
-    const Error error = co_await translate(*loaded);
+    Error error = co_await translate(*loaded, false);
+    if (error.kind() == ErrorKind::memory) { // the code needs one block, and the reserve does not
+        Error second = co_await translate(*loaded, true);
+        if (second.kind() != ErrorKind::memory) {
+            error = std::move(second);
+        }
+    }
     if (error.kind() == ErrorKind::memory) {
         obstacle = {Obstacle::Kind::memory, std::string(error.text()), false, {}};
         co_return nullptr;
@@ -249,9 +270,8 @@ async::Task<ModulePtr> Modules::load(std::string name, std::string &digest, Obst
             bool(error));
         co_return nullptr;
     }
-    const ModulePtr module(loaded, &loaded->module);
-    loaded_[digest] = module;
-    co_return module;
+    loaded_.add(*loaded);
+    co_return ModulePtr(loaded, &loaded->module);
 }
 
 async::Task<Obstacle> Modules::pin(client::ObjectPtr pod, std::string annotation, std::string digest) {
@@ -282,8 +302,7 @@ void Modules::make_room(const std::string &digest) {
         if ((digest.empty() || left > limits::node_cached_modules) && other != digest &&
             find(other) == nullptr) {
             platform::remove_file(folder_ + "/" + entry.name);
-            names_.erase(other);
-            loaded_.erase(other);
+            names_.remove_if([&other](std::string_view named) { return named == other; });
             left--;
         }
     }
@@ -295,15 +314,12 @@ bool Modules::make_room() {
     return platform::folder_entries(folder_).size() < before;
 }
 
-void Modules::note(const std::string &image, const std::string &digest) {
+void Modules::note(JsonView image, const std::string &digest) {
     if (is_shared_) { // the API server deletes files without notice
-        std::erase_if(loaded_, [](const auto &entry) { return entry.second.expired(); });
-        std::erase_if(names_, [this](const auto &entry) { return !platform::exists(file_of(entry.first)); });
+        names_.remove_if(
+            [this](std::string_view named) { return !platform::exists(file_of(std::string(named))); });
     }
-    std::vector<std::string> &names = names_[digest];
-    names.erase(std::remove(names.begin(), names.end(), image), names.end());
-    names.insert(names.begin(), image);
-    names.resize(std::min<size_t>(names.size(), limits::node_image_names - 1));
+    names_.add(digest, image);
 }
 
 std::string Modules::images() const {
@@ -321,10 +337,7 @@ std::string Modules::images() const {
         json.name("names");
         json.begin_array();
         json.string("wasm-sha256:" + digest);
-        const auto names = names_.find(digest);
-        for (const std::string &name : names == names_.end() ? std::vector<std::string>() : names->second) {
-            json.string(name);
-        }
+        names_.write(digest, json);
         json.end_array();
         json.name("sizeBytes");
         json.number(all[i].bytes);

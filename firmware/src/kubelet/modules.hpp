@@ -2,6 +2,7 @@
 // where its file lies.
 #pragma once
 
+#include "image_names.hpp"
 #include "obstacle.hpp"
 
 #include "kube32/async/signal.hpp"
@@ -9,7 +10,6 @@
 #include "kube32/platform/system.hpp"
 #include "kube32/wasm/module.hpp"
 
-#include <map>
 #include <memory>
 
 namespace kube32::kubelet {
@@ -31,28 +31,28 @@ class Modules {
     bool make_room();
 
   private:
-    struct Loaded {
+    struct Loaded final : async::Waiter, std::enable_shared_from_this<Loaded> {
         platform::KeptFile file;
         wasm::Module module;
     };
     async::Task<ModulePtr> load(std::string name, std::string &digest, Obstacle &obstacle);
     async::Task<bool> fetch(std::string name, std::string &digest, Obstacle &obstacle);
     async::Task<bool> receive(net::Response &response, std::string &digest, Obstacle &obstacle);
-    async::Task<Error> translate(Loaded &into);
+    async::Task<Error> translate(Loaded &into, bool displaces_reserve);
     async::Task<std::string> why_missing(std::string name, std::string digest);
     async::Task<Obstacle> pin(client::ObjectPtr pod, std::string annotation, std::string digest);
     ModulePtr find(const std::string &digest);
     std::string file_of(const std::string &digest) const;
     void make_room(const std::string &digest);
-    void note(const std::string &image, const std::string &digest);
+    void note(JsonView image, const std::string &digest);
 
     async::Loop &loop_;
     client::Api &api_;
     const std::string folder_;
     const bool is_shared_;
-    async::Turn turn_; // one module is fetched and translated at a time
-    std::map<std::string, std::weak_ptr<const wasm::Module>> loaded_;
-    std::map<std::string, std::vector<std::string>> names_; // of images, by digest: the latest first
+    async::Turn turn_;      // one module is fetched and translated at a time
+    async::Waiters loaded_; // each leaves when it is destroyed
+    ImageNames names_;
 };
 
 // The name of the module that an image means; empty if it can mean none.

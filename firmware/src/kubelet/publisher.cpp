@@ -7,8 +7,9 @@
 
 namespace kube32::kubelet {
 
-Publisher::Publisher(async::Loop &loop, async::Tasks &sending, const SendEvent &send, std::string space)
-    : loop_(loop), sending_(sending), send_(send), space_(std::move(space)),
+Publisher::Publisher(async::Loop &loop, async::Tasks &sending, const SendEvent &send, std::string space,
+                     std::string uid)
+    : loop_(loop), sending_(sending), send_(send), space_(std::move(space)), uid_(std::move(uid)),
       bucket_(limits::pod_publish_per_s, limits::pod_publish_burst), idle_(loop) {
     idle_.set();
 }
@@ -58,13 +59,15 @@ async::Task<void> Publisher::drain(uint32_t ms) {
 }
 
 PublisherPtr Publishers::of(const std::string &space, const std::string &uid) {
-    for (auto at = all_.begin(); at != all_.end();) {
-        at = at->second.expired() ? all_.erase(at) : std::next(at);
-    }
-    PublisherPtr found = all_[uid].lock();
+    PublisherPtr found;
+    all_.each([&](async::Waiter &entry) {
+        if (auto &publisher = static_cast<Publisher &>(entry); publisher.uid() == uid) {
+            found = publisher.shared_from_this();
+        }
+    });
     if (found == nullptr) {
-        found = std::make_shared<Publisher>(loop_, sending_, send_, space);
-        all_[uid] = found;
+        found = std::make_shared<Publisher>(loop_, sending_, send_, space, uid);
+        all_.add(*found);
     }
     return found;
 }

@@ -6,9 +6,8 @@
 #include "kube32/async/tasks.hpp"
 #include "kube32/base/bytes.hpp"
 
-#include <deque>
 #include <functional>
-#include <map>
+#include <list>
 #include <memory>
 #include <string>
 
@@ -18,10 +17,12 @@ namespace kube32::kubelet {
 using SendEvent = std::function<async::Task<void>(std::string space, std::string topic, std::string payload)>;
 
 // The events of one pod that wait. It lives until they are sent, also when the pod has ended.
-class Publisher final : public std::enable_shared_from_this<Publisher> {
+class Publisher final : public async::Waiter, public std::enable_shared_from_this<Publisher> {
   public:
     // `sending`: the node's tasks that send.
-    Publisher(async::Loop &loop, async::Tasks &sending, const SendEvent &send, std::string space);
+    Publisher(async::Loop &loop, async::Tasks &sending, const SendEvent &send, std::string space,
+              std::string uid);
+    const std::string &uid() const { return uid_; }
 
     // Takes an event: 0, or an error of the pod ABI.
     int32_t publish(std::string_view topic, Bytes payload);
@@ -44,8 +45,9 @@ class Publisher final : public std::enable_shared_from_this<Publisher> {
     async::Tasks &sending_;
     const SendEvent &send_;
     const std::string space_;
+    const std::string uid_;
     Bucket bucket_;
-    std::deque<Event> events_;
+    std::list<Event> events_;
     async::Signal idle_;
     bool is_held_ = false;
 };
@@ -61,7 +63,7 @@ class Publishers {
     async::Loop &loop_;
     const SendEvent send_;
     async::Tasks sending_;
-    std::map<std::string, std::weak_ptr<Publisher>> all_;
+    async::Waiters all_; // each leaves when it is destroyed
 };
 
 } // namespace kube32::kubelet

@@ -30,8 +30,9 @@ unsigned by_type(uint8_t type, unsigned for_i32, unsigned for_i64, unsigned for_
 } // namespace
 
 void Emitter::unit(uint32_t value) {
-    if (live_ && !code_.push(Unit(value))) {
-        no_memory_ = true;
+    if (live_ && !no_memory_ && !code_.push(Unit(value))) {
+        // The gap that is too small for the usual growth may still hold the rest of the code.
+        no_memory_ = !code_.reserve(code_.size() + code_.size() / 16 + 1) || !code_.push(Unit(value));
     }
 }
 

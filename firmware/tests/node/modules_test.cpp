@@ -1,6 +1,9 @@
 // A node's flash is small: modules that nobody needs go before one that somebody wants is given up.
 #include "lone_node.hpp"
 
+#include "kube32/base/memory.hpp"
+#include "kube32/platform/heap.hpp"
+
 #include "../testing.hpp"
 
 using namespace kube32;
@@ -29,4 +32,69 @@ TEST_CASE("when a module does not fit, those that no pod has make room") {
     };
     world.loop.run(test());
     std::filesystem::remove(part);
+}
+
+TEST_CASE("status.images has the latest names of a module, each once") {
+    World world;
+    const std::string pod = world.pod("echo")->text();
+    for (const std::string_view image : {"a", "b", "c", "d", R"(x\"\n/e)", "c"}) {
+        std::string text = pod;
+        text.replace(text.find("wasm://m"), 8, image);
+        world.loop.run(world.load(client::Object::read(text)));
+    }
+    CHECK(world.modules.images().find(R"(","c","x\"\n/e","d","b"],)") != std::string::npos);
+}
+
+TEST_CASE("a module loads if its code and the reserve fit, though the code's usual growth does not") {
+    if (heap::use().allocated == 0) { // under a sanitizer the heap has no limit
+        return;
+    }
+    constexpr size_t reserve_bytes = 16384, code_bytes = 21000;
+    const auto sized = [](const std::string &bytes) {
+        return std::string{char(0x80 | (bytes.size() & 0x7F)), char(0x80 | (bytes.size() >> 7 & 0x7F)),
+                           char(bytes.size() >> 14)} +
+               bytes;
+    };
+    using namespace std::string_literals;
+    const std::string head = "\0asm\1\0\0\0"
+                             "\1\4\1\x60\0\0"       // one type: () -> ()
+                             "\3\2\1\0"             // one function
+                             "\5\3\1\0\1"           // a page of memory
+                             "\7\x0A\1\6_start\0\0" // its export
+                             "\x0A"s;
+    World world;
+    std::string stores, digest;
+    const auto load = [&] {
+        world.loaded.clear();
+        world.loop.run(world.load(
+            client::Object::read(R"({"metadata":{"annotations":{")" + std::string(names::ann_wasm_sha256) +
+                                 R"(":")" + digest + R"("}},"spec":{"containers":[{"image":"m"}]}})")));
+        return world.loaded[0] == nullptr ? 0 : world.loaded[0]->code.size() * sizeof(wasm::Unit);
+    };
+    size_t translated = 0;
+    do {
+        for (int i = 0; i < 50; i++) {
+            stores += "\x20\0\x20\0\x36\2\4"s; // local.get 0, local.get 0, i32.store
+        }
+        const std::string module = head + sized("\1" + sized("\1\1\x7F" + stores + "\x0B"));
+        Sha256 hash;
+        hash.update(as_bytes(module));
+        digest = hex(hash.finish().value());
+        REQUIRE(!platform::write_file(world.folder.path + "/" + digest + ".wasm", as_bytes(module)));
+        translated = load();
+    } while (translated != 0 && translated < code_bytes);
+    REQUIRE(translated >= code_bytes);
+    world.loaded.clear();
+    memory::hold_back(reserve_bytes);
+    heap::limit(heap::use().live + 33000);
+    const size_t when_short = load();
+    const bool has_reserve = memory::has_room(memory::Work::grows, 0);
+    world.loaded.clear();
+    heap::limit(heap::use().live + 15000);
+    const size_t when_too_short = load();
+    heap::limit(heap::unlimited);
+    memory::hold_back(0);
+    CHECK(when_short == translated);
+    CHECK(has_reserve);
+    CHECK(when_too_short == 0);
 }
