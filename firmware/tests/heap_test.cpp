@@ -139,17 +139,15 @@ TEST_CASE("a board's heap in pieces refuses what would fit it in one") {
     CHECK(after.largest_gap == before.largest_gap);
 }
 
-TEST_CASE("the reserve recovers when small blocks have split every gap that could hold it") {
-    constexpr size_t reserve = 24576, gap = 10000;
-    const size_t whole = heap::use().largest_gap;
-    if (whole == 0) {
-        return; // only a board's build places its blocks
-    }
+namespace {
+
+constexpr size_t reserve = 24576;
+
+// Splits the free heap into gaps of this size, and returns the blocks between them.
+std::vector<void *> fragment(size_t gap) {
     std::vector<void *> gaps, pins;
-    gaps.reserve(whole / gap + 32);
-    pins.reserve(whole / gap + 32);
-    memory::hold_back(reserve);
-    memory::lend();
+    gaps.reserve(heap::use().largest_gap / gap + 32);
+    pins.reserve(gaps.capacity());
     while (void *block = take(gap)) {
         gaps.push_back(block);
         pins.push_back(take(1000));
@@ -157,6 +155,36 @@ TEST_CASE("the reserve recovers when small blocks have split every gap that coul
     for (void *block : gaps) {
         give(block);
     }
+    return pins;
+}
+
+} // namespace
+
+TEST_CASE("small work is admitted in a heap that has only small gaps") {
+    if (heap::use().largest_gap == 0) {
+        return; // only a board's build places its blocks
+    }
+    memory::hold_back(reserve);
+    const std::vector<void *> pins = fragment(2500);
+    const bool admits_small = memory::has_room(memory::Work::grows, 100);
+    const bool admits_large = memory::has_room(memory::Work::grows, 4096);
+    const bool admits_too_many = memory::has_room_for_small_blocks(100'000'000);
+    for (void *block : pins) {
+        give(block);
+    }
+    memory::hold_back(0);
+    CHECK(admits_small);
+    CHECK(!admits_large);
+    CHECK(!admits_too_many);
+}
+
+TEST_CASE("the reserve recovers when small blocks have split every gap that could hold it") {
+    if (heap::use().largest_gap == 0) {
+        return;
+    }
+    memory::hold_back(reserve);
+    memory::lend();
+    const std::vector<void *> pins = fragment(10000);
     const size_t largest = heap::use().largest_gap;
     const size_t before = heap::use().live;
     memory::recover();

@@ -38,9 +38,13 @@ bool add_segment(void *&chain, size_t bytes) {
     return segment != nullptr;
 }
 
-// The segments are small, so that they fill small gaps and leave the large ones.
+// Segments of this size fill small gaps and leave the large ones.
+size_t small_segment_bytes() {
+    return wanted_bytes / 16;
+}
+
 bool add_small_segments(void *&chain, size_t bytes) {
-    const size_t each = wanted_bytes / 16;
+    const size_t each = small_segment_bytes();
     for (size_t added = 0; added < bytes; added += each) {
         if (each == 0 || !add_segment(chain, each)) {
             return false;
@@ -167,7 +171,7 @@ bool has_room(Work work, size_t bytes) {
             return true;
         }
         if (work == Work::grows) {
-            return false;
+            return bytes <= small_segment_bytes() && has_room_for_small_blocks(bytes + wanted / 4);
         }
     }
     for (const size_t part : {wanted / 2, wanted / 4}) {
