@@ -59,7 +59,7 @@ stacks:
     - kube32::wasm::FunctionTranslator::fail 144
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::push_back 32
+    - std::__cxx11::basic_string::append 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -85,7 +85,7 @@ stacks:
     - kube32::wasm::{anonymous}::out_of_memory_trap 112
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::push_back 32
+    - std::__cxx11::basic_string::append 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -104,12 +104,12 @@ stacks:
     - kube32::SnapshotReader::step 64
     - kube32::SnapshotReader::read_section_header 96
     - kube32::SnapshotReader::end_section 48
-    - kube32::SnapshotReader::read_channels 144
+    - kube32::SnapshotReader::read_events 144
     - kube32::SnapshotReader::take_text 144
     - kube32::SnapshotReader::too_many 192
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::push_back 32
+    - std::__cxx11::basic_string::append 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -130,13 +130,13 @@ stacks:
     - memmove 32
     - memcpy 32
 code:
-  base: 3174
+  base: 3401
   formats: 43943
   json: 9204
   storage: 87628
-  wasm: 106990
+  wasm: 108265
 static_ram:
-  base: 33
+  base: 34
 functions:
   base/memory kube32::memory::has_room_for: 448
   formats/k32l kube32::k32l::Body::text[abi:cxx11]: 269
@@ -319,15 +319,15 @@ functions:
   wasm/instance kube32::wasm::Instance::ended: 318
   wasm/instance kube32::wasm::Instance::make: 802
   wasm/instance std::__cxx11::basic_string::_M_replace: 323
-  wasm/interpreter kube32::wasm::interpret: 28917
+  wasm/interpreter kube32::wasm::interpret: 29429
   wasm/loader kube32::wasm::Loader::Loader: 306
-  wasm/loader kube32::wasm::Loader::finish: 260
+  wasm/loader kube32::wasm::Loader::finish: 588
   wasm/loader kube32::wasm::Loader::next_section: 476
   wasm/loader kube32::wasm::Loader::preamble: 701
-  wasm/loader kube32::wasm::Loader::section: 295
+  wasm/loader kube32::wasm::Loader::section: 291
   wasm/loader kube32::wasm::Module::~Module: 294
   wasm/loader_code kube32::wasm::Loader::body: 395
-  wasm/loader_code kube32::wasm::Loader::code: 417
+  wasm/loader_code kube32::wasm::Loader::code: 435
   wasm/loader_code kube32::wasm::Loader::data: 595
   wasm/loader_code kube32::wasm::Loader::elements: 587
   wasm/loader_types kube32::wasm::Loader::constant: 552
@@ -341,14 +341,14 @@ functions:
   wasm/memory_volume kube32::wasm::MemoryVolume::list: 302
   wasm/memory_volume kube32::wasm::MemoryVolume::put: 308
   wasm/memory_volume std::vector::_M_realloc_insert: 531
-  wasm/places kube32::wasm::places_of: 1315
+  wasm/places kube32::wasm::places_of: 1323
   wasm/state kube32::wasm::Carried::put_section: 269
   wasm/state kube32::wasm::StateExpectation::StateExpectation: 784
   wasm/symbols kube32::wasm::SymbolParser::item: 605
   wasm/symbols kube32::wasm::demangled[abi:cxx11]: 373
   wasm/translator kube32::wasm::FunctionTranslator::fail: 270
   wasm/translator kube32::wasm::FunctionTranslator::instruction: 701
-  wasm/translator kube32::wasm::FunctionTranslator::pass: 485
+  wasm/translator kube32::wasm::FunctionTranslator::pass: 493
   wasm/translator kube32::wasm::FunctionTranslator::read_locals: 383
   wasm/translator kube32::wasm::FunctionTranslator::select: 364
   wasm/translator kube32::wasm::FunctionTranslator::variable: 460
@@ -358,9 +358,9 @@ functions:
   wasm/translator_control kube32::wasm::FunctionTranslator::branch_if: 416
   wasm/translator_control kube32::wasm::FunctionTranslator::branch_table: 271
   wasm/translator_control kube32::wasm::FunctionTranslator::call_indirect: 258
-  wasm/translator_control kube32::wasm::FunctionTranslator::condition_of: 319
+  wasm/translator_control kube32::wasm::FunctionTranslator::condition_of: 337
   wasm/translator_control kube32::wasm::FunctionTranslator::control: 344
-  wasm/translator_control kube32::wasm::FunctionTranslator::end: 288
+  wasm/translator_control kube32::wasm::FunctionTranslator::end: 296
   wasm/translator_control kube32::wasm::FunctionTranslator::write_table: 372
   wasm/translator_numeric kube32::wasm::FunctionTranslator::binary: 695
   wasm/translator_numeric kube32::wasm::FunctionTranslator::load: 426
