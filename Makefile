@@ -160,7 +160,7 @@ soak: $(VENV)/.test
 .PHONY: tiny
 tiny: $(VENV)/.test
 	KUBE32_TINY_SECONDS=$(or $(SECONDS),1200) KUBE32_TINY_SEED=$(or $(SEED),$(shell date +%s)) \
-		$(PYTEST) tests/e2e/boards/test_tiny.py tests/e2e/boards/test_hardware.py -s
+		$(PYTEST) tests/e2e/boards/test_tiny.py -s
 
 # With the sanitizers: the unit tests of core and node for memory, undefined behaviour and threads, then clusters whose
 # boards are built like that.

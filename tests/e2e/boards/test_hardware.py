@@ -1,7 +1,6 @@
 """Pods on simulated boards: the firmware's drivers on their models, and the Python node."""
 
 import json
-import os
 import struct
 
 import pytest
@@ -9,12 +8,12 @@ from kube32_build import build
 
 from tests.conftest import ROOT, SimCluster
 from tests.e2e.boards.test_board_services import command
-from tests.e2e.boards.test_devices import Desk
-from tests.e2e.boards.test_tiny import cardputer, heap
+from tests.e2e.boards.test_devices import CORE, Desk
+from tests.e2e.boards.test_tiny import KEPT_BYTES, cardputer, heap
 from tests.e2e.cli.test_ui import shown
 from tests.e2e.support.browser import browser
 from tests.e2e.support.world import World
-from tests.patience import PATIENCE_S
+from tests.patience import PATIENCE, PATIENCE_S
 
 CARDPUTER = ("--hardware", "cardputer", "--sim-i2c", "bme688")
 
@@ -130,13 +129,19 @@ def test_the_firmware_and_the_python_node_give_equal_results_and_pixels(cluster)
     assert "11 alike, 0 different" in said
 
 
-# Three Devices take nearly the whole heap, by an amount that depends on timing. `make tiny` runs them.
-WORKLOADS = [use_three_drivers] + [read_three_devices] * ("KUBE32_TINY_SECONDS" in os.environ)
+def remove_workloads(cluster, node):
+    desk = Desk(cluster)
+    pods = cluster.get("pods")["items"]
+    assert {pod["status"]["containerStatuses"][0]["restartCount"] for pod in pods} == {0}
+    cluster.kubectl("delete", "devices", "--all", PATIENCE)
+    cluster.kubectl("delete", "pods", "--all", PATIENCE)
+    cluster.kubectl("delete", "service", "sensor", "--ignore-not-found")
+    desk.wait(f"{CORE}/pods", lambda pods: not pods["items"])
+    cluster.cli("board", node, "set", "bme688", "state=ok")
 
 
-@pytest.mark.parametrize("workload", WORKLOADS)
-def test_a_cardputer_runs_its_status_screen_and_three_drivers_in_its_heap(cluster, workload):
-    """Each on a freshly booted board. The drivers do not start after the Devices: see docs/guide/limits.md."""
+def test_a_cardputer_runs_its_status_screen_and_three_drivers_in_its_heap(cluster):
+    """Without a reboot in between."""
     try:
         build.need_32_bits("cardputer")
     except build.BuildError as missing:
@@ -148,11 +153,13 @@ def test_a_cardputer_runs_its_status_screen_and_three_drivers_in_its_heap(cluste
     node = cluster.start(
         "tiny", *join, *CARDPUTER, "--console", str(cluster.folder / "tiny.tty"), program=program, keeps=True
     )
-    workload(cluster, "tiny")
-    print(f"heap in use: {heap(cluster)} bytes")
-    assert [
-        pod["status"]["containerStatuses"][0]["restartCount"] for pod in cluster.get("pods")["items"]
-    ] == [0] * 3
+    wait(cluster, "tiny", "text", "no pods")
+    idle = heap(cluster)
+    for workload in (read_three_devices, use_three_drivers, read_three_devices):
+        workload(cluster, "tiny")
+        print(f"heap in use: {heap(cluster)} bytes")
+        remove_workloads(cluster, "tiny")
+        cluster.until("the heap is released", lambda: heap(cluster) < idle + KEPT_BYTES)
+    use_three_drivers(cluster, "tiny")
     assert node.stop() == 0
-    if workload is use_three_drivers:
-        assert node.log.count("restart without state") == 3
+    assert node.log.count("restart without state") == 3
