@@ -12,7 +12,7 @@ from kube32.wasm.plan import plan_memory
 from kube32.wasm.traits import grows_memory, repeats_constructors
 from kube32.wasm.validate import CODE_SECTION
 
-# A board keeps translated code in RAM. A Cardputer's heap takes this much code; about 30 KiB is the most it can.
+# A board keeps translated code in RAM. A Cardputer's heap takes this much code with a margin: docs/guide/limits.md.
 _BOARD_CODE_BYTES = 24 * 1024
 
 
