@@ -21,19 +21,21 @@ constexpr uint64_t transient_ms = 30'000;
 
 Placer::Placer(Cluster &cluster) : cluster_(cluster) {
     cluster.subscribe(Kind::Pod, *this);
+    cluster.subscribe(Kind::Lease, *this); // renewals come every few seconds, also in an idle cluster
 }
 
-void Placer::changed(Kind, const Value &old, const Value &now) {
-    if (!now) {
+void Placer::changed(Kind kind, const Value &old, const Value &now) {
+    if (kind == Kind::Lease) {
+        // A snapshot's footprint shares the text of its Checkpoint, and would keep that in memory.
+        for (Member &notes : notes_.edit_each()) {
+            if (!is_current(notes["snapshot"])) {
+                notes.erase("snapshot");
+            }
+        }
+    } else if (!now) {
         notes_.erase(key_of(old));
     } else if (restore_from(now) && has_started(now)) {
         notes_.edit(key_of(now)).erase("refusals");
-    }
-    // A snapshot's footprint shares the text of its Checkpoint, and would keep that in memory.
-    for (Member &notes : notes_.edit_each()) {
-        if (!is_current(notes["snapshot"])) {
-            notes.erase("snapshot");
-        }
     }
 }
 

@@ -16,6 +16,8 @@ SEED = int(os.environ.get("KUBE32_CHAOS_SEED", "1"))
 LEAST_ROUNDS = 4
 # Controllers keep notes on each pod that has moved, and periodic checkpoints continue during the measurement.
 HEAP_TOLERANCE = 24 * 1024
+# The scheduler remembers a snapshot's size for 30 s.
+NOTES_EXPIRE_S = 35
 
 
 def test_chaos_loses_no_write_runs_no_pod_twice_and_leaks_nothing(tmp_path):
@@ -50,6 +52,7 @@ def test_chaos_loses_no_write_runs_no_pod_twice_and_leaks_nothing(tmp_path):
             assert not play.complaints()
             time.sleep(PACE_S)
         assert not play.end()
+        time.sleep(NOTES_EXPIRE_S)
         after = play.resting_heap()
         print(f"{play.writes} acknowledged writes; heap at rest: {before} before, {after} after")
         assert play.ends["Completed"]
