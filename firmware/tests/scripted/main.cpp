@@ -130,8 +130,11 @@ class Scripted final : net::Handler {
                                    Value::none());
         } else if (verb == "limit") { // an upload that never ends takes the rest of the pool
             ballast_.reset();
-            (void)cluster_.pool->begin(
-                "/", cluster_.capacity.snapshot_pool_bytes - uint64_t(command["bytes"].integer()), ballast_);
+            const std::string rest(cluster_.capacity.snapshot_pool_bytes - size_t(command["bytes"].integer()),
+                                   0);
+            if (!cluster_.pool->begin("/", rest.size(), ballast_)) {
+                (void)cluster_.pool->write(*ballast_, as_bytes(rest));
+            }
         } else if (verb == "whereabouts") {
             return Value(int(controllers::whereabouts(command["pod"], command["checkpoint"])));
         } else if (verb == "obstacles") {
