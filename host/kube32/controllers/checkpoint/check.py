@@ -5,7 +5,7 @@ from http import HTTPStatus
 import orjson
 
 from kube32.client.api import ApiClient, ApiError
-from kube32.contract import KUBELET, LIMITS, Limits, resource_of, text
+from kube32.contract import KUBELET, Limits, resource_of, text
 from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.failure import StepFailed, blocked
 from kube32.controllers.checkpoint.preparation import Plan, Preparation
@@ -25,9 +25,9 @@ class Checks:
         client: ApiClient,
         preparation: Preparation,
         bookings: Bookings | Placer,
-        limits: Limits = LIMITS,
+        limits: Limits | None = None,
     ) -> None:
-        self._pool_bytes = limits.snapshot_pool_bytes
+        self._limits = limits
         self._client = client
         self._preparation = preparation
         self._placer = Placer.of(bookings)
@@ -58,8 +58,10 @@ class Checks:
         if found:
             raise blocked(found)
         size = sum(int(plan.footprint.get(part, 0)) for part in ("memoryBytes", "filesBytes", "configBytes"))
-        if size >= self._pool_bytes:  # a snapshot also has a header
-            raise StepFailed(text.failures.exceeds_pool(size=size, limit=self._pool_bytes))
+        if (
+            self._limits is not None and size >= self._limits.snapshot_pool_bytes
+        ):  # a snapshot also has a header
+            raise StepFailed(text.failures.exceeds_pool(size=size, limit=self._limits.snapshot_pool_bytes))
         return plan
 
     async def _nodes(self, pod: Obj, target: Obj) -> list[Obj]:
