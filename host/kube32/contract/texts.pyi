@@ -1007,6 +1007,8 @@ class Reasons:
 class Statuses:
     def firewall(self, *, function: object, grant: object) -> str:
         """[FIREWALL] denied {function}: the pod does not request {grant}"""
+    def firewall_unit(self, *, function: object, unit: object) -> str:
+        """[FIREWALL] denied {function}({unit}): the pod's grants do not cover this pin, channel, bus or address"""
     def args_unused(self) -> str:
         """[kube32] command and args have no effect: the module does not import WASI's args_get"""
     def no_response(self, *, method: object, target: object) -> str:

@@ -136,6 +136,7 @@ def test_failing_calls_stall_neither_the_lease_nor_another_pod(desk, world, node
     desk.cli("board", node, "type", "alive")
     wait(desk, node, "text", "alive")
     desk.until("a renewal of the Lease", lambda: renewed() != before)
+    assert desk.http("GET", f"{PODS}/failing/log")[2].count(b"[FIREWALL] denied esp32_gpio_write(") == 1
     (status,) = world.pod("failing")["status"]["containerStatuses"]
     assert (list(status["state"]), status["restartCount"]) == (["running"], 0)
 

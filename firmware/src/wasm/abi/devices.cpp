@@ -16,6 +16,9 @@ uint64_t HostCall::device() {
         return result(K32_ERR_NODEV);
     }
     const std::optional<int32_t> done = services().call_device({AbiFunctionId(number), a, memory});
+    if (done == K32_ERR_PERM) {
+        log_denied_unit();
+    }
     return done ? result(*done) : pause({Wish::Kind::device, 0, 0, {}});
 }
 

@@ -56,15 +56,27 @@ uint64_t PodHost::go_on(const Outcome &outcome, PodMemory memory, Trap &trap) {
     return HostCall{*this, 0, arguments_, memory, trap}.go_on(outcome);
 }
 
+bool HostCall::is_first_denial() {
+    uint8_t &told = host.denied_[number / 8];
+    const auto bit = uint8_t(1u << number % 8);
+    const bool is_first = !(told & bit);
+    told |= bit;
+    return is_first;
+}
+
+void HostCall::log_denied_unit() {
+    if (is_first_denial()) {
+        services().log(filled(kube32::text::statuses::firewall_unit,
+                              {Field(abi_table[number].name), Field(unsigned(a[0]))}));
+    }
+}
+
 bool HostCall::denied() {
     const AbiFunction &function = abi_table[number];
     if (services().has(function.grant)) {
         return false;
     }
-    uint8_t &told = host.denied_[number / 8];
-    const auto bit = uint8_t(1u << number % 8);
-    if (!(told & bit)) {
-        told |= bit;
+    if (is_first_denial()) {
         services().log(filled(kube32::text::statuses::firewall,
                               {Field(function.name), Field(abi::grants[int(function.grant)].wanted)}));
     }

@@ -54,6 +54,9 @@ struct HostCall {
 
     // Whether the pod did not ask for what the function needs; its log says so once for each function.
     bool denied();
+    // The pod's grant is for another pin, channel, bus or address.
+    void log_denied_unit();
+    bool is_first_denial();
     // The call goes on with the second half of the function when the wish has come true.
     uint64_t pause(const Wish &wish);
     uint64_t go_on(const Outcome &outcome);

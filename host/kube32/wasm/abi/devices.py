@@ -34,7 +34,10 @@ def device_functions(
     def device(function: AbiFunction, *arguments: int) -> int:
         if firewall.denies(function.grant, function.name):
             return DENIED
-        return calls.call(function.name, *arguments) if calls and function.grant in present else _NODEV
+        result = calls.call(function.name, *arguments) if calls and function.grant in present else _NODEV
+        if result == DENIED:
+            firewall.log_denied_unit(function.name, arguments[0] & 0xFFFFFFFF)
+        return result
 
     def temperature(out: int) -> int:
         if firewall.denies("chip-temp", "esp32_chip_temp_read"):

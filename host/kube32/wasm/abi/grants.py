@@ -23,3 +23,9 @@ class Firewall:
             names = [*wanted.resources, *wanted.capabilities]
             self._services.log(text.statuses.firewall(function=function, grant=names[0]))
         return True
+
+    def log_denied_unit(self, function: str, unit: int) -> None:
+        """Logs once that the pod's grant is for another pin, channel, bus or address."""
+        if function not in self._told:
+            self._told.add(function)
+            self._services.log(text.statuses.firewall_unit(function=function, unit=unit))
