@@ -137,6 +137,11 @@ def test_a_pulled_card_is_an_error_until_it_is_back(desk):
             "capacity"
         ]
 
+    def appended(proxy):
+        status, _, body = desk.http("GET", f"{proxy}/")
+        found = list(memoryview(body[:-512]).cast("i")) if status == 200 else [IO_ERROR]
+        return found[0] == 0 and found
+
     card = desk.folder / "board/card"
     wasm = reporting(
         ("k32_fs_open", "log", WRITE | CREATE | APPEND),
@@ -150,10 +155,13 @@ def test_a_pulled_card_is_an_error_until_it_is_back(desk):
         try:
             assert results(desk, proxy)[0][0] == IO_ERROR
             desk.until("the card is withdrawn", lambda: offers_storage() == ("false", False))
+            assert desk.processes["board"].stop() == 0
+            desk.board("board", "--hardware", "cardputer")
+            assert not card.exists() and offers_storage() == ("false", False)
         finally:
             pulled.rename(card)
         desk.until("the card is offered", lambda: offers_storage() == ("true", True))
-        assert results(desk, proxy)[0] == [0, 1, 2, 0]
+        assert desk.until("the pod writes again", lambda: appended(proxy)) == [0, 1, 2, 0]
 
 
 def test_the_journal_moves_to_the_card_and_needs_it_from_then_on(tmp_path_factory):
@@ -169,7 +177,10 @@ def test_the_journal_moves_to_the_card_and_needs_it_from_then_on(tmp_path_factor
         assert journal.stat().st_size == 4 << 20 and b"written to card" in journal.read_bytes()
 
         pulled = card.rename(devkit.folder / "pulled")
-        for arguments in ((), with_card):  # no card, then a blank one
+        for slot in ("none", "empty", "blank card"):
+            if slot == "blank card":
+                card.mkdir()
+            arguments = () if slot == "none" else with_card
             process = devkit.boot(*arguments, wait=False)
             assert process.popen.wait(PATIENCE_S) != 0 and "insert it and restart" in process.log
 

@@ -4,7 +4,9 @@
 #include "kube32/base/words.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/messages_hardware.hpp"
+#include "kube32/platform/files.hpp"
 #include "kube32/platform/heap.hpp"
+#include "kube32/platform/system.hpp"
 
 #include <sys/stat.h>
 
@@ -14,7 +16,17 @@ namespace kube32::node {
 
 Error SimulatedHardware::insert_card(async::Loop &loop, const std::string &folder, Options &options) {
     constexpr size_t driver_bytes = 8192; // 6,348 for the FAT volume; the SPI bus and the card are estimated
-    if ((mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) || access((folder + "/").c_str(), W_OK) != 0) {
+    // Only the first boot creates the folder. If it is missing later, the card was pulled.
+    const std::string marker = folder + ".created";
+    if (!platform::exists(marker)) {
+        if (mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) {
+            return Error(ErrorKind::argument, folder + ": " + std::strerror(errno));
+        }
+        if (Error error = platform::keep_file(marker, {})) {
+            return error;
+        }
+    }
+    if (access((folder + "/").c_str(), W_OK) != 0 && errno != ENOENT) {
         return Error(ErrorKind::argument, folder + ": " + std::strerror(errno));
     }
     card_memory_ = hardware::models::driver_memory(driver_bytes);
