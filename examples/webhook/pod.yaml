@@ -1,4 +1,5 @@
 # Calls a webhook when the button is pressed. Set WEBHOOK_URL first.
+# A server on this computer needs: kube32-sim up desk --hardware cardputer -- --egress-allow 127.0.0.1/32
 #   kube32-cli push examples/webhook/webhook.wasm
 #   kubectl apply -f examples/webhook/pod.yaml
 #   kube32-cli board NODE press G0

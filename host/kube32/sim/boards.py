@@ -134,6 +134,7 @@ def spawn(cluster: ClusterFolder, record: Record, log: int, environment: Mapping
             [
                 *(str(program()), "--worker", "--name", cluster.name, *place),
                 *("--data-dir", str(cluster.path / "node"), "--ready-file", str(cluster.ready_file)),
+                *("--console", "console"),  # relative to its folder: a socket's path is limited to 107 bytes
                 *record.options,
             ],
             stdin=subprocess.DEVNULL,

@@ -163,6 +163,11 @@ def up(
         boards.room(kind)
     if control_plane:
         firmware_control_plane.check(cluster, control_plane)
+    previous = cluster.record.options if cluster.record else []
+    if board and sim_i2c and "--hardware" not in boards.with_hardware(options, previous, hardware, None):
+        raise StartError(
+            "--sim-i2c needs --hardware. To add a part to a --board node: kube32-cli board NODE plug PART"
+        )
     if board or control_plane:
         boards.program(fresh=True)
     with changing():

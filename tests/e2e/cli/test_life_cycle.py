@@ -130,6 +130,10 @@ def test_a_cluster_gets_a_board_that_nobody_has_to_own(home: Home) -> None:
     home.type("kube32-cli", "move", "counter", "--to", "desk-cardputer")
     assert json.loads(home.type(*ASK))["count"] == 2
     assert "node desk-cardputer serves pods" in home.sim("logs", "desk-cardputer")
+    console = home.folder.parent / "console"  # a shorter path
+    console.symlink_to(home.folder / ".kube32/desk-cardputer/console")
+    assert "desk-cardputer" in home.type("kube32-build", "monitor", "STATUS", "--port", str(console))
+    assert "board NODE plug" in home.sim("up", "other", "--board", "cardputer", "--sim-i2c", "bme688", code=2)
 
     said = home.sim("stop")  # the cluster, with its board, whose pod is saved
     assert "Board desk-cardputer is stopped" in said and "1 container was saved" in said
