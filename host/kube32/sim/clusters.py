@@ -96,10 +96,9 @@ class ClusterFolder:
         if not self.ready_file.exists() or self.runs:
             return False
         record = self.record
-        is_firmware = record is not None and bool(
-            record.board or record.control_plane
-        )  # it may have had pods
-        return is_firmware or any(self.path.glob("node*/pods/*"))
+        if record is not None and (record.board or record.control_plane):
+            return True  # the firmware's folder does not show whether it had pods
+        return any(self.path.glob("node*/pods/*"))
 
     @property
     def can_start(self) -> bool:
