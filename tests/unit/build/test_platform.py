@@ -13,6 +13,8 @@ from pathlib import Path
 import pytest
 from kube32_build import boards, firmware
 
+pytestmark = pytest.mark.long
+
 ROOT = Path(__file__).resolve().parents[3]
 FIRMWARE = ROOT / "firmware"
 LAYER = FIRMWARE / "platform" / "esp32s3"

@@ -23,6 +23,8 @@ from tests.lane import examples
 from kube32.contract import limits_for
 from kube32.formats import yaml_io
 
+pytestmark = pytest.mark.long
+
 HOSTILE = [
     '"',
     "\\",
@@ -226,8 +228,9 @@ def test_a_render_that_broke_off_is_done_again(tmp_path: Path) -> None:
         ["bash", "-c", limit, sys.executable, str(tmp_path)], capture_output=True, text=True, check=False
     )
     assert done.returncode == 2 and "cannot be written: File too large" in done.stderr
-    assert len(tree(tmp_path)) > 10
+    partial = len(tree(tmp_path))
     again = render("devkit", tmp_path)
+    assert 1 < partial < len(tree(tmp_path))
     assert again.exit_code == 0 and "changes of yours" not in again.output
     assert not (tmp_path / project.CHANGED).exists()
 

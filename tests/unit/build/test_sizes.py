@@ -9,6 +9,8 @@ import pytest
 from click.testing import CliRunner, Result
 from kube32_build.main import app
 
+pytestmark = pytest.mark.long
+
 pytest.importorskip("elftools", reason="pyelftools is not installed")
 
 # Where an ESP32-S3 has its instruction RAM, data RAM and mapped flash.
@@ -94,8 +96,9 @@ def test_a_stack_that_may_not_do_is_a_fault(built: Path, tmp_path: Path) -> None
         "_Z4work": "work",
         body: "",
         "inner": "inner",
+        "hardware.cpp:serve_slow_calls": f"{board}serve_slow_calls",
     }
-    frames = dict(zip(names, (100, 200, 4000, 32, 500, 700), strict=True))
+    frames = dict(zip(names, (100, 200, 4000, 32, 500, 700, 64), strict=True))
     graph(folder, names, frames, [("board.cpp:live", "_Z4work"), (body, "inner")])
     done = size("--from", folder)
     assert done.exit_code == 2

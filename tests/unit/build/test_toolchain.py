@@ -14,6 +14,8 @@ import pytest
 from kube32_build import build, debian, emulate, toolchain, xtensa
 from kube32_build.build import BuildError
 
+pytestmark = pytest.mark.long
+
 CONTENT = b"a table of a core"
 
 
@@ -92,7 +94,7 @@ def test_without_apt_the_packages_to_install_are_named(cache: Path, monkeypatch:
     described(monkeypatch, packages={"/no/such/file": "gcc-of-a-core"})
     monkeypatch.setattr(os, "geteuid", lambda: 0)
     monkeypatch.setattr(shutil, "which", lambda _: None)
-    with pytest.raises(BuildError, match="gcc-of-a-core missing"):
+    with pytest.raises(BuildError, match=r"missing system packages.*apt install gcc-of-a-core"):
         toolchain.set_up()
 
 
