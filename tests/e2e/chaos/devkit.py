@@ -145,6 +145,10 @@ class DevkitPlay(Play):
         return levels[-1]
 
     def _idle_heap(self):
+        # Until a heartbeat is flushed, the journal holds a second version of the Node. A user's write flushes it.
+        for node in (CONTROL_PLANE, *NODES):
+            flush = {"metadata": {"annotations": {"flush": f"{time.monotonic_ns():020}"}}}
+            self._ask("PATCH", f"/api/v1/nodes/{node}", flush)
         for number in range(limits_for("board-psram").watch_ring_events):
             self._ask("PATCH", f"{_CONFIGS}/record-0", {"data": {"padding": f"{number:0{len(_PADDING)}}"}})
         for node in NODES:
