@@ -83,7 +83,7 @@ bool hold(size_t bytes) {
     return false;
 }
 
-// Whether the full reserve is held afterwards. Segments are placed anew: they would split the gaps that have
+// Whether the full reserve is held afterwards. Segments are reallocated: they would split the gaps that have
 // opened around them, and one block may fit again.
 bool hold_all() {
     return !is_reserve_shared &&
