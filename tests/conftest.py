@@ -192,8 +192,11 @@ class SimCluster:
         home = self.folder / "home"
         home.mkdir(exist_ok=True)
         path = f"{BIN}{os.pathsep}{os.environ.get('PATH', '')}"
+        # One cache per test file: kubectl's discovery still lists the CRDs that another file has deleted.
+        test_file = os.environ.get("PYTEST_CURRENT_TEST", "").partition("::")[0]
         return {
             **os.environ,
+            "KUBECACHEDIR": str(home / "cache" / test_file.replace("/", "-")),
             "KUBECONFIG": str(self.kubeconfig),
             "HOME": str(home),
             "PATH": path,
