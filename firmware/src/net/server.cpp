@@ -97,6 +97,7 @@ void Exchange::end_head() {
 
 void Exchange::body_of(uint64_t length) {
     end_head();
+    unsent_bytes_ = empty_ ? 0 : length;
     if (status_ == 204 || status_ == 304) {
         writer_.no_body();
     } else {
@@ -106,6 +107,7 @@ void Exchange::body_of(uint64_t length) {
 
 void Exchange::body_in_pieces() {
     end_head();
+    unsent_bytes_ = empty_ ? 0 : UINT64_MAX;
     if (empty_) {
         writer_.no_body();
     } else {
@@ -113,17 +115,25 @@ void Exchange::body_in_pieces() {
     }
 }
 
+// A client that has the last byte may send its next request at once. That can cancel the handler before it
+// calls `end`, and must not close the connection.
+void Exchange::record_write(bool is_sent, size_t body_bytes) {
+    gone_ = !is_sent;
+    unsent_bytes_ -= body_bytes;
+    ended_ = unsent_bytes_ == 0;
+}
+
 async::Task<bool> Exchange::write(Bytes piece) {
-    if (!empty_ && !gone_) {
+    if (!empty_ && !gone_ && !piece.empty()) {
         const bool sent = co_await writer_.write(piece);
-        gone_ = !sent;
+        record_write(sent, piece.size());
     }
     co_return !gone_;
 }
 
 async::Task<bool> Exchange::flush() {
     const bool sent = !gone_ && co_await writer_.flush();
-    gone_ = !sent;
+    record_write(sent, 0);
     co_return sent;
 }
 

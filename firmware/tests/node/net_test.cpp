@@ -223,6 +223,47 @@ TEST_CASE("a server notices that a client has gone while its request is worked o
     loop.run(ask_and_leave(loop, server.port(), sleeper));
 }
 
+TEST_CASE("a client may send its next request before the handler of a complete response returns") {
+    struct Lingering final : Handler {
+        explicit Lingering(Loop &loop) : never(loop) {}
+        Task<void> handle(Exchange &exchange) override {
+            const std::string_view body = exchange.request.target == "/empty" ? "" : "body";
+            exchange.begin(200);
+            exchange.body_of(body.size());
+            co_await exchange.flush();
+            co_await exchange.write(as_bytes(body));
+            co_await never.wait();
+        }
+        bool ends_with_client(const RequestHead &) const override { return true; }
+        async::Signal never;
+    };
+    Loop loop;
+    Lingering handler(loop);
+    SocketBudget budget(loop, 2, 2);
+    Server server(loop, handler, nullptr, budget);
+    REQUIRE(!server.open("127.0.0.1", 0));
+    const auto test = [&]() -> Task<void> {
+        auto socket = co_await connect(loop, "127.0.0.1", server.port());
+        REQUIRE(bool(socket));
+        TcpStream stream(loop, std::move(*socket));
+        for (const std::string_view start : {"GET /", "HEAD /", "GET /empty", "GET /"}) {
+            const std::string request = std::string(start) + " HTTP/1.1\r\nHost: x\r\n\r\n";
+            co_await stream.write(as_bytes(request));
+            std::string response;
+            while (!response.ends_with(start == "GET /" ? "body" : "\r\n\r\n")) {
+                std::array<uint8_t, 256> piece;
+                const int32_t got = co_await stream.read(piece);
+                CHECK_MESSAGE(got > 0, "the connection was closed before ", start);
+                if (got <= 0) {
+                    co_return;
+                }
+                response += as_text(Bytes(piece).first(size_t(got)));
+            }
+        }
+    };
+    loop.run(test());
+}
+
 TEST_CASE("clients that say nothing make room for others") {
     Loop loop;
     Echo echo;

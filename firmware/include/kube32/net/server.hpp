@@ -51,7 +51,6 @@ class Exchange final : public BodySource {
     async::Task<bool> answer(uint32_t status, std::string_view type, std::string_view body);
 
     bool has_begun() const { return status_ != 0; }
-    bool has_ended() const { return ended_; }
     // Whether the client still waits for the answer.
     bool is_awaited() { return !gone_ && (!reader_.body_is_read() || stream_.is_quiet()); }
     // The connection ends after this answer.
@@ -61,6 +60,7 @@ class Exchange final : public BodySource {
   private:
     friend class Server;
     void end_head();
+    void record_write(bool is_sent, size_t body_bytes);
 
     async::Loop *loop_ = nullptr; // set together with `connection_`
     SocketBudget::Connection *connection_ = nullptr;
@@ -68,12 +68,13 @@ class Exchange final : public BodySource {
     Stream &stream_;
     Reader &reader_;
     Writer writer_;
+    uint64_t unsent_bytes_ = 0; // of the body; the maximum if it is chunked
     uint32_t status_ = 0;
     bool keeps_ = true;
     bool empty_ = false; // the answer has no body
     bool continued_ = false;
     bool gone_ = false;
-    bool ended_ = false;
+    bool ended_ = false; // the whole response has been sent
 };
 
 class Handler {
