@@ -15,6 +15,18 @@ namespace kube32::kubelet {
 
 namespace {
 
+constexpr uint32_t start_poll_ms = 5;
+
+// A restored pod is Ready in the API before its node has read the response to that status write.
+async::Task<void> wait_for_start(async::Loop &loop, PodWorker &pod, Container &container,
+                                 uint64_t timeout_ms) {
+    const uint64_t deadline_ms = loop.now_ms() + timeout_ms;
+    while (container.run() != nullptr && container.run()->holds(Run::start) && !pod.is_silent() &&
+           loop.now_ms() < deadline_ms) {
+        co_await loop.sleep(start_poll_ms);
+    }
+}
+
 // A snapshot in pieces: what is large where it lies, and what stands between in texts of its own.
 class Pieces final : public ByteSink {
   public:
@@ -149,6 +161,7 @@ async::Task<void> Endpoints::checkpoint(Request request) {
     if (is_true(net::parameter(request.query, "periodic"))) {
         pod->guard();
     }
+    co_await wait_for_start(node_.loop, *pod, container, *timeout_ms);
     const async::Turn::Taken turn = co_await pod->turn.take();
     const Hold hold{name, uid};
     if (pod->hold && !(*pod->hold == hold)) {

@@ -69,6 +69,7 @@ class CheckpointEndpoint:
         worker, container = self._registry.container(*segments)
         if request.query.get("periodic") == "true":
             worker.guard()
+        await worker.answered(timeout_ms / 1000)
         async with worker.turn:
             if hold is not None:
                 await self._make_free(worker, hold)

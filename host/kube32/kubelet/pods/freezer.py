@@ -132,7 +132,7 @@ class Freezer:
     ) -> list[str]:
         """Returns the blockers that are known before a freeze. Open files and the like show in a frozen pod only."""
         try:
-            _freezable(thread, container, blockers)
+            _freezable(thread, container, blockers, starting=True)
         except NotMovable as error:
             return error.blockers
         return [*blockers, *await luggage.blockers()]

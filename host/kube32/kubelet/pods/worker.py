@@ -332,12 +332,12 @@ class PodWorker:
 
     # --- requests and events ---
 
-    async def answered(self) -> None:
-        """Waits a moment, if the pod is about to serve and may be known as Ready already."""
+    async def answered(self, timeout_s: float | None = None) -> None:
+        """Waits a moment, or `timeout_s`, if the pod is about to serve and may be known as Ready already."""
         for container in self.containers:
             if not container.answered.is_set():
                 with contextlib.suppress(TimeoutError):
-                    async with asyncio.timeout(self._node.limits.pod_retry_after_s):
+                    async with asyncio.timeout(timeout_s or self._node.limits.pod_retry_after_s):
                         await container.answered.wait()
 
     def check(self) -> None:

@@ -39,6 +39,16 @@ async def test_the_start_is_written_until_it_is_answered(bench: Bench, answer: i
     assert not left and (await two.ask("echo")).body in (b"201", b"301")
 
 
+async def test_a_snapshot_waits_for_the_acknowledgement_of_the_start(bench: Bench) -> None:
+    two, left = await moved(bench, tools.COUNTER, *[503] * 10_000)
+    await tools.until(lambda: len(left) < 10_000)
+    assert (await two.get("/blockers/default/echo/main")).json == {"blockers": []}
+    impatient = await two.checkpoint("echo", "?timeoutMs=1")
+    assert (impatient.status, impatient.json["blockers"]) == (409, ["container main is not running"])
+    del left[1:]
+    assert (await two.checkpoint("echo", "?timeoutMs=60000")).status == 200
+
+
 @pytest.mark.parametrize("answer", [403, 404, 409])
 async def test_a_pod_that_is_somebody_elses_never_serves(bench: Bench, answer: int) -> None:
     refusals = [answer] * 10_000  # the node retries, and a real API server would refuse again
