@@ -21,6 +21,13 @@ PACKAGE = PROGRAM = "chromium-headless-shell"
 # As root Chromium has no sandbox. /dev/shm is small in containers.
 FLAGS = ("--no-sandbox", "--disable-dev-shm-usage", "--disable-gpu", "--remote-debugging-port=0")
 
+# The protocol's errors for a script that a navigation interrupted.
+_NAVIGATED = ("Inspected target navigated or closed", "Execution context was destroyed.")
+
+
+class Navigated(Exception):
+    """The page was replaced while a command ran."""
+
 
 class Page:
     """One page. `until` waits for what a script finds; `click` and `drag` are a user's mouse."""
@@ -45,6 +52,8 @@ class Page:
             if message.get("method") == "Runtime.exceptionThrown":
                 self.errors.append(json.dumps(message["params"]["exceptionDetails"]))
             if message.get("id") == number:
+                if message.get("error", {}).get("message") in _NAVIGATED:
+                    raise Navigated(method)
                 assert "error" not in message, f"{method}: {message['error']}"
                 return message["result"]
 
@@ -80,9 +89,10 @@ class Page:
     async def until(self, script: str) -> Any:
         """Waits until an expression is true in the page, and returns its value."""
         for _ in range(PATIENCE_S * 20):
-            # An element arrives as {}.
-            if (found := await self.run(script)) not in (None, False, 0, ""):
-                return found
+            with suppress(Navigated):  # a login URL redirects after it has loaded
+                # An element arrives as {}.
+                if (found := await self.run(script)) not in (None, False, 0, ""):
+                    return found
             await asyncio.sleep(0.05)
         text = await self.run("document.body.innerText")
         raise AssertionError(f"never true: {script}\nthe page:\n{text}\nerrors: {self.errors}")
