@@ -94,9 +94,7 @@ class NodeThreads:
 
         def settle(result: R | None, fault: BaseException | None) -> None:
             if done.done():
-                close = getattr(result, "close", None)
-                if close is not None:
-                    close()
+                _close(result)
             elif fault is not None:
                 done.set_exception(fault)
             else:
@@ -113,4 +111,14 @@ class NodeThreads:
                 loop.call_soon_threadsafe(settle, result, fault)
 
         threading.Thread(target=work, name=function.__name__, daemon=True).start()
-        return await done
+        try:
+            return await done
+        except asyncio.CancelledError:
+            if done.done() and not done.cancelled() and done.exception() is None:  # it arrived just before
+                _close(done.result())
+            raise
+
+
+def _close(result: object) -> None:
+    if close := getattr(result, "close", None):
+        close()
