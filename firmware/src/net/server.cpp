@@ -32,6 +32,17 @@ uint32_t status_of(Fault fault) {
 
 } // namespace
 
+bool Exchange::count_for(SocketBudget::Owner owner) {
+    if (connection_ == nullptr || is_local()) {
+        return true;
+    }
+    if (connection_->owner == SocketBudget::Owner::evicted) { // it reads only what has already arrived
+        close_after();
+        return reader_.body_is_read();
+    }
+    return connection_->budget->assign(*connection_, owner);
+}
+
 async::Task<int32_t> Exchange::read(MutableBytes into) {
     if (request.expects_continue && !continued_ && !has_begun() && !reader_.body_is_read()) {
         continued_ = true;

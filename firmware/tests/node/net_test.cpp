@@ -264,6 +264,47 @@ TEST_CASE("a client may send its next request before the handler of a complete r
     loop.run(test());
 }
 
+TEST_CASE("a request whose connection is evicted before its body arrives is refused, not malformed") {
+    struct Budgeted final : Handler {
+        Task<void> handle(Exchange &exchange) override {
+            if (exchange.count_for(SocketBudget::Owner::user)) {
+                co_await echo.handle(exchange);
+            } else {
+                co_await exchange.answer(429, "text/plain", "");
+            }
+        }
+        Echo echo;
+    };
+    std::string_view head = "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\n";
+    std::string_view expected = "HTTP/1.1 429";
+    SUBCASE("with a body") {}
+    SUBCASE("without a body it is served") {
+        head = "GET / HTTP/1.1\r\nHost: x\r\n\r\n";
+        expected = "HTTP/1.1 200";
+    }
+    Loop loop;
+    Budgeted handler;
+    SocketBudget budget(loop, 1, 1);
+    Server server(loop, handler, nullptr, budget);
+    REQUIRE(!server.open("127.0.0.1", 0));
+    const auto test = [&]() -> Task<void> {
+        auto socket = co_await connect(loop, "127.0.0.1", server.port());
+        REQUIRE(bool(socket));
+        TcpStream stream(loop, std::move(*socket));
+        for (int turn = 0; turn < 30; turn++) { // it is accepted, then idle for over a second
+            co_await loop.sleep(50);
+        }
+        co_await stream.write(as_bytes(head));
+        CHECK(!budget.admits()); // evicts it before the server reads the head
+        std::array<uint8_t, 512> piece;
+        const int32_t got = co_await stream.read(piece);
+        const std::string_view response = as_text(Bytes(piece).first(size_t(std::max(got, 0))));
+        CHECK(response.substr(0, expected.size()) == expected);
+        CHECK(response.find("Connection: close") != std::string_view::npos);
+    };
+    loop.run(test());
+}
+
 TEST_CASE("clients that say nothing make room for others") {
     Loop loop;
     Echo echo;

@@ -21,10 +21,9 @@ class Exchange final : public BodySource {
     std::string_view client_name() const { return stream_.peer_name(); }
     std::string client_address() const { return stream_.peer_address(); }
     const PeerCertificate *client_certificate() const { return stream_.peer_certificate(); }
-    // On a server with a socket budget: counts the connection for its owner. False if that share is used up.
-    bool count_for(SocketBudget::Owner owner) {
-        return connection_ == nullptr || is_local() || connection_->budget->assign(*connection_, owner);
-    }
+    // On a server with a socket budget: counts the connection for its owner. False if that share is used up,
+    // or if the connection was evicted and the request has a body.
+    bool count_for(SocketBudget::Owner owner);
     // Whether the request came to such a server through a pipe.
     bool is_local() const {
         return connection_ != nullptr && connection_->owner == SocketBudget::Owner::local;
