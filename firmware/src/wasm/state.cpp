@@ -133,7 +133,9 @@ void Carried::drop_section(uint16_t type) {
     size_t end = 0;
     for (Section section : sections_) {
         if (section.type != type) {
-            std::memmove(contents_.data() + end, contents_.data() + section.first, section.size);
+            if (section.size != 0) { // the buffer is null if all sections are empty
+                std::memmove(contents_.data() + end, contents_.data() + section.first, section.size);
+            }
             section.first = end;
             end += section.size;
             sections_[kept++] = section;
