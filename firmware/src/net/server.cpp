@@ -221,8 +221,9 @@ void Server::make_room() {
     silent_.each([&longest](async::Waiter &waiter) {
         longest = longest == nullptr ? &static_cast<Silent &>(waiter) : longest;
     });
-    if (longest != nullptr && loop_.now_ms() - longest->since_ms >= safe_ms) {
+    if (longest != nullptr && loop_.now_ms() - longest->since_ms >= safe_ms && longest->stream.is_quiet()) {
         longest->leave();
+        longest->is_evicted = true;
         longest->stream.hang_up();
     }
 }
@@ -232,7 +233,7 @@ async::Task<bool> Server::wait_for(Stream &stream, uint64_t most_ms) {
     Silent silent(stream, loop_.now_ms());
     silent_.add(silent);
     const bool comes = co_await async::within(loop_, most_ms, stream.readable());
-    co_return comes;
+    co_return comes && !silent.is_evicted; // a request that arrives now could be read only in part
 }
 
 async::Task<void> Server::serve(Socket socket) {

@@ -9,6 +9,7 @@
 #include <array>
 #include <thread>
 
+#include <netinet/in.h>
 #include <sys/socket.h>
 
 using namespace kube32;
@@ -264,6 +265,29 @@ TEST_CASE("a client may send its next request before the handler of a complete r
     loop.run(test());
 }
 
+namespace {
+
+Task<std::string> first_piece(Stream &stream) {
+    std::array<uint8_t, 512> piece;
+    const int32_t got = co_await stream.read(piece);
+    co_return std::string(as_text(Bytes(piece).first(size_t(std::max(got, 0)))));
+}
+
+// A connection that has been served once, and has then been idle for long enough to be evicted.
+Task<std::unique_ptr<TcpStream>> idle_connection(Loop &loop, uint16_t port) {
+    auto socket = co_await connect(loop, "127.0.0.1", port);
+    REQUIRE(bool(socket));
+    auto stream = std::make_unique<TcpStream>(loop, std::move(*socket));
+    co_await stream->write(as_bytes("HEAD / HTTP/1.1\r\nHost: x\r\n\r\n"));
+    co_await first_piece(*stream);
+    for (int turn = 0; turn < 30; turn++) {
+        co_await loop.sleep(50);
+    }
+    co_return stream;
+}
+
+} // namespace
+
 TEST_CASE("a request whose connection is evicted before its body arrives is refused, not malformed") {
     struct Budgeted final : Handler {
         Task<void> handle(Exchange &exchange) override {
@@ -288,19 +312,35 @@ TEST_CASE("a request whose connection is evicted before its body arrives is refu
     Server server(loop, handler, nullptr, budget);
     REQUIRE(!server.open("127.0.0.1", 0));
     const auto test = [&]() -> Task<void> {
-        auto socket = co_await connect(loop, "127.0.0.1", server.port());
-        REQUIRE(bool(socket));
-        TcpStream stream(loop, std::move(*socket));
-        for (int turn = 0; turn < 30; turn++) { // it is accepted, then idle for over a second
-            co_await loop.sleep(50);
-        }
-        co_await stream.write(as_bytes(head));
+        const auto stream = co_await idle_connection(loop, server.port());
+        co_await stream->write(as_bytes(head));
         CHECK(!budget.admits()); // evicts it before the server reads the head
-        std::array<uint8_t, 512> piece;
-        const int32_t got = co_await stream.read(piece);
-        const std::string_view response = as_text(Bytes(piece).first(size_t(std::max(got, 0))));
+        const std::string response = co_await first_piece(*stream);
         CHECK(response.substr(0, expected.size()) == expected);
         CHECK(response.find("Connection: close") != std::string_view::npos);
+    };
+    loop.run(test());
+}
+
+TEST_CASE("a full server does not cut off a request that arrives together with a new client") {
+    Loop loop;
+    Echo echo;
+    Server server(loop, echo, nullptr, 0, 1);
+    REQUIRE(!server.open("127.0.0.1", 0));
+    const auto test = [&]() -> Task<void> {
+        const auto stream = co_await idle_connection(loop, server.port());
+        const Socket newcomer(::socket(AF_INET, SOCK_STREAM, 0));
+        sockaddr_in address{};
+        address.sin_family = AF_INET;
+        address.sin_port = htons(server.port());
+        address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+        // Blocking, so that the server finds both sockets ready in one turn.
+        CHECK(::connect(newcomer.number(), reinterpret_cast<sockaddr *>(&address), sizeof address) == 0);
+        co_await stream->write(as_bytes("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\n"));
+        co_await loop.sleep(20);
+        co_await stream->write(as_bytes("body"));
+        const std::string response = co_await first_piece(*stream);
+        CHECK(response.substr(0, 12) == "HTTP/1.1 200");
     };
     loop.run(test());
 }

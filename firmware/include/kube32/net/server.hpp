@@ -119,6 +119,7 @@ class Server {
         Silent(Stream &of, uint64_t now_ms) : stream(of), since_ms(now_ms) {}
         Stream &stream;
         const uint64_t since_ms;
+        bool is_evicted = false;
     };
     async::Task<void> accept();
     bool admits();
