@@ -40,6 +40,8 @@ PARTS = {
         "wasm/translator_calls",
         "wasm/translator_control",
         "wasm/translator_numeric",
+        "wasm/translator_reading",
+        "wasm/translator_types",
         "wasm/emitter",
         "wasm/sequences",
         "wasm/ops",

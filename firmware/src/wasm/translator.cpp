@@ -1,10 +1,8 @@
-// Reading, types and the plain instructions of the translator.
+// The translator's passes over a function, its locals, and the plain instructions.
 #include "translator.hpp"
 #include "execution.hpp"
-#include "leb128.hpp"
 
 #include "kube32/generated/limits.hpp"
-#include "kube32/generated/messages.hpp"
 
 #include <algorithm>
 
@@ -14,26 +12,6 @@ namespace {
 
 // What a function wants beside its slots: the first one of a call that it makes, and two records of calls.
 constexpr uint32_t room_of_calls = 1 + 2 * sizeof(CallRecord) / sizeof(uint32_t);
-
-// Every type alone, to point at.
-constexpr uint8_t single_types[] = {i32, i64, f32, f64, funcref};
-
-const char *name_of(uint8_t type) {
-    switch (type) {
-    case i32:
-        return "i32";
-    case i64:
-        return "i64";
-    case f32:
-        return "f32";
-    case f64:
-        return "f64";
-    case funcref:
-        return "funcref";
-    default:
-        return "any";
-    }
-}
 
 } // namespace
 
@@ -197,174 +175,6 @@ void FunctionTranslator::track_local(uint32_t index, bool writes) {
         zero_to_ = std::max(zero_to_, to);
         zeroes_too_few_ = true;
     }
-}
-
-uint8_t FunctionTranslator::byte() {
-    if (at_ >= body_.size()) {
-        fail("the body ends too early");
-        return 0;
-    }
-    return body_[at_++];
-}
-
-uint64_t FunctionTranslator::number(unsigned bits, bool has_sign) {
-    Leb128 number(bits, has_sign);
-    for (;;) {
-        const uint8_t group = byte();
-        if (error_) {
-            return 0;
-        }
-        switch (number.take(group)) {
-        case Leb128::State::more:
-            break;
-        case Leb128::State::done:
-            return number.value();
-        case Leb128::State::too_large:
-            fail(bits == 32 ? "a number is larger than 32 bits" : "a number is larger than 64 bits");
-            return 0;
-        }
-    }
-}
-
-uint64_t FunctionTranslator::fixed(unsigned bytes) {
-    uint64_t value = 0;
-    for (unsigned i = 0; i < bytes; i++) {
-        value |= uint64_t(byte()) << 8 * i;
-    }
-    return value;
-}
-
-bool FunctionTranslator::fail(std::string_view what) {
-    if (!error_) {
-        std::string text("function ");
-        Field(index_).append_to(text);
-        text += ", byte ";
-        Field(offset_ + instruction_at_).append_to(text);
-        text += ": ";
-        text += what;
-        error_ = Error::of(ErrorKind::refused, text::module_refusals::invalid, text);
-    }
-    return false;
-}
-
-bool FunctionTranslator::feature(const char *name) {
-    if (!error_) {
-        error_ = Error::of(ErrorKind::refused, text::module_refusals::feature, name);
-    }
-    return false;
-}
-
-uint8_t FunctionTranslator::value_type(uint8_t code) {
-    switch (code) {
-    case i32:
-    case i64:
-    case f32:
-    case f64:
-    case funcref:
-        return code;
-    case 0x7B:
-        feature("SIMD (v128)");
-        return 0;
-    case 0x6F:
-        feature("externref");
-        return 0;
-    case 0x63:
-    case 0x64:
-        feature("typed function references");
-        return 0;
-    default:
-        fail("no value type");
-        return 0;
-    }
-}
-
-Operand FunctionTranslator::pop(uint8_t expected) {
-    const Label &label = top();
-    if (height() == label.height) {
-        if (!label.unreachable) {
-            mismatch(expected, nullptr);
-        }
-        return Operand{expected, Operand::constant, slots_, 0, 0};
-    }
-    Operand operand = take();
-    if (expected != none && operand.type != none && operand.type != expected) {
-        mismatch(expected, name_of(operand.type));
-    }
-    if (operand.type == none) {
-        operand.type = expected;
-    }
-    return operand;
-}
-
-void FunctionTranslator::mismatch(uint8_t expected, const char *found) {
-    std::string text("type mismatch: ");
-    text += name_of(expected);
-    text += " expected, ";
-    text += found == nullptr ? "nothing is there" : found;
-    fail(text);
-}
-
-bool FunctionTranslator::pop_all(Bytes types) {
-    for (size_t i = types.size(); i > 0; i--) {
-        pop(types[i - 1]);
-    }
-    return !error_;
-}
-
-void FunctionTranslator::push_any(uint8_t type) {
-    if (live_) {
-        push_accumulator(type);
-    } else {
-        push_constant(type, 0);
-    }
-}
-
-void FunctionTranslator::push_slots(Bytes types) {
-    for (const uint8_t type : types) {
-        push_slot(type);
-    }
-}
-
-bool FunctionTranslator::block_type(Bytes &params, Bytes &results) {
-    const uint8_t code = byte();
-    if (code == 0x40) {
-        return !error_;
-    }
-    if (code & 0x40 && code < 0x80) {
-        const uint8_t type = value_type(code);
-        for (const uint8_t &single : single_types) {
-            if (single == type) {
-                results = Bytes(&single, 1);
-            }
-        }
-        return !error_;
-    }
-    at_--;
-    const uint64_t index = [this] {
-        // A signed number of 33 bits that must not be below zero.
-        uint64_t value = 0;
-        for (unsigned shift = 0; shift < 35; shift += 7) {
-            const uint8_t group = byte();
-            value |= uint64_t(group & 0x7F) << shift;
-            if (group < 0x80) {
-                return (group & 0x40) ? ~uint64_t(0) : value;
-            }
-        }
-        return ~uint64_t(0);
-    }();
-    if (error_ || index >= module_.types.size()) {
-        return fail("a block's type does not exist");
-    }
-    params = module_.params(module_.types[index]);
-    results = module_.results(module_.types[index]);
-    return true;
-}
-
-void FunctionTranslator::dead() {
-    drop_to(top().height);
-    slots_ = top().slots;
-    top().unreachable = true;
-    live_ = false;
 }
 
 bool FunctionTranslator::instruction(uint8_t opcode) {
