@@ -146,6 +146,7 @@ class Agent {
         place.tls = client_.get();
         if (place.tls != nullptr && limits::tls_full_records == 0) {
             place.most_idle = limits::tls_idle_connections;
+            place.spare_needs_bytes = limits::memory_reserve_bytes;
             place.reuse_wait_ms = reuse_wait_ms;
             place.connect_ms = limits::kubelet_connect_ms; // other requests wait for it
         }

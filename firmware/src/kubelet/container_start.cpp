@@ -106,6 +106,9 @@ async::Task<Exit> Container::run_once() {
             pause_ms = retry_first_ms;
         } else if (record_.waiting == text::reasons::no_memory.text) {
             pause_ms = std::exchange(memory_retry_ms, std::min(2 * memory_retry_ms, pause_ms));
+            if (limits::tls_full_records == 0 && node_.server != nullptr) {
+                node_.server->close_spare();
+            }
         }
         co_await async::within(node_.loop, pause_ms, until(nudged_));
     }

@@ -118,7 +118,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     void set_address(const std::string &ip) { node_.facts.ip = options_.ip = ip; }
     void set_reset_reason(std::string reason) { node_.reset_reason = std::move(reason); }
     Error connect(net::Tls *tls) {
-        server_.emplace(loop_, endpoints_, tls);
+        node_.server = &server_.emplace(loop_, endpoints_, tls);
         Error error;
         if (options_.pipe != nullptr) {
             server_->open(*options_.pipe);

@@ -10,6 +10,10 @@
 
 #include <functional>
 
+namespace kube32::net {
+class Server;
+}
+
 namespace kube32::kubelet {
 
 struct Node {
@@ -27,6 +31,7 @@ struct Node {
     uint64_t room_until_ms = 0;   // when a node that stops no longer waits for room on a full disk
     hardware::Board *hardware = nullptr;
     std::string reset_reason = {}; // only a chip has one
+    net::Server *server = nullptr; // of the kubelet's endpoints, once it listens
 };
 
 } // namespace kube32::kubelet

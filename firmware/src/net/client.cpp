@@ -32,6 +32,7 @@ Response::~Response() {
         connection_->used = true;
         client_->idle_.push_back(std::move(connection_));
         client_->has_idle_.set();
+        client_->close_spare_if_short();
     }
 }
 
@@ -64,6 +65,14 @@ Client::~Client() = default;
 
 void Client::renew() {
     idle_.clear();
+}
+
+// A second idle TLS session only saves a handshake, and its memory may decide whether a pod starts.
+void Client::close_spare_if_short() {
+    if (place_.spare_needs_bytes != 0 && idle_.size() > 1 &&
+        !memory::has_room_for_records(place_.spare_needs_bytes)) {
+        idle_.erase(idle_.begin(), idle_.end() - 1);
+    }
 }
 
 async::Task<Result<std::unique_ptr<Response::Connection>>> Client::connect() {

@@ -244,6 +244,14 @@ void Server::make_room() {
     }
 }
 
+void Server::close_spare() {
+    size_t idle = 0;
+    silent_.each([&idle](async::Waiter &) { idle++; });
+    if (idle > 1) {
+        make_room();
+    }
+}
+
 // Until the client says something, or has gone; false when it takes too long.
 async::Task<bool> Server::wait_for(Stream &stream, uint64_t most_ms) {
     Silent silent(stream, loop_.now_ms());

@@ -22,6 +22,8 @@ struct Place {
     bool is_outside = false;          // of the cluster: its responses are read by Reader::lenient_head
     // If not 0, connections are opened one at a time, each after waiting so long for a busy one.
     uint32_t reuse_wait_ms = 0;
+    // With less free heap than this, only one idle connection is kept.
+    uint32_t spare_needs_bytes = 0;
 };
 
 class Client;
@@ -77,6 +79,7 @@ class Client {
     friend class Response;
     async::Task<Result<std::unique_ptr<Response::Connection>>> connect();
     std::unique_ptr<Response::Connection> take_idle();
+    void close_spare_if_short();
     async::Task<Result<std::unique_ptr<Response::Connection>>> reuse_or_connect();
     enum class Sent : uint8_t { whole, refused, source_failed };
     static async::Task<Sent> pump(BodySource &source, Writer &writer);

@@ -106,6 +106,8 @@ class Server {
     void open(PipePort &port);
     uint16_t port() const { return listener_.port(); }
     void close();
+    // Frees the memory of an idle connection, unless it is the only idle one.
+    void close_spare();
 
     // Serves the end of a pipe.
     void adopt(std::unique_ptr<Stream> stream) { tasks_.spawn(serve_pipe(std::move(stream))); }
