@@ -133,7 +133,7 @@ code:
   formats: 45698
   json: 9280
   storage: 88427
-  wasm: 129432
+  wasm: 129617
 static_ram:
   base: 2098
 functions:
@@ -354,8 +354,7 @@ functions:
   wasm/state kube32::wasm::StateExpectation::StateExpectation: 784
   wasm/symbols kube32::wasm::SymbolParser::item: 605
   wasm/symbols kube32::wasm::demangled[abi:cxx11]: 373
-  wasm/translator kube32::wasm::FunctionTranslator::fail: 270
-  wasm/translator kube32::wasm::FunctionTranslator::instruction: 697
+  wasm/translator kube32::wasm::FunctionTranslator::instruction: 701
   wasm/translator kube32::wasm::FunctionTranslator::pass: 413
   wasm/translator kube32::wasm::FunctionTranslator::read_locals: 337
   wasm/translator kube32::wasm::FunctionTranslator::select: 526
@@ -374,4 +373,5 @@ functions:
   wasm/translator_numeric kube32::wasm::FunctionTranslator::load: 404
   wasm/translator_numeric kube32::wasm::FunctionTranslator::numeric_op: 405
   wasm/translator_numeric kube32::wasm::FunctionTranslator::store: 500
+  wasm/translator_reading kube32::wasm::FunctionTranslator::fail: 274
   wasm/work kube32::wasm::Work::table: 270
