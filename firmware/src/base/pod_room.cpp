@@ -70,6 +70,14 @@ void *take(size_t bytes, bool is_last) {
     return at(offset) + 1;
 }
 
+size_t largest_gap() {
+    size_t most = 0;
+    for (size_t offset = 0; offset < room_bytes; offset += at(offset)->bytes) {
+        most = !at(offset)->is_used && at(offset)->bytes > most ? at(offset)->bytes : most;
+    }
+    return most < sizeof(Piece) ? 0 : most - sizeof(Piece);
+}
+
 // Gaps that lie beside each other become one.
 void join_gaps() {
     for (size_t offset = 0; offset < room_bytes;) {
@@ -185,11 +193,23 @@ size_t largest_for_pod() {
         return 0;
     }
     const Guard guard(*mutex);
-    size_t most = 0;
-    for (size_t offset = 0; offset < room_bytes; offset += at(offset)->bytes) {
-        most = !at(offset)->is_used && at(offset)->bytes > most ? at(offset)->bytes : most;
+    return largest_gap();
+}
+
+size_t largest_beside_pod(size_t stack_bytes, size_t memory_bytes) {
+    if (room == nullptr) {
+        return 0;
     }
-    return most < sizeof(Piece) ? 0 : most - sizeof(Piece);
+    const Guard guard(*mutex);
+    void *const blocks[] = {take(stack_bytes, false), take(memory_bytes, false)};
+    const size_t largest = blocks[0] != nullptr && blocks[1] != nullptr ? largest_gap() : 0;
+    for (void *block : blocks) {
+        if (block != nullptr) {
+            (static_cast<Piece *>(block) - 1)->is_used = 0;
+        }
+    }
+    join_gaps();
+    return largest;
 }
 
 } // namespace kube32::memory

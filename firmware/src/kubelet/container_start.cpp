@@ -126,20 +126,24 @@ Obstacle Container::room_for(const wasm::Module &module, std::optional<uint64_t>
                 false,
                 {}};
     }
-    // Its objects, tasks and log are not in the room for pods.
-    const uint64_t beside = limits::pod_log_ring_bytes + limits::memory_reserve_bytes / 4;
     const uint64_t largest = memory::largest_for_pod();
-    // The pool may stand in for part of the reserve (base/memory.cpp), but not once this pod has filled it.
-    const uint64_t half = limits::memory_reserve_bytes / 2;
-    const bool fills_pool = limits::tls_full_records == 0 && largest >= half &&
-                            largest < limit.value_or(needed) + limits::pod_stack_bytes + half;
-    if (!(fills_pool ? memory::has_room_for_small_blocks(size_t(beside + half))
-                     : memory::has_room_for_records(size_t(beside)))) {
-        return short_of(beside, platform::heap_largest_free());
+    if (largest == 0 ? !memory::has_room(memory::Work::grows, size_t(needed)) : largest < needed) {
+        return short_of(needed, largest);
     }
-    const bool has_room =
-        largest == 0 ? memory::has_room(memory::Work::grows, size_t(needed)) : largest >= needed;
-    return has_room ? Obstacle() : short_of(needed, largest);
+    // Its objects, tasks and log are on the heap, not in the pod pool.
+    const size_t beside = limits::pod_log_ring_bytes + limits::memory_reserve_bytes / 4;
+    if (!memory::has_room_for_records(beside)) {
+        return {Obstacle::Kind::memory, words(text::statuses::no_heap, uint64_t(beside)), false, {}};
+    }
+    // The pool may stand in for part of the reserve (base/memory.cpp), but not once this pod has filled it.
+    const size_t half = limits::memory_reserve_bytes / 2;
+    const bool fills_pool =
+        limits::tls_full_records == 0 && largest >= half &&
+        memory::largest_beside_pod(limits::pod_stack_bytes, size_t(limit.value_or(needed))) < half;
+    if (fills_pool && !memory::has_room_for_small_blocks(beside + half)) {
+        return {Obstacle::Kind::memory, words(text::statuses::no_heap_full_pool, uint64_t(half)), false, {}};
+    }
+    return {};
 }
 
 // Makes `run_`. Without one the status says what is missing, or the Exit how it failed.

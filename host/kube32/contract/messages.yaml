@@ -303,6 +303,8 @@ statuses:
   no_memory:         "the node has {free} bytes of memory left for pods, this one needs {needed} more"
   no_memory_now:     "the node's memory is in use at the moment"
   no_memory_piece:   "the node's largest free block has {free} bytes, and this pod needs {needed}"
+  no_heap:           "the node's heap lacks the {needed} bytes that a pod needs besides its memory limit; delete another pod or Device, or stop following logs"
+  no_heap_full_pool: "the node's heap is nearly full, so this pod must leave {needed} contiguous bytes of pod memory free; lower its memory limit, or delete another pod or Device"
   out_of_memory:     "the node ran out of memory, and this container used the most"
   memory_quantity:   "limits.memory \"{value}\" is not a quantity"
 

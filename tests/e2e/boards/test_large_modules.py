@@ -161,6 +161,34 @@ def test_deploys_of_mixed_sizes_among_devices_and_connections_need_no_reboot(boa
     assert "does not fit" not in board.process.log
 
 
+def test_an_app_that_started_before_two_devices_is_replaced_in_its_own_gap_of_the_pool(board):
+    """The pool's largest gap lies behind the drivers. It stays free, so it still backs the heap's reserve."""
+    desk, place = Desk(board.cluster), {"nodeSelector": {"kubernetes.io/hostname": board.name}}
+    board.run("app", large(500), "16Ki")
+    for name in ("bme688", "chip-temp"):
+        desk.create(name, driver=name, **place)
+    with followed_log(board.cluster, "bme688-driver"):
+        for number in range(1, 4):
+            board.delete("app")
+            board.run("app", large(500, number), "16Ki")
+
+
+def test_a_pod_that_lacks_heap_names_that_cause_and_starts_when_a_device_is_deleted(board):
+    desk, place = Desk(board.cluster), {"nodeSelector": {"kubernetes.io/hostname": board.name}}
+    for name in ("bme688", "chip-temp"):
+        desk.create(name, driver=name, **place)
+    module = large(500)
+    with followed_log(board.cluster, "bme688-driver"):
+        board.create("app", module, "40Ki")
+        waiting = board.cluster.until(
+            "the refusal", lambda: (found := board.waiting("app")).get("reason") == "OutOfmemory" and found
+        )
+    assert "heap" in waiting["message"]
+    assert "lower its memory limit" in waiting["message"]
+    board.cluster.kubectl("delete", "device", "chip-temp")
+    board.serves("app", module, 1)
+
+
 def test_a_power_cut_during_a_translation_ends_in_a_correct_run(board, monkeypatch):
     """The module's download and its code take about 45 flash operations."""
     for operation in range(1, 60) if DEPLOYS else (20, 33):

@@ -55,6 +55,8 @@ size_t pod_pool_bytes(); // 0: there is no pool
 size_t pod_pool_free_bytes();
 // The largest piece that a pod would get; 0 where nobody knows.
 size_t largest_for_pod();
+// The same after a pod has taken its stack and memory, which may fit a smaller gap. 0 if they do not fit.
+size_t largest_beside_pod(size_t stack_bytes, size_t memory_bytes);
 
 // A piece at the end of that room, for `new` when nothing else is left; nullptr when pods have all of it.
 void *take_in_need(size_t bytes);
