@@ -129,7 +129,7 @@ stacks:
     - kube32::{anonymous}::compress 320
     - kube32::{anonymous}::rounds 32
 code:
-  base: 5294
+  base: 5413
   formats: 45698
   json: 9280
   storage: 88427
