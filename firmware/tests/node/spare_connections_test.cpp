@@ -76,7 +76,9 @@ Task<void> check_spares_of_server(Loop &loop, Server &server) {
 
 TEST_CASE("a client closes its second idle connection only when memory is short") {
     CHECK(!client_frees_memory(2 * size_t(spare_needs_bytes)));
-    CHECK(client_frees_memory(spare_needs_bytes / 2));
+    if (heap::use().allocated != 0) { // under a sanitizer the heap has no limit
+        CHECK(client_frees_memory(spare_needs_bytes / 2));
+    }
 }
 
 TEST_CASE("a server closes a spare idle connection and keeps the last one") {
