@@ -18,6 +18,7 @@ def start_boards(
 
     New boards that have one of the `images` run in QEMU. With `plain`, those without PSRAM join in plaintext.
     """
+    _restart_at_new_address(cluster)
     _start_simulated_workers(cluster)
     there = {one.name: one for one in cluster.boards() if is_board(one)}
     for place, kind in enumerate(wanted):
@@ -59,6 +60,18 @@ def start_boards(
 def is_board(member: ClusterFolder) -> bool:
     record = member.record
     return bool(record and record.board)
+
+
+def _restart_at_new_address(cluster: ClusterFolder) -> None:
+    """Restarts the running workers and boards that still call an earlier address of the API server."""
+    for member in cluster.boards():
+        record = member.record
+        if record is None or record.join == cluster.server or not member.runs:
+            continue
+        print(f"Restarting {member.name}, because the API server has moved to {cluster.server}.", flush=True)
+        background.stop(member, print)
+        record.join = cluster.server
+        start_node(member, record)
 
 
 def _start_simulated_workers(cluster: ClusterFolder) -> None:

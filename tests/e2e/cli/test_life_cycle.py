@@ -36,8 +36,10 @@ def test_a_cluster_lives_in_the_background(home: Home) -> None:
     assert json.loads(home.type(*ASK))["count"] == 1
 
     folder = home.folder / ".kube32" / "desk"
-    address = json.loads((folder / "cluster.json").read_text())["listen"]
     assert "1 container was saved" in home.sim("stop")
+    # Other tests may take the default port while this cluster is stopped.
+    address, record = f"127.0.0.1:{own_port()}", folder / "cluster.json"
+    record.write_text(json.dumps({**json.loads(record.read_text()), "listen": address}))
     # What does not start changes nothing.
     assert "No such option '--storag'" in home.sim(
         "up", "desk", "--nodes", "3", "--", "--storag", "x", code=2
@@ -127,7 +129,8 @@ def test_a_board_of_an_earlier_release_keeps_its_files_and_pods(home: Home) -> N
 
 
 async def test_a_board_that_starts_alone_runs_its_app(home: Home) -> None:
-    home.sim("up", "desk", "--control-plane", "devkit", "--board", "cardputer")
+    address = f"127.0.0.1:{own_port()}"
+    home.sim("up", "desk", "--control-plane", "devkit", "--board", "cardputer", "--listen", address)
     home.type("kube32-cli", "push", "examples/notepad/notepad.wasm")
     home.type("kubectl", "apply", "-f", "examples/notepad/pod.yaml")
     home.type("kubectl", "wait", "--for=condition=Ready", "pod/notepad", PATIENCE)
@@ -146,6 +149,22 @@ async def test_a_board_that_starts_alone_runs_its_app(home: Home) -> None:
     home.sim("start", "desk")
     assert (home.folder / ".kube32/desk-cardputer/ready.json").exists()
     home.type("kube32-cli", "board", "desk-cardputer", "wait", "text", "Notes", "--timeout", str(PATIENCE_S))
+
+
+@pytest.mark.parametrize("control_plane", [(), ("--control-plane", "devkit")], ids=["simulator", "firmware"])
+def test_running_nodes_follow_a_control_plane_to_a_new_address(home: Home, control_plane) -> None:
+    up = ("up", "desk", *control_plane, "--nodes", "2", "--board", "cardputer", "--listen")
+    home.sim(*up, f"127.0.0.1:{own_port()}")
+    home.sim("stop", "desk-cardputer")
+    folder = home.folder / ".kube32"
+    os.kill(json.loads((folder / "desk/ready.json").read_text())["pid"], signal.SIGKILL)
+    home.sim("start", "desk-cardputer", "--alone")  # the firmware's worker desk-2 is still running too
+    address = f"127.0.0.1:{own_port()}"
+    said = home.sim(*up, address)
+    for name in ["desk-cardputer", *["desk-2"] * bool(control_plane)]:
+        assert f"Restarting {name}, because the API server has moved to https://{address}." in said
+        assert json.loads((folder / name / "ready.json").read_text())["url"] == f"https://{address}"
+    assert "Restarting" not in home.sim("start", "desk")
 
 
 def test_the_firmware_as_control_plane(home: Home) -> None:

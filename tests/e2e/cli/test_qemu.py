@@ -12,7 +12,7 @@ import pytest
 from kube32_build import boards, project
 
 from kube32.sim.clusters import process_of
-from tests.conftest import BIN, ROOT, node_program
+from tests.conftest import BIN, ROOT, node_program, own_port
 from tests.e2e.support.home import ASK
 from tests.e2e.support.home import home as home
 from tests.patience import PATIENCE, PATIENCE_S
@@ -127,6 +127,27 @@ def test_a_board_that_was_added_with_plain_stays_a_plaintext_node(equipped, tmp_
     user.sim("stop", "lab")
     user.sim("up", "lab", "--board", "cardputer", "--board", "cardputer", "--qemu")
     assert (tls("lab-cardputer"), tls("lab-cardputer-2")) == ("off", "on")
+
+
+def test_a_running_board_in_qemu_follows_its_cluster_to_a_new_address(equipped):
+    built(equipped, "devkit")
+    built(equipped, "cardputer")
+    up = ("up", "lab", "--control-plane", "devkit", "--qemu", "--board", "cardputer", "--listen")
+    equipped.sim(*up, f"127.0.0.1:{own_port()}")
+    folder = equipped.folder / ".kube32" / "lab"
+    os.kill(process_of(folder), signal.SIGTERM)
+    wait_for(lambda: process_of(folder) is None)
+    assert "Restarting lab-cardputer" in equipped.sim(*up, f"127.0.0.1:{own_port()}")
+    equipped.type(
+        "kube32-cli",
+        "deploy",
+        "examples/counter/counter.wasm",
+        "--name",
+        "counter",
+        "--node",
+        "lab-cardputer",
+    )
+    assert count(equipped) == 1
 
 
 def test_an_unsuitable_or_missing_qemu_gives_the_install_command_before_any_build(user, tmp_path):
