@@ -41,6 +41,8 @@ class Commands {
     std::string state() const;
     // Whether the node has joined, has its network, and is not about to restart.
     bool is_ready() const { return reason() == names::console_ready; }
+    // Whether the last attempt to join found the control plane of another cluster.
+    bool is_wrong_cluster() const { return reason_ == names::console_wrong_cluster; }
     void note_hardware(hardware::Board *board) { hardware_ = board; }
     // Whether the node is to start anew.
     bool is_restart_wanted() const { return restarts_; }

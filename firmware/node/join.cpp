@@ -47,6 +47,10 @@ async::Task<Error> ask_ca(async::Loop &loop, const Options &options, std::string
         co_return answer.take_error();
     }
     const bool whole = co_await answer->read_all(ca, most_ca_bytes);
+    const auto &body = answer->head.body;
+    if (!whole && body.kind == net::Framing::Kind::length && body.length <= most_ca_bytes) {
+        co_return Error(ErrorKind::io, options.server + " is not responding"); // it may be the right one
+    }
     if (!whole || fingerprint(ca) != options.fingerprint) {
         co_return Error(ErrorKind::conflict,
                         options.server + " is not the control plane that the token is from");

@@ -251,9 +251,14 @@ async::Task<Error> enter_cluster(async::Loop &loop, Options &options, Machine &m
     if (error) {
         co_return is_over(machine, commands) ? Error() : std::move(error);
     }
-    commands.note_state(words(text::board::joins, options.server));
+    if (!commands.is_wrong_cluster()) { // programs poll for that reason, so it stays until a retry has ended
+        commands.note_state(words(text::board::joins, options.server));
+    }
     Credentials credentials;
     error = co_await try_join(loop, options, machine, credentials);
+    if (!error) {
+        commands.note_state(words(text::board::joins, options.server));
+    }
     timer.close();
     if (is_away(error)) {
         agent.resume(loop, options, machine, commands);
