@@ -942,8 +942,7 @@ board:
   silent_board: "the network stays down: saving the pods and restarting"
   restarting: "restarting"
   miscomputes: "the interpreter failed its self-test: the compiler or one of its flags miscompiled this firmware"
-  # Only firmware of earlier releases reports this.
-  joins:     "joins {server}"
+  joins:     "joining {server}"
   ready:     "ready"
   again:     "{cause}; retrying in {seconds} s"
   safe:      "it crashed {count} times in a row shortly after booting, so it is in safe mode and runs no pods; K32_CMD:REBOOT boots it normally"

@@ -2391,7 +2391,7 @@ class Board:
     def miscomputes(self) -> str:
         """the interpreter failed its self-test: the compiler or one of its flags miscompiled this firmware"""
     def joins(self, *, server: object) -> str:
-        """joins {server}"""
+        """joining {server}"""
     def ready(self) -> str:
         """ready"""
     def again(self, *, cause: object, seconds: object) -> str:
