@@ -59,6 +59,17 @@ def test_what_was_added_to_a_machine_is_there_at_its_next_start(tmp_path: Path) 
     assert "size=524288K,slots=16,maxmem=2048M" in found
 
 
+@pytest.mark.parametrize(
+    ("accelerator", "max_vcpus", "is_single"),
+    [("tcg", 3, True), ("tcg", 2, False), ("tcg", None, False), ("kvm", 3, False)],
+)
+def test_an_emulated_machine_with_cpu_hotplug_has_one_thread(tmp_path, accelerator, max_vcpus, is_single):
+    record = machine(tmp_path, vcpus=2, max_vcpus=max_vcpus)
+    record.hardware.accelerator = accelerator
+    words = command(record, tmp_path, Host())
+    assert ("thread=single" in words[words.index("-accel") + 1].split(",")) == is_single
+
+
 def test_an_image_outside_the_nodes_folder_is_refused(tmp_path: Path) -> None:
     (tmp_path / "images").mkdir()
     (tmp_path / "secret").write_text("")

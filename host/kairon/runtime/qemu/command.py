@@ -31,8 +31,7 @@ def command(
     words = [PROGRAM, "-name", f"guest={_quoted(machine.request.name)}", "-uuid", hardware.uuid]
     words += ["-nodefaults", "-no-user-config", "-display", "none"]
     words += ["-sandbox", "on,obsolete=deny,elevateprivileges=deny,spawn=deny,resourcecontrol=deny"]
-    fast = f"tcg,tb-size={_TRANSLATED_MIB}" if hardware.accelerator == "tcg" else hardware.accelerator
-    words += ["-accel", fast, "-cpu", cpus.option(hardware.cpu_model), "-rtc", "base=utc"]
+    words += ["-accel", _accelerator(machine), "-cpu", cpus.option(hardware.cpu_model), "-rtc", "base=utc"]
     words += _processors_and_memory(machine)
     words += _channels(folder)
     if hardware.machine_type != MICROVM:
@@ -54,6 +53,16 @@ def command(
     if incoming:
         words += ["-incoming", "defer"]
     return words
+
+
+def _accelerator(machine: Machine) -> str:
+    hardware = machine.hardware
+    if hardware.accelerator != "tcg":
+        return hardware.accelerator
+    # The thread of a hot-plugged CPU needs a free region of the translation buffer, and QEMU 7.2 aborts if the
+    # other threads have taken them all. CPUs that share one thread need no further region.
+    has_hotplug = (machine.request.max_vcpus or 0) > hardware.vcpus
+    return f"tcg,tb-size={_TRANSLATED_MIB}" + (",thread=single" if has_hotplug else "")
 
 
 def _quoted(text: str | Path) -> str:
