@@ -49,10 +49,11 @@ def is_fast(item):
 
 
 @pytest.hookimpl(optionalhook=True)
-def pytest_xdist_auto_num_workers():
-    """Two for each usable core, because many tests wait."""
+def pytest_xdist_auto_num_workers(config):
+    """Two for each usable core, because many tests wait. The slow tier waits more, and gets three."""
     cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-    return min(2 * cores, MAX_WORKERS)
+    per_core = 3 if tier(config) == "slow" else 2
+    return min(per_core * cores, MAX_WORKERS)
 
 
 def pytest_ignore_collect(collection_path, config):
