@@ -24,11 +24,11 @@ import pytest
 import wasmtime
 import yaml
 from hypothesis import HealthCheck, settings
-from kube32_build.build import build
 
 from tests import leases, warm
 from tests.lane import examples
 from tests.patience import PATIENCE, PATIENCE_S
+from tests.support.builds import build
 
 ROOT = Path(__file__).resolve().parents[1]
 BIN = Path(sys.executable).parent

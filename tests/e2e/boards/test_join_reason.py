@@ -4,11 +4,11 @@ import socket
 import ssl
 
 import pytest
-from kube32_build.build import build
 
 from tests.conftest import OTHER_PROGRAM
 from tests.e2e.support.console import command
 from tests.patience import PATIENCE_S
+from tests.support.builds import build
 
 FOREIGN_CA = b"HTTP/1.1 200 OK\r\nContent-Length: 7\r\n\r\nforeign"
 

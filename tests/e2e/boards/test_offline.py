@@ -9,12 +9,12 @@ from pathlib import Path
 
 import pytest
 import wasmtime
-from kube32_build.build import build
 
 from kube32.contract import NAMES
 from tests.conftest import BIN, OTHER_PROGRAM, SimCluster, own_port
 from tests.e2e.support.clocks import make_clocks
 from tests.patience import PATIENCE, PATIENCE_S
+from tests.support.builds import build
 
 # Responds with its one-digit count and $WORD. A long request makes it trap.
 COUNTER = """(module

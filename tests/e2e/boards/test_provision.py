@@ -9,11 +9,11 @@ from base64 import b64decode
 from pathlib import Path
 
 import yaml
-from kube32_build.build import build
 
 from kube32 import __version__
 from tests.conftest import BIN, OTHER_PROGRAM, ROOT, Process, SimCluster
 from tests.e2e.support.cable import cable as cable
+from tests.support.builds import build
 
 
 def new_board(cluster: SimCluster, port: str) -> Process:

@@ -6,12 +6,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import pytest
-from kube32_build.build import build
 
 from tests.conftest import BIN, SimCluster, own_port
 from tests.e2e.support.cable import cable  # noqa: F401
 from tests.e2e.support.ota_images import NEXT, NOW, image
 from tests.patience import PATIENCE, PATIENCE_S
+from tests.support.builds import build
 
 
 @dataclass

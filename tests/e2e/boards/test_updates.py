@@ -11,12 +11,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from kube32_build.build import build
 
 from tests.conftest import BIN, Process, SimCluster
 from tests.e2e.support.counters import ask, deploy, node_of
 from tests.e2e.support.ota_images import NEXT, NOW, OLD, image
 from tests.patience import PATIENCE_S
+from tests.support.builds import build
 
 # A real trial takes 30 s of Ready, and gives up after 5 minutes.
 TRIAL_MS = "1500 12000"

@@ -14,7 +14,6 @@ from pathlib import Path
 
 import pytest
 from kube32_build import boards, firmware, project, release
-from kube32_build.build import build
 from packaging.requirements import Requirement
 
 from kube32.sdk.projects import LANGUAGES
@@ -23,6 +22,7 @@ from tests.conftest import BIN, OTHER_PROGRAM, ROOT, own_port
 from tests.e2e.support.newcomer import ALL_TEMPLATES, need
 from tests.e2e.support.usb_board import plugged_in
 from tests.patience import PATIENCE_S
+from tests.support.builds import build
 from tests.unit.device import images
 from tests.unit.device.web import served
 

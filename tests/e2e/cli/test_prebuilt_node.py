@@ -7,10 +7,10 @@ import shutil
 
 import pytest
 from elftools.elf.elffile import ELFFile
-from kube32_build.build import build
 
 from tests.conftest import BIN, ROOT
 from tests.e2e.support.home import home as home
+from tests.support.builds import build
 
 MARK = b"K32_FIRMWARE:kind=%s;version=v0.1.0;"
 

@@ -9,9 +9,8 @@ import subprocess
 from pathlib import Path
 from zlib import crc32
 
-from kube32_build.build import build
-
 from kube32.cli import journal
+from tests.support.builds import build
 
 
 def test_every_file_of_a_15019590_worker_is_read_back(tmp_path):

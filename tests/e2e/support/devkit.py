@@ -10,11 +10,12 @@ from functools import cache, cached_property
 from pathlib import Path
 
 import pytest
-from kube32_build.build import BuildError, build, need_32_bits
+from kube32_build.build import BuildError, need_32_bits
 
 from tests.conftest import OTHER_PROGRAM, SimCluster, own_port
 from tests.e2e.support.world import World
 from tests.patience import PATIENCE_S
+from tests.support.builds import build
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 JOIN = "/apis/kube32.io/v1/join"
