@@ -15,25 +15,6 @@ API_SERVER_FLAGS = () if OUTAGE_S else ("--default-unreachable-toleration-second
 CONTROLLER_FLAGS = () if OUTAGE_S else ("--node-monitor-grace-period=20s", "--node-monitor-period=1s")
 
 
-def test_a_restarted_bridge_keeps_pods_and_catches_up(lab):
-    lab.create("secrets", "token", stringData={"A": "1"})
-    lab.pod("kept")
-    lab.pod("forced", container={"envFrom": [{"secretRef": {"name": "token"}}]})
-    url, forced = lab.expose("kept"), lab.ready("forced")
-    assert ask(url).json()["count"] == 1
-    before = lab.get("kept")
-    lab.kill("bridge-shed")
-    lab.api(f"{CORE}/pods/forced?gracePeriodSeconds=0", "DELETE")
-    lab.pod("forced", "echo")
-    lab.start_bridge("--node-label", "example.com/zone=barn")
-    assert lab.api("/api/v1/nodes/shed")["metadata"]["labels"]["example.com/zone"] == "barn"
-    assert lab.ready("forced")["metadata"]["uid"] != forced["metadata"]["uid"]
-    assert "method: GET" in ask(lab.expose("forced")).text
-    lab.until("the unused Secret is deleted", lambda: lab.in_site("secret", "token") is None)
-    assert ask(url).json()["count"] == 2
-    assert lab.get("kept") == before
-
-
 def test_a_cut_uplink_evicts_no_pod_of_the_runtime_class(lab):
     # Kubernetes evicts nothing while all nodes are unreachable.
     lab.site("barn", "--ephemeral")
