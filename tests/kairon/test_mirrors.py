@@ -22,6 +22,15 @@ class PlaintextMonitor(Monitor):
         super().__init__("source", lambda *_: None)
         self.finishing = asyncio.Event()
 
+    async def connect_when_listening(self, socket):
+        """QEMU creates its socket a moment before it accepts connections."""
+        async with asyncio.timeout(PATIENCE_S):
+            while True:
+                try:
+                    return await self.connect(socket, PATIENCE_S)
+                except (FileNotFoundError, ConnectionRefusedError):
+                    await asyncio.sleep(0.05)
+
     async def give(self, command, arguments, limit_s=PATIENCE_S):
         plain = {key: value for key, value in arguments.items() if not key.startswith("tls-")}
         result = await super().give(command, plain, PATIENCE_S)
@@ -45,8 +54,8 @@ async def copying(kernel, tmp_path):
     run += " -device ide-hd,id=drive,drive=disk-own"
     target, source = (subprocess.Popen(line.split(), cwd=tmp_path) for line in (serve, run))  # noqa: ASYNC220
     try:
-        until("both listen", lambda: (tmp_path / "pid").exists() and (tmp_path / "qmp").exists())
-        await monitor.connect(tmp_path / "qmp", PATIENCE_S)
+        until("qemu-nbd listens", (tmp_path / "pid").exists)
+        await monitor.connect_when_listening(tmp_path / "qmp")
         yield monitor, target, port
     finally:
         await monitor.close()
