@@ -17,6 +17,9 @@ MAIN_JOB = (
     "tests/e2e/migration/test_moves.py::test_a_pod_keeps_its_state_over_many_moves",
     "tests/unit/device/test_flash.py",
 )
+# These leave a core idle: one waits for a serial port, and one compiles the firmware, partly on a single core.
+# The fast tier starts them first, so that they overlap with the unit tests.
+START_FIRST = ("tests/unit/device/test_flash.py", "tests/contract/test_k32s_firmware.py")
 # Each worker runs whole clusters.
 MAX_WORKERS = 8
 
@@ -79,3 +82,5 @@ def pytest_collection_modifyitems(config, items):
     # Unit tests first; in the slow tier they come last, to keep all workers busy until the end.
     # The checksum is a fixed shuffle that mixes files that wait with files that compute.
     items.sort(key=lambda item: (is_unit(item) == (chosen == "slow"), zlib.crc32(item.path.name.encode())))
+    if chosen == "fast":
+        items.sort(key=lambda item: not item.nodeid.startswith(START_FIRST))

@@ -54,6 +54,8 @@ def test_the_tiers_partition_the_suite_and_a_selection_reaches_any_test(tmp_path
     fast, slow = collected("--tier=fast"), collected("--tier=slow")
     assert sorted(fast + slow) == sorted(collected())
     assert fast[0].startswith("tests/unit/")
+    compiles = fast.index("tests/contract/test_k32s_firmware.py::test_it")
+    assert compiles < fast.index("tests/unit/test_quick.py::test_it")
     assert slow == ["tests/e2e/test_other.py::test_it"] == collected("--tier=fast", "-k", "test_other")
 
 
