@@ -26,5 +26,9 @@ fi
 
 echo "installing what Kube32 needs into .venv, once for this checkout: that takes some minutes" >&2
 extras=$(echo "$*" | tr ' ' ',')
-.venv/bin/python -m pip install --quiet --disable-pip-version-check -c "${CONSTRAINTS:-constraints.txt}" \
-    -e ".${extras:+[$extras]}"
+pip_install() { .venv/bin/python -m pip install --quiet --disable-pip-version-check "$@"; }
+# The pip that comes with Python 3.11 takes almost twice as long. 26.3 warns about every editable install.
+pip_install "pip>=26.2,<26.3"
+pip_install --no-compile -c "${CONSTRAINTS:-constraints.txt}" -e ".${extras:+[$extras]}"
+# pip would compile on one core. Like pip, ignore files that do not compile, such as a package's templates.
+.venv/bin/python -m compileall -qq -j0 .venv/lib || true
