@@ -32,6 +32,8 @@ def kairon(tmp_path_factory):
 
 @pytest.fixture(autouse=True)
 def no_machines(kairon):
+    # Otherwise every later test would wait for its timeout, twice.
+    assert not kairon.api(f"{KAIRON}/machines")["items"], "an earlier test left its machines behind"
     yield
     kairon.api(f"{KAIRON}/machines", "DELETE")
     kairon.until("no machines", lambda: not kairon.api(f"{KAIRON}/machines")["items"])
