@@ -43,7 +43,8 @@ async def review_diagnosis(page, expected):
     """The diagnosis arrives after the phase, and a recovery that acknowledges an outdated one is refused."""
     async with asyncio.timeout(PATIENCE_S):
         shown = ""
-        while expected not in shown:
+        # The name alone is also part of an action that the dialog always offers.
+        while f"Diagnosis: {expected}." not in shown:
             await press(page, "web-", "recover")
             await page.reads("dialog", "Diagnosis")
             shown = await page.run("document.querySelector('dialog').textContent")
