@@ -1,5 +1,10 @@
 """What can go wrong with a request, each kind with the HTTP status that it is answered with."""
 
+import errno
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
 
 class RuntimeFault(Exception):
     """The parent of all others. Its text is for people."""
@@ -53,3 +58,14 @@ class NoRoom(RuntimeFault):
     """The disk or the memory is full."""
 
     status = 507
+
+
+@contextmanager
+def disk_faults(folder: Path) -> Iterator[None]:
+    """Converts an OSError into an API error that names `folder`: NoRoom if the disk is full."""
+    try:
+        yield
+    except OSError as error:
+        full = error.errno in (errno.ENOSPC, errno.EDQUOT)
+        text = f"{folder}: {error.strerror}"
+        raise (NoRoom if full else RuntimeFault)(text) from error

@@ -1,103 +1,31 @@
 """All machines of this node: their life from POST to DELETE, each in a folder of its own."""
 
 import asyncio
-import errno
 import logging
 import os
 import shutil
 import uuid
 from collections.abc import AsyncIterator, Callable, Iterator
-from contextlib import asynccontextmanager, contextmanager, suppress
-from dataclasses import dataclass, field
+from contextlib import asynccontextmanager, suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
 from kairon.kinds import files
-from kairon.runtime import agent, records
+from kairon.runtime import agent, console_logs, hotplug, records
 from kairon.runtime.cgroups import Groups, parse, pin
-from kairon.runtime.errors import BadRequest, Conflict, NoRoom, NotFound, NotOffered, RuntimeFault, VmmFault
+from kairon.runtime.errors import BadRequest, Conflict, NotFound, NotOffered, RuntimeFault, VmmFault
+from kairon.runtime.errors import disk_faults as disk_faults
+from kairon.runtime.held import Held as Held
 from kairon.runtime.network.taps import Taps
 from kairon.runtime.request import Limits, VmRequest
-from kairon.runtime.vmm import Guest, Template, Vmm
+from kairon.runtime.vmm import Template, Vmm
 
 _LOG = logging.getLogger(__name__)
 # Of a Unix socket's path, without the final zero.
 _LONGEST_PATH = 107
 _LONGEST_SOCKET = "serial.sock"
 _SHUTDOWN_S = 30.0
-_TRIM_S = 60.0
-_SECTOR = 512
-_LARGEST_LOG = 16 << 20
-
-
-@dataclass(slots=True)
-class Held:
-    """A machine, its process if it has one, and who works on it."""
-
-    folder: Path
-    record: records.Machine
-    guest: Guest | None = None
-    lock: asyncio.Lock = field(default_factory=asyncio.Lock)
-    changed: asyncio.Event = field(default_factory=asyncio.Event)
-    gone: bool = False
-
-    @property
-    def status(self) -> str:
-        """creating, running, paused, stopped, failed or receiving."""
-        if self.guest is not None:
-            return self.guest.status
-        if self.record.wanted == "creating":
-            return "creating"
-        return "failed" if self.record.error else "stopped"
-
-    @property
-    def live(self) -> Guest:
-        """Its process. Raises Conflict if there is none."""
-        if self.guest is None or self.guest.status in ("stopped", "failed"):
-            raise Conflict(f"machine {self.record.request.name} is {self.status}, not running")
-        return self.guest
-
-    def tell(self) -> None:
-        """Wakes those who wait for a change."""
-        self.changed.set()
-        self.changed = asyncio.Event()
-
-    def write(self) -> None:
-        """Makes the record durable. Raises NoRoom or another RuntimeFault."""
-        with disk_faults(self.folder):
-            self.record.write(self.folder)
-
-    def answer(self) -> dict[str, Any]:
-        """The record as the API shows it."""
-        record, guest = self.record, self.guest
-        own = {disk.kind: disk.path for disk in reversed(record.hardware.disks)}
-        return {
-            "id": record.id,
-            "name": record.request.name,
-            "tenant": record.request.tenant,
-            "backend": record.hardware.backend,
-            "status": self.status,
-            "pid": guest.pid if guest else None,
-            "workspace": str(self.folder),
-            "disk": own.get("own") or own.get("volume"),
-            "seed_disk": own.get("seed"),
-            "log_path": str(self.folder / "console.log"),
-            "guest_ip": record.guest_ip if guest else None,
-            "tap_name": record.tap_name or None,
-            "error": (guest.error if guest else "") or record.error or None,
-            "created_at": record.created_at,
-            "network_quiesced": record.network_quiesced,
-            "migration": {"session": record.hold.session, "role": record.hold.role} if record.hold else None,
-            "arrived": {"session": record.arrived.session, "peer": record.arrived.peer}
-            if record.arrived
-            else None,
-            "hardware": records.as_json(record.hardware),
-            "request": {
-                **records.as_json(record.request),
-                "network": {**records.as_json(record.request.network), "mac": record.hardware.mac},
-            },
-        }
 
 
 class Machines:
@@ -149,11 +77,8 @@ class Machines:
         await self.taps.attach(held.record, lambda: held.status == "running")
 
     async def trim_logs(self) -> None:
-        """What guests print must not fill the host's disk. QEMU goes on at the new end of a file that was emptied."""
-        while True:
-            for held in self:
-                await asyncio.to_thread(_trim, held.folder / "console.log")
-            await asyncio.sleep(_TRIM_S)
+        """Rotates the machines' console logs until it is cancelled."""
+        await console_logs.rotate_forever(self)
 
     async def close(self) -> None:
         """Lets go of all machines; they run on."""
@@ -344,51 +269,19 @@ class Machines:
             held.write()
 
     async def plug_vcpus(self, held: Held, more: int) -> int:
-        """Adds processors, up to `max_vcpus`; how many it has then."""
+        """Adds vCPUs, up to `max_vcpus`. Returns the new total."""
         async with self.changing(held):
-            hardware, most = held.record.hardware, held.record.request.max_vcpus or held.record.request.vcpus
-            now = hardware.vcpus + hardware.plugged_vcpus
-            if now + more > most:
-                raise Conflict(f"adding {more} vCPUs to {now} would exceed max_vcpus ({most})")
-            await held.live.plug(vcpus=more)
-            hardware.plugged_vcpus += more
-            held.write()
-            return now + more
+            return await hotplug.add_vcpus(held, more)
 
     async def plug_memory(self, held: Held, more: int) -> int:
-        """Adds memory, up to `max_memory_mib`; how many MiB it has then."""
+        """Adds memory, up to `max_memory_mib`. Returns the new total in MiB."""
         async with self.changing(held):
-            hardware = held.record.hardware
-            most = held.record.request.max_memory_mib or held.record.request.memory_mib
-            now = hardware.memory_mib + sum(hardware.plugged_memory_mib)
-            if now + more > most:
-                raise Conflict(f"adding {more} MiB to {now} MiB would exceed max_memory_mib ({most})")
-            await held.live.plug(memory_mib=more)
-            hardware.plugged_memory_mib.append(more)
-            held.write()
-            return now + more
+            return await hotplug.add_memory(held, more)
 
     async def expand_volume(self, held: Held, name: str, size: int) -> None:
         """Enlarges a raw volume to at least `size` bytes. It never shrinks."""
         async with self.changing(held):
-            disk = next(
-                (
-                    d
-                    for d in held.record.hardware.disks
-                    if (d.name, d.kind, d.format) == (name, "volume", "raw")
-                ),
-                None,
-            )
-            if disk is None:
-                raise NotFound(f"machine {held.record.request.name} has no raw volume {name}")
-            size += -size % _SECTOR
-            with disk_faults(Path(disk.path)):
-                if size <= (await asyncio.to_thread(os.stat, disk.path)).st_size:
-                    return
-                if held.guest is None:
-                    os.truncate(disk.path, size)
-                else:
-                    await held.guest.resize(disk, size)
+            await hotplug.expand_volume(held, name, size)
 
     async def delete(self, identity: str, session: str = "", shutdown_s: float = _SHUTDOWN_S) -> None:
         """Removes process, record and what lies in its folder. `session`: the migration that has it and is done.
@@ -528,28 +421,3 @@ def _is_identity(name: str) -> bool:
 def _without(folder: Path, text: str) -> str:
     """A fault in words that are the same at the next try: the folder has a new name each time, and is gone."""
     return text.replace(str(folder), str(folder.parent))
-
-
-def _trim(log: Path) -> None:
-    with suppress(FileNotFoundError):
-        if log.stat().st_size > _LARGEST_LOG:
-            before = log.with_name("console.log.1")
-            try:
-                shutil.copyfile(log, before)
-            except OSError as error:  # there is no room for it, which machines need more
-                _LOG.warning(
-                    "cannot rotate the console log of machine %s: %s", log.parent.name, files.why(error)
-                )
-                before.unlink(missing_ok=True)
-            os.truncate(log, 0)
-
-
-@contextmanager
-def disk_faults(folder: Path) -> Iterator[None]:
-    """Turns what the file system says of something in `folder` into what the API answers."""
-    try:
-        yield
-    except OSError as error:
-        full = error.errno in (errno.ENOSPC, errno.EDQUOT)
-        text = f"{folder}: {error.strerror}"
-        raise (NoRoom if full else RuntimeFault)(text) from error

@@ -15,7 +15,7 @@ import aiohttp
 import pytest
 from tests.unit.controllers.peers import eventually
 
-from kairon.runtime import freezes, machines
+from kairon.runtime import console_logs, freezes
 from kairon.runtime.errors import BadRequest, VmmFault
 from kairon.runtime.fake import Fake
 from kairon.runtime.main import Daemon
@@ -146,8 +146,8 @@ async def test_what_guests_print_is_thrown_away_if_there_is_no_room_to_keep_it(
         target.write_bytes(b"a part")
         raise OSError(errno.ENOSPC, "No space left on device", str(target))
 
-    monkeypatch.setattr(machines, "_TRIM_S", 0.01)
-    monkeypatch.setattr(machines, "_LARGEST_LOG", 10)
+    monkeypatch.setattr(console_logs, "_INTERVAL_S", 0.01)
+    monkeypatch.setattr(console_logs, "_LARGEST_LOG", 10)
     monkeypatch.setattr(shutil, "copyfile", fail)
     await caller.again()
     log = Path((await caller.ask("POST", "/v1/vms", WEB, 201))["log_path"])

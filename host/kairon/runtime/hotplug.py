@@ -1,0 +1,53 @@
+"""Adds vCPUs, memory and volume capacity to an existing machine. The caller holds the machine's lock."""
+
+import asyncio
+import os
+from pathlib import Path
+
+from kairon.runtime.errors import Conflict, NotFound, disk_faults
+from kairon.runtime.held import Held
+
+_SECTOR = 512
+
+
+async def add_vcpus(held: Held, more: int) -> int:
+    """Returns the new number of vCPUs. Raises Conflict above `max_vcpus`."""
+    hardware, most = held.record.hardware, held.record.request.max_vcpus or held.record.request.vcpus
+    now = hardware.vcpus + hardware.plugged_vcpus
+    if now + more > most:
+        raise Conflict(f"adding {more} vCPUs to {now} would exceed max_vcpus ({most})")
+    await held.live.plug(vcpus=more)
+    hardware.plugged_vcpus += more
+    held.write()
+    return now + more
+
+
+async def add_memory(held: Held, more: int) -> int:
+    """Returns the new memory size in MiB. Raises Conflict above `max_memory_mib`."""
+    hardware = held.record.hardware
+    most = held.record.request.max_memory_mib or held.record.request.memory_mib
+    now = hardware.memory_mib + sum(hardware.plugged_memory_mib)
+    if now + more > most:
+        raise Conflict(f"adding {more} MiB to {now} MiB would exceed max_memory_mib ({most})")
+    await held.live.plug(memory_mib=more)
+    hardware.plugged_memory_mib.append(more)
+    held.write()
+    return now + more
+
+
+async def expand_volume(held: Held, name: str, size: int) -> None:
+    """Enlarges a raw volume to `size` bytes, rounded up to a sector. A larger volume is left unchanged."""
+    disk = next(
+        (d for d in held.record.hardware.disks if (d.name, d.kind, d.format) == (name, "volume", "raw")),
+        None,
+    )
+    if disk is None:
+        raise NotFound(f"machine {held.record.request.name} has no raw volume {name}")
+    size += -size % _SECTOR
+    with disk_faults(Path(disk.path)):
+        if size <= (await asyncio.to_thread(os.stat, disk.path)).st_size:
+            return
+        if held.guest is None:
+            os.truncate(disk.path, size)
+        else:
+            await held.guest.resize(disk, size)
