@@ -78,8 +78,9 @@ class Watch:
 
     def _read(self) -> None:
         assert self._popen.stdout is not None
-        for line in self._popen.stdout:
-            self.lines.append(line.split())
+        with self._popen.stdout as output:
+            for line in output:
+                self.lines.append(line.split())
 
     def stop(self) -> None:
         """Ends the watch."""

@@ -78,11 +78,11 @@ def test_orphan_leaves_dependents_without_their_owner(kubectl: Kubectl) -> None:
 def test_delete_returns_although_the_name_is_taken_again(kubectl: Kubectl) -> None:
     kubectl.config_map("a", finalizers=["example.com/hold"])
     command = [str(BIN / "kubectl"), "-n", SPACE, "delete", "cm", "a", PATIENCE]
-    deleting = subprocess.Popen(command, env=kubectl.cluster.environment, stdout=subprocess.PIPE)
+    deleting = subprocess.Popen(command, env=kubectl.cluster.environment, stdout=subprocess.DEVNULL)
     waiting = subprocess.Popen(
         [str(BIN / "kubectl"), "-n", SPACE, "wait", "--for=delete", "cm/a", PATIENCE],
         env=kubectl.cluster.environment,
-        stdout=subprocess.PIPE,
+        stdout=subprocess.DEVNULL,
     )
     kubectl.cluster.until(
         "the mark", lambda: kubectl("get", "cm", "a", "-o", "jsonpath={.metadata.deletionTimestamp}")

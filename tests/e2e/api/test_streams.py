@@ -108,6 +108,7 @@ def test_the_python_client_forwards_by_channels(cluster: SimCluster, pod: str) -
             answer += chunk
         assert answer.startswith(b"HTTP/1.1 200 OK\r\n") and b"path: /channels\n" in answer
         assert forward.error(80) is None
+        forward.close()
 
 
 @pytest.mark.parametrize("by", BY)
