@@ -251,7 +251,7 @@ class ApiServer:
         if request.path == "/readyz" and journal is not None and journal.failure:
             return Response(500, f"[-]store failed: {journal.failure}\n".encode(), {}, "text/plain")
         if request.path == "/readyz" and journal is not None and journal.hangs_s > _HANGS_S:
-            said = f"[-]store failed: the disk has not answered for {journal.hangs_s:.0f} s\n"
+            said = f"[-]store failed: the disk has not responded for {journal.hangs_s:.0f} s\n"
             return Response(500, said.encode(), {}, "text/plain")
         if request.path == "/readyz" and not self._ready:
             return Response(500, b"[-]started failed: the server is starting or stopping\n", {}, "text/plain")

@@ -97,7 +97,7 @@ def _seekable(path: str, stack: ExitStack) -> IO[bytes]:
     file = sys.stdin.buffer if path == "-" else stack.enter_context(Path(path).open("rb"))  # noqa: SIM115
     piece = file.read(len(_MAGIC))
     if piece != _MAGIC:
-        hint = "; kube32-cli restore takes a pod's snapshot" if piece == b"K32S" else ""
+        hint = "; to restore a pod's snapshot, use kube32-cli restore" if piece == b"K32S" else ""
         raise BackupError(f"it is not a Kube32 backup{hint}" if piece else "it is empty")
     if file.seekable():
         return file

@@ -46,7 +46,7 @@ class _Records:
             async with asyncio.timeout(SILENCE_S):
                 self._buffer += await anext(self._chunks)
         except TimeoutError:
-            raise BackupError("the control plane stopped sending") from None
+            raise BackupError("the control plane stopped sending the backup") from None
         except (StopAsyncIteration, ConnectionError):
             raise BackupError("the connection ended before the backup was complete") from None
 
@@ -94,10 +94,10 @@ def omissions(backup: Backup) -> list[str]:
         "the snapshots of these Checkpoints are not included": [
             one for one in checkpoints if is_backup(one) and has_data(one)
         ],
-        "these migrations were in progress; repeat the backup when they have ended": [
+        "these migrations were in progress; repeat the backup when they have finished": [
             *filter(is_open, checkpoints)
         ],
-        "the files of these PVCs stay on their nodes and are not included": [*claims],
+        "the files of these PVCs are stored on their nodes and are not included": [*claims],
         "these pods run on the control plane, and their memory is not included": [
             pod
             for pod in pods

@@ -50,12 +50,12 @@ def rebind(backup: Backup, reports: Reports) -> list[str]:
         del stale[key_of(before)]
         _take_over(backup, before, pod, node)
         notes.append(
-            f"pod {shown(pod)} has moved or was replaced since the backup: it keeps running on {node}"
+            f"pod {shown(pod)} was migrated or replaced after the backup: it keeps running on {node}"
         )
     if silent := [node for node, pods in reports.items() if pods is None]:
         notes.append(
-            f"warning: these workers do not respond, so pods that moved to them since the backup restart without "
-            f"state: {listed(silent)}"
+            f"warning: these workers do not respond, so pods that migrated to them after the backup restart "
+            f"without state: {listed(silent)}"
         )
     if unmatched:
         notes.append(f"warning: these pods are not in the backup and will be stopped: {', '.join(unmatched)}")

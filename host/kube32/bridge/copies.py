@@ -68,13 +68,13 @@ class Copies:
             answer = await self._with_capacity(lambda: self._dry_run(copy))
             warnings = [line for line in answer if names.PREFIX not in line and not line.endswith(_COLLECTED)]
             if ignored := [line for line in warnings if line.startswith("spec.")]:
-                raise Refused(f"the site cannot honour this pod: {'; '.join(ignored)}")
+                raise Refused(f"the site does not support these fields of the pod: {'; '.join(ignored)}")
             await self._resolve_images(pod, copy)
             await self._configs.provide(copy)
             await self._with_capacity(lambda: self._site.create("Pod", copy))
         if spec_of(pod).get("runtimeClassName") != names.RUNTIME_CLASS:
             warnings.append(
-                f"without runtimeClassName: {names.RUNTIME_CLASS}, an outage may get the pod evicted"
+                f"without runtimeClassName: {names.RUNTIME_CLASS}, the pod may be evicted during an outage"
             )
         for line in warnings:
             self._clusters.record(pod, "SiteWarning", line)

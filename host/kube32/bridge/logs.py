@@ -46,7 +46,9 @@ async def tls_context(
         ca = read_text(client_ca, _PEM_BYTES) if client_ca else published["data"]["client-ca-file"]
         context.load_verify_locations(cadata=ca.encode("ascii", "ignore").decode())
     except KeyError:
-        raise BridgeError("Kubernetes publishes no client CA: name it with --client-ca") from None
+        raise BridgeError(
+            "Kubernetes does not publish its client CA: pass the CA file with --client-ca"
+        ) from None
     except (OSError, TextError, ValueError) as error:
         raise BridgeError(f"{client_ca or 'the client CA'} is not a PEM certificate: {error}") from None
     with tempfile.TemporaryDirectory() as folder:  # ssl reads keys only from files
@@ -85,7 +87,7 @@ class Logs:
         caller = ",".join(value for part in subject for key, value in part if key == "commonName")
         if caller not in self._callers:
             raise web.HTTPForbidden(
-                text=f'"{caller}" is not the API server; see the bridge\'s --apiserver-name'
+                text=f'"{caller}" is not a known API server; if it is one, add it to the bridge\'s --apiserver-name'
             )
         parts = request.path.split("/")
         if request.method != "GET" or len(parts) != 5 or parts[1] != "containerLogs":
@@ -104,4 +106,4 @@ class Logs:
         except ApiError as error:
             return web.Response(status=error.code, text=str(error))
         except OSError as error:
-            raise web.HTTPBadGateway(text=f"the site does not answer: {error}") from None
+            raise web.HTTPBadGateway(text=f"the site is not responding: {error}") from None

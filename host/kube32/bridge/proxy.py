@@ -39,7 +39,9 @@ class ServiceProxy:
     async def _handle(self, request: web.BaseRequest) -> web.StreamResponse:
         # Requests travel with the bridge's credentials: no path or header may reach beyond the pod.
         target = request.rel_url.raw_path_qs
-        if fault := path_fault(request.rel_url.raw_path) or ("" if target.startswith("/") else "not a path"):
+        if fault := path_fault(request.rel_url.raw_path) or (
+            "" if target.startswith("/") else "the request target is not a path"
+        ):
             raise web.HTTPBadRequest(text=fault)
         headers = {name: request.headers[name] for name in FOR_PODS if name in request.headers}
         body = await request.read() or None
@@ -52,7 +54,7 @@ class ServiceProxy:
                         request.method, path, headers=headers, body=body, timeout_s=_TIMEOUT_S
                     )
             except OSError:
-                raise web.HTTPBadGateway(text="the site does not answer") from None
+                raise web.HTTPBadGateway(text="the site is not responding") from None
             async with response:
                 if NAMES.header_not_delivered not in response.headers:
                     return await relay(request, response)

@@ -115,14 +115,17 @@ class Services:
         ports = spec_of(service).get("ports") or []
         if spec_of(service).get("clusterIP") in (None, "None"):
             self._warn(
-                service, "its pods have no addresses, so only a Service with a cluster IP reaches them"
+                service, "its pods have no IP addresses, so only a Service with a cluster IP can reach them"
             )
             return []
         if ipaddress.ip_address(self._published).is_loopback:
-            self._warn(service, "an endpoint cannot be a loopback address; see the bridge's --address")
+            self._warn(
+                service,
+                "an endpoint cannot be a loopback address; give the bridge another --address or --service-address",
+            )
             return []
         if any(port["protocol"] != "TCP" for port in ports):
-            self._warn(service, "only TCP ports reach its pods")
+            self._warn(service, "only TCP ports are forwarded to its pods")
         return [port.get("name", "") for port in ports if port["protocol"] == "TCP"]
 
     async def _publish(self, service: Obj, pods: list[Obj], ports: list[str], existing: Obj | None) -> None:
@@ -166,4 +169,4 @@ class Services:
                 await proxy.start()
                 self._proxies[key] = proxy
                 return proxy
-        raise NotYet("no port of the bridge's --service-ports is free")
+        raise NotYet("all ports in the bridge's --service-ports range are in use")

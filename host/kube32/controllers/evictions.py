@@ -88,7 +88,7 @@ class Evictions:
             await self._client.delete("Checkpoint", key[1], key[0], uid=uid_of(checkpoint))
             return
         if any(is_open(c) and spec_of(c).get("podName") == name for c in self._in(key[0])):
-            raise NotYet("it moves after all: it was evicted once more, or a user moves it")
+            raise NotYet("the pod is migrating again, after another eviction or a user's request")
         if self._may_come_back(pod, checkpoint):
             raise NotYet(
                 f"node {node_of(pod)} may be lost, and the pod would then resume from its checkpoint"

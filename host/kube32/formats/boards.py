@@ -141,7 +141,7 @@ def board(name: str, own: Path | None = None) -> Board:
     if name not in files and physical in files:
         return for_qemu(read(files[physical]))
     if name not in files:
-        known = f"the boards are {', '.join(names(own))}" if files else f"{FOLDER} has none"
+        known = f"the boards are {', '.join(names(own))}" if files else f"{FOLDER} has no board files"
         raise BoardError(f'unknown board "{name}"; {known}')
     return read(files[name])
 
@@ -176,10 +176,10 @@ def read(path: Path) -> Board:
     fields = merged_fields(path, FOLDER)
     found = {name: each.value for name, each in fields.items()}
     if "chip" not in found:
-        raise BoardError(f"{path}: chip missing")
+        raise BoardError(f"{path}: missing required field: chip")
     wanted = _ALWAYS + (_OF_ESP_CHIPS if found["chip"] in ESP_CHIPS else _OF_OTHERS)
     if missing := [name for name in wanted if name not in found]:
-        raise BoardError(f"{path}: {', '.join(missing)} missing")
+        raise BoardError(f"{path}: missing required fields: {', '.join(missing)}")
     if found["chip"] in ESP_CHIPS and "profile" in found:
         raise BoardError(f"{path}: omit profile: a board with this chip detects PSRAM when it boots")
     listed = found.get("components", all_components() if found["chip"] == "host" else ())

@@ -415,4 +415,6 @@ class Kubelet:
         try:
             await hand_over(self._client, worker)
         except (ApiError, OSError) as error:
-            _LOG.info("held events of pod %s/%s are lost: %s", *worker.key, error)
+            _LOG.info(
+                "cannot forward the queued events of pod %s/%s, so they are lost: %s", *worker.key, error
+            )

@@ -102,7 +102,7 @@ def parse(data: bytes) -> RouteTable:
     except KeyError as error:
         raise TableError(f"the route table lacks {error}") from None
     except (TypeError, AttributeError) as error:
-        raise TableError(f"the route table has a value of a wrong type: {error}") from None
+        raise TableError(f"the route table has a value of the wrong type: {error}") from None
 
 
 def _ports(service: Obj) -> Iterator[ServicePort]:
@@ -136,11 +136,11 @@ def _rules(ingress: Obj) -> Iterator[PathRule]:
 
 def _text(value: Any) -> str:
     if not isinstance(value, str):
-        raise TableError(f"the route table has {value!r} where a string belongs")
+        raise TableError(f"the route table has {value!r} where a string is expected")
     return value
 
 
 def _port(value: Any) -> int:
     if not isinstance(value, int) or value not in _PORTS:
-        raise TableError(f"the route table has {value!r} where a port belongs")
+        raise TableError(f"the route table has {value!r} where a port is expected")
     return value

@@ -108,7 +108,7 @@ class FileFlash:
         except OSError as error:
             raise FlashError(f"{self._path}: {_cause(error)}") from None
         if len(data) != length:
-            raise FlashError(f"{self._path} ends at byte {offset + len(data)}")
+            raise FlashError(f"{self._path} is truncated at byte {offset + len(data)}")
         return data
 
     def erase(self, slot: int) -> None:

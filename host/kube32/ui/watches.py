@@ -94,7 +94,7 @@ class Watches:
             async with response:
                 await self._client.check(response)
         except ApiError as error:
-            return f"{self._about['server']} answers: {error}"
+            return f"{self._about['server']} returned an error: {error}"
         except OSError:
             return f"{self._about['server']} is not responding"
         return ""

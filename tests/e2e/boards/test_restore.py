@@ -119,7 +119,10 @@ def test_a_new_board_replaces_a_dead_one_also_after_a_power_cut(lost, monkeypatc
         whole, program = [], board._program
         board._program = lambda at, data: (program(at, data), whole.append(bytes(board.flash)))
         said = restore("--replace")
-        assert "replaced cluster's journal is in journal-f412fa010203.img" in said and "has moved" in said
+        assert (
+            "replaced cluster's journal is in journal-f412fa010203.img" in said
+            and "was migrated or replaced" in said
+        )
         assert requests(lost) == 8
         board.power_off()
         partial = [flash for flash in whole if not images.has_cluster(flash[PARTITIONS["journal.img"]])]

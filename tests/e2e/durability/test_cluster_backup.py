@@ -88,7 +88,10 @@ def test_workers_return_with_their_pods(own_cluster, target, tmp_path):
     lose_control_plane(cluster)
 
     said = restore(cluster, file, target, "--revoke", "user/later")
-    assert "pod default/moves has moved" in said and "will be stopped: default/newer on laptop" in said
+    assert (
+        "pod default/moves was migrated or replaced" in said
+        and "will be stopped: default/newer on laptop" in said
+    )
     cluster.until("the workers are back", lambda: has_leases(api, "laptop", "board", "plain"))
     assert (requests(api, "stays"), requests(api, "moves")) == (4, 4)
     assert int(api.pod("stays")["metadata"]["resourceVersion"]) > seen_revision

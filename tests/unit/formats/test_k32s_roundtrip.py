@@ -198,7 +198,7 @@ def test_the_trailer_is_the_same_before_and_after_streaming() -> None:
 
 
 def test_a_writer_refuses_memory_that_is_not_as_long_as_it_says() -> None:
-    with pytest.raises(ValueError, match="memory_bytes 41"):
+    with pytest.raises(ValueError, match="memory_bytes is 41"):
         Encoder(Snapshot(bytes(32), 41, 1, 0, 0, bytes(40)))
 
 

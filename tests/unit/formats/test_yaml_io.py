@@ -101,7 +101,7 @@ REJECTED = {
     "line 2: found the control character U+001B": "ä: 1\nb: \x1b",
     "line 1: a key must be": "a: {{ template }}",
     "line 1: unsupported tag": "a: !secret wifi",
-    "line 1: JSON has no number .inf": "a: .inf",
+    "line 1: JSON cannot represent the number .inf": "a: .inf",
     "line 1: an integer exceeds 64 bits": "1" * 30,
     "line 1: found character '`' that": "```yaml",
     "line 2: mapping values are not allowed here; line 1 has a no-break space": "a:\xa01\nb: 2",

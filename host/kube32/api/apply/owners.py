@@ -96,7 +96,7 @@ def _given(entry: object) -> Owner:
     if entry.get("operation") not in (APPLY, UPDATE):
         raise ValueError("operation must be `Apply` or `Update`")
     if not version or entry.get("fieldsType") != _FIELDS_V1:
-        raise ValueError("an entry of managedFields has no apiVersion or no fieldsType FieldsV1")
+        raise ValueError("an entry of managedFields must have an apiVersion and the fieldsType FieldsV1")
     if not all(
         isinstance(text, str) and len(text) <= CONSTANTS.field_manager_bytes
         for text in (manager, subresource)

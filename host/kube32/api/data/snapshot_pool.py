@@ -82,7 +82,7 @@ class Incoming:
         """
         view = memoryview(data)
         if self.size + len(view) > self.announced:
-            raise ValueError(f"more than the announced {self.announced} bytes")
+            raise ValueError(f"the snapshot exceeds its declared size of {self.announced} bytes")
         if self._pool.files is None:
             self._pool.make_room(self, len(view))
         while view:
@@ -353,7 +353,7 @@ def _take_up(pool: SnapshotPool, store: Store, limits: Limits, files: SnapshotFi
             path.unlink(missing_ok=True)
             continue
         except OSError as error:
-            _LOG.warning("snapshot %s will be handled at the next start: %s", path, error)
+            _LOG.warning("cannot load snapshot %s; retrying at the next start: %s", path, error)
             continue
         # The last second of the status may be lost, the file is not. Of two files the later one counts.
         pool.forget(entry.key)

@@ -346,7 +346,9 @@ class Credentials:
                 )
                 digest = bytes.fromhex(record.token_sha256)
             except (TypeError, KeyError, ValueError) as error:
-                raise pki.PkiError(f"{path}: damaged at node {name!r}; {ADVICE}") from error
+                raise pki.PkiError(
+                    f"{path}: damaged, the entry of node {name!r} is invalid; {ADVICE}"
+                ) from error
             self._nodes[name] = record
             self._users[digest] = _node_user(name)
 

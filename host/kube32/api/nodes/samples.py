@@ -119,7 +119,7 @@ def _sample(body: bytes) -> Sample:
         held = stats.get("requests") or {}
         waiting, total = _count(held.get("waiting", 0)), _count(held.get("held", 0))
     except (KeyError, TypeError, AttributeError) as error:
-        raise ValueError(f"not a kubelet's stats: {error}") from None
+        raise ValueError(f"the kubelet's stats are malformed: {error}") from None
     return Sample(time.monotonic(), time.time(), clock_ms, uptime_ms, node, pods, None, waiting, total)
 
 
@@ -129,5 +129,5 @@ def _used(row: dict[str, Any]) -> Used:
 
 def _count(value: Any) -> int:
     if type(value) is not int or value < 0:
-        raise ValueError(f"{value!r} is not a count")
+        raise ValueError(f"{value!r} is not a non-negative integer")
     return value

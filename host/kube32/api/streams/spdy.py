@@ -128,7 +128,7 @@ class Decoder:
 def _pairs(plain: bytes) -> dict[str, str]:
     (count,) = struct.unpack_from(">I", plain)
     if count > _BLOCK_HEADERS:
-        raise SpdyError(f"a header block has {count} headers")
+        raise SpdyError(f"a header block has {count} headers, the limit is {_BLOCK_HEADERS}")
     at, found = 4, {}
     for _ in range(count):
         texts = []

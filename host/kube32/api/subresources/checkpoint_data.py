@@ -169,7 +169,9 @@ async def _keep(incoming: Incoming, entry: Entry, facts: SnapshotFacts) -> None:
         await incoming.keep(uid_of(entry.obj), facts)
     except OSError as error:
         if is_open(entry.obj):
-            _LOG.warning("the snapshot of a migration is in memory only: %s", error)
+            _LOG.warning(
+                "cannot write a migration's snapshot to disk, so it is kept only in memory: %s", error
+            )
             return
         message = text.answers.data_not_written(cause=error.strerror or str(error))
         if is_full(error):

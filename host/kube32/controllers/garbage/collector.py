@@ -300,7 +300,12 @@ class GarbageCollector:
 
     async def _delete(self, resource: Resource, live: Obj, propagation: str) -> None:
         meta = live["metadata"]
-        _LOG.info("%s %s/%s has no owner left", resource.kind, meta.get("namespace", ""), meta["name"])
+        _LOG.info(
+            "deleting %s %s/%s: it has no remaining owner",
+            resource.kind,
+            meta.get("namespace", ""),
+            meta["name"],
+        )
         await self._client.delete(
             resource,
             meta["name"],

@@ -80,12 +80,12 @@ class FullNodes:
         direct = node is not None and not is_true(node, "MemoryPressure")
         if direct:
             if any("persistentVolumeClaim" in volume for volume in spec_of(pod).get("volumes") or ()):
-                raise NotYet("only the scheduler places a pod with a claim")
+                raise NotYet("only the scheduler can place a pod with a PVC")
             self._too_small.setdefault(key, set()).add(node_of(pod))
         tried = tuple(self._too_small[key]) if direct else ()
         place = choose(pod, list(self._nodes.items.values()), self._bookings.load, exclude=tried)
         if place.node is None or place.node == node_of(pod):
-            raise NotYet(f"no other node takes the pod: {place.reason}")
+            raise NotYet(f"no other node can run the pod: {place.reason}")
         try:
             await self._replacements.replace(pod, place.node if direct else "", restore_from=None)
         except StepFailed as error:

@@ -36,7 +36,9 @@ class Screen:
         self.height = height
         self.pixels = bytearray(2 * width * height if pixels is None else pixels)
         if len(self.pixels) != 2 * width * height:
-            raise ValueError(f"{len(self.pixels)} bytes are not a screen of {width} by {height} pixels")
+            raise ValueError(
+                f"a screen of {width} by {height} pixels needs {2 * width * height} bytes, not {len(self.pixels)}"
+            )
 
     def pixel(self, x: int, y: int) -> int:
         """The color at a position."""

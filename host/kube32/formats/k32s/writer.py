@@ -24,7 +24,9 @@ class Encoder:
     def __init__(self, snapshot: Snapshot) -> None:
         self._memory = memoryview(snapshot.memory).cast("B")
         if len(self._memory) != snapshot.memory_bytes:
-            raise ValueError(f"memory of {len(self._memory)} bytes, memory_bytes {snapshot.memory_bytes}")
+            raise ValueError(
+                f"the memory has {len(self._memory)} bytes, but memory_bytes is {snapshot.memory_bytes}"
+            )
         after = _small_sections(snapshot)
         sections = len(after) + len(snapshot.own)
         for kind, name in sorted(K32S.own_names.items()):

@@ -110,7 +110,7 @@ def _scalar(node: yaml.Node) -> Scalar:
                 raise error_at(node, "a !!binary value must be UTF-8 text in base64") from None
         value = resolve(text)
         if isinstance(value, float) and not math.isfinite(value):
-            raise error_at(node, f"JSON has no number {text}; quote it")
+            raise error_at(node, f"JSON cannot represent the number {text}; quote it")
         if isinstance(value, float) and abs(value) >= 2**63 and text.lstrip("+-").isdigit():
             raise error_at(node, "an integer exceeds 64 bits and would be rounded; quote it")
         if type(value) in _TYPES.get(node.tag, ()):

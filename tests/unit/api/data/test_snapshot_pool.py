@@ -128,7 +128,7 @@ def test_the_room_of_one_that_arrives_is_not_given_to_another() -> None:
 
 def test_more_than_was_announced_is_not_taken() -> None:
     incoming = pool_of().begin("a", 10)
-    with pytest.raises(ValueError, match="announced"):
+    with pytest.raises(ValueError, match="exceeds its declared size"):
         incoming.write(bytes(11))
 
 

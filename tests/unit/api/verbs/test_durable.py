@@ -200,7 +200,7 @@ async def test_a_server_whose_disk_hangs_is_not_ready(api: Api, flash: Flash) ->
         async with asyncio.timeout(PATIENCE_S):
             while (answer := await api.get("/readyz")).status == 200:  # noqa: ASYNC110 - nobody tells
                 await asyncio.sleep(0.1)
-        assert b"the disk has not answered for" in answer.body
+        assert b"the disk has not responded for" in answer.body
     finally:
         thawed.set()
     await writing
