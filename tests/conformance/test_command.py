@@ -102,7 +102,7 @@ async def test_with_strict_a_scenario_that_the_reference_cannot_run_is_a_failure
     results = []
     await suite.run(suite.Options(smaller.kubeconfig, strict=True), results)
     assert [result.problems for result in results] == [
-        ["not compared, with --strict: it does not apply to the reference"]
+        ["not compared, which fails with --strict: the reference cluster cannot run this scenario"]
     ]
 
 

@@ -92,7 +92,7 @@ def test_failures_name_their_line_and_the_other_scenarios_still_run(tested, tmp_
         "b'reference'",
         "mine/skips ... skipped: no sensor",
         "mine/echoes ... ok",
-        "Not selected: 1 that need --disruptive",
+        "Scenarios not selected because they need --disruptive: 1",
         "1 alike, 5 different, 1 skipped",
     ):
         assert expected in output

@@ -69,7 +69,7 @@ class Bench:
         head = HEAD.pack(FUNCTIONS.index(function), *[*arguments, *[0] * 7][:7])
         body = head + data.ljust(MEMORY - BUFFER, b"\0")
         response = await self.s.send("POST", self.s.path("Pod", pod, "proxy") + "/", body, OCTETS)
-        self.s.expect(f"status of {function}", response.code, 200)
+        self.s.expect(f"HTTP status of the call to {function}", response.code, 200)
         self.buffer = response.data[HEAD.size :]
         return int(struct.unpack_from("<i", response.data)[0])
 
@@ -140,7 +140,9 @@ def on_each_board(device: str = "pins") -> Callable[[Callable[[Bench], Awaitable
                 bench = Bench(s, node)
                 state = await bench.remote.state()
                 if state["parts"] or state["warnings"] or _owners(state):
-                    raise Skipped(f"the hardware of node {node.name} has pods, parts or warnings")
+                    raise Skipped(
+                        f"the simulated hardware of node {node.name} is in use or has attached parts or warnings"
+                    )
                 await steps(bench)
                 for pod in await s.items("Pod"):
                     await bench.delete(pod["metadata"]["name"])

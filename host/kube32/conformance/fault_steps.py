@@ -44,7 +44,7 @@ async def nodes_are_back(s: Session) -> None:
             lambda name=name: _try(s, s.path("Node", name)),  # type: ignore[misc]
             lambda node: is_true(node, "Ready") and not spec_of(node).get("taints"),
         )
-        await s.until(f"the kubelet of {name}", lambda name=name: _stats(s, name))  # type: ignore[misc]
+        await s.until(f"the kubelet of {name} to respond", lambda name=name: _stats(s, name))  # type: ignore[misc]
 
 
 async def nodes_stay_ready(s: Session) -> None:
@@ -70,7 +70,11 @@ async def status_is_true(s: Session) -> None:
         }
         return {"on the nodes": running, "in the API": shown}
 
-    await s.until("the API to show what runs", read, lambda seen: seen["on the nodes"] == seen["in the API"])
+    await s.until(
+        "the pods in the API to match those on the nodes",
+        read,
+        lambda seen: seen["on the nodes"] == seen["in the API"],
+    )
 
 
 async def _inject(s: Session, action: str, *nodes: str) -> None:

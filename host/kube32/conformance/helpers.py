@@ -103,7 +103,7 @@ async def logs(s: Session, pod: str) -> str:
     """The log of a pod's only container."""
     response = await s.send("GET", s.path("Pod", pod, "log"))
     if response.code != 200:
-        raise Unmet(f"log of pod {pod}: {response}")
+        raise Unmet(f"cannot read the log of pod {pod}: {response}")
     return response.data.decode(errors="replace")
 
 

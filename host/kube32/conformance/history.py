@@ -24,7 +24,7 @@ class History:
         """Checks the order of events and versions, and what may change. Computed objects may share a version."""
         versions = [self._start, *(version for _, _, version in steps_of(self._events[self._existing :]))]
         if versions != (sorted(versions) if is_computed else sorted(set(versions))):
-            yield f"the versions of watch events do not rise: {steps_of(self._events)}"
+            yield f"the resource versions of watch events do not increase: {steps_of(self._events)}"
         current: dict[str, Obj] = {}
         for event in self._events:
             new = event["object"]
@@ -64,12 +64,12 @@ def _content(obj: Obj) -> Obj:
 def _change_violations(event_type: str, old: Obj, new: Obj, is_computed: bool) -> Iterator[str]:
     before, after = old["metadata"], new["metadata"]
     if version_of(new) <= version_of(old):
-        yield f"the version went from {version_of(old)} to {version_of(new)}"
+        yield f"the resource version did not increase: {version_of(old)}, then {version_of(new)}"
     if (uid_of(old), before.get("creationTimestamp")) != (uid_of(new), after.get("creationTimestamp")):
         yield "the UID or the creation time changed"
     if event_type == "DELETED":
         if _content(old).keys() != _content(new).keys():
-            yield "it is not the object's last state"
+            yield "the event does not contain the object's last state"
     elif "generation" in before and not is_computed:
         expected = before["generation"] + (
             _content(old) != _content(new) or is_deleting(old) != is_deleting(new)

@@ -25,7 +25,9 @@ async def check_lists(s: Session, resource: Resource, selector: str, names: list
         )
     partial = (await s.call("GET", f"{path}?labelSelector={selector}", headers=_METADATA))["items"]
     s.expect(
-        "metadata only", [sorted(item) for item in partial], [["apiVersion", "kind", "metadata"]] * len(names)
+        "fields of the items in a metadata-only list",
+        [sorted(item) for item in partial],
+        [["apiVersion", "kind", "metadata"]] * len(names),
     )
     _check_pages(s, await _pages(s, f"{path}?labelSelector={selector}&limit=1", len(names)), names, 1)
 
@@ -56,5 +58,9 @@ async def _pages(s: Session, path: str, count: int) -> list[Any]:
 
 def _check_pages(s: Session, pages: list[Any], names: list[str], limit: int) -> None:
     found = [[name_of(item) for item in page["items"]] for page in pages]
-    s.expect(f"pages of {limit}", found, [names[at : at + limit] for at in range(0, len(names), limit)])
-    s.expect("versions of the pages", {version_of(page) for page in pages}, {version_of(pages[0])})
+    s.expect(
+        f"names on each page with limit={limit}",
+        found,
+        [names[at : at + limit] for at in range(0, len(names), limit)],
+    )
+    s.expect("resource versions of the pages", {version_of(page) for page in pages}, {version_of(pages[0])})

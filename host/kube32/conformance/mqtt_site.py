@@ -57,7 +57,7 @@ class Site:
 
     async def disconnect(self) -> None:
         await self.s.send("DELETE", _SECRET)
-        await self.status("the end of the bridge", lambda status: not status["configured"])
+        await self.status("configured=false", lambda status: not status["configured"])
 
     async def status(self, what: str, holds: Callable[[Any], Any] = bool) -> Any:
         return await self.s.until(
@@ -143,7 +143,7 @@ class Site:
     async def heard(self, pod: str, last: str = "") -> Obj:
         """What a pod has received. With `last`, it waits until that is its newest payload."""
         found: Obj = await self.s.until(
-            f'"{last}" at pod {pod}',
+            f'pod {pod} to receive "{last}"',
             lambda: self.s.call("GET", self.s.path("Pod", pod, "proxy/")),
             lambda found: not last or found["events"][0]["payload"] == last,
         )
@@ -173,7 +173,7 @@ def with_broker(
                 raise Skipped("mosquitto is not installed")
             status = await s.send("GET", STATUS_PATH)
             if status.code == 404 or status.body["configured"]:
-                has = "no MQTT client" if status.code == 404 else "an MQTT broker already"
+                has = "no MQTT client" if status.code == 404 else "an MQTT broker configured already"
                 raise Skipped(f"the {s.side.label} cluster has {has}")
             site = Site(s, Broker(s.folder))
             s.cleanup.push_async_callback(site.broker.stop)

@@ -29,7 +29,7 @@ def check_conditions(needs: Sequence[object], nodes: object) -> None:
         if not isinstance(need, str) or need not in _NEEDS:
             raise ValueError(f'{need!r} is not a kind such as "Job" or a subresource such as "Pod/log"')
     if not isinstance(nodes, int) or nodes < 0:
-        raise ValueError(f"nodes={nodes!r} is not a number of nodes")
+        raise ValueError(f"nodes={nodes!r} must be a non-negative integer")
 
 
 def declare(steps: Steps, title: str, needs: tuple[str, ...], nodes: int, disruptive: bool) -> Scenario:

@@ -224,5 +224,5 @@ async def snapshot(s: Session, pod: str, node: str = "", query: str = "") -> k32
     """Takes a snapshot through the kubelet."""
     response = await s.send("POST", kubelet_path(s, "checkpoint", pod, node) + query)
     if response.code != 200:
-        raise Unmet(f"snapshot of {pod}: {response}")
+        raise Unmet(f"cannot take a snapshot of pod {pod}: {response}")
     return k32s.decode(response.data, limits=ANY_NODE)

@@ -79,7 +79,7 @@ async def _await_memory(session: Session) -> None:
         ]
 
     if usable:
-        await session.until("the end of memory pressure", under_pressure, usable.isdisjoint)
+        await session.until("memory pressure on the nodes to clear", under_pressure, usable.isdisjoint)
 
 
 async def _run_steps(scenario: Scenario, session: Session, result: Result) -> None:

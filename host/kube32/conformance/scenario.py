@@ -57,7 +57,7 @@ class Scenario:
                 f"needs {self.nodes} schedulable nodes; the {side.label} cluster has {len(side.schedulable)}"
             )
         if (free := sum(node.free_pods for node in side.schedulable)) < self.pods:
-            return f"needs capacity for {self.pods} pods; the {side.label} cluster has it for {free}"
+            return f"needs capacity for {self.pods} pods; the {side.label} cluster can fit {free}"
         return ""
 
 

@@ -87,7 +87,9 @@ async def run(options: Options, results: list[Result]) -> None:
             able = [side for side in sides if _takes_part(side, scenario)]
             result = await run_scenario(scenario, able, settings, number)
             if options.strict and options.against is None and len(able) < len(sides):
-                result.problems.append("not compared, with --strict: it does not apply to the reference")
+                result.problems.append(
+                    "not compared, which fails with --strict: the reference cluster cannot run this scenario"
+                )
             if options.strict and result.skipped and not scenario.may_skip:
                 result.problems.append(f"skipped with --strict: {result.skipped}")
             results.append(result)
@@ -95,7 +97,7 @@ async def run(options: Options, results: list[Result]) -> None:
             for side in sides if result.problems else ():
                 await check_usable(side, settings)
     if flags:
-        print(f"Not selected: {len(named) - len(chosen)} that need {flags}")
+        print(f"Scenarios not selected because they need {flags}: {len(named) - len(chosen)}")
     print(report.summary(results))
 
 

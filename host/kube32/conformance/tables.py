@@ -15,7 +15,10 @@ async def observe_table(s: Session, kind: str, name: str, *ignored: str) -> Obj:
     columns = table["columnDefinitions"]
     cells = {column["name"]: cell for column, cell in zip(columns, table["rows"][0]["cells"], strict=True)}
     if "Age" in cells and s.namespace in s.path(kind, name):  # the scenario has created the object
-        s.expect(f"age {cells['Age']} of {kind} {name}", bool(_YOUNG.fullmatch(cells["Age"])))
+        s.expect(
+            f"age {cells['Age']} of {kind} {name} is that of a new object",
+            bool(_YOUNG.fullmatch(cells["Age"])),
+        )
     stable = {title: cell for title, cell in cells.items() if title not in (*_VOLATILE, *ignored)}
     s.observe(f"table of {kind}", {"columns": columns, "cells": stable})
     return cells

@@ -23,4 +23,4 @@ def implausible(data: bytes, start_s: float) -> Iterator[str]:
     """Describes the wrong times in a response whose objects were all created after `start_s`."""
     for key, stamp in set(_STAMP.findall(data)):
         if not is_since(text := stamp.decode(errors="replace"), start_s):
-            yield f"{key.decode()} {text:.40} is over {_SKEW_S} s off this computer's clock"
+            yield f"{key.decode()} {text:.40} differs from this computer's clock by more than {_SKEW_S} s"

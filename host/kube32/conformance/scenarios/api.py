@@ -41,12 +41,12 @@ SCENARIOS = [
 @scenario()
 async def discovery(s: Session) -> None:
     await s.compare("version", 200, "GET", "/version", ignore=("platform",))
-    await s.compare("core versions", 200, "GET", "/api")
+    await s.compare("core API versions", 200, "GET", "/api")
     built_in = {resource.group for resource in RESOURCES}
     for root in ("/api", "/apis"):
         response = await s.send("GET", root, headers=_AGGREGATED)
         cached = await s.send("GET", root, headers={**_AGGREGATED, "If-None-Match": response.headers["ETag"]})
-        s.expect(f"{root} with its ETag", cached.code, 304)
+        s.expect(f"HTTP status of {root} with a matching ETag", cached.code, 304)
         for group in response.body["items"]:
             name, version = group["metadata"].get("name", ""), group["versions"][0]
             if name in built_in:
@@ -99,8 +99,8 @@ async def invalid_http(s: Session) -> None:
     for step, line, headers in (
         ("no request line", "nonsense", ""),
         ("header without a colon", post, "nonsense\r\n"),
-        ("negative length", post, "Content-Length: -1\r\n"),
-        ("length and chunks", post, "Content-Length: 1\r\nTransfer-Encoding: chunked\r\n"),
+        ("negative Content-Length", post, "Content-Length: -1\r\n"),
+        ("Content-Length with chunked encoding", post, "Content-Length: 1\r\nTransfer-Encoding: chunked\r\n"),
         ("long URL", f"GET /{'a' * limits.api_url_bytes} HTTP/1.1", ""),
         ("long header", post, f"X-Long: {'a' * limits.api_header_bytes}\r\n"),
         ("many headers", post, many),
@@ -144,8 +144,12 @@ async def authentication(s: Session) -> None:
             s.observe_response(f"anonymous {path}", code, await nobody.send("GET", path))
         for value in ("Bearer invalid", "Basic YTpi", "Bearer"):
             s.observe_response(value, 401, await nobody.send("GET", "/api", None, {"Authorization": value}))
-        s.expect("CA certificate", "BEGIN CERTIFICATE" in await nobody.call("GET", "/cacerts"))
-    await s.compare("join without a request", 400, "POST", JOIN_PATH, join_request(nodeName=s.namespace))
+        s.expect(
+            "/cacerts returns a certificate", "BEGIN CERTIFICATE" in await nobody.call("GET", "/cacerts")
+        )
+    await s.compare(
+        "join without a certificate request", 400, "POST", JOIN_PATH, join_request(nodeName=s.namespace)
+    )
     await s.compare("join with an invalid name", 422, "POST", JOIN_PATH, join_request(nodeName="Not valid"))
 
 
@@ -172,7 +176,7 @@ async def read_only_user(s: Session) -> None:
         for verb, allowed in (("list", True), ("delete", False)):
             review = {"spec": {"resourceAttributes": {"verb": verb, "resource": "pods"}}}
             answer = await viewer.call("POST", s.path("SelfSubjectAccessReview"), review, bearer)
-            s.expect(f"may {verb} pods", answer["status"]["allowed"], allowed)
+            s.expect(f"the read-only user may {verb} pods", answer["status"]["allowed"], allowed)
         await s.compare("remove", 200, "DELETE", f"{_USERS}/{s.namespace}")
         s.observe_response("revoked", 401, await viewer.send("GET", s.path("Pod"), None, bearer))
 
@@ -185,6 +189,8 @@ async def finalizers(s: Session) -> None:
     await s.compare("delete", 200, "DELETE", path)
     await s.compare("add a finalizer", 422, "PATCH", path, {"metadata": {"finalizers": ["example.com/more"]}})
     await s.compare("delete the namespace", 200, "DELETE", s.path("Namespace", s.namespace))
-    await s.compare("create in it", 403, "POST", s.path("Secret"), {"metadata": {"name": "late"}})
+    await s.compare(
+        "create in a terminating namespace", 403, "POST", s.path("Secret"), {"metadata": {"name": "late"}}
+    )
     await s.compare("release", 200, "PATCH", path, release)
     await s.gone("Namespace", s.namespace)

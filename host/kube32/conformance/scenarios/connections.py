@@ -30,11 +30,17 @@ async def _hold(s: Session, count: int, request_line: str, headers: str, admitte
 @scenario(disruptive=True, only_if=lambda side: side.psram_bytes > 0)
 async def users(s: Session) -> None:
     line, headers = f"POST {s.path('ConfigMap')} HTTP/1.1", "Content-Length: 9\r\nExpect: 100-continue\r\n"
-    s.observe("one too many", await _hold(s, s.side.limits.cluster_user_connections, line, headers, 100))
+    s.observe(
+        "HTTP status of a connection above the limit",
+        await _hold(s, s.side.limits.cluster_user_connections, line, headers, 100),
+    )
 
 
 @scenario(disruptive=True, only_if=lambda side: side.psram_bytes > 0 and bool(_workers(side)))
 async def followed_logs(s: Session) -> None:
     await pods.run_pod(s, "probe", nodeName=_workers(s.side)[0])
     line = f"GET {s.path('Pod', 'probe', 'log')}?follow=true HTTP/1.1"
-    s.observe("one too many", await _hold(s, s.side.limits.cluster_kubelet_connections // 2, line, "", 200))
+    s.observe(
+        "HTTP status of a followed log above the limit",
+        await _hold(s, s.side.limits.cluster_kubelet_connections // 2, line, "", 200),
+    )

@@ -40,7 +40,11 @@ async def target_ports(s: Session) -> None:
     slices = sorted(await s.items("EndpointSlice"), key=lambda found: found["endpoints"][0]["hostname"])
     s.observe("slices", slices)
     await s.delete("Pod", "a")
-    s.expect("remaining slice", list(map(name_of, await s.items("EndpointSlice"))), [name_of(slices[1])])
+    s.expect(
+        "names of the remaining EndpointSlices",
+        list(map(name_of, await s.items("EndpointSlice"))),
+        [name_of(slices[1])],
+    )
 
 
 @scenario("Ingress")
@@ -79,7 +83,10 @@ async def namespace_deletion(s: Session) -> None:
     s.cleanup.push_async_callback(s.call, "PATCH", f"{secrets}/held", {"metadata": {"finalizers": None}})
     await s.call("DELETE", s.path("Namespace", name))
     waiting = await s.wait(
-        "Namespace", name, "to wait", lambda obj: is_true(obj, "NamespaceFinalizersRemaining")
+        "Namespace",
+        name,
+        "to report NamespaceFinalizersRemaining",
+        lambda obj: is_true(obj, "NamespaceFinalizersRemaining"),
     )
     s.observe("waiting", waiting["status"])
     await s.compare("create", 403, "POST", secrets, manifest("Secret", "late"))

@@ -20,14 +20,17 @@ async def dependents(s: Session) -> None:
     await s.wait(
         "Device",
         "scale",
-        "no node, and a conflict",
+        "to report that no node is available and that its Service conflicts",
         lambda device: re.search("nodes are available.*does not belong", device["status"]["message"]),
     )
     await observe_table(s, "Device", "scale", "Message")  # it counts the nodes
 
     await s.call("DELETE", s.path("Service", "scale"))
     await s.wait(
-        "Device", "scale", "no conflict", lambda device: "does not belong" not in device["status"]["message"]
+        "Device",
+        "scale",
+        "to stop reporting the conflict",
+        lambda device: "does not belong" not in device["status"]["message"],
     )
     ignored = ("status", "managedFields")
     await s.compare("Service", 200, "GET", s.path("Service", "scale"), ignore=ignored)
@@ -35,10 +38,12 @@ async def dependents(s: Session) -> None:
     uid = pod["metadata"]["uid"]
 
     await s.patch("Device", "scale", metadata={"labels": {"room": "kitchen"}})
-    pod = await s.wait("Pod", "scale-driver", "the label", lambda pod: pod["metadata"]["labels"]["room"])
-    s.expect("a label keeps the pod", pod["metadata"]["uid"], uid)
+    pod = await s.wait(
+        "Pod", "scale-driver", "to get the Device's label", lambda pod: pod["metadata"]["labels"]["room"]
+    )
+    s.expect("pod UID after a change of the Device's labels", pod["metadata"]["uid"], uid)
     await s.patch("Device", "scale", spec={"intervalMs": 100})
-    await s.wait("Pod", "scale-driver", "a new pod", lambda pod: pod["metadata"]["uid"] != uid)
+    await s.wait("Pod", "scale-driver", "to be replaced", lambda pod: pod["metadata"]["uid"] != uid)
     await s.compare("new pod", 200, "GET", s.path("Pod", "scale-driver"), ignore=ignored)
 
     await s.delete("Device", "scale")

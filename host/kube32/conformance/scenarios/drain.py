@@ -37,7 +37,9 @@ async def _protect(s: Session, app: str) -> None:
     await s.create(
         "PodDisruptionBudget", app, spec={"selector": {"matchLabels": {"app": app}}, "minAvailable": 1}
     )
-    budget = await s.wait("PodDisruptionBudget", app, "to count", lambda obj: obj["status"]["currentHealthy"])
+    budget = await s.wait(
+        "PodDisruptionBudget", app, "to count a healthy pod", lambda obj: obj["status"]["currentHealthy"]
+    )
     s.observe("budget", budget["status"])
 
 
@@ -83,15 +85,25 @@ async def pods_without_owner(s: Session) -> None:
     await pods.run_pod(s, "stays", _NEVER)
     await pods.probe(s, "moves")
     output = await kubectl(s, *drain, code=1)
-    s.expect("kubectl asks for --force", "cannot delete" in output and "--force" in output)
-    s.expect("dry run", "evicting pod" in await kubectl(s, *drain, "--force", "--dry-run=server"))
-    s.expect("after the dry run", await _places(s), {"moves": node, "stays": node})
+    s.expect("kubectl requires --force", "cannot delete" in output and "--force" in output)
+    s.expect(
+        "the dry run reports an eviction",
+        "evicting pod" in await kubectl(s, *drain, "--force", "--dry-run=server"),
+    )
+    s.expect("node of each pod after the dry run", await _places(s), {"moves": node, "stays": node})
     output = await kubectl(s, *drain, "--force", "--grace-period=1")
-    s.expect("both are evicted", "pod/moves evicted" in output and "pod/stays evicted" in output)
+    s.expect(
+        "kubectl reports both pods as evicted",
+        "pod/moves evicted" in output and "pod/stays evicted" in output,
+    )
     await pods.triggered(s, "eviction", "Completed")
-    s.expect("remaining pods", {name: at != node for name, at in (await _places(s)).items()}, {"moves": True})
+    s.expect(
+        "whether each remaining pod left the drained node",
+        {name: at != node for name, at in (await _places(s)).items()},
+        {"moves": True},
+    )
     state = await pods.probe(s, "moves")
-    s.expect("count and restores", (state.counter, state.restores), (2, 1))
+    s.expect("request count and restore count", (state.counter, state.restores), (2, 1))
     await pods.move(s, "to-cordoned", "moves", node, "Failed")
 
 
@@ -107,7 +119,7 @@ async def deployment(s: Session) -> None:
     await kubectl(s, *await _drain_command(s))
     s.expect("names", list(await _places(s)), list(before))
     for name in before:
-        s.expect("the pod has left", node_of(await pods.ready(s, name)) != s.nodes[0])
+        s.expect("the pod has left the drained node", node_of(await pods.ready(s, name)) != s.nodes[0])
         s.expect("count", (await pods.probe(s, name)).counter, 2)
 
 
@@ -128,13 +140,16 @@ async def disruption_budget(s: Session) -> None:
         assert drain.stdout is not None
         while "will retry" not in (line := (await drain.stdout.readline()).decode()):
             if not line:
-                raise Unmet("the budget did not hold up the drain")
+                raise Unmet("the disruption budget did not block the drain")
         s.observe("refusal", line)
         s.expect(
-            "it names the budget",
+            "the refusal names the disruption budget",
             "The disruption budget calm needs 1 healthy pods and has 1 currently" in line,
         )
-        s.expect("it names the blocker", "cannot move instead: annotation kube32.io/migration: Never" in line)
+        s.expect(
+            "the refusal names the migration blocker",
+            "cannot move instead: annotation kube32.io/migration: Never" in line,
+        )
         # Otherwise kubectl's next attempt could come between these steps, and start the migration itself.
         drain.send_signal(signal.SIGSTOP)
         await s.patch("Pod", "calm", metadata={"annotations": {NAMES.ann_migration: None}})
@@ -154,7 +169,7 @@ async def stopped_worker(s: Session) -> None:
     await worker.stop(signal.SIGTERM)
     node = await s.get("Node", worker.name)
     s.expect(
-        "cordon and mark",
+        "spec.unschedulable and the shutdown annotation",
         (node["spec"].get("unschedulable"), annotation(node, NAMES.ann_left)),
         (True, "true"),
     )
@@ -183,7 +198,10 @@ async def stopped_worker_gives_up(s: Session) -> None:
     before, started_at = await _places(s), time.monotonic()
     async with asyncio.timeout(s.settings.timeout_s):
         await worker.stop(signal.SIGINT)
-    s.expect("the worker waits", time.monotonic() - started_at >= s.side.limits.node_leave_ms / 1000)
-    s.expect("mark", annotation(await s.get("Node", worker.name), NAMES.ann_left), "true")
+    s.expect(
+        "the worker waits for the shutdown timeout",
+        time.monotonic() - started_at >= s.side.limits.node_leave_ms / 1000,
+    )
+    s.expect("shutdown annotation", annotation(await s.get("Node", worker.name), NAMES.ann_left), "true")
     kept = {name_of(pod): node_of(pod) for pod in await s.items("Pod") if not is_deleting(pod)}
     s.expect("pods", kept, before)

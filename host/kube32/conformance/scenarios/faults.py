@@ -51,7 +51,9 @@ class _Workload(ABC):
 
     async def _answer(self, path: str = "state") -> Any:
         read = partial(self.s.send, "GET", self.s.path("Service", self.name, f"proxy/{path}"))
-        return (await self.s.until(f"Service {self.name}", read, lambda response: response.code == 200)).body
+        return (
+            await self.s.until(f"Service {self.name} to respond", read, lambda response: response.code == 200)
+        ).body
 
     async def _count(self) -> int:
         await self._answer()
@@ -74,10 +76,10 @@ class _Deployment(_Workload):
 
     async def verify(self, *, restarted: bool, saved: bool) -> None:
         is_lost = restarted and not saved
-        self._record("the count", await self._count(), 1 if is_lost else 2)
+        self._record("request count", await self._count(), 1 if is_lost else 2)
         await pods.rolled_out(self.s, self.name)
         found = await self._pods(self.name)
-        self._record("the pod is the same", list(map(name_of, found)) == self._names, True)
+        self._record("the pod name is unchanged", list(map(name_of, found)) == self._names, True)
         if is_lost:
             await self.s.event(name_of(found[0]), "StateLost")
 
@@ -90,7 +92,7 @@ class _BarePod(_Workload):
 
     async def verify(self, *, restarted: bool, saved: bool) -> None:
         if saved or not restarted:
-            self._record("the count", await self._count(), 2)
+            self._record("request count", await self._count(), 2)
             return
         pod = await pods.in_phase(self.s, "Pod", self.name, "Failed")
         self._record("the exit code", _exit_code(pod), _KILLED)
@@ -124,7 +126,11 @@ class _Job(_Workload):
         self._record("successes of the short Job", short.get("succeeded"), 1)
         status = await self._complete(self.name)
         # A pod with an entry point cannot be saved.
-        self._record("successes and failures", [status["succeeded"], status.get("failed", 0)], [1, restarted])
+        self._record(
+            "succeeded and failed pods of the Job",
+            [status["succeeded"], status.get("failed", 0)],
+            [1, restarted],
+        )
         codes = sorted(map(_exit_code, await self._pods(self.name)))
         is_evicted = saved and self.name == WORKER
         self._record("the exit codes", codes, [0, _KILLED] if restarted and not is_evicted else [0])
@@ -153,7 +159,11 @@ class _Device(_Workload):
 
     async def verify(self, *, restarted: bool, saved: bool) -> None:
         reading = await self._answer("")
-        self._record("the reading", [reading["ok"], sorted(reading["readings"])], [True, ["temperature_c"]])
+        self._record(
+            "status and fields of the reading",
+            [reading["ok"], sorted(reading["readings"])],
+            [True, ["temperature_c"]],
+        )
         await pods.in_phase(self.s, "Device", self.name, "Running")
 
 

@@ -71,15 +71,22 @@ async def grants(b: Bench) -> None:
         await b.expect_unschedulable(cause, resources, **settings)
     await b.create("refused", "esp32.io/gpio-19")
     status = (await pods.in_phase(s, "Pod", "refused", "Failed"))["status"]
-    s.expect("reserved pin", (status["reason"], status["message"]), ("CapabilityAdmissionFailed", reserved))
+    s.expect(
+        "reason and message for a reserved pin",
+        (status["reason"], status["message"]),
+        ("CapabilityAdmissionFailed", reserved),
+    )
     await s.delete("Pod", "refused")
     await b.start("counted", "esp32.io/gpio")
     await b.expect(1, "counted", "k32_env_get", BUFFER, 13, BUFFER, 8, data=b"K32_GPIO_PINS")
-    s.expect("counted pin", b.buffer[:1], b"2")
+    s.expect("pin assigned for esp32.io/gpio", b.buffer[:1], b"2")
     await b.create("waiter", "esp32.io/gpio-1")
     waiting = {"waiting": {"reason": "HardwareInUse", "message": taken}}
     await s.wait(
-        "Pod", "waiter", "to wait", lambda pod: pod["status"]["containerStatuses"][0]["state"] == waiting
+        "Pod",
+        "waiter",
+        "to wait with the reason HardwareInUse",
+        lambda pod: pod["status"]["containerStatuses"][0]["state"] == waiting,
     )
     await s.delete("Pod", "holder")
     await pods.ready(s, "waiter")
@@ -94,7 +101,10 @@ async def rolling_update_warning(s: Session) -> None:
     response = await s.send(
         "POST", s.path("Deployment") + "?dryRun=All", manifest("Deployment", "a", spec=spec)
     )
-    s.expect("the warning", any("Recreate" in warning for warning in response.warnings))
+    s.expect(
+        "a warning suggests the Recreate strategy",
+        any("Recreate" in warning for warning in response.warnings),
+    )
     s.observe("warnings", response.warnings)
 
 
@@ -115,7 +125,9 @@ async def led_adc_and_temperature(b: Bench) -> None:
     await b.expect(FAULT, "a", "esp32_chip_temp_read", MEMORY - 3)
     await b.delete("a")
     color = "#ffffff" if b.layout.has_plain_led else "#12a4f1"
-    b.s.expect("LED after the pod", (await b.remote.state())["led"], {"owners": [], "color": color})
+    b.s.expect(
+        "LED state after the pod's deletion", (await b.remote.state())["led"], {"owners": [], "color": color}
+    )
 
 
 @on_each_board("display")
@@ -160,7 +172,7 @@ async def display(b: Bench) -> None:
     await b.expect(FAULT, "a", "k32_display_info", BUFFER, MEMORY, BUFFER)
     await b.expect(INVAL, "a", "k32_display_blit", 0, 0, 0, 1, 0)
     screen = await b.remote.screen(state)
-    s.expect("text", screen.shows("ABCDEFGHIJKLMNOPQRSTUVWXYZ"))
+    s.expect("the screen shows the text", screen.shows("ABCDEFGHIJKLMNOPQRSTUVWXYZ"))
     s.observe("pixels", zlib.crc32(screen.pixels))
     await b.delete("a")
     await s.until("the status screen", lambda: b.remote.screen(state), lambda screen: screen.shows("Ready "))
@@ -248,7 +260,7 @@ async def i2c_by_address(b: Bench) -> None:
     await b.expect(PERM, "a", "esp32_i2c_write", 0, 0x70, 0, 0)
     await b.put("parts/bme688", {"state": "slow"})
     probes = await asyncio.gather(*(b.call(name, "esp32_i2c_write", 0, 0x77, 0, 0) for name in "ab"))
-    b.s.expect("a slow part beside a sound one", probes, [TIMEOUT, 0])
+    b.s.expect("I2C results of a slow part and a working one", probes, [TIMEOUT, 0])
     await b.delete("a")
     await b.expect(0, "b", "esp32_i2c_write", 0, 0x77, 0, 0)
 
@@ -289,8 +301,10 @@ async def scale_and_reader(b: Bench) -> None:
         ("00", "52", "87", "4400"),
     ):
         await write(0x28, f"12{crc}", f"13{crc}", "047f", f"09{frame}", f"0d{framing}")
-        b.s.expect(f"events after {frame}", await read(0x28, 0x04, 1), b"\x60" if answer else b"\x41")
-        b.s.expect(f"answer to {frame}", (await read(0x28, 0x09, 6)).hex(), answer.ljust(12, "0"))
+        b.s.expect(
+            f"interrupt flags after frame {frame}", await read(0x28, 0x04, 1), b"\x60" if answer else b"\x41"
+        )
+        b.s.expect(f"response to frame {frame}", (await read(0x28, 0x09, 6)).hex(), answer.ljust(12, "0"))
     await write(0x28, "091234", "0103")
     b.s.expect("CRC", await read(0x28, 0x22, 1) + await read(0x28, 0x21, 1), b"\x26\xcf")
     b.s.observe("parts", (await b.remote.state())["parts"])

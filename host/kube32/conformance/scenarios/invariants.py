@@ -68,7 +68,8 @@ class _Objects:
 
     def written(self, step: str, obj: Obj) -> Obj:
         self.s.expect(
-            f"{step}: version {version_of(obj)} is above {self.newest}", version_of(obj) > self.newest
+            f"{step}: resource version {version_of(obj)} is above {self.newest}",
+            version_of(obj) > self.newest,
         )
         self.newest = version_of(obj)
         self.returned.append((step, obj))
@@ -87,7 +88,7 @@ class _Objects:
         found = await self.s.call("GET", self.path(written))
         listed = await self.s.call("GET", f"{self.collection}?labelSelector={self.selector}")
         order = [version_of(obj) for obj in (written, found, listed)]
-        self.s.expect("versions of a write, a get and a list", order, sorted(order))
+        self.s.expect("order of the resource versions of a write, a get and a list", order, sorted(order))
         self.newest = max(self.newest, *order)
         self.returned.append(("get", found))
         self.lists.append(listed)
@@ -101,7 +102,7 @@ class _Objects:
             if response.code < 300:
                 return current, response.body
             if response.code != 409 or current == await self.s.call("GET", self.path(obj)):
-                raise Unmet(f"{method} with the current version: {response}")
+                raise Unmet(f"{method} with the current resource version failed: {response}")
 
 
 async def _dry_creations(objects: _Objects) -> None:
@@ -126,12 +127,12 @@ async def _dry_runs(objects: _Objects, obj: Obj) -> None:
     )
     for method, body in (("PUT", whole), ("PATCH", patch)):
         result = await s.call(method, f"{path}?dryRun=All", body)
-        s.expect(f"label in the result of a dry {method}", labels_of(result).get("dry"), "run")
-        s.expect(f"label after a dry {method}", labels_of(await s.call("GET", path)).get("dry"), None)
+        s.expect(f"label in the result of a dry-run {method}", labels_of(result).get("dry"), "run")
+        s.expect(f"label after a dry-run {method}", labels_of(await s.call("GET", path)).get("dry"), None)
     for policy, finalizer in (("Orphan", NAMES.finalizer_orphan), ("Foreground", NAMES.finalizer_foreground)):
         result = await s.call("DELETE", f"{path}?dryRun=All&propagationPolicy={policy}")
         s.observe(f"finalizer for {policy}", finalizer in result["metadata"].get("finalizers", ()))
-        await _expect_intact(s, "a dry DELETE", path)
+        await _expect_intact(s, "a dry-run DELETE", path)
     deletions: list[tuple[str, Any]] = [(path, {"dryRun": ["All"]})]
     if objects.resource.namespaced:  # a faulty server must not get the chance to delete the user's objects
         deletions.append((f"{objects.collection}?dryRun=All", None))
@@ -151,7 +152,7 @@ async def _preconditions(objects: _Objects, old: Obj) -> None:
     """`old` is an earlier version of an object."""
     s, path = objects.s, objects.path(old)
     for title, wrong in (
-        ("an old version", {"resourceVersion": old["metadata"]["resourceVersion"]}),
+        ("a stale resource version", {"resourceVersion": old["metadata"]["resourceVersion"]}),
         ("another UID", {"uid": "other"}),
     ):
         whole = _with(old, **{"resourceVersion": "", **wrong})
@@ -172,10 +173,14 @@ async def _preconditions(objects: _Objects, old: Obj) -> None:
 async def _updates(objects: _Objects, obj: Obj) -> None:
     s, path = objects.s, objects.path(obj)
     before, after = await objects.on_current("PUT", obj, lambda current: current)
-    s.expect("version after an update without a change", version_of(after), version_of(before))
+    s.expect("resource version after a no-op update", version_of(after), version_of(before))
     _, after = await objects.on_current("PUT", obj, partial(_labelled, updated="yes"))
     await objects.read(objects.written("update", after))
-    s.expect("has a generation", "generation" in obj["metadata"], objects.kind in _DATA["changes"])
+    s.expect(
+        "the object has metadata.generation",
+        "generation" in obj["metadata"],
+        objects.kind in _DATA["changes"],
+    )
     if change := _DATA["changes"].get(objects.kind):
         ignored = await s.call("PATCH", f"{path}/status", change)
         s.expect("spec after a write to the status", difference(ignored["spec"], after["spec"]), "")
@@ -232,10 +237,16 @@ async def _stored(resource: Resource, s: Session) -> None:
     s.expect("watch with a selector and a start version", steps_of(selected), expected)
     for step, returned in objects.returned:
         if (state := history.at(version_of(returned))) is not None:
-            s.expect(f"{step} against the watch", difference(returned, state.get(name_of(returned))), "")
+            s.expect(
+                f"difference between the response to {step} and the watch",
+                difference(returned, state.get(name_of(returned))),
+                "",
+            )
     for listed in objects.lists:
         items = {name_of(item): item for item in listed["items"]}
-        s.expect("list against the watch", difference(items, history.at(version_of(listed))), "")
+        s.expect(
+            "difference between a list and the watch", difference(items, history.at(version_of(listed))), ""
+        )
 
 
 async def _derived(resource: Resource, source: str, s: Session) -> None:

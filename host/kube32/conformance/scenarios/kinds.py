@@ -25,7 +25,7 @@ async def _verbs(kind: str, s: Session) -> None:
     stored = await compare("get", 200, "GET", path)
     await compare("list", 200, "GET", selected)
     await compare("patch", 200, "PATCH", path, {"metadata": {"labels": {"patched": "yes"}}})
-    await s.compare("update an old version", 409, "PUT", path, stored)
+    await s.compare("update with a stale resource version", 409, "PUT", path, stored)
     del stored["metadata"]["resourceVersion"]
     await compare("update", 200, "PUT", path, stored)
     if kind in ("Node", "Job", "Ingress", "Device"):  # their cells change with the first pass of a controller
@@ -34,7 +34,9 @@ async def _verbs(kind: str, s: Session) -> None:
         await observe_table(s, kind, name)
     for change, varied in variations(obj, _VARIATIONS.get(kind, 30) // 3, f"update {kind}"):
         await compare(f"patch {change}", None, "PATCH", f"{path}?dryRun=All", varied)
-    await s.compare("delete another UID", 409, "DELETE", path, {"preconditions": {"uid": "other"}})
+    await s.compare(
+        "delete with a wrong UID precondition", 409, "DELETE", path, {"preconditions": {"uid": "other"}}
+    )
     await compare("delete", 200, "DELETE", path)
     await s.gone(kind, name)
     await s.compare("get after deletion", 404, "GET", path)

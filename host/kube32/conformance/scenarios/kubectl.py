@@ -167,7 +167,7 @@ async def checkpoints(s: Session) -> None:
     await cli(s, "move", "probe", "--to", s.nodes[1])
     await cli(s, "checkpoint", "probe")
     state = await pods.probe(s, "probe")
-    s.expect("count and restores", (state.counter, state.restores), (2, 1))
+    s.expect("request count and restore count", (state.counter, state.restores), (2, 1))
     columns = ["NAME", "POD", "ACTION", "PHASE", "NODE", "SIZE", "AGE"]
     for options, expected in (((), columns), (("-o", "wide"), [*columns, "TARGET", "NEW POD", "MESSAGE"])):
         header, *rows = (await kubectl(s, "get", "ckpt", *options)).splitlines()

@@ -25,7 +25,11 @@ async def _fill(s: Session, kind: str, fields: Obj, most: int) -> Obj:
             status: Obj = response.body
             message = without_numbers(re.sub(rf"{s.namespace}-\d+", "NAME", status["message"]))
             s.observe(f"refused {kind}", [response.code, status["reason"], message])
-            s.expect("the refused object", (await s.send("GET", s.path(kind, name))).code, 404)
+            s.expect(
+                "HTTP status of a GET of the refused object",
+                (await s.send("GET", s.path(kind, name))).code,
+                404,
+            )
             return status
     raise Unmet(f"more than {most} objects of kind {kind} were accepted")
 
@@ -45,7 +49,7 @@ async def watches(s: Session) -> None:
         for number in range(s.side.limits.watch_streams):  # an earlier scenario's watch may still be closing
             await s.until(f"a slot for watch {number + 1}", watch, lambda error: error is None)
         if (refusal := await watch()) is None:
-            raise Unmet("no watch was refused")
+            raise Unmet("a watch above the limit was accepted")
         s.expect("status and Retry-After", (refusal.code, refusal.retry_after_s), (429, 1))
         s.observe("refusal", refusal.body)
         await s.compare(

@@ -26,7 +26,12 @@ _LARGE_BYTES = 256 * 1024  # of data/large.wat
 
 
 async def _arrived(s: Session, name: str) -> Any:
-    await s.wait("Pod", name, "to lose restore-from", lambda pod: not annotation(pod, NAMES.ann_restore_from))
+    await s.wait(
+        "Pod",
+        name,
+        "to have no restore-from annotation",
+        lambda pod: not annotation(pod, NAMES.ann_restore_from),
+    )
     return await pods.ready(s, name)
 
 
@@ -50,7 +55,7 @@ async def keeps_state(s: Session) -> None:
             (arrived.globals, arrived.tables, arrived.channels),
             (left.globals, left.tables, left.channels),
         )
-        s.expect("a new UID", uid_of(pod) != uid_of(old))
+        s.expect("the migrated pod has a new UID", uid_of(pod) != uid_of(old))
         s.expect(
             "spec and labels",
             (pod["spec"], labels_of(pod)),
@@ -59,17 +64,17 @@ async def keeps_state(s: Session) -> None:
         s.observe("replacement", without(pod["metadata"], "managedFields"))
         state = await pods.probe(s, "probe", "state")
         s.expect("state", state, before._replace(restores=moves, ticks=state.ticks, time_ms=state.time_ms))
-        s.expect("the clock continues", state.time_ms >= before.time_ms)
+        s.expect("the pod's clock does not go back", state.time_ms >= before.time_ms)
         before = await pods.probe(s, "probe")
         s.expect(
-            "count, global and channel",
+            "request count, global counter and channel send result",
             (before.counter, before.global_counter, before.sent),
             (moves + 1, moves + 1, state.sent),
         )
         if moves == 1:
             await pods.observe_event(s, "probe", "Moving")
             moved = await pods.observe_event(s, "probe", "Moved")
-            s.expect("the Event gives the downtime", bool(re.search(r"\d+ ms from the freeze", moved)))
+            s.expect("the Event reports the downtime", bool(re.search(r"\d+ ms from the freeze", moved)))
     await s.compare("log", 200, "GET", s.path("Pod", "probe", "log"))
 
 
@@ -82,7 +87,7 @@ async def without_request_handler(s: Session) -> None:
         await pods.move(s, name, name, s.nodes[1])
         await _arrived(s, name)
         state = pods.state_in(await pods.snapshot(s, name, s.nodes[1]))
-        s.expect(f"{name}: inits and restores", (state.inits, state.restores), (1, 1))
+        s.expect(f"{name}: init count and restore count", (state.inits, state.restores), (1, 1))
         await s.delete("Pod", name)
 
 
@@ -95,7 +100,11 @@ async def replacement(s: Session) -> None:
     old = await pods.run_pod(s, "probe", container={"image": image})
     await s.call("PUT", data, pods.module_bytes("job"), OCTETS)
     # Timestamps have whole seconds.
-    await s.until("a second", lambda: pods.probe(s, "probe", "state"), lambda state: state.time_ms > 1000)
+    await s.until(
+        "the pod to run for one second",
+        lambda: pods.probe(s, "probe", "state"),
+        lambda state: state.time_ms > 1000,
+    )
     path = f"{s.path('Pod')}?watch=1"
     async with (
         s.watch(path) as everywhere,
@@ -117,7 +126,10 @@ async def replacement(s: Session) -> None:
     new = replaced["object"]
     s.observe("replacement", without(new, "managedFields"))
     s.expect("restore-from", annotation(new, NAMES.ann_restore_from), "move")
-    s.expect("a new age", new["metadata"]["creationTimestamp"] > old["metadata"]["creationTimestamp"])
+    s.expect(
+        "the new pod has a later creationTimestamp",
+        new["metadata"]["creationTimestamp"] > old["metadata"]["creationTimestamp"],
+    )
     await pods.in_phase(s, "Checkpoint", "move", "Completed")
     s.expect("restores", (await pods.probe(s, "probe")).restores, 1)
     await s.until(
@@ -141,7 +153,10 @@ async def files_and_configuration(s: Session) -> None:
     await s.patch("ConfigMap", "settings", data={"SETTING": "new."})
     await pods.move(s, "move", "probe", s.nodes[1])
     s.expect("setting", (await pods.probe(s, "probe", "environment")).setting, b"old.")
-    s.expect("file", b"file" in (await pods.snapshot(s, "probe", s.nodes[1])).own["FILES"])
+    s.expect(
+        "the snapshot contains the emptyDir file",
+        b"file" in (await pods.snapshot(s, "probe", s.nodes[1])).own["FILES"],
+    )
 
 
 def _nodes_with_storage(side: Side) -> list[str]:
@@ -160,12 +175,20 @@ async def assets(s: Session) -> None:
         await s.call("PUT", f"{folder}/index.html", content, OCTETS)
     await pods.run_pod(s, "site", module="site", nodeName=source)
     path = s.path("Pod", "site", "proxy/")
-    s.expect("on the source", await s.compare("on the source", 200, "GET", path), "source")
+    s.expect(
+        "asset served on the source node",
+        await s.compare("asset served on the source node", 200, "GET", path),
+        "source",
+    )
     await s.create(
         "Checkpoint", "move", spec={"podName": "site", "action": "Move", "target": {"nodeName": target}}
     )
     await pods.in_phase(s, "Checkpoint", "move", "Completed")
-    s.expect("on the target", await s.compare("on the target", 200, "GET", path), "target")
+    s.expect(
+        "asset served on the target node",
+        await s.compare("asset served on the target node", 200, "GET", path),
+        "target",
+    )
 
 
 @scenario(nodes=2, on_node=True)
@@ -180,7 +203,7 @@ async def restart_starts_afresh(s: Session) -> None:
     )
     await pods.ready(s, "probe")
     state = await pods.probe(s, "probe")
-    s.expect("count and restores", (state.counter, state.restores), (1, 0))
+    s.expect("request count and restore count", (state.counter, state.restores), (1, 0))
 
 
 @scenario(nodes=2, on_node=True)
@@ -281,7 +304,7 @@ async def _expect_blocked(s: Session, name: str, *expected: str) -> None:
     s.expect(f"blockers of {name}", sorted(status["blockers"]), sorted(expected))
     message = await pods.observe_event(s, name, "MoveFailed")
     s.expect(f"blockers that the Event of {name} omits", [one for one in expected if one not in message], [])
-    s.expect(f"{name} stays", uid_of(await s.get("Pod", name)), uid)
+    s.expect(f"UID of pod {name} after the blocked migration", uid_of(await s.get("Pod", name)), uid)
 
 
 @scenario(nodes=2, on_node=True)
@@ -295,7 +318,8 @@ async def rollback(s: Session) -> None:
     await pods.observe_event(s, "probe", "MoveFailed")
     restored = await pods.observe_event(s, "probe", "Restored")
     s.expect(
-        "the Event gives the Checkpoint and its age", bool(re.search(r"checkpoint move, \d.* old", restored))
+        "the Event reports the Checkpoint and its age",
+        bool(re.search(r"checkpoint move, \d.* old", restored)),
     )
 
 
@@ -305,13 +329,15 @@ async def call_outlasts_the_freeze(s: Session) -> None:
     call = asyncio.create_task(s.send("GET", s.path("Pod", "probe", "proxy/block")))
     try:
         log = s.path("Pod", "probe", "log")
-        await s.until("the call", lambda: s.call("GET", log), lambda text: "request" in text)
+        await s.until(
+            "the blocking call to start", lambda: s.call("GET", log), lambda text: "request" in text
+        )
         status = await pods.move(s, "move", "probe", s.nodes[1], "Failed")
     finally:
         call.cancel()
         await asyncio.gather(call, return_exceptions=True)
     s.expect("blockers", status["blockers"], ["call k32_handle still running after 10000 ms"])
-    s.expect("the pod stays", uid_of(await pods.ready(s, "probe")), uid_of(pod))
+    s.expect("pod UID after the failed migration", uid_of(await pods.ready(s, "probe")), uid_of(pod))
 
 
 def _nodes_for_large_pod(side: Side) -> list[str]:
@@ -334,8 +360,12 @@ async def larger_than_the_pool(s: Session) -> None:
     status = await pods.move(s, "move", "large", target)
     s.expect("the snapshot is not stored", "sizeBytes" not in status)
     path = s.path("Pod", "large", "proxy/")
-    await s.until("a response", lambda: s.send("GET", path), lambda response: response.code == 200)
-    s.expect("the pod has moved", (await pods.ready(s, "large"))["spec"]["nodeName"], target)
+    await s.until(
+        "the migrated pod to respond", lambda: s.send("GET", path), lambda response: response.code == 200
+    )
+    s.expect(
+        "node of the pod after the migration", (await pods.ready(s, "large"))["spec"]["nodeName"], target
+    )
 
 
 @scenario(only_if=lambda side: 0 < len(_nodes_for_large_pod(side)) < len(side.schedulable))
@@ -345,7 +375,7 @@ async def target_without_capacity(s: Session) -> None:
     pod = await pods.run_pod(s, "large", module="large", memory=str(_LARGE_BYTES), nodeName=large[0])
     status = await pods.move(s, "move", "large", small, "Failed")
     s.expect("the refusal names memory", "memory" in status["message"])
-    s.expect("the pod stays", uid_of(await pods.ready(s, "large")), uid_of(pod))
+    s.expect("pod UID after the refused migration", uid_of(await pods.ready(s, "large")), uid_of(pod))
 
 
 async def _stalled_migration(s: Session, name: str, source: str) -> None:
@@ -366,8 +396,8 @@ async def _rolled_back(s: Session, name: str) -> tuple[str, Obj]:
     """The message of a failed migration, and the pod, which must have kept its state."""
     status = (await pods.in_phase(s, "Checkpoint", name, "Failed"))["status"]
     pod = await _arrived(s, name)
-    s.expect(f"count of {name}", (await pods.probe(s, name)).counter, 2)
-    s.observe(f"message of {name}", status["message"])
+    s.expect(f"request count of pod {name}", (await pods.probe(s, name)).counter, 2)
+    s.observe(f"message of Checkpoint {name}", status["message"])
     return status["message"], pod
 
 
@@ -375,9 +405,13 @@ async def _rolled_back(s: Session, name: str) -> tuple[str, Obj]:
 async def cancel(s: Session) -> None:
     await _stalled_migration(s, "probe", s.nodes[0])
     moving = await s.patch("Checkpoint", "probe", spec={"cancel": True})
-    s.expect("an open migration has a finalizer", len(moving["metadata"]["finalizers"]), 1)
+    s.expect("number of finalizers of a migration in progress", len(moving["metadata"]["finalizers"]), 1)
     message, pod = await _rolled_back(s, "probe")
-    s.expect("cause and node", (message.startswith("cancelled"), node_of(pod)), (True, s.nodes[0]))
+    s.expect(
+        "whether the message reports the cancellation, and the pod's node",
+        (message.startswith("cancelled"), node_of(pod)),
+        (True, s.nodes[0]),
+    )
 
 
 @scenario(nodes=2, disruptive=True)
@@ -391,7 +425,11 @@ async def rollback_after_timeout(s: Session) -> None:
     await worker.stop()
     await nodes.set_condition(s, worker.name, "Ready", "False")  # without waiting for its Lease to expire
     message, pod = await _rolled_back(s, "returns")
-    s.expect("timeout and node", ("60 s" in message, node_of(pod)), (True, s.nodes[0]))
+    s.expect(
+        "whether the message reports the timeout, and the pod's node",
+        ("60 s" in message, node_of(pod)),
+        (True, s.nodes[0]),
+    )
     message, pod = await _rolled_back(s, "rescheduled")
     s.expect("the message names the scheduler", message.endswith("the pod waits for the scheduler"))
     s.expect("restores", (await pods.probe(s, "rescheduled")).restores, 1)
@@ -403,7 +441,11 @@ async def held_events(s: Session) -> None:
     await s.call("POST", f"{pods.kubelet_path(s, 'checkpoint', 'probe')}?leave=frozen")
     await s.call("POST", f"/apis/kube32.io/v1/namespaces/{s.namespace}/topics/news", b"event", OCTETS)
     await pods.move(s, "move", "probe", s.nodes[1])
-    await s.until("the event", lambda: pods.probe(s, "probe", "state"), lambda state: state.events == 1)
+    await s.until(
+        "the pod to receive the held event",
+        lambda: pods.probe(s, "probe", "state"),
+        lambda state: state.events == 1,
+    )
 
 
 @scenario(nodes=2)
@@ -448,10 +490,16 @@ async def of_a_deployment(s: Session) -> None:
 
     async with s.watch(f"{s.path('Pod')}?watch=1") as events:
         await s.create("Checkpoint", "move", spec={"podName": name_of(pod), "action": "Move"})
-        await s.until("the migration", count_and_read, lambda status: status["phase"] == "Completed")
+        await s.until(
+            "the migration to complete", count_and_read, lambda status: status["phase"] == "Completed"
+        )
         await s.patch("Pod", name_of(pod), metadata={"labels": {"last": "event"}})
         while "last" not in labels_of(seen := (await anext(events))["object"]):
-            s.expect("pod and its termination", (name_of(seen), is_deleting(seen)), (name_of(pod), False))
+            s.expect(
+                "pod name and whether it is terminating",
+                (name_of(seen), is_deleting(seen)),
+                (name_of(pod), False),
+            )
     await count_and_read()
     s.expect("counts", counts, list(range(1, len(counts) + 1)))
     s.expect("owners", seen["metadata"]["ownerReferences"], pod["metadata"]["ownerReferences"])

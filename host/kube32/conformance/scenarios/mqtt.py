@@ -30,7 +30,7 @@ async def discovery_and_readings(site: Site) -> None:
     first = orjson.loads(client.latest[f"{site.base}/chip/state"])
     await site.sees(client, f"{site.base}/chip/state", lambda state: state["at"] > first["at"])
     retained = await site.retained()
-    s.expect("retained topics", len(retained), 7)
+    s.expect("number of retained topics", len(retained), 7)
     site.observe("retained", retained)
 
     del client.latest[sensor]
@@ -62,7 +62,7 @@ async def commands(site: Site) -> None:
     for payload, level in ((config["payload_on"], 1), (config["payload_off"], 0), ("ON", 1), ("toggle", 0)):
         await client.publish(config["command_topic"], payload)
         await site.sees(client, config["state_topic"], lambda state, on=level: state["readings"]["on"] == on)  # type: ignore[misc]
-        s.expect(f"the pin after {payload}", await site.level(), level)
+        s.expect(f"pin level after {payload}", await site.level(), level)
 
     await client.publish(f"{site.base}/nobody/set", "on")
     await site.problem("lastWarning", "CommandFailed", "nobody")
@@ -76,7 +76,7 @@ async def commands(site: Site) -> None:
     await site.status("the retained command", lambda status: status["received"] >= 3)
     await client.publish(topic, '{"action":"explode"}')  # it is handled after the retained one
     await site.problem("lastWarning", "CommandFailed", "refused")
-    s.expect("the pin after a retained command", await site.level(), 0)
+    s.expect("pin level after a retained command", await site.level(), 0)
 
 
 @with_broker(board=True, power_cycle=True)
@@ -106,10 +106,10 @@ async def last_will(site: Site) -> None:
         await site.sees(client, topic, None)
     await site.sees(client, STATUS, "online")
     await site.sees(client, f"{site.base}/lamp/availability", "online")
-    s.expect("the last will", "offline" in client.payloads(STATUS))
+    s.expect("the broker publishes the last will", "offline" in client.payloads(STATUS))
     retained = await site.retained()
-    s.expect("another cluster's entity", retained.pop(foreign), "{}")
-    s.expect("retained topics", len(retained), 4)
+    s.expect("retained payload of another cluster's entity", retained.pop(foreign), "{}")
+    s.expect("number of retained topics", len(retained), 4)
     site.observe("retained", retained)
 
 
@@ -132,15 +132,15 @@ async def _cut_power(s: Session) -> None:
 async def wrong_password(site: Site) -> None:
     await site.configure(password="wrong")
     await site.problem("lastError", "NotAuthorized")
-    status = await site.status("a longer delay", lambda now: now["retryMs"] > BOUNDS["retry_first_ms"])
+    status = await site.status("a longer retry delay", lambda now: now["retryMs"] > BOUNDS["retry_first_ms"])
     delay_ms = BOUNDS["retry_first_ms"] * 2 ** (status["failures"] - 1)
-    site.s.expect("the delay", status["retryMs"], min(delay_ms, BOUNDS["retry_max_ms"]))
+    site.s.expect("retry delay in ms", status["retryMs"], min(delay_ms, BOUNDS["retry_max_ms"]))
     site.s.expect("the status shows no password", "wrong" not in str(status))
     for wrong in ({"url": "mqtt://me:secret@host"}, {"cluster": "a/b"}, {"keepalive": "0"}, {"user": "me"}):
         await site.configure(**wrong)
         await site.problem("lastError", "InvalidSettings")
     status = await site.connect()
-    site.s.expect("an error of earlier settings", "lastError" not in status)
+    site.s.expect("valid settings clear lastError", "lastError" not in status)
     site.s.observe("subscriptions", status["subscriptions"])
 
 
@@ -154,7 +154,7 @@ async def tls(site: Site) -> None:
     ):
         await site.configure(url=url, **{"ca.crt": ca})
         await site.problem("lastError", "TlsFailed", part)
-    site.s.expect("messages without trust", client.messages, [])
+    site.s.expect("messages after failed TLS handshakes", client.messages, [])
     await site.connect(url=broker.tls_url, **{"ca.crt": broker.ca})
     await site.sees(client, STATUS, "online")
     await client.publish(f"{site.base}/nobody/set", "on")
@@ -244,7 +244,11 @@ async def grants(site: Site) -> None:
             await site.post(pod, topic, "refused")
         await site.post(pod, last, pod)
         await site.sees(client, last, pod)
-    s.expect("refused messages", [topic for topic, payload in client.messages if payload == "refused"], [])
+    s.expect(
+        "topics on which a refused message was published",
+        [topic for topic, payload in client.messages if payload == "refused"],
+        [],
+    )
 
     for topic in (f"{other}/lamp/state", "homeassistant/a/config", "home/window", "home/door"):
         await client.publish(topic, topic)
@@ -261,7 +265,7 @@ async def grants(site: Site) -> None:
     await site.post("wide", "news", "refused")
     await site.post("wide", "team/news", "allowed")
     await site.sees(client, "team/news", "allowed")
-    s.expect("a topic beyond the namespace's limit", client.payloads("news"), ["wide"])
+    s.expect("payloads on a topic that the namespace no longer allows", client.payloads("news"), ["wide"])
 
 
 @with_broker(nodes=2, pods=1)
@@ -279,7 +283,11 @@ async def migration(site: Site) -> None:
         await asyncio.wait([moving], timeout=0.02 * sent)
     await moving
     await client.publish("count", "last")
-    await s.until("all messages", lambda: site.heard("counter"), lambda found: found["received"] >= sent + 2)
+    await s.until(
+        "the pod to receive all messages",
+        lambda: site.heard("counter"),
+        lambda found: found["received"] >= sent + 2,
+    )
     payloads = [event["payload"] for event in (await site.heard("counter"))["events"]]
     s.expect("messages", sorted(payloads), sorted(["retained", *map(str, range(1, sent + 1)), "last"]))
     await site.post("counter", "reply", "moved")

@@ -25,7 +25,9 @@ async def status(s: Session) -> None:
     node = await s.get("Node", s.nodes[0])
     conditions = {row["type"]: row for row in node["status"]["conditions"]}
     s.observe("conditions", [conditions[name] for name in ("Ready", "MemoryPressure")])
-    s.expect("interpreter speed", float(annotation(node, NAMES.ann_interp_mops) or 0) > 0)
+    s.expect(
+        "the node reports its interpreter speed", float(annotation(node, NAMES.ann_interp_mops) or 0) > 0
+    )
     await s.compare("health", 200, "GET", s.path("Node", s.nodes[0], "proxy/healthz"))
     await s.compare("unknown endpoint", 404, "GET", s.path("Node", s.nodes[0], "proxy/nothing"))
 
@@ -107,7 +109,7 @@ async def modules(s: Session) -> None:
     path = s.path("Module", name, "data")
     await s.compare("without data", 404, "GET", path)
     await s.compare("not a module", 422, "PUT", path, b"not a module", OCTETS)
-    await s.compare("wrong type", 415, "PUT", path, wasm)
+    await s.compare("wrong content type", 415, "PUT", path, wasm)
     await s.compare("upload", 200, "PUT", path, wasm, OCTETS)
     s.expect("download", (await s.send("GET", path)).data, wasm)
     await observe_table(s, "Module", name)
@@ -137,7 +139,11 @@ async def freeze_and_thaw(s: Session) -> None:
         (K32S.headers["pod_time_ms"], snapshot.pod_time_ms),
     ):
         s.expect(header, frozen.headers.get(header), str(expected))
-    s.expect("memory below one page", (snapshot.memory_bytes, snapshot.memory_pages), (4096, 1))
+    s.expect(
+        "bytes and pages of a memory smaller than one page",
+        (snapshot.memory_bytes, snapshot.memory_pages),
+        (4096, 1),
+    )
     s.observe("sections", [repr(part) for part in (snapshot.globals, snapshot.tables, snapshot.channels)])
     await s.wait("Pod", "probe", "to be not Ready", lambda pod: not is_true(pod, "Ready"))
     refused = await s.send("GET", s.path("Node", s.nodes[0], f"proxy/proxy/{s.namespace}/probe/count"))
@@ -151,7 +157,8 @@ async def freeze_and_thaw(s: Session) -> None:
     await s.call("POST", f"{checkpoint}?leave=running")  # must not end a freeze that it did not begin
     await asyncio.sleep(10 * _TICK_MS / 1000)  # for a clock or ticks that wrongly continue
     s.expect(
-        "the same snapshot again", (await s.send("POST", f"{checkpoint}?leave=frozen")).data == frozen.data
+        "a second snapshot of the frozen pod is identical",
+        (await s.send("POST", f"{checkpoint}?leave=frozen")).data == frozen.data,
     )
 
     thawed_at = time.monotonic()
@@ -159,11 +166,20 @@ async def freeze_and_thaw(s: Session) -> None:
     await pods.ready(s, "probe")
     after = await pods.probe(s, "probe")
     most_ms = (time.monotonic() - thawed_at) * 1000 + _TICK_MS
-    s.expect("count, held events and restores", (after.counter, after.events, after.restores), (2, held, 0))
-    s.expect("the later events are dropped", after.last_event, held)
-    s.expect("clock", before.time_ms <= snapshot.pod_time_ms <= after.time_ms)
+    s.expect(
+        "counts of requests, held events and restores",
+        (after.counter, after.events, after.restores),
+        (2, held, 0),
+    )
+    s.expect("number of the last delivered event", after.last_event, held)
+    s.expect(
+        "the snapshot's pod time is between the times before and after the freeze",
+        before.time_ms <= snapshot.pod_time_ms <= after.time_ms,
+    )
     s.expect("the clock stops during a freeze", after.time_ms - snapshot.pod_time_ms <= most_ms)
-    s.expect("ticks stop too", after.ticks - pods.state_in(snapshot).ticks <= most_ms / _TICK_MS + 1)
+    s.expect(
+        "ticks stop during a freeze", after.ticks - pods.state_in(snapshot).ticks <= most_ms / _TICK_MS + 1
+    )
 
 
 @scenario(on_node=True)
@@ -207,7 +223,7 @@ async def freeze_timeout(s: Session) -> None:
     async def freeze() -> None:
         try:
             response = await s.until(
-                "a timeout", lambda: s.send("POST", path), lambda r: b"k32_handle" in r.data
+                "a freeze to time out", lambda: s.send("POST", path), lambda r: b"k32_handle" in r.data
             )
             s.observe_response("during a long call", 504, response)
             s.expect(
@@ -216,7 +232,7 @@ async def freeze_timeout(s: Session) -> None:
                 ("Timeout", ["call k32_handle still running after 1 ms"]),
             )
             patient = await pods.snapshot(s, "probe", query="?timeoutMs=60000")
-            s.expect("a snapshot waits for the end of the call", pods.state_in(patient).in_call, 0)
+            s.expect("in-call flag in a snapshot that waited for the call", pods.state_in(patient).in_call, 0)
         finally:
             done.set()
 

@@ -62,7 +62,7 @@ async def periodic_checkpoints(s: Session) -> None:
     seen = {name_of(first)}
     for cause in ("the new interval", "the timer"):
         found = await s.until(
-            f"a Checkpoint for {cause} beside the one that restore-from names",
+            f"a Checkpoint triggered by {cause}, in addition to the one named by restore-from",
             lambda: s.items("Checkpoint", "?fieldSelector=status.phase=Saved"),
             lambda items: len(items) == 2 and not seen.issuperset(map(name_of, items)),
         )
@@ -86,11 +86,11 @@ async def faster_node(s: Session) -> None:
         await nodes.set_speed(s, name, 19 if name == second else 10)
     s.cleanup.push_async_callback(s.send, "DELETE", s.path("Pod"))
     await pods.run_pod(s, "swift", _FASTEST)
-    s.expect("restores below twice the speed", (await pods.probe(s, "swift")).restores, 0)
+    s.expect("restore count while no node is twice as fast", (await pods.probe(s, "swift")).restores, 0)
     await nodes.set_speed(s, second, 20)
     s.observe("spec", (await pods.triggered(s, "placement", "Completed"))["spec"])
     s.expect(
-        "node and count",
+        "node and request count",
         (node_of(await s.get("Pod", "swift")), (await pods.probe(s, "swift")).counter),
         (second, 2),
     )
@@ -101,7 +101,7 @@ async def faster_node(s: Session) -> None:
     await s.wait("Pod", "witness", "to migrate", lambda pod: node_of(pod) == first and is_true(pod, "Ready"))
     s.expect("node during the cooldown", node_of(await s.get("Pod", "swift")), second)
     status = await pods.checkpoint(s, "untargeted", "swift", "Completed", action="Move")
-    s.expect("target of a migration without one", status["targetNode"], first)
+    s.expect("node chosen for a migration without a target", status["targetNode"], first)
 
 
 @scenario(nodes=2, disruptive=True)
@@ -122,7 +122,7 @@ async def faster_node_joins_and_leaves(s: Session) -> None:
     left = await pods.triggered(s, "eviction", "Completed")
     s.expect("targets", [one["status"]["targetNode"] for one in (joined, left)], [worker.name, s.nodes[1]])
     state = await pods.probe(s, "swift")
-    s.expect("count and restores", (state.counter, state.restores), (2, 2))
+    s.expect("request count and restore count", (state.counter, state.restores), (2, 2))
 
 
 @scenario(nodes=2, disruptive=True)
@@ -143,13 +143,20 @@ async def memory_pressure(s: Session) -> None:
     found = await s.until(
         "a second migration", report, lambda items: items[1]["status"]["phase"] == "Completed"
     )
-    s.expect("pods in order", [one["spec"]["podName"] for one in found], ["very-large", "smaller"])
+    s.expect(
+        "order of the migrated pods", [one["spec"]["podName"] for one in found], ["very-large", "smaller"]
+    )
     s.expect("triggers", {labels_of(one)[NAMES.label_trigger] for one in found}, {"memory-pressure"})
     first, second = (datetime.fromisoformat(one["metadata"]["creationTimestamp"]) for one in found)
     # Timestamps have whole seconds.
-    s.expect("a minute apart", (second - first).total_seconds() >= s.side.limits.pressure_move_ms / 1000 - 1)
     s.expect(
-        "pods that stay", [name_of(pod) for pod in await s.items("Pod") if node_of(pod) == node], ["on-drain"]
+        "the migrations are at least a minute apart",
+        (second - first).total_seconds() >= s.side.limits.pressure_move_ms / 1000 - 1,
+    )
+    s.expect(
+        "pods that remain on the node",
+        [name_of(pod) for pod in await s.items("Pod") if node_of(pod) == node],
+        ["on-drain"],
     )
 
 
@@ -185,10 +192,10 @@ async def node_loss(s: Session) -> None:
             ),
         )
         state = await pods.probe(s, name)
-        s.expect(f"count and restores of {name}", (state.counter, state.restores), counts)
+        s.expect(f"request count and restore count of pod {name}", (state.counter, state.restores), counts)
     (used,) = (name_of(one) for one in saved if one["spec"]["podName"] == "bare")
     message = (await s.event("bare", "Restored"))["message"]
-    s.expect("the Event gives the Checkpoint and its age", used in message and message.endswith(" old"))
+    s.expect("the Event reports the Checkpoint and its age", used in message and message.endswith(" old"))
     s.expect("type of the Event", (await s.event("failing", "MoveFailed"))["type"], "Warning")
     node = await s.wait("Node", worker.name, "to be tainted", lambda obj: len(obj["spec"]["taints"]) > 1)
     s.observe("lost node", [without(condition(node, "Ready"), "lastHeartbeatTime"), node["spec"]])

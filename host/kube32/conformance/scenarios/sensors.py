@@ -92,7 +92,9 @@ async def drivers(b: Bench) -> None:
     )
     await b.s.patch("Device", "light", spec={"config": {"frequency-hz": 200}})  # this replaces the pod
     await b.s.until(
-        "the new pod", b.remote.state, lambda state: any(p.get("hz") == 200 for p in state["pins"])
+        "the new pod to set a frequency of 200 Hz",
+        b.remote.state,
+        lambda state: any(p.get("hz") == 200 for p in state["pins"]),
     )
     await b.expect_pin(2, mode="pwm", hz=200, duty=655)
     for driver in ("analog", "light"):
@@ -110,7 +112,9 @@ async def strict_parts(b: Bench) -> None:
     async def transfer(result: int, address: int, command: str, count: int = 0) -> str:
         data = bytes.fromhex(command)
         await b.s.until(
-            f"{address:#x} to be idle", lambda: b.call("a", "esp32_i2c_write", 0, address, 0, 0), (0).__eq__
+            f"I2C device {address:#x} to be idle",
+            lambda: b.call("a", "esp32_i2c_write", 0, address, 0, 0),
+            (0).__eq__,
         )
         await b.expect(
             result, "a", "k32_i2c_transfer", 0, address, BUFFER, len(data), BUFFER, count, data=data
@@ -133,10 +137,14 @@ async def strict_parts(b: Bench) -> None:
     await transfer(IO, 0x62, "2427beef92")
     await transfer(IO, 0x62, "21b1")
     await transfer(IO, 0x38, "e10800")
-    b.s.expect("a busy AHT20", await transfer(6, 0x38, "ac3300", 6), "800000000000")
+    b.s.expect("bytes read from a busy AHT20", await transfer(6, 0x38, "ac3300", 6), "800000000000")
     await transfer(IO, 0x23, "0120")
-    b.s.expect("a busy BH1750", await transfer(2, 0x23, "20", 2), "0000")
-    b.s.expect("a busy BME280", await transfer(12, 0x76, "f201f425f3", 12), "082500008000008000008000")
+    b.s.expect("bytes read from a busy BH1750", await transfer(2, 0x23, "20", 2), "0000")
+    b.s.expect(
+        "bytes read from a busy BME280",
+        await transfer(12, 0x76, "f201f425f3", 12),
+        "082500008000008000008000",
+    )
 
 
 @on_each_board()
@@ -154,14 +162,20 @@ async def single_wires(b: Bench) -> None:
     await b.start("a", "esp32.io/gpio-1 esp32.io/gpio-input-0 esp32.io/adc1-channel-1")
     rom = await one_wire(8, RESET, "33", 8)
     b.s.expect("power-on scratchpad", await one_wire(9, RESET, f"55{rom}be", 9), "50054b467fff0c101c")
-    b.s.expect("another ROM", await one_wire(2, RESET, f"5529{rom[2:]}be", 2), "ffff")
-    b.s.expect("without a ROM command", await one_wire(2, RESET, "be", 2), "ffff")
+    b.s.expect(
+        "bytes read after Match ROM with another address",
+        await one_wire(2, RESET, f"5529{rom[2:]}be", 2),
+        "ffff",
+    )
+    b.s.expect("bytes read without a ROM command", await one_wire(2, RESET, "be", 2), "ffff")
     # Search ROM. The family code 0x28 begins with 0, 0, 0, 1, and each bit is followed by its complement.
     found = [await one_wire(2, RESET | BITS, "f0", 2, 8)]
     found += [await one_wire(2, BITS, "00", 2, 1) for _ in range(4)]
     b.s.expect("search", found, ["0200", "0200", "0200", "0100", "0300"])
     await b.expect(3, "a", "k32_pulse_capture", 1, 500, 600, 1000, BUFFER, 9)
-    b.s.expect("reset and presence", struct.unpack_from("<3H", b.buffer), (500, 30, 120))
+    b.s.expect(
+        "durations of the reset and presence pulses", struct.unpack_from("<3H", b.buffer), (500, 30, 120)
+    )
     await b.expect(2, "a", "k32_pulse_capture", 1, 500, 600, 1000, BUFFER, 2)
     await b.expect(1, "a", "k32_pulse_capture", 1, 10, 600, 1000, BUFFER, 9)
     await b.expect(TIMEOUT, "a", "k32_pulse_capture", 0, 0, 600, 5, BUFFER, 9)

@@ -31,12 +31,12 @@ async def _round_trip(s: Session, name: str) -> None:
     ]
     snapshot = k32s.decode(data, limits=ANY_NODE)
     s.expect(
-        f"facts of {name}",
+        f"size, digests and pod time of {name}",
         facts,
         [len(data), data[-K32S.trailer_bytes :].hex(), snapshot.image_sha256.hex(), snapshot.pod_time_ms],
     )
     download = await s.send("GET", path)
-    s.expect(f"download of {name}", download.data == data)
+    s.expect(f"the download of {name} equals the upload", download.data == data)
     s.observe(f"headers of {name}", [download.headers.get(header) for header in K32S.headers.values()])
     await s.delete("Checkpoint", name)
     await s.compare(f"{name} after its deletion", 404, "GET", await pods.import_snapshot(s, name))
@@ -62,9 +62,13 @@ async def damaged(s: Session) -> None:
         "empty": b"",
     }.items():
         await s.compare(step, 422, "PUT", path, bad, OCTETS)
-    await s.compare("content type", 415, "PUT", path, data)
+    await s.compare("wrong content type", 415, "PUT", path, data)
     chunked = f"Content-Type: {K32S.content_type}\r\nTransfer-Encoding: chunked\r\n"
-    s.expect("without Content-Length", await raw_status(s, f"PUT {path} HTTP/1.1", chunked), 411)
+    s.expect(
+        "HTTP status of an upload without Content-Length",
+        await raw_status(s, f"PUT {path} HTTP/1.1", chunked),
+        411,
+    )
     await s.compare("unknown Checkpoint", 404, "PUT", s.path("Checkpoint", "absent", "data"), data, OCTETS)
     s.expect("the earlier data remains", (await s.send("GET", path)).data == data)
 
@@ -78,11 +82,17 @@ async def status_subresource(s: Session) -> None:
     s.expect("default action", created["spec"]["action"], "Save")
     patched = await s.compare("patch", 200, "PATCH", path, {"status": {"message": "patch"}})
     s.expect(
-        "ignored messages", [o.get("status", {}).get("message") for o in (created, patched)], [None, None]
+        "status.message after a create and a patch of the main resource",
+        [o.get("status", {}).get("message") for o in (created, patched)],
+        [None, None],
     )
     change = {"spec": {"podName": "b"}, "status": {"message": "status"}}
     found = await s.compare("patch the status", 200, "PATCH", f"{path}/status", change)
-    s.expect("spec and status", (found["spec"]["podName"], found["status"]["message"]), ("a", "status"))
+    s.expect(
+        "spec.podName and status.message after a status patch",
+        (found["spec"]["podName"], found["status"]["message"]),
+        ("a", "status"),
+    )
 
 
 async def _saved_probe(s: Session) -> k32s.Snapshot:
@@ -98,19 +108,19 @@ async def save_and_restore(s: Session) -> None:
     await pods.observe_event(s, "probe", "Checkpointed")
     cells = await observe_table(s, "Checkpoint", "saved", "Size", "Message")
     s.expect("row", [cells[title] for title in ("Pod", "Action", "Phase")], ["probe", "Save", "Saved"])
-    s.expect("count of the original", (await pods.probe(s, "probe")).counter, 2)
+    s.expect("request count of the original pod", (await pods.probe(s, "probe")).counter, 2)
 
     edited = replace(snapshot, pod_time_ms=10**9, events=[k32s.HeldEvent("news", b"held")])
     await pods.import_snapshot(s, "copy", _with_unknown_section(k32s.encode(edited)))
     await pods.run_pod(s, "copy", {NAMES.ann_restore_from: "copy", NAMES.ann_topics: "news"})
     state = await pods.probe(s, "copy")
     s.expect(
-        "count, inits, restores, events",
+        "counts of requests, inits, restores and events",
         (state.counter, state.inits, state.restores, state.events),
         (2, 1, 1, 1),
     )
-    s.expect("the clock continues", state.time_ms >= edited.pod_time_ms)
-    s.expect("k32_restored precedes the held event", state.restores_at_last_event, 1)
+    s.expect("the pod's clock resumes from the snapshot's time", state.time_ms >= edited.pod_time_ms)
+    s.expect("restore count when the held event is delivered", state.restores_at_last_event, 1)
     await pods.observe_event(s, "copy", "Restored")
 
 
@@ -133,8 +143,12 @@ async def settings_from_the_spec(s: Session) -> None:
         container={"env": [{"name": "SETTING", "value": "new."}]},
     )
     copy = await pods.probe(s, "copy", "environment")
-    s.expect("settings and restores", (original.setting, copy.setting, copy.restores), (b"old.", b"new.", 1))
-    s.expect("different random numbers", original.random != copy.random)
+    s.expect(
+        "settings of the original and the copy, and the copy's restore count",
+        (original.setting, copy.setting, copy.restores),
+        (b"old.", b"new.", 1),
+    )
+    s.expect("the original and the copy get different random numbers", original.random != copy.random)
     for topic in ("old", "new"):
         path = s.path("Node", s.nodes[0], f"proxy/events/{s.namespace}/{topic}")
         await s.call("POST", path, topic.encode(), OCTETS)
@@ -188,11 +202,14 @@ async def failed_restores(s: Session) -> None:
                 pass
         ended = status["containerStatuses"][0]["state"]["terminated"]
         s.expect(name, (status["phase"], ended["reason"]), ("Failed", "RestoreError"))
-        s.expect(f"{name}: message", ended["message"].startswith("cannot restore the snapshot: "))
+        s.expect(
+            f"{name}: the message reports a failed restore",
+            ended["message"].startswith("cannot restore the snapshot: "),
+        )
         s.observe(name, without(ended, "containerID", "startedAt"))
         await pods.ready(s, name)
         state = await pods.probe(s, name)
-        s.expect(f"{name}: count and restores", (state.counter, state.restores), (1, 0))
+        s.expect(f"{name}: request count and restore count", (state.counter, state.restores), (1, 0))
         await pods.observe_event(s, name, "MoveFailed")
         await s.delete("Pod", name)
         await s.delete("Checkpoint", name)
@@ -211,9 +228,11 @@ async def full_pool(s: Session) -> None:
         "larger than the pool", 413, "PUT", await pods.import_snapshot(s, "large"), _blank(pages), OCTETS
     )
     s.expect(
-        "the oldest is dropped", [(await s.send("GET", path)).code for path in stored], [404, 200, 200, 200]
+        "HTTP status of each snapshot's download, oldest first",
+        [(await s.send("GET", path)).code for path in stored],
+        [404, 200, 200, 200],
     )
     dropped = await s.wait(
-        "Checkpoint", "quarter-0", "to report its loss", lambda obj: obj["status"]["dataGone"]
+        "Checkpoint", "quarter-0", "to report dataGone", lambda obj: obj["status"]["dataGone"]
     )
     s.observe("dataGone", dropped["status"]["dataGone"])

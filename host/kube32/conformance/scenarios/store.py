@@ -19,21 +19,26 @@ from kube32.formats.objects import is_true, name_of, node_of, version_of
 async def versions(s: Session) -> None:
     first, other = await s.create("Secret", "a"), await s.create("ConfigMap", "b")
     changed = await s.patch("Secret", "a", stringData={"a": "1"})
-    s.expect("one counter for all kinds", version_of(first) < version_of(other) < version_of(changed))
+    s.expect(
+        "resource versions increase across kinds", version_of(first) < version_of(other) < version_of(changed)
+    )
     same = await s.patch("Secret", "a", stringData={"a": "1"})
-    s.expect("version after a write without a change", version_of(same), version_of(changed))
+    s.expect("resource version after a no-op write", version_of(same), version_of(changed))
     path = s.path("Secret", "a")
-    await s.compare("update of an old version", 409, "PUT", path, first)
-    last = await s.compare("update without a version", 200, "PUT", path, manifest("Secret", "a"))
+    await s.compare("update with a stale resource version", 409, "PUT", path, first)
+    last = await s.compare("update without a resource version", 200, "PUT", path, manifest("Secret", "a"))
     await s.delete("Secret", "a")
-    s.expect("a deletion counts", version_of(await s.call("GET", s.path("Secret"))) > version_of(last))
+    s.expect(
+        "a deletion increases the resource version",
+        version_of(await s.call("GET", s.path("Secret"))) > version_of(last),
+    )
 
 
 @scenario()
 async def concurrent_writes(s: Session) -> None:
     await s.create("ConfigMap", "shared")
     written = await asyncio.gather(*(s.patch("ConfigMap", "shared", data={key: key}) for key in "abcd"))
-    s.expect("distinct versions", len({version_of(obj) for obj in written}), 4)
+    s.expect("number of distinct resource versions", len({version_of(obj) for obj in written}), 4)
     found = await s.compare("result", 200, "GET", s.path("ConfigMap", "shared"))
     s.expect("keys", sorted(found["data"]), list("abcd"))
 
@@ -59,7 +64,9 @@ async def object_size(s: Session) -> None:
     most = s.side.limits.store_value_bytes
     # Unlike the data of a ConfigMap, this field has no limit of its own.
     large = manifest("ServiceAccount", "large", secrets=[{"name": "x" * most}])
-    await s.compare("above the limit", 413, "POST", s.path("ServiceAccount"), large, ignore=("message",))
+    await s.compare(
+        "object above the size limit", 413, "POST", s.path("ServiceAccount"), large, ignore=("message",)
+    )
     await s.create("ConfigMap", "fits", data={"a": "x" * 60_000})
     s.expect("stored length", len((await s.get("ConfigMap", "fits"))["data"]["a"]), 60_000)
 
@@ -82,7 +89,7 @@ async def watch(s: Session) -> None:
         await s.delete("Secret", "a")
         seen = await _next_events(s, "changes", events, "MODIFIED", "MODIFIED", "DELETED")
         order = [version_of(event["object"]) for event in seen]
-        s.expect("versions rise", order, sorted(set(order)))
+        s.expect("order of the events' resource versions", order, sorted(set(order)))
         await _next_events(s, "entering and leaving a selection", selected, "ADDED", "DELETED")
     async with s.watch(f"{path}&resourceVersion={version_of(first)}") as events:
         await _next_events(s, "replay", events, "MODIFIED", "MODIFIED", "DELETED")
@@ -117,12 +124,12 @@ async def watch_history(s: Session) -> None:
     count = s.side.limits.watch_ring_events + 2
     quiet = await s.create("Secret", "quiet")
     created = [await s.create("Lease", f"lease-{number}") for number in range(count)]
-    await _expired(s, "evicted version", "Lease", version_of(created[0]))
+    await _expired(s, "watch from an evicted resource version", "Lease", version_of(created[0]))
     async with s.watch(f"{s.path('Lease')}?watch=1") as events:
         await _next_events(s, "more current objects than a stream buffers", events, *["ADDED"] * count)
     async with s.watch(f"{s.path('Secret')}?watch=1&resourceVersion={version_of(quiet)}") as events:
         await s.delete("Secret", "quiet")
-        await _next_events(s, "a kind that has lost no event does not expire", events, "DELETED")
+        await _next_events(s, "watch of a kind with no evicted events", events, "DELETED")
 
     async def replay() -> bool:
         """Repeated if the writes of nodes displace the events first."""
@@ -135,7 +142,7 @@ async def watch_history(s: Session) -> None:
                 event = await anext(events, None)
                 if event is None or event["type"] == "ERROR":
                     return False
-                s.expect("replayed version", version_of(event["object"]), version)
+                s.expect("resource version of a replayed event", version_of(event["object"]), version)
         return True
 
     await s.until("a replay of more events than a stream buffers", replay)
@@ -189,8 +196,11 @@ async def power_loss(s: Session) -> None:
         await s.compare(name, 404, "GET", s.path("Secret", name))
     for obj in volatile:
         await s.compare(obj["kind"], 404, "GET", s.path(obj["kind"], name_of(obj)))
-    s.expect("versions continue", version_of(await s.create("Secret", "new")) > version_of(unjournaled))
-    await _expired(s, "watch from before", "Secret", version_of(kept))
+    s.expect(
+        "resource versions increase across the power loss",
+        version_of(await s.create("Secret", "new")) > version_of(unjournaled),
+    )
+    await _expired(s, "watch from a resource version before the power loss", "Secret", version_of(kept))
     await s.get("Checkpoint", "saved")
     data = await s.send("GET", s.path("Checkpoint", "saved", "data"))
     s.expect("snapshot", data.code, 200 if s.side.limits.profile == "laptop" else 404)
@@ -236,21 +246,21 @@ async def _power_cycle(s: Session) -> None:
 
     is_ready = partial(responds, "/readyz", 200)
     assert s.side.power_cycle is not None
-    s.cleanup.push_async_callback(s.until, "the control plane", is_ready)
+    s.cleanup.push_async_callback(s.until, "the control plane to be ready", is_ready)
     await s.side.power_cycle()
     await s.side.client.transport.renew()
     await s.until(
         "a restart of the control plane, which discards Leases",
         partial(responds, s.path("Lease", "sample"), 404),
     )
-    await s.until("the control plane", is_ready)
+    await s.until("the control plane to be ready", is_ready)
 
 
 async def _check_pods(s: Session, placed: dict[str, str]) -> None:
     """Pods on the control plane's node start afresh; those on workers keep their state."""
     for name, node in placed.items():
         read = partial(s.send, "GET", s.path("Pod", name, "proxy/state"))
-        await s.until(f"a response of {name}", read, lambda response: response.code == 200)
+        await s.until(f"pod {name} to respond", read, lambda response: response.code == 200)
         await s.wait("Node", node, "to be Ready", lambda obj: is_true(obj, "Ready"))
         expected = 1 if node == s.side.nodes[0].name else 2
-        s.expect(f"count of {name}", (await pods.probe(s, name)).counter, expected)
+        s.expect(f"request count of pod {name}", (await pods.probe(s, name)).counter, expected)

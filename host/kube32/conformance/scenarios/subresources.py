@@ -21,17 +21,17 @@ _PREAMBLE = b"\0asm\1\0\0\0"
 async def module_data(s: Session) -> None:
     wasm, path = pods.module_bytes("probe"), s.path("Module", s.namespace, "data")
     digest = hashlib.sha256(wasm).hexdigest()
-    await s.compare("no Module", 404, "PUT", path, wasm, OCTETS)
+    await s.compare("upload to a nonexistent Module", 404, "PUT", path, wasm, OCTETS)
     await s.create("Module", s.namespace)
     for step, data in {
         "empty": b"",
         "component": b"\0asm\r\0\1\0",
-        "no memory": _PREAMBLE,
-        "no export": _PREAMBLE + b"\5\3\1\0\1",
+        "module without a memory": _PREAMBLE,
+        "module without exports": _PREAMBLE + b"\5\3\1\0\1",
     }.items():
         await s.compare(step, 422, "PUT", path, data, OCTETS)
     await s.compare("upload", 200, "PUT", path, wasm, OCTETS)
-    await s.compare("by digest", 200, "GET", f"{path}?digest={digest}")
+    await s.compare("download by digest", 200, "GET", f"{path}?digest={digest}")
     await s.compare("cached", 304, "GET", path, headers={"If-None-Match": f'"{digest}"'})
     await s.compare("unknown digest", 404, "GET", f"{path}?digest={'0' * 64}")
     await s.compare("malformed digest", 400, "GET", f"{path}?digest=../x")
@@ -43,13 +43,13 @@ async def inline_modules(s: Session) -> None:
     long = short + b"\0\x80\x40" + bytes(8192)  # with a custom section; it is streamed
     container = {"name": "main", "image": f"{NAMES.image_inline}job"}
     for step, code, written in (
-        ("short", 201, base64.b64encode(short).decode()),
-        ("long", 201, base64.b64encode(long).decode()),
-        ("long in lines", 201, base64.encodebytes(long).decode()),
-        ("short and cut", 422, base64.b64encode(short).decode()[:-3]),
-        ("long and cut", 422, base64.b64encode(long).decode()[:-3]),
-        ("long with a foreign character", 422, base64.b64encode(long).decode()[:8000] + "!"),
-        ("no module", 422, "A" * 8000),
+        ("short module", 201, base64.b64encode(short).decode()),
+        ("long module", 201, base64.b64encode(long).decode()),
+        ("long module with line breaks", 201, base64.encodebytes(long).decode()),
+        ("truncated short module", 422, base64.b64encode(short).decode()[:-3]),
+        ("truncated long module", 422, base64.b64encode(long).decode()[:-3]),
+        ("long module with an invalid base64 character", 422, base64.b64encode(long).decode()[:8000] + "!"),
+        ("invalid module", 422, "A" * 8000),
         ("unknown digest", 422, f"sha256:{'0' * 64}"),
     ):
         annotations = {NAMES.ann_wasm_base64: written}
@@ -78,7 +78,7 @@ async def logs(s: Session) -> None:
     ):
         await s.compare(query, 400, "GET", f"{path}?{query}")
     await pods.probe(s, "probe", "log")
-    await s.until("a second line", lambda: s.call("GET", path), lambda text: text.count("\n") == 2)
+    await s.until("a second log line", lambda: s.call("GET", path), lambda text: text.count("\n") == 2)
     for query, expected in {
         "": "started\nrequest\n",
         "tailLines=1": "request\n",
@@ -86,7 +86,7 @@ async def logs(s: Session) -> None:
         "sinceSeconds=100000": "started\nrequest\n",
         "sinceTime=2200-01-01T00:00:00Z": "",
     }.items():
-        s.expect(f"two lines with ?{query}", await s.call("GET", f"{path}?{query}"), expected)
+        s.expect(f"two-line log read with ?{query}", await s.call("GET", f"{path}?{query}"), expected)
     await pods.create_pod(s, "unscheduled", nodeName=None, schedulerName="example")
     await s.compare("unscheduled", 400, "GET", s.path("Pod", "unscheduled", "log"))
     await s.compare("missing", 404, "GET", s.path("Pod", "missing", "log"))
@@ -147,7 +147,7 @@ async def pod_dry_runs(s: Session) -> None:
     await s.compare(
         "evict", 201, "POST", f"{path}/eviction", {**eviction, "deleteOptions": {"dryRun": ["All"]}}
     )
-    s.expect("is being deleted", is_deleting(await s.get("Pod", "probe")), False)
+    s.expect("the pod is terminating after dry runs", is_deleting(await s.get("Pod", "probe")), False)
     await pods.create_pod(s, "unbound", nodeName=None, schedulerName="example")
     binding = {"metadata": {"name": "unbound"}, "target": {"kind": "Node", "name": s.nodes[0]}}
     await s.compare("bind", 201, "POST", s.path("Pod", "unbound", "binding?dryRun=All"), binding)
@@ -165,11 +165,17 @@ async def scale(s: Session) -> None:
     two = {"spec": {"replicas": 2}}
     await s.compare("put", 200, "PUT", path, {**without(found, "resourceVersion"), **two})
     await s.compare("strategic", 200, "PATCH", path, two, STRATEGIC)
-    await s.compare("stale", 409, "PATCH", path, {"metadata": {"resourceVersion": "1"}, **two})
+    await s.compare(
+        "PATCH with a stale resource version",
+        409,
+        "PATCH",
+        path,
+        {"metadata": {"resourceVersion": "1"}, **two},
+    )
     stale = {**found, "metadata": {**found["metadata"], "resourceVersion": "1"}}
-    await s.compare("stale put", 409, "PUT", path, stale)
-    await s.compare("negative", 422, "PATCH", path, {"spec": {"replicas": -1}})
-    await s.compare("not a number", 400, "PATCH", path, {"spec": {"replicas": "two"}})
+    await s.compare("PUT with a stale resource version", 409, "PUT", path, stale)
+    await s.compare("negative replicas", 422, "PATCH", path, {"spec": {"replicas": -1}})
+    await s.compare("non-numeric replicas", 400, "PATCH", path, {"spec": {"replicas": "two"}})
     await s.compare("unknown field", 200, "PATCH", path, {"spec": {"copies": 2}})
     await s.compare("unknown patch type", 415, "PATCH", path, two, OCTETS)
     s.expect("replicas after dry runs", (await s.get("Deployment", "web"))["spec"]["replicas"], 0)
@@ -180,7 +186,11 @@ async def metrics(s: Session) -> None:
     await pods.run_pod(s, "probe")
     (row,) = await s.until("the pod's metrics", lambda: s.items("PodMetrics", "?labelSelector=app=probe"))
     s.observe("pod", without(row, "usage", "window"))
-    s.expect("other labels", await s.items("PodMetrics", "?labelSelector=app=other"), [])
+    s.expect(
+        "metrics for a selector that matches no pod",
+        await s.items("PodMetrics", "?labelSelector=app=other"),
+        [],
+    )
     node, offered = await s.get("NodeMetrics", s.nodes[0]), s.side.schedulable[0].obj["status"]["allocatable"]
     # The probe has 4 KiB and is nearly idle. A node's CPU time may include a control plane's.
     for sample, usage, most_bytes, most_cores in (
@@ -195,7 +205,9 @@ async def metrics(s: Session) -> None:
             4096 <= parse_quantity(usage["memory"]) <= most_bytes,
         )
         s.expect(f"{what}: at most {most_cores} cores", parse_quantity(usage["cpu"]) <= most_cores)
-        s.expect(f"{what}: window {sample['window']}", float(sample["window"].removesuffix("s")) > 0)
+        s.expect(
+            f"{what}: window {sample['window']} is positive", float(sample["window"].removesuffix("s")) > 0
+        )
         if stamp := sample.get("timestamp"):  # a board may have no clock
             s.expect(f"{what}: {stamp} is recent", timestamps.is_since(stamp, s.started_s))
     await s.compare("missing", 404, "GET", s.path("PodMetrics", "missing"))

@@ -135,13 +135,13 @@ async def endpoints(s: Session) -> None:
     await s.create(
         "Service", "web", spec={"selector": {"app": "probe"}, "ports": [{"name": "http", "port": 80}]}
     )
-    await s.compare("without pods", 200, "GET", s.path("Endpoints", "web"))
+    await s.compare("Endpoints without pods", 200, "GET", s.path("Endpoints", "web"))
     await s.compare("request without pods", 503, "GET", s.path("Service", "web:http", "proxy/"))
     async with s.watch(f"{s.path('Endpoints')}?watch=1") as events:
         await pods.run_pod(s, "probe")
         while not any("addresses" in subset for subset in (await anext(events))["object"].get("subsets", [])):
             pass
-    await s.compare("with a pod", 200, "GET", s.path("Endpoints", "web"))
+    await s.compare("Endpoints with a pod", 200, "GET", s.path("Endpoints", "web"))
     s.observe("slices", without(await s.items("EndpointSlice"), "generation"))
     await observe_table(s, "Endpoints", "web")
     s.expect("count", (await pods.probe(s, "web:http", kind="Service")).counter, 1)
@@ -159,4 +159,8 @@ async def topics(s: Session) -> None:
     await pods.run_pod(s, "probe", {NAMES.ann_topics: "news"})
     for topic in ("other", "news", "x" * 65):
         await s.compare(f"publish to {topic}", None, "POST", f"{path}/{topic}", b"event", OCTETS)
-    await s.until("one event", lambda: pods.probe(s, "probe", "state"), lambda state: state.events == 1)
+    await s.until(
+        "the pod to receive one event",
+        lambda: pods.probe(s, "probe", "state"),
+        lambda state: state.events == 1,
+    )
