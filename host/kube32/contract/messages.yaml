@@ -20,10 +20,10 @@ blockers:
   dropped_data:        "dropped data segment {index}"
   dropped_elem:        "dropped element segment {index}"
   restarted:           "container restarted during the freeze"
-  many_containers:     "the pod has {count} containers, a snapshot holds the state of one"
+  many_containers:     "the pod has {count} containers, but a snapshot holds only one"
   not_running:         "container {container} is not running"
   foreign_function:    "table {table} entry {index} holds a function of another module"
-  digest_differs:      "the pod runs module {running}, its spec names {named}"
+  digest_differs:      "the pod runs module {running}, but its spec names {named}"
   digest_missing:      "module {digest} is no longer stored"
   empty_dir:           "emptyDir volume {volume} has {found} {unit}, a snapshot has room for {limit} (annotation kube32.io/empty-dir: Discard moves the pod without them)"
   empty_dir_file:      "emptyDir volume {volume}: {path} is neither a file nor a directory (annotation kube32.io/empty-dir: Discard migrates the pod without it)"
@@ -34,16 +34,16 @@ blockers:
 refusals:
   prefix:            "cannot restore the snapshot: {cause}"
   magic:             "the snapshot does not begin with K32S"
-  version:           "the snapshot has version {version}, this node reads version {supported}"
-  flags:             "the snapshot has flags {flags}, this node supports none"
-  image:             "the snapshot was taken from module {found}, the pod runs {expected}"
+  version:           "the snapshot has version {version}, but this node reads version {supported}"
+  flags:             "the snapshot has flags {flags}, but this node supports none"
+  image:             "the snapshot was taken from module {found}, but the pod runs {expected}"
   memory_limit:      "the pod's memory limit allows {limit} bytes, the snapshot holds {found}"
   memory_shape:      "the snapshot's memory of {bytes} bytes does not fill {pages} pages"
-  memory_section:    "the MEMORY section has {found} bytes, the header says {expected}"
+  memory_section:    "the MEMORY section has {found} bytes, but the header declares {expected}"
   memory_missing:    "the snapshot has no MEMORY section"
   memory_minimum:    "the snapshot's memory of {found} bytes does not match the module's minimum of {expected}"
   memory_maximum:    "the snapshot's memory of {found} pages does not match the module's maximum of {expected}"
-  globals_missing:   "the snapshot has no GLOBALS section, the module has {expected} mutable globals"
+  globals_missing:   "the snapshot has no GLOBALS section, but the module has {expected} mutable globals"
   global_mismatch:   "global {index} of type {found} does not match the module"
   globals_count:     "the snapshot's {found} mutable globals do not match the module's {expected}"
   table_missing:     "the snapshot has no TABLE section for table {index} of the module"
@@ -54,7 +54,7 @@ refusals:
   duplicate_table:   "table {index} appears twice, which does not match the module"
   section_length:    "section {name} of {length} bytes is not well formed"
   section_limit:     "section {name} has {found} {unit}, the limit is {limit}"
-  section_count:     "the snapshot announces {found} sections, the limit is {limit}"
+  section_count:     "the snapshot declares {found} sections, the limit is {limit}"
   text_utf8:         "section {name} holds text that is not UTF-8"
   channel_handle:    "channel handle {handle} appears twice or is 0"
   channel_range:     "channel handle {handle} is not a positive i32"
@@ -140,12 +140,12 @@ events:
   CheckpointFailed: {type: Warning, message: "Checkpoint {checkpoint} failed: {cause}"}
   CheckpointDropped: {type: Warning, message: "The snapshot pool is full and dropped the pod's periodic checkpoint; if its node fails before the next one, it restarts without state"}
   CheckpointDeleted: {type: Warning, message: "The pod's only periodic checkpoint was deleted; if its node fails before the next one, it restarts without state"}
-  Moving:           {message: "Moving from {source} to {target} with checkpoint {checkpoint}"}
+  Moving:           {message: "Migrating from {source} to {target} with checkpoint {checkpoint}"}
   WaitsForNode:     {message: "Left {source} with its state saved in checkpoint {checkpoint}; it resumes when a node has capacity"}
-  MovesFromSource:  {type: Warning, reason: Moving, message: "Moving from {source} to {target}: the only copy of its state is on {source}, because the snapshot pool is full. Keep {source} running until the pod resumes"}
+  MovesFromSource:  {type: Warning, reason: Moving, message: "Migrating from {source} to {target}: the only copy of its state is on {source}, because the snapshot pool is full. Keep {source} running until the pod resumes"}
   WaitsWithSource:  {type: Warning, reason: WaitsForNode, message: "Waiting for a node with capacity. The only copy of the pod's state is on {source}, because the snapshot pool is full. Keep {source} running until the pod resumes"}
-  Moved:            {message: "Moved from {source} to {target} in {ms} ms from the freeze"}
-  MoveFailed:       {type: Warning, message: "Move with checkpoint {checkpoint} failed: {cause}"}
+  Moved:            {message: "Migrated from {source} to {target} in {ms} ms from the freeze"}
+  MoveFailed:       {type: Warning, message: "Migration with checkpoint {checkpoint} failed: {cause}"}
   Restored:         {message: "Restored on {node} from checkpoint {checkpoint}, {age} old"}
   RestoredFromDisk: {reason: Restored, message: "Resumed container {container} from the state saved when node {node} stopped, {age} ago"}
   FilesLeftBehind:  {type: Warning, message: "A snapshot was taken without files: {cause}"}
@@ -206,7 +206,7 @@ events:
   CancelDeletion:   {reason: TaintManagerEviction, message: "Cancelling deletion of Pod {namespace}/{pod}"}
   WaitForFirstConsumer: {message: "waiting for first consumer to be created before binding"}
   NoVolume:         {reason: FailedBinding, message: "no persistent volumes available for this claim and no storage class is set"}
-  ProvisioningFailed: {type: Warning, message: "storageclass.storage.k8s.io \"{storage_class}\" not found; kubectl get storageclass lists the classes, and a claim without a class gets the default"}
+  ProvisioningFailed: {type: Warning, message: "storageclass.storage.k8s.io \"{storage_class}\" not found; kubectl get storageclass lists the classes, and a PVC without a class gets the default"}
   NodePortTaken:    {type: Warning, message: "{cause}"}
   NodePortOpen:     {message: "{cause}"}
   NoListener:       {type: Warning, message: "No node listens for Ingress requests. Start one with --ingress HOST:PORT, or use the Service's NodePort"}
@@ -409,22 +409,22 @@ answers:
   checkpoint_over:   "checkpoint {name}, from which the new pod would be restored, is {phase}"
   checkpoint_gone:   "checkpoint {name}, from which the new pod would be restored, does not exist"
   container_differs: "Precondition failed: containerID in precondition: {wanted}, containerID of the pod: {found}"
-  phase_back:        "the phase cannot go from {before} to {after}"
+  phase_back:        "status.phase cannot change from {before} to {after}"
   pod_on_its_way:    "pod {pod} is still migrating; the migration completes when it has started"
-  data_restarted:    "the control plane has restarted since"
+  data_restarted:    "the snapshot was lost when the control plane restarted"
   data_displaced:    "newer snapshots needed the space"
   data_damaged:      "its file is damaged"
   data_unreadable:   "its file cannot be read: {cause}"
   data_not_written:  "the snapshot could not be written to disk: {cause}"
   node_differs:      "the pod is not on node {wanted} but on {found}"
-  node_heard:        "node {node} has renewed its Lease: the pod may run there"
+  node_heard:        "node {node} has renewed its Lease, so the pod may still be running there"
   log_unassigned:    "pod {pod} does not have a host assigned"
   log_waiting:       "container \"{container}\" in pod \"{pod}\" is waiting to start: {reason}"
   log_pull_backoff:  "image can't be pulled"
   log_pull_failed:   "trying and failing to pull image"
   log_container:     "container {container} is not valid for pod {pod}"
   log_choose:        "a container name must be specified for pod {pod}, choose one of: [{containers}]"
-  log_moved:         "pod {pod} has moved to node {node} and is not running there yet; request its log again"
+  log_moved:         "pod {pod} has migrated to node {node} and is not running there yet; request its log again"
   log_previous:      "previous terminated container \"{container}\" in pod \"{pod}\" not found"
   log_parameter:     "invalid value \"{value}\" for parameter {name}: it must be {rule}"
   log_since_both:    "at most one of sinceTime and sinceSeconds may be given"
@@ -447,7 +447,7 @@ answers:
   join_name:         "node name \"{name}\" is not a DNS subdomain of at most {limit} characters"
   join_versions:     "node {name} has {what} version {found}, this cluster has version {expected}: pods could not migrate between them; install the same release on both"
   join_csr:          "the certificate request is not valid: {cause}"
-  join_body:         "a join needs {what}"
+  join_body:         "a join request needs {what}"
   join_address:      "\"{address}\" is not a valid node address; give 1 to {limit} IP addresses"
   plain_off:         "the plaintext listener is disabled: run `kube32-sim stop` and `kube32-sim up NAME --network --plain` (in the foreground: --plain HOST:PORT), then add node {node}"
   plain_open:        "boards without TLS are served at http://{address}; others on that network can read that traffic"
@@ -475,15 +475,15 @@ answers:
   future:            "Too large resource version: {asked}, current: {current}"
   apply_patch:       "server-side apply is not supported: field managers are not kept; use kubectl apply without --server-side, or a merge or strategic merge patch"
   port_forward_refused: "port-forward is not supported; send requests with kubectl get --raw {path}"
-  computed:          "{plural} can only be read here; write {source}"
+  computed:          "{plural} are read-only here; write {source}"
   budget_refuses:    "Cannot evict pod as it would violate the pod's disruption budget. The disruption budget {budget} needs {desired} healthy pods and has {healthy} currently"
-  cannot_move:       "; the pod cannot move instead: {cause}"
-  evicted_to_wait:   "pod {pod} cannot move now ({cause}): its state is kept, and it resumes when a node has capacity"
-  evicted_without_state: "pod {pod} cannot move ({cause}): it is deleted, and its state is lost"
+  cannot_move:       "; the pod cannot be migrated instead: {cause}"
+  evicted_to_wait:   "pod {pod} cannot migrate now ({cause}): its state is kept, and it resumes when a node has capacity"
+  evicted_without_state: "pod {pod} cannot migrate ({cause}), so it is deleted and loses its state"
   pod_has_left:      "pod {pod} has already left the node of this eviction, and is now on {node}"
   daemon_pod:        "it belongs to a DaemonSet, which has a pod on each node"
   no_other_node:     "there is no other node that is Ready and not cordoned"
-  stays_with_node:   "pod {pod} cannot move ({cause}) and has no owner to start it elsewhere: it stays on node {node}, which is shutting down"
+  stays_with_node:   "pod {pod} cannot migrate ({cause}) and has no controller to recreate it, so it remains on node {node}, which is shutting down"
   exec_refused:      "pods are WebAssembly modules without processes or a shell: nothing can be executed in them; kubectl logs -f shows what they print"
 
 # Why a move or a save fails (status.message).
@@ -499,11 +499,11 @@ failures:
   target_same:       "pod {pod} already runs on node {node}"
   target_missing:    "node {node} not found"
   target_cordoned:   "node {node} is cordoned"
-  target_refuses:    "node {node} cannot take it: {reasons}"
+  target_refuses:    "node {node} cannot accept the pod: {reasons}"
   target_both:       "spec.target has both nodeName and nodeSelector"
   no_target:         "{cause}"
   waits_for_node:    "no other node has capacity; the pod's state is saved until one does"
-  waits_with_source: "no other node has capacity; the pod's state stays on {node} until one does, because the snapshot pool is full"
+  waits_with_source: "no other node has capacity; the pod's state is held on {node} until one does, because the snapshot pool is full"
   snapshot:          "node {node} sent no snapshot: {cause}"
   exceeds_pool:      "its state ({size} bytes) does not fit the snapshot pool ({limit} bytes), so it would be streamed from its node"
   store:             "the snapshot could not be stored: {cause}"
@@ -512,12 +512,12 @@ failures:
   replaced_failed:   "the replacement failed on {node}: {cause}"
   timeout:           "the replacement did not run on {node} within {seconds} s"
   rolled_back:       "{cause}; the pod went back to {node}"
-  rolled_back_unbound: "{cause}; node {node} is not Ready, the pod waits for the scheduler"
+  rolled_back_unbound: "{cause}; node {node} is not Ready, so the pod waits for the scheduler"
   rolled_back_elsewhere: "{cause}; the pod waits for the scheduler"
-  pod_deleted:       "pod {pod} was deleted during the move"
+  pod_deleted:       "pod {pod} was deleted during the migration"
   container_missing: "pod {pod} has no container {container}"
   container_many:    "pod {pod} has {count} containers; name one in spec.containerName"
-  move_many:         "pod {pod} has {count} containers; a checkpoint carries the state of one"
+  move_many:         "pod {pod} has {count} containers; only single-container pods can migrate"
   cancelled:         "cancelled"
   api:               "the API server refused: {cause}"
   resumed_rollback:  "the migration was being rolled back when the control plane stopped"
@@ -889,7 +889,7 @@ store:
   too_large:     "the object has {size} bytes, the limit is {limit}"
   not_json:      "the object cannot be stored as JSON: {cause}"
   memory:        "no memory left for the object"
-  partial:       "the journal has more objects than there is memory for; the store is read-only until it restarts with more memory"
+  partial:       "the journal's objects do not fit in memory; the store is read-only until it restarts with more memory"
 
 # Sent with an answer when an object was accepted that asks for more than it gets; kubectl prints them.
 warnings:
@@ -931,7 +931,7 @@ board:
   no_server: "no control plane is set: send K32_CMD:API:<url> and K32_CMD:TOKEN:<token>, which `kube32-sim invite` prints"
   control_plane: "this board was told to be a control plane, which this firmware cannot be yet; K32_CMD:ROLE:worker makes it a worker"
   no_network: "there is no network yet"
-  no_wifi:   "no Wi-Fi is set: K32_CMD:WIFI:<network>:<password>"
+  no_wifi:   "Wi-Fi is not configured: send K32_CMD:WIFI:<network>:<password>"
   wifi_not_found: "the Wi-Fi network \"{network}\" was not found: check its name, and that it is in range on 2.4 GHz"
   wifi_password: "the Wi-Fi network \"{network}\" rejected the password"
   wifi_security: "the security of the Wi-Fi network \"{network}\" does not match: give a password for WPA2 or WPA3 Personal, and none for an open network"
@@ -939,7 +939,7 @@ board:
   no_address: "the network is connected, but its DHCP server has assigned no address"
   driver_failed: "the network driver cannot be started"
   silent_driver: "the control plane is not responding: restarting the network driver"
-  silent_board: "the network stays down: saving the pods and restarting"
+  silent_board: "the network is still down: saving the pods and restarting"
   restarting: "restarting"
   miscomputes: "the interpreter failed its self-test: the compiler or one of its flags miscompiled this firmware"
   joins:     "joining {server}"

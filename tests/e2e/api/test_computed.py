@@ -110,7 +110,7 @@ def test_kubectl_watches_pods_become_endpoints_and_replicas(space: Space) -> Non
         space("get", "endpointslices", "-o", "name", "-l", "kubernetes.io/service-name=web").count("/") == 1
     )
     says = space("delete", "endpoints", "web", code=1)
-    assert "endpoints can only be read here; write the Services that they are made from" in says
+    assert "endpoints are read-only here; write the Services they are derived from" in says
 
 
 def test_a_request_for_a_service_waits_while_its_only_pod_moves_and_counts_once(space: Space) -> None:

@@ -83,7 +83,7 @@ def refusal(world: World, pod: str, node: str) -> str:
     checked = world.checkpoint(pod, action="Check")["status"]
     (reason,) = next(row["reasons"] for row in checked["nodes"] if row["name"] == node)
     moved = world.move(pod, node)
-    assert moved["message"] == f"node {node} cannot take it: {reason}" and "sizeBytes" not in moved
+    assert moved["message"] == f"node {node} cannot accept the pod: {reason}" and "sizeBytes" not in moved
     return reason
 
 

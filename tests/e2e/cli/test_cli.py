@@ -177,7 +177,7 @@ def test_a_pod_may_be_named_by_its_deployment(cluster: SimCluster) -> None:
     cluster.cli("push", COUNTER)
     cluster.kubectl("create", "deployment", "solo", "--image=wasm://counter")
     cluster.kubectl("rollout", "status", "deployment/solo", PATIENCE)
-    assert "Moved from" in cluster.cli("move", "solo")
+    assert "Migrated from" in cluster.cli("move", "solo")
     assert "saved" in cluster.cli("checkpoint", "deploy/solo")
     cluster.kubectl("scale", "deployment", "solo", "--replicas=2")
     cluster.kubectl("rollout", "status", "deployment/solo", PATIENCE)

@@ -146,7 +146,7 @@ def test_everything_works_without_a_checkout(user: Elsewhere) -> None:
     user.types("kube32-cli build", "hello")
     address = re.search(r"next: curl (\S+)", user.types("kube32-cli deploy", "hello"))
     assert address and ask(address[1]) == "Hello! You are visitor 1."
-    assert "Moved from" in user.types("kube32-cli move hello")
+    assert "Migrated from" in user.types("kube32-cli move hello")
     assert ask(address[1]) == "Hello! You are visitor 2."
     command = ["kube32-cli", "ui", "--no-browser"]
     with subprocess.Popen(command, env=user.environment, stdout=subprocess.PIPE, text=True) as page:

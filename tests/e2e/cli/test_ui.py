@@ -130,7 +130,7 @@ async def test_pods_and_nodes_in_the_browser(own_cluster: SimCluster, tmp_path: 
 
             await page.drag('[data-pod="default/counter"]', '[data-node="control-2"]')
             await page.reads('[data-node="control-2"] ul', "counter")
-            await page.reads("#moves", "Moved from control to control-2")
+            await page.reads("#moves", "Migrated from control to control-2")
 
             # The panel of a pod, by keyboard alone.
             await page.run("""document.querySelector('[data-pod="default/entry"] button').focus()""")

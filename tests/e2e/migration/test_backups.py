@@ -121,7 +121,10 @@ def test_data_outlive_a_restart_and_a_checkpoint_without_data_says_so(own_cluste
     own_cluster.control_plane("control", "--enable-flash")
     assert " DataGone " in own_cluster.kubectl("get", "checkpoint", gone["name"])
     said = own_cluster.cli("restore", gone["name"], "--name", "found", code=1)
-    assert f"checkpoint {gone['name']} has no data: the control plane has restarted since" in said
+    assert (
+        f"checkpoint {gone['name']} has no data: the snapshot was lost when the control plane restarted"
+        in said
+    )
     assert "NotFound" in own_cluster.kubectl("get", "pod", "found", code=1)
     if on_disk:
         assert "restored" in own_cluster.cli("restore", name, "--name", "found")

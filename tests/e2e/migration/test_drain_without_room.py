@@ -94,7 +94,7 @@ def test_the_only_node_is_drained_and_its_pods_go_on_afterwards(own_cluster: Sim
         check=True,
     )
     assert (
-        "Warning: pod alone cannot move now (there is no other node that is Ready and not cordoned): its state is "
+        "Warning: pod alone cannot migrate now (there is no other node that is Ready and not cordoned): its state is "
         "kept, and it resumes when a node has capacity" in done.stderr
     )
     for pod in ("alone", web):
@@ -195,7 +195,10 @@ def test_a_budget_decides_whether_a_pod_may_wait(cluster: SimCluster) -> None:
     cluster.kubectl("cordon", BOARD)
     cluster.kubectl("create", "pdb", "calm", "--selector=run=calm", "--min-available=1")
     said = cluster.kubectl("drain", DESK, "--force", "--timeout=1s", code=1)
-    assert "The disruption budget calm needs 1 healthy pods and has 1 currently; the pod cannot move" in said
+    assert (
+        "The disruption budget calm needs 1 healthy pods and has 1 currently; the pod cannot be migrated"
+        in said
+    )
     assert place(cluster, "calm") == DESK and count(cluster, "calm") == 1
     cluster.kubectl("delete", "pdb", "calm")
     cluster.kubectl("drain", DESK, *DRAIN)

@@ -157,7 +157,7 @@ def test_a_target_without_room_is_refused_before_the_freeze(cluster: SimCluster)
         ready = world.ready(pod)
     status = world.move("a16-here", "node-b")
     assert status["phase"] == "Failed"
-    assert status["message"] == "node node-b cannot take it: not enough memory"
+    assert status["message"] == "node node-b cannot accept the pod: not enough memory"
     assert "takenAt" not in status and "podTimeMs" not in status
     assert world.pod("a16-here")["status"]["conditions"] == ready["status"]["conditions"]
     world.json("DELETE", "/api/v1/namespaces/default/pods/a16-there", {"gracePeriodSeconds": 0})

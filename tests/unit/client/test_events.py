@@ -31,7 +31,7 @@ async def test_an_event_names_its_object_and_has_the_contracts_words() -> None:
     sent = transport.sent[0]
     assert (sent.method, sent.path) == ("POST", "/api/v1/namespaces/default/events")
     body = sent.body
-    assert body["reason"] == "Moved" and body["message"] == "Moved from a to b in 12 ms from the freeze"
+    assert body["reason"] == "Moved" and body["message"] == "Migrated from a to b in 12 ms from the freeze"
     assert body["type"] == "Normal" and body["count"] == 1
     assert body["source"] == {"component": "tester", "host": "host"}
     assert body["involvedObject"] == {

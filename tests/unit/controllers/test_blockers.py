@@ -116,7 +116,7 @@ def test_what_is_known_of_a_module_image_counts() -> None:
 def test_a_pod_that_runs_another_module_than_its_spec_names_is_kept_and_both_are_named() -> None:
     changed = pod(annotations={NAMES.ann_wasm_sha256: "b" * 64})
     changed["status"] = {"containerStatuses": [{"name": "main", "imageID": f"wasm-sha256:{'a' * 64}"}]}
-    assert blockers_of(changed) == [f"the pod runs module {'a' * 64}, its spec names {'b' * 64}"]
+    assert blockers_of(changed) == [f"the pod runs module {'a' * 64}, but its spec names {'b' * 64}"]
     changed["metadata"]["annotations"][NAMES.ann_wasm_sha256] = "A" * 64
     assert blockers_of(changed) == []
 

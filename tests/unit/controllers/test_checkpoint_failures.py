@@ -29,7 +29,7 @@ async def _check_failed(cell: Cell, done: Obj, message: str, uid: str) -> None:
     """Failed with the message, told as an event, and the pod as it was."""
     assert done["status"]["phase"] == "Failed"
     assert done["status"]["message"] == message
-    assert ("MoveFailed", f"Move with checkpoint ckpt failed: {message}") in await cell.reasons()
+    assert ("MoveFailed", f"Migration with checkpoint ckpt failed: {message}") in await cell.reasons()
     pod = await cell.client.get("Pod", "echo", "default")
     assert pod["metadata"]["uid"] == uid and pod["spec"]["nodeName"] == "a"
     await eventually(lambda: not _frozen(cell))
@@ -200,7 +200,7 @@ async def test_a_rollback_with_its_source_not_ready_waits_for_the_scheduler(cell
     await cell.set_status(waiting[0], restore_error(waiting[0]))
     done = await cell.finish()
     assert done["status"]["phase"] == "Failed"
-    assert done["status"]["message"].endswith("; node a is not Ready, the pod waits for the scheduler")
+    assert done["status"]["message"].endswith("; node a is not Ready, so the pod waits for the scheduler")
     unbound = [o for _, o in cell.history if o["kind"] == "Pod" and not o["spec"].get("nodeName")]
     assert restore_from(unbound[0]) == "ckpt"
     assert (await cell.until(lambda: _restored(cell)))["spec"]["nodeName"] == "c"
@@ -217,7 +217,7 @@ async def test_a_rollback_that_cannot_be_restored_either_starts_the_pod_afresh(c
     told = await cell.reasons()
     assert told[-1] == (
         "MoveFailed",
-        "Move with checkpoint ckpt failed: cannot restore the snapshot: no; the pod restarts without state",
+        "Migration with checkpoint ckpt failed: cannot restore the snapshot: no; the pod restarts without state",
     )
     assert "Restored" not in dict(told)
 
@@ -297,7 +297,7 @@ async def test_a_target_without_room_is_named_with_what_it_lacks(cell: Cell) -> 
     asked = {"requests": {"memory": "64Ki"}}
     await cell.add_pod(containers=[{"name": "main", "image": "wasm://m", "resources": asked}])
     done = await cell.move("small")
-    assert done["status"]["message"] == "node small cannot take it: not enough memory"
+    assert done["status"]["message"] == "node small cannot accept the pod: not enough memory"
     assert not cell.kubelets.nodes["a"].calls
 
 
@@ -349,7 +349,7 @@ async def test_a_pod_deleted_while_it_moves_fails_the_move_and_is_not_brought_ba
     await cell.until(lambda: cell.phases()[-1:] == ["Moving"] and cell.pod()["spec"].get("nodeName") == "b")
     await cell.client.delete("Pod", "echo", "default", grace_s=0)
     done = await cell.finish()
-    assert done["status"]["message"] == "pod echo was deleted during the move"
+    assert done["status"]["message"] == "pod echo was deleted during the migration"
     assert cell.pods.get("default", "echo") is None
 
 
@@ -363,7 +363,7 @@ async def test_a_pod_deleted_during_the_snapshot_is_left_alone(cell: Cell) -> No
 
     cell.kubelets.nodes["a"].before_answer = delete
     done = await cell.move("b")
-    assert done["status"]["message"] == "pod echo was deleted during the move"
+    assert done["status"]["message"] == "pod echo was deleted during the migration"
     assert cell.pods.get("default", "echo") is None
 
 

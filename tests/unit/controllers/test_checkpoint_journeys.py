@@ -108,7 +108,7 @@ async def test_a_source_that_leaves_gets_nothing_back(cell: Cell) -> None:
 async def lose_the_data(cell: Cell) -> None:
     """As if the control plane had restarted."""
     cell.server.cluster.pool.forget("/registry/checkpoints/default/ckpt")
-    gone = {"status": {"dataGone": "the control plane has restarted since"}}
+    gone = {"status": {"dataGone": "the snapshot was lost when the control plane restarted"}}
     await cell.client.patch("Checkpoint", "ckpt", gone, "default", subresource="status")
 
 
@@ -147,7 +147,7 @@ async def test_a_pod_whose_state_nobody_has_starts_afresh_and_says_so(cell: Cell
     assert (done["status"]["phase"], done["status"]["message"]) == ("Failed", message)
     pod = await cell.until(lambda: arrived(cell))
     assert pod["spec"]["nodeName"] == "b"
-    assert ("MoveFailed", f"Move with checkpoint ckpt failed: {message}") in await cell.reasons()
+    assert ("MoveFailed", f"Migration with checkpoint ckpt failed: {message}") in await cell.reasons()
 
 
 @pytest.mark.parametrize("deleted", [True, False])

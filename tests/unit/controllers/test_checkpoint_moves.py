@@ -67,8 +67,8 @@ async def test_a_move_tells_moving_and_moved_with_the_time_from_the_freeze(cell:
     await cell.add_pod()
     done = await cell.move("b")
     told = dict(await cell.reasons())
-    assert told["Moving"] == "Moving from a to b with checkpoint ckpt"
-    assert re.fullmatch(r"Moved from a to b in \d+ ms from the freeze", told["Moved"])
+    assert told["Moving"] == "Migrating from a to b with checkpoint ckpt"
+    assert re.fullmatch(r"Migrated from a to b in \d+ ms from the freeze", told["Moved"])
     assert done["status"]["message"] == told["Moved"]
     assert "Restored" not in told and "MoveFailed" not in told
 

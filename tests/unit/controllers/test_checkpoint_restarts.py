@@ -122,7 +122,7 @@ async def test_a_pod_that_is_gone_ends_the_move(cell: Cell) -> None:
     await _leave(cell, "Moving")
     await cell.client.delete("Pod", "echo", "default", grace_s=0)
     await cell.start()
-    assert (await cell.finish())["status"]["message"] == "pod echo was deleted during the move"
+    assert (await cell.finish())["status"]["message"] == "pod echo was deleted during the migration"
 
 
 async def test_a_pod_that_was_held_when_the_controllers_stopped_moves_with_the_next_ones(cell: Cell) -> None:

@@ -63,8 +63,8 @@ async def test_who_drains_is_told_that_a_pod_waits_with_its_state(cell: Cell) ->
     await cell.add_pod()
     await cordon(cell, "b", "c")
     assert await warning(cell) == (
-        '299 - "pod echo cannot move now (there is no other node that is Ready and not cordoned): its state is kept, '
-        'and it resumes when a node has capacity"'
+        '299 - "pod echo cannot migrate now (there is no other node that is Ready and not cordoned): its state is '
+        'kept, and it resumes when a node has capacity"'
     )
 
 
@@ -73,7 +73,7 @@ async def test_who_drains_is_told_that_no_node_has_room(cell: Cell) -> None:
     await cell.add_pod(
         containers=[{"name": "c", "image": "wasm://echo", "resources": {"requests": {"memory": "9Ti"}}}]
     )
-    assert "pod echo cannot move now (0/3 nodes are available: " in await warning(cell)
+    assert "pod echo cannot migrate now (0/3 nodes are available: " in await warning(cell)
 
 
 async def warning(cell: Cell) -> str:
@@ -185,7 +185,7 @@ async def test_a_stopping_worker_keeps_its_bare_pod_although_its_node_was_delete
     await cell.until(lambda: cell.checkpoints.get("default", name) is None or not is_intact(cell, before))
     assert is_intact(cell, before)
     await cordon(cell, "b", "c")
-    with pytest.raises(ApiError, match="stays on node a"):
+    with pytest.raises(ApiError, match="remains on node a"):
         await evict(cell, by_node="a")
 
 
@@ -236,7 +236,7 @@ async def test_a_budget_refuses_a_deletion_in_words_and_no_move(cell: Cell) -> N
     assert refused.value.code == 429
     assert refused.value.message == (
         "Cannot evict pod as it would violate the pod's disruption budget. The disruption budget calm needs 1 healthy "
-        "pods and has 1 currently; the pod cannot move instead: annotation kube32.io/migration: Never"
+        "pods and has 1 currently; the pod cannot be migrated instead: annotation kube32.io/migration: Never"
     )
     assert refused.value.body["details"]["causes"][0]["reason"] == "DisruptionBudget"
     await cell.client.patch(

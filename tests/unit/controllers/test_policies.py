@@ -340,7 +340,7 @@ async def test_a_pod_whose_move_has_lost_its_state_goes_on_from_its_latest_check
     await until(cell, lambda: cell.phases()[-1:] == ["Moving"])
     cell.kubelets.nodes["a"].on_checkpoint = lambda: json_answer(404, reason="NotFound", message="gone")
     cell.server.cluster.pool.forget("/registry/checkpoints/default/ckpt")
-    gone = {"status": {"dataGone": "the control plane has restarted since"}}
+    gone = {"status": {"dataGone": "the snapshot was lost when the control plane restarted"}}
     await cell.client.patch("Checkpoint", "ckpt", gone, "default", subresource="status")
     done = await until(
         cell, lambda: cell.phases()[-1] == "Failed" and cell.checkpoints.get("default", "ckpt")

@@ -148,7 +148,7 @@ async def disruption_budget(s: Session) -> None:
         )
         s.expect(
             "the refusal names the migration blocker",
-            "cannot move instead: annotation kube32.io/migration: Never" in line,
+            "cannot be migrated instead: annotation kube32.io/migration: Never" in line,
         )
         # Otherwise kubectl's next attempt could come between these steps, and start the migration itself.
         drain.send_signal(signal.SIGSTOP)

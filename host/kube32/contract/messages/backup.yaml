@@ -5,5 +5,5 @@ module_missing: "its data is missing from the control plane's storage: push the 
 no_data:        "<no data>"
 lease_failed:   "node {node} cannot renew its Lease at the control plane: {cause}"
 lease_renewed:  "node {node} has reached the control plane again"
-other_ca:       "the server has another CA than this node's cluster. If the control plane was replaced, restore its backup, or join the node again"
+other_ca:       "the server's CA does not match this node's cluster CA. If the control plane was replaced, restore its backup, or join the node again"
 revoked:        "the control plane does not accept this node's credentials. If the node was removed, or joined after the backup that was restored, join it again"

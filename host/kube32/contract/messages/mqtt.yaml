@@ -21,7 +21,7 @@ too_large:       "skipped a message of {size} bytes on {topic}; the limit is {li
 long_topic:      "dropped a message on {topic}; a pod's topic is limited to {limit} bytes"
 filter_refused:  "the broker refused the subscription to {filter}"
 many_filters:    "pods subscribe to more than {limit} topics; the others are ignored"
-outbox_full:     "dropped a message on {topic}, because the broker is disconnected or does not keep up"
+outbox_full:     "dropped a message on {topic}, because the broker is disconnected or too slow"
 lane_full:       "dropped a message for {target}, because too many are waiting"
 undelivered:     "a message for {target} was not delivered"
 no_driver:       "ignored a command for Device {device}, which does not exist or is not running"

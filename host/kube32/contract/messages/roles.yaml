@@ -1,6 +1,6 @@
 # A board's role, and the console commands of a control plane.
 unknown: "the roles are worker and control-plane"
-no_psram: "a control plane needs PSRAM, and none was found: an empty cluster with one snapshot takes 313 KB, and the chip has about 315 KB for everything"
+no_psram: "a control plane needs PSRAM, and none was found: an empty cluster with one snapshot needs 313 KB of the chip's roughly 315 KB of heap"
 no_component: "this image has no control plane: flash one whose board file lists the component control-plane"
 on_trial: "the role cannot change until the firmware update is confirmed or rolled back"
 needs_restart: "the role has changed: K32_CMD:REBOOT applies it"
@@ -11,4 +11,4 @@ unreadable: "the control plane's storage is unreadable, so nothing is written to
 bad_time: "expected the current Unix time in seconds"
 bad_port: "expected a port other than the API server's and the kubelet's, such as 6480"
 no_requests: "the API server received no authenticated request from the network"
-silent_gateway: "the gateway does not answer: restarting the network driver"
+silent_gateway: "the gateway is not responding: restarting the network driver"

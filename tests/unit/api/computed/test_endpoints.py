@@ -246,5 +246,5 @@ async def test_nobody_writes_what_is_computed(cluster: Cluster, method: str, pat
     cluster.service()
     answer = await cluster.send(method, path, {"metadata": {"name": "web"}} if method != "DELETE" else None)
     assert answer.status == 405
-    assert "can only be read here; write the " in answer.message
+    assert "are read-only here; write the " in answer.message
     assert answer.json["reason"] == "MethodNotAllowed"

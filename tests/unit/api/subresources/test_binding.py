@@ -195,7 +195,7 @@ async def test_a_phase_never_goes_back(api: Api) -> None:
         for other in (*refused, *(["Completed"] if phase == "Failed" else [])):
             answer = await api.patch(f"{CHECKPOINTS}/c/status", {"status": {"phase": other}})
             assert answer.status == 409
-            assert f"the phase cannot go from {phase} to {other}" in answer.message
+            assert f"status.phase cannot change from {phase} to {other}" in answer.message
         refused.append(phase)
 
 

@@ -149,9 +149,12 @@ def flipped(data: bytes, at: int) -> bytes:
 
 BAD: dict[str, tuple[Callable[[bytes], bytes], str]] = {
     "magic": (lambda d: b"K32X" + d[4:], "the snapshot does not begin with K32S"),
-    "version": (lambda d: d[:4] + b"\x02" + d[5:], "the snapshot has version 2, this node reads version 1"),
+    "version": (
+        lambda d: d[:4] + b"\x02" + d[5:],
+        "the snapshot has version 2, but this node reads version 1",
+    ),
     "memory size": (lambda d: d[:40] + b"\xff" * 4 + d[44:], "does not fill"),
-    "sections": (lambda d: d[:64] + b"\xff" * 4 + d[68:], "announces 4294967295 sections"),
+    "sections": (lambda d: d[:64] + b"\xff" * 4 + d[68:], "declares 4294967295 sections"),
     "memory": (lambda d: flipped(d, 1000), "trailer does not match"),
     "trailer": (lambda d: flipped(d, len(d) - 1), "trailer does not match"),
     "cut": (lambda d: d[:-1], "the stream ends before the trailer"),
@@ -257,7 +260,8 @@ async def test_after_a_restart_checkpoints_say_that_their_data_are_gone(world: W
     await put(world, snapshot())
     make_pool(world.store, LIMITS)
     assert (
-        world.object("Checkpoint", "save-1")["status"]["dataGone"] == "the control plane has restarted since"
+        world.object("Checkpoint", "save-1")["status"]["dataGone"]
+        == "the snapshot was lost when the control plane restarted"
     )
 
 

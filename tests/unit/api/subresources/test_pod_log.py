@@ -291,7 +291,7 @@ async def test_a_log_whose_pod_does_not_arrive_says_where_it_went(world: World) 
     place(world, "laptop", "2", phase="Pending")
     source.more.set()
     assert await read(response) == (
-        b"pod echo has moved to node laptop and is not running there yet; request its log again\n"
+        b"pod echo has migrated to node laptop and is not running there yet; request its log again\n"
     )
     assert world.hub.stream_count == 0
 

@@ -65,7 +65,7 @@ async def test_a_board_may_be_silent_while_it_takes_new_firmware(tmp_path: Path,
 
     world = World(tmp_path, limits.replace(kubelet_answer_ms=100))
     await world.kubelet("devkit", slow)
-    with pytest.raises(ApiFailure, match="it does not answer"):
+    with pytest.raises(ApiFailure, match="it did not respond"):
         await world.call(node_proxy, "PUT", "/api/v1/nodes/devkit/proxy/other", body=b"x")
     answer = await world.call(node_proxy, "PUT", "/api/v1/nodes/devkit/proxy/firmware", body=b"x")
     assert await read(answer) == b"written"

@@ -287,7 +287,7 @@ async def test_writes_of_what_is_computed_are_told_what_to_write(api: Api, plura
     answer = await api.send(
         "POST", f"/apis/{group}/v1/namespaces/default/{plural}", {"metadata": {"name": "a"}}
     )
-    assert answer.status == 405 and f"{plural} can only be read here; write {write}" in answer.message
+    assert answer.status == 405 and f"{plural} are read-only here; write {write}" in answer.message
 
 
 async def test_what_is_added_to_a_nodes_capacity_is_offered(api: Api) -> None:

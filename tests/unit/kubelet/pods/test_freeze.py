@@ -209,7 +209,7 @@ async def test_a_spec_that_names_another_module_than_the_running_one_is_a_blocke
     worker = node.kubelet.registry.worker("default", "echo")
     await tools.until(lambda: worker.containers[0].blockers())
     reply = await node.checkpoint("echo")
-    assert reply.json["blockers"] == [f"the pod runs module {running}, its spec names {'0' * 64}"]
+    assert reply.json["blockers"] == [f"the pod runs module {running}, but its spec names {'0' * 64}"]
 
 
 async def test_a_container_that_does_not_run_is_a_blocker(bench: Bench) -> None:
