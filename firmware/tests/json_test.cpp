@@ -213,7 +213,7 @@ TEST_CASE("what is no JSON is refused, with the byte") {
         Json json;
         const Error error = Json::parse(text, json);
         CHECK(error.kind() == kube32::ErrorKind::argument);
-        CHECK(error.text().substr(0, 16) == "no JSON at byte ");
+        CHECK(error.text().substr(0, 21) == "invalid JSON at byte ");
     }
     const auto nested = [](size_t levels) { return std::string(levels, '[') + std::string(levels, ']'); };
     Json json;

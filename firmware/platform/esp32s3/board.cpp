@@ -83,7 +83,7 @@ class Chip final : public node::Machine, node::Supervisor::System {
                                     : kubelet::Facts();
     }
     void is_ready(const node::Options &options, uint16_t) override {
-        tell("node " + options.name + " serves pods of " + options.server);
+        tell("node " + options.name + " serves pods for the cluster at " + options.server);
         tell_heap("ready");
     }
     bool has_psram() const override { return platform::has_external_ram(); }
@@ -225,7 +225,7 @@ void run() {
         start_storage();
     }
     if (const Error error = prepare_role(chip)) {
-        platform::print_error("this board cannot store anything: " + std::string(error.text()) + "\n");
+        platform::print_error("cannot open the flash storage: " + std::string(error.text()) + "\n");
     }
     if (!platform::has_external_ram()) {
         memory::open_pod_room(pod_memory_bytes());

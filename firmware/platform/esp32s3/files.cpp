@@ -24,7 +24,7 @@ std::optional<FlashFiles> worker_files;
 FlashFiles *files;
 
 Error no_files(std::string_view path) {
-    return Error(ErrorKind::io, std::string(path) + ": this board has no flash for files");
+    return Error(ErrorKind::io, std::string(path) + ": flash storage is not available");
 }
 
 } // namespace

@@ -24,7 +24,8 @@ void open_settings() {
         code = nvs_flash_init();
     }
     if (code != ESP_OK) {
-        platform::print_error(std::string("no settings: ") + esp_err_to_name(code) + "\n");
+        platform::print_error(std::string("cannot open the settings in NVS: ") + esp_err_to_name(code) +
+                              "\n");
     }
 }
 

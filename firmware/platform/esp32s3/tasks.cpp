@@ -20,7 +20,7 @@ void start_task(const Task &task, void (*work)(void *), void *argument) {
     const BaseType_t core = task.core == any_core ? tskNO_AFFINITY : task.core;
     if (xTaskCreatePinnedToCoreWithCaps(work, task.name, task.stack_bytes, argument, task.priority, nullptr,
                                         core, where | MALLOC_CAP_8BIT) != pdPASS) {
-        platform::print_error(std::string(task.name) + ": no memory for its stack\n");
+        platform::print_error(std::string(task.name) + ": cannot allocate the task's stack\n");
         esp_restart();
     }
 }

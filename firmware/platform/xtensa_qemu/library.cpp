@@ -82,7 +82,7 @@ void __throw_bad_alloc() {
     end_with("out of memory");
 }
 void __throw_bad_array_new_length() {
-    end_with("an array too long for the address space");
+    end_with("an array is too long for the address space");
 }
 void __throw_bad_cast() {
     end_with("bad cast");

@@ -99,7 +99,7 @@ Failure Call::incomplete_body() const {
     const std::string stalled = cat("no data received for ", limits::api_read_stall_ms / 1000, " s");
     return bad_request(
         say(text::answers::body_incomplete,
-            exchange->has_stalled() ? Arg(stalled) : "it ended early or its chunks are malformed"));
+            exchange->has_stalled() ? Arg(stalled) : "it is truncated or its chunks are malformed"));
 }
 
 async::Task<Failure> Call::read_body(size_t limit) {

@@ -281,7 +281,7 @@ std::string Scan::line(const Fault &fault) const {
     case Fault::Cause::header:
         return place + numbered("the header of sector ", sequence, " is damaged");
     case Fault::Cause::bytes:
-        return place + "bytes that belong to no record";
+        return place + "these bytes belong to no record";
     default:
         return place + damaged_record(image, fault.address);
     }

@@ -30,7 +30,7 @@ Error Json::parse(std::string_view text, Json &into) {
     if (!is_short || parser.is_out_of_memory()) {
         return Error::of(ErrorKind::memory, text::store::memory);
     }
-    std::string what("no JSON at byte ");
+    std::string what("invalid JSON at byte ");
     Field(parser.at()).append_to(what);
     return Error(ErrorKind::argument, std::move(what));
 }

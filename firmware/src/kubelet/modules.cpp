@@ -88,7 +88,7 @@ async::Task<bool> Modules::receive(net::Response &response, std::string &digest,
     while (true) {
         const auto got = co_await async::within(loop_, limits::api_read_stall_ms, response.read(piece));
         if (!got || *got < 0) {
-            obstacle = missing("the module's data ended early");
+            obstacle = missing("the module download was interrupted");
             co_return false;
         }
         if (*got == 0) {

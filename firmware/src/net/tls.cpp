@@ -473,7 +473,7 @@ async::Task<Result<std::unique_ptr<Stream>>> Tls::open(async::Loop &loop, Socket
         });
     }
     if (!greeted || *greeted) {
-        co_return greeted ? std::move(*greeted) : Error(ErrorKind::io, "the TLS handshake took too long");
+        co_return greeted ? std::move(*greeted) : Error(ErrorKind::io, "the TLS handshake timed out");
     }
     co_return std::unique_ptr<Stream>(std::move(session));
 }

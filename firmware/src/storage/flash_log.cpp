@@ -40,7 +40,7 @@ Result<FlashLog> FlashLog::open(Flash &flash, const FlashLogOptions &options) {
 Error FlashLog::start() {
     if (capacity_ > room_.capacity) {
         return Error(ErrorKind::argument,
-                     sentence(capacity_, " live bytes do not fit: at most ", room_.capacity, ""));
+                     sentence(capacity_, " live bytes exceed the journal's limit of ", room_.capacity, ""));
     }
     Result<Recovered> found = recover(*flash_, room_, block_);
     if (!found) {
@@ -108,7 +108,7 @@ Error FlashLog::check(std::span<const LogChange> changes, uint64_t &total) const
         if (size > room_.record_bytes || change.key.size() > 0xFFFF) {
             std::string text("a record of ");
             return Error(ErrorKind::argument,
-                         text + sentence(size, " bytes, at most ", room_.record_bytes, ""));
+                         text + sentence(size, " bytes exceeds the limit of ", room_.record_bytes, ""));
         }
         total += size;
         grown += (change.value ? int64_t(size) : 0) - int64_t(live_size(change.key));

@@ -135,7 +135,7 @@ Error MemoryFlash::program(uint64_t offset, Bytes data) {
     const uint64_t page = geometry_.page_bytes;
     const Bytes there = Bytes(image_).subspan(offset, data.size());
     if (std::any_of(there.begin(), there.end(), [](uint8_t byte) { return byte != k32l::blank; })) {
-        misuse_ = "a place is programmed twice";
+        misuse_ = "a byte is programmed twice";
     }
     keep(offset, data.size());
     while (!data.empty()) {

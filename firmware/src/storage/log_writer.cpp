@@ -38,7 +38,7 @@ Error LogWriter::write(Record &record, const Body &body, uint64_t following) {
         at += part.size();
     }
     if (crc_ != record.crc) {
-        return Error(ErrorKind::io, "the flash reads differently each time");
+        return Error(ErrorKind::io, "repeated flash reads returned different data");
     }
     return put({padding, size_t(-at_ % alignment)}, following);
 }

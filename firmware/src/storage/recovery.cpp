@@ -249,7 +249,7 @@ Error Recovery::write_copies(const Plan &plan, uint32_t &crc) {
         const size_t known = says_.live.find({address, hash_of(body, original.key_bytes), 0});
         const bool is_known = known != KeyIndex::none || original.type == RecordType::Delete;
         if (!is_known || !scan_.image.is_whole(address)) {
-            return Error(ErrorKind::io, "the flash reads differently each time");
+            return Error(ErrorKind::io, "repeated flash reads returned different data");
         }
         if (Error error = writer.write(written, body, is_last ? placement.next_start() : following.address)) {
             return error;

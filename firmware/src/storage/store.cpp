@@ -164,7 +164,7 @@ Error Store::draft(std::string_view key, std::string_view json, Draft &into) con
         return error.kind() == ErrorKind::argument ? no_json(error.text()) : std::move(error);
     }
     if (into.json.type(0) != Json::Type::object) {
-        return no_json("no object");
+        return no_json("it is not an object");
     }
     const uint32_t metadata = into.json.member(0, "metadata");
     if (!into.json.is_empty(metadata) && into.json.type(metadata) != Json::Type::object) {

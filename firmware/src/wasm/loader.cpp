@@ -71,7 +71,7 @@ bool Loader::next_section() {
     }
     if (number > 12) {
         return refuse(Error::of(ErrorKind::refused, refusals::malformed, unsigned(number), offset,
-                                "there is no such section"));
+                                "unknown section ID"));
     }
     const uint32_t size = u32();
     if (error_) {
@@ -124,7 +124,7 @@ bool Loader::refill() {
 
 uint8_t Loader::byte() {
     if (position_ >= section_end_) {
-        fail("ends too early");
+        fail("unexpected end of section");
         return 0;
     }
     if (error_ || !refill()) {
@@ -156,7 +156,7 @@ uint64_t Loader::number(unsigned bits, bool has_sign) {
 
 bool Loader::take(uint8_t *into, size_t size) {
     if (size > left()) {
-        return fail("more bytes are announced than are left");
+        return fail("a declared length exceeds the section");
     }
     while (size != 0) {
         if (!refill()) {

@@ -12,7 +12,7 @@ bool Loader::elements() {
     for (uint32_t i = 0; i < found && !error_; i++) {
         const uint32_t flags = u32();
         if (!error_ && flags > 7) {
-            return fail("unknown flags of an element segment");
+            return fail("invalid element segment flags");
         }
         Segment segment{flags & 1 ? (flags & 2 ? Mode::declared : Mode::passive) : Mode::active, 0, 0,
                         uint32_t(module_.elements.size()), 0};
@@ -30,7 +30,7 @@ bool Loader::elements() {
         if (flags & 3) {
             const uint8_t kind = byte();
             if (flags & 4 ? (!checked_type(kind) || kind != funcref) : kind != 0) {
-                return fail("an element segment holds no functions");
+                return fail("an element segment's type is not funcref");
             }
         }
         segment.size = count(limits::module_items - module_.elements.size(), "too many element entries");
@@ -75,7 +75,7 @@ bool Loader::code() {
 bool Loader::body() {
     const uint32_t size = u32();
     if (error_ || size > left()) {
-        return fail("a body is longer than the section");
+        return fail("a function body is longer than the section");
     }
     if (size > limits::module_function_bytes) {
         return fail("a function is too large");
@@ -142,7 +142,7 @@ bool Loader::data() {
     for (uint32_t i = 0; i < found && !error_; i++) {
         const uint32_t flags = u32();
         if (!error_ && flags > 2) {
-            return fail("unknown flags of a data segment");
+            return fail("invalid data segment flags");
         }
         Segment segment{flags == 1 ? Mode::passive : Mode::active, 0, 0, 0, 0};
         if (flags != 1) {

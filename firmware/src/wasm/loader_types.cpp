@@ -47,7 +47,7 @@ bool Loader::checked_type(uint8_t code) {
         foreign = "garbage-collected types";
         break;
     default:
-        return fail("no value type");
+        return fail("invalid value type");
     }
     return refuse(Error::of(ErrorKind::refused, refusals::feature, foreign));
 }
@@ -105,7 +105,7 @@ bool Loader::types() {
             return refuse(Error::of(ErrorKind::refused, refusals::feature, "garbage-collected types"));
         }
         if (form != 0x60) {
-            return fail("no function type");
+            return fail("invalid function type");
         }
         FuncType type{uint32_t(module_.type_codes.size()), 0, 0, 0, 0, i};
         if (!type_codes(type.params, type.param_slots) || !type_codes(type.results, type.result_slots)) {
@@ -134,7 +134,7 @@ bool Loader::imports() {
         const std::string_view field(names.data() + split, names.size() - split);
         const uint8_t kind = byte();
         if (error_ || kind >= std::size(kinds)) {
-            return fail("no such kind of import");
+            return fail("invalid import kind");
         }
         if (kind == 4) {
             return refuse(Error::of(ErrorKind::refused, refusals::feature, "exceptions"));
@@ -205,7 +205,7 @@ bool Loader::read_limits(uint64_t most, Limits &into) {
         return refuse(Error::of(ErrorKind::refused, refusals::feature, foreign));
     }
     if (flags > 1) {
-        return fail("unknown flags of limits");
+        return fail("invalid limits flags");
     }
     into.minimum = u32();
     if (flags & 1) {
@@ -215,7 +215,7 @@ bool Loader::read_limits(uint64_t most, Limits &into) {
         return false;
     }
     if (into.minimum > most || (into.maximum && *into.maximum > most)) {
-        return fail("limits are too large");
+        return fail("a size limit is too large");
     }
     if (into.maximum && *into.maximum < into.minimum) {
         return fail("the minimum is above the maximum");
@@ -234,7 +234,7 @@ bool Loader::tables() {
             return refuse(Error::of(ErrorKind::refused, refusals::feature, "typed function references"));
         }
         if (!checked_type(code) || code != funcref) {
-            return fail("no reference type");
+            return fail("invalid reference type");
         }
         Limits table;
         if (!read_limits(0xFFFFFFFFu, table)) {
@@ -287,7 +287,7 @@ bool Loader::constant(uint8_t expected, uint64_t &value) {
     case 0xD0: {
         const uint8_t type = byte();
         if (checked_type(type) && type != funcref) {
-            return fail("no reference type");
+            return fail("invalid reference type");
         }
         found = funcref;
         value = no_function;
@@ -308,7 +308,7 @@ bool Loader::constant(uint8_t expected, uint64_t &value) {
     case 0xFB:
         return refuse(Error::of(ErrorKind::refused, refusals::feature, "garbage-collected types"));
     default:
-        return fail("no constant instruction");
+        return fail("invalid opcode in a constant expression");
     }
     const uint8_t end = byte();
     if (error_) {

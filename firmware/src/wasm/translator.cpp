@@ -211,7 +211,7 @@ bool FunctionTranslator::instruction(uint8_t opcode) {
         return reference(opcode);
     case 0x3F: // memory.size
         if (!module_.has_memory) {
-            return fail("no memory");
+            return fail("the module declares no memory");
         }
         if (byte() != 0) {
             return error_ ? false : feature("several memories");
@@ -219,7 +219,7 @@ bool FunctionTranslator::instruction(uint8_t opcode) {
         return slow(op_memory_size, {}, i32, {});
     case 0x40: { // memory.grow
         if (!module_.has_memory) {
-            return fail("no memory");
+            return fail("the module declares no memory");
         }
         if (byte() != 0) {
             return error_ ? false : feature("several memories");
@@ -278,7 +278,7 @@ bool FunctionTranslator::instruction(uint8_t opcode) {
     case 0xD6:
         return feature("typed function references");
     default:
-        return fail("no such instruction");
+        return fail("invalid opcode");
     }
 }
 

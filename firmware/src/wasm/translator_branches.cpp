@@ -366,7 +366,7 @@ bool FunctionTranslator::branch_if() {
 bool FunctionTranslator::branch_table() {
     const uint32_t count = u32();
     if (!error_ && count > body_.size() - at_) {
-        return fail("a br_table is longer than its body");
+        return fail("a br_table is longer than the function body");
     }
     Operand operand = pop(i32);
     const size_t first = at_;
@@ -380,7 +380,7 @@ bool FunctionTranslator::branch_table() {
             arity = target->wanted().size();
         }
         if (target->wanted().size() != arity) {
-            return fail("type mismatch: the labels of a br_table take different values");
+            return fail("type mismatch: the labels of a br_table differ in arity");
         }
         if (!match_table(target->wanted())) {
             return false;
@@ -402,12 +402,12 @@ bool FunctionTranslator::match_table(Bytes types) {
     // In dead code each label sees the operands that are there.
     const size_t present = height() - top().height;
     if (present < types.size() && !top().unreachable) {
-        return fail("type mismatch: values are missing");
+        return fail("type mismatch: too few values on the stack");
     }
     for (size_t i = 0; i < types.size() && i < present; i++) {
         const uint8_t found = operands_[height() - 1 - i].type;
         if (found != none && found != types[types.size() - 1 - i]) {
-            return fail("type mismatch: a value of another type is expected");
+            return fail("type mismatch: a value on the stack has the wrong type");
         }
     }
     return true;

@@ -40,7 +40,7 @@ bool FunctionTranslator::reference(uint8_t opcode) {
     if (opcode == 0xD0) {
         const uint8_t type = value_type(byte());
         if (!error_ && type != funcref) {
-            return fail("no reference type");
+            return fail("invalid reference type");
         }
         push_constant(funcref, no_function);
         return !error_;
@@ -48,7 +48,7 @@ bool FunctionTranslator::reference(uint8_t opcode) {
     if (opcode == 0xD1) {
         Operand x = pop(none);
         if (!error_ && x.type != none && x.type != funcref) {
-            return fail("type mismatch: a reference expected");
+            return fail("type mismatch: expected a reference");
         }
         x.type = i32;
         const Operand null{i32, Operand::constant, slots_, 0, no_function};
@@ -75,7 +75,7 @@ bool FunctionTranslator::prefixed() {
         return numeric_op(*numeric(0xFC00 + sub));
     }
     if (sub > 17) {
-        return sub <= 22 ? feature("wide arithmetic") : fail("no such instruction");
+        return sub <= 22 ? feature("wide arithmetic") : fail("invalid opcode");
     }
     return bulk(sub);
 }
@@ -89,7 +89,7 @@ bool FunctionTranslator::bulk(uint32_t sub) {
         const uint32_t segment = sub <= drop ? u32() : 0;
         if (sub <= drop && !error_ && (!data_count_ || segment >= *data_count_)) {
             return fail(data_count_ ? "no such data segment"
-                                    : "a data segment is named without a data count section");
+                                    : "the instruction requires a data count section");
         }
         if (sub == drop) {
             return !error_ && slow(op_data_drop, {}, none, {segment});
@@ -100,7 +100,7 @@ bool FunctionTranslator::bulk(uint32_t sub) {
             }
         }
         if (!module_.has_memory) {
-            return fail("no memory");
+            return fail("the module declares no memory");
         }
         return sub == init   ? slow(op_memory_init, three, none, {segment})
                : sub == copy ? slow(op_memory_copy, three, none, {})

@@ -65,13 +65,13 @@ bool FunctionTranslator::control(uint8_t opcode) {
     case 0x11:
         return call_indirect();
     default:
-        return opcode >= 0x06 && opcode <= 0x0A ? feature("exceptions") : fail("no such instruction");
+        return opcode >= 0x06 && opcode <= 0x0A ? feature("exceptions") : fail("invalid opcode");
     }
 }
 
 FunctionTranslator::Label *FunctionTranslator::label(uint32_t depth) {
     if (error_ || depth >= labels_.size()) {
-        fail("a branch leaves the function");
+        fail("invalid branch depth");
         return nullptr;
     }
     return &labels_[labels_.size() - 1 - depth];
@@ -88,11 +88,11 @@ bool FunctionTranslator::match(Bytes types) {
         return true;
     }
     if (height() < top().height + types.size()) {
-        return fail("type mismatch: values are missing");
+        return fail("type mismatch: too few values on the stack");
     }
     for (size_t i = 0; i < types.size(); i++) {
         if (operands_[height() - types.size() + i].type != types[i]) {
-            return fail("type mismatch: a value of another type is expected");
+            return fail("type mismatch: a value on the stack has the wrong type");
         }
     }
     return true;
@@ -147,7 +147,7 @@ bool FunctionTranslator::whole_results(const Label &label) {
 
 bool FunctionTranslator::middle_of_if() {
     if (labels_.empty() || top().kind != Label::then) {
-        return fail("an else without an if");
+        return fail("else has no matching if");
     }
     Label &label = top();
     if (!whole_results(label)) {
@@ -178,7 +178,7 @@ bool FunctionTranslator::end() {
         return false;
     }
     if (label.kind == Label::then && !same(label.params, label.results)) {
-        return fail("type mismatch: an if without an else changes the types");
+        return fail("type mismatch: an if without an else must return its parameter types");
     }
     if (label.kind == Label::function) {
         if (live_) {

@@ -269,11 +269,11 @@ bool FunctionTranslator::memory_argument(unsigned bytes, uint32_t &offset) {
         return feature("several memories");
     }
     if (alignment > 3 || 1u << alignment > bytes) {
-        return fail("an alignment larger than natural");
+        return fail("alignment must not be larger than natural");
     }
     offset = u32();
     if (!error_ && !module_.has_memory) {
-        return fail("no memory");
+        return fail("the module declares no memory");
     }
     return !error_;
 }

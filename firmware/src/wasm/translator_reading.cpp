@@ -8,7 +8,7 @@ namespace kube32::wasm {
 
 uint8_t FunctionTranslator::byte() {
     if (at_ >= body_.size()) {
-        fail("the body ends too early");
+        fail("unexpected end of function body");
         return 0;
     }
     return body_[at_++];

@@ -46,7 +46,7 @@ uint8_t FunctionTranslator::value_type(uint8_t code) {
         feature("typed function references");
         return 0;
     default:
-        fail("no value type");
+        fail("invalid value type");
         return 0;
     }
 }
@@ -70,10 +70,10 @@ Operand FunctionTranslator::pop(uint8_t expected) {
 }
 
 void FunctionTranslator::mismatch(uint8_t expected, const char *found) {
-    std::string text("type mismatch: ");
+    std::string text("type mismatch: expected ");
     text += name_of(expected);
-    text += " expected, ";
-    text += found == nullptr ? "nothing is there" : found;
+    text += ", found ";
+    text += found == nullptr ? "an empty stack" : found;
     fail(text);
 }
 

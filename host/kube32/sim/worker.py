@@ -70,7 +70,7 @@ async def run_worker(options: SimOptions, offers: list[Offer]) -> None:
                     write_ready_file(options.ready_file, {"url": access.server, **facts_of(nodes), **ports})
                     names = ", ".join(node.name for node in nodes)
                     words = f"node {names} serves" if len(nodes) == 1 else f"nodes {names} serve"
-                    print(f"kube32-sim: {words} pods of {access.server}", flush=True)
+                    print(f"kube32-sim: {words} pods for the cluster at {access.server}", flush=True)
                     await stop.wait()
                 await leave(nodes, limits)
         await hand_in(nodes)

@@ -71,7 +71,7 @@ class FlashLog:
         self._room = RingRoom(flash.geometry, record_bytes)
         self.capacity = self._room.capacity
         if live_bytes > self.capacity:
-            raise ValueError(f"{live_bytes} live bytes do not fit: at most {self.capacity}")
+            raise ValueError(f"{live_bytes} live bytes exceed the journal's limit of {self.capacity}")
         self.capacity = live_bytes
         self.rescue = rescue
         self.report = Report()
@@ -204,7 +204,7 @@ class FlashLog:
         for write in writes:
             size = stored_bytes(len(write.key), len(write.value or b""))
             if size > self.record_bytes or len(write.key) > 0xFFFF:
-                raise ValueError(f"a record of {size} bytes, at most {self.record_bytes}")
+                raise ValueError(f"a record of {size} bytes exceeds the limit of {self.record_bytes}")
             total += size
             grown += (size if write.value is not None else 0) - self.live_size(write.key)
         if grown > 0 and self.live_bytes + grown > self.capacity:

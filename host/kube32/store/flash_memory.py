@@ -72,7 +72,7 @@ class MemoryFlash:
         """See Flash."""
         size, page = self.geometry.sector_bytes, self.geometry.page_bytes
         assert offset // size == (offset + len(data) - 1) // size, "a program crosses the end of a sector"
-        assert self.image.startswith(self._blank_sector[: len(data)], offset), "a place is programmed twice"
+        assert self.image.startswith(self._blank_sector[: len(data)], offset), "a byte is programmed twice"
         self._keep(offset, len(data))
         self.programmed_bytes += len(data)
         done = 0

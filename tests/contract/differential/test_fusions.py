@@ -50,7 +50,7 @@ def test_a_br_table_without_its_values_is_refused_in_dead_code(tmp_path):
     path = tmp_path / "invalid.wasm"
     path.write_bytes(wat2wasm("(module (func (result i32) unreachable (block (br_table 1 (i32.const 0)))))"))
     (result,) = script([f"module {word(path)}"], tmp_path)
-    assert result.startswith("refused") and "values are missing" in result
+    assert result.startswith("refused") and "too few values on the stack" in result
 
 
 @pytest.mark.parametrize("target", TARGETS)

@@ -89,4 +89,4 @@ def test_a_damaged_hardware_file_is_refused(tmp_path, old, new):
     done = subprocess.run(
         [k32node(), *options], cwd=tmp_path, capture_output=True, text=True, timeout=PATIENCE_S
     )
-    assert done.returncode != 0 and f"{file} is not a valid file of layouts" in done.stderr
+    assert done.returncode != 0 and f"{file} is not a valid hardware layout file" in done.stderr

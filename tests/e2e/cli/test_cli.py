@@ -115,7 +115,7 @@ def test_deploy_tells_why_a_pod_does_not_start(cluster: SimCluster, tmp_path: Pa
     ("content", "cause"),
     [
         (b"", "not a WebAssembly module"),
-        (b"\0asm\1\0\0\0\1\xff", "ends too early"),
+        (b"\0asm\1\0\0\0\1\xff", "unexpected end of section"),
         (b"#!/bin/sh\n", "not a Web"),
     ],
     ids=["empty", "cut", "script"],

@@ -33,7 +33,7 @@ def test_what_would_not_fit_is_refused_before_anything_is_written(flash: MemoryF
     before = bytes(flash.image)
     with pytest.raises(LogFull, match="61840 live bytes would exceed the capacity of 60000"):
         log.commit([Write(b"n%d" % number, value(number), 1) for number in range(10)])
-    with pytest.raises(ValueError, match="a record of 10028 bytes, at most 9000"):
+    with pytest.raises(ValueError, match="a record of 10028 bytes exceeds the limit of 9000"):
         log.commit([Write(b"k", value(0, 10_000), 1)])
     assert bytes(flash.image) == before
     log.commit([Write(b"k%d" % number, None, 1) for number in range(10)] + [Write(b"n", value(0), 1)])

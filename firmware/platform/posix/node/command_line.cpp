@@ -31,14 +31,14 @@ const std::string_view usage =
     "With only --console, the node waits to be provisioned for either role, like a new board.\n"
     "  --name NAME          node name (default: board)\n"
     "  --data-dir DIR       directory for modules, credentials and saved pods (default: kube32-board)\n"
-    "  --ephemeral          do not save pod state on shutdown, nor the cluster of a control plane\n"
+    "  --ephemeral          do not save pod state on shutdown or persist a control plane's objects\n"
     "  --worker-flash       store a worker's files in flash images in DIR/flash, as a board does\n"
     "  --profile NAME       limits profile: sim, board-psram or board\n"
     "  --memory SIZE        pod memory capacity, such as 320Ki\n"
     "  --pods COUNT         pod capacity\n"
     "  --hardware BOARD     run the drivers against models of this board's parts\n"
-    "  --hardware-file FILE more boards for --hardware, as kube32-sim writes them for a custom board\n"
-    "  --sim-i2c PARTS      parts on its I2C bus 0 or on pins, such as pahub,bme688@2,dht22:4\n"
+    "  --hardware-file FILE custom board layouts for --hardware, in the format that kube32-sim writes\n"
+    "  --sim-i2c PARTS      simulated parts on I2C bus 0 or on pins, such as pahub,bme688@2,dht22:4\n"
     "  --label NAME=VALUE   Node label; repeatable\n"
     "  --node-ip ADDRESS    address at which the control plane reaches the node\n"
     "  --ingress HOST:PORT  Ingress listen address\n"
@@ -47,9 +47,9 @@ const std::string_view usage =
     "  --ready-file FILE    write this file once the node is Ready\n"
     "A control plane has a devkit's limits, and writes kubeconfig and worker.kubeconfig to DIR.\n"
     "  --listen HOST:PORT   API server address (default: 127.0.0.1:6443)\n"
-    "  --plain HOST:PORT    also serve boards without TLS\n"
+    "  --plain HOST:PORT    address of an extra plaintext HTTP listener for boards without TLS\n"
     "  --advertise NAME     name or address for the kubeconfig and the certificate; repeatable\n"
-    "  --mdns NAME.local    answer for this name by multicast DNS, as a control plane board does\n"
+    "  --mdns NAME.local    publish this name over multicast DNS, as a control plane board does\n"
     "  --psram SIZE         use the limits of a board with this much PSRAM (default: 2Mi)\n"
     "  --no-ingress         disable the Ingress listener (default: port 8080, or any free port)\n"
     "  --enable-flash       store the cluster in flash images; this is the default\n";
@@ -142,7 +142,7 @@ Error read_kubeconfig(const std::string &path, Options &into) {
     into.ca = from_base64(cluster["certificate-authority-data"].text());
     into.secret = (*(*config)["users"].begin())["user"]["token"].text();
     if (into.ca.empty() || into.secret.empty()) {
-        return wrong(path, "has no token, or no CA");
+        return wrong(path, "lacks a token or a CA certificate");
     }
     return read_server(cluster["server"].text(), into);
 }

@@ -77,7 +77,7 @@ Error ControlPlaneProcess::open_flash(FileFlash &journal, FileFlash &modules) co
     const bool is_ephemeral = !line_.options.keeps_pods;
     if (is_ephemeral && platform::exists(file(journal_file))) {
         return Error(ErrorKind::argument, line_.options.data_dir +
-                                              " has the objects of a cluster, which --ephemeral would not "
+                                              " contains a cluster's objects, which --ephemeral would not "
                                               "serve: start without it, or choose another --data-dir");
     }
     if (Error error = journal.open(file(journal_file), limits::journal_bytes)) {
@@ -89,7 +89,7 @@ Error ControlPlaneProcess::open_flash(FileFlash &journal, FileFlash &modules) co
         return Error(ErrorKind::refused,
                      cat(file(journal_file), " has ", bytes,
                          " bytes, which is not the size of a board's journal; kube32-cli journal salvage "
-                         "--profile board-psram copies its objects into one"));
+                         "--profile board-psram copies its objects into a board-sized journal"));
     }
     Error error = modules.open(file(modules_file), modules_partition_bytes);
     if (is_ephemeral) {

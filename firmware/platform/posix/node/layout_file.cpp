@@ -112,7 +112,8 @@ Result<const hardware::Layout *> LayoutFile::read(const std::string &path, std::
     constexpr off_t most_bytes = 1 << 20;
     const heap::OffBoard machine; // a chip has its layout in flash
     const auto invalid = [&path] {
-        return Error(ErrorKind::argument, "--hardware-file: " + path + " is not a valid file of layouts");
+        return Error(ErrorKind::argument,
+                     "--hardware-file: " + path + " is not a valid hardware layout file");
     };
     if (struct stat facts{};
         stat(path.c_str(), &facts) == 0 && (!S_ISREG(facts.st_mode) || facts.st_size > most_bytes)) {

@@ -110,7 +110,8 @@ class Process final : public node::Machine {
     int stops() const override { return signals; }
 
     void is_ready(const node::Options &options, uint16_t port) override {
-        platform::print("k32node: node " + options.name + " serves pods of " + options.server + "\n");
+        platform::print("k32node: node " + options.name + " serves pods for the cluster at " +
+                        options.server + "\n");
         if (options.pod_port) {
             platform::print(
                 "k32node: pods are served at http://127.0.0.1:" + std::to_string(*options.pod_port) +

@@ -95,7 +95,8 @@ class StorageRequest {
             return {"RequestEntityTooLarge",
                     words(text::storage::too_large, bytes_, uint64_t(limits::storage_file_bytes))};
         case body_incomplete:
-            return {"BadRequest", words(text::answers::body_incomplete, "it stopped coming")};
+            return {"BadRequest",
+                    words(text::answers::body_incomplete, "the upload stalled or was interrupted")};
         case abi::K32_ERR_NOENT:
             return {"NotFound", words(text::storage::missing, path_, node_.facts.name)};
         case abi::K32_ERR_ISDIR:

@@ -196,7 +196,7 @@ class _Scanner:
                 if self._image[at + base : following + base] != self._blank[: following - at]:
                     found = self._candidate(at + K32L.alignment, following)
                     following = found if found >= 0 else following
-                    self._fault(at, following, "bytes that belong to no record")
+                    self._fault(at, following, "these bytes belong to no record")
                 at = following
                 continue
             failures += 1

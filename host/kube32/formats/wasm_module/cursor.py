@@ -47,7 +47,7 @@ class Cursor:
     def byte(self) -> int:
         """The next byte."""
         if self.position >= self.end:
-            raise self.malformed("ends too early")
+            raise self.malformed("unexpected end of section")
         value = self.data[self.position]
         self.position += 1
         return value
@@ -110,7 +110,7 @@ class Cursor:
         """A length-prefixed UTF-8 name."""
         length = self.u32()
         if length > self.name_limit:
-            raise self.malformed(f"a name of {length} bytes, the limit is {self.name_limit}")
+            raise self.malformed(f"a name has {length} bytes, the limit is {self.name_limit}")
         raw = self.take(length)
         try:
             return raw.decode("utf-8")
@@ -150,11 +150,11 @@ class Cursor:
             if flags & bit:
                 raise ModuleRefused(_WHY.feature(feature=feature))
         if flags > 1:
-            raise self.malformed(f"limits have flags 0x{flags:02x}")
+            raise self.malformed(f"invalid limits flags 0x{flags:02x}")
         least = self.u32()
         most = self.u32() if flags & 1 else None
         if least > maximum or (most is not None and most > maximum):
-            raise self.malformed(f"{what} of more than {maximum}")
+            raise self.malformed(f"the size of {what} exceeds the limit of {maximum}")
         if most is not None and most < least:
             raise self.malformed(f"{what}: the minimum {least} is above the maximum {most}")
         return least, most

@@ -75,14 +75,12 @@ def _read_sections(data: bytes, draft: Draft) -> tuple[Section, ...]:
         if number == _TAG_SECTION:
             raise ModuleRefused(_WHY.feature(feature=EXCEPTIONS))
         if number != 0 and number not in READERS:
-            raise ModuleRefused(
-                _WHY.malformed(section=number, offset=offset, what="there is no such section")
-            )
+            raise ModuleRefused(_WHY.malformed(section=number, offset=offset, what="unknown section ID"))
         size = walk.u32()
         if size > len(data) - walk.position:
             raise ModuleRefused(_WHY.truncated(section=name, offset=offset))
         if len(found) >= draft.limits.module_items:
-            raise walk.malformed(f"more than {draft.limits.module_items} sections")
+            raise walk.malformed(f"the module has more than {draft.limits.module_items} sections")
         cursor = Cursor(data, walk.position, walk.position + size, name, walk.name_limit)
         if number == 0:
             cursor.name()

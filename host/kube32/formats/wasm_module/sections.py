@@ -66,7 +66,7 @@ def read_imports(cursor: Cursor, draft: Draft) -> None:
     for _ in range(cursor.count(draft.limits.module_items, "imports")):
         module, name, kind = cursor.name(), cursor.name(), cursor.byte()
         if kind >= len(KINDS):
-            raise cursor.malformed(f"import kind {kind}")
+            raise cursor.malformed(f"invalid import kind {kind}")
         shown = {"module": _short(module), "name": _short(name)}
         if kind == 4:
             raise ModuleRefused(_WHY.feature(feature=EXCEPTIONS))
@@ -120,7 +120,7 @@ def read_globals(cursor: Cursor, draft: Draft) -> None:
     for _ in range(cursor.count(draft.limits.module_items, "globals")):
         value_type, mutable = cursor.value_type(), cursor.byte()
         if mutable > 1:
-            raise cursor.malformed(f"mutability 0x{mutable:02x}")
+            raise cursor.malformed(f"invalid mutability flag 0x{mutable:02x}")
         initial = cursor.constant(value_type)
         if value_type == "funcref" and initial is not None:
             draft.escaping.add(_function_index(cursor, draft, initial))
@@ -135,7 +135,7 @@ def read_exports(cursor: Cursor, draft: Draft) -> None:
         if kind == 4:
             raise ModuleRefused(_WHY.feature(feature=EXCEPTIONS))
         if kind > 4:
-            raise cursor.malformed(f"export kind {kind}")
+            raise cursor.malformed(f"invalid export kind {kind}")
         if index >= sizes[kind]:
             raise cursor.malformed(f"export {_short(name)} names {KINDS[kind]} {index}, which does not exist")
         if name in draft.exports:
@@ -150,7 +150,7 @@ def read_start(cursor: Cursor, draft: Draft) -> None:
     index = _function_index(cursor, draft, cursor.u32())
     found = draft.types[draft.functions[index]]
     if found.param_codes or found.result_codes:
-        raise cursor.malformed(f"the start function has type {found}")
+        raise cursor.malformed(f"the start function has type {found}, expected () -> ()")
     draft.start = index
 
 
@@ -159,7 +159,7 @@ def read_elements(cursor: Cursor, draft: Draft) -> None:
     for _ in range(cursor.count(draft.limits.module_items, "element segments")):
         flags = cursor.u32()
         if flags > 7:
-            raise cursor.malformed(f"element segment flags {flags}")
+            raise cursor.malformed(f"invalid element segment flags {flags}")
         active, table, offset = not flags & 1, 0, None
         if active:
             table = cursor.u32() if flags & 2 else 0
@@ -170,7 +170,7 @@ def read_elements(cursor: Cursor, draft: Draft) -> None:
             if flags & 4:
                 cursor.reference_type()
             elif cursor.byte() != 0:
-                raise cursor.malformed("an element segment holds no functions")
+                raise cursor.malformed("an element segment's type is not funcref")
         left = draft.limits.module_items - draft.element_entries
         length = cursor.count(left, "element entries")
         draft.element_entries += length
@@ -199,7 +199,7 @@ def read_data(cursor: Cursor, draft: Draft) -> None:
     for _ in range(cursor.count(draft.limits.module_items, "data segments")):
         flags = cursor.u32()
         if flags > 2:
-            raise cursor.malformed(f"data segment flags {flags}")
+            raise cursor.malformed(f"invalid data segment flags {flags}")
         offset = None
         if flags != 1:
             if flags == 2 and cursor.u32() != 0:

@@ -149,7 +149,7 @@ async def test_a_digest_that_is_not_kept_is_404(world: World) -> None:
     [
         (b"", "not a WebAssembly module"),
         (b"\x7fELF", "not a WebAssembly module"),
-        (wasm()[:32], "ends too early"),
+        (wasm()[:32], "unexpected end of section"),
         (wasm(export=b"other_name"), "exports none of"),
     ],
 )

@@ -60,7 +60,7 @@ MutableBytes St7789::open(const Layout::Display &wiring, size_t band_bytes) {
 bool St7789::accepts_commands() {
     const uint64_t now_ms = platform::boot_ms(),
                    reset_ms = wires_.pins[size_t(wires_.layout.display.reset)].rose_ms;
-    const char *fault = !sending_.empty() ? "ST7789: a command blocks behind a band"
+    const char *fault = !sending_.empty() ? "ST7789: a command is sent during a pixel transfer"
                         : reset_ms == 0 || now_ms < reset_ms + 120
                             ? "ST7789: no reset 120 ms before a command"
                         : now_ms < awake_since_ms_.value_or(0) + 5 ? "ST7789: a command within 5 ms of SLPOUT"
