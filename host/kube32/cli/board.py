@@ -126,7 +126,7 @@ async def unplug(remote: RemoteBoard, part: str) -> None:
     default=30,
     show_default=True,
     metavar="SECONDS",
-    help="Exit with 1 after this time.",
+    help="Time to wait before exiting with 1.",
 )
 @_on_board
 async def wait(remote: RemoteBoard, kind: str, value: str, timeout: float) -> None:
@@ -145,7 +145,9 @@ async def wait(remote: RemoteBoard, kind: str, value: str, timeout: float) -> No
 
 @board.command()
 @click.argument("file", type=PATH, metavar="FILE.png")
-@click.option("--scale", type=click.IntRange(1, 8), default=1, show_default=True, help="Enlargement factor.")
+@click.option(
+    "--scale", type=click.IntRange(1, 8), default=1, show_default=True, help="Scale the image by this factor."
+)
 @_on_board
 async def screenshot(remote: RemoteBoard, file: Path, scale: int) -> None:
     """Save the screen as a PNG."""

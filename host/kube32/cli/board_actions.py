@@ -70,7 +70,7 @@ async def set_values(remote: RemoteBoard, target: str, values: Mapping[str, str]
             await remote.request("PUT", target, name, body=value.encode(errors="surrogateescape"))
     elif target == "chip":
         if list(given) != ["temperature_c"] or not -40 <= (degrees := number_of(*given.popitem())) <= 125:
-            raise CliError("set chip takes temperature_c, from -40 to 125")
+            raise CliError("set chip accepts only temperature_c=N, with N from -40 to 125")
         await remote.request("PUT", "temperature", body=b"%d" % round(1000 * degrees))
     else:
         is_reader = "tag" in given and "tag" in (await remote.state()).get("parts", {}).get(target, {})

@@ -92,7 +92,7 @@ def _address_toward(server: str) -> str:
     "--address",
     type=_address,
     metavar="IP",
-    help="Local address at which Kubernetes reaches the bridge (default: that of the route to it).",
+    help="Local address at which Kubernetes reaches the bridge (default: the one used to connect to Kubernetes).",
 )
 @click.option(
     "--port",
@@ -105,7 +105,7 @@ def _address_toward(server: str) -> str:
     "--service-address",
     type=_address,
     metavar="IP",
-    help="Address to publish in EndpointSlices, behind NAT (default: --address).",
+    help="Address to publish in EndpointSlices if the bridge is behind NAT (default: --address).",
 )
 @click.option(
     "--service-ports",
@@ -168,7 +168,8 @@ def bridge(
 
         def started(bound: int) -> None:
             print(
-                f"site {name} ({site.server}) is a Node of {server}; logs on {own} port {bound}", flush=True
+                f"site {name} ({site.server}) is a Node of {server}; pod logs are served on {own} port {bound}",
+                flush=True,
             )
 
         try:

@@ -56,7 +56,7 @@ def create(context: click.Context, file: str) -> None:
     async def verb(cluster: Cluster) -> int:
         check(file)
         if is_stdout(file) and sys.stdout.isatty():
-            raise CliError("a backup is binary and holds secrets: redirect it, or give a file")
+            raise CliError("a backup is binary and contains secrets: redirect stdout, or give a file name")
         async with asyncio.timeout(download.SILENCE_S):
             response = await cluster.client.raw("POST", BACKUP_PATH, timeout_s=None)
         async with response:
@@ -116,7 +116,7 @@ def inspect(file: str, output: str) -> None:
     "board",
     default="",
     metavar="BOARD",
-    help="Write it for k32node, with the limits of a board such as devkit (default: for kube32-sim).",
+    help="Write the data directory for k32node, with the limits of a board such as devkit (default: for kube32-sim).",
 )
 @click.option("--name", default="", help="The control plane's node name (default: as in the backup).")
 @restore_options

@@ -49,7 +49,7 @@ from kube32.formats.disk import write_atomic
     "--fault",
     default="",
     metavar="COMMAND",
-    help="Also run the fault matrix. The shell command gets an action and the names of nodes.",
+    help="Also run the fault matrix. The shell command receives an action and node names.",
 )
 @click.option(
     "--fault-seed",

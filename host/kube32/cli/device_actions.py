@@ -70,7 +70,9 @@ async def operate(cluster: Cluster, name: str, word: str, members: Sequence[str]
         raise CliError(f"device {name} has no actions")
     if (action := action_of(word, members, actions)) is None:
         typed = " ".join([word, *members])
-        raise CliError(f'device {name} does not take "{typed}"; it takes: {", ".join(usage_of(actions))}')
+        raise CliError(
+            f'device {name} does not support "{typed}"; its actions are: {", ".join(usage_of(actions))}'
+        )
     report = await device.act(action)
     if not report["ok"]:
         raise CliError(f"device {name}: {problem_of(report)}", 1)

@@ -49,7 +49,7 @@ def _find(target: Target, name: str) -> int:
         except ssl.SSLCertVerificationError:
             failures.append(f"{server} is not the control plane of {access.context}")
         except OSError as error:
-            failures.append(f"{server} does not answer: {error.strerror or error}")
+            failures.append(f"cannot connect to {server}: {error.strerror or error}")
         else:
             if server == access.server:
                 print(f"{access.context} is still at {server}.")
@@ -72,7 +72,7 @@ def _candidates(name: str) -> list[str]:
         raise CliError(f"cannot look up {host}: {error.strerror or error}") from None
     if not found:
         raise CliError(
-            f"{host} does not answer. If the network blocks multicast, give the board's address, "
+            f"{host} does not respond to mDNS. If the network blocks multicast, give the board's address, "
             "or connect it by USB and run kube32-build kubeconfig",
             1,
         )

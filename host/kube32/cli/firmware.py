@@ -114,7 +114,7 @@ def why_not(node: Standing, image: FirmwareImage, *, older: bool) -> str:
     if node.kind != image.kind:
         return f"node {node.node} is {node.kind}, and {image.path} is for {image.kind}"
     if node.is_control_plane and CONTROL_PLANE not in image.components:
-        return f"node {node.node} is the control plane, and {image.path} lacks that component"
+        return f"node {node.node} is the control plane, and {image.path} lacks the {CONTROL_PLANE} component"
     if not node.is_ready:
         return f"node {node.node} is not Ready"
     if is_older(image.version, node.version) and not older:
@@ -246,6 +246,6 @@ async def roll_out(cluster: Cluster, steps: Sequence[Step], tell: Tell) -> int:
             await update(cluster, step.node, step.image, tell)
         except CliError as error:
             left = [later.node.node for later in wanted[done + 1 :]]
-            untouched = f"; not touched: {', '.join(left)}" if left else ""
+            untouched = f"; not attempted: {', '.join(left)}" if left else ""
             raise CliError(f"{error}. The rollout stopped: {done} updated{untouched}", 1) from None
     return len(wanted)

@@ -91,7 +91,7 @@ def rollout(
             raise CliError("none of these nodes supports OTA updates", 1)
         for step in steps:
             if step.image is None:
-                print(f"{step.node.node}: stays on {step.node.version}: {step.why}")
+                print(f"{step.node.node}: skipped (running {step.node.version}): {step.why}")
             elif dry_run:
                 print(f"{step.node.node}: would update from {step.node.version} to {step.image.version}")
         if not dry_run:

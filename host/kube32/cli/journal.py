@@ -273,7 +273,7 @@ def salvage(path: Path, new: Path, profile: str = "") -> tuple[int, str]:
         if record.type == RecordType.PUT
     ]
     if not writes:
-        raise CliError(f"{path}: it has no readable object; nothing was written", 1)
+        raise CliError(f"{path} has no readable object; nothing was written", 1)
     # As at a boot: each page that is damaged or missing may have held a mark.
     lost = sum(-(-(fault.end - fault.address) // page) for found in runs for fault in found.faults)
     lost += max(0, geometry.size - len(data)) // page + _missing(runs) * size // page

@@ -117,8 +117,8 @@ def _lines(facts: Obj) -> list[str]:
         f"sectors    {facts['sectorsUsed']} of {facts['sectors']} used, numbers {facts['tail']} to {facts['head']}",
         f"records    {', '.join(records) or 'none'}",
         f"revision   {facts['nextRevision']} will be the first after the next boot",
-        f"erases     {erases['least']} to {erases['most']} a sector",
-        f"life       {'unknown: the records span too little time' if life is None else f'{life} years at this pace'}",
+        f"erases     {erases['least']} to {erases['most']} per sector",
+        f"life       {'unknown: the records span too little time' if life is None else f'{life} years at this rate'}",
         f"faults     {facts['faults']}, and {facts['torn']} unfinished commits",
     ]
 

@@ -64,7 +64,7 @@ def move(
         else:
             result = await moving.move(cluster, found, target, None if as_json else _Progress())
             done = result["status"]["phase"] == "Completed"
-            words = result["status"].get("message") or f"pod {found} moved"
+            words = result["status"].get("message") or f"pod {found} migrated"
         if as_json:
             print_json(result)
         elif done:

@@ -42,15 +42,15 @@ def show(answer: dict[str, Any]) -> None:
     """Prints what `could_move` returned."""
     pod = answer["pod"]
     if answer["canMove"]:
-        print(f"pod {pod} can move; it would go to {answer['target']}")
+        print(f"pod {pod} can migrate; the target node would be {answer['target']}")
         if answer["message"]:
             print(answer["message"])
     elif answer["blockers"]:
-        print(f"pod {pod} cannot move:")
+        print(f"pod {pod} cannot migrate:")
         for blocker in answer["blockers"]:
             print(f"  {blocker}")
     else:
-        print(f"pod {pod} cannot move: {answer['message']}")
+        print(f"pod {pod} cannot migrate: {answer['message']}")
     if not answer["nodes"]:
         return
     width = max(len("NODE"), *(len(node["name"]) for node in answer["nodes"]))
@@ -64,7 +64,7 @@ async def cancel(cluster: Cluster, pod: str) -> Obj:
     found = (await cluster.client.list("Checkpoint", cluster.namespace)).items
     moves = [c for c in found if is_open(c) and spec_of(c).get("podName") == pod]
     if not moves:
-        raise CliError(f"pod {pod} is not moving", 1)
+        raise CliError(f"pod {pod} has no migration in progress", 1)
     for move_ in moves:
         await _cancel(cluster, name_of(move_))
     over = [await checkpoints.follow(cluster, name_of(move_), lambda _: None) for move_ in moves]
@@ -79,8 +79,8 @@ async def _cancel(cluster: Cluster, name: str) -> None:
 def failure(pod: str, result: Obj, *, cancel: bool) -> str:
     """Why it did not go as the user wanted."""
     if cancel:
-        return f"too late: {status_of(result).get('message') or f'pod {pod} has moved'}"
-    return checkpoints.failure(f"pod {pod} did not move", status_of(result))
+        return f"too late to cancel: {status_of(result).get('message') or f'pod {pod} has migrated'}"
+    return checkpoints.failure(f"pod {pod} did not migrate", status_of(result))
 
 
 async def move(cluster: Cluster, pod: str, target: Obj, on_phase: checkpoints.Phase | None) -> Obj:

@@ -70,7 +70,7 @@ async def set_broker(cluster: Cluster, flags: ConnectFlags) -> int:
         status = await _outcome(cluster, await _store(cluster, data))
     if not status["connected"]:
         error = status["lastError"]
-        hint = "; give them with --username" if _needs_login(status) and not data["username"] else ""
+        hint = "; log in with --username" if _needs_login(status) and not data["username"] else ""
         retries = "" if error["reason"] == "InvalidSettings" else " (the control plane keeps trying)"
         if was_connected:
             await _outcome(cluster, await _store(cluster, before))

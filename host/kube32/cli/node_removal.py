@@ -64,7 +64,7 @@ async def remove(cluster: Cluster, name: str, *, drain: bool, timeout_s: float, 
     join_token = await _revoke(cluster, name, dry_run=False)
     await removal.delete_objects(doomed)
     if join_token is None:
-        print(f"node {name} removed; it had no credential from a join")
+        print(f"node {name} removed; it had no join credentials to revoke")
         return
     invitation = ", and so is the invitation that it joined with" if join_token == "Revoked" else ""
     print(f"node {name} removed: its credentials are revoked{invitation}")
@@ -107,7 +107,8 @@ class _Removal:
         for claim in (await self._client.list("PersistentVolumeClaim")).items:
             if annotation(claim, NAMES.ann_selected_node) == self._node:
                 _warn(
-                    f"the data of PVC {_shown(claim)} stays on node {self._node} and is lost to the cluster"
+                    f"the data of PVC {_shown(claim)} remains on node {self._node}, "
+                    "where the cluster can no longer use it"
                 )
 
     async def preview_drain(self) -> None:
@@ -219,7 +220,7 @@ class _Removal:
         elif node_of(pod):
             print(f"pod {_shown(pod)} migrated to {node_of(pod)}")
         else:
-            print(f"pod {_shown(pod)} is saved and waits for a node")
+            print(f"pod {_shown(pod)} was saved and is waiting for a node")
 
     def _warn_about(self, pod: Obj, fate: str) -> None:
         """Warns once for each pod that may have state."""

@@ -81,7 +81,7 @@ async def _wait(subject: str, look: Callable[[], Awaitable[list[tuple[str, str]]
                 print(words, file=sys.stderr, flush=True)
                 told.add(words)
         if hopeless or waited > _PATIENCE_S:
-            what = "does not start" if hopeless else f"is not ready after {_PATIENCE_S} s"
+            what = "failed to start" if hopeless else f"is not ready after {_PATIENCE_S} s"
             raise CliError(f"{subject} {what}", 1)
         await asyncio.sleep(_POLL_S)
 
@@ -113,7 +113,10 @@ def troubles_of(pod: Obj) -> list[tuple[str, str]]:
     """Reasons and sentences of what keeps a pod from running."""
     status, name = pod.get("status") or {}, pod["metadata"]["name"]
     found = [
-        (str(condition.get("reason")), f"pod {name} waits for a node: {condition.get('message', '')}")
+        (
+            str(condition.get("reason")),
+            f"pod {name} is waiting to be scheduled: {condition.get('message', '')}",
+        )
         for condition in status.get("conditions") or []
         if condition["type"] == "PodScheduled" and condition["status"] == "False"
     ]

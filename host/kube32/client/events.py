@@ -100,7 +100,7 @@ class EventRecorder:
         try:
             self._queue.put_nowait((key, event))
         except asyncio.QueueFull:
-            _LOG.warning("event dropped, too many are waiting: %s %s", words.reason, message)
+            _LOG.warning("event dropped because the queue is full: %s %s", words.reason, message)
             return
         if self._worker is None or self._worker.done():
             self._worker = self._tasks.spawn(self._work)

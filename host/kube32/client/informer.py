@@ -209,4 +209,4 @@ class Informer:
         try:
             handler(kind, obj, old)
         except Exception:
-            _LOG.exception("a handler of %s failed at %s %s", self.kind, kind, key_of(obj))
+            _LOG.exception("a handler of %s failed on the %s event for %s", self.kind, kind, key_of(obj))

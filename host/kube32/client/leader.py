@@ -39,7 +39,7 @@ class Leader:
         while True:
             renewed = await self._win()
             self.leads = True
-            _LOG.info("%s leads: lease %s", self._identity, self._name)
+            _LOG.info("%s is now the leader: it acquired lease %s", self._identity, self._name)
             worker = asyncio.create_task(work(), name=f"work of lease {self._name}")
             keeper = asyncio.create_task(self._keep(renewed), name=f"lease {self._name}")
             try:

@@ -125,7 +125,9 @@ class ModuleCache:
             await self._client.patch("Module", name, {"metadata": {"labels": {label: ""}}})
             self._recorded[label] = name
         except ApiError as error:
-            _LOG.warning("after a restart, Module %s will need its registry: %s", name, error)
+            _LOG.warning(
+                "cannot label Module %s, so it will need its registry after a restart: %s", name, error
+            )
 
     async def _has(self, sha256: str) -> bool:
         async with self._writing:

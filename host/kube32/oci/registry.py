@@ -104,7 +104,7 @@ class _Client(Registry):  # type: ignore[misc]
             host = (
                 self.container.registry if self._is_registry(response.url) else urlsplit(response.url).netloc
             )
-            raise OciError(f"{host} answered {response.status_code} {response.reason[:80]}")
+            raise OciError(f"{host} returned HTTP {response.status_code} {response.reason[:80]}")
         return response
 
     def _is_registry(self, url: str) -> bool:
@@ -195,7 +195,7 @@ def resolve(reference: Reference, login: Login | None, limit: int) -> Layer:
         layer = manifests.wasm_layer(_manifest(client))
         digest, size = manifests.digest_of(layer, "layer"), int(layer["size"])
     if size > limit:
-        raise OciError(f"the module has {size} bytes, the limit is {limit}")
+        raise OciError(f"the module ({size} bytes) exceeds the limit of {limit} bytes")
     return Layer(digest.removeprefix("sha256:"), size)
 
 

@@ -160,7 +160,8 @@ class InOrder(click.Group):
     "--mdns",
     default="",
     metavar="NAME.local",
-    help="Answer for this name by multicast DNS, in place of a control plane board that worker boards look for.",
+    help="Respond to mDNS queries for this name, so that worker boards find this computer "
+    "in place of their control plane board.",
 )
 @click.option(
     "--node-ip",
@@ -239,14 +240,16 @@ class InOrder(click.Group):
     help="Extended resource to advertise, such as hardware.kube32.io/led=1; repeatable.",
 )
 @click.option(
-    "--capability", multiple=True, help="Node capability: DISPLAY, KEYBOARD, SPEAKER, SD or CHIP_TEMP."
+    "--capability",
+    multiple=True,
+    help="Capability that each node advertises: DISPLAY, KEYBOARD, SPEAKER, SD or CHIP_TEMP; repeatable.",
 )
 @click.option(
     "--i2c",
     type=click.IntRange(0),
     default=0,
     show_default=True,
-    help="I2C devices of each node (kube32.io/i2c-device).",
+    help="Number of I2C devices that each node advertises (the resource kube32.io/i2c-device).",
 )
 @click.option(
     "--hardware",

@@ -138,9 +138,9 @@ def store_facts(store: Store) -> dict[str, int | float | str]:
 def _say(name: str, journal: Journal) -> None:
     """Prints a line if something is lost, and one if a stop interrupted a write that nobody had been told of."""
     for places, meaning in (
-        (journal.faults, "is damaged, and its records are lost"),
-        (journal.torn, "the stop interrupted a write, which had not been acknowledged"),
+        (journal.faults, "a region is damaged, and its records are lost"),
+        (journal.torn, "the last shutdown interrupted an unacknowledged write"),
     ):
         if places:
-            more = f"; {len(places) - 1} more places" if len(places) > 1 else ""
+            more = f"; {len(places) - 1} more regions" if len(places) > 1 else ""
             print(f"kube32-sim: {name}: {meaning}: {places[0]}{more}", file=sys.stderr, flush=True)

@@ -111,7 +111,7 @@ def _start_worker(cluster: ClusterFolder, record: Record) -> None:
 @click.option(
     "--alone",
     is_flag=True,
-    help="Start a board or worker without waiting for its control plane, like a board that is away from home.",
+    help="Start a board or worker without waiting for its control plane, as if it were offline.",
 )
 @one_line_errors
 def start(name: str, alone: bool = False) -> None:

@@ -80,7 +80,8 @@ def _server_for(worker: Record, is_plaintext: bool) -> str:
         if not (address := plaintext.address(record) if record else ""):
             raise StartError(
                 f"this {worker.board} was provisioned for the plaintext listener: kube32-sim stop {owner.name}, "
-                f"then run up again with --plain. To switch it to TLS, delete it with kube32-sim rm and add it again"
+                f"then kube32-sim up {owner.name} --plain. "
+                "To switch it to TLS, delete it with kube32-sim rm and add it again"
             )
         url = f"http://{address.replace('0.0.0.0', _LOOPBACK)}"
     host = urlsplit(url).hostname or ""

@@ -192,7 +192,7 @@ def up(
             if asked or control_plane not in ("", before and before.control_plane):
                 raise StartError(
                     f"cluster {cluster.name} is already running; to change it: kube32-sim stop {cluster.name}, "
-                    "then up again"
+                    f"then kube32-sim up {cluster.name} with the new options"
                 )
             if before is None:
                 raise StartError(

@@ -152,7 +152,7 @@ def test_readings_reach_prometheus_and_the_command_line(desk):
     assert cli("devices", "set", "scale", "tare").startswith("device/scale weight_g=0.0 ")
     cli("devices", "set", "scale", "led", "g=32")
     assert desk.send("GET", HARDWARE)[1]["parts"]["miniscale"]["values"]["led_g"]["value"] == 32
-    assert "it takes: tare, led r=<0-255>" in cli("devices", "set", "scale", "on", code=2)
+    assert "its actions are: tare, led r=<0-255>" in cli("devices", "set", "scale", "on", code=2)
     assert "from 0 to 255" in cli("devices", "set", "scale", "led", "r=256", code=1)
     assert "device far is Pending" in cli("devices", "set", "far", "on", code=1)
 

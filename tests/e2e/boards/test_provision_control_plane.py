@@ -87,7 +87,7 @@ def test_the_cluster_survives_a_power_cut_and_a_new_address(devkit):
         cluster.cli("move", "counter", "--to", node)
 
     devkit.power_cycle("127.0.0.2")
-    assert "other.local does not answer" in cluster.cli("find", "other", code=1)
+    assert "other.local does not respond to mDNS" in cluster.cli("find", "other", code=1)
     assert f"is now at https://127.0.0.2:{devkit.port}" in cluster.cli("find")
     cluster.until("tiny is back", lambda: "tiny" in cluster.kubectl("get", "leases", "-A"))
     assert devkit.count() == 3

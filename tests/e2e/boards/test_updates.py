@@ -86,7 +86,7 @@ def test_new_firmware_stays_and_pods_go_on_with_their_state(
     assert "use --older to downgrade" in update(cluster, older, code=1)
     rollout = ("firmware", "rollout", "phoenix", "--older", "--to", str(older))
     assert "1 of 1 nodes updated" in cluster.cli(*rollout)
-    assert f"stays on {OLD}: already runs this build of {OLD}" in cluster.cli(*rollout)
+    assert f"skipped (running {OLD}): already runs this build of {OLD}" in cluster.cli(*rollout)
     # It outlasts a restart, and a program that is installed anew goes before it.
     assert cluster.processes["phoenix"].stop() == 0
     cluster.board("phoenix", keeps=True)

@@ -107,7 +107,7 @@ def test_deploy_tells_why_a_pod_does_not_start(cluster: SimCluster, tmp_path: Pa
     (tmp_path / "sick.wasm").write_bytes(wasmtime.wat2wasm(SICK))
     cluster.kubectl("create", "deployment", "sick", "--image=wasm://sick")
     output = cluster.cli("deploy", str(tmp_path / "sick.wasm"), code=1)
-    assert "k32_init returned 7" in output and "deployment sick does not start" in output
+    assert "k32_init returned 7" in output and "deployment sick failed to start" in output
     cluster.kubectl("delete", "deployment", "sick")
 
 
@@ -181,7 +181,7 @@ def test_a_pod_may_be_named_by_its_deployment(cluster: SimCluster) -> None:
     assert "saved" in cluster.cli("checkpoint", "deploy/solo")
     cluster.kubectl("scale", "deployment", "solo", "--replicas=2")
     cluster.kubectl("rollout", "status", "deployment/solo", PATIENCE)
-    assert "deployment solo has 2 pods; say which: solo-" in cluster.cli("move", "solo", code=1)
+    assert "deployment solo has 2 pods; specify one: solo-" in cluster.cli("move", "solo", code=1)
     cluster.kubectl("delete", "deployment", "solo")
     assert 'deployments "solo" not found' in cluster.cli("move", "deployment/solo", code=1)
     assert "pod solo not found" in cluster.cli("move", "solo", code=1)

@@ -107,5 +107,5 @@ def test_deploy_prints_its_results_before_its_error_in_one_pipe(user, monkeypatc
     lines = done.stdout.splitlines()
     assert (lines[0], lines[-1]) == (
         "deployment.apps/hello created",
-        "kube32-cli: deployment hello does not start",
+        "kube32-cli: deployment hello failed to start",
     )

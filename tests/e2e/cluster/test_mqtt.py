@@ -61,7 +61,7 @@ def connect(cluster, broker, *options, url="", **how):
 
 async def test_connect_status_and_disconnect(lab, broker, tmp_path):
     assert "no MQTT broker is set" in lab.cli("mqtt", "status", code=1)
-    assert "give them with --username" in lab.cli("mqtt", "connect", broker.url, code=1)
+    assert "log in with --username" in lab.cli("mqtt", "connect", broker.url, code=1)
     assert "refused the username or password" in connect(lab, broker, stdin="wrong\n", code=1)
     assert "NotAuthorized" in lab.cli("mqtt", "status", code=1)
 

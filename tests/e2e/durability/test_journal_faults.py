@@ -174,6 +174,6 @@ def test_a_damaged_record_is_said_and_the_others_are_served(own_cluster: SimClus
     at = data.index(b'"name":"kept"')
     image.write_bytes(data[:at] + b"\x00" + data[at + 1 :])
     process = own_cluster.control_plane("control", *FLASH)
-    assert "journal.img: is damaged, and its records are lost: slot " in process.log
+    assert "journal.img: a region is damaged, and its records are lost: slot " in process.log
     assert own_cluster.kubectl("get", "configmap", "kept", "--ignore-not-found") == ""
     own_cluster.kubectl("get", "configmap", "kube-root-ca.crt")

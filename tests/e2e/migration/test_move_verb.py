@@ -93,7 +93,7 @@ def test_a_dry_run_says_for_each_node_what_is_against_it(cluster: SimCluster) ->
     cluster.kubectl("wait", "--for=condition=Ready", "pod/asked", PATIENCE)
     before = cluster.get("ckpt")["items"]
     shown = cluster.cli("move", "asked", "--dry-run", "--to", "node-b")
-    assert shown.startswith("pod asked can move; it would go to node-b\n")
+    assert shown.startswith("pod asked can migrate; the target node would be node-b\n")
     cluster.kubectl("cordon", "node-b")
     cluster.kubectl("taint", "node", "node-b", "broken=yes:NoSchedule")
     try:
@@ -104,13 +104,13 @@ def test_a_dry_run_says_for_each_node_what_is_against_it(cluster: SimCluster) ->
         reasons = nodes["node-b"]["reasons"]
         assert reasons == ["cordoned", "taint broken=yes, which the pod does not tolerate"]
         shown = cluster.cli("move", "asked", "--dry-run", "--to", "node-b", code=1)
-        assert "pod asked cannot move: node node-b is cordoned" in shown
+        assert "pod asked cannot migrate: node node-b is cordoned" in shown
     finally:
         cluster.kubectl("taint", "node", "node-b", "broken-")
         cluster.kubectl("uncordon", "node-b")
     cluster.kubectl("annotate", "pod", "asked", "kube32.io/migration=Never")
     shown = cluster.cli("move", "asked", "--dry-run", code=1)
-    assert "pod asked cannot move:\n  annotation kube32.io/migration: Never\n" in shown
+    assert "pod asked cannot migrate:\n  annotation kube32.io/migration: Never\n" in shown
     assert "pod ghost not found" in cluster.cli("move", "ghost", "--dry-run", code=1)
     assert [c["metadata"]["uid"] for c in cluster.get("ckpt")["items"]] == [
         c["metadata"]["uid"] for c in before
@@ -125,7 +125,7 @@ def test_ctrl_c_asks_whether_to_cancel_and_the_pod_stays(cluster: SimCluster, sl
     terminal.type("\x03")
     terminal.until("[y/N]")
     terminal.type("y\n")
-    terminal.until(f"pod {slow} did not move: cancelled")
+    terminal.until(f"pod {slow} did not migrate: cancelled")
     assert terminal.end() == 1
     assert node_of(cluster, slow) == "node-a"
 
@@ -140,7 +140,7 @@ def test_a_second_ctrl_c_leaves_and_the_move_can_be_cancelled_later(cluster: Sim
     assert terminal.end() == 130
     assert f"the migration of pod {slow} was cancelled" in cluster.cli("move", "--cancel", slow)
     assert node_of(cluster, slow) == "node-a"
-    assert f"pod {slow} is not moving" in cluster.cli("move", "--cancel", slow, code=1)
+    assert f"pod {slow} has no migration in progress" in cluster.cli("move", "--cancel", slow, code=1)
 
 
 def test_without_a_terminal_ctrl_c_leaves_and_the_move_goes_on(cluster: SimCluster, slow: str) -> None:

@@ -102,7 +102,7 @@ def test_a_lost_node_stays_revoked_after_a_power_cut(own_cluster):
     api.json("POST", "/api/v1/namespaces/default/persistentvolumeclaims", claim)
     assert remove(api, "node/lost") == (
         "node lost removed: its credentials are revoked, and so is the invitation that it joined with\n",
-        "warning: the data of PVC default/disk stays on node lost and is lost to the cluster\n"
+        "warning: the data of PVC default/disk remains on node lost, where the cluster can no longer use it\n"
         "warning: node lost does not respond and cannot be drained\n"
         "warning: pod default/counter is deleted, and its state is lost\n",
     )

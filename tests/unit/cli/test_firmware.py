@@ -92,4 +92,4 @@ def test_each_board_gets_its_own_image_and_the_control_plane_is_last():
 
     assert planned(devkit, cardputer) == [("b", cardputer), ("released", None), ("a", devkit)]
     assert planned(devkit) == [("b", None), ("released", devkit), ("a", devkit)]
-    assert "lacks that component" in why_not(nodes[0], image(), older=True)
+    assert "lacks the control-plane component" in why_not(nodes[0], image(), older=True)

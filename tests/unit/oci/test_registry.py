@@ -26,7 +26,10 @@ async def test_a_login_is_exchanged_for_a_token(mock):
             "container image",
         ),
         ({"manifest": MANIFEST | {"layers": [LAYER, LAYER]}}, "exactly one layer"),
-        ({"manifest": MANIFEST | {"layers": [LAYER | {"size": 101}]}}, "101 bytes, the limit is 100"),
+        (
+            {"manifest": MANIFEST | {"layers": [LAYER | {"size": 101}]}},
+            r"\(101 bytes\) exceeds the limit of 100 bytes",
+        ),
         ({"manifest": MANIFEST | {"layers": [LAYER | {"digest": "../x"}]}}, "no SHA-256"),
         ({"manifest": ["x" * 300_000]}, "manifest is larger"),
         ({"manifest": 7}, "malformed"),
