@@ -94,7 +94,8 @@ def doctor(target: Target) -> None:
     "--cpu-model",
     default="",
     show_default=False,
-    help="x86-64-v2, x86-64-v3, x86-64-v4 or a named QEMU model.  [default: an x86-64-v2 model]",
+    help="Guest CPU model: x86-64-v2, x86-64-v3, x86-64-v4 or a named QEMU model.  "
+    "[default: an x86-64-v2 model]",
 )
 @click.option("--memory", default="512Mi", help="Guest memory.")
 @click.option(
@@ -103,7 +104,12 @@ def doctor(target: Target) -> None:
     show_default=False,
     help="MachineInstanceType that supplies the resources; --cpu, --memory and --pin override it.",
 )
-@click.option("--backend", default="", show_default=False, help="Hypervisor.  [default: chosen by the node]")
+@click.option(
+    "--backend",
+    default="",
+    show_default=False,
+    help="Hypervisor; only auto and qemu are supported.  [default: chosen by the node]",
+)
 @click.option(
     "--node", default="", show_default=False, help="Node to run on.  [default: chosen by the controller]"
 )
@@ -112,7 +118,7 @@ def doctor(target: Target) -> None:
     "--network",
     type=click.Choice(["user", "tap"]),
     default="user",
-    help="user is NAT; tap gives the guest an address on the nodes' link.",
+    help="Network mode: user provides NAT, and tap gives the guest its own address on the nodes' network.",
 )
 @click.option(
     "--forward",
@@ -129,7 +135,7 @@ def doctor(target: Target) -> None:
 @click.option(
     "--guest-agent",
     is_flag=True,
-    help="The guest runs qemu-guest-agent, which exec and quiesced snapshots require.",
+    help="Enable the channel to qemu-guest-agent in the guest. exec and quiesced snapshots require it.",
 )
 @click.option(
     "--sandbox", is_flag=True, help="Boot --kernel as a microVM. Implied by the next three options."
@@ -217,7 +223,7 @@ def create(
 @main.command()
 @click.argument("what", default="", metavar="[KIND|MACHINE]")
 @click.argument("name", default="", metavar="[NAME]")
-@click.option("-A", "--all-namespaces", "everywhere", is_flag=True, help="List all namespaces.")
+@click.option("-A", "--all-namespaces", "everywhere", is_flag=True, help="List resources in all namespaces.")
 @click.option("-o", "--output", type=click.Choice(["json"]), help="Output format.")
 @click.pass_obj
 def get(target: Target, what: str, name: str, everywhere: bool, output: str | None) -> None:
@@ -274,7 +280,8 @@ def console(target: Target, name: str) -> None:
     "--channel",
     type=click.Choice(["qga", "agent"]),
     default="qga",
-    help="agent is the second channel (spec.guestAgent.console).",
+    help="Guest agent that runs the command: qga is the standard qemu-guest-agent, and agent is the "
+    "second one, which spec.guestAgent.console enables.",
 )
 @click.pass_obj
 def execute(target: Target, name: str, command: Sequence[str], timeout: int, channel: str = "qga") -> None:
@@ -295,7 +302,8 @@ main.commands.update(sandboxes.commands.commands)
     "--strategy",
     type=click.Choice(["auto", "live", "cold"]),
     default="auto",
-    help="auto migrates live if both nodes support it.",
+    help="Migration strategy: live keeps the machine running, cold restarts it on the target, and auto "
+    "prefers live.",
 )
 @click.option(
     "--target-node",
@@ -309,7 +317,7 @@ main.commands.update(sandboxes.commands.commands)
     type=click.IntRange(min=0),
     default=0,
     metavar="MBPS",
-    help="Bandwidth limit for copying the local disk and memory.",
+    help="Bandwidth limit for copying the local disk and memory, in Mbit/s.",
 )
 @click.option(
     "--max-downtime",
@@ -364,7 +372,7 @@ def migrate(
 def cancel_migration(target: Target, migration: str) -> None:
     """Cancel a pending or live migration.
 
-    The machine stays on its source node.
+    The machine remains on its source node.
     """
     run(target, lambda cluster: migrations.cancel(cluster, migration))
 
@@ -375,14 +383,21 @@ _DIAGNOSES = ("DestinationCommitted", "DestinationNotCommitted", "Unknown")
 
 @main.command()
 @click.argument("migration")
-@click.option("--action", type=click.Choice(_ACTIONS), default=None, help="Recovery action.")
+@click.option(
+    "--action",
+    type=click.Choice(_ACTIONS),
+    default=None,
+    help="Confirm whether the target committed the migration, or destroy the target's copy with ForceAbort.",
+)
 @click.option(
     "--diagnosis",
     type=click.Choice(_DIAGNOSES),
     default=None,
     help="Acknowledge the diagnosis that this command printed.",
 )
-@click.option("--reason", default="", show_default=False, help="Reason, recorded in the migration.")
+@click.option(
+    "--reason", default="", show_default=False, help="Reason for the action, recorded in the migration."
+)
 @click.pass_obj
 def recover(target: Target, migration: str, action: str | None, diagnosis: str | None, reason: str) -> None:
     """Resolve a migration in the NeedsRecovery phase.
@@ -406,7 +421,13 @@ def evacuate(target: Target, node: str, wait: float) -> None:
 @click.option(
     "--name", default="", show_default=False, help="Snapshot name.  [default: machine name and time]"
 )
-@click.option("--class", "class_name", default="", show_default=False, help="The VolumeSnapshotClass.")
+@click.option(
+    "--class",
+    "class_name",
+    default="",
+    show_default=False,
+    help="VolumeSnapshotClass to use for the machine's PVCs.",
+)
 @_wait
 @click.pass_obj
 def snapshot(target: Target, machine: str, name: str, class_name: str, wait: float) -> None:

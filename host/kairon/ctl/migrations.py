@@ -68,11 +68,11 @@ async def cancel(cluster: Cluster, name: str) -> None:
     if not is_cancellable(migration):
         strategy = status_of(migration).get("effectiveStrategy") or "no"
         raise CtlError(
-            f"migration {name} is {phase_of(migration).name} with {strategy} strategy: only a live one that is "
-            "Starting or Running can be cancelled"
+            f"migration {name} is {phase_of(migration).name} with {strategy} strategy: "
+            "only a live migration that is Starting or Running can be cancelled"
         )
     await cluster.client.patch(MIGRATION, name, {"spec": {"cancel": True}}, cluster.namespace)
-    print(f"migration {name} is being cancelled; the machine stays on its source node")
+    print(f"migration {name} is being cancelled; the machine remains on its source node")
 
 
 async def recover(cluster: Cluster, name: str, action: str, diagnosis: str, reason: str) -> int:
@@ -102,7 +102,7 @@ async def recover(cluster: Cluster, name: str, action: str, diagnosis: str, reas
         )
     recovery = {"action": action, "acknowledgedDiagnosis": diagnosis, "reason": reason}
     await cluster.client.patch(MIGRATION, name, {"spec": {"recovery": recovery}}, cluster.namespace)
-    print(f"{action} was requested from node {source}")
+    print(f"recovery action {action} was requested; node {source} will apply it")
     return 0
 
 
@@ -132,7 +132,10 @@ async def evacuate(cluster: Cluster, node: str, wait_s: float) -> int:
                     machine = machine_of(migration)
                     if phase_of(migration).name == "Blocked" and machine in there - told:
                         told.add(machine)
-                        print(f"{machine[1]} waits: {status_of(migration).get('message')}")
+                        print(
+                            f"migration of machine {machine[1]} is blocked: "
+                            f"{status_of(migration).get('message')}"
+                        )
                 await asyncio.sleep(0.5)
     except TimeoutError:
         print("the evacuation is still in progress: see kaironctl get migrations -A", file=sys.stderr)

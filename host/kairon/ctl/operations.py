@@ -44,7 +44,9 @@ def relayed(
 @commands.command()
 @click.argument("name")
 @click.option("-f", "--follow", is_flag=True, help="Keep printing new output.")
-@click.option("--tail", type=click.IntRange(1, 10**8), metavar="LINES", help="Print only the last lines.")
+@click.option(
+    "--tail", type=click.IntRange(1, 10**8), metavar="LINES", help="Print only the last LINES lines."
+)
 @click.pass_obj
 def logs(target: Target, name: str, follow: bool, tail: int | None) -> None:
     """Print a machine's serial console output."""
@@ -127,7 +129,7 @@ def _machine_command(route: str, summary: str, done: str = "") -> None:
 
 
 _state_command("save", "Save the state of a running machine.")
-_state_command("restore", "Return to a saved state. Everything since then is lost.")
+_state_command("restore", "Restore a saved state. All later changes are lost.")
 _state_command("delete", "Delete a saved state.")
 _machine_command("freeze", "Suspend a machine's process with the cgroup freezer.", "frozen")
 _machine_command("thaw", "Resume a frozen machine.", "thawed")

@@ -32,7 +32,11 @@ def template() -> None:
 @click.option("--memory", default="512Mi", help="Guest memory.")
 @click.option("--run", "scripts", multiple=True, help="Shell command to run before saving; repeatable.")
 @click.option("--egress", is_flag=True, help="Allow outbound connections during the build.")
-@click.option("--second-agent", is_flag=True, help="Add the channel of spec.guestAgent.console.")
+@click.option(
+    "--second-agent",
+    is_flag=True,
+    help="Add a channel for a second guest agent, as spec.guestAgent.console does.",
+)
 @click.option(
     "--timeout",
     type=click.IntRange(1, 3600),
@@ -83,7 +87,11 @@ def pool() -> None:
 @click.argument("name")
 @click.option("--template", "source", required=True, help="Template to copy.")
 @click.option("--size", type=int, required=True, help="Number of sandboxes to keep ready.")
-@click.option("--egress", is_flag=True, help="Serve the sandboxes that set spec.sandbox.egress.")
+@click.option(
+    "--egress",
+    is_flag=True,
+    help="Allow outbound connections; the pool then serves sandboxes that set spec.sandbox.egress.",
+)
 @click.pass_obj
 def pool_set(target: Target, node: str, name: str, source: str, size: int, egress: bool) -> None:
     """Create or resize a pool. It fills in the background."""

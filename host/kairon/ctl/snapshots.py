@@ -46,6 +46,8 @@ async def _make(cluster: Cluster, kind: Resource, name: str, spec: Obj, wait_s: 
                     return 0 if phase_of(found).name == "Succeeded" else 1
                 await asyncio.sleep(0.2)
     except TimeoutError:
-        print(f"still in progress: see kubectl get {kind.plural} {name}", file=sys.stderr)
+        print(
+            f"{kind.kind} {name} is still in progress: see kubectl get {kind.plural} {name}", file=sys.stderr
+        )
         return 1
     return 0

@@ -13,7 +13,7 @@ ready_runtime_failed: {reason: RuntimeFailed, type: Warning, message: "the machi
 ended_silently: {message: "the guest shut down, or QEMU or the node stopped"}
 ready_incoming_missing: {reason: IncomingRuntimeMissing, type: Warning, message: "the migrated machine is missing on node {node}; it is not recreated, because another copy may be running"}
 ready_elsewhere: {reason: RunsElsewhere, type: Warning, message: "node {node} cannot start the machine until node {other} has stopped its copy; if node {other} is powered off, set spec.nodeName back to it and use kaironctl fence"}
-ready_disk_elsewhere: {reason: DiskElsewhere, type: Warning, message: "the machine's local disk is on node {other}: set spec.nodeName back to {other}, and use kaironctl migrate to move both"}
+ready_disk_elsewhere: {reason: DiskElsewhere, type: Warning, message: "the machine's local disk is on node {other}: set spec.nodeName back to {other}, and use kaironctl migrate to migrate the machine with its disk"}
 ready_reconcile_failed: {reason: ReconcileFailed, type: Warning, message: "{error}"}
 ready_held: {reason: MigrationUnderWay, message: "the machine will be deleted when migration {migration} has finished"}
 expired: {reason: Expired, message: "deleting the machine, because spec.ttlSeconds has expired"}
@@ -48,13 +48,13 @@ claim_provisioned: {message: "PersistentVolumeClaim {name} is being provisioned 
 claim_deleting: {message: "PersistentVolumeClaim {name} is being deleted"}
 claim_not_expanded: {message: "cannot resize the disks to match their PersistentVolumeClaims: {why}"}
 claim_size: {message: "PersistentVolumeClaim {name} has no storage request"}
-fields_ignored: {reason: FieldsIgnored, type: Warning, message: "no effect in network mode user: {fields}"}
+fields_ignored: {reason: FieldsIgnored, type: Warning, message: "these fields have no effect in network mode user: {fields}"}
 needs_network_mode: {message: "spec.network.{field} needs spec.network.mode {mode}"}
 tap_no_address: {message: "the machine has no tap address: stop it, then start it"}
 tap_exhausted: {message: "the tap network {subnet} has no free address"}
 policy_needs_tap: {message: "not enforced on machines without a tap network: {machines}"}
-policy_pending: {message: "waiting for the nodes of: {machines}"}
-policy_unused: {message: "no running machine is selected"}
+policy_pending: {message: "waiting for the nodes to apply the policy to these machines: {machines}"}
+policy_unused: {message: "the policy selects no running machine"}
 policy_invalid: {message: "{why}; the policy denies every destination until it is fixed"}
 cilium_disabled: {message: "Cilium sync is disabled: start kairon-controller with --cilium-policy-sync"}
 cilium_missing: {message: "the CiliumNetworkPolicy CRD is not installed"}
@@ -107,7 +107,7 @@ migration_running: {reason: MigrationRunning, message: "transferring the machine
 migration_cutover: {reason: MigrationCutover, message: "the machine has switched over to node {target}"}
 migration_adopting: {reason: MigrationAdopting, message: "node {target} is adopting the machine"}
 migration_succeeded: {reason: MigrationSucceeded, message: "the machine was migrated to node {target}"}
-migration_cancelled: {reason: MigrationCancelled, message: "cancelled; the machine stays on node {source}"}
+migration_cancelled: {reason: MigrationCancelled, message: "cancelled; the machine remains on node {source}"}
 migration_needs_recovery: {reason: MigrationNeedsRecovery, type: Warning, message: "it is unknown whether the machine is running on node {target}: {why}; see kaironctl recover"}
 migration_no_start: {reason: MigrationFailed, type: Warning, message: "the machine was assigned to node {target}, but cannot start there: {why}"}
 migration_fenced: {reason: MigrationFailed, type: Warning, message: "the machine's node was fenced"}
@@ -121,7 +121,7 @@ why_node_limit: {message: "{active} migrations are in progress on node {node}, a
 why_policy_limit: {message: "{active} migrations are in progress under MigrationPolicy {policy}, and its limit is {most}"}
 why_sandbox: {message: a sandbox cannot be live-migrated}
 why_backend: {message: "backend {backend} supports only cold migration"}
-why_volume: {message: "a {driver} volume of this mode supports only cold migration"}
+why_volume: {message: "the machine's {driver} volume supports only cold migration (live migration requires an iscsi volume, or a hostPath or local volume with volumeMode Filesystem)"}
 why_devices: {message: "a machine with passthrough devices supports only cold migration"}
 why_not_sendable: {message: "the machine is {phase}; live migration requires Running, Paused or Halted"}
 why_edited_volumes: {message: "only cold migration is possible, and it would apply the edit of spec.volumes: revert the edit, or use strategy cold"}
@@ -142,7 +142,7 @@ note_not_frozen: {message: "; the guest was not quiesced throughout, so the snap
 why_no_volumes: {message: "machine {machine} has no volumes, and a snapshot does not include the local disk"}
 why_saved_before: {message: "VolumeSnapshot {name} already exists from an earlier snapshot: delete it, or choose another name"}
 why_wrong_volume: {message: "VolumeSnapshot {name} was taken by a CSI driver and lacks the guest's data, which is in a file in the --claims directory"}
-note_retrying: {message: "; waiting for the storage to retry {error}"}
+note_retrying: {message: "; waiting for the storage driver to retry {error}"}
 why_no_size: {message: "the size of VolumeSnapshot {name} is unknown: set spec.storageSize"}
 why_no_storage: {message: "the VolumeSnapshot CRD is not installed: run kaironctl install --storage"}
 restore_waiting: {message: "{why}"}

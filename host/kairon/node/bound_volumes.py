@@ -79,7 +79,7 @@ class BoundVolumes:
         driver, spec = driver_of(volume), spec_of(volume)
         source = spec.get("csi") or spec.get(driver) or {}
         if "csi" in spec and driver not in self._options.csi_drivers:
-            return "the driver is not in the node's --third-party-csi-driver"
+            return "the driver is not enabled with kairon-node --third-party-csi-driver"
         if "csi" not in spec and driver not in (*HOST_DRIVERS, "iscsi"):
             return "only hostPath, local, iscsi and CSI volumes are supported"
         if source.get("readOnly") or spec["accessModes"] == ["ReadOnlyMany"]:

@@ -199,7 +199,9 @@ class Agent:
     "--adapter-socket", type=_PATH, help="Socket of the migration adapter.  [default: ROOT/migration.sock]"
 )
 @click.option(
-    "--peer-port", default=NAMES.peer_port, help="Port for other node agents; must be the same on all nodes."
+    "--peer-port",
+    default=NAMES.peer_port,
+    help="Port on which other node agents connect; must be the same on all nodes.",
 )
 @click.option(
     "--certificates",
@@ -219,7 +221,7 @@ class Agent:
     help="Port of the relay for consoles, exec and diagnostics; 0 picks a free port.",
 )
 @click.option("--vnc", is_flag=True, help="Allow VNC consoles through the relay.")
-@click.option("--no-sandbox-proxy", is_flag=True, help="Refuse the HTTP proxy to sandboxes.")
+@click.option("--no-sandbox-proxy", is_flag=True, help="Disable the HTTP proxy to sandboxes.")
 @click.option(
     "--health-port",
     default=NAMES.node_health_port,

@@ -83,7 +83,7 @@ class Relay:
         machine = await context.client.find(MACHINE, name, request.match_info["namespace"])
         await self._authorize(request, None if route.admin else machine)
         if machine is None or spec_of(machine).get("nodeName") != context.node:
-            raise _Refused(409, f"machine {name} is now on another node")
+            raise _Refused(409, f"machine {name} was deleted or is no longer on node {context.node}")
         if annotation(machine, NAMES.ann_console_users) and not route.admin:
             raise _Refused(403, words("console_named_users", machine=name))
         if route.name == "vnc" and not context.options.vnc:

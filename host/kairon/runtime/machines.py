@@ -34,7 +34,10 @@ class Machines:
     def __init__(self, root: Path, vmm: Vmm, groups: Groups, taps: Taps | None = None) -> None:
         longest = root / "vms" / ("x" * 36) / _LONGEST_SOCKET
         if len(str(longest).encode()) > _LONGEST_PATH:
-            raise BadRequest(f"{root} is too long: socket paths in it would exceed {_LONGEST_PATH} bytes")
+            raise BadRequest(
+                f"{root} is too long: socket paths in it would exceed {_LONGEST_PATH} bytes; "
+                "choose a shorter --root"
+            )
         self.root = root / "vms"
         self.vmm, self._groups = vmm, groups
         self.taps = taps or Taps()
@@ -344,7 +347,12 @@ class Machines:
         if guest is not None and guest.status in ("stopped", "failed") and held.record.hold is None:
             held.guest, held.record.error = None, guest.error
             self._spawn(lambda _: guest.disconnect(), held)
-            _LOG.info("machine %s has %s %s", held.record.request.name, guest.status, guest.error)
+            _LOG.info(
+                "machine %s has %s: %s",
+                held.record.request.name,
+                guest.status,
+                guest.error or "no error was reported",
+            )
             with suppress(RuntimeFault):
                 held.write()
         held.tell()

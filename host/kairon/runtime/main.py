@@ -107,7 +107,7 @@ class Daemon:
     "--accelerator",
     type=click.Choice(["auto", "kvm", "tcg"]),
     default="auto",
-    help="auto uses KVM if it runs a test guest, and software emulation (tcg) otherwise.",
+    help="QEMU accelerator. auto uses KVM if a test guest runs with it, and otherwise emulation (tcg).",
 )
 @click.option(
     "--address", default="127.0.0.1", help="Node address for forwarded guest ports and incoming migrations."
@@ -153,7 +153,9 @@ class Daemon:
     "--tap-dns", multiple=True, metavar="ADDRESS", help="DNS server for guests in tap mode; repeatable."
 )
 @click.option(
-    "--ready-file", type=click.Path(path_type=Path), help="Write the port to this file once listening."
+    "--ready-file",
+    type=click.Path(path_type=Path),
+    help="Write the HTTP API's port to this file when the daemon is listening.",
 )
 def main(
     root: Path,

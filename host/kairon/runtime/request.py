@@ -70,7 +70,7 @@ class Network(Strict):
     @model_validator(mode="after")
     def _fits(self) -> "Network":
         if self.tap is not None and (self.mode != "tap" or self.forwards):
-            raise ValueError("tap requires mode tap, and cannot be combined with forwards")
+            raise ValueError("the field tap requires mode tap, and cannot be combined with forwards")
         return self
 
 

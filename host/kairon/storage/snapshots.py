@@ -139,5 +139,10 @@ def _was_seen(obj: Obj, old: Obj | None, disk: Path) -> bool:
     if obj is not old or is_deleting(obj):
         return disk.exists()
     if disk.exists():
-        _LOG.warning("keeping %s, although %s no longer exists in the cluster", disk, "/".join(key_of(obj)))
+        _LOG.warning(
+            "keeping %s: %s is missing from the cluster, but its deletion was not observed; "
+            "delete the file if it is no longer needed",
+            disk,
+            "/".join(key_of(obj)),
+        )
     return False

@@ -58,8 +58,10 @@ async def _relayed(cluster: Cluster, action: str, name: str, form: Mapping[str, 
             cluster, "POST", "exec", name, admin=True, json={"path": path, "args": arguments}
         )
         return f"{done['stdout']}{done['stderr']}[exit code {done['exit_code']}]"
-    if action != "state" or form["action"] not in ("list", "save", "restore", "delete"):
+    if action != "state":
         raise CtlError(f"unknown action {action}")
+    if form["action"] not in ("list", "save", "restore", "delete"):
+        raise CtlError(f'invalid state operation "{form["action"]}": expected list, save, restore or delete')
     if form["action"] != "list":
         await tickets.call(cluster, "POST", f"states/{form['action']}", name, json={"tag": form["tag"]})
     tags = [item["tag"] for item in (await tickets.call(cluster, "GET", "states", name))["items"]]

@@ -147,7 +147,7 @@ async def test_a_cancelled_migration_leaves_the_machine_running(live: LiveWorld)
     await live.world.migrate("web", "move", strategy="live")
     await live.world.reach("move", "Running")
     await live.world.client.patch(MIGRATION, "move", {"spec": {"cancel": True}}, "default")
-    assert await stayed(live, "Cancelled") == "cancelled; the machine stays on node a"
+    assert await stayed(live, "Cancelled") == "cancelled; the machine remains on node a"
 
 
 async def test_a_deleted_migration_is_cancelled_first(live: LiveWorld) -> None:

@@ -167,7 +167,10 @@ async def test_an_emptied_node_keeps_only_a_machine_whose_disk_would_be_lost(
     assert await evacuate(Cluster(world.client, "default"), "a", 100) == 1
     assert [world.on(name) for name in ("kept", "light", "off")] == [["a"], ["b"], []]
     assert world.seen("off")["spec"] | {"nodeName": "b", "powerState": "Halted"} == world.seen("off")["spec"]
-    assert "kept waits: the machine's local disk cannot be transferred" in capsys.readouterr().out
+    assert (
+        "migration of machine kept is blocked: the machine's local disk cannot be transferred"
+        in capsys.readouterr().out
+    )
 
 
 @pytest.mark.parametrize("power", ["Running", "Halted"])

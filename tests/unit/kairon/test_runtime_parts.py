@@ -183,7 +183,7 @@ async def test_answers_to_others_are_not_taken_for_ours(tmp_path: Path) -> None:
         (
             "-netdev user,id=net0,hostfwd=tcp:10.0.0.1:80-:80: "
             "Could not set up host forwarding rule 'tcp:10.0.0.1:80-:80'",
-            "port 80/tcp at 10.0.0.1 is in use, or may not be bound",
+            "port 80/tcp at 10.0.0.1 is in use, or kairon-runtime is not allowed to bind it",
         ),
         ("Bus error", "Bus error"),
     ],

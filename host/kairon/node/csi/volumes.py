@@ -82,8 +82,8 @@ class CsiVolumes:
             return {}
         if named["namespace"] != self._options.csi_secret_namespace:
             raise Impossible(
-                f"CSI driver {source['driver']} needs a Secret of namespace {named['namespace']}, "
-                "which is not the node's --third-party-csi-secret-namespace"
+                f"CSI driver {source['driver']} needs a Secret from namespace {named['namespace']}, "
+                "which is not allowed by kairon-node --third-party-csi-secret-namespace"
             )
         secret = await self._client.get("Secret", named["name"], named["namespace"])
         return {key: base64.b64decode(value).decode() for key, value in secret.get("data", {}).items()}
@@ -129,7 +129,8 @@ class CsiVolumes:
         driver, volume, attachment = record["driver"], {"volume_id": record["handle"]}, record["attachment"]
         if (socket := self._options.csi_drivers.get(driver)) is None:
             raise Impossible(
-                f"CSI driver {driver} must stay in --third-party-csi-driver to release {folder.name}"
+                f"cannot release {folder.name}, because CSI driver {driver} is no longer enabled: "
+                "add it to kairon-node --third-party-csi-driver"
             )
         await protocol.call(
             driver, socket, "NodeUnpublishVolume", volume | {"target_path": str(folder / "target")}

@@ -37,7 +37,9 @@ class Uplink:
         except ValueError as error:
             raise ValueError(f"--tap-network or --tap-dns: {error}") from None
         if found.subnet.prefixlen > _LONGEST_PREFIX:
-            raise ValueError(f"--tap-network {subnet} has no address for a guest")
+            raise ValueError(
+                f"--tap-network {subnet} has no address for a guest: use /{_LONGEST_PREFIX} or a larger range"
+            )
         return found
 
     async def prepare(self) -> None:
@@ -46,7 +48,7 @@ class Uplink:
         if not forwarding.exists():
             raise NotOffered(f"--tap-uplink: there is no interface {self.device}")
         if forwarding.read_bytes().strip() == b"0":
-            raise NotOffered("tap networks need IP forwarding: sysctl -w net.ipv4.ip_forward=1")
+            raise NotOffered("tap networks need IP forwarding: run sysctl -w net.ipv4.ip_forward=1")
         for tool in ("nft", "conntrack"):
             await run(tool, "--version")
         await ip(*self.setup())

@@ -24,7 +24,7 @@ _PLAINLY = (
     ),
     (
         r"[^;]*Could not set up host forwarding rule '(\w+):([^']*):(\d+)-[^']*'",
-        r"port \3/\1 at \2 is in use, or may not be bound",
+        r"port \3/\1 at \2 is in use, or kairon-runtime is not allowed to bind it",
     ),
 )
 

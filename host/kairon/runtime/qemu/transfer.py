@@ -64,7 +64,9 @@ class Transfer:
     async def begin(self, changed: Callable[[], None]) -> None:
         """Raises NotOffered or VmmFault if it cannot begin; the rest goes on by itself."""
         if self._host.certificates is None:
-            raise NotOffered("this node has no certificates for live migration")
+            raise NotOffered(
+                "this node has no certificates for live migration: see kairon-runtime --certificates"
+            )
         await self._clean()
         folder = self._host.certificates.lay_out(self._folder / "tls")
         await self._monitor.give("object-add", credentials(folder, "client"))

@@ -169,7 +169,9 @@ class Qemu:
         self, machine: Machine, folder: Path, source: str, changed: Changed
     ) -> tuple[Guest, str]:
         if self.host.certificates is None:
-            raise NotOffered("this node has no certificates for live migration")
+            raise NotOffered(
+                "this node has no certificates for live migration: see kairon-runtime --certificates"
+            )
         hardware = machine.hardware
         if hardware.machine_type not in await asyncio.to_thread(hosts.machine_types):
             raise NotOffered(f"this node's QEMU does not support machine type {hardware.machine_type}")
@@ -250,7 +252,10 @@ class Qemu:
                 if "in use" not in str(error):
                     raise
         else:
-            raise VmmFault(f"no migration port is free on {address}")
+            raise VmmFault(
+                f"no migration port is free on {address}: "
+                "wait for other migrations to finish, or give kairon-runtime a wider --migration-ports range"
+            )
         for name in names:
             export = {"id": name, "type": "nbd", "node-name": f"disk-{name}", "name": name, "writable": True}
             await monitor.give("block-export-add", export)

@@ -85,7 +85,7 @@ class Pools:
             )
         needed = self.reserved_mib() + (spec.size - pool.spec.size) * each_mib
         if needed > (total := os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") >> 20):
-            raise NoRoom(f"the pools would need {needed} MiB, and this node has {total} MiB")
+            raise NoRoom(f"the pools would need {needed} MiB, but this node has only {total} MiB of memory")
         with disk_faults(self._root):
             self._root.mkdir(exist_ok=True)
             files.write_json(self._root / f"{spec.name}.json", spec.model_dump())

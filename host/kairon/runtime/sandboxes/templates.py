@@ -165,7 +165,7 @@ async def _provision(held: Held, order: TemplateRequest) -> None:
         with suppress(OSError):  # the log is deleted with the machine
             console = (held.folder / "console.log").read_bytes()[-300:].decode(errors="replace")
         raise VmmFault(
-            f"{error}; a template needs virtio-mmio and qemu-guest-agent. The console ends with {console!r}"
+            f"{error}; a template needs virtio-mmio and qemu-guest-agent. Last console output: {console!r}"
         ) from None
     # A guest in which these fail is refused now, instead of in every copy.
     await guest.reseed(held.live)
