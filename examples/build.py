@@ -61,7 +61,12 @@ def main() -> None:
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     parser.add_argument("names", nargs="*", metavar="NAME", help="examples to compile (default: all)")
-    parser.add_argument("--out", type=Path, metavar="DIR", help="where to put the modules")
+    parser.add_argument(
+        "--out",
+        type=Path,
+        metavar="DIR",
+        help="output directory (default: the example's folder; the contract's for a driver)",
+    )
     arguments = parser.parse_args()
     known = [*names(), *DRIVERS]
     unknown = sorted(set(arguments.names) - set(known))

@@ -1,8 +1,8 @@
-"""make demo: a pod compiled from C serves requests, moves to another node with its state and counts on.
+"""make demo: a pod compiled from C serves requests, migrates to another node and keeps its state.
 
-Starts a control plane and two workers as processes of their own, drives them with the real kubectl and
-kube32-cli, checks each step, and exits with 0 only if every one was as it should be. With a C++ toolchain it ends
-with the firmware as the control plane.
+Starts a control plane and two workers as separate processes, drives them with the real kubectl and
+kube32-cli, and exits with 0 only if every check passes. With a C++ toolchain, the last steps run the firmware
+as the control plane.
 """
 
 import argparse
@@ -260,7 +260,7 @@ class Demo:
 
     def move(self, access: Access, before: dict[str, Any]) -> None:
         """The counter to node-b, under a steady stream of requests."""
-        say("It migrates to node-b while requests keep coming")
+        say("The pod migrates to node-b while requests keep coming")
         stream = Stream(access)
         time.sleep(0.5)
         self.run("kube32-cli", "move", "counter", "--to", "node-b")
@@ -269,16 +269,16 @@ class Demo:
         after = access.state()
         answered = len(stream.counts)
         print(
-            f"{answered} requests answered, {stream.refused} got 503 during the freeze, {len(stream.others)} failed"
+            f"{answered} requests succeeded, {stream.refused} got 503 during the downtime, {len(stream.others)} failed"
         )
         print(f"before: {json.dumps(before)}\nafter:  {json.dumps(after)}")
         expected = list(range(4, 4 + answered))
         self.check(
-            "every answered request was counted once, in order, across the migration",
+            "every successful request was counted once, in order, across the migration",
             stream.counts == expected,
         )
         self.check("no other request failed", not stream.others or print(stream.others[:3]) is not None)
-        self.check("each 503 said Retry-After: 1", stream.retry_after <= {"1"})
+        self.check("each 503 had Retry-After: 1", stream.retry_after <= {"1"})
         self.check("the counter resumed from its value", after["count"] == 3 + answered)
         self.check("the mutable global was preserved", after["global"] == before["global"] + answered)
         self.check("the pod's clock continued", after["time_ms"] > before["time_ms"])
@@ -317,7 +317,9 @@ class Demo:
         """What the cluster says of it afterwards."""
         say("What kubectl shows afterwards")
         table = self.run("kubectl", "get", "checkpoints", "-o", "wide")
-        self.check("moves Completed, one Failed", "Completed" in table and "Failed" in table)
+        self.check(
+            "Completed and Failed are among the checkpoints", "Completed" in table and "Failed" in table
+        )
         events = self.run("kubectl", "get", "events", "--sort-by=.lastTimestamp")
         self.check("Moved and MoveFailed are among the events", "Moved " in events and "MoveFailed" in events)
 
@@ -373,14 +375,19 @@ def main() -> int:
     """Exit code 0 only if each step was as it should be."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument(
-        "--state", type=Path, default=ROOT / "build" / "demo", help="a directory to start from empty"
+        "--state",
+        type=Path,
+        default=ROOT / "build" / "demo",
+        help="directory for the cluster state; an earlier demo in it is deleted",
     )
     parser.add_argument("--keep", action="store_true", help="leave the cluster running")
     options = parser.parse_args()
     state = free_folder(options.state.resolve())
     marker = state / ".kube32-demo"
     if state.exists() and any(state.iterdir()) and not marker.exists():
-        print(f"{state} is not empty and is not from an earlier demo", file=sys.stderr)
+        print(
+            f"{state} is not empty and is not from an earlier demo; choose another --state", file=sys.stderr
+        )
         return 2
     shutil.rmtree(state, ignore_errors=True)
     state.mkdir(parents=True)

@@ -29,9 +29,9 @@ def expect_count(fleet: Fleet, expected: int) -> None:
     for site in SITES:
         with direct.open(fleet.endpoint(site, "counter"), timeout=120) as response:
             count = json.load(response)["count"]
-        print(f"The counter in {site} answers {count}.", flush=True)
+        print(f"The counter in {site} returned {count}.", flush=True)
         if count != expected:
-            raise BuildError(f"expected {expected}: the pod has lost its state")
+            raise BuildError(f"expected the count {expected}, not {count}: the pod has lost its state")
 
 
 def demo(fleet: Fleet, firmware: Path) -> None:
@@ -44,7 +44,7 @@ def demo(fleet: Fleet, firmware: Path) -> None:
     for site, account in accounts.items():
         fleet.bridge(site, account)
     fleet.until(
-        "schedulable Nodes",
+        "the Nodes are schedulable",
         lambda: "not-ready" not in str([n["spec"] for n in fleet.api("/api/v1/nodes")["items"]]),
     )
     show(fleet, "kubectl", "get", "nodes")

@@ -212,13 +212,16 @@ class Demo:
         """Moves the machine while it is asked."""
         say(title)
         before, stream = self.address("counter"), Stream()
-        self.until("the guest answers the stream", lambda: stream.counts)
+        self.until("the guest responds to requests", lambda: stream.counts)
         self.run(*command)
         here = len(stream.counts)
-        self.until("the guest answers on its new node", lambda: len(stream.counts) > here + 3)
+        self.until("the guest responds on its new node", lambda: len(stream.counts) > here + 3)
         stream.stop()
         counts = stream.counts
-        self.check(f"it left {before} for {self.address('counter')}", self.address("counter") != before)
+        self.check(
+            f"the machine migrated from {before} to {self.address('counter')}",
+            self.address("counter") != before,
+        )
         rises = all(one < two for one, two in itertools.pairwise(counts))
         self.check(
             f"{len(counts)} responses from {counts[0]} to {counts[-1]}: none repeated or decreased", rises
@@ -253,7 +256,7 @@ class Demo:
             f"  transfers in the first database: {kept[2]}; in the second, which started from the copy: {found[2]}"
         )
         self.check("the database is consistent in the copy", "consistent after" in said)
-        self.check("the second machine has what the first had saved", found[2] >= saved)
+        self.check("the second machine has the transfers made before the snapshot", found[2] >= saved)
         self.run("kaironctl", "delete", "second")
 
     def stop(self) -> None:
@@ -296,7 +299,7 @@ def main() -> int:
     try:
         demo.cluster()
         demo.machine()
-        demo.move("It migrates while it serves requests", "kaironctl", "migrate", "counter")
+        demo.move("The machine migrates while it serves requests", "kaironctl", "migrate", "counter")
         node = next(name for name, address in NODES.items() if address == demo.address("counter"))
         demo.move("Its node is evacuated", "kaironctl", "evacuate", node)
         demo.run("kubectl", "uncordon", node)

@@ -90,7 +90,7 @@ def word_list(words: Iterable[str]) -> str:
     """The text of a C++ WordList. Raises ValueError if a word is empty or contains a space."""
     listed = list(words)
     if " ".join(listed).split() != listed:
-        raise ValueError(f"not a list of words: {listed}")
+        raise ValueError(f"a word is empty or contains a space: {listed}")
     return " ".join(listed)
 
 

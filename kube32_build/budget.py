@@ -62,13 +62,13 @@ def grown(now: Sizes, before: dict[str, Any]) -> list[str]:
             if size > most:
                 what = "bytes of code" if kind == "code" else "bytes of static RAM"
                 faults.append(
-                    f"{room}: {size} {what}, {before[kind].get(room, 0)} accepted{_growers(room, now, before)}"
+                    f"{room}: {size} {what}, the baseline is {before[kind].get(room, 0)}{_growers(room, now, before)}"
                 )
     for name, way in now.stacks.items():
         old = before["stacks"][name]
         if way.bytes > _most("stacks", old.get("bytes", 0)):
             faults.append(
-                f"stack, {name}: {way.bytes} bytes, {old.get('bytes', 0)} accepted; "
+                f"stack, {name}: {way.bytes} bytes, the baseline is {old.get('bytes', 0)}; "
                 f"the path is now {' > '.join(way.path)}"
             )
     return faults

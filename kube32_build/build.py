@@ -74,7 +74,7 @@ def build(board: boards.Board | str, variant: str = "release", target: str = "al
     if variant not in VARIANTS:
         raise BuildError(f'unknown variant "{variant}"; the variants are {", ".join(VARIANTS)}')
     if facts.chip == "qemu":
-        raise BuildError(f"{facts.id} is built by kube32_build.xtensa")
+        raise BuildError(f"{facts.id} needs the Xtensa cross-compiler, so it has no host build")
     if sys.platform != "linux" and target in ("all", "k32node"):
         raise BuildError("k32node needs Linux; kube32-build build BOARD builds for a real board")
     capped = facts.chip != "host"

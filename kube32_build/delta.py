@@ -15,7 +15,9 @@ def encode(base: bytes, data: bytes) -> bytes:
     """Raises ValueError if both together exceed 64 KiB."""
     text, output, literals = base + data, bytearray(), bytearray()
     if len(text) > 1 << 16:
-        raise ValueError(f"{len(data)} bytes are too many for 16-bit offsets")
+        raise ValueError(
+            f"the base and the data ({len(text)} bytes) exceed the 64 KiB limit of 16-bit offsets"
+        )
     seen: dict[bytes, list[int]] = defaultdict(list)
 
     def flush() -> None:

@@ -63,7 +63,7 @@ def _is_up_to_date(board: Board, folder: Path) -> bool:
 def _compile(board: Board, folder: Path) -> None:
     command = _command(os.environ, folder)
     tool = "ESP-IDF" if idf_command(os.environ) else "PlatformIO"
-    print(f"{' '.join(command[:-1])} builds {folder}", file=sys.stderr, flush=True)
+    print(f"Building {folder} with {' '.join(command[:-1])}", file=sys.stderr, flush=True)
     done = subprocess.run(command, cwd=folder, stdout=sys.stderr, check=False)
     if done.returncode != 0:
         raise BuildError(f"{tool} could not build {board.id}: see its output above")

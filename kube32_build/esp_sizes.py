@@ -230,7 +230,7 @@ def _with_names(symbols: Sequence[Symbol]) -> Iterator[Symbol]:
 def report(found: Sizes, changes: dict[str, int] | None) -> str:
     """A program's sizes, each group with its largest first; then what has changed since another build."""
     share = found.image / found.slot
-    lines = [f"{found.image:9}  image, {share:.0%} of its partition's {found.slot}"]
+    lines = [f"{found.image:9}  image, {share:.0%} of its partition's {found.slot} bytes"]
     lines += [f"{found.static_ram:9}  static internal SRAM"]
     lines += [f"{size:9}  {name}" for name, size in found.regions.items()]
     for task, stack in found.stacks.items():

@@ -70,7 +70,7 @@ class Fleet:
                 if process.poll() is not None:
                     raise BuildError(f"{name} exited with status {process.returncode}:\n{self.log(name)}")
             if time.monotonic() > deadline:
-                raise BuildError(f"not within {timeout_s:g} s: {what}")
+                raise BuildError(f"timed out after {timeout_s:g} s waiting for this condition: {what}")
             time.sleep(0.1)
         return found
 
@@ -162,7 +162,7 @@ class Fleet:
         selector = f"kubernetes.io/service-name={service},kube32.io/site={site}"
         path = f"/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?labelSelector={selector}"
         found = self.until(
-            f"an endpoint of {service}",
+            f"Service {service} has a ready endpoint",
             lambda: [item for item in self.api(path)["items"] if item["endpoints"][0]["conditions"]["ready"]],
         )
         return f"http://{HOST}:{found[0]['ports'][0]['port']}"

@@ -71,7 +71,7 @@ def make(
     check(board, contents)
     if folder.exists() and any(folder.iterdir()) and not (folder / FLASH_JSON).is_file():
         raise BuildError(
-            f"{folder} is not empty, and has no images of kube32-build: choose another directory with -o"
+            f"{folder} is not empty, and was not written by kube32-build image: choose another directory with -o"
         )
     part_folder = folder.with_name(f"{folder.name}.part")  # of somebody who was killed
     shutil.rmtree(part_folder, ignore_errors=True)
@@ -128,7 +128,9 @@ def check(board: Board, contents: dict[Part, bytes]) -> None:
     """Raises BuildError if the parts are not a firmware for this board."""
     slots = _app_slots(contents)
     if not slots:
-        raise BuildError(f"there is no partition table for {partitions.TABLE_AT:#x}")
+        raise BuildError(
+            f"the firmware has no partition table with an app partition at offset {partitions.TABLE_AT:#x}"
+        )
     programs = {part: content for part, content in contents.items() if part.offset in slots}
     if (end := max(part.offset + len(content) for part, content in contents.items())) > board.flash_bytes:
         raise BuildError(f"the parts end at {end:#x}, beyond the flash of {board.id}")
@@ -152,7 +154,7 @@ def check(board: Board, contents: dict[Part, bytes]) -> None:
         if part in programs and (more := len(content) - slots[part.offset].size) > 0:
             slot = slots[part.offset]
             raise BuildError(
-                f"{part.path} has {len(content)} bytes, which exceeds its partition {slot.name} by {more}"
+                f"{part.path} has {len(content)} bytes, which exceeds its partition {slot.name} by {more} bytes"
             )
 
 

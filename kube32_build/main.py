@@ -170,7 +170,7 @@ def set_up_toolchain() -> None:
 
 
 @app.command("emulate", context_settings={"ignore_unknown_options": True, "allow_interspersed_args": False})
-@click.argument("arguments", nargs=-1, metavar="[VERB ...]")
+@click.argument("arguments", nargs=-1, metavar="[SUBCOMMAND ...]")
 @click.option("--icount", "count", is_flag=True, help="Derive the clock from the instruction count.")
 def emulate_core(arguments: Sequence[str], count: bool) -> None:
     """Run k32core on an emulated Xtensa.
@@ -228,7 +228,9 @@ def _show_core(accept: bool) -> None:
     elif before.get("compiler") != toolchain.version():
         print(f"no baseline sizes exist for gcc {toolchain.version()}; record them with --accept")
     elif faults := budget.grown(now, before):
-        raise failing.failed("the core has grown:\n" + "\n".join(faults))
+        raise failing.failed(
+            "the core has grown; if that is intended, record it with --accept:\n" + "\n".join(faults)
+        )
 
 
 @app.command("partitions")

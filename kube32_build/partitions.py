@@ -263,7 +263,7 @@ def _faults(partitions: list[Partition], flash_bytes: int, worker_only: bool) ->
             f"{placed[-1].name} ends at {placed[-1].end:#x}, beyond the end of the flash at {flash_bytes:#x}",
         )
     if (len(partitions) + 1) * _ENTRY.size >= TABLE_BYTES:
-        yield partitions[-1].line, f"{len(partitions)} partitions are more than the table holds"
+        yield partitions[-1].line, f"{len(partitions)} partitions exceed the capacity of the partition table"
     yield from _missing(partitions, worker_only)
 
 

@@ -146,7 +146,7 @@ def _extract(source: dict[str, Any]) -> None:
             if not wanted:
                 break
     if wanted:
-        raise BuildError(f"{archive}: has no {', '.join(sorted(wanted))}")
+        raise BuildError(f"{archive} does not contain {', '.join(sorted(wanted))}")
     if downloaded:
         shutil.rmtree(archive.parent)
 

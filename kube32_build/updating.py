@@ -168,7 +168,7 @@ def _built(node: Standing, known: Sequence[Board], name: str) -> Path:
     fitting = own or [board for board in fitting if board.id == name] or fitting
     built = {board.id: found for board in fitting if (found := _programs(board))}
     if not built:
-        raise CliError(f"nothing is built for {node.node}: {_command(fitting)}, or give --image FILE")
+        raise CliError(f"nothing is built for {node.node}: run {_command(fitting)}, or give --image FILE")
     if len(built) > 1:
         raise CliError(
             f"node {node.node} does not report its board, and {' and '.join(built)} are built: give --image FILE"

@@ -69,7 +69,7 @@ def read(folder: Path, *, from_archive: bool = False) -> Firmware:
     table = next((data for part, data in found if part.offset == TABLE_AT), b"")
     partitions = from_binary(table)
     if not partitions:
-        raise DeviceError(f"{folder} has no partition table for {TABLE_AT:#x}", Exit.INPUT)
+        raise DeviceError(f"{folder} has no partition table at offset {TABLE_AT:#x}", Exit.INPUT)
     for part, data in found:
         if fault := _fault(part, len(data), partitions):
             raise DeviceError(f"{part.path}: {fault}", Exit.INPUT)
@@ -160,5 +160,5 @@ def _fault(part: Part, size: int, partitions: list[Partition]) -> str:
             if one.name in ("nvs", "journal"):
                 return f"it would overwrite the partition {one.name} of the board"
             if part.offset + size > one.end:
-                return f"its {size} bytes exceed the partition {one.name} by {part.offset + size - one.end}"
+                return f"its {size} bytes exceed the partition {one.name} by {part.offset + size - one.end} bytes"
     return ""

@@ -133,7 +133,7 @@ def check_board(board: Board, facts: Facts, wishes: Wishes, known: Sequence[Boar
     """Raises DeviceError if this board's firmware is not for this chip or port. Returns a warning, or ""."""
     if facts.chip != board.chip:
         raise DeviceError(
-            f"this is an {facts.chip}, and {board.id} has an {board.chip}. {_UNTOUCHED}", Exit.BOARD
+            f"this chip is an {facts.chip}, but {board.id} has an {board.chip}. {_UNTOUCHED}", Exit.BOARD
         )
     check_unlocked(facts)
     if not wishes.ignore_psram and (mismatch := matching.psram_mismatch(board, facts, known)):

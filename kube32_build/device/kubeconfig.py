@@ -90,7 +90,7 @@ def summary(access: Access, target: Path) -> str:
 
 def read(console: Console) -> Access:
     """Asks until an answer is intact: a UART loses bytes, and log lines interleave. Raises DeviceError."""
-    problem = "the board does not answer on its console"
+    problem = "the board is not responding on its console"
     for _ in range(_ATTEMPTS):
         answer = console.ask("KUBECONFIG", provisioning.ANSWER_S)
         if answer is None:
@@ -100,7 +100,7 @@ def read(console: Console) -> Access:
             raise DeviceError(provisioning.OLD_FIRMWARE if cause == answer.text else cause, Exit.BOARD)
         if access := _decode(dict(answer.facts)):
             return access
-        problem = "the board's answer to KUBECONFIG is damaged; check the cable"
+        problem = "the board's response to KUBECONFIG is corrupted; check the cable"
     raise DeviceError(problem, Exit.BOARD)
 
 

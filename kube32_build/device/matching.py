@@ -45,7 +45,7 @@ def port_mismatch(board: Board, facts: Facts) -> str:
 def package_mismatch(board: Board, facts: Facts) -> str:
     """Why this chip is not the one on such a board; "" if it may be."""
     if board.flash_in_package and facts.flash_in_package is False:
-        return f"this chip has no flash in its package, unlike that of {board.id}"
+        return f"this chip has no flash in its package, unlike the chip of {board.id}"
     return ""
 
 

@@ -110,7 +110,7 @@ def check(settings: Settings) -> None:
 def _check_wifi(network: str, password: str) -> None:
     if "\0" in network or len(_raw(network)) > _NETWORK_BYTES:
         raise _wrong(
-            f'the network "{shown(_raw(network))}" has a zero byte, or more than {_NETWORK_BYTES} bytes'
+            f'the Wi-Fi SSID "{shown(_raw(network))}" has a zero byte, or more than {_NETWORK_BYTES} bytes'
         )
     is_passphrase = _LEAST_PASSWORD <= len(_raw(password)) <= _MOST_PASSWORD and "\0" not in password
     if password and not is_passphrase and not _RAW_KEY.fullmatch(password):
@@ -128,7 +128,7 @@ def _check_cluster(url: str, token: str) -> None:
     if not url or not token:
         raise _wrong("a control plane's URL and token must be given together; kube32-sim invite prints both")
     if not token.isascii() or " " in token or (url.startswith("https:") and "." not in token):
-        raise _wrong("the token is not one that kube32-sim invite or kube32-cli node add prints")
+        raise _wrong("invalid token: use the one that kube32-sim invite or kube32-cli node add prints")
 
 
 def _wrong(text: str) -> DeviceError:
@@ -140,7 +140,7 @@ def read_invitation(text: str) -> Settings:
     url, token, name = _URL.search(text), _TOKEN.search(text), _NAME.search(text)
     if url is None or token is None:
         raise _wrong(
-            "standard input has no URL with a --token, as kube32-sim invite and kube32-cli node add print them"
+            "standard input has no URL with a --token; pipe in the output of kube32-sim invite or kube32-cli node add"
         )
     by_name = _BOARD_URL.search(text)
     return Settings(url=by_name[1] if by_name else url[0], token=token[1], name=name[1] if name else "")

@@ -110,7 +110,10 @@ def write(port: Port, prepared: Prepared, screen: Terminal) -> None:
     with connected(whereabouts(port)) as loader:
         try:
             if loader.facts.mac != prepared.mac:
-                raise DeviceError(f"another board ({loader.facts.mac}) is at {port.path} now", Exit.BOARD)
+                raise DeviceError(
+                    f"another board ({loader.facts.mac}) is now connected at {port.path} instead of {prepared.mac}",
+                    Exit.BOARD,
+                )
             before = loader.read(journal.offset, journal.size)
             if images.has_cluster(before):
                 screen.say(f"The replaced cluster's journal is in {journals.save(before, prepared.mac)}.")

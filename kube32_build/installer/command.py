@@ -49,7 +49,7 @@ def _last_builds(known: Sequence[Board]) -> list[Path]:
             "no board is built: run kube32-build build BOARD, or name a release's image archives"
         )
     if missing := [board.id for board in known if board not in built and board.network == "wifi"]:
-        click.echo(f"kube32-build: left out, because they are not built: {', '.join(missing)}", err=True)
+        click.echo(f"kube32-build: skipped boards that are not built: {', '.join(missing)}", err=True)
     return [verbs.last_build(board) for board in built]
 
 

@@ -57,7 +57,9 @@ class Emulator:
                 if "return" in message:
                     return message["return"]
                 if "error" in message:
-                    raise BuildError(f"QEMU refuses {command}: {message['error']['desc']}. {machine.INSTALL}")
+                    raise BuildError(
+                        f"QEMU rejected {command}: {message['error']['desc']}. {machine.INSTALL}"
+                    )
         except TimeoutError:
             raise BuildError(f"QEMU did not respond to {command} within {_MONITOR_S} s") from None
         except OSError:

@@ -150,7 +150,9 @@ class CurrentCluster:
                 hint = (
                     ". The context must be a cluster that runs this version of Kube32; --context selects one"
                 )
-            raise DeviceError(f"the cluster refused: {error.message or error}{hint}", Exit.INPUT) from None
+            raise DeviceError(
+                f"the cluster rejected the request: {error.message or error}{hint}", Exit.INPUT
+            ) from None
 
 
 def _find_local(context: str, server: str) -> _Local | None:

@@ -25,7 +25,7 @@ _PATH = click.Path(path_type=Path)
     "--wifi",
     required=True,
     metavar="SSID",
-    help="A 2.4 GHz network. Prompts for its password unless KUBE32_WIFI_PASSWORD is set.",
+    help="Wi-Fi SSID (2.4 GHz). Prompts for the password unless KUBE32_WIFI_PASSWORD is set.",
 )
 @click.option("--name", default="", metavar="NAME", help="Node name (default: the name that the board has).")
 @control_plane_option
@@ -44,7 +44,7 @@ _PATH = click.Path(path_type=Path)
     "--address",
     default="",
     metavar="HOST",
-    help="Where the board reaches the control plane (default: detected).",
+    help="Address at which the board reaches the control plane (default: detected).",
 )
 @click.option(
     "--from",

@@ -54,8 +54,12 @@ class ControlPlaneSetup(BoardSetup):
     def _prepare(self, board: Board, former_name: str) -> Callable[[], None]:
         if self._lacks_psram or CONTROL_PLANE not in board.components:
             cause = (
-                "this board has no PSRAM" if self._lacks_psram else f"{board.id} does not list that component"
+                "it has no PSRAM"
+                if self._lacks_psram
+                else f"{board.id} does not list the component {CONTROL_PLANE}"
             )
-            raise DeviceError(f"it cannot be a control plane: {cause}. Nothing was written", Exit.BOARD)
+            raise DeviceError(
+                f"this board cannot be a control plane: {cause}. Nothing was written", Exit.BOARD
+            )
         self._ask_password()
         return lambda: None

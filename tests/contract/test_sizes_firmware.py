@@ -15,6 +15,11 @@ def test_the_core_takes_no_more_than_was_accepted() -> None:
     faults = budget.grown(now, before)
     if faults:
         pytest.fail(
-            "\n".join(["the core has grown; kube32-build size --accept writes it down", *faults]),
+            "\n".join(
+                [
+                    "the core has grown; if that is intended, record it with kube32-build size --accept",
+                    *faults,
+                ]
+            ),
             pytrace=False,
         )

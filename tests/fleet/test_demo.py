@@ -15,4 +15,4 @@ def test_the_demo_keeps_the_state_in_both_sites():
         program(name)
     done = subprocess.run([sys.executable, ROOT / "examples/fleet_demo.py"], capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr
-    assert done.stdout.endswith("The counter in office answers 3.\nThe counter in shed answers 3.\n")
+    assert done.stdout.endswith("The counter in office returned 3.\nThe counter in shed returned 3.\n")

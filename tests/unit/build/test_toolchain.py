@@ -79,7 +79,7 @@ def test_a_file_that_an_archive_lacks_is_named(
 ) -> None:
     other = archive(tmp_path / "core.tar.xz", {"old/include/table.h": CONTENT})
     described(monkeypatch, sources=[{"archive": str(other), "files": taken("include/table.h", CONTENT)}])
-    with pytest.raises(BuildError, match=r"core\.tar\.xz: has no include/table\.h"):
+    with pytest.raises(BuildError, match=r"core\.tar\.xz does not contain include/table\.h"):
         toolchain.set_up()
 
 

@@ -93,7 +93,7 @@ def test_a_dry_run_says_what_it_would_do_and_writes_nothing(run: Run, usb: Usb, 
 @pytest.mark.parametrize(
     ("chip", "sentence"),
     [
-        (new_chip(chip_id=5), "this is an esp32c3, and devkit has an esp32s3"),
+        (new_chip(chip_id=5), "this chip is an esp32c3, but devkit has an esp32s3"),
         (new_chip(flash_bytes=4 << 20), "this board has 4 MB of flash, and the firmware needs 8 MB"),
         (new_chip(security=1 << 2), "this chip is locked (secure download mode)"),
         (new_chip(secure_boot=True), "this chip boots only signed firmware (secure boot)"),

@@ -86,7 +86,7 @@ def test_an_archive_names_its_board_unless_the_chip_rules_that_out(refused, tmp_
     archive = images.archive(tmp_path / "release", "cardputer")
     said = refused("--from", archive, flash_in_package=True)
     assert "using cardputer (" in said and "plaintext" not in said
-    assert "no flash in its package, unlike that of cardputer" in refused("--from", archive, code=4)
+    assert "no flash in its package, unlike the chip of cardputer" in refused("--from", archive, code=4)
     said = refused("cardputer", "--from", archive)
     assert "warning: this chip has no flash in its package" in said and "using cardputer (" in said
 
@@ -118,7 +118,7 @@ def test_boards_with_the_same_hardware_are_a_question(refused, tmp_path, monkeyp
         (("devkit",), {"psram_mb": 8}, 4, "use the board devkit-octal"),
         (("--name", "Küche"), {}, 2, "invalid node name"),
         (("--address", "https://desk:1"), {}, 2, "without a port"),
-        (("devkit", "--control-plane"), {}, 4, "this board has no PSRAM"),
+        (("devkit", "--control-plane"), {}, 4, "this board cannot be a control plane: it has no PSRAM"),
         (("cardputer",), {"vendor": CP210X}, 4, "only on the chip's USB port: use the board devkit"),
         (("--control-plane", "--address", "desk"), {}, 2, "apply to a worker"),
         (("--context", "lab"), {}, 2, "no such file"),
