@@ -209,7 +209,7 @@ class Backup:
     def lease_renewed(self, *, node: object) -> str:
         """node {node} has reached the control plane again"""
     def other_ca(self) -> str:
-        """the server has another CA than this node's cluster. If the control plane was replaced, restore its backup, or join the node again"""
+        """the server's CA does not match this node's cluster CA. If the control plane was replaced, restore its backup, or join the node again"""
     def revoked(self) -> str:
         """the control plane does not accept this node's credentials. If the node was removed, or joined after the backup that was restored, join it again"""
 
@@ -239,7 +239,7 @@ class Card:
     def journal_moved(self) -> str:
         """the cluster's objects have moved to the microSD card, which must stay inserted from now on"""
     def journal_stays(self, *, cause: object) -> str:
-        """the journal stays in flash: {cause}"""
+        """the journal remains in flash: {cause}"""
     def journal_psram(self) -> str:
         """a journal on microSD needs 8 MB of PSRAM"""
     def journal_foreign(self, *, path: object) -> str:
@@ -257,7 +257,7 @@ class Code:
     def write_paused(self) -> str:
         """writing it failed repeatedly, and is retried with a back-off"""
     def differs(self) -> str:
-        """it differs when it is read back"""
+        """read-back verification failed"""
     def digest(self) -> str:
         """digest: expected the module's SHA-256 as 64 hex digits"""
 
@@ -491,9 +491,9 @@ class Migration:
     def data_replaced(self) -> str:
         """the checkpoint was replaced while its data was received"""
     def stream_short(self, *, found: object, expected: object) -> str:
-        """the stream ends after {found} of {expected} bytes"""
+        """the snapshot is truncated after {found} of {expected} bytes"""
     def no_answer(self) -> str:
-        """it does not answer"""
+        """it did not respond"""
     def closed(self) -> str:
         """it closed the connection"""
     def unknown_age(self) -> str:
@@ -557,7 +557,7 @@ class Mqtt:
     def many_filters(self, *, limit: object) -> str:
         """pods subscribe to more than {limit} topics; the others are ignored"""
     def outbox_full(self, *, topic: object) -> str:
-        """dropped a message on {topic}, because the broker is disconnected or does not keep up"""
+        """dropped a message on {topic}, because the broker is disconnected or too slow"""
     def lane_full(self, *, target: object) -> str:
         """dropped a message for {target}, because too many are waiting"""
     def undelivered(self, *, target: object) -> str:
@@ -581,7 +581,7 @@ class Mqtt:
 
 class Oci:
     def awaiting_pull(self, *, image: object) -> str:
-        """waiting for the control plane to pull {image}; a board cannot, and needs kube32-cli push or kube32-cli bridge"""
+        """waiting for the control plane to pull {image}; if it is a board, use kube32-cli push or kube32-cli bridge"""
 
 class Requests:
     def path_forbidden(self, *, user: object, verb: object, path: object) -> str:
@@ -641,9 +641,9 @@ class Requests:
     def deployment_instead(self) -> str:
         """a Deployment, which serves the same purpose"""
     def from_deployments(self) -> str:
-        """the Deployments that they are made from"""
+        """the Deployments they are derived from"""
     def from_services(self) -> str:
-        """the Services that they are made from"""
+        """the Services they are derived from"""
     def selector_syntax(self, *, what: object) -> str:
         """unable to parse requirement: {what}"""
     def selector_value(self, *, token: object) -> str:
@@ -807,7 +807,7 @@ class Roles:
     def unknown(self) -> str:
         """the roles are worker and control-plane"""
     def no_psram(self) -> str:
-        """a control plane needs PSRAM, and none was found: an empty cluster with one snapshot takes 313 KB, and the chip has about 315 KB for everything"""
+        """a control plane needs PSRAM, and none was found: an empty cluster with one snapshot needs 313 KB of the chip's roughly 315 KB of heap"""
     def no_component(self) -> str:
         """this image has no control plane: flash one whose board file lists the component control-plane"""
     def on_trial(self) -> str:
@@ -829,7 +829,7 @@ class Roles:
     def no_requests(self) -> str:
         """the API server received no authenticated request from the network"""
     def silent_gateway(self) -> str:
-        """the gateway does not answer: restarting the network driver"""
+        """the gateway is not responding: restarting the network driver"""
 
 class Signing:
     def missing(self, *, key: object) -> str:
@@ -861,7 +861,7 @@ class Workloads:
     def proxy_busy(self, *, limit: object) -> str:
         """{limit} requests to pods on other nodes are in progress, which is the limit (cluster_proxy_requests)"""
     def claim_elsewhere(self, *, namespace: object, name: object, node: object) -> str:
-        """claim {namespace}/{name} belongs to node {node}"""
+        """PVC {namespace}/{name} belongs to node {node}"""
     def computed_full(self, *, kind: object, name: object, limit: object) -> str:
         """{kind} {name} is not listed: Endpoints, EndpointSlices and ReplicaSets are limited to {limit} bytes in total (cluster_computed_bytes). Pods and traffic are not affected"""
     def routes_full(self, *, kind: object, limit: object) -> str:
@@ -895,13 +895,13 @@ class Blockers:
     def restarted(self) -> str:
         """container restarted during the freeze"""
     def many_containers(self, *, count: object) -> str:
-        """the pod has {count} containers, a snapshot holds the state of one"""
+        """the pod has {count} containers, but a snapshot holds only one"""
     def not_running(self, *, container: object) -> str:
         """container {container} is not running"""
     def foreign_function(self, *, table: object, index: object) -> str:
         """table {table} entry {index} holds a function of another module"""
     def digest_differs(self, *, running: object, named: object) -> str:
-        """the pod runs module {running}, its spec names {named}"""
+        """the pod runs module {running}, but its spec names {named}"""
     def digest_missing(self, *, digest: object) -> str:
         """module {digest} is no longer stored"""
     def empty_dir(self, *, volume: object, found: object, unit: object, limit: object) -> str:
@@ -919,17 +919,17 @@ class Refusals:
     def magic(self) -> str:
         """the snapshot does not begin with K32S"""
     def version(self, *, version: object, supported: object) -> str:
-        """the snapshot has version {version}, this node reads version {supported}"""
+        """the snapshot has version {version}, but this node reads version {supported}"""
     def flags(self, *, flags: object) -> str:
-        """the snapshot has flags {flags}, this node supports none"""
+        """the snapshot has flags {flags}, but this node supports none"""
     def image(self, *, found: object, expected: object) -> str:
-        """the snapshot was taken from module {found}, the pod runs {expected}"""
+        """the snapshot was taken from module {found}, but the pod runs {expected}"""
     def memory_limit(self, *, limit: object, found: object) -> str:
         """the pod's memory limit allows {limit} bytes, the snapshot holds {found}"""
     def memory_shape(self, *, bytes: object, pages: object) -> str:
         """the snapshot's memory of {bytes} bytes does not fill {pages} pages"""
     def memory_section(self, *, found: object, expected: object) -> str:
-        """the MEMORY section has {found} bytes, the header says {expected}"""
+        """the MEMORY section has {found} bytes, but the header declares {expected}"""
     def memory_missing(self) -> str:
         """the snapshot has no MEMORY section"""
     def memory_minimum(self, *, found: object, expected: object) -> str:
@@ -937,7 +937,7 @@ class Refusals:
     def memory_maximum(self, *, found: object, expected: object) -> str:
         """the snapshot's memory of {found} pages does not match the module's maximum of {expected}"""
     def globals_missing(self, *, expected: object) -> str:
-        """the snapshot has no GLOBALS section, the module has {expected} mutable globals"""
+        """the snapshot has no GLOBALS section, but the module has {expected} mutable globals"""
     def global_mismatch(self, *, index: object, found: object) -> str:
         """global {index} of type {found} does not match the module"""
     def globals_count(self, *, found: object, expected: object) -> str:
@@ -959,7 +959,7 @@ class Refusals:
     def section_limit(self, *, name: object, found: object, unit: object, limit: object) -> str:
         """section {name} has {found} {unit}, the limit is {limit}"""
     def section_count(self, *, found: object, limit: object) -> str:
-        """the snapshot announces {found} sections, the limit is {limit}"""
+        """the snapshot declares {found} sections, the limit is {limit}"""
     def text_utf8(self, *, name: object) -> str:
         """section {name} holds text that is not UTF-8"""
     def channel_handle(self, *, handle: object) -> str:
@@ -1467,11 +1467,11 @@ class Answers:
     def container_differs(self, *, wanted: object, found: object) -> str:
         """Precondition failed: containerID in precondition: {wanted}, containerID of the pod: {found}"""
     def phase_back(self, *, before: object, after: object) -> str:
-        """the phase cannot go from {before} to {after}"""
+        """status.phase cannot change from {before} to {after}"""
     def pod_on_its_way(self, *, pod: object) -> str:
         """pod {pod} is still migrating; the migration completes when it has started"""
     def data_restarted(self) -> str:
-        """the control plane has restarted since"""
+        """the snapshot was lost when the control plane restarted"""
     def data_displaced(self) -> str:
         """newer snapshots needed the space"""
     def data_damaged(self) -> str:
@@ -1483,7 +1483,7 @@ class Answers:
     def node_differs(self, *, wanted: object, found: object) -> str:
         """the pod is not on node {wanted} but on {found}"""
     def node_heard(self, *, node: object) -> str:
-        """node {node} has renewed its Lease: the pod may run there"""
+        """node {node} has renewed its Lease, so the pod may still be running there"""
     def log_unassigned(self, *, pod: object) -> str:
         """pod {pod} does not have a host assigned"""
     def log_waiting(self, *, container: object, pod: object, reason: object) -> str:
@@ -1497,7 +1497,7 @@ class Answers:
     def log_choose(self, *, pod: object, containers: object) -> str:
         """a container name must be specified for pod {pod}, choose one of: [{containers}]"""
     def log_moved(self, *, pod: object, node: object) -> str:
-        """pod {pod} has moved to node {node} and is not running there yet; request its log again"""
+        """pod {pod} has migrated to node {node} and is not running there yet; request its log again"""
     def log_previous(self, *, container: object, pod: object) -> str:
         """previous terminated container \"{container}\" in pod \"{pod}\" not found"""
     def log_parameter(self, *, value: object, name: object, rule: object) -> str:
@@ -1543,7 +1543,7 @@ class Answers:
     def join_csr(self, *, cause: object) -> str:
         """the certificate request is not valid: {cause}"""
     def join_body(self, *, what: object) -> str:
-        """a join needs {what}"""
+        """a join request needs {what}"""
     def join_address(self, *, address: object, limit: object) -> str:
         """\"{address}\" is not a valid node address; give 1 to {limit} IP addresses"""
     def plain_off(self, *, node: object) -> str:
@@ -1599,15 +1599,15 @@ class Answers:
     def port_forward_refused(self, *, path: object) -> str:
         """port-forward is not supported; send requests with kubectl get --raw {path}"""
     def computed(self, *, plural: object, source: object) -> str:
-        """{plural} can only be read here; write {source}"""
+        """{plural} are read-only here; write {source}"""
     def budget_refuses(self, *, budget: object, desired: object, healthy: object) -> str:
         """Cannot evict pod as it would violate the pod's disruption budget. The disruption budget {budget} needs {desired} healthy pods and has {healthy} currently"""
     def cannot_move(self, *, cause: object) -> str:
-        """; the pod cannot move instead: {cause}"""
+        """; the pod cannot be migrated instead: {cause}"""
     def evicted_to_wait(self, *, pod: object, cause: object) -> str:
-        """pod {pod} cannot move now ({cause}): its state is kept, and it resumes when a node has capacity"""
+        """pod {pod} cannot migrate now ({cause}): its state is kept, and it resumes when a node has capacity"""
     def evicted_without_state(self, *, pod: object, cause: object) -> str:
-        """pod {pod} cannot move ({cause}): it is deleted, and its state is lost"""
+        """pod {pod} cannot migrate ({cause}), so it is deleted and loses its state"""
     def pod_has_left(self, *, pod: object, node: object) -> str:
         """pod {pod} has already left the node of this eviction, and is now on {node}"""
     def daemon_pod(self) -> str:
@@ -1615,7 +1615,7 @@ class Answers:
     def no_other_node(self) -> str:
         """there is no other node that is Ready and not cordoned"""
     def stays_with_node(self, *, pod: object, cause: object, node: object) -> str:
-        """pod {pod} cannot move ({cause}) and has no owner to start it elsewhere: it stays on node {node}, which is shutting down"""
+        """pod {pod} cannot migrate ({cause}) and has no controller to recreate it, so it remains on node {node}, which is shutting down"""
     def exec_refused(self) -> str:
         """pods are WebAssembly modules without processes or a shell: nothing can be executed in them; kubectl logs -f shows what they print"""
 
@@ -1643,7 +1643,7 @@ class Failures:
     def target_cordoned(self, *, node: object) -> str:
         """node {node} is cordoned"""
     def target_refuses(self, *, node: object, reasons: object) -> str:
-        """node {node} cannot take it: {reasons}"""
+        """node {node} cannot accept the pod: {reasons}"""
     def target_both(self) -> str:
         """spec.target has both nodeName and nodeSelector"""
     def no_target(self, *, cause: object) -> str:
@@ -1651,7 +1651,7 @@ class Failures:
     def waits_for_node(self) -> str:
         """no other node has capacity; the pod's state is saved until one does"""
     def waits_with_source(self, *, node: object) -> str:
-        """no other node has capacity; the pod's state stays on {node} until one does, because the snapshot pool is full"""
+        """no other node has capacity; the pod's state is held on {node} until one does, because the snapshot pool is full"""
     def snapshot(self, *, node: object, cause: object) -> str:
         """node {node} sent no snapshot: {cause}"""
     def exceeds_pool(self, *, size: object, limit: object) -> str:
@@ -1669,17 +1669,17 @@ class Failures:
     def rolled_back(self, *, cause: object, node: object) -> str:
         """{cause}; the pod went back to {node}"""
     def rolled_back_unbound(self, *, cause: object, node: object) -> str:
-        """{cause}; node {node} is not Ready, the pod waits for the scheduler"""
+        """{cause}; node {node} is not Ready, so the pod waits for the scheduler"""
     def rolled_back_elsewhere(self, *, cause: object) -> str:
         """{cause}; the pod waits for the scheduler"""
     def pod_deleted(self, *, pod: object) -> str:
-        """pod {pod} was deleted during the move"""
+        """pod {pod} was deleted during the migration"""
     def container_missing(self, *, pod: object, container: object) -> str:
         """pod {pod} has no container {container}"""
     def container_many(self, *, pod: object, count: object) -> str:
         """pod {pod} has {count} containers; name one in spec.containerName"""
     def move_many(self, *, pod: object, count: object) -> str:
-        """pod {pod} has {count} containers; a checkpoint carries the state of one"""
+        """pod {pod} has {count} containers; only single-container pods can migrate"""
     def cancelled(self) -> str:
         """cancelled"""
     def api(self, *, cause: object) -> str:
@@ -2299,7 +2299,7 @@ class Store:
     def memory(self) -> str:
         """no memory left for the object"""
     def partial(self) -> str:
-        """the journal has more objects than there is memory for; the store is read-only until it restarts with more memory"""
+        """the journal's objects do not fit in memory; the store is read-only until it restarts with more memory"""
 
 class Warnings:
     def annotation_deprecated(self, *, name: object, successor: object) -> str:
@@ -2369,7 +2369,7 @@ class Board:
     def no_network(self) -> str:
         """there is no network yet"""
     def no_wifi(self) -> str:
-        """no Wi-Fi is set: K32_CMD:WIFI:<network>:<password>"""
+        """Wi-Fi is not configured: send K32_CMD:WIFI:<network>:<password>"""
     def wifi_not_found(self, *, network: object) -> str:
         """the Wi-Fi network \"{network}\" was not found: check its name, and that it is in range on 2.4 GHz"""
     def wifi_password(self, *, network: object) -> str:
@@ -2385,7 +2385,7 @@ class Board:
     def silent_driver(self) -> str:
         """the control plane is not responding: restarting the network driver"""
     def silent_board(self) -> str:
-        """the network stays down: saving the pods and restarting"""
+        """the network is still down: saving the pods and restarting"""
     def restarting(self) -> str:
         """restarting"""
     def miscomputes(self) -> str:
