@@ -53,7 +53,7 @@ async::Task<Error> ask_ca(async::Loop &loop, const Options &options, std::string
     }
     if (!whole || fingerprint(ca) != options.fingerprint) {
         co_return Error(ErrorKind::conflict,
-                        options.server + " is not the control plane that the token is from");
+                        options.server + " is not the control plane that issued the token");
     }
     co_return Error();
 }

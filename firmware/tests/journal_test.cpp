@@ -220,8 +220,8 @@ TEST_CASE("what a restart cannot use is left out and said") {
     REQUIRE(!log->commit(writes));
     CHECK(world.boot().count("/registry/") == 1);
     CHECK(world.journal().faults() ==
-          std::vector<std::string>{"the record of b'" + name(1) + "' holds no object",
-                                   "the record of b'" + name(2) + "' holds no object"});
+          std::vector<std::string>{"the record of b'" + name(1) + "' is not a valid object",
+                                   "the record of b'" + name(2) + "' is not a valid object"});
 }
 
 TEST_CASE("random work: a restart finds every write that was answered") {

@@ -66,7 +66,7 @@ void Store::load() {
         const bool good = is_utf8(write->key) && !Json::parse(*write->value, json);
         const uint32_t metadata = good ? json.member(0, "metadata") : Json::none;
         if (metadata == Json::none || json.type(metadata) != Json::Type::object) {
-            journal_->add_fault("the record of " + quoted(write->key) + " holds no object");
+            journal_->add_fault("the record of " + quoted(write->key) + " is not a valid object");
             continue;
         }
         EntryPtr entry = Entry::make(write->key, json, write->revision);

@@ -22,7 +22,7 @@ class Owners:
         except FileNotFoundError:
             pass
         except (OSError, ValueError, AttributeError) as error:
-            _LOG.error("recreating %s: %s", path, files.why(error))
+            _LOG.error("cannot read %s, so it is recreated: %s", path, files.why(error))
 
     def get(self, identity: str) -> str:
         """Returns the uid, "" if nobody knows it."""

@@ -62,7 +62,7 @@ class Quiesce:
                 await self._answer(machine, None if whole else _expired(answer))
                 self._until.pop(key, None)
         except RuntimeFault as error:
-            _LOG.warning("guest of machine %s: %s", "/".join(key), error)
+            _LOG.warning("cannot freeze or thaw the file systems of machine %s: %s", "/".join(key), error)
             raise NotYet(str(error)) from None
         except ApiError as error:
             if not error.is_outdated:

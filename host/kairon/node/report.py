@@ -83,7 +83,7 @@ class Report:
             try:
                 text = TEXTS[move("MachineMigration", phase, step.event).text]
             except LookupError as error:
-                _LOG.error("migration %s: %s", self._key[1], error)
+                _LOG.error("cannot update the phase of migration %s: %s", self._key[1], error)
                 return
             status = {**moved(migration, step.event, **values), **step.fields}
             _LOG.info("migration %s: %s", self._key[1], status["message"])

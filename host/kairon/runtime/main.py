@@ -140,7 +140,7 @@ class Daemon:
     default="",
     show_default=False,
     metavar="CIDR",
-    help="IPv4 range of guests in tap mode; the same on all nodes of a link.",
+    help="IPv4 range of guests in tap mode; must be the same on all nodes of a network segment.",
 )
 @click.option(
     "--tap-uplink",

@@ -168,7 +168,9 @@ def check(image: Image) -> list[str]:
     broken = []
     for key, record in sorted(image.object_records.items()):
         if not _is_object(image.scan.value(record)):
-            broken.append(f"{image.scan.place(record.address)}: the record of {_shown(key)} holds no object")
+            broken.append(
+                f"{image.scan.place(record.address)}: the record of {_shown(key)} is not a valid object"
+            )
     return image.faults + broken
 
 

@@ -76,7 +76,7 @@ async def set_broker(cluster: Cluster, flags: ConnectFlags) -> int:
             await _outcome(cluster, await _store(cluster, before))
             retries = f" (the control plane returns to its previous settings, for {before['url']})"
         raise CliError(f"{flags.url}: {error['message']}{hint}{retries}", 1)
-    print(f"connected to {flags.url}; Devices publish below {WORDS['root']}/{data['cluster']}/")
+    print(f"connected to {flags.url}; Devices publish under {WORDS['root']}/{data['cluster']}/")
     return 0
 
 

@@ -125,7 +125,7 @@ class EventRecorder:
             try:
                 await self._write(key, event)
             except Exception as error:
-                _LOG.warning("event not written: %s %s: %s", event["reason"], event["message"], error)
+                _LOG.warning("cannot write the event %s (%s): %s", event["reason"], event["message"], error)
 
     async def _write(self, key: Key, event: Obj) -> None:
         backoff = Backoff(_RETRY_FIRST_S, _RETRY_MAX_S)

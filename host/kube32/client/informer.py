@@ -110,9 +110,9 @@ class Informer:
                     await asyncio.sleep(self._poll_s)
                     continue
                 least_s = error.retry_after_s
-                _LOG.info("watch of %s: %s", self.kind, error)
+                _LOG.info("watch of %s failed; retrying: %s", self.kind, error)
             except (OSError, ValueError, LookupError) as error:
-                _LOG.info("watch of %s: %s", self.kind, str(error) or type(error).__name__)
+                _LOG.info("watch of %s failed; retrying: %s", self.kind, str(error) or type(error).__name__)
             except Exception:
                 self._version = ""
                 _LOG.exception("watch of %s failed", self.kind)

@@ -66,7 +66,7 @@ class Leader:
                     if await self._take():
                         return asked
             except (ApiError, OSError) as error:
-                _LOG.info("lease %s: %s", self._name, str(error) or type(error).__name__)
+                _LOG.info("cannot acquire lease %s: %s", self._name, str(error) or type(error).__name__)
             await asyncio.sleep(_RETRY_S)
 
     async def _keep(self, renewed: float) -> None:
@@ -80,7 +80,7 @@ class Leader:
                         return
                 renewed = asked
             except (ApiError, OSError) as error:
-                _LOG.info("lease %s: %s", self._name, str(error) or type(error).__name__)
+                _LOG.info("cannot renew lease %s: %s", self._name, str(error) or type(error).__name__)
                 if self._now() - renewed >= _GIVE_UP_S:
                     return
 
@@ -145,7 +145,7 @@ class Leader:
             async with asyncio.timeout(_RETRY_S):
                 self._note(await self._client.update("Lease", free))
         except (ApiError, OSError) as error:
-            _LOG.info("lease %s not released: %s", self._name, str(error) or type(error).__name__)
+            _LOG.info("cannot release lease %s: %s", self._name, str(error) or type(error).__name__)
 
     @staticmethod
     def _now() -> float:

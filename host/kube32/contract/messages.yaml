@@ -633,7 +633,7 @@ nodes:
   unreachable_reason:  Unreachable
   unreachable_message: "{cause}. The control plane cannot reach the kubelet; check firewalls and NAT"
   reachable_reason:    Reachable
-  reachable_message:   "The control plane reaches this node"
+  reachable_message:   "The control plane can reach this node"
   pod_not_ready_reason:  NodeNotReady
   pod_not_ready_message: "Node is not ready"
   evicted_reason:    DeletionByTaintManager
@@ -930,7 +930,7 @@ console:
 board:
   no_server: "no control plane is set: send K32_CMD:API:<url> and K32_CMD:TOKEN:<token>, which `kube32-sim invite` prints"
   control_plane: "this board was told to be a control plane, which this firmware cannot be yet; K32_CMD:ROLE:worker makes it a worker"
-  no_network: "there is no network yet"
+  no_network: "the network is not connected yet"
   no_wifi:   "Wi-Fi is not configured: send K32_CMD:WIFI:<network>:<password>"
   wifi_not_found: "the Wi-Fi network \"{network}\" was not found: check its name, and that it is in range on 2.4 GHz"
   wifi_password: "the Wi-Fi network \"{network}\" rejected the password"

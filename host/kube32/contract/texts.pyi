@@ -1809,7 +1809,7 @@ class Nodes:
     def reachable_reason(self) -> str:
         """Reachable"""
     def reachable_message(self) -> str:
-        """The control plane reaches this node"""
+        """The control plane can reach this node"""
     def pod_not_ready_reason(self) -> str:
         """NodeNotReady"""
     def pod_not_ready_message(self) -> str:
@@ -2367,7 +2367,7 @@ class Board:
     def control_plane(self) -> str:
         """this board was told to be a control plane, which this firmware cannot be yet; K32_CMD:ROLE:worker makes it a worker"""
     def no_network(self) -> str:
-        """there is no network yet"""
+        """the network is not connected yet"""
     def no_wifi(self) -> str:
         """Wi-Fi is not configured: send K32_CMD:WIFI:<network>:<password>"""
     def wifi_not_found(self, *, network: object) -> str:

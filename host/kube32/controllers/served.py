@@ -61,7 +61,7 @@ class ServedKinds:
         except Exception as error:
             self.failure = str(error) or type(error).__name__
             expected = isinstance(error, (ApiError, OSError, ValueError))
-            _LOG.info("discovery: %s", self.failure, exc_info=None if expected else error)
+            _LOG.info("API discovery failed: %s", self.failure, exc_info=None if expected else error)
             return
         self.failure = ""
         self.known.set()

@@ -93,7 +93,9 @@ class Listeners:
         except FileNotFoundError:
             return
         except (OSError, TableError) as error:
-            _LOG.warning("%s: %s; the control plane will send another one", self._file, error)
+            _LOG.warning(
+                "cannot read the route table %s: %s; the control plane will send it again", self._file, error
+            )
             return
         self._changed.set()
 
@@ -102,7 +104,7 @@ class Listeners:
         try:
             write_atomic(self._file, data, durable=False)
         except OSError as error:
-            _LOG.warning("%s: %s", self._file, error)
+            _LOG.warning("cannot store the route table %s: %s", self._file, error)
 
     async def _follow(self) -> None:
         while True:

@@ -97,7 +97,7 @@ def _rust(folder: Path, target: Path) -> None:
     programs = [t["name"] for t in crates if t["kind"] == ["bin"]]
     if not libraries and len(programs) != 1:
         raise SdkError(
-            f'{folder / "Cargo.toml"}: a pod needs crate-type = ["cdylib"] below [lib], or exactly one binary'
+            f'{folder / "Cargo.toml"}: a pod needs crate-type = ["cdylib"] in [lib], or exactly one binary'
         )
     triple = compilers.rust_target((compilers.RUST_TARGET,) if libraries else compilers.RUST_WASI_TARGETS)
     made = Path(facts["target_directory"]) / triple / "release" / f"{(libraries or programs)[0]}.wasm"

@@ -52,7 +52,8 @@ async def _checked_ca(server: str, token: JoinToken) -> str:
         raise StartError(f"{server} is not a Kube32 control plane that accepts nodes") from None
     if certificate.fingerprint(SHA256()).hex() != token.fingerprint:
         raise StartError(
-            f"{server} is not the control plane that the token is from: another cluster has this address, or "
-            "another host is impersonating it. Nothing was sent to it. Run kube32-sim invite again and compare"
+            f"{server} is not the control plane that issued the token: another cluster has this address, or "
+            "another host is impersonating it. Nothing was sent to it. "
+            "Run kube32-sim invite again, and compare the address and the token"
         )
     return certificate.public_bytes(Encoding.PEM).decode()

@@ -256,7 +256,7 @@ class Store:
                 if not isinstance(parsed["metadata"], dict):
                     raise TypeError
             except (ValueError, TypeError, KeyError):
-                journal.faults.append(f"the record of {write.key!r} holds no object")
+                journal.faults.append(f"the record of {write.key!r} is not a valid object")
                 continue
             self._tree.set(key, Entry(key, value, write.revision))
         self._revision = journal.first_revision

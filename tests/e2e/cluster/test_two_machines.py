@@ -64,7 +64,7 @@ def test_a_stranger_in_the_control_planes_place_is_told_nothing(machines: tuple[
     assert command
     other = re.sub(r"--token \w{8}", "--token 00000000", command[1])
     said = laptop.types(f"{other} --name second", code=2)
-    assert "is not the control plane that the token is from" in said
+    assert "is not the control plane that issued the token" in said
     for address, words in {
         "192.168.1.5:7000": "was it started with --network?",
         "192.168.1.99": "are both computers on one network?",

@@ -268,7 +268,7 @@ def test_a_key_cannot_steer_the_terminal(tmp_path: Path) -> None:
     write(file, [Write(b"/registry/\x1b[2Ja/\xc2\x9bx", b"no object", 0)])
     for verb in ("check", "stats", "dump"):
         assert "\x1b" not in run(verb, file)[1]
-    assert "the record of /registry/\\x1b[2Ja/\\x9bx holds no object" in run("check", file)[1]
+    assert "the record of /registry/\\x1b[2Ja/\\x9bx is not a valid object" in run("check", file)[1]
 
 
 @pytest.mark.long

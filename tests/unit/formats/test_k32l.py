@@ -216,7 +216,7 @@ def test_a_key_that_is_no_text_is_left_out_and_said() -> None:
     flash = flash_of((0, forged_header(0) + forged_record(0, 1, b"\xd5", b'{"metadata":{}}')))
     journal = Journal(boot(flash), LIMITS)
     assert Store(LIMITS, journal=journal).count("") == 0
-    assert journal.faults == ["the record of b'\\xd5' holds no object"]
+    assert journal.faults == ["the record of b'\\xd5' is not a valid object"]
 
 
 def fences() -> st.SearchStrategy[bytes]:

@@ -144,6 +144,6 @@ async def test_another_cluster_is_refused_before_it_is_told_the_secret(
     ours: Authority, stranger: Server
 ) -> None:
     token = JoinToken("0" * 64, SECRET)
-    with pytest.raises(StartError, match="is not the control plane that the token is from"):
+    with pytest.raises(StartError, match="is not the control plane that issued the token"):
         await trusted(stranger.url, token)
     assert stranger.asked == [NAMES.path_ca]

@@ -78,7 +78,7 @@ def test_an_object_that_is_no_json_is_left_out_and_said(world: World) -> None:
     )
     store = world.boot()
     assert [e.key for e in store.scan("/registry/")[0]] == ["/registry/a/good"]
-    assert world.journal.faults == ["the record of b'/registry/configmaps/default/bad' holds no object"]
+    assert world.journal.faults == ["the record of b'/registry/configmaps/default/bad' is not a valid object"]
 
 
 # --- when ---

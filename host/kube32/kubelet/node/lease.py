@@ -125,7 +125,7 @@ class LeaseThread:
             self._report(_cause_of(error))
             return False
         except Exception:
-            _LOG.exception("lease of node %s", self._node)
+            _LOG.exception("cannot renew the Lease of node %s", self._node)
             return False
         self._report("")
         if self.last_renewed is not None and sent - self.last_renewed >= self._fence_s:

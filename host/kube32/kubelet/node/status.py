@@ -100,10 +100,12 @@ class NodeStatus:
                 backoff.reset()
                 pause_s = self._limits.node_status_ms / 1000 * random.uniform(0.8, 1.0)
             except (ApiError, OSError) as error:
-                _LOG.info("status of node %s: %s", self._name, str(error) or type(error).__name__)
+                _LOG.info(
+                    "cannot update the status of node %s: %s", self._name, str(error) or type(error).__name__
+                )
                 pause_s = backoff.pause_s()
             except Exception:
-                _LOG.exception("status of node %s", self._name)
+                _LOG.exception("cannot update the status of node %s", self._name)
                 pause_s = backoff.pause_s()
             with suppress(TimeoutError):
                 async with asyncio.timeout(pause_s):

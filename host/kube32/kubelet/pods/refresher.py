@@ -65,7 +65,10 @@ class Refresher:
                     await self._renew(projected, source)
                 except (ConfigError, ApiError, OSError, TimeoutError) as error:
                     _LOG.info(
-                        "volume %s of pod %s/%s: %s", projected.volume["name"], *self._context.key, error
+                        "cannot update volume %s of pod %s/%s: %s",
+                        projected.volume["name"],
+                        *self._context.key,
+                        error,
                     )
             self._fixed = source.fixed
             if source.has_asked:

@@ -90,7 +90,11 @@ class Starts:
                 self._record.wait(text.reasons.no_memory(), str(full))
                 self._context.changed()
             except OSError as error:
-                _LOG.info("restore of pod %s/%s: %s", *self._context.key, str(error) or type(error).__name__)
+                _LOG.info(
+                    "cannot restore pod %s/%s; retrying: %s",
+                    *self._context.key,
+                    str(error) or type(error).__name__,
+                )
             await backoff.wait(least_s)
 
     async def _restore_from(self) -> str | None:

@@ -36,7 +36,7 @@ class StartTroubles:
             return False
         if not isinstance(error, (ModuleRefused, ConfigError, ApiError, OSError)):
             where = (self._record.name, *self._context.key)
-            _LOG.error("start of container %s of pod %s/%s", *where, exc_info=error)
+            _LOG.error("cannot start container %s of pod %s/%s", *where, exc_info=error)
         self._wait(text.reasons.config_error(), str(error) or type(error).__name__)
         return not isinstance(error, (ConfigError, OSError))
 

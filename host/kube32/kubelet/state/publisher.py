@@ -136,6 +136,11 @@ class PodPublisher:
                     await post_event(self._client, self._namespace, topic, payload, publisher=self.uid)
                 except (ApiError, OSError) as error:
                     self.lost += 1
-                    _LOG.info("event on topic %s of namespace %s is lost: %s", topic, self._namespace, error)
+                    _LOG.info(
+                        "cannot publish an event on topic %s in namespace %s, so it is lost: %s",
+                        topic,
+                        self._namespace,
+                        error,
+                    )
             with self._lock:
                 self._queue.popleft()

@@ -123,13 +123,13 @@ class StatusWriter:
         try:
             pod = await self._client.patch("Pod", self._name, patch, self._namespace, subresource="status")
         except ApiError as error:
-            _LOG.info("status of pod %s/%s: %s", self._namespace, self._name, error)
+            _LOG.info("cannot update the status of pod %s/%s: %s", self._namespace, self._name, error)
             answer = await self._judge(error, versioned=bool(version))
             if answer is not _Answer.AGAIN:
                 self._sent = before
             return answer, error.retry_after_s
         except OSError as error:
-            _LOG.info("status of pod %s/%s: %s", self._namespace, self._name, error)
+            _LOG.info("cannot update the status of pod %s/%s: %s", self._namespace, self._name, error)
             return _Answer.AGAIN, 0
         self._sent = status
         self._observe(pod)
