@@ -35,9 +35,9 @@ async def fence(cluster: Cluster, name: str, reason: str, wait_s: float, discard
         raise CtlError(
             f"nodes {source} and {target} are both reachable: use kaironctl recover {name_of(migration)}"
         )
-    raise CtlError(
-        f"node {node or '(none)'} of machine {name} is reachable: stop or migrate the machine instead"
-    )
+    if not node:
+        raise CtlError(f"machine {name} is not assigned to a node, so there is nothing to fence")
+    raise CtlError(f"node {node} of machine {name} is reachable: stop or migrate the machine instead")
 
 
 async def _migration(cluster: Cluster, machine: Obj) -> Obj | None:

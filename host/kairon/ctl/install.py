@@ -174,14 +174,18 @@ async def doctor(cluster: Cluster) -> int:
     except ApiError as error:
         if not error.is_not_found:
             raise
-        say(False, "CRDs are not installed", "kaironctl install")
+        say(False, "CRDs are not installed", "run kaironctl install")
         return 1
     leases = {
         name_of(lease): lease for lease in (await cluster.client.list("Lease", NAMES.system_namespace)).items
     }
     holder = spec_of(leases.get(NAMES.lease_controller, {})).get("holderIdentity")
     alive = bool(holder) and is_fresh(leases[NAMES.lease_controller])
-    say(alive, f"a controller is running{f' ({holder})' if alive else ''}", "start kairon-controller")
+    say(
+        alive,
+        f"a controller is running ({holder})" if alive else "no controller is running",
+        "start kairon-controller",
+    )
     agents = 0
     for node in (await cluster.client.list("Node")).items:
         if labels_of(node).get(NAMES.label_capable) != "true":
@@ -191,11 +195,11 @@ async def doctor(cluster: Cluster) -> int:
         agents += fresh
         say(
             fresh,
-            f"node {name_of(node)} has an agent",
+            f"node {name_of(node)} has {'an' if fresh else 'no running'} agent",
             f"start kairon-node --name {name_of(node)} on that host",
         )
         if lease is not None and fresh and not annotation(lease, NAMES.ann_relay):
-            say(False, f"node {name_of(node)} has a relay for consoles", "see the agent's log")
+            say(False, f"node {name_of(node)} has no relay for consoles", "see the agent's log")
     say(agents > 0, f"{agents} node{'s' * (agents != 1)} can run machines", "start kairon-node --register")
     return 1 if faults else 0
 

@@ -317,20 +317,20 @@ main.commands.update(sandboxes.commands.commands)
     type=click.IntRange(min=0),
     default=0,
     metavar="MBPS",
-    help="Bandwidth limit for copying the local disk and memory, in Mbit/s.",
+    help="Bandwidth limit for copying the local disk and memory, in Mbit/s; 0 defers to any MigrationPolicy.",
 )
 @click.option(
     "--max-downtime",
     type=click.IntRange(min=0),
     default=0,
     metavar="MS",
-    help="Maximum downtime at switchover.",
+    help="Maximum downtime at switchover; 0 means 300 ms.",
 )
 @click.option(
     "--channels",
     type=click.IntRange(0, 255),
     default=0,
-    help="Number of parallel connections for the memory transfer (multifd).",
+    help="Number of parallel connections for the memory transfer (multifd); 0 disables multifd.",
 )
 @click.option("--discard-disk", is_flag=True, help="With --strategy cold: delete the machine's local disk.")
 @click.option(

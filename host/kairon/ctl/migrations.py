@@ -66,10 +66,9 @@ async def cancel(cluster: Cluster, name: str) -> None:
         print(f"migration {name} had not started, and was deleted")
         return
     if not is_cancellable(migration):
-        strategy = status_of(migration).get("effectiveStrategy") or "no"
         raise CtlError(
-            f"migration {name} is {phase_of(migration).name} with {strategy} strategy: "
-            "only a live migration that is Starting or Running can be cancelled"
+            f"cannot cancel migration {name} in phase {phase_of(migration).name}: "
+            "once started, only a live migration in phase Starting or Running can be cancelled"
         )
     await cluster.client.patch(MIGRATION, name, {"spec": {"cancel": True}}, cluster.namespace)
     print(f"migration {name} is being cancelled; the machine remains on its source node")

@@ -110,7 +110,7 @@ async def websocket(
         except aiohttp.WSServerHandshakeError as error:
             reason = unquote(error.headers.get(NAMES.header_reason, "")) if error.headers else ""
             raise CtlError(
-                reason or f"the console of machine {name} cannot be opened (HTTP {error.status})"
+                reason or f"cannot connect to machine {name}: the node responded with HTTP {error.status}"
             ) from None
         async with socket:
             yield socket

@@ -41,8 +41,8 @@ image_download: {message: "cannot download image {url}: {error}"}
 image_fetching: {message: "the image is being downloaded from {url}"}
 claim_missing: {message: "PersistentVolumeClaim {name} not found"}
 claim_elsewhere: {message: "node {node} has no storage for unbound PVCs: start its agent with --claims"}
-claim_not_here: {message: "the disk of PersistentVolumeClaim {name} was created by node {other} and is not visible on node {node}: the nodes must share the --claims directory"}
-claim_source: {message: "the PVC's data source, {kind} {name}, does not exist or cannot be copied"}
+claim_not_here: {message: "the disk of PersistentVolumeClaim {name} was created by node {other} and is not visible on node {node}: the nodes must share the kairon-node --claims directory"}
+claim_source: {message: "the PVC's data source, {kind} {name}, does not exist or is not a VolumeSnapshot"}
 claim_bound: {message: "PersistentVolumeClaim {name} is bound to volume {volume} (driver: {driver}), which Kairon cannot attach: {why}"}
 claim_provisioned: {message: "PersistentVolumeClaim {name} is being provisioned by driver {driver}, and is not bound yet"}
 claim_deleting: {message: "PersistentVolumeClaim {name} is being deleted"}
@@ -59,7 +59,7 @@ policy_invalid: {message: "{why}; the policy denies every destination until it i
 cilium_disabled: {message: "Cilium sync is disabled: start kairon-controller with --cilium-policy-sync"}
 cilium_missing: {message: "the CiliumNetworkPolicy CRD is not installed"}
 cilium_foreign: {message: "CiliumNetworkPolicy {name} exists and does not belong to this policy"}
-cilium_partial: {message: "a CiliumNetworkPolicy cannot express {fields}"}
+cilium_partial: {message: "the CiliumNetworkPolicy omits {fields}, which it cannot express"}
 not_offered: {message: "{field} is not supported by this node's runtime"}
 devices_missing: {message: "ResourceClaim {name} is not allocated: Kubernetes allocates a claim when a Pod that names it is scheduled"}
 device_elsewhere: {message: "the devices of ResourceClaim {name} are not on node {node}"}
@@ -116,9 +116,9 @@ migration_machine_gone: {reason: MigrationCancelled, message: "machine {machine}
 why_no_machine: {message: "machine {machine} not found"}
 why_not_placed: {message: "machine {machine} is not scheduled yet"}
 why_other_migration: {message: "migration {migration} of the same machine is in progress"}
-why_cluster_limit: {message: "{active} migrations are in progress, and the cluster's limit is {most}"}
-why_node_limit: {message: "{active} migrations are in progress on node {node}, and its limit is {most}"}
-why_policy_limit: {message: "{active} migrations are in progress under MigrationPolicy {policy}, and its limit is {most}"}
+why_cluster_limit: {message: "{active} migration(s) are in progress, and the cluster's limit is {most}"}
+why_node_limit: {message: "{active} migration(s) are in progress on node {node}, and its limit is {most}"}
+why_policy_limit: {message: "{active} migration(s) are in progress under MigrationPolicy {policy}, and its limit is {most}"}
 why_sandbox: {message: a sandbox cannot be live-migrated}
 why_backend: {message: "backend {backend} supports only cold migration"}
 why_volume: {message: "the machine's {driver} volume supports only cold migration (live migration requires an iscsi volume, or a hostPath or local volume with volumeMode Filesystem)"}
@@ -141,7 +141,7 @@ snapshot_failed: {reason: SnapshotFailed, type: Warning, message: "{why}"}
 note_not_frozen: {message: "; the guest was not quiesced throughout, so the snapshot may be inconsistent"}
 why_no_volumes: {message: "machine {machine} has no volumes, and a snapshot does not include the local disk"}
 why_saved_before: {message: "VolumeSnapshot {name} already exists from an earlier snapshot: delete it, or choose another name"}
-why_wrong_volume: {message: "VolumeSnapshot {name} was taken by a CSI driver and lacks the guest's data, which is in a file in the --claims directory"}
+why_wrong_volume: {message: "VolumeSnapshot {name} was taken by a CSI driver and lacks the guest's data, which is in a file in the kairon-node --claims directory: take a new snapshot with kairon-storage instead of the CSI driver"}
 note_retrying: {message: "; waiting for the storage driver to retry {error}"}
 why_no_size: {message: "the size of VolumeSnapshot {name} is unknown: set spec.storageSize"}
 why_no_storage: {message: "the VolumeSnapshot CRD is not installed: run kaironctl install --storage"}
@@ -169,6 +169,6 @@ why_broken: {message: "the transfer failed: {why}"}
 why_not_loaded: {message: "the transfer finished, but node {target} did not load the machine: {why}"}
 why_recovered: {message: "manual recovery returned the machine to its source node"}
 recovery_no_reason: {message: "spec.recovery.reason is required"}
-recovery_other_diagnosis: {message: "{action} requires the diagnosis {needed}, but it is now {found}: review status.recovery"}
+recovery_other_diagnosis: {message: "{action} requires both the acknowledged and the current diagnosis to be {needed} (the current one is {found}): review status.recovery"}
 recovery_refused: {message: "node {target} rejected the recovery action: {why}"}
 recovery_silent: {message: "node {target} does not respond and may be running the machine; after confirming that it is powered off, run kaironctl fence {machine}"}

@@ -59,7 +59,10 @@ async def _relayed(cluster: Cluster, action: str, name: str, form: Mapping[str, 
         )
         return f"{done['stdout']}{done['stderr']}[exit code {done['exit_code']}]"
     if action != "state":
-        raise CtlError(f"unknown action {action}")
+        raise CtlError(
+            f'unknown action "{action}": expected {", ".join(_POWER)}, migrate, cancel, recover, snapshot, '
+            "restore, evacuate, uncordon, logs, exec, state, console or vnc"
+        )
     if form["action"] not in ("list", "save", "restore", "delete"):
         raise CtlError(f'invalid state operation "{form["action"]}": expected list, save, restore or delete')
     if form["action"] != "list":

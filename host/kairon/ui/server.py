@@ -75,7 +75,7 @@ class Dashboard:
     async def _act(self, request: web.Request) -> web.Response:
         body, action = await request.json(), request.match_info["action"]
         if not isinstance(body, dict) or not all(isinstance(value, str) for value in body.values()):
-            raise ValueError("the body must be an object of strings")
+            raise ValueError("the request body must be a JSON object with string values")
         form = defaultdict(str, body)
         cluster = replace(self._cluster, namespace=form["namespace"] or self._cluster.namespace)
         if action in ("console", "vnc"):
