@@ -42,7 +42,10 @@ class BoundVolumes:
                 claim, _SELECTED_NODE
             ):
                 await self._annotate(claim, _SELECTED_NODE, self._options.node)
-            raise Impossible(f"waiting for CSI driver {storage['provisioner']} to provision {name_of(claim)}")
+            raise Impossible(
+                f"waiting for CSI driver {storage['provisioner']} to provision "
+                f"PersistentVolumeClaim {name_of(claim)}"
+            )
 
     async def disk(self, machine: Obj, claim: Obj) -> Obj:
         """Prepares a claim's volume and returns the fields of its disk for the runtime."""
@@ -55,7 +58,7 @@ class BoundVolumes:
         owner = (spec.get("claimRef") or {}).get("uid")
         if owner != uid_of(claim):
             raise (Impossible if owner else NotYet)(
-                f"volume {name_of(volume)} is not bound to {name_of(claim)}"
+                f"volume {name_of(volume)} is not bound to PersistentVolumeClaim {name_of(claim)}"
             )
         claim = await self._reserve(machine, await add_finalizer(self._written, claim, NAMES.finalizer_disk))
         if "iscsi" in spec:
@@ -90,7 +93,7 @@ class BoundVolumes:
             if source.get(field):
                 return f"iscsi.{field} is not supported"
         node = await self._client.get("Node", self._options.node)
-        return "" if reaches(volume, node) else f"its node affinity excludes {self._options.node}"
+        return "" if reaches(volume, node) else f"its node affinity excludes node {self._options.node}"
 
     async def _reserve(self, machine: Obj, claim: Obj) -> Obj:
         """No file lock protects a network volume from a second guest."""

@@ -317,7 +317,7 @@ class Move:
                 moved, moved_at = state.get("ramTransferred"), loop.time()
             # While disks are copied no memory moves, so only the agent there can tell that all is well.
             if loop.time() - max(self._target.heard_at, moved_at) > _SILENT_S:
-                why = f"no response for {_SILENT_S:.0f} s"
+                why = f"timed out after {_SILENT_S:.0f} s"
                 raise Stays("failed", words("why_silent", target=entry.target, why=why))
             if state["phase"] in _SENDS_MEMORY and loop.time() - moved_at > _STUCK_S:
                 raise Stays("failed", words("why_stuck", target=entry.target, limit=f"{_STUCK_S:.0f}"))

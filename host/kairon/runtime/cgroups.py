@@ -40,7 +40,10 @@ class Groups:
             if str(pid) not in (group / "cgroup.procs").read_text(encoding="ascii").split():
                 (group / "cgroup.procs").write_text(str(pid), encoding="ascii")
         except OSError as error:
-            raise NotOffered(f"kairon-runtime cannot use {group}: {error.strerror}") from None
+            raise NotOffered(
+                f"kairon-runtime cannot use cgroup {group}: {error.strerror}; "
+                "it needs write access, which usually means running it as root"
+            ) from None
         return group
 
     def measure(self, identity: str, pid: int) -> None:
@@ -76,7 +79,9 @@ class Groups:
                 try:
                     file.write_text(text, encoding="ascii")
                 except OSError as error:
-                    raise BadRequest(f"{name} {text}: {error.strerror}") from None
+                    raise BadRequest(
+                        f'cannot set the cgroup limit {name} to "{text}": {error.strerror}'
+                    ) from None
 
     def _delegate(self, parent: Path, controllers: set[str]) -> None:
         try:
@@ -157,7 +162,7 @@ def pin(pid: int, cpuset: str) -> None:
         for thread in Path(f"/proc/{pid}/task").iterdir():
             os.sched_setaffinity(int(thread.name), cores)
     except OSError as error:
-        raise BadRequest(f'cpuset "{cpuset}": {error.strerror}') from None
+        raise BadRequest(f'cannot pin the machine to cpuset "{cpuset}": {error.strerror}') from None
 
 
 def parse(cpuset: str) -> set[int]:

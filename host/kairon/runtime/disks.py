@@ -23,7 +23,8 @@ async def overlay(name: str, image: Path, path: Path) -> Disk:
     if "backing-filename" in facts or "data-file" in details:
         raise BadRequest(
             f"image {image} is not self-contained: it needs "
-            f"{facts.get('backing-filename') or details['data-file']}"
+            f"{facts.get('backing-filename') or details['data-file']}; "
+            "if you trust the image, flatten it with qemu-img convert"
         )
     size = int(facts["virtual-size"])
     await _create(path, size, image, kind)

@@ -131,7 +131,9 @@ class Machines:
                 raise Conflict(f"machine {request.name} already exists with a different configuration")
             async with known.lock:  # still being made: its maker's answer is awaited
                 if known.gone:
-                    raise VmmFault(f"machine {request.name} could not be created")
+                    raise VmmFault(
+                        f"machine {request.name} was deleted, or a concurrent request to create it failed"
+                    )
             return known, False
         async with held.lock:
             try:

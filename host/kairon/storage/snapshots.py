@@ -103,7 +103,7 @@ class Storage:
                 driver = driver_of(volume := await volume_of(self._client, claim))
                 if "csi" in spec_of(volume):
                     return  # its driver takes the snapshot
-                raise OSError(f"kairon-storage cannot take a snapshot of a {driver} volume")
+                raise OSError(f"kairon-storage cannot take a snapshot of a volume of type {driver}")
             taken = now_rfc3339()
             await asyncio.to_thread(disks.copy, disk, disks.snapshot_of(self._folder, snapshot))
             size = (await asyncio.to_thread(disk.stat)).st_size

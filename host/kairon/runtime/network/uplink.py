@@ -31,11 +31,13 @@ class Uplink:
         if not (device or subnet or dns):
             return None
         if not subnet or not re.fullmatch(r"[A-Za-z0-9_][A-Za-z0-9_.-]{0,14}", device):
-            raise ValueError("a tap network needs --tap-network CIDR and --tap-uplink INTERFACE")
+            raise ValueError(
+                "a tap network needs --tap-network CIDR and --tap-uplink INTERFACE, with a valid interface name"
+            )
         try:
             found = cls(device, IPv4Network(subnet), tuple(map(IPv4Address, dns)))
         except ValueError as error:
-            raise ValueError(f"--tap-network or --tap-dns: {error}") from None
+            raise ValueError(f"invalid --tap-network or --tap-dns: {error}") from None
         if found.subnet.prefixlen > _LONGEST_PREFIX:
             raise ValueError(
                 f"--tap-network {subnet} has no address for a guest: use /{_LONGEST_PREFIX} or a larger range"

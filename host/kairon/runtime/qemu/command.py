@@ -147,7 +147,7 @@ def _protocol(disk: Disk) -> dict[str, object]:
             "filename": disk.path,
         }
     if (url := re.fullmatch(r"iscsi://([^/]+)/([^/]+)/([0-9]+)", disk.path)) is None:
-        raise BadRequest(f"{disk.path} is not iscsi://PORTAL/TARGET/LUN")
+        raise BadRequest(f"iSCSI disk {disk.path} does not have the form iscsi://PORTAL/TARGET/LUN")
     return {
         "driver": "iscsi",
         "transport": "tcp",

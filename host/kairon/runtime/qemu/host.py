@@ -74,7 +74,9 @@ class Host:
                     f"{name} is a symbolic link to {path}, outside the image directory {root}: copy "
                     "the file into the directory"
                 )
-            raise NotOffered(f"{name} is outside the image directory {root}")
+            raise NotOffered(
+                f"{name} is outside the image directory {root}: copy the file there and use its relative path"
+            )
         if not path.is_file():
             raise NotOffered(f"this node has no image {path}")
         return path

@@ -96,7 +96,10 @@ class QemuGuest:
         until = time.monotonic() + limit_s
         while not self.process.gone.is_set():
             if time.monotonic() > until:
-                raise VmmFault(f"the QEMU monitor at {socket} does not respond")
+                raise VmmFault(
+                    f"the QEMU monitor at {socket} did not respond within {limit_s:g} s: "
+                    f"see {self.folder / 'qemu.log'}"
+                )
             with suppress(OSError):
                 if socket.exists():
                     await self._greet(socket, limit_s)

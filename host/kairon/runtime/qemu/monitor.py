@@ -36,7 +36,8 @@ class Monitor:
                 raise error.exc from None
             raise VmmFault(f"{self._name}: the QEMU monitor does not respond: {error}") from None
         except (QMPError, TimeoutError) as error:
-            raise VmmFault(f"{self._name}: the QEMU monitor does not respond: {error}") from None
+            why = str(error) or f"timed out after {limit_s:g} s"
+            raise VmmFault(f"{self._name}: the QEMU monitor does not respond: {why}") from None
         self._listener = asyncio.get_running_loop().create_task(self._listen())
 
     async def _listen(self) -> None:

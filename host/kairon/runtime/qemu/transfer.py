@@ -65,7 +65,8 @@ class Transfer:
         """Raises NotOffered or VmmFault if it cannot begin; the rest goes on by itself."""
         if self._host.certificates is None:
             raise NotOffered(
-                "this node has no certificates for live migration: see kairon-runtime --certificates"
+                "this node has no certificates for live migration: create them with kaironctl certificate, "
+                "and restart kairon-runtime with --certificates DIR"
             )
         await self._clean()
         folder = self._host.certificates.lay_out(self._folder / "tls")

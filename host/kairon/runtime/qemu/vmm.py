@@ -170,7 +170,8 @@ class Qemu:
     ) -> tuple[Guest, str]:
         if self.host.certificates is None:
             raise NotOffered(
-                "this node has no certificates for live migration: see kairon-runtime --certificates"
+                "this node has no certificates for live migration: create them with kaironctl certificate, "
+                "and restart kairon-runtime with --certificates DIR"
             )
         hardware = machine.hardware
         if hardware.machine_type not in await asyncio.to_thread(hosts.machine_types):
