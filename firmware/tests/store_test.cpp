@@ -80,13 +80,13 @@ TEST_CASE("an expected version must be what is stored, and 0 that nothing is") {
     CHECK(told(store.put_extended(pod_key, with("2"), 0, false)) ==
           std::string(pod_key) + ": already exists, with revision 2");
     CHECK(told(store.put_extended(pod_key, with("2"), 1, false)) ==
-          std::string(pod_key) + ": revision 1 was expected, 2 is stored");
+          std::string(pod_key) + ": revision 1 was expected, but 2 is stored");
     CHECK(told(store.remove(pod_key, 1, false)) ==
-          std::string(pod_key) + ": revision 1 was expected, 2 is stored");
+          std::string(pod_key) + ": revision 1 was expected, but 2 is stored");
     CHECK(store.remove("/registry/pods/none", {}, false).error().kind() == ErrorKind::conflict);
     CHECK(store.get(pod_key)->value == stored("1", 2));
     CHECK(told(store.put_extended(pod_key, "{", 1, false)) ==
-          std::string(pod_key) + ": revision 1 was expected, 2 is stored");
+          std::string(pod_key) + ": revision 1 was expected, but 2 is stored");
     CHECK(told(store.put_extended(pod_key, with("2"), 2, false)) == stored("2", 3));
     CHECK(told(store.remove(pod_key, 3, false)) == stored("2", 4));
     CHECK(store.get(pod_key) == nullptr);

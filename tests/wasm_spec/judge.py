@@ -137,7 +137,7 @@ def _is_ours(refusal: str) -> bool:
     return any(
         text in refusal
         for text in (
-            "only functions of env can be imported",
+            "only functions of env and WASI preview 1 can be imported",
             "which Kube32 does not support",
             "the memory limit",
         )

@@ -189,7 +189,10 @@ def test_a_pod_waits_until_a_board_has_room_for_it(cluster: SimCluster) -> None:
         )
     waiting = cluster.get("pod", "second")["status"]["containerStatuses"][0]["state"]["waiting"]
     assert waiting["reason"] == "OutOfmemory"
-    assert waiting["message"] == "the node has 16384 bytes of memory left for pods, this one needs 65536 more"
+    assert (
+        waiting["message"]
+        == "the node has 16384 bytes of memory left for pods and cannot allocate 65536 for this pod"
+    )
     cluster.kubectl("wait", "--for=condition=MemoryPressure", "node/small", PATIENCE)
     cluster.kubectl("delete", "pod", "first")
     cluster.kubectl("wait", "--for=condition=Ready", "pod/second", PATIENCE)

@@ -137,7 +137,7 @@ def test_firmware_that_does_not_get_ready_is_given_up(
 ) -> None:
     """It runs, but asks for Leases in a group that there is not."""
     deaf = image(tmp_path, program.replace(b"coordination.k8s.io/v1", b"coordination.k8s.io/v7"))
-    assert "the node was not Ready" in update(cluster, deaf, code=1)
+    assert "the node did not stay Ready" in update(cluster, deaf, code=1)
     assert version(cluster) == NOW
 
 
@@ -183,8 +183,8 @@ def test_what_a_board_cannot_run_is_refused_before_it_is_written(
     arm = bytearray(program)
     arm[18] = 40 if platform.machine() != "armv7l" else 62
     for content, words in (
-        (other.read_bytes(), "the image is for a chip, and node phoenix is native"),
-        (bytes(arm), "the image is for arm, and node phoenix is native"),
+        (other.read_bytes(), "the image is for a chip, but node phoenix is native"),
+        (bytes(arm), "the image is for arm, but node phoenix is native"),
         (b"hello", "not a firmware image"),
     ):
         status, _, answer = cluster.http("PUT", sent, content)

@@ -283,7 +283,10 @@ def test_the_17th_watch_is_refused_until_another_ends(sides):
             last.begin()
             assert last.status == 200
         status, refusal, _ = board.ask("GET", f"{CONFIG_MAPS}?watch=1")
-        assert (status, refusal["message"]) == (429, "16 watch and log streams are open; try again in 1 s")
+        assert (status, refusal["message"]) == (
+            429,
+            "the limit of 16 watch and log streams is reached; try again in 1 s",
+        )
         assert board.ask("GET", CONFIG_MAPS)[0] == 200
         last.close()
         board.cluster.until("a watch is free", lambda: board.ask("HEAD", f"{CONFIG_MAPS}?watch=1")[0] == 200)

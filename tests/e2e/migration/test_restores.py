@@ -138,11 +138,11 @@ def test_a_limit_below_the_data_segments_is_named_with_both_numbers(cluster: Sim
         return next(iter(statuses[0].get("state", {}).values()), {}).get("message")
 
     message = cluster.until("the refusal", lambda: refused("a16-small"))
-    assert "data segment 0 ends at byte 30003, the memory limit is 20000 bytes" in message
+    assert "data segment 0 ends at byte 30003, beyond the memory limit of 20000 bytes" in message
     pages = """(module (memory 3) (func (export "k32_handle") (param i32 i32)))"""
     world.deploy("a16-pages", pages, "node-a", memory="100Ki")
     found = cluster.until("the refusal", lambda: refused("a16-pages"))
-    assert "declares 3 pages of memory, the memory limit of 102400 bytes allows 1" in found
+    assert "declares 3 pages of memory, but the memory limit of 102400 bytes allows 1" in found
     assert "OOM" not in message + found and "137" not in found
     world.delete("a16-small", "a16-pages")
 

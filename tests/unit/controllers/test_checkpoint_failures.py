@@ -83,7 +83,7 @@ async def test_a_snapshot_larger_than_the_pool_fails_a_save_but_not_a_move(cell:
     await cell.checkpoint("save")
     assert (await cell.finish("save"))["status"]["message"] == (
         f"the snapshot could not be stored: the snapshot has {len(snapshot_bytes())} bytes, "
-        "the snapshot pool holds 100"
+        "but the snapshot pool holds 100"
     )
     status = (await cell.move("b"))["status"]
     assert status["phase"] == "Completed" and "sizeBytes" not in status

@@ -339,7 +339,7 @@ def test_a_full_store_refuses_what_is_new_and_names_the_biggest(world: World) ->
     with pytest.raises(StorageFull) as refused:
         world.store.put(CONFIG + "more", config(5_000))
     live = world.journal.stats()["liveBytes"]
-    assert refused.value.message.startswith(f"the store is full: {live} of 200000 bytes live, ")
+    assert refused.value.message.startswith(f"the store is full: {live} of 200000 bytes are in use, ")
     assert f"{CONFIG}big (30" in refused.value.message
     assert refused.value.message.count(CONFIG) == 3
 

@@ -51,7 +51,9 @@ def test_growth_ends_with_the_nodes_memory_and_goes_on_when_another_pod_has_left
 def test_what_does_not_fit_does_not_start_and_takes_nothing(lab: Lab) -> None:
     heap, wat = Heap(2 * PAGE), '(module (memory 3) (func (export "k32_tick") (param i32)))'
     needed = 3 * PAGE + module_bytes(wat)
-    with pytest.raises(NoMemory, match=f"has {2 * PAGE} bytes of memory left .* needs {needed} more"):
+    with pytest.raises(
+        NoMemory, match=f"has {2 * PAGE} bytes of memory left .* cannot allocate {needed} for"
+    ):
         pod(lab, heap, wat)
     assert heap.used == 0
     small = pod(lab, heap, memory_limit=1000)
@@ -73,7 +75,7 @@ def test_a_state_waits_for_memory_and_is_not_refused(lab: Lab) -> None:
     copy = pod(lab, heap, restore=True)
     with pytest.raises(NoMemory) as raised:
         copy.restorer().feed(data)
-    assert not isinstance(raised.value, SnapshotRefused) and "needs 131072 more" in str(raised.value)
+    assert not isinstance(raised.value, SnapshotRefused) and "cannot allocate 131072 for" in str(raised.value)
     lab.pods.remove(copy)
     copy.close()
     assert heap.used == 0

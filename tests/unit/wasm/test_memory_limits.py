@@ -84,7 +84,7 @@ def test_without_a_limit_the_contracts_cap_holds(lab: Lab) -> None:
 @pytest.mark.parametrize(("declared", "limit"), [("2", PAGE), ("2", 4096), ("3", 2 * PAGE + 1000)])
 def test_a_declared_minimum_above_the_limit_is_refused(lab: Lab, declared: str, limit: int) -> None:
     with pytest.raises(
-        ModuleRefused, match=f"declares {declared} pages of memory, the memory limit of {limit} bytes"
+        ModuleRefused, match=f"declares {declared} pages of memory, but the memory limit of {limit} bytes"
     ):
         lab.start(SIZES.format(declared=declared), memory_limit=limit)
 
@@ -94,7 +94,7 @@ def test_data_segments_may_reach_the_limit_and_no_further(lab: Lab) -> None:
       (func (export "k32_tick") (param i32) (result i32) (i32.load8_u (i32.const 4095))))"""
     assert lab.start(wat, memory_limit=4096).call("k32_tick", 0, timeout_ms=None) == ord("f")
     with pytest.raises(
-        ModuleRefused, match="data segment 0 ends at byte 4096, the memory limit is 4095 bytes"
+        ModuleRefused, match="data segment 0 ends at byte 4096, beyond the memory limit of 4095 bytes"
     ):
         lab.start(wat, memory_limit=4095)
 

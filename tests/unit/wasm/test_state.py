@@ -134,7 +134,7 @@ def test_a_page_that_the_modules_maximum_forbids_is_refused(lab: Lab) -> None:
     wat = """(module (memory 0 0) (func (export "k32_tick") (param i32)))"""
     data = freeze(lab.start(wat, memory_limit=100))
     reader = lab.start(wat, memory_limit=PAGE, restore=True).restorer()
-    with pytest.raises(SnapshotRefused, match="does not match the module's maximum of 0"):
+    with pytest.raises(SnapshotRefused, match="exceeds the module's maximum of 0"):
         reader.feed(data)
 
 

@@ -63,7 +63,7 @@ def test_storing_again_makes_a_snapshot_the_newest() -> None:
 def test_larger_than_the_whole_pool_is_refused_before_anything_is_dropped() -> None:
     pool = pool_of()
     put(pool, "a", LIMIT)
-    with pytest.raises(SnapshotTooLarge, match="has 1001 bytes, the snapshot pool holds 1000"):
+    with pytest.raises(SnapshotTooLarge, match="has 1001 bytes, but the snapshot pool holds 1000"):
         pool.begin("b", LIMIT + 1)
     assert kept(pool, "a") == ["a"]
 
@@ -75,7 +75,7 @@ def test_what_moves_need_is_never_dropped() -> None:
     put(pool, "d", 700)
     assert kept(pool, *"abcd") == ["a", "d"]
     with pytest.raises(
-        SnapshotTooLarge, match="701 bytes, 700 of 1000 are free and the rest is used by migrations"
+        SnapshotTooLarge, match="701 bytes, but the pool has 700 of 1000 free; the rest is used by migrations"
     ):
         put(pool, "e", 701)
     assert kept(pool, *"abcde") == ["a", "d"]

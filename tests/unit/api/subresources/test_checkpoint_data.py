@@ -218,7 +218,7 @@ async def test_larger_than_the_whole_space_is_413_before_it_is_read(world: World
     for size in (400_001, 2**62):
         failure = await refused(world, never(), content_length=size)
         assert failure.code == 413
-        assert failure.message == f"the snapshot has {size} bytes, the snapshot pool holds 400000"
+        assert failure.message == f"the snapshot has {size} bytes, but the snapshot pool holds 400000"
 
 
 @pytest.mark.parametrize("why", ["Saving", "Moving", "restore-from", "kept"])

@@ -147,7 +147,7 @@ async def test_a_module_that_needs_more_than_the_memory_limit_is_refused_at_star
     bench.pod("big", two_pages, container={"resources": {"limits": {"memory": "64Ki"}}})
     waiting = await bench.until_waiting("big", "CreateContainerConfigError")
     assert waiting["message"] == (
-        "module refused: declares 2 pages of memory, the memory limit of 65536 bytes allows 1; "
+        "module refused: declares 2 pages of memory, but the memory limit of 65536 bytes allows 1; "
         "raise limits.memory, or link with a smaller stack (-z stack-size=8192)"
     )
 

@@ -45,7 +45,7 @@ async def test_a_pod_without_room_says_so_and_starts_when_another_one_leaves(ben
     assert pressure(bench) == "False"
     bench.pod("second")
     waits = await bench.until_waiting("second", "OutOfmemory")
-    assert "bytes of memory left for pods, this one needs 65536 more" in waits["message"]
+    assert "bytes of memory left for pods and cannot allocate 65536 for this pod" in waits["message"]
     await tools.until(lambda: pressure(bench) == "True")  # so that further pods go elsewhere
     bench.cluster.remove("Pod", "first", "default")
     await bench.until_ready("second")
