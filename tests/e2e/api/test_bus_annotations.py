@@ -19,7 +19,12 @@ def test_invalid_settings_are_refused_at_creation(own_cluster):
     own_cluster.control_plane()
     world = World(own_cluster)
     for resource, name, value, detail in (
-        ("uart-1", "uart-1", "tx=17,rx=18,parity=even", 'invalid field "parity=even"'),
+        (
+            "uart-1",
+            "uart-1",
+            "tx=17,rx=18,parity=even",
+            'invalid field "parity=even" (unknown key, not a number, or addr equals mux)',
+        ),
         ("uart", "uart-2", "buffer=100", "buffer must be 256 to 16384"),
         ("i2c-bus-0", "i2c-bus-0", "hz=5", "hz must be 1000 to 1000000"),
         ("rmt-tx", "rmt-tx", "duty=0", "duty must be 1 to 99"),

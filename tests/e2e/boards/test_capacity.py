@@ -94,9 +94,9 @@ def until_out_of_memory(world: World, pod: str) -> None:
 @pytest.mark.parametrize(
     ("what", "most", "reason"),
     [
-        ("pages", 1, "131072 bytes of memory, the node allows 65536 without limits.memory"),
-        ("a", 65536, "65537 bytes in one emptyDir, the node allows 65536"),
-        ("channels", 8, "9 open channels, the node allows 8"),
+        ("pages", 1, "131072 bytes of memory, but the node allows 65536 without limits.memory"),
+        ("a", 65536, "65537 bytes in one emptyDir, but the node allows 65536"),
+        ("channels", 8, "9 open channels, but the node allows 8"),
     ],
     ids=["memory", "files", "channels"],
 )
@@ -118,7 +118,10 @@ def test_a_pod_does_not_move_away_from_its_assets(board, world) -> None:
     assert world.cluster.http("PUT", place.format("control"), b"hello")[0] == 201
     create(world, "site", "control", image="site")
     world.ready("site")
-    assert refusal(world, "site", board.name) == "the node lacks the assets of image site"
+    assert (
+        refusal(world, "site", board.name)
+        == "the node lacks the assets of image site (upload them with kube32-cli push --node)"
+    )
     status, _, body = world.cluster.http("PUT", place.format(board.name), b"hello")
     if board.name == "firmware":
         assert (status, json.loads(body)["message"]) == (503, "node firmware has no storage")
@@ -139,7 +142,8 @@ def test_a_cardputer_has_80_kib_for_memories_and_stacks(board, world) -> None:
         create(world, name, node, memory=str(memory))
         world.ready(name)
     assert (
-        refusal(world, "over", board.name) == "the pod needs 40944 bytes of memory, the node has 40936 free"
+        refusal(world, "over", board.name)
+        == "the pod needs 40944 bytes of memory, but the node has 40936 free"
     )
     world.moved("exact", board.name)
     assert board.capacity()["freeBytes"] == 0

@@ -22,7 +22,7 @@ duration: '"{value}" is not a duration such as 500ms, 10s or 1m30s'
 protobuf_magic: "protobuf: the body does not start with k8s"
 protobuf_encoding: "protobuf: content encodings are not supported"
 protobuf_no_kind: "protobuf: the body does not name a kind"
-protobuf_kind: "protobuf: bodies of kind {kind} are not supported in this format"
+protobuf_kind: "protobuf: kind {kind} is not supported; send JSON"
 protobuf_time: "protobuf: a timestamp is out of range"
 protobuf_wire: "protobuf: unknown wire type {wire}"
 protobuf_end: "protobuf: unexpected end of the message"

@@ -1,5 +1,5 @@
 # Backups, and what a cluster reports after its control plane was replaced.
-admin_only:     "a backup contains the cluster's CA key"
+admin_only:     "only an administrator may read a backup, which contains the CA key"
 incomplete:     "a restore into {folder} was interrupted: run it again"
 module_missing: "its data is missing from the control plane's storage: push the module again"
 no_data:        "<no data>"

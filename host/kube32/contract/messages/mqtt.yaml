@@ -28,7 +28,7 @@ no_driver:       "ignored a command for Device {device}, which does not exist or
 command_failed:  "Device {device} refused a command: {cause}"
 bad_report:      "a reading of Device {device} is not a JSON object of at most {limit} bytes"
 bad_description: "Device {device} has no valid GET /describe, so it is not announced"
-skipped_entity:  "Device {device} has more than {limit} entities, or names other than letters, digits, _ and -; those are not announced"
+skipped_entity:  "some entities of Device {device} are not announced: the limit is {limit}, and names may have only letters, digits, _ and -"
 denied:          "MQTT topic \"{topic}\" is invalid, reserved, or not granted by the annotation {annotation} of the pod or its namespace"
 connected:       "[MQTT] connected to {url}"
 failed:          "[MQTT] {url}: {message}"

@@ -1,6 +1,6 @@
 # A board's role, and the console commands of a control plane.
 unknown: "the roles are worker and control-plane"
-no_psram: "a control plane needs PSRAM, and none was found: an empty cluster with one snapshot needs 313 KB of the chip's roughly 315 KB of heap"
+no_psram: "a control plane needs PSRAM, and none was found"
 no_component: "this image has no control plane: flash one whose board file lists the component control-plane"
 on_trial: "the role cannot change until the firmware update is confirmed or rolled back"
 needs_restart: "the role has changed: K32_CMD:REBOOT applies it"
