@@ -59,13 +59,13 @@ def checkpoint(context: click.Context, pod: str, output: str, keep: bool) -> Non
             print(f"{output}: {size} bytes, SHA-256 {status['snapshotSha256']}", file=told)
         elif status.get("dataLasts") is False:
             print(
-                "Warning: its data is lost when the control plane restarts. Use -o FILE for a backup.",
+                "Warning: the Checkpoint's data is lost when the control plane restarts. Use -o FILE for a backup.",
                 file=sys.stderr,
             )
         elif status.get("expiresAt"):
             keep_it = f"kubectl annotate checkpoint {name} {NAMES.ann_keep}=true"
             sooner = "or sooner if the snapshot pool is full"
-            print(f"it is deleted at {status['expiresAt']}, {sooner}. To keep it: {keep_it}")
+            print(f"it will be deleted at {status['expiresAt']}, {sooner}. To keep it: {keep_it}")
         return 0
 
     run_in_cluster(context.obj, verb)

@@ -126,7 +126,7 @@ async def unplug(remote: RemoteBoard, part: str) -> None:
     default=30,
     show_default=True,
     metavar="SECONDS",
-    help="Time to wait before exiting with 1.",
+    help="Time to wait before exiting with status 1.",
 )
 @_on_board
 async def wait(remote: RemoteBoard, kind: str, value: str, timeout: float) -> None:

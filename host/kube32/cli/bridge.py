@@ -39,7 +39,7 @@ def _address(value: str) -> str:
 def _ports(value: str) -> range:
     found = re.fullmatch(r"([0-9]{1,5})-([0-9]{1,5})", value)
     if found is None or not 0 < int(found[1]) <= int(found[2]) < 65536:
-        raise click.BadParameter(f'"{value}" is not a range such as 28000-28999')
+        raise click.BadParameter(f'"{value}" is not a port range such as 28000-28999')
     return range(int(found[1]), int(found[2]) + 1)
 
 
@@ -122,7 +122,11 @@ def _address_toward(server: str) -> str:
     metavar="CN",
     help="Common name of the API server's client certificate; repeatable (default: those of kubeadm and k3s).",
 )
-@click.option("--client-ca", type=PATH, help="CA of that certificate (default: the cluster's client CA).")
+@click.option(
+    "--client-ca",
+    type=PATH,
+    help="CA of the API server's client certificate (default: the cluster's client CA).",
+)
 @click.option(
     "--tls-cert",
     type=PATH,
@@ -150,7 +154,9 @@ def bridge(
     Pods that Kubernetes binds to the Node SITE run in this cluster. They keep running when the bridge stops.
     """
     if context.obj.namespace:
-        raise click.UsageError("the bridge serves all namespaces; --allow-namespace limits its permissions")
+        raise click.UsageError(
+            "the bridge serves all namespaces: omit --namespace; --allow-namespace limits its permissions"
+        )
     if print_manifests:
         _print_manifests(context, name, allow_namespace or ("default",))
         return
@@ -197,7 +203,7 @@ def bridge(
         except ApiError as error:
             if error.code != 403:
                 raise
-            hint = f"--to needs the account that --print-manifests --name {name} creates"
+            hint = f"the kubeconfig in --to must use the account defined by --print-manifests --name {name}"
             raise CliError(f"{error}\n{hint}", 1) from None
         except OSError as error:
             raise CliError(f"cannot bridge {site.server} to {server}: {str(error) or 'timed out'}") from None

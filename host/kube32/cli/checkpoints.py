@@ -64,7 +64,7 @@ async def download(cluster: Cluster, name: str, target: str) -> int:
             size += file.write(chunk)
         announced = int(response.headers.get("Content-Length", size))
         if size != announced:
-            raise CliError(f"{target}: the data ended after {size} of {announced} bytes; try again", 1)
+            raise CliError(f"{target}: the download stopped after {size} of {announced} bytes; try again", 1)
     return size
 
 

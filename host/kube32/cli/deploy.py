@@ -60,7 +60,7 @@ def planned(source: Path, name: str, flags: manifests.PodFlags) -> Plan:
                     f"kube32-cli: {shown} has no objects, so the module runs as a bare pod", file=sys.stderr
                 )
             if objects and name:
-                raise CliError(f"--name: {shown} already sets the name")
+                raise CliError(f"{shown} already sets the name: omit --name")
             if not file.exists() and project.language:  # which is refused if there is nothing to build
                 raise CliError(f"{file} does not exist. Build it with: kube32-cli build{_argument(source)}")
             if newer := project.newer_source():
@@ -325,7 +325,8 @@ def _resource(obj: Obj) -> Resource:
         resource = None
     if resource is None or resource.api_version != obj["apiVersion"]:
         raise CliError(
-            f"{obj['apiVersion']} {obj['kind']} {obj['metadata']['name']}: apply this kind with kubectl"
+            f"{obj['apiVersion']} {obj['kind']} {obj['metadata']['name']}: "
+            "kube32-cli cannot deploy this kind or version; apply it with kubectl"
         )
     return resource
 

@@ -112,7 +112,7 @@ def why_not(node: Standing, image: FirmwareImage, *, older: bool) -> str:
     if not node.kind:
         return without_firmware(node)
     if node.kind != image.kind:
-        return f"node {node.node} is {node.kind}, and {image.path} is for {image.kind}"
+        return f"node {node.node} needs firmware for {node.kind}, but {image.path} is for {image.kind}"
     if node.is_control_plane and CONTROL_PLANE not in image.components:
         return f"node {node.node} is the control plane, and {image.path} lacks the {CONTROL_PLANE} component"
     if not node.is_ready:
@@ -185,7 +185,9 @@ async def _confirmed(cluster: Cluster, before: Standing, image: FirmwareImage, t
             is_told = True
             seconds = CONSTANTS.board_confirm_ms // 1000
             tell(f"{node}: Ready with {image.version}, pending verification for {seconds} s")
-    raise FellBack(f"node {node} did not become Ready again; see kubectl describe node {node}")
+    raise FellBack(
+        f"timed out waiting for node {node} to verify the new firmware; see kubectl describe node {node}"
+    )
 
 
 @dataclass(frozen=True, slots=True)

@@ -97,7 +97,7 @@ def _read(path: Path) -> bytes:
         if not stat.S_ISREG(status.st_mode):
             raise CliError(f"{path} is not a file", 1)
         if status.st_size > _MOST_BYTES:
-            raise CliError(f"{path} has {status.st_size} bytes, too many for a journal", 1)
+            raise CliError(f"{path} has {status.st_size} bytes: a journal can have at most {_MOST_BYTES}", 1)
         return path.read_bytes()
     except OSError as error:
         raise CliError(f"{path}: {error.strerror or error}", 1) from None

@@ -119,7 +119,7 @@ def _lines(facts: Obj) -> list[str]:
         f"revision   {facts['nextRevision']} will be the first after the next boot",
         f"erases     {erases['least']} to {erases['most']} per sector",
         f"life       {'unknown: the records span too little time' if life is None else f'{life} years at this rate'}",
-        f"faults     {facts['faults']}, and {facts['torn']} unfinished commits",
+        f"faults     {facts['faults']} (unfinished commits: {facts['torn']})",
     ]
 
 

@@ -152,7 +152,8 @@ async def _status(cluster: Cluster) -> Obj:
     except ApiError as error:
         if error.is_not_found:
             raise CliError(
-                "the control plane has no MQTT client; update it, on a board with the component mqtt", 1
+                "the control plane has no MQTT client; update it (a board's firmware needs the component mqtt)",
+                1,
             ) from None
         raise
 

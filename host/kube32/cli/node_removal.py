@@ -70,8 +70,9 @@ async def remove(cluster: Cluster, name: str, *, drain: bool, timeout_s: float, 
     print(f"node {name} removed: its credentials are revoked{invitation}")
     if join_token == "Rotated":
         print(
-            "its join token had no expiry and is replaced: nodes that have yet to join need a new invitation\n"
-            f"if kube32-sim runs it, its next start gets the new token; to prevent that: kube32-sim rm {name}"
+            "its join token had no expiry and was replaced: nodes that have yet to join need a new invitation\n"
+            "if kube32-sim runs this node, it gets the new token at its next start; "
+            f"to prevent that: kube32-sim rm {name}"
         )
     elif join_token == "NotStored":
         raise CliError(

@@ -37,7 +37,9 @@ async def find_pod(cluster: Cluster, written: str) -> str:
         raise
     names = [pod["metadata"]["name"] for pod in pods.items if _runs_for(deployment, pod)]
     if len(names) != 1:
-        which = f"specify one: {', '.join(sorted(names))}" if names else "it currently has none"
+        which = (
+            f"specify one: {', '.join(sorted(names))}" if names else f"see kubectl describe deployment {name}"
+        )
         raise CliError(f"deployment {name} has {len(names)} pods; {which}", 1)
     return str(names[0])
 

@@ -118,8 +118,8 @@ def _missing(state: SavedState, module: str, other: str | None) -> CliError:
     push = f"push that build: kube32-cli push {module}.wasm --name {module}"
     if other:
         return CliError(
-            f"{state.shown} is from another build of module {module}: SHA-256 {state.image}, and the cluster "
-            f"has {other}. A snapshot is valid only for its own build; {push}",
+            f"{state.shown} is from another build of module {module}: it needs SHA-256 {state.image}, but the "
+            f"cluster has {other}. A snapshot is valid only for its own build; {push}",
             1,
         )
     return CliError(

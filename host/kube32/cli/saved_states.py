@@ -53,7 +53,7 @@ async def load(cluster: Cluster, source: str) -> SavedState:
 def parse(shown: str, data: bytes, checkpoint: str = "") -> SavedState:
     """Raises CliError, with the cause, if `data` is not a whole snapshot."""
     if not data:
-        raise CliError(f"{shown}: it is empty")
+        raise CliError(f"{shown} is empty")
     reader = Reader(limits=with_legacy_events(WIDEST_LIMITS), keep_memory=False)
     try:
         reader.feed(data)
@@ -77,7 +77,7 @@ def _of_file(source: str) -> bytes:
     except OSError as error:
         raise CliError(f"{source}: {error.strerror}") from None
     if len(data) > most:
-        raise CliError(f"{source}: larger than the limit of {most} bytes")
+        raise CliError(f"{source}: larger than the snapshot size limit of {most} bytes")
     return data
 
 

@@ -73,7 +73,7 @@ async def add(cluster: Cluster, flags: UserFlags) -> list[str]:
         return []
     _write(path, config)
     replaced = issued.get("replaced")
-    done = "replaced, the old one no longer works" if replaced else "issued"
+    done = "replaced (the old one no longer works)" if replaced else "issued"
     return [f"user {flags.name}: credential {done}; {_rights(flags)}", f"export KUBECONFIG={path}"]
 
 

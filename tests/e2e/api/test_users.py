@@ -99,7 +99,7 @@ def test_a_second_add_replaces_the_credential_and_the_role(
 ) -> None:
     new = Kubectl(cluster, tmp_path / "new.kubeconfig")
     said = cluster.cli("user", "add", "vera", "--role", "edit", "--output", str(new.path))
-    assert "credential replaced, the old one no longer works; role edit in the whole cluster" in said
+    assert "credential replaced (the old one no longer works); role edit in the whole cluster" in said
     assert "Unauthorized" in vera("get", "pods", code=1)
     assert new("auth", "can-i", "create", "pods") == "yes\n"
     row = next(line for line in cluster.cli("user", "list").splitlines() if line.startswith("vera "))

@@ -178,7 +178,9 @@ def test_what_a_board_cannot_run_is_refused_before_it_is_written(
     other.write_bytes(
         b"\xe9" + bytes(31) + b"\x32\x54\xcd\xab" + b"K32_FIRMWARE:kind=esp32s3;version=v1.0.0;"
     )
-    assert f"node phoenix is native, and {other} is for esp32s3" in update(cluster, other, code=1)
+    assert f"node phoenix needs firmware for native, but {other} is for esp32s3" in update(
+        cluster, other, code=1
+    )
     sent = f"/api/v1/nodes/phoenix/proxy/firmware?sha256={'0' * 64}"
     arm = bytearray(program)
     arm[18] = 40 if platform.machine() != "armv7l" else 62

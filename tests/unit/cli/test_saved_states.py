@@ -22,5 +22,5 @@ def test_a_file_that_is_cut_off_or_empty_is_called_so() -> None:
     assert parse("counter.k32s", WHOLE).header.memory_bytes == 100
     with pytest.raises(CliError, match=r"^counter.k32s: .* truncated after 99 bytes; copy it again$"):
         parse("counter.k32s", WHOLE[:99])
-    with pytest.raises(CliError, match=r"^counter.k32s: it is empty$"):
+    with pytest.raises(CliError, match=r"^counter.k32s is empty$"):
         parse("counter.k32s", b"")

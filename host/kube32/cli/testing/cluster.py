@@ -105,7 +105,10 @@ class TemporaryCluster:
                     process.terminate()
                 await process.wait()
         if process.returncode:
-            cause = "\n".join(lines).rpartition("kube32-sim: ")[2] or f"exit code {process.returncode}"
+            cause = (
+                "\n".join(lines).rpartition("kube32-sim: ")[2]
+                or f"kube32-sim exited with status {process.returncode}"
+            )
             raise CliError(f"the temporary cluster failed: {cause}")
 
 

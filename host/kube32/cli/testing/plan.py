@@ -110,7 +110,7 @@ def read(file: Path) -> Plan:
 def _plan(root: yaml.Node, file: Path) -> Plan:
     given = fields.mapping(root, file.name, ("steps", "setup", "hardware", "timeout"))
     if "steps" not in given:
-        raise error_at(root, "the field steps is missing")
+        raise error_at(root, 'the field "steps" is missing')
     return Plan(
         fields.text(given["hardware"], "hardware") if "hardware" in given else "cardputer",
         fields.number(given["timeout"], "timeout", 0.1, 3600) if "timeout" in given else 30,

@@ -94,7 +94,9 @@ class Run:
             result = Result(f"comparison/{step.title}")
             if isinstance(simulator, bytes) and isinstance(firmware, bytes):
                 if found := screenshots.difference(simulator, firmware):
-                    result.problems = [f"{found} between the screenshots in {self.output}"]
+                    result.problems = [
+                        f"the simulator and firmware screenshots in {self.output} do not match: {found}"
+                    ]
             elif simulator != firmware:
                 result.problems = [
                     "the responses differ",

@@ -28,7 +28,7 @@ def pixels_of(png: bytes) -> bytes:
 
 def read_reference(file: Path) -> bytes:
     """The pixels of a reference image. Raises CliError."""
-    advice = "run the step without matches, and copy its screenshot from build/test"
+    advice = 'run the step without the field "matches", and copy its screenshot from build/test'
     try:
         return pixels_of(read_bounded(file, _MAX_BYTES))
     except OSError as error:
