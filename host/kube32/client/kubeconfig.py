@@ -125,7 +125,7 @@ class _Merged:
         entry = self.entries.get((kind, name))
         if entry is None:
             known = ", ".join(sorted(n for k, n in self.entries if k == kind)) or "none"
-            raise KubeconfigError(f"{self.where}: no {kind} {name!r}{needed_by}; it has: {known}")
+            raise KubeconfigError(f"{self.where}: no {kind} {name!r}{needed_by}; available {kind}s: {known}")
         return entry
 
 
@@ -197,7 +197,7 @@ def load_kubeconfig(path: Path | str | None = None, *, context: str | None = Non
             f"{merged.where}: no current-context; set one with kubectl config use-context or --context"
         )
     chosen = merged.find("context", name, "")
-    needed_by = f", which context {name!r} names"
+    needed_by = f" (required by context {name!r})"
     cluster = merged.find("cluster", chosen.text("cluster"), needed_by)
     user_name = chosen.text("user")
     user = merged.find("user", user_name, needed_by) if user_name else _Entry("", "user", {}, cluster.file)
@@ -267,8 +267,8 @@ def _ssl_context(cluster: _Entry, user: _Entry) -> ssl.SSLContext:
         _load_pair(context, certificate, key)
     except (ssl.SSLError, ValueError):
         raise KubeconfigError(
-            f"{user.file}: client-certificate and client-key of user {user.name!r} are not a pair in PEM; "
-            "replace them"
+            f"{user.file}: client-certificate and client-key of user {user.name!r} are not a matching "
+            "PEM pair; replace them"
         ) from None
     return context
 

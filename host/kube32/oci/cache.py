@@ -126,7 +126,7 @@ class ModuleCache:
             self._recorded[label] = name
         except ApiError as error:
             _LOG.warning(
-                "cannot label Module %s, so it will need its registry after a restart: %s", name, error
+                "cannot label Module %s, so its image must be pulled again after a restart: %s", name, error
             )
 
     async def _has(self, sha256: str) -> bool:

@@ -53,6 +53,6 @@ def wasm_entry(index: Obj) -> Obj:
         raise OciError(f"{_NO_MODULE}: its index has no entry for Wasm")
     if len(found) > 1:
         raise OciError(
-            f"its index has {len(found)} manifests that may hold the module: select one with @sha256:"
+            f"its index has {len(found)} manifests that may hold the module: select one with @sha256:DIGEST"
         )
     return found[0]

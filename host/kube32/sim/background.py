@@ -58,7 +58,7 @@ def start_alone(cluster: ClusterFolder, record: Record) -> None:
     time.sleep(_EXIT_S)
     if process.poll() is not None:
         said = said_since(cluster, begin)
-        raise StartError(said[-1] if said else f"it exited with code {process.returncode}")
+        raise StartError(said[-1] if said else f"{cluster.name} exited with code {process.returncode}")
 
 
 def wait_for_join(cluster: ClusterFolder) -> bool:
@@ -87,7 +87,9 @@ def _start(cluster: ClusterFolder, record: Record, then: Callable[[], None]) -> 
         while cluster.facts().get("pid") != process.pid:
             if process.poll() is not None:
                 said = said_since(cluster, begin)
-                raise StartError(said[-1] if said else f"it exited with code {process.returncode}")
+                raise StartError(
+                    said[-1] if said else f"{cluster.name} exited with code {process.returncode}"
+                )
             time.sleep(_LOOK_S)
         then()
     except BaseException:

@@ -164,7 +164,9 @@ def _built(board: str, folder: str, *, fresh: bool) -> Path:
             raise
     if build.returncode != 0 or not found.exists():
         said = (errors or output).strip().removeprefix("kube32-build: ")
-        raise StartError(said or "k32node is missing")
+        raise StartError(
+            said or f"kube32-build exited with code {build.returncode} and did not build {found}"
+        )
     return found
 
 

@@ -342,7 +342,9 @@ def app(
             ("--mdns", bool(mdns)),
         ):
             if worker and given:
-                raise StartError(f"{flag} applies only to a control plane; a worker stores no objects")
+                raise StartError(
+                    f"{flag} applies only to a control plane and cannot be combined with --worker"
+                )
         if ephemeral and snapshot_dir is not None:
             raise StartError("--ephemeral cannot be combined with --snapshot-dir")
         if kubeconfig is not None and not worker:
@@ -447,6 +449,6 @@ def run() -> None:
         raise SystemExit(2)
     if typed in _OF_CLI:
         command = shlex.join(["kube32-cli", *sys.argv[1:]])
-        print(f"kube32-sim: {typed} is a command of kube32-cli: {command}", file=sys.stderr)
+        print(f"kube32-sim: {typed} is a command of kube32-cli; run: {command}", file=sys.stderr)
         raise SystemExit(2)
     app()

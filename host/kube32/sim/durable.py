@@ -142,5 +142,5 @@ def _say(name: str, journal: Journal) -> None:
         (journal.torn, "the last shutdown interrupted an unacknowledged write"),
     ):
         if places:
-            more = f"; {len(places) - 1} more regions" if len(places) > 1 else ""
+            more = f" (and {len(places) - 1} more)" if len(places) > 1 else ""
             print(f"kube32-sim: {name}: {meaning}: {places[0]}{more}", file=sys.stderr, flush=True)

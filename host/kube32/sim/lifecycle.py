@@ -32,7 +32,7 @@ _name = click.argument("name", default="", metavar="[NAME]", help="Cluster name;
     default=DEFAULT_TTL,
     show_default=True,
     metavar="TIME",
-    help="Token lifetime, such as 30m; 0 never expires.",
+    help="Token lifetime, such as 30m, or 0 for a token that never expires.",
 )
 @one_line_errors
 def invite(name: str, ttl: str) -> None:
@@ -96,8 +96,8 @@ def _start_worker(cluster: ClusterFolder, record: Record) -> None:
         owner = ClusterFolder(record.cluster)
         if not owner.runs:
             raise StartError(
-                f"its cluster {owner.name} is not running; start it with kube32-sim start {owner.name}, "
-                "or add --alone to run this node without its control plane"
+                f"cannot start {cluster.name}: its cluster {owner.name} is not running; "
+                f"run kube32-sim start {owner.name}, or add --alone to run this node without its control plane"
             )
         record.join = owner.server
     start_node(cluster, record)

@@ -108,8 +108,12 @@ async def start_listeners(listeners: Listeners, options: SimOptions, offer: Node
         except OSError as error:
             port = next(following, None)
             if port is None or listeners.ingress is None:
-                where = f"{options.ingress[0]}:{options.ingress[1]}" if options.ingress else "no port is free"
-                raise StartError(f"--ingress {where}: {error.strerror or error}") from None
+                where = (
+                    f"--ingress {options.ingress[0]}:{options.ingress[1]}"
+                    if options.ingress
+                    else "cannot start the Ingress listener"
+                )
+                raise StartError(f"{where}: {error.strerror or error}") from None
             listeners.ingress.port = port
     tell_ingress(listeners, offer)
 

@@ -155,7 +155,9 @@ def check_nodes(count: int, name: str, kubelet_port: int, joined: Limits | None 
     if count > 1 and check_name_or_none(last) is None:
         raise StartError(f'--nodes {count}: "{last}" is too long for a node name; choose a shorter --name')
     if kubelet_port + count - 1 > LARGEST_PORT:
-        raise StartError(f"--kubelet-port {kubelet_port}: {count} nodes need that many consecutive ports")
+        raise StartError(
+            f"--kubelet-port {kubelet_port}: {count} nodes need that many consecutive ports; choose a lower port"
+        )
     return count
 
 

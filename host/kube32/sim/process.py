@@ -42,14 +42,15 @@ class DataDirLock:
         except OSError as error:
             raise StartError(f"{self._path}: {error.strerror}; choose another --data-dir") from None
         if not self._take():
-            owner = os.read(self._fd, 32).decode("ascii", "replace").strip() or "another process"
+            pid = os.read(self._fd, 32).decode("ascii", "replace").strip()
+            owner = f"process {pid}" if pid else "another process"
             os.close(self._fd)
             folder = self._path.parent
             if (folder / "cluster.json").exists():  # another folder would be another, empty cluster
                 raise StartError(
-                    f"{folder.name} is already running (process {owner}); to stop it: kube32-sim stop {folder.name}"
+                    f"{folder.name} is already running ({owner}); to stop it: kube32-sim stop {folder.name}"
                 ) from None
-            raise StartError(f"{folder} is in use by process {owner}; choose another --data-dir") from None
+            raise StartError(f"{folder} is in use by {owner}; choose another --data-dir") from None
         self.name_holder(os.getpid())
         return self
 

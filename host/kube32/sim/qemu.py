@@ -79,14 +79,16 @@ def _server_for(worker: Record, is_plaintext: bool) -> str:
     if is_plaintext:
         if not (address := plaintext.address(record) if record else ""):
             raise StartError(
-                f"this {worker.board} was provisioned for the plaintext listener: kube32-sim stop {owner.name}, "
-                f"then kube32-sim up {owner.name} --plain. "
-                "To switch it to TLS, delete it with kube32-sim rm and add it again"
+                f"this {worker.board} was provisioned for the plaintext listener, which is disabled: run "
+                f"kube32-sim stop {owner.name}, then kube32-sim up {owner.name} --plain. "
+                "To switch the board to TLS, delete it with kube32-sim rm and add it again"
             )
         url = f"http://{address.replace('0.0.0.0', _LOOPBACK)}"
     host = urlsplit(url).hostname or ""
     if ":" in host or (is_loopback(host) and host not in (_LOOPBACK, "localhost")):
-        raise StartError(f"a board in QEMU cannot reach {url}: let the cluster listen on {_LOOPBACK}")
+        raise StartError(
+            f"a board in QEMU cannot reach {url}: give the cluster an address on {_LOOPBACK} with --listen or --plain"
+        )
     return url
 
 
@@ -129,7 +131,7 @@ def _join(cluster: ClusterFolder, spec: Obj) -> Obj:
     try:
         return asyncio.run(asyncio.wait_for(request(), _REQUEST_S))
     except (ApiError, OSError) as error:
-        cause = str(error) or "it does not respond"
+        cause = str(error) or f"no response within {_REQUEST_S:g} s"
         raise StartError(f"cluster {cluster.name} issued no token for {spec['nodeName']}: {cause}") from None
 
 

@@ -47,7 +47,7 @@ def restore(cluster: ClusterFolder, record: Record, backup: Backup, choices: Cho
     given = [word.partition("=")[0] for word in record.options]
     if other := [flag for flag in _OTHER_LIMITS if flag in given and not record.control_plane]:
         raise StartError(
-            f"--restore cannot be combined with {other[0]}; --control-plane devkit has a board's limits"
+            f"--restore cannot be combined with {other[0]}; for a board's limits, use --control-plane devkit"
         )
     used = folder.check(cluster.path, replace=choices.replace)
     if record.control_plane:
@@ -71,5 +71,5 @@ def _check_addresses(record: Record) -> None:
             host, port = parse_listen(address)
             if not is_free(everywhere(host) if record.network and is_loopback(host) else host, port):
                 raise StartError(
-                    f"{address} is in use: stop that program, or choose another address with {flag}"
+                    f"{address} is in use: stop the program that uses it, or choose another address with {flag}"
                 )

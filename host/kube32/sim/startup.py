@@ -14,8 +14,9 @@ from kube32.sim.joining import DEFAULT_TTL, Invitation, JoinToken
 from kube32.sim.options import StartError, parse_listen
 
 STATE_LOST = (
-    "was not shut down cleanly, so the state of its pods was not saved. Any that ran on this node restart, or resume "
-    "from their last periodic checkpoint: kubectl get events -A --field-selector reason=StateLost"
+    "was not shut down cleanly, so the state of its pods was not saved. Pods that ran on this node restart, or "
+    "resume from their last periodic checkpoint. For details: "
+    "kubectl get events -A --field-selector reason=StateLost"
 )
 _TRIES = 5
 

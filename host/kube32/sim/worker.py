@@ -187,6 +187,10 @@ async def _patiently(server: str, seat: Seat, ask: Callable[[], Awaitable[T]]) -
             if not joined_before:
                 raise StartError(cause) from None
             if told != cause:
-                print(f"kube32-sim: {cause} Node {seat.name} keeps retrying", file=sys.stderr, flush=True)
+                print(
+                    f"kube32-sim: node {seat.name} cannot connect and keeps retrying: {cause}",
+                    file=sys.stderr,
+                    flush=True,
+                )
                 told = cause
         await backoff.wait()

@@ -127,9 +127,9 @@ def test_skipping_verification_is_possible_when_it_is_written_there(tmp_path: Pa
     ("changes", "words"),
     [
         ({"current-context": ""}, "no current-context"),
-        ({"current-context": "x"}, "no context 'x'; it has: one"),
-        ({"clusters": []}, "no cluster 'c', which context 'one' names; it has: none"),
-        ({"users": []}, "no user 'u', which context 'one' names"),
+        ({"current-context": "x"}, "no context 'x'; available contexts: one"),
+        ({"clusters": []}, "no cluster 'c' (required by context 'one'); available clusters: none"),
+        ({"users": []}, "no user 'u' (required by context 'one')"),
         ({"clusters": "x"}, "clusters is not a list"),
         ({"clusters": [{"cluster": {}}]}, "an entry of clusters has no name"),
         ({"users": [{"name": "u", "user": ["x"]}]}, "user 'u' is not a mapping"),
@@ -150,7 +150,7 @@ def test_skipping_verification_is_possible_when_it_is_written_there(tmp_path: Pa
                 "users": user(**{"client-certificate-data": "YQ==", "client-key-data": "YQ=="}),
                 "clusters": cluster(),
             },
-            "are not a pair in PEM",
+            "are not a matching PEM pair",
         ),
     ],
 )
