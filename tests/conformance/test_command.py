@@ -117,7 +117,7 @@ async def test_with_strict_a_scenario_that_the_reference_cannot_run_is_a_failure
         (["--against={folder}/control/kubeconfig"], "is the tested cluster itself"),
         (["--against={folder}/control/worker.kubeconfig"], "forbidden"),
         (["--junit={folder}/absent/report.xml"], "No such file"),
-        (["--only=power-loss", "--power-cycle=exit 3", "--against={other}"], "command exited with 3"),
+        (["--only=power-loss", "--power-cycle=exit 3", "--against={other}"], "command exited with status 3"),
     ],
 )
 def test_a_run_without_a_verdict_exits_with_2(tested, smaller, arguments, message):

@@ -29,5 +29,5 @@ def test_a_command_that_fails_ends_the_run(own_cluster, tmp_path):
     run = ("conformance", "--only", "faults/worker-power-cut-bare-pod", "--fault")
     calls = tmp_path / "calls"
     output = own_cluster.cli(*run, f"fail() {{ echo $@ >{calls}; return 3; }}; fail", code=2)
-    assert "the --fault command exited with 3" in output
+    assert "the --fault command exited with status 3" in output
     assert calls.read_text() == "power-cut worker\n"

@@ -223,8 +223,10 @@ def checked_object(key: str, obj: Any) -> Obj:
     metadata = typed(typed(obj, dict, f"the object {key}").get("metadata"), dict, f"the metadata of {key}")
     if not key.endswith(f"/{typed(metadata.get('name'), str, f'the name of {key}')}"):
         raise BackupError(f"the name of the object {key} does not match its key")
-    if not re.fullmatch(r"\d{1,19}", typed(metadata.get("resourceVersion"), str, f"the version of {key}")):
-        raise BackupError(f"the version of {key} is invalid")
+    if not re.fullmatch(
+        r"\d{1,19}", typed(metadata.get("resourceVersion"), str, f"metadata.resourceVersion of {key}")
+    ):
+        raise BackupError(f"metadata.resourceVersion of {key} is invalid")
     for field in ("labels", "annotations"):
         typed(metadata.get(field) or {}, dict, f"metadata.{field} of {key}")
     for field in ("ownerReferences", "managedFields"):

@@ -40,7 +40,7 @@ def build(plan: Plan, journal_bytes: int, modules_bytes: int) -> Images:
     backup, limits = plan.backup, plan.target.limits
     if journal_bytes < limits.journal_bytes:
         raise BackupError(
-            f"a control plane needs a journal of {limits.journal_bytes} bytes, not {journal_bytes}"
+            f"the journal partition has {journal_bytes} bytes, but a control plane needs {limits.journal_bytes}"
         )
     modules = {f"modules/{digest}.wasm": backup.read_module(digest) for digest in backup.module_sizes}
     space, records = bytearray(), {}

@@ -106,7 +106,7 @@ def _revoke(backup: Backup, names: tuple[str, ...]) -> list[str]:
 
 def _valid_credentials(backup: Backup) -> list[str]:
     names = [f"{kind}/{name}" for kind in ("node", "user") for name in backup.credentials[f"{kind}s"]]
-    advice = "Remove any that were revoked after the backup with kube32-cli node remove or user remove."
+    advice = "If any were revoked after the backup, run kube32-cli node remove or user remove again."
     return [f"These credentials are valid: {', '.join(names)}. {advice}"] if names else []
 
 
@@ -118,7 +118,7 @@ def _hand_over_own_nodes(backup: Backup, target: Target) -> list[str]:
             continue
         if name in backup.credentials["nodes"]:
             raise BackupError(
-                f"{name} is a worker of this cluster: choose another name, or --revoke node/{name}"
+                f"{name} is a worker of this cluster: choose another name, or add --revoke node/{name}"
             )
         nodes[name]["status"] = {}
         metadata = nodes[name]["metadata"]
@@ -190,7 +190,7 @@ def _keep_items(obj: Obj, field: str, items: list[Obj]) -> None:
 def too_large(what: str, found: int, limit: int) -> BackupError:
     """The refusal of a backup that exceeds a limit of the target."""
     return BackupError(
-        f"the backup does not fit this control plane: {what}: {found}, and the limit is {limit}"
+        f"the backup does not fit this control plane: {found} {what} exceed the limit of {limit}"
     )
 
 
@@ -201,7 +201,7 @@ def _check_board(backup: Backup, target: Target) -> None:
         port for service in backup.of_kind("Service").values() for port in spec_of(service).get("ports") or ()
     ]
     for what, found, limit in (
-        ("nodes, including the new control plane", len(nodes), limits.cluster_nodes),
+        ("nodes (including the new control plane)", len(nodes), limits.cluster_nodes),
         ("pods", len(backup.of_kind("Pod")), limits.cluster_pods),
         ("objects", len(backup.objects), limits.cluster_objects),
         ("users", len(backup.credentials["users"]), limits.users),

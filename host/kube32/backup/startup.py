@@ -61,4 +61,4 @@ def report(plan: Plan, kept: Path | None) -> None:
         print(note, file=sys.stderr if note.startswith("warning: ") else sys.stdout, flush=True)
     if plan.backup.credentials["nodes"]:
         name = f", or to {source.mdns_name}" if source.mdns_name else ""
-        print(f"Workers reconnect to {source.server}, where the backup was made{name}.")
+        print(f"Workers reconnect to the old control plane's address, {source.server}{name}.")

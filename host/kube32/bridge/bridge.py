@@ -78,7 +78,10 @@ async def _serve_logs(clusters: Clusters, options: Options, stack: AsyncExitStac
     try:
         listener = listen(options.address, options.port)
     except OSError as error:
-        raise BridgeError(f"cannot listen: {error.strerror}; choose another --address or --port") from None
+        raise BridgeError(
+            f"cannot listen on {options.address} port {options.port}: {error.strerror}; "
+            "choose another --address or --port"
+        ) from None
     server = web.Server(
         Logs(clusters, options.apiserver_names).handle, handler_cancellation=True, access_log=None
     )

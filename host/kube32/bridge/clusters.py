@@ -50,7 +50,10 @@ class Clusters:
         """Identifies both clusters. Raises BridgeError, ApiError or OSError."""
         identities = await _identity(upstream), await _identity(site)
         if identities[0] == identities[1]:
-            raise BridgeError("--to names the current cluster; the current cluster must be the Kube32 site")
+            raise BridgeError(
+                "--to names the current cluster; select the Kube32 site as the current cluster, "
+                "and pass the Kubernetes cluster to --to"
+            )
         return cls(name, upstream, site, identities)
 
     def watch(

@@ -50,7 +50,9 @@ async def tls_context(
             "Kubernetes does not publish its client CA: pass the CA file with --client-ca"
         ) from None
     except (OSError, TextError, ValueError) as error:
-        raise BridgeError(f"{client_ca or 'the client CA'} is not a PEM certificate: {error}") from None
+        raise BridgeError(
+            f"cannot load {client_ca or 'the client CA'} as a PEM certificate: {error}"
+        ) from None
     with tempfile.TemporaryDirectory() as folder:  # ssl reads keys only from files
         pem = Path(folder) / "serving.pem"
         try:
@@ -94,7 +96,7 @@ class Logs:
             return web.json_response(_LOGS_ONLY, status=400)
         copy = self._clusters.copy_of((parts[2], parts[3]))
         if copy is None:
-            raise web.HTTPBadRequest(text=f'pod "{parts[3]}" is not in the site; its status names the cause')
+            raise web.HTTPBadRequest(text=f'pod "{parts[3]}" is not in the site; see kubectl describe pod')
         query = {name: request.query[name] for name in _OPTIONS if name in request.query} | {
             "container": parts[4]
         }

@@ -141,7 +141,7 @@ class Orphans:
         if not self._has_waited(key, _COLLECTION_S):
             return
         if await clusters.upstream.find("Node", clusters.name) is None:
-            raise NotYet("the Node has not been created again")
+            raise NotYet(f'waiting for the bridge to recreate the deleted Node "{clusters.name}"')
         if is_copy_of(copy, await clusters.upstream.find("Pod", key[1], key[0])):
             await clusters.change_copy(copy, {"labels": {names.ORPHAN: None}})
 
@@ -150,14 +150,14 @@ class Orphans:
         clusters, key = self._clusters, names.pod_key(copy)
         pod = await clusters.upstream.find("Pod", key[1], key[0])
         if is_copy_of(copy, pod):
-            raise NotYet("the pod exists, but the watch does not show it")
+            raise NotYet("the pod exists in Kubernetes, but the bridge's watch has not reported it yet")
         await clusters.check_upstream()
         if not _is_live(copy):
             return False  # its Job may have counted it, and must not count it again
         if (pod and _is_collected(pod)) or await clusters.upstream.find("Node", clusters.name) is None:
             await _keep(clusters, copy)
         if (newest := clusters.copy_of(key)) is None:
-            raise NotYet("the copy has changed")
+            raise NotYet("the pod's copy in the site was deleted or reassigned during the check")
         return names.ORPHAN in labels_of(newest)
 
     def _has_waited(self, key: Key, seconds: float) -> bool:

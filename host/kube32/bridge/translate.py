@@ -180,7 +180,7 @@ def changes(pod: Obj, existing: Obj, owner: Owner) -> Obj:
         raise Refused("spec.ephemeralContainers is not available in a site")
     wanted = annotation(pod, names.SITE_NODE)
     if (None if wanted is None else _node_selector(wanted)) != spec_of(existing).get("nodeSelector"):
-        raise Refused(f"annotation {names.SITE_NODE} applies only when a pod is created")
+        raise Refused(f"annotation {names.SITE_NODE} cannot be changed on an existing pod; recreate the pod")
     source = json.loads(annotation(existing, names.SOURCE) or "{}")
     before = {name: annotation(existing, name) for name in (*source.get("annotations", ()), names.SOURCE)}
     annotations = {k: v for k, v in difference(before, _annotations(pod)).items() if k not in _COPIED_ONCE}

@@ -166,4 +166,4 @@ async def _power_cycle(command: str, timeout_s: float, option: str = "--power-cy
         await process.wait()
         raise CannotRun(f"the {option} command did not finish within {timeout_s:g} s") from None
     if process.returncode:
-        raise CannotRun(f"the {option} command exited with {process.returncode}")
+        raise CannotRun(f"the {option} command exited with status {process.returncode}")

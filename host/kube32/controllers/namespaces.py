@@ -58,7 +58,7 @@ class Namespaces:
         remaining.discovery = self._kinds.failure
         await self._report(namespace, remaining)
         if not remaining.nothing or not await self._finalize(name):
-            raise NotYet("it is not empty yet")
+            raise NotYet("the namespace is not empty yet")
 
     async def _find(self, name: str) -> Obj | None:
         try:

@@ -208,7 +208,7 @@ def _hardware(path: Path, fields: dict[str, Field]) -> tuple[Layout, ...]:
     if (section := fields.get("hardware")) is None:
         return ()
     if fields["chip"].value != "esp32s3":
-        raise section.error("hardware needs the chip esp32s3", path)
+        raise section.error("the field hardware is supported only for the chip esp32s3", path)
     is_octal = "psram_mode" in fields and fields["psram_mode"].value == "octal"
     try:
         return read_layouts(path.stem, section.value, octal_psram=is_octal)
@@ -221,7 +221,7 @@ def _partitions(path: Path, fields: dict[str, Field]) -> str:
     if (named := fields.get("partitions")) is None:
         return ""
     if fields["chip"].value not in ESP_CHIPS:
-        raise named.error("partitions needs a chip with flash", path)
+        raise named.error("the field partitions is supported only for ESP32 chips", path)
     table = Path(named.path.parent, named.value).absolute()
     try:
         problem = "" if S_ISREG(table.stat().st_mode) else "it is not a file"

@@ -57,7 +57,10 @@ class Gate:
         """Answers 403, or lets `handler` answer."""
         host, origin = request.headers.get("Host", ""), request.headers.get("Origin")
         if host not in self._hosts:
-            return _refused(f"{host or 'an empty Host header'} is not the address of this page\n")
+            return _refused(
+                f"{host or 'an empty Host header'} is not the address of this page; "
+                f"open the URL printed by {self._program}\n"
+            )
         if origin != f"http://{host}" and (origin is not None or request.method not in _SAFE):
             return _refused("cross-origin requests are not allowed\n")
         known = _same(request.cookies.get(self._cookie, ""), self._session)

@@ -80,7 +80,7 @@ class Readings:
             is_denied = error.code == HTTPStatus.FORBIDDEN
             return {}, "Readings need access to pods/proxy." if is_denied else error.message or str(error)
         except OSError:
-            return {}, "The driver does not respond."
+            return {}, "The cluster or the Device's driver is not responding."
         return readings_of(report), "" if report["ok"] else problem_of(report)
 
     def _known_of(self, device: Item) -> _Known:

@@ -31,12 +31,17 @@ def with_modules(backup, *sizes):
 @pytest.mark.parametrize(
     ("kind", "count", "fields", "cause"),
     [
-        ("Node", 3, {}, "nodes, including the new control plane: 6, and the limit is 5"),
-        ("Pod", 32, {}, "pods: 33, and the limit is 32"),
-        ("ConfigMap", 500, {}, r"objects: 5\d\d, and the limit is 500"),
-        ("ConfigMap", 1, {"data": {"k": "x" * 65536}}, "bytes of configmaps/default/n0: 65"),
+        ("Node", 3, {}, r": 6 nodes \(including the new control plane\) exceed the limit of 5"),
+        ("Pod", 32, {}, ": 33 pods exceed the limit of 32"),
+        ("ConfigMap", 500, {}, r": 5\d\d objects exceed the limit of 500"),
+        ("ConfigMap", 1, {"data": {"k": "x" * 65536}}, r": 65\d+ bytes of configmaps/default/n0 exceed"),
         ("ConfigMap", 9, {"data": {"k": "x" * 60000}}, "bytes in the journal"),
-        ("Service", 1, {"spec": {"ports": [{"nodePort": 30000 + n} for n in range(5)]}}, "NodePorts: 5"),
+        (
+            "Service",
+            1,
+            {"spec": {"ports": [{"nodePort": 30000 + n} for n in range(5)]}},
+            ": 5 NodePorts exceed",
+        ),
     ],
 )
 def test_what_exceeds_a_board_is_refused_and_fits_the_simulator(backup, kind, count, fields, cause):
@@ -52,7 +57,7 @@ def test_modules_must_fit_the_limits_and_the_partition(backup):
         with pytest.raises(BackupError, match=cause):
             plan.prepare(with_modules(backup, *sizes), BOARD, OFFLINE)
     planned = plan.prepare(with_modules(backup, 4097, 4098), BOARD, OFFLINE)
-    with pytest.raises(BackupError, match="modules partition: 16384, and the limit is 12288"):
+    with pytest.raises(BackupError, match=": 16384 bytes in the modules partition exceed the limit of 12288"):
         images.build(planned, 1 << 20, 12288)
 
 

@@ -23,7 +23,7 @@ LED = {"chip": "ws2812", "pin": 21}
         ({"led": LED | {"chip": "gpio", "active_low": 1}}, "hardware.led.active_low 1 is not true or false"),
         ({"led": LED | {"active_low": True}}, "hardware.led: unknown field 'active_low'"),
         ({"camera": {}}, "unknown field 'camera'"),
-        ({"i2c": {0: {"sda": 1, "scl": 2}}}, "[1, 2] are not distinct pins of pins.free"),
+        ({"i2c": {0: {"sda": 1, "scl": 2}}}, "pins [1, 2] must be distinct and listed in pins.free"),
         ({"keyboard": {"chip": "tca8418", "interrupt": 11}}, "needs internal_i2c"),
         ({"led": LED, "variants": {"v2": {"pins": {"free": [21]}}}}, "hardware.variants.v2: GPIO 21"),
     ],

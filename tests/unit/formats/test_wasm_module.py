@@ -258,7 +258,7 @@ def test_a_module_that_is_cut_anywhere_is_refused(at: int) -> None:
         (PREAMBLE + sec(9, b"\1\1\0\1\0"), "function 0 does not exist"),
         (PREAMBLE + sec(9, b"\1\1\1\0"), "an element segment's type is not funcref"),
         (PREAMBLE + sec(9, b"\1\x08"), "invalid element segment flags 8"),
-        (WHOLE[: -len(CODE)], "1 functions are declared, 0 have a body"),
+        (WHOLE[: -len(CODE)], "1 functions are declared, but 0 have a body"),
         (WHOLE[: -len(CODE)] + sec(10, b"\1\xff\xff\xff\xff\x0f"), "declares 4294967295 bytes"),
         (
             WHOLE[: -len(CODE)] + sec(12, b"\2") + CODE + sec(11, b"\0"),

@@ -114,7 +114,9 @@ def _ports(request: Request) -> list[int]:
         raise bad_request(f'query parameter "ports" has {len(found)} ports, the limit is {_MOST_PORTS}')
     for port in found:
         if not port.isascii() or not port.isdigit() or not 0 < int(port[:6]) < 65536:
-            raise bad_request(f'query parameter "ports" contains "{port[:20]}", which is not a port')
+            raise bad_request(
+                f'query parameter "ports" contains "{port[:20]}", which is not a port number (1 to 65535)'
+            )
     return [int(port) for port in found]
 
 

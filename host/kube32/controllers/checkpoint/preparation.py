@@ -140,7 +140,7 @@ class Preparation:
         response = await self._client.raw("GET", path, query={"digest": digest})
         async with response:
             if response.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
-                raise TransportError(f"GET {path}: {response.status}")
+                raise TransportError(f"GET {path} returned HTTP {response.status}")
             return response.status == HTTPStatus.OK
 
 

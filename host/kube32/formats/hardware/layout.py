@@ -251,7 +251,7 @@ def _conflicts(layout: Layout) -> Iterator[str]:
             uses[pin] = use
     for pins in (*layout.i2c.values(), *layout.uart.values(), layout.pulled_up):
         if len(set(pins) & set(layout.free)) != len(pins):
-            yield f"{pins} are not distinct pins of pins.free"
+            yield f"pins {pins} must be distinct and listed in pins.free"
     if any(uses.get(pin) in ("USB port", "flash and PSRAM") for pin in layout.detect):
         yield "detect must not use a pin of the USB port or the flash"
     parts = layout.parts

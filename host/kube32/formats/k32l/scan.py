@@ -79,7 +79,7 @@ class Scan:
 def scan(image: bytes, geometry: Geometry) -> Scan:
     """Reads a whole image. Raises ValueError if it does not have `geometry.size` bytes."""
     if len(image) != geometry.size:
-        raise ValueError(f"the image has {len(image)} bytes, {geometry.size} were expected")
+        raise ValueError(f"the image has {len(image)} bytes, but {geometry.size} were expected")
     return _Scanner(image, geometry).run()
 
 

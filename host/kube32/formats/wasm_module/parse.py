@@ -102,7 +102,7 @@ def _check_counts(size: int, draft: Draft) -> None:
     """Functions have bodies, and the data count section tells the truth."""
     defined = len(draft.functions) - len(draft.imports)
     if defined != draft.bodies:
-        what = f"{defined} functions are declared, {draft.bodies} have a body"
+        what = f"{defined} functions are declared, but {draft.bodies} have a body"
         raise ModuleRefused(_WHY.malformed(section="code", offset=size, what=what))
     if draft.data_count is not None and draft.data_count != len(draft.data):
         what = f"{draft.data_count} data segments are declared, but {len(draft.data)} are present"

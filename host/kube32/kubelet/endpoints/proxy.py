@@ -127,7 +127,7 @@ async def read_body(request: web.BaseRequest, limit: int, limits: Limits) -> byt
             if len(body) > limit:
                 raise _too_large(len(body), limit)
     except TimeoutError:
-        raise bad_request("the request body stalled") from None
+        raise bad_request(f"the request body stalled for {limits.api_read_stall_ms / 1000:g} s") from None
     return bytes(body)
 
 

@@ -143,7 +143,9 @@ class Images:
             if response.status == HTTPStatus.NOT_FOUND:
                 raise await self._missing(image, name, pinned)
             if response.status != 200:
-                raise ImageError(text.reasons.image_pull(), f"GET {path}: {response.status}", pull=True)
+                raise ImageError(
+                    text.reasons.image_pull(), f"GET {path} returned HTTP {response.status}", pull=True
+                )
             return await self._body(response.chunks())
 
     async def _body(self, chunks: AsyncIterator[bytes]) -> bytes:

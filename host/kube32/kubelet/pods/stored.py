@@ -88,7 +88,7 @@ def _write(file: Path, content: bytes) -> None:
         file.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
         write_atomic(file, content)
     except OSError as error:
-        _LOG.warning("cannot store a pod, so it will not start without the control plane: %s", error)
+        _LOG.warning("cannot write %s, so its pod will not start without the control plane: %s", file, error)
         _remove(file)
 
 
