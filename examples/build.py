@@ -65,7 +65,7 @@ def main() -> None:
         "--out",
         type=Path,
         metavar="DIR",
-        help="output directory (default: the example's folder; the contract's for a driver)",
+        help="output directory (default: the example's folder, or kube32/contract/drivers for a driver)",
     )
     arguments = parser.parse_args()
     known = [*names(), *DRIVERS]

@@ -255,7 +255,7 @@ class Demo:
         for _ in range(3):
             self.run("kubectl", "get", "--raw", f"{PROXY}/")
         before = access.state()
-        self.check("three requests counted to 3", before["count"] == 3)
+        self.check("the count is 3 after three requests", before["count"] == 3)
         return before
 
     def move(self, access: Access, before: dict[str, Any]) -> None:

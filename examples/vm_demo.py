@@ -224,7 +224,8 @@ class Demo:
         )
         rises = all(one < two for one, two in itertools.pairwise(counts))
         self.check(
-            f"{len(counts)} responses from {counts[0]} to {counts[-1]}: none repeated or decreased", rises
+            f"the count rose from {counts[0]} to {counts[-1]} in {len(counts)} responses and never repeated or fell",
+            rises,
         )
         moves = json.loads(self.run("kubectl", "get", "machinemigrations", "-o", "json", show=False))["items"]
         status = max((move["status"] for move in moves), key=lambda found: str(found["phaseSince"]))
@@ -309,7 +310,7 @@ def main() -> int:
         demo.faults += 1
     finally:
         demo.stop()
-    verdict = "All checks passed" if not demo.faults else f"{demo.faults} steps failed"
+    verdict = "All checks passed" if not demo.faults else f"{demo.faults} step(s) failed"
     print(f"\n{verdict}, {time.monotonic() - begun:.0f} s")
     return 1 if demo.faults else 0
 

@@ -62,13 +62,14 @@ def grown(now: Sizes, before: dict[str, Any]) -> list[str]:
             if size > most:
                 what = "bytes of code" if kind == "code" else "bytes of static RAM"
                 faults.append(
-                    f"{room}: {size} {what}, the baseline is {before[kind].get(room, 0)}{_growers(room, now, before)}"
+                    f"{room}: {size} {what}, but the baseline is {before[kind].get(room, 0)}"
+                    f"{_growers(room, now, before)}"
                 )
     for name, way in now.stacks.items():
         old = before["stacks"][name]
         if way.bytes > _most("stacks", old.get("bytes", 0)):
             faults.append(
-                f"stack, {name}: {way.bytes} bytes, the baseline is {old.get('bytes', 0)}; "
+                f"stack, {name}: {way.bytes} bytes, but the baseline is {old.get('bytes', 0)}; "
                 f"the path is now {' > '.join(way.path)}"
             )
     return faults
@@ -103,7 +104,7 @@ def _growers(room: str, now: Sizes, before: dict[str, Any]) -> str:
     }
     most = sorted(growth.items(), key=lambda entry: -entry[1])[:NAMED]
     shown = [f"{name.partition(' ')[2]} +{more}{'' if name in old else ' (new)'}" for name, more in most]
-    return f"; most of it: {', '.join(shown)}" if shown else ""
+    return f"; largest increases: {', '.join(shown)}" if shown else ""
 
 
 def _stack(known: dict[str, stacks.Function], name: str, way: list[str]) -> stacks.Worst:

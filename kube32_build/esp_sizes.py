@@ -102,8 +102,8 @@ class Sizes:
             if stack.is_over:
                 most = int(STACK_SHARE * stack.stack_bytes)
                 found.append(
-                    f"the task {task} may need {stack.bytes} bytes of stack, more than {most} of {stack.stack_bytes}: "
-                    f"{stack.told()}"
+                    f"the task {task} may need {stack.bytes} bytes of stack, more than the budget of {most} "
+                    f"for its {stack.stack_bytes}-byte stack: {stack.told()}"
                 )
         return found
 

@@ -263,7 +263,10 @@ def _faults(partitions: list[Partition], flash_bytes: int, worker_only: bool) ->
             f"{placed[-1].name} ends at {placed[-1].end:#x}, beyond the end of the flash at {flash_bytes:#x}",
         )
     if (len(partitions) + 1) * _ENTRY.size >= TABLE_BYTES:
-        yield partitions[-1].line, f"{len(partitions)} partitions exceed the capacity of the partition table"
+        yield (
+            partitions[-1].line,
+            f"{len(partitions)} partitions exceed the partition table's limit of {TABLE_BYTES // _ENTRY.size - 2}",
+        )
     yield from _missing(partitions, worker_only)
 
 

@@ -34,7 +34,7 @@ class Part:
         """Returns the bytes. Raises PartsError if they are not those that were listed."""
         data = _read(self.path)
         if hashlib.sha256(data).hexdigest() != self.sha256:
-            raise PartsError(f"{self.path} has changed since it was listed")
+            raise PartsError(f"{self.path} changed while this command was running; run it again")
         return data
 
 
@@ -50,7 +50,7 @@ def parts(folder: Path, *, from_archive: bool = False) -> list[Part]:
     else:
         raise PartsError(f"{folder} has no firmware: it contains neither {FLASH_JSON} nor {FLASH_ARGS}")
     if not found:
-        raise PartsError(f"{folder} lists no parts")
+        raise PartsError(f"{folder} has no firmware: its list of files to flash is empty")
     found.sort(key=lambda part: part.offset)
     for one, following in pairwise(found):
         if one.offset + one.path.stat().st_size > following.offset:

@@ -55,7 +55,7 @@ def sizes() -> dict[str, int]:
     whole = toolchain.size_of(program())
     return {
         **parts,
-        **{f"room {room}": size for room, size in rooms.items()},
+        **{f"package {room}": size for room, size in rooms.items()},
         **{f"program {name}": size for name, size in whole.items()},
     }
 

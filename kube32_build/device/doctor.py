@@ -59,7 +59,7 @@ def _meddlers() -> Iterator[Finding]:
         except OSError:
             continue
         if name in _MEDDLERS:
-            yield Finding(name, "runs", _MEDDLERS[name], is_needed=False)
+            yield Finding(name, "is running", _MEDDLERS[name], is_needed=False)
 
 
 def _ports() -> Iterator[Finding]:

@@ -154,7 +154,7 @@ def read_for(board: Board, folder: Path, known: Sequence[Board]) -> Firmware:
 def _fault(part: Part, size: int, partitions: list[Partition]) -> str:
     """What is wrong with the place of a part."""
     if part.offset % 0x1000:
-        return f"{part.offset:#x} is not the beginning of a sector"
+        return f"its offset {part.offset:#x} is not a multiple of the sector size, 0x1000"
     for one in partitions:
         if part.offset < one.end and part.offset + size > one.offset:
             if one.name in ("nvs", "journal"):

@@ -122,7 +122,7 @@ def await_firmware(port: Port, wishes: Wishes) -> dict[str, str]:
     start = await_start(port, wishes.patience_s)
     if not start.facts:
         raise DeviceError(
-            f"written and verified, but the board did not report its boot: {start.why_not}. Unplug it, "
+            f"the firmware is written and verified, but the board did not report its boot: {start.why_not}. Unplug it, "
             "plug it in again, and check its output with kube32-build monitor",
             Exit.NOT_SEEN,
         )
@@ -208,7 +208,7 @@ def _guarded(write: Callable[[], int], wishes: Wishes) -> int:
     try:
         return write()
     except KeyboardInterrupt:
-        raise DeviceError(f"stopped. {state}", Exit.BROKEN_OFF) from None
+        raise DeviceError(f"interrupted. {state}", Exit.BROKEN_OFF) from None
     except DeviceError as error:
         raise DeviceError(f"{error}. {state}", Exit.BROKEN_OFF) from error
 

@@ -84,7 +84,9 @@ def push(loader: Loader, image: bytes, progress: Progress, *, force: bool) -> No
 def _place(loader: Loader) -> Partition:
     place = journal_of(layout(loader))
     if place is None:
-        raise DeviceError("the board has no journal: Kube32 was never flashed to it", Exit.BOARD)
+        raise DeviceError(
+            "the board has no journal partition: run kube32-build flash BOARD first", Exit.BOARD
+        )
     return place
 
 

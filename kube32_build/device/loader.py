@@ -222,7 +222,7 @@ class Loader:
                     raise DeviceError(text, Exit.BROKEN_OFF) from None
             except _LOST as error:
                 if not tries_left:
-                    text = f"the connection to {self._port.path} keeps failing"
+                    text = f"the connection to {self._port.path} keeps failing; try another cable or USB port"
                     raise DeviceError(text, Exit.BROKEN_OFF) from error
             if len(self._bauds) > 1:
                 self._bauds.pop(0)

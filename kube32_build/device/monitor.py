@@ -22,7 +22,9 @@ def ask(port: Port, commands: list[str]) -> Iterator[tuple[str, dict[str, str]]]
             name = command.removeprefix(PREFIX)
             answer = console.ask(name, ANSWER_S)
             if answer is None:
-                raise DeviceError(f"the board did not respond to {name.partition(':')[0]}", Exit.BOARD)
+                raise DeviceError(
+                    f"the board did not respond to {name.partition(':')[0]} within {ANSWER_S} s", Exit.BOARD
+                )
             if answer.refused:
                 raise DeviceError(f"the board reports: {answer.text}", Exit.BOARD)
             yield name.partition(":")[0], answer.facts

@@ -213,7 +213,7 @@ def _remedy(path: Path) -> str:
 
     group = grp.getgrgid(path.stat().st_gid).gr_name
     if group == "root" or not path.stat().st_mode & 0o060:
-        return "only its owner has access; add a udev rule for a group (see kube32-build doctor)"
+        return "only its owner has access; add a udev rule that grants access to one of your groups"
     user = pwd.getpwuid(os.geteuid()).pw_name
     return f"it belongs to the group {group}. Run sudo usermod -aG {group} {user}, then log in again"
 

@@ -93,8 +93,8 @@ def check(settings: Settings) -> None:
         len(settings.name) > limits.node_name_chars or not _NODE_NAME.fullmatch(settings.name)
     ):
         raise _wrong(
-            f'invalid node name "{settings.name}": use at most {limits.node_name_chars} of a-z, 0-9, "-" and ".", '
-            "beginning and ending with a letter or digit"
+            f'invalid node name "{settings.name}": use at most {limits.node_name_chars} characters from a-z, 0-9, '
+            '"-" and ".", beginning and ending with a letter or digit'
         )
     if settings.control_plane and settings.url:
         raise _wrong("a control plane cannot join a cluster; give either --control-plane or a URL")
@@ -240,7 +240,7 @@ def _store(console: Console, commands: list[str]) -> None:
             verb = command.partition(":")[0]
             answer = _ask(console, command, ANSWER_S)
             if answer is None:
-                raise DeviceError(f"the board did not respond to {verb}", Exit.BOARD)
+                raise DeviceError(f"the board did not respond to {verb} in {_ATTEMPTS} attempts", Exit.BOARD)
             if answer.refused:
                 raise DeviceError(f"the board rejected {answer.text}", Exit.BOARD)
             stored.append(verb)

@@ -94,9 +94,9 @@ def _unreachable(backup: Backup, name: str) -> list[str]:
     """Why the workers will not find this board."""
     source, causes = backup.source, []
     if startup.api_port(backup) != _API_PORT:
-        causes.append(f"a board serves on port {_API_PORT}, and the backup was made at {source.server}")
+        causes.append(f"a board serves on port {_API_PORT}, but the backup was made at {source.server}")
     if source.mdns_name not in ("", host_of(name)):
-        causes.append(f"this board is {host_of(name)}, and the old control plane was {source.mdns_name}")
+        causes.append(f"this board is {host_of(name)}, but the old control plane was {source.mdns_name}")
     advice = "workers that use the old address must be provisioned or joined again"
     return [f"warning: {cause}: {advice}" for cause in causes if backup.credentials["nodes"]]
 

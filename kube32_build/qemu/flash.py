@@ -25,7 +25,8 @@ def prepare(board: Board, image: Path, folder: Path) -> bool:
     content = bytearray(file.read_bytes() if file.exists() else b"\xff" * board.flash_bytes)
     if len(content) != board.flash_bytes:
         raise BuildError(
-            f"{file} has {len(content)} bytes, but the flash of {board.id} has {board.flash_bytes}"
+            f"{file} has {len(content)} bytes, but the flash of {board.id} has {board.flash_bytes}: "
+            "use another cluster name, or delete this cluster with kube32-sim rm"
         )
     if file.exists() and not (image / FLASH_JSON).exists():  # the build folder was cleaned
         return False

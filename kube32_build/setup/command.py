@@ -27,7 +27,7 @@ _PATH = click.Path(path_type=Path)
     metavar="SSID",
     help="Wi-Fi SSID (2.4 GHz). Prompts for the password unless KUBE32_WIFI_PASSWORD is set.",
 )
-@click.option("--name", default="", metavar="NAME", help="Node name (default: the name that the board has).")
+@click.option("--name", default="", metavar="NAME", help="Node name (default: the board's current name).")
 @control_plane_option
 @click.option(
     "--yes",
@@ -38,7 +38,7 @@ _PATH = click.Path(path_type=Path)
 @click.option(
     "--plain",
     is_flag=True,
-    help="Join a board without PSRAM in plaintext instead of TLS, and enable that listener.",
+    help="Enable the cluster's plaintext listener, so that a board without PSRAM can join without TLS.",
 )
 @click.option(
     "--address",

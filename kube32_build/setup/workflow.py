@@ -133,7 +133,10 @@ class Setup(BoardSetup):
         if not provisioning.succeeded(settings, status):
             hint = ""
             if status.get("networkState", "up") == "up":
-                hint = ". Check that the board's network reaches that address (--address sets another) and the firewall"
+                hint = (
+                    ". Check that the board can reach that address and that no firewall blocks it; "
+                    "--address sets another address"
+                )
             raise DeviceError(
                 f"the board has not joined {url}. It reports: {status['state']}{hint}", Exit.NOT_SEEN
             )
@@ -149,13 +152,14 @@ class Setup(BoardSetup):
                 if node is not None and node.is_ready:
                     problem = f"cannot be reached at {node.address} from the control plane"
                 raise DeviceError(
-                    f"node {name} has joined, but {problem}: kubectl describe node {name}", Exit.NOT_SEEN
+                    f"node {name} has joined, but {problem}; run kubectl describe node {name} for details",
+                    Exit.NOT_SEEN,
                 )
             time.sleep(_POLL_S)
 
 
 def _name_taken(name: str) -> DeviceError:
     return DeviceError(
-        f"the cluster has another node named {name}: choose a different --name, or kubectl delete node {name}",
+        f"the cluster has another node named {name}: choose a different --name, or run kubectl delete node {name}",
         Exit.INPUT,
     )

@@ -174,6 +174,6 @@ def test_a_program_that_does_not_end_is_ended(board: None) -> None:
 def test_sizes_name_the_interpreter_and_what_lies_in_iram(board: None) -> None:
     sizes = xtensa.sizes()
     wasm = [size for name, size in sizes.items() if name.startswith("wasm/")]
-    assert sizes["room wasm"] == sum(wasm) > sizes["wasm/interpreter"] > 0
+    assert sizes["package wasm"] == sum(wasm) > sizes["wasm/interpreter"] > 0
     assert sizes["wasm/interpreter"] < 64 << 10  # what a 16-bit opcode reaches
     assert 0 < sizes["program .iram.text"] < 256 << 10

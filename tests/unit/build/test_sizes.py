@@ -74,7 +74,10 @@ def test_a_stack_that_may_not_do_is_a_fault(built: Path, tmp_path: Path) -> None
     assert done.exit_code == 2
     assert "1300  stack of node, which has 20480: " in done.output
     assert "live 100 > work's body 500 > inner 700" in done.output
-    assert "the task storage may need 4000 bytes of stack, more than 3072 of 4096" in done.output
+    assert (
+        "the task storage may need 4000 bytes of stack, more than the budget of 3072 for its 4096-byte stack"
+        in done.output
+    )
 
 
 def test_an_image_beyond_its_partition_is_a_fault(built: Path, tmp_path: Path) -> None:
