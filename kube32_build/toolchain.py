@@ -217,9 +217,9 @@ def _newer_compiler() -> Path | None:
         shutil.rmtree(folder, ignore_errors=True)
         why = str(error).splitlines()[-1]
         print(
-            f"the compiler of Debian {newer['release']} is unavailable ({why}); using that of "
-            f"{_DATA['release']}, whose code has no hardware loops, floating point or atomic instructions. Run "
-            "kube32-build toolchain to retry",
+            f"the compiler of Debian {newer['release']} is unavailable ({why}); using the Debian "
+            f"{_DATA['release']} compiler, which generates no hardware loops, floating-point instructions or "
+            "atomic instructions. Run kube32-build toolchain to retry",
             flush=True,
         )
         return None

@@ -124,7 +124,7 @@ async def evacuate(cluster: Cluster, node: str, wait_s: float) -> int:
                 there = {key_of(machine) for machine in machines if node_of(machine) == node}
                 if len(there) != left:
                     left = len(there)
-                    print(f"{left} machine{'s' * (left != 1)} left")
+                    print(f"{left} machine{'s' * (left != 1)} remaining on node {node}")
                 if not left:
                     return 0
                 for migration in (await cluster.client.list(MIGRATION)).items:

@@ -18,7 +18,10 @@ async def perform(cluster: Cluster, action: str, name: str, form: Mapping[str, s
     match action:
         case _ if action in _POWER:
             if action == "stop" and not form["discard"] and has_own_disk(await cluster.machine(name)):
-                raise CtlError(f"stopping machine {name} deletes its local disk; Halt keeps it")
+                raise CtlError(
+                    f"machine {name} was not stopped, because that deletes its local disk: "
+                    "use Halt to keep the disk, or reload the page and confirm Stop"
+                )
             await cluster.client.patch(
                 MACHINE, name, {"spec": {"powerState": _POWER[action]}}, cluster.namespace
             )

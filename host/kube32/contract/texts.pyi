@@ -135,7 +135,7 @@ class Admission:
     def protobuf_no_kind(self) -> str:
         """protobuf: the body does not name a kind"""
     def protobuf_kind(self, *, kind: object) -> str:
-        """protobuf: bodies of kind {kind} are not supported in this format"""
+        """protobuf: kind {kind} is not supported; send JSON"""
     def protobuf_time(self) -> str:
         """protobuf: a timestamp is out of range"""
     def protobuf_wire(self, *, wire: object) -> str:
@@ -197,7 +197,7 @@ class Admission:
 
 class Backup:
     def admin_only(self) -> str:
-        """a backup contains the cluster's CA key"""
+        """only an administrator may read a backup, which contains the CA key"""
     def incomplete(self, *, folder: object) -> str:
         """a restore into {folder} was interrupted: run it again"""
     def module_missing(self) -> str:
@@ -317,15 +317,15 @@ class Egress:
 
 class Fit:
     def limit(self, *, found: object, what: object, limit: object) -> str:
-        """the pod has {found} {what}, the node allows {limit}"""
+        """the pod has {found} {what}, but the node allows {limit}"""
     def default_memory(self, *, found: object, limit: object) -> str:
-        """the pod has {found} bytes of memory, the node allows {limit} without limits.memory"""
+        """the pod has {found} bytes of memory, but the node allows {limit} without limits.memory"""
     def free_memory(self, *, needed: object, free: object) -> str:
-        """the pod needs {needed} bytes of memory, the node has {free} free"""
+        """the pod needs {needed} bytes of memory, but the node has {free} free"""
     def fragmented(self, *, needed: object, free: object) -> str:
-        """the pod needs {needed} contiguous bytes of memory, the node's largest free block has {free}"""
+        """the pod needs {needed} contiguous bytes of memory, but the node's largest free block has {free}"""
     def assets(self, *, name: object) -> str:
-        """the node lacks the assets of image {name}"""
+        """the node lacks the assets of image {name} (upload them with kube32-cli push --node)"""
     def module_bytes(self) -> str:
         """bytes of module code"""
     def files_bytes(self) -> str:
@@ -367,7 +367,7 @@ class Hardware:
     def bad_resource(self, *, resource: object) -> str:
         """{resource} is not a pin, channel or bus of the chip"""
     def bad_field(self, *, annotation: object, field: object) -> str:
-        """annotation {annotation}: invalid field \"{field}\""""
+        """annotation {annotation}: invalid field \"{field}\" (unknown key, not a number, or addr equals mux)"""
     def bad_range(self, *, annotation: object, field: object, least: object, most: object) -> str:
         """annotation {annotation}: {field} must be {least} to {most}"""
     def missing_field(self, *, annotation: object, field: object) -> str:
@@ -397,7 +397,7 @@ class Hardware:
     def queue_full(self) -> str:
         """the key queue is full: no pod reads it"""
     def no_value(self, *, name: object) -> str:
-        """the part has no value {name}"""
+        """the part has no value named {name}"""
     def tag_rule(self) -> str:
         """a UID of 8, 14 or 20 hex digits, or none"""
     def bad_part(self, *, field: object) -> str:
@@ -463,7 +463,7 @@ class Identity:
     def damaged(self, *, path: object) -> str:
         """{path} is damaged: restore the journal from a copy, or erase the flash and let every node join again"""
     def no_clock(self) -> str:
-        """invitations expire, and the control plane's clock is not set: give it a time server, or send K32_CMD:TIME on its console"""
+        """the control plane cannot issue or verify invitations while its clock is not set: give it a time server, or send K32_CMD:TIME on its console"""
     def plain_off(self, *, node: object) -> str:
         """the plaintext listener is disabled: provision the control plane with --plain (k32node: --plain HOST:PORT), then add node {node}"""
     def user_connections(self, *, limit: object) -> str:
@@ -497,7 +497,7 @@ class Migration:
     def closed(self) -> str:
         """it closed the connection"""
     def unknown_age(self) -> str:
-        """unknown time"""
+        """an unknown number of seconds"""
     def object_missing(self, *, kind: object, name: object) -> str:
         """{kind} {name} does not exist and the target would have to read it"""
     def key_missing(self, *, kind: object, name: object, key: object) -> str:
@@ -571,7 +571,7 @@ class Mqtt:
     def bad_description(self, *, device: object) -> str:
         """Device {device} has no valid GET /describe, so it is not announced"""
     def skipped_entity(self, *, device: object, limit: object) -> str:
-        """Device {device} has more than {limit} entities, or names other than letters, digits, _ and -; those are not announced"""
+        """some entities of Device {device} are not announced: the limit is {limit}, and names may have only letters, digits, _ and -"""
     def denied(self, *, topic: object, annotation: object) -> str:
         """MQTT topic \"{topic}\" is invalid, reserved, or not granted by the annotation {annotation} of the pod or its namespace"""
     def connected(self, *, url: object) -> str:
@@ -581,7 +581,7 @@ class Mqtt:
 
 class Oci:
     def awaiting_pull(self, *, image: object) -> str:
-        """waiting for the control plane to pull {image}; if it is a board, use kube32-cli push or kube32-cli bridge"""
+        """waiting for the control plane to pull {image}; if the control plane is a board, use kube32-cli push or kube32-cli bridge"""
 
 class Requests:
     def path_forbidden(self, *, user: object, verb: object, path: object) -> str:
@@ -607,7 +607,7 @@ class Requests:
     def node_taints(self, *, node: object) -> str:
         """node \"{node}\" is not allowed to modify taints"""
     def node_labels(self, *, node: object, prefix: object) -> str:
-        """node \"{node}\" is not allowed to modify labels of {prefix}"""
+        """node \"{node}\" is not allowed to modify {prefix} labels"""
     def node_creates_pod(self, *, node: object) -> str:
         """node \"{node}\" is not allowed to create pods"""
     def node_other_pod(self, *, node: object) -> str:
@@ -807,7 +807,7 @@ class Roles:
     def unknown(self) -> str:
         """the roles are worker and control-plane"""
     def no_psram(self) -> str:
-        """a control plane needs PSRAM, and none was found: an empty cluster with one snapshot needs 313 KB of the chip's roughly 315 KB of heap"""
+        """a control plane needs PSRAM, and none was found"""
     def no_component(self) -> str:
         """this image has no control plane: flash one whose board file lists the component control-plane"""
     def on_trial(self) -> str:
@@ -859,7 +859,7 @@ class Workloads:
     def service_port(self, *, port: object, service: object) -> str:
         """no service port {port} found for service \"{service}\""""
     def proxy_busy(self, *, limit: object) -> str:
-        """{limit} requests to pods on other nodes are in progress, which is the limit (cluster_proxy_requests)"""
+        """too many requests to pods on other nodes (cluster_proxy_requests is {limit}); try again in 1 s"""
     def claim_elsewhere(self, *, namespace: object, name: object, node: object) -> str:
         """PVC {namespace}/{name} belongs to node {node}"""
     def computed_full(self, *, kind: object, name: object, limit: object) -> str:
@@ -933,9 +933,9 @@ class Refusals:
     def memory_missing(self) -> str:
         """the snapshot has no MEMORY section"""
     def memory_minimum(self, *, found: object, expected: object) -> str:
-        """the snapshot's memory of {found} bytes does not match the module's minimum of {expected}"""
+        """the snapshot's memory of {found} bytes is below the module's minimum of {expected}"""
     def memory_maximum(self, *, found: object, expected: object) -> str:
-        """the snapshot's memory of {found} pages does not match the module's maximum of {expected}"""
+        """the snapshot's memory of {found} pages exceeds the module's maximum of {expected}"""
     def globals_missing(self, *, expected: object) -> str:
         """the snapshot has no GLOBALS section, but the module has {expected} mutable globals"""
     def global_mismatch(self, *, index: object, found: object) -> str:
@@ -951,9 +951,9 @@ class Refusals:
     def global_function(self, *, index: object, function: object) -> str:
         """global {index} names function {function}, which does not match the module"""
     def duplicate_section(self, *, name: object) -> str:
-        """section {name} appears twice, which does not match the module"""
+        """section {name} appears twice"""
     def duplicate_table(self, *, index: object) -> str:
-        """table {index} appears twice, which does not match the module"""
+        """table {index} appears twice"""
     def section_length(self, *, name: object, length: object) -> str:
         """section {name} of {length} bytes is not well formed"""
     def section_limit(self, *, name: object, found: object, unit: object, limit: object) -> str:
@@ -1007,21 +1007,21 @@ class ModuleRefusals:
     def feature(self, *, feature: object) -> str:
         """uses {feature}, which Kube32 does not support; turn it off in the compiler"""
     def import_module(self, *, module: object, name: object) -> str:
-        """imports {module}.{name}; only functions of env can be imported, and those of WASI preview 1: build for wasm32-wasip1, without JavaScript bindings"""
+        """imports {module}.{name}; only functions of env and WASI preview 1 can be imported: build for wasm32-wasip1, without JavaScript bindings"""
     def import_kind(self, *, kind: object, module: object, name: object) -> str:
-        """imports {kind} {module}.{name}; only functions of env can be imported, and those of WASI preview 1: link statically, without --import-memory or threads"""
+        """imports {kind} {module}.{name}; only functions of env and WASI preview 1 can be imported: link statically, without --import-memory or threads"""
     def import_type(self, *, name: object, found: object, expected: object) -> str:
-        """imports env.{name} as {found}, the pod ABI has {expected}"""
+        """imports env.{name} as {found}, but the pod ABI expects {expected}"""
     def wasi_type(self, *, name: object, found: object, expected: object) -> str:
         """imports WASI's {name} as {found}; declare it as {expected}"""
     def memory_none(self) -> str:
         """defines no memory"""
     def memory_many(self, *, count: object) -> str:
-        """defines {count} memories, exactly one is needed"""
+        """defines {count} memories, but must define one"""
     def export_type(self, *, name: object, found: object, expected: object) -> str:
-        """export {name} has type {found}, the pod ABI expects {expected}"""
+        """export {name} has type {found}, but the pod ABI expects {expected}"""
     def export_kind(self, *, name: object, found: object) -> str:
-        """export {name} is a {found}, the pod ABI expects a function"""
+        """export {name} is a {found}, but the pod ABI expects a function"""
     def no_export(self, *, names: object) -> str:
         """exports none of {names}; export k32_handle, or build a program with main for wasm32-wasip1"""
     def tables(self, *, count: object, limit: object) -> str:
@@ -1029,11 +1029,11 @@ class ModuleRefusals:
     def table_elements(self, *, index: object, found: object, limit: object) -> str:
         """table {index} declares {found} entries, the limit is {limit}"""
     def memory_limit(self, *, declared: object, limit: object, pages: object) -> str:
-        """declares {declared} pages of memory, the memory limit of {limit} bytes allows {pages}; raise limits.memory, or link with a smaller stack (-z stack-size=8192)"""
+        """declares {declared} pages of memory, but the memory limit of {limit} bytes allows {pages}; raise limits.memory, or link with a smaller stack (-z stack-size=8192)"""
     def data_limit(self, *, index: object, end: object, limit: object) -> str:
-        """data segment {index} ends at byte {end}, the memory limit is {limit} bytes"""
+        """data segment {index} ends at byte {end}, beyond the memory limit of {limit} bytes"""
     def digest(self, *, found: object, expected: object) -> str:
-        """its SHA-256 is {found}, kube32.io/wasm-sha256 is {expected}"""
+        """its SHA-256 is {found}, but kube32.io/wasm-sha256 is {expected}"""
     def inline_missing(self, *, image: object) -> str:
         """image {image} needs its module in this annotation, in base64; kube32-cli deploy puts it there"""
     def inline(self, *, cause: object) -> str:
@@ -1207,7 +1207,7 @@ class Statuses:
     def run_lost(self) -> str:
         """the node has restarted: the container resumes from its latest periodic checkpoint"""
     def no_checkpoint(self, *, node: object) -> str:
-        """node {node} stopped without saving its state, and it has no periodic checkpoint"""
+        """node {node} stopped without saving its state, and the pod has no periodic checkpoint"""
     def disk_full(self, *, pod: object, seconds: object) -> str:
         """the disk is full: pod {pod} cannot be saved. Free disk space within {seconds} s, or its state is lost"""
     def not_saved(self, *, node: object) -> str:
@@ -1215,7 +1215,7 @@ class Statuses:
     def not_kept(self, *, node: object, cause: object) -> str:
         """its state could not be saved when node {node} stopped: {cause}"""
     def event_queue_full(self, *, limit: object, held: object) -> str:
-        """the container's queue is full ({limit} events, {held} while it is frozen)"""
+        """the container's queue is full ({limit} events, or {held} while frozen)"""
     def event_no_memory(self) -> str:
         """the node is out of memory"""
     def resumed_offline(self, *, node: object) -> str:
@@ -1265,7 +1265,7 @@ class Statuses:
     def pod_deadline(self) -> str:
         """Pod was active on the node longer than the specified deadline"""
     def no_memory(self, *, free: object, needed: object) -> str:
-        """the node has {free} bytes of memory left for pods, this one needs {needed} more"""
+        """the node has {free} bytes of memory left for pods and cannot allocate {needed} for this pod"""
     def no_memory_now(self) -> str:
         """the node's memory is in use at the moment"""
     def no_memory_piece(self, *, free: object, needed: object) -> str:
@@ -1385,7 +1385,7 @@ class Probes:
     def frozen(self) -> str:
         """the pod is frozen"""
     def hook_timeout(self) -> str:
-        """it took longer than the grace period"""
+        """the grace period expired"""
 
 class Answers:
     def loop(self, *, pod: object) -> str:
@@ -1429,9 +1429,9 @@ class Answers:
     def services_busy(self) -> str:
         """too many requests are waiting for pods of all services"""
     def body_too_large(self, *, found: object, limit: object) -> str:
-        """the request's body has {found} bytes, a pod accepts {limit}"""
+        """the request's body has {found} bytes, the limit is {limit}"""
     def headers_too_many(self, *, found: object, limit: object) -> str:
-        """the request has {found} headers, a pod accepts {limit}"""
+        """the request has {found} headers, the limit is {limit}"""
     def call_failed(self, *, pod: object, cause: object) -> str:
         """pod {pod}: {cause}"""
     def pod_not_found(self, *, namespace: object, pod: object, node: object) -> str:
@@ -1453,9 +1453,9 @@ class Answers:
     def held_invalid(self) -> str:
         """checkpoint and uid must both be given, with leave=frozen, or neither"""
     def snapshot_too_large(self, *, found: object, limit: object) -> str:
-        """the snapshot has {found} bytes, the snapshot pool holds {limit}"""
+        """the snapshot has {found} bytes, but the snapshot pool holds {limit}"""
     def snapshot_no_room(self, *, found: object, free: object, limit: object) -> str:
-        """the snapshot has {found} bytes, {free} of {limit} are free and the rest is used by migrations and by periodic or retained checkpoints (kube32.io/keep)"""
+        """the snapshot has {found} bytes, but the pool has {free} of {limit} free; the rest is used by migrations and periodic or retained checkpoints (kube32.io/keep)"""
     def checkpoint_no_data(self, *, name: object) -> str:
         """checkpoint {name} has no data"""
     def checkpoint_no_data_yet(self, *, name: object) -> str:
@@ -1527,7 +1527,7 @@ class Answers:
     def body_incomplete(self, *, cause: object) -> str:
         """the request's body is incomplete: {cause}"""
     def body_length(self, *, found: object, expected: object) -> str:
-        """the request's body has {found} bytes, its Content-Length is {expected}"""
+        """the request's body has {found} bytes, but its Content-Length is {expected}"""
     def length_required(self) -> str:
         """Content-Length is required"""
     def node_unreachable(self, *, node: object, address: object, cause: object) -> str:
@@ -1539,7 +1539,7 @@ class Answers:
     def join_name(self, *, name: object, limit: object) -> str:
         """node name \"{name}\" is not a DNS subdomain of at most {limit} characters"""
     def join_versions(self, *, name: object, what: object, found: object, expected: object) -> str:
-        """node {name} has {what} version {found}, this cluster has version {expected}: pods could not migrate between them; install the same release on both"""
+        """node {name} has {what} version {found}, but this cluster has {expected}, so pods could not migrate; install the same release on both"""
     def join_csr(self, *, cause: object) -> str:
         """the certificate request is not valid: {cause}"""
     def join_body(self, *, what: object) -> str:
@@ -1587,7 +1587,7 @@ class Answers:
     def impersonate_many(self, *, limit: object) -> str:
         """at most {limit} groups and extra values can be impersonated"""
     def watch_cap(self, *, limit: object) -> str:
-        """{limit} watch and log streams are open; try again in 1 s"""
+        """the limit of {limit} watch and log streams is reached; try again in 1 s"""
     def watch_slow(self, *, limit: object) -> str:
         """the watch was read too slowly: more than {limit} events were waiting; watch again from the last resourceVersion"""
     def expired(self, *, asked: object, oldest: object) -> str:
@@ -2283,11 +2283,11 @@ class Journal:
     def failed(self, *, cause: object) -> str:
         """the journal failed, and the store accepts no more writes: {cause}"""
     def full(self, *, live: object, capacity: object, growth: object, biggest: object) -> str:
-        """the store is full: {live} of {capacity} bytes live, {growth} more do not fit; the largest keys are {biggest}"""
+        """the store is full: {live} of {capacity} bytes are in use, and the write needs {growth} more; the largest keys are {biggest}"""
 
 class Store:
     def conflict(self, *, expected: object, found: object) -> str:
-        """revision {expected} was expected, {found} is stored"""
+        """revision {expected} was expected, but {found} is stored"""
     def not_found(self) -> str:
         """not found"""
     def exists(self, *, revision: object) -> str:
@@ -2365,7 +2365,7 @@ class Board:
     def no_server(self) -> str:
         """no control plane is set: send K32_CMD:API:<url> and K32_CMD:TOKEN:<token>, which `kube32-sim invite` prints"""
     def control_plane(self) -> str:
-        """this board was told to be a control plane, which this firmware cannot be yet; K32_CMD:ROLE:worker makes it a worker"""
+        """this board was told to be a control plane, but cannot be one; K32_CMD:ROLE:worker makes it a worker"""
     def no_network(self) -> str:
         """the network is not connected yet"""
     def no_wifi(self) -> str:
@@ -2409,7 +2409,7 @@ class Firmware:
     def too_large(self, *, size: object, node: object, room: object) -> str:
         """the image ({size} bytes) exceeds the OTA slot of node {node} ({room} bytes)"""
     def wrong_chip(self, *, found: object, node: object, expected: object) -> str:
-        """the image is for {found}, and node {node} is {expected}"""
+        """the image is for {found}, but node {node} is {expected}"""
     def no_image(self, *, expected: object) -> str:
         """not a firmware image: it lacks the header of an image for {expected}"""
     def under_way(self, *, node: object) -> str:
@@ -2429,7 +2429,7 @@ class Firmware:
     def not_noted(self, *, node: object, cause: object) -> str:
         """node {node} cannot record the pending update, and keeps its current firmware: {cause}"""
     def never_ready(self, *, seconds: object, minutes: object) -> str:
-        """the node was not Ready for {seconds} s within {minutes} minutes"""
+        """the node did not stay Ready for {seconds} s within {minutes} minutes"""
     def ended(self, *, code: object) -> str:
         """it exited with code {code}"""
     def killed(self, *, signal: object) -> str:

@@ -26,7 +26,7 @@ async def pod_port(
     except OSError as error:
         raise StartError(f"--pod-port {options.pod_port}: {error.strerror or error}") from None
     print(
-        f"kube32-sim: pods are served at http://{port.host}:{port.port}/, chosen by the header "
+        f"kube32-sim: pods are served at http://{port.host}:{port.port}/; select one with the header "
         f"{NAMES.header_pod}: NAMESPACE/NAME",
         flush=True,
     )

@@ -71,8 +71,9 @@ _PATHS = ("--storage", "--console")
     "--board",
     multiple=True,
     metavar="BOARD",
-    help="Add a node that runs the firmware as a local process, also to a running cluster; repeatable. A "
-    "board name such as cardputer applies that board's heap, flash and hardware; native does not.",
+    help="Add a node that runs the firmware as a local process; repeatable. The cluster may already be "
+    "running. Give a board such as cardputer to simulate its heap, flash and hardware, or native for no "
+    "specific board.",
 )
 @click.option(
     "--hardware",

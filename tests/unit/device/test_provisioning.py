@@ -116,7 +116,7 @@ def test_a_refused_role_stores_nothing(run, usb, monkeypatch, tmp_path, words, f
     [
         (
             "K32_KUBECONFIG:node=a\nK32_KUBECONFIG:server=b\nK32_KUBECONFIG:token=c\nK32_OK:KUBECONFIG\n",
-            "is damaged",
+            "is corrupted",
         ),
         ("K32_ERR:unknown command\n", "firmware has no control plane"),
         ("K32_ERR:KUBECONFIG: it is a worker\n", ": it is a worker"),

@@ -115,7 +115,7 @@ class Process final : public node::Machine {
         if (options.pod_port) {
             platform::print(
                 "k32node: pods are served at http://127.0.0.1:" + std::to_string(*options.pod_port) +
-                "/, chosen by the header " + std::string(names::header_pod) + ": NAMESPACE/NAME\n");
+                "/; select one with the header " + std::string(names::header_pod) + ": NAMESPACE/NAME\n");
         }
         platform::flush();
         if (line_.ready_file.empty()) {

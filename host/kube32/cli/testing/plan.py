@@ -195,7 +195,7 @@ def _headers(node: yaml.Node) -> tuple[tuple[str, str], ...]:
         if name.lower() not in map(str.lower, _POD_HEADERS):
             raise error_at(value, f"only the headers {' and '.join(_POD_HEADERS)} reach the pod in a test")
         if not (content := fields.text(value, name)).isprintable():
-            raise error_at(value, f"{name} must be one line")
+            raise error_at(value, f"{name} must be one line of printable characters")
         found.append((name, content))
     return tuple(found)
 
