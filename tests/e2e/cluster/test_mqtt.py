@@ -66,7 +66,7 @@ async def test_connect_status_and_disconnect(lab, broker, tmp_path):
     assert "NotAuthorized" in lab.cli("mqtt", "status", code=1)
 
     async with broker.client() as client:
-        assert "below kube32/control/" in connect(lab, broker)
+        assert "under kube32/control/" in connect(lab, broker)
         await until(lambda: client.latest == {"kube32/control/status": "online"})
         (tmp_path / "ca.pem").write_text((tmp_path / "server.pem").read_text())  # it has the key too
         connect(lab, broker, "--ca", str(tmp_path / "ca.pem"), "--cluster", "house", url=broker.tls_url)
@@ -78,7 +78,7 @@ async def test_connect_status_and_disconnect(lab, broker, tmp_path):
             "kube32-mqtt",
             '-o=go-template={{index .data "ca.crt" | base64decode}}',
         )
-        assert "below kube32/house/" in connect(lab, broker)
+        assert "under kube32/house/" in connect(lab, broker)
         assert "returns to its previous settings" in connect(lab, broker, stdin="typo\n", code=1)
         shown = lab.cli("mqtt", "status")
         assert "Connected" in shown and broker.password not in shown
