@@ -92,7 +92,7 @@ def _address_toward(server: str) -> str:
     "--address",
     type=_address,
     metavar="IP",
-    help="Local address at which Kubernetes reaches the bridge (default: the one used to connect to Kubernetes).",
+    help="Local address at which Kubernetes reaches the bridge (default: the source address of its connection).",
 )
 @click.option(
     "--port",
