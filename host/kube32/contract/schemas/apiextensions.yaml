@@ -4,17 +4,17 @@ types:
   CustomResourceDefinition:
     doc: Defines a custom resource type.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
-      spec: {type: "CustomResourceDefinitionSpec!", doc: The kind.}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
+      spec: {type: "CustomResourceDefinitionSpec!", doc: Definition of the resource type.}
       status: {type: CustomResourceDefinitionStatus, doc: Whether the API server serves it.}
   CustomResourceDefinitionSpec:
-    doc: The kind.
+    doc: Definition of the resource type.
     fields:
       conversion: {type: CustomResourceConversion, doc: "Conversion between versions. Only None is supported, which changes only apiVersion."}
       group: {type: "string!", doc: The API group.}
-      names: {type: "CustomResourceDefinitionNames!", doc: Its names.}
+      names: {type: "CustomResourceDefinitionNames!", doc: Names of a kind.}
       preserveUnknownFields: {type: bool, doc: Must be false.}
       scope: {type: "string!", enum: [Namespaced, Cluster], doc: Whether its objects are namespaced or cluster-scoped.}
       versions: {type: "[CustomResourceDefinitionVersion]!", list: atomic, doc: Its versions.}
@@ -32,7 +32,7 @@ types:
     fields:
       additionalPrinterColumns: {type: "[CustomResourceColumnDefinition]", list: atomic, doc: Columns for kubectl get.}
       deprecated: {type: bool, doc: Whether using this version returns a deprecation warning.}
-      deprecationWarning: {type: string, doc: That warning.}
+      deprecationWarning: {type: string, doc: Text of the deprecation warning.}
       name: {type: "string!", doc: "Its name, such as v1."}
       schema: {type: CustomResourceValidation, doc: Its schema.}
       selectableFields: {type: "[SelectableField]", list: atomic, doc: Fields for field selectors.}
@@ -59,7 +59,7 @@ types:
   CustomResourceSubresources:
     doc: Subresources of a version.
     fields:
-      scale: {type: CustomResourceSubresourceScale, doc: Its size.}
+      scale: {type: CustomResourceSubresourceScale, doc: Defines the scale subresource.}
       status: {type: any, doc: Whether its status is a subresource.}
   CustomResourceSubresourceScale:
     doc: Defines the scale subresource.
@@ -71,7 +71,7 @@ types:
     doc: How versions are converted.
     fields:
       strategy: {type: "string!", doc: Must be None. Conversion webhooks are not supported.}
-      webhook: {type: any, doc: Refused.}
+      webhook: {type: any, doc: Not supported.}
   CustomResourceDefinitionStatus:
     doc: Whether the kind is served.
     fields:
@@ -83,9 +83,9 @@ types:
     doc: A condition of the CustomResourceDefinition.
     fields:
       lastTransitionTime: {type: time, doc: When the status last changed.}
-      message: {type: string, doc: "Why, for people."}
+      message: {type: string, doc: Human-readable reason.}
       observedGeneration: {type: int64, doc: The generation that this condition describes.}
-      reason: {type: string, doc: "Why, for programs."}
+      reason: {type: string, doc: Machine-readable reason.}
       status: {type: "string!", doc: "True, False or Unknown."}
       type: {type: "string!", doc: "NamesAccepted, Established or Terminating."}
   ExternalDocumentation:
@@ -123,14 +123,14 @@ types:
       format: {type: string, doc: "Format of a string or number, such as date-time or int32."}
       id: {type: string, doc: Not allowed.}
       items: {type: any, doc: Schema of the items of a list.}
-      maxItems: {type: int64, doc: Most items.}
-      maxLength: {type: int64, doc: Most characters.}
-      maxProperties: {type: int64, doc: Most keys.}
-      maximum: {type: number, doc: Largest number.}
-      minItems: {type: int64, doc: Fewest items.}
-      minLength: {type: int64, doc: Fewest characters.}
-      minProperties: {type: int64, doc: Fewest keys.}
-      minimum: {type: number, doc: Smallest number.}
+      maxItems: {type: int64, doc: Maximum number of items.}
+      maxLength: {type: int64, doc: Maximum length.}
+      maxProperties: {type: int64, doc: Maximum number of keys.}
+      maximum: {type: number, doc: Maximum value.}
+      minItems: {type: int64, doc: Minimum number of items.}
+      minLength: {type: int64, doc: Minimum length.}
+      minProperties: {type: int64, doc: Minimum number of keys.}
+      minimum: {type: number, doc: Minimum value.}
       multipleOf: {type: number, doc: What the number must be a multiple of.}
       not: {type: JSONSchemaProps, doc: A schema that must not match.}
       nullable: {type: bool, doc: Whether null is allowed.}

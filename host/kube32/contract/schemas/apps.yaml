@@ -4,11 +4,11 @@ types:
   Deployment:
     doc: "Keeps a number of identical pods running, and replaces them when their template changes."
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       spec: {type: DeploymentSpec, doc: Desired state.}
-      status: {type: DeploymentStatus, doc: What there is.}
+      status: {type: DeploymentStatus, doc: Observed status.}
   DeploymentSpec:
     doc: Desired state.
     fields:
@@ -31,7 +31,7 @@ types:
       maxSurge: {type: int-or-string, doc: "Maximum pods above replicas, as a number or a percentage; 25% by default."}
       maxUnavailable: {type: int-or-string, doc: "Maximum unavailable pods, as a number or a percentage; 25% by default."}
   DeploymentStatus:
-    doc: What there is.
+    doc: Observed status.
     fields:
       availableReplicas: {type: int32, doc: Pods that have been Ready for minReadySeconds.}
       collisionCount: {type: int32, doc: Not used.}
@@ -60,18 +60,18 @@ types:
     fields:
       lastTransitionTime: {type: time, doc: When the status last changed.}
       lastUpdateTime: {type: time, doc: When this condition was last updated.}
-      message: {type: string, doc: "Why, for people."}
-      reason: {type: string, doc: "Why, for programs."}
+      message: {type: string, doc: Human-readable reason.}
+      reason: {type: string, doc: Machine-readable reason.}
       status: {type: "string!", doc: "True, False or Unknown."}
       type: {type: "string!", doc: "Available, Progressing or ReplicaFailure."}
   DaemonSet:
     doc: Runs one pod on every eligible node.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       spec: {type: DaemonSetSpec, doc: Desired state.}
-      status: {type: DaemonSetStatus, doc: What there is.}
+      status: {type: DaemonSetStatus, doc: Observed status.}
   DaemonSetSpec:
     doc: Desired state.
     fields:
@@ -91,10 +91,10 @@ types:
       maxSurge: {type: int-or-string, doc: "Nodes that may have two pods, a number or a percentage; 0 by default."}
       maxUnavailable: {type: int-or-string, doc: "Nodes that may be without a pod, a number or a percentage; 1 by default."}
   DaemonSetStatus:
-    doc: What there is.
+    doc: Observed status.
     fields:
       collisionCount: {type: int32, doc: Not used.}
-      conditions: {type: "[DaemonSetCondition]", merge: type, doc: Conditions of the DaemonSet.}
+      conditions: {type: "[DaemonSetCondition]", merge: type, doc: Observed conditions.}
       currentNumberScheduled: {type: "int32!", doc: Nodes that have their pod.}
       desiredNumberScheduled: {type: "int32!", doc: Nodes that should run the pod.}
       modules: {type: "{string}", doc: SHA-256 of each image's module when the template was set. A Kube32 extension.}
@@ -108,18 +108,18 @@ types:
     doc: A condition of the DaemonSet.
     fields:
       lastTransitionTime: {type: time, doc: When the status last changed.}
-      message: {type: string, doc: "Why, for people."}
-      reason: {type: string, doc: "Why, for programs."}
+      message: {type: string, doc: Human-readable reason.}
+      reason: {type: string, doc: Machine-readable reason.}
       status: {type: "string!", doc: "True, False or Unknown."}
-      type: {type: "string!", doc: The aspect.}
+      type: {type: "string!", doc: Type of the condition.}
   ReplicaSet:
     doc: The pods of one Deployment revision. It is computed on read; Deployments own their pods directly.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       spec: {type: ReplicaSetSpec, doc: Desired state of this revision.}
-      status: {type: ReplicaSetStatus, doc: What there is.}
+      status: {type: ReplicaSetStatus, doc: Observed status.}
   ReplicaSetSpec:
     doc: Desired state of this revision.
     fields:
@@ -128,10 +128,10 @@ types:
       selector: {type: "LabelSelector!", doc: "The Deployment's value, with the label pod-template-hash added."}
       template: {type: PodTemplateSpec, doc: The template.}
   ReplicaSetStatus:
-    doc: What there is.
+    doc: Observed status.
     fields:
       availableReplicas: {type: int32, doc: Pods that have been Ready for minReadySeconds.}
-      conditions: {type: "[ReplicaSetCondition]", merge: type, doc: Conditions of the DaemonSet.}
+      conditions: {type: "[ReplicaSetCondition]", merge: type, doc: Observed conditions.}
       fullyLabeledReplicas: {type: int32, doc: Pods with all labels of the template.}
       observedGeneration: {type: int64, doc: The generation that this status describes.}
       readyReplicas: {type: int32, doc: Ready pods.}
@@ -141,7 +141,7 @@ types:
     doc: A condition of the ReplicaSet.
     fields:
       lastTransitionTime: {type: time, doc: When the status last changed.}
-      message: {type: string, doc: "Why, for people."}
-      reason: {type: string, doc: "Why, for programs."}
+      message: {type: string, doc: Human-readable reason.}
+      reason: {type: string, doc: Machine-readable reason.}
       status: {type: "string!", doc: "True, False or Unknown."}
-      type: {type: "string!", doc: The aspect.}
+      type: {type: "string!", doc: Type of the condition.}

@@ -2,50 +2,50 @@
 package: io.k8s.api.authorization.v1
 types:
   SelfSubjectAccessReview:
-    doc: May I?
+    doc: Checks whether the current user may perform an action.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
-      spec: {type: "SelfSubjectAccessReviewSpec!", doc: The question.}
-      status: {type: SubjectAccessReviewStatus, doc: The answer.}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
+      spec: {type: "SelfSubjectAccessReviewSpec!", doc: Parameters of the review.}
+      status: {type: SubjectAccessReviewStatus, doc: Result of the review.}
   SelfSubjectAccessReviewSpec:
-    doc: The question.
+    doc: Parameters of the review.
     fields:
       nonResourceAttributes: {type: NonResourceAttributes, doc: A path.}
       resourceAttributes: {type: ResourceAttributes, doc: A resource.}
   SubjectAccessReview:
-    doc: May that user?
+    doc: Checks whether a user may perform an action.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
-      spec: {type: "SubjectAccessReviewSpec!", doc: The question.}
-      status: {type: SubjectAccessReviewStatus, doc: The answer.}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
+      spec: {type: "SubjectAccessReviewSpec!", doc: Parameters of the review.}
+      status: {type: SubjectAccessReviewStatus, doc: Result of the review.}
   LocalSubjectAccessReview:
     doc: Checks whether a user may perform an action in a namespace.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
-      spec: {type: "SubjectAccessReviewSpec!", doc: The question.}
-      status: {type: SubjectAccessReviewStatus, doc: The answer.}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
+      spec: {type: "SubjectAccessReviewSpec!", doc: Parameters of the review.}
+      status: {type: SubjectAccessReviewStatus, doc: Result of the review.}
   SubjectAccessReviewSpec:
-    doc: The question.
+    doc: Parameters of the review.
     fields:
       extra: {type: "{[string]}", doc: Additional attributes of the user.}
       groups: {type: "[string]", list: atomic, doc: Groups of the user.}
       nonResourceAttributes: {type: NonResourceAttributes, doc: A path.}
       resourceAttributes: {type: ResourceAttributes, doc: A resource.}
-      uid: {type: string, doc: uid of the user.}
+      uid: {type: string, doc: UID of the user.}
       user: {type: string, doc: Name of the user.}
   SubjectAccessReviewStatus:
-    doc: The answer.
+    doc: Result of the review.
     fields:
       allowed: {type: "bool!", doc: Whether the action is allowed.}
       denied: {type: bool, doc: Whether the action is explicitly denied.}
       evaluationError: {type: string, doc: An error that occurred during the check.}
-      reason: {type: string, doc: Why.}
+      reason: {type: string, doc: Why the action is allowed or denied.}
   ResourceAttributes:
     doc: A verb on a resource.
     fields:
@@ -80,19 +80,19 @@ types:
       path: {type: string, doc: The path.}
       verb: {type: string, doc: "The verb, such as get."}
   SelfSubjectRulesReview:
-    doc: What may I?
+    doc: Lists the actions that the current user may perform in a namespace.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
-      spec: {type: "SelfSubjectRulesReviewSpec!", doc: The question.}
-      status: {type: SubjectRulesReviewStatus, doc: The answer.}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
+      spec: {type: "SelfSubjectRulesReviewSpec!", doc: Parameters of the review.}
+      status: {type: SubjectRulesReviewStatus, doc: Result of the review.}
   SelfSubjectRulesReviewSpec:
-    doc: The question.
+    doc: Parameters of the review.
     fields:
       namespace: {type: string, doc: The namespace.}
   SubjectRulesReviewStatus:
-    doc: The answer.
+    doc: Result of the review.
     fields:
       evaluationError: {type: string, doc: An error that occurred while listing the rules.}
       incomplete: {type: "bool!", doc: True when there may be more rules.}

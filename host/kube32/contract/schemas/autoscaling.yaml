@@ -4,17 +4,17 @@ types:
   Scale:
     doc: The replica count of a scalable resource.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       spec: {type: ScaleSpec, doc: Desired state.}
-      status: {type: ScaleStatus, doc: What there is.}
+      status: {type: ScaleStatus, doc: Observed status.}
   ScaleSpec:
     doc: Desired state.
     fields:
       replicas: {type: int32, doc: Desired number of replicas.}
   ScaleStatus:
-    doc: What there is.
+    doc: Observed status.
     fields:
       replicas: {type: "int32!", doc: Current number of replicas.}
       selector: {type: string, doc: Label selector of the counted pods.}

@@ -4,9 +4,9 @@ types:
   Job:
     doc: Runs pods until enough of them have succeeded.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       spec: {type: JobSpec, doc: Desired state.}
       status: {type: JobStatus, doc: Current status of the Job.}
   JobSpec:
@@ -37,7 +37,7 @@ types:
     fields:
       action: {type: "string!", enum: [FailJob, FailIndex, Ignore, Count], doc: "Action for a matching pod: fail the Job, fail its index, ignore the failure or count it."}
       onExitCodes: {type: PodFailurePolicyOnExitCodesRequirement, doc: Exit codes that match the rule.}
-      onPodConditions: {type: "[PodFailurePolicyOnPodConditionsPattern]", list: atomic, doc: Conditions that fit.}
+      onPodConditions: {type: "[PodFailurePolicyOnPodConditionsPattern]", list: atomic, doc: Conditions that match the rule.}
   PodFailurePolicyOnExitCodesRequirement:
     doc: A requirement on exit codes.
     fields:
@@ -83,7 +83,7 @@ types:
     fields:
       lastProbeTime: {type: time, doc: When the condition was last checked.}
       lastTransitionTime: {type: time, doc: When the status last changed.}
-      message: {type: string, doc: "Why, for people."}
-      reason: {type: string, doc: "Why, for programs."}
+      message: {type: string, doc: Human-readable reason.}
+      reason: {type: string, doc: Machine-readable reason.}
       status: {type: "string!", doc: "True, False or Unknown."}
       type: {type: "string!", doc: "Complete, Failed, Suspended, SuccessCriteriaMet or FailureTarget."}

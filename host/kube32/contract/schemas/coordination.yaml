@@ -4,15 +4,15 @@ types:
   Lease:
     doc: A lock that its holder renews. Each node renews a Lease of its own name in kube-node-lease.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       spec: {type: LeaseSpec, doc: Who holds the Lease and since when.}
   LeaseSpec:
     doc: Who holds the Lease and since when.
     fields:
       acquireTime: {type: microtime, doc: When the holder acquired the Lease.}
-      holderIdentity: {type: string, doc: Who holds it.}
+      holderIdentity: {type: string, doc: The holder of the Lease.}
       leaseDurationSeconds: {type: int32, doc: Seconds after renewTime at which the Lease expires.}
       leaseTransitions: {type: int32, doc: How often the holder changed.}
       preferredHolder: {type: string, doc: Not used.}

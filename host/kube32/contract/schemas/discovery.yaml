@@ -4,9 +4,9 @@ types:
   EndpointSlice:
     doc: "The pods behind a Service, computed when it is read."
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       addressType: {type: "string!", enum: [IPv4, IPv6, FQDN], doc: Kind of the addresses.}
       endpoints: {type: "[Endpoint]!", list: atomic, doc: The pods.}
       ports: {type: "[EndpointSlicePort]", list: atomic, doc: Their ports.}
@@ -15,7 +15,7 @@ types:
     fields:
       addresses: {type: "[string]!", list: set, doc: Its address.}
       conditions: {type: EndpointConditions, doc: Whether the endpoint can receive requests.}
-      deprecatedTopology: {type: "{string}", doc: No longer filled in.}
+      deprecatedTopology: {type: "{string}", doc: Deprecated.}
       hints: {type: EndpointHints, doc: Topology hints for the endpoint.}
       hostname: {type: string, doc: Hostname of the pod.}
       nodeName: {type: string, doc: Its node.}

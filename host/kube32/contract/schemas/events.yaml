@@ -6,14 +6,14 @@ types:
     doc: A report of something that happened to an object. Another view of the v1 Event.
     fields:
       action: {type: string, doc: What was done.}
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       deprecatedCount: {type: int32, doc: "count of v1."}
       deprecatedFirstTimestamp: {type: time, doc: "firstTimestamp of v1."}
       deprecatedLastTimestamp: {type: time, doc: "lastTimestamp of v1."}
       deprecatedSource: {type: EventSource, doc: "source of v1."}
       eventTime: {type: "microtime", doc: When it happened.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       note: {type: string, doc: Human-readable description of the event.}
       reason: {type: string, doc: Machine-readable reason of the event.}
       regarding: {type: ObjectReference, doc: The object that the event is about.}

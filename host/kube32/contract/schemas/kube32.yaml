@@ -52,7 +52,7 @@ types:
       moduleBytes: {type: int64, doc: Size of the module.}
       filesBytes: {type: int64, doc: All emptyDir files with their paths.}
       volumeBytes: {type: int64, doc: File contents of the largest emptyDir volume.}
-      volumeFiles: {type: int64, doc: Most files in one emptyDir volume.}
+      volumeFiles: {type: int64, doc: Largest file count of an emptyDir volume.}
       configBytes: {type: int64, doc: ConfigMap and Secret data.}
       channels: {type: int64, doc: Open channels.}
       tableElements: {type: int64, doc: Entries of the largest table.}

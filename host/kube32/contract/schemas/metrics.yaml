@@ -4,23 +4,23 @@ types:
   NodeMetrics:
     doc: Resource usage of a node.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
-      timestamp: {type: time, doc: The end of the window.}
-      usage: {type: "{quantity}", doc: cpu and memory.}
-      window: {type: string, doc: Over how long.}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
+      timestamp: {type: time, doc: End of the sampling window.}
+      usage: {type: "{quantity}", doc: Usage of cpu and memory.}
+      window: {type: string, doc: Length of the sampling window.}
   PodMetrics:
     doc: Resource usage of a pod.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
-      containers: {type: "[ContainerMetrics]", list: atomic, doc: By container.}
-      timestamp: {type: time, doc: The end of the window.}
-      window: {type: string, doc: Over how long.}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
+      containers: {type: "[ContainerMetrics]", list: atomic, doc: Usage of each container.}
+      timestamp: {type: time, doc: End of the sampling window.}
+      window: {type: string, doc: Length of the sampling window.}
   ContainerMetrics:
     doc: Resource usage of a container.
     fields:
       name: {type: string, doc: Name of the container.}
-      usage: {type: "{quantity}", doc: cpu and memory.}
+      usage: {type: "{quantity}", doc: Usage of cpu and memory.}

@@ -4,9 +4,9 @@ types:
   Ingress:
     doc: "Rules by which requests to the nodes' Ingress listeners reach Services."
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       spec: {type: IngressSpec, doc: The rules.}
       status: {type: IngressStatus, doc: Addresses at which the Ingress is served.}
   IngressSpec:
@@ -28,13 +28,13 @@ types:
   HTTPIngressPath:
     doc: A path and its backend.
     fields:
-      backend: {type: "IngressBackend!", doc: Who answers.}
+      backend: {type: "IngressBackend!", doc: The backend that handles requests.}
       path: {type: string, doc: "The path, which must begin with /."}
       pathType: {type: "string!", enum: [Exact, Prefix, ImplementationSpecific], doc: "Exact matches only this path, and Prefix also the paths below it. ImplementationSpecific means Prefix."}
   IngressBackend:
-    doc: Who answers.
+    doc: The backend that handles requests.
     fields:
-      resource: {type: TypedLocalObjectReference, doc: Not served.}
+      resource: {type: TypedLocalObjectReference, doc: Not supported.}
       service: {type: IngressServiceBackend, doc: A Service.}
   IngressServiceBackend:
     doc: A Service and its port.
@@ -65,7 +65,7 @@ types:
     fields:
       hostname: {type: string, doc: Name of the node.}
       ip: {type: string, doc: Address of the node.}
-      ports: {type: "[IngressPortStatus]", list: atomic, doc: Its port.}
+      ports: {type: "[IngressPortStatus]", list: atomic, doc: Its ports.}
   IngressPortStatus:
     doc: "A listener's port."
     fields:
@@ -75,12 +75,12 @@ types:
   IngressClass:
     doc: Names the controller that serves the Ingresses of this class.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
-      spec: {type: IngressClassSpec, doc: Who serves them.}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
+      spec: {type: IngressClassSpec, doc: The controller of the class.}
   IngressClassSpec:
-    doc: Who serves them.
+    doc: The controller of the class.
     fields:
       controller: {type: string, doc: "The controller: kube32.io/ingress for the nodes' own listeners."}
       parameters: {type: IngressClassParametersReference, doc: Further settings of the controller.}
@@ -95,9 +95,9 @@ types:
   NetworkPolicy:
     doc: Limits what the selected pods may call. Only egress rules are enforced.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       spec: {type: NetworkPolicySpec, doc: The pods and their rules.}
   NetworkPolicySpec:
     doc: The pods and their rules.

@@ -4,9 +4,9 @@ types:
   Node:
     doc: A board or a kube32-sim process that runs pods.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       spec: {type: NodeSpec, doc: Desired configuration of the node.}
       status: {type: NodeStatus, doc: "What the node's kubelet last reported."}
   NodeSpec:
@@ -33,7 +33,7 @@ types:
       features: {type: NodeFeatures, doc: Not used.}
       images: {type: "[ContainerImage]", doc: "Modules in the node's cache."}
       nodeInfo: {type: NodeSystemInfo, doc: System information about the node.}
-      phase: {type: string, doc: No longer filled in.}
+      phase: {type: string, doc: Deprecated.}
       runtimeHandlers: {type: "[NodeRuntimeHandler]", doc: Not used.}
       volumesAttached: {type: "[AttachedVolume]", doc: Not used.}
       volumesInUse: {type: "[string]", doc: Not used.}
@@ -60,8 +60,8 @@ types:
     fields:
       lastHeartbeatTime: {type: time, doc: When it was last reported.}
       lastTransitionTime: {type: time, doc: When the status last changed.}
-      message: {type: string, doc: "Why, for people."}
-      reason: {type: string, doc: "Why, for programs."}
+      message: {type: string, doc: Human-readable reason.}
+      reason: {type: string, doc: Machine-readable reason.}
       status: {type: "string!", doc: "True, False or Unknown."}
       type: {type: "string!", doc: "Ready or MemoryPressure, among others."}
   NodeConfigStatus:
@@ -81,7 +81,7 @@ types:
     doc: "A module in the node's cache."
     fields:
       names: {type: "[string]", doc: Names of the module.}
-      sizeBytes: {type: int64, doc: Its size.}
+      sizeBytes: {type: int64, doc: Size in bytes.}
   NodeSystemInfo:
     doc: System information about the node.
     fields:
@@ -89,7 +89,7 @@ types:
       bootID: {type: "string!", doc: Changes each time the node boots.}
       containerRuntimeVersion: {type: "string!", doc: The WebAssembly engine and its version.}
       kernelVersion: {type: "string!", doc: Version of the kernel.}
-      kubeProxyVersion: {type: "string!", doc: No longer filled in.}
+      kubeProxyVersion: {type: "string!", doc: Deprecated.}
       kubeletVersion: {type: "string!", doc: Version of the kubelet.}
       machineID: {type: "string!", doc: ID of the machine.}
       operatingSystem: {type: "string!", doc: Kind of operating system.}

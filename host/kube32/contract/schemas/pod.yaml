@@ -4,9 +4,9 @@ types:
   Pod:
     doc: "One or more WebAssembly modules that run on one node. A request pod (exports k32_handle, k32_tick or k32_event) can migrate between nodes with its state."
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       spec: {type: PodSpec, doc: Desired state of the pod.}
       status: {type: PodStatus, doc: Most recently observed status. Read-only.}
   PodSpec:
@@ -16,16 +16,16 @@ types:
       affinity: {type: Affinity, doc: Rules on where the pod may run.}
       automountServiceAccountToken: {type: bool, doc: Whether the pod's calls to the API server carry its ServiceAccount's token.}
       containers: {type: "[Container]!", merge: name, doc: The containers. Only a pod with one container can migrate.}
-      dnsConfig: {type: PodDNSConfig, doc: "DNS of the pod.", idle: "pods have no sockets"}
-      dnsPolicy: {type: string, enum: [ClusterFirst, ClusterFirstWithHostNet, Default, None], doc: "DNS of the pod.", idle: "pods have no sockets", idle_unless: ClusterFirst}
+      dnsConfig: {type: PodDNSConfig, doc: DNS settings., idle: "pods have no sockets"}
+      dnsPolicy: {type: string, enum: [ClusterFirst, ClusterFirstWithHostNet, Default, None], doc: DNS settings., idle: "pods have no sockets", idle_unless: ClusterFirst}
       enableServiceLinks: {type: bool, doc: "Services as environment variables, true by default."}
       ephemeralContainers: {type: "[EphemeralContainer]", merge: name, doc: Containers added for debugging. Not supported.}
       evictionResponders: {type: "[EvictionResponder]", idle: evictions have no responders}
       hostAliases: {type: "[HostAlias]", merge: ip, doc: Entries of /etc/hosts., idle: "pods have no sockets"}
       hostIPC: {type: bool, doc: "Use the node's IPC.", idle: WebAssembly pods have no processes}
       hostNetwork: {type: bool, doc: "Use the node's network.", idle: "pods have no sockets"}
-      hostPID: {type: bool, doc: "Use the node's processes.", idle: WebAssembly pods have no processes}
-      hostUsers: {type: bool, doc: Use the node's users. No effect.}
+      hostPID: {type: bool, doc: Use the node's PID namespace., idle: WebAssembly pods have no processes}
+      hostUsers: {type: bool, doc: No effect.}
       hostname: {type: string, doc: Hostname of the pod.}
       hostnameOverride: {type: string, idle: "set hostname"}
       imagePullSecrets: {type: "[LocalObjectReference]", merge: name, doc: "Registry credentials for oci:// images."}
@@ -33,10 +33,10 @@ types:
       nodeName: {type: string, doc: "Node that runs the pod. If empty, the scheduler chooses one. A migration sets it to the target."}
       nodeSelector: {type: "{string}", atomic: true, doc: Labels that the node must have. A migration adds its target's nodeSelector to these.}
       os: {type: PodOS, doc: Operating system that the pod needs. No effect.}
-      overhead: {type: "{quantity}", doc: "Resources that the pod takes beyond its container's."}
+      overhead: {type: "{quantity}", doc: Resources that the pod uses beyond its containers'.}
       preemptionPolicy: {type: string, doc: Whether it may preempt other pods., idle: pods are never preempted, idle_unless: PreemptLowerPriority}
       priority: {type: int32, doc: Priority of the pod; higher is scheduled first.}
-      priorityClassName: {type: string, doc: Name of the priority., idle: pods are never preempted}
+      priorityClassName: {type: string, doc: Name of the PriorityClass., idle: pods are never preempted}
       readinessGates: {type: "[PodReadinessGate]", doc: Further conditions that must be True for the pod to be Ready.}
       resourceClaims: {type: "[PodResourceClaim]", merge: name, retain: true, idle: "there are no device drivers"}
       resources: {type: ResourceRequirements, doc: Resources of the pod as a whole., idle: "each container has its own"}
@@ -51,10 +51,10 @@ types:
       setHostnameAsFQDN: {type: bool, idle: "pods have no DNS names"}
       shareProcessNamespace: {type: bool, idle: WebAssembly pods have no processes}
       subdomain: {type: string, doc: Subdomain of the pod.}
-      terminationGracePeriodSeconds: {type: int64, doc: "Seconds that a running call gets when the pod is deleted, 30 by default."}
+      terminationGracePeriodSeconds: {type: int64, doc: "Grace period of a running call when the pod is deleted, 30 by default."}
       tolerations: {type: "[Toleration]", doc: Taints that the pod tolerates. Nodes that are not ready or not reachable are tolerated for 300 s by default.}
       topologySpreadConstraints: {type: "[TopologySpreadConstraint]", merge: topologyKey, keys: [topologyKey, whenUnsatisfiable], doc: How pods spread over nodes., idle: "pods of one owner are spread over the nodes anyway"}
-      volumes: {type: "[Volume]", merge: name, retain: true, doc: Volumes that the container may mount.}
+      volumes: {type: "[Volume]", merge: name, retain: true, doc: Volumes that containers may mount.}
   Affinity:
     doc: Rules on where the pod may run.
     fields:
@@ -62,13 +62,13 @@ types:
       podAffinity: {type: PodAffinity, doc: Rules to run near other pods.}
       podAntiAffinity: {type: PodAntiAffinity, doc: Rules to run away from other pods.}
   Container:
-    doc: "The pod's container: the module and how it runs."
+    doc: A module and how it runs.
     fields:
       args: {type: "[string]", doc: "Arguments of a WASI program, after command. $(NAME) is replaced by that variable."}
       command: {type: "[string]", doc: "The start of a WASI program's argv; the container's name by default. The image alone decides what runs."}
       env: {type: "[EnvVar]", merge: name, doc: "Environment variables, read with k32_env_get or through WASI."}
       envFrom: {type: "[EnvFromSource]", doc: ConfigMaps and Secrets whose keys become environment variables.}
-      image: {type: string, doc: "The module: wasm://NAME for a Module object, or wasm://inline/NAME for the annotation kube32.io/wasm-base64."}
+      image: {type: string, doc: "The module: wasm://NAME for a Module, oci://REGISTRY/NAME:TAG, wasm://inline/NAME or wasm://sd/NAME:TAG."}
       imagePullPolicy: {type: string, enum: [Always, IfNotPresent, Never], doc: "When the module is fetched. Nodes cache modules by digest, so it changes nothing."}
       lifecycle: {type: Lifecycle, doc: What to do when the container starts or stops.}
       livenessProbe: {type: Probe, doc: The container restarts when this probe fails.}
@@ -165,7 +165,7 @@ types:
       labelSelector: {type: LabelSelector, doc: Label selector of the counted pods.}
       matchLabelKeys: {type: "[string]", doc: Labels of the pod that the counted ones share.}
       maxSkew: {type: "int32!", doc: Maximum difference in pod counts between domains.}
-      minDomains: {type: int32, doc: How many domains there should be.}
+      minDomains: {type: int32, doc: Minimum number of domains.}
       nodeAffinityPolicy: {type: string, doc: "Honor or Ignore the pod's node affinity."}
       nodeTaintsPolicy: {type: string, doc: Honor or Ignore taints.}
       topologyKey: {type: "string!", doc: The node label whose values are the domains.}
@@ -195,27 +195,27 @@ types:
     doc: All keys of a ConfigMap or Secret as environment variables.
     fields:
       configMapRef: {type: ConfigMapEnvSource, doc: The ConfigMap.}
-      prefix: {type: string, doc: Put before each name.}
+      prefix: {type: string, doc: Prefix of each name.}
       secretRef: {type: SecretEnvSource, doc: The Secret.}
   Lifecycle:
     doc: What to do when the container starts or stops.
     fields:
-      postStart: {type: LifecycleHandler, doc: Right after the start.}
-      preStop: {type: LifecycleHandler, doc: Before the container is stopped.}
+      postStart: {type: LifecycleHandler, doc: Runs after the container starts.}
+      preStop: {type: LifecycleHandler, doc: Runs before the container stops.}
       stopSignal: {type: string, idle: "modules get no signals"}
   Probe:
     doc: "A check of the container's health."
     fields:
       exec: {type: ExecAction, doc: A command to run., idle: "modules have no commands; the probe counts as passed"}
-      failureThreshold: {type: int32, doc: "Failures in a row until it counts as failed, 3 by default."}
+      failureThreshold: {type: int32, doc: "Consecutive failures after which the probe fails, 3 by default."}
       grpc: {type: GRPCAction, doc: A gRPC request., idle: "only HTTP and TCP probes are made; this one counts as passed"}
       httpGet: {type: HTTPGetAction, doc: An HTTP request; 200 to 399 is success.}
       initialDelaySeconds: {type: int32, doc: Seconds after the start until the first check.}
       periodSeconds: {type: int32, doc: "Seconds between checks, 10 by default."}
-      successThreshold: {type: int32, doc: "Successes in a row until it counts as passed, 1 by default."}
+      successThreshold: {type: int32, doc: "Consecutive successes after which the probe passes, 1 by default."}
       tcpSocket: {type: TCPSocketAction, doc: Checks that the pod accepts requests.}
-      terminationGracePeriodSeconds: {type: int64, doc: Seconds that a running call gets when the check has failed.}
-      timeoutSeconds: {type: int32, doc: "Seconds until a check has failed, 1 by default."}
+      terminationGracePeriodSeconds: {type: int64, doc: Grace period of a running call when the probe fails.}
+      timeoutSeconds: {type: int32, doc: "Timeout in seconds, 1 by default."}
   ContainerPort:
     doc: "A port that the container declares. Kube32 pods have no sockets: requests come through proxies."
     fields:
@@ -260,7 +260,7 @@ types:
       mountPath: {type: "string!", doc: Path in the container.}
       mountPropagation: {type: string, idle: "nothing else mounts into pods"}
       name: {type: "string!", doc: The volume.}
-      readOnly: {type: bool, doc: "True: no writing."}
+      readOnly: {type: bool, doc: Whether it is read only.}
       recursiveReadOnly: {type: string, doc: No effect.}
       subPath: {type: string, doc: Path in the volume.}
       subPathExpr: {type: string, doc: "Path in the volume, with variables."}
@@ -300,7 +300,7 @@ types:
     doc: A preference with its weight.
     fields:
       preference: {type: "NodeSelectorTerm!", doc: What the node should have.}
-      weight: {type: "int32!", doc: "1 to 100."}
+      weight: {type: "int32!", doc: "Weight, 1 to 100."}
   NodeSelector:
     atomic: true
     doc: Terms of which one must match.
@@ -310,7 +310,7 @@ types:
     doc: A preference with its weight.
     fields:
       podAffinityTerm: {type: "PodAffinityTerm!", doc: The term.}
-      weight: {type: "int32!", doc: "1 to 100."}
+      weight: {type: "int32!", doc: "Weight, 1 to 100."}
   PodAffinityTerm:
     doc: Selects pods and the topology in which to be near or away from them.
     fields:
@@ -370,7 +370,7 @@ types:
     doc: "Capabilities to add or to drop. Kube32 supports DISPLAY, KEYBOARD, SPEAKER, SD and CHIP_TEMP; a pod with one of them cannot migrate."
     fields:
       add: {type: "[string]", doc: "Capabilities to grant: DISPLAY, KEYBOARD, SPEAKER, SD or CHIP_TEMP. Each prevents migration."}
-      drop: {type: "[string]", doc: "No effect: nothing is granted that add does not name."}
+      drop: {type: "[string]", doc: "No effect: only add grants capabilities."}
   NodeSelectorTerm:
     atomic: true
     doc: Requirements that must all match.
@@ -386,7 +386,7 @@ types:
   ObjectFieldSelector:
     atomic: true
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       fieldPath: {type: "string!", doc: "Path of the field, such as metadata.name."}
   FileKeySelector:
     atomic: true
@@ -400,7 +400,7 @@ types:
     fields:
       containerName: {type: string, doc: The container.}
       divisor: {type: quantity, doc: "The value is divided by this, 1 by default."}
-      resource: {type: "string!", doc: "limits.cpu, requests.memory and the like."}
+      resource: {type: "string!", doc: "The resource, such as limits.cpu."}
   SecretKeySelector:
     atomic: true
     fields:
@@ -409,7 +409,7 @@ types:
       optional: {type: bool, doc: Whether it may be missing.}
   SleepAction:
     fields:
-      seconds: {type: "int64!", doc: Seconds.}
+      seconds: {type: "int64!", doc: Duration in seconds.}
   HTTPHeader:
     fields:
       name: {type: "string!", doc: Name of the header.}

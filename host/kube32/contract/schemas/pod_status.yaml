@@ -6,7 +6,7 @@ types:
     fields:
       allocatedResources: {type: "{quantity}", doc: Not used.}
       conditions: {type: "[PodCondition]", merge: type, doc: "PodScheduled, Initialized, ContainersReady and Ready. Ready is False with reason Frozen while the pod is frozen."}
-      containerStatuses: {type: "[ContainerStatus]", doc: State of the container.}
+      containerStatuses: {type: "[ContainerStatus]", doc: State of the containers.}
       ephemeralContainerStatuses: {type: "[ContainerStatus]", doc: Not used.}
       extendedResourceClaimStatus: {type: PodExtendedResourceClaimStatus, doc: Not used.}
       hostIP: {type: string, doc: Address of the node.}
@@ -31,11 +31,11 @@ types:
     fields:
       lastProbeTime: {type: time, doc: When the condition was last checked.}
       lastTransitionTime: {type: time, doc: When the status last changed.}
-      message: {type: string, doc: "Why, for people."}
+      message: {type: string, doc: Human-readable reason.}
       observedGeneration: {type: int64, doc: The generation that this condition describes.}
-      reason: {type: string, doc: "Why, for programs."}
+      reason: {type: string, doc: Machine-readable reason.}
       status: {type: "string!", doc: "True, False or Unknown."}
-      type: {type: "string!", doc: The aspect.}
+      type: {type: "string!", doc: Type of the condition.}
   ContainerStatus:
     doc: The container's most recently observed status.
     fields:
@@ -86,9 +86,9 @@ types:
   ContainerState:
     doc: "One of running, terminated and waiting."
     fields:
-      running: {type: ContainerStateRunning, doc: It runs.}
-      terminated: {type: ContainerStateTerminated, doc: It has ended.}
-      waiting: {type: ContainerStateWaiting, doc: It has not started.}
+      running: {type: ContainerStateRunning, doc: The container is running.}
+      terminated: {type: ContainerStateTerminated, doc: The container has terminated.}
+      waiting: {type: ContainerStateWaiting, doc: The container has not started.}
   ContainerUser:
     fields:
       linux: {type: LinuxContainerUser, doc: Not used.}
@@ -115,8 +115,8 @@ types:
       perPod: {type: quantity, doc: Not used.}
   VolumeHealthCondition:
     fields:
-      message: {type: string, doc: "Why, for people."}
-      reason: {type: "string!", doc: "Why, for programs."}
+      message: {type: string, doc: Human-readable reason.}
+      reason: {type: "string!", doc: Machine-readable reason.}
       status: {type: "string!", doc: "True, False or Unknown."}
   ResourceHealth:
     fields:
@@ -124,7 +124,7 @@ types:
       message: {type: string, doc: Not used.}
       resourceID: {type: "string!", doc: Not used.}
   ContainerStateRunning:
-    doc: The container runs.
+    doc: The container is running.
     fields:
       startedAt: {type: time, doc: When it started.}
   ContainerStateTerminated:
@@ -132,7 +132,7 @@ types:
     fields:
       containerID: {type: string, doc: ID of the run that terminated.}
       exitCode: {type: "int32!", doc: Exit code.}
-      finishedAt: {type: time, doc: When it ended.}
+      finishedAt: {type: time, doc: When it terminated.}
       message: {type: string, doc: "What happened, such as the trap."}
       reason: {type: string, doc: "Completed, Error, OOMKilled or RestoreError."}
       signal: {type: int32, doc: Not used.}

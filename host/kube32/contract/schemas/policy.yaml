@@ -4,11 +4,11 @@ types:
   PodDisruptionBudget:
     doc: "Limits how many of the selected pods evictions may make unavailable, as in kubectl drain. A migrating pod counts as available."
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       spec: {type: PodDisruptionBudgetSpec, doc: Desired state.}
-      status: {type: PodDisruptionBudgetStatus, doc: What there is.}
+      status: {type: PodDisruptionBudgetStatus, doc: Observed status.}
   PodDisruptionBudgetSpec:
     doc: Desired state.
     fields:
@@ -17,7 +17,7 @@ types:
       selector: {type: LabelSelector, doc: "Selects the pods. An empty selector matches the whole namespace, and a missing one matches nothing."}
       unhealthyPodEvictionPolicy: {type: string, enum: [AlwaysAllow, IfHealthyBudget], doc: "When a running pod that is not Ready may be evicted: IfHealthyBudget (default) while the budget is met, or AlwaysAllow."}
   PodDisruptionBudgetStatus:
-    doc: What there is.
+    doc: Observed status.
     fields:
       conditions: {type: "[Condition]", merge: type, doc: "DisruptionAllowed: whether a pod may be evicted now."}
       currentHealthy: {type: "int32!", doc: Current number of healthy pods.}

@@ -4,17 +4,17 @@ types:
   Role:
     doc: A set of permissions in one namespace.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       rules: {type: "[PolicyRule]", list: atomic, doc: The permissions that the role grants.}
   ClusterRole:
     doc: "A set of permissions, for the whole cluster or for the namespace of a RoleBinding that refers to it."
     fields:
       aggregationRule: {type: AggregationRule, doc: Selects ClusterRoles whose rules are aggregated into this one.}
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       rules: {type: "[PolicyRule]", list: atomic, doc: The permissions that the role grants.}
   AggregationRule:
     doc: Selects the ClusterRoles whose rules are aggregated.
@@ -31,19 +31,19 @@ types:
   RoleBinding:
     doc: "Grants a role to subjects, in its namespace."
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
-      roleRef: {type: "RoleRef!", doc: The role. Fixed at creation.}
-      subjects: {type: "[Subject]", list: atomic, doc: Who has it.}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
+      roleRef: {type: "RoleRef!", doc: The role. Immutable.}
+      subjects: {type: "[Subject]", list: atomic, doc: The subjects that are granted the role.}
   ClusterRoleBinding:
     doc: "Grants a ClusterRole to subjects, in the whole cluster."
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
-      roleRef: {type: "RoleRef!", doc: The ClusterRole. Fixed at creation.}
-      subjects: {type: "[Subject]", list: atomic, doc: Who has it.}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
+      roleRef: {type: "RoleRef!", doc: The ClusterRole. Immutable.}
+      subjects: {type: "[Subject]", list: atomic, doc: The subjects that are granted the role.}
   RoleRef:
     atomic: true
     doc: A role.

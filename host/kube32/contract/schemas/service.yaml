@@ -4,9 +4,9 @@ types:
   Service:
     doc: A name for the pods that a selector selects, and the ports by which they are reached.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       spec: {type: ServiceSpec, doc: The selected pods and the ports.}
       status: {type: ServiceStatus, doc: Where the Service is reached from outside.}
   ServiceSpec:
@@ -48,11 +48,11 @@ types:
   ClientIPConfig:
     doc: An affinity by the address of the client.
     fields:
-      timeoutSeconds: {type: int32, doc: Seconds.}
+      timeoutSeconds: {type: int32, doc: Duration in seconds.}
   ServiceStatus:
     doc: Where the Service is reached from outside.
     fields:
-      conditions: {type: "[Condition]", merge: type, doc: Conditions of the DaemonSet.}
+      conditions: {type: "[Condition]", merge: type, doc: Observed conditions.}
       loadBalancer: {type: LoadBalancerStatus, doc: Where the load balancer is reached.}
   LoadBalancerStatus:
     doc: Addresses of a load balancer.
@@ -74,9 +74,9 @@ types:
   Endpoints:
     doc: "The pods behind a Service, computed when it is read."
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       subsets: {type: "[EndpointSubset]", list: atomic, doc: Addresses with the same ports.}
   EndpointSubset:
     doc: Addresses with the same ports.
@@ -103,28 +103,28 @@ types:
   ServiceAccount:
     doc: An identity for programs in the cluster.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       automountServiceAccountToken: {type: bool, doc: Whether a token is mounted into its pods.}
       imagePullSecrets: {type: "[LocalObjectReference]", list: atomic, doc: Not applied to pods. Name the Secrets in the pod.}
       secrets: {type: "[ObjectReference]", merge: name, doc: Secrets that its pods may use.}
   PersistentVolumeClaim:
     doc: A claim on the storage of a node.
     fields:
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
-      spec: {type: PersistentVolumeClaimSpec, doc: Parameters of the request.}
-      status: {type: PersistentVolumeClaimStatus, doc: What was given.}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
+      spec: {type: PersistentVolumeClaimSpec, doc: Desired state.}
+      status: {type: PersistentVolumeClaimStatus, doc: Observed status.}
   PersistentVolumeClaimStatus:
-    doc: What was given.
+    doc: Observed status.
     fields:
       accessModes: {type: "[string]", list: atomic, doc: The access modes of the volume.}
       allocatedResourceStatuses: {type: "{string}", doc: Not used.}
       allocatedResources: {type: "{quantity}", doc: Not used.}
       capacity: {type: "{quantity}", doc: The capacity of the volume.}
-      conditions: {type: "[PersistentVolumeClaimCondition]", merge: type, doc: Conditions of the DaemonSet.}
+      conditions: {type: "[PersistentVolumeClaimCondition]", merge: type, doc: Observed conditions.}
       currentVolumeAttributesClassName: {type: string, doc: Not used.}
       modifyVolumeStatus: {type: ModifyVolumeStatus, doc: Not used.}
       phase: {type: string, enum: [Pending, Bound, Lost], doc: "Pending until a pod that uses it has a node, then Bound."}
@@ -133,10 +133,10 @@ types:
     fields:
       lastProbeTime: {type: time, doc: When the condition was last checked.}
       lastTransitionTime: {type: time, doc: When the status last changed.}
-      message: {type: string, doc: "Why, for people."}
-      reason: {type: string, doc: "Why, for programs."}
+      message: {type: string, doc: Human-readable reason.}
+      reason: {type: string, doc: Machine-readable reason.}
       status: {type: "string!", doc: "True, False or Unknown."}
-      type: {type: "string!", doc: The aspect.}
+      type: {type: "string!", doc: Type of the condition.}
   ModifyVolumeStatus:
     doc: Not used.
     fields:

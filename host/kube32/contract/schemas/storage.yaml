@@ -5,11 +5,11 @@ types:
     doc: Describes how storage is provisioned for the claims of this class.
     fields:
       allowVolumeExpansion: {type: bool, doc: Whether a claim may grow. Claims on nodes always may.}
-      allowedTopologies: {type: "[TopologySelectorTerm]", list: atomic, doc: On which nodes., idle: a claim is provisioned on the node of its first pod}
-      apiVersion: {type: string, doc: "Version of the object's schema: group/version, or v1 for the core group."}
+      allowedTopologies: {type: "[TopologySelectorTerm]", list: atomic, doc: Nodes that may hold the volume., idle: a claim is provisioned on the node of its first pod}
+      apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
-      mountOptions: {type: "[string]", list: atomic, doc: Options of the mount., idle: "claims are folders"}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
+      mountOptions: {type: "[string]", list: atomic, doc: Mount options., idle: "claims are folders"}
       parameters: {type: "{string}", doc: Further settings of the provisioner.}
       provisioner: {type: "string!", doc: The provisioner; kube32.io/node uses directories on the nodes' own storage.}
       reclaimPolicy: {type: string, enum: [Delete, Retain], doc: "Whether the data is deleted with the claim, or retained on the node."}
@@ -17,9 +17,9 @@ types:
   TopologySelectorTerm:
     doc: Labels of nodes.
     fields:
-      matchLabelExpressions: {type: "[TopologySelectorLabelRequirement]", list: atomic, doc: All must fit.}
+      matchLabelExpressions: {type: "[TopologySelectorLabelRequirement]", list: atomic, doc: Requirements that must all match.}
   TopologySelectorLabelRequirement:
     doc: A label and its values.
     fields:
       key: {type: "string!", doc: The label.}
-      values: {type: "[string]!", list: atomic, doc: One of them.}
+      values: {type: "[string]!", list: atomic, doc: The values that match.}

@@ -10,12 +10,12 @@ types:
       cephfs: {type: CephFSVolumeSource, doc: Not supported.}
       cinder: {type: CinderVolumeSource, doc: Not supported.}
       configMap: {type: ConfigMapVolumeSource, doc: "A ConfigMap's keys as read-only files."}
-      csi: {type: CSIVolumeSource, doc: "A volume by a driver: kube32.io/sd."}
+      csi: {type: CSIVolumeSource, doc: A volume of the driver kube32.io/sd.}
       downwardAPI: {type: DownwardAPIVolumeSource, doc: Fields of the pod as files.}
       emptyDir: {type: EmptyDirVolumeSource, doc: Writable files that are deleted with the pod.}
       ephemeral: {type: EphemeralVolumeSource, doc: A claim that is created and deleted with the pod.}
       fc: {type: FCVolumeSource, doc: Not supported.}
-      flexVolume: {type: FlexVolumeSource, doc: "A volume by a driver: kube32.io/sd."}
+      flexVolume: {type: FlexVolumeSource, doc: A volume of the driver kube32.io/sd.}
       flocker: {type: FlockerVolumeSource, doc: Not supported.}
       gcePersistentDisk: {type: GCEPersistentDiskVolumeSource, doc: Not supported.}
       gitRepo: {type: GitRepoVolumeSource, doc: Not supported.}
@@ -246,7 +246,7 @@ types:
       user: {type: int64, doc: No effect.}
   PersistentVolumeClaimTemplate:
     fields:
-      metadata: {type: ObjectMeta, doc: "Standard object metadata: name, labels, annotations and so on."}
+      metadata: {type: ObjectMeta, doc: Standard object metadata.}
       spec: {type: "PersistentVolumeClaimSpec!", doc: Spec of the claim.}
   VolumeProjection:
     fields:
@@ -261,7 +261,7 @@ types:
       accessModes: {type: "[string]", doc: "ReadWriteOnce, ReadOnlyMany, ReadWriteMany or ReadWriteOncePod."}
       dataSource: {type: TypedLocalObjectReference, doc: Not used.}
       dataSourceRef: {type: TypedObjectReference, doc: Not used.}
-      resources: {type: VolumeResourceRequirements, doc: How much storage.}
+      resources: {type: VolumeResourceRequirements, doc: The requested storage size.}
       selector: {type: LabelSelector, doc: Not used.}
       storageClassName: {type: string, doc: "kube32-node for a node's own storage, the default."}
       volumeAttributesClassName: {type: string, doc: Not used.}
@@ -301,7 +301,7 @@ types:
   ServiceAccountTokenProjection:
     fields:
       audience: {type: string, doc: Intended audience of the token.}
-      expirationSeconds: {type: int64, doc: "Seconds, 3600 by default, 600 at least."}
+      expirationSeconds: {type: int64, doc: "Lifetime in seconds, at least 600; 3600 by default."}
       path: {type: "string!", doc: Path of the file in the volume.}
       user: {type: int64, doc: No effect.}
   TypedLocalObjectReference:
@@ -319,4 +319,4 @@ types:
   VolumeResourceRequirements:
     fields:
       limits: {type: "{quantity}", doc: Not used.}
-      requests: {type: "{quantity}", doc: "storage: how much."}
+      requests: {type: "{quantity}", doc: The requested storage size.}
