@@ -65,14 +65,14 @@ def say(text: str) -> None:
 def compile_firmware() -> Path | None:
     """The firmware as a Linux program, or None if this computer cannot compile it."""
     if sys.platform != "linux":
-        print("Not shown: the firmware runs as a process only on Linux.")
+        print("Skipped: the firmware runs as a process only on Linux.")
         return None
     try:
         need_native()
         print("Compiling the firmware. The first time takes a minute or two.", flush=True)
         return build("native", "release" if BOARD.exists() else "unoptimized", "k32node") / "k32node"
     except MissingPackages as missing:
-        print(f"Not shown: {missing}")
+        print(f"Skipped: {missing}")
         return None
     except BuildError as error:
         raise DemoFailed(str(error)) from None
@@ -311,7 +311,7 @@ class Demo:
         phase = self.run(
             "kubectl", "get", "pod", "entry", "-o", "jsonpath={.status.phase} {.spec.nodeName}", show=False
         )
-        self.check("it still runs on node-a", phase == "Running node-a")
+        self.check("the refused pod still runs on node-a", phase == "Running node-a")
 
     def tell(self) -> None:
         """What the cluster says of it afterwards."""
@@ -378,7 +378,7 @@ def main() -> int:
         "--state",
         type=Path,
         default=ROOT / "build" / "demo",
-        help="directory for the cluster state; an earlier demo in it is deleted",
+        help="directory for the cluster state (default: build/demo); an earlier demo in it is deleted",
     )
     parser.add_argument("--keep", action="store_true", help="leave the cluster running")
     options = parser.parse_args()

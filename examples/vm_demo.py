@@ -188,7 +188,7 @@ class Demo:
 
     def machine(self) -> None:
         """A guest that boots from its kernel and keeps a database on a claim."""
-        say("A machine: Linux in 128 MiB, which counts its responses")
+        say("A Linux machine with 128 MiB of memory that counts its HTTP responses")
         self.run("kubectl", "apply", "-f", "-", stdin=json.dumps(CLAIM), show=False)
         self.run(
             *(
@@ -232,13 +232,13 @@ class Demo:
         encrypted = "encrypted" if status.get("dataPlaneEncrypted") else "NOT encrypted"
         print(
             f"  {status['effectiveStrategy']}, {encrypted}: the downtime was {status.get('downtimeMs')} ms of "
-            f"{status.get('totalTimeMs')} ms; the longest wait for a response was "
+            f"{status.get('totalTimeMs')} ms in total; the longest wait for a response was "
             f"{stream.longest_s * 1000:.0f} ms"
         )
 
     def save(self) -> None:
         """A snapshot while the guest writes into its database, and a second machine from it."""
-        say("Its disk is saved while it writes into a database, and a second machine starts from the copy")
+        say("A disk snapshot is taken during database writes, and a second machine starts from it")
         saved = ask(self.address("counter"), timeout_s=30)[2]
         self.run("kaironctl", "snapshot", "counter", "--name", "first")
         kept = ask(self.address("counter"), timeout_s=30)
@@ -302,7 +302,7 @@ def main() -> int:
         demo.machine()
         demo.move("The machine migrates while it serves requests", "kaironctl", "migrate", "counter")
         node = next(name for name, address in NODES.items() if address == demo.address("counter"))
-        demo.move("Its node is evacuated", "kaironctl", "evacuate", node)
+        demo.move("The machine's node is evacuated", "kaironctl", "evacuate", node)
         demo.run("kubectl", "uncordon", node)
         demo.save()
     except (DemoFailed, subprocess.TimeoutExpired) as error:

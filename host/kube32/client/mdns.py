@@ -33,7 +33,7 @@ def group_address() -> tuple[str, int]:
     """Where queries are sent. Raises OSError."""
     group, _, port = os.environ.get(VARIABLE, _GROUP).partition(":")
     if not (port.isdecimal() and int(port) < 1 << 16):
-        raise OSError(f"{VARIABLE} is not ADDRESS:PORT")
+        raise OSError(f"{VARIABLE} must have the form ADDRESS:PORT")
     return group, int(port)
 
 

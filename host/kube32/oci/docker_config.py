@@ -56,7 +56,7 @@ def _ask(program: str, server: str) -> Login | None:
         answer = json.loads(done.stdout)
         user, secret = str(answer["Username"]), str(answer["Secret"])
     except (LookupError, TypeError, ValueError):
-        raise OciError(f"the credential helper {program} did not print a login") from None
+        raise OciError(f"the credential helper {program} did not return valid credentials") from None
     if not secret:
         return None
     return Login("", "", identity_token=secret) if user == "<token>" else Login(user, secret)

@@ -15,7 +15,7 @@ _WASM_TYPES = (
 )
 # `oras push` gives this type to a plain file.
 _DEFAULT_TYPE = "application/vnd.oci.image.layer.v1.tar"
-_NO_MODULE = "it is a container image or another artifact"
+_NO_MODULE = "it is a container image or another non-Wasm artifact"
 
 
 def digest_of(descriptor: Obj, what: str) -> str:

@@ -154,7 +154,10 @@ class InOrder(click.Group):
     "encrypted.",
 )
 @click.option(
-    "--advertise", multiple=True, help="Additional hostname or address of the API server; repeatable."
+    "--advertise",
+    multiple=True,
+    help="Hostname or address to add to the API server's certificate; repeatable. The first one is used in the "
+    "server URL.",
 )
 @click.option(
     "--mdns",
@@ -173,18 +176,20 @@ class InOrder(click.Group):
     type=click.IntRange(0, LARGEST_PORT),
     default=0,
     show_default=True,
-    help="Kubelet port; additional nodes use the following ports. 0 picks free ports, starting at 10250 on a"
-    " network.",
+    help="Kubelet port of the first node; additional nodes use the next ports. 0 picks free ports, starting "
+    "at 10250 unless the nodes listen on loopback.",
 )
 @click.option(
     "--enable-flash",
     is_flag=True,
-    help="Use a board-sized journal: 4 MiB, or 1 MiB with a board profile.",
+    help="Persist objects in a journal of the size used in a board's flash: 4 MiB, or 1 MiB with a board "
+    "profile.",
 )
 @click.option(
     "--snapshot-dir",
     type=_PATH,
-    help="Directory for Checkpoint data (default: DIR/snapshots; in memory with the sim and board profiles).",
+    help="Directory for Checkpoint data (default: snapshots/ in the data directory; in memory with the "
+    "sim and board profiles).",
 )
 @click.option("--ephemeral", is_flag=True, help="Do not persist objects or pod state.")
 @click.option(
@@ -203,7 +208,8 @@ class InOrder(click.Group):
     "--egress-allow",
     multiple=True,
     metavar="CIDR",
-    help="Let pods call these loopback, link-local or node addresses; repeatable.",
+    help="Let pods call this IPv4 range; repeatable. Loopback, link-local and node addresses are blocked "
+    "by default.",
 )
 @click.option("--egress-ca", type=_PATH, help="Additional root certificates (PEM) for pods' HTTPS calls.")
 @click.option("--no-ingress", is_flag=True, help="Disable the Ingress listener.")
@@ -214,7 +220,10 @@ class InOrder(click.Group):
     "NAMESPACE/NAME'.",
 )
 @click.option(
-    "--profile", default="laptop", show_default=True, help=f"Limits profile: {', '.join(PROFILES)}."
+    "--profile",
+    default="laptop",
+    show_default=True,
+    help=f"Preset of node capacity and limits: {', '.join(PROFILES)}.",
 )
 @click.option(
     "--cluster-limits",
@@ -223,7 +232,9 @@ class InOrder(click.Group):
     help="With --profile board-psram: limit nodes, pods and objects like the control plane on a board "
     "with this much PSRAM, such as 2Mi.",
 )
-@click.option("--memory", default="", help="Pod memory capacity per node (default: from the profile).")
+@click.option(
+    "--memory", default="", help="Pod memory capacity per node, such as 512Mi (default: from the profile)."
+)
 @click.option(
     "--cpu", default="", help="CPU capacity per node, such as 2 or 500m (default: from the profile)."
 )
@@ -261,8 +272,8 @@ class InOrder(click.Group):
     "--sim-i2c",
     default="",
     metavar="PARTS",
-    help="Parts on that board's I2C bus 0, each as PART[:ADDRESS][@CHANNEL], such as pahub,bme688@2. "
-    "A ds18b20 or dht22 is PART:PIN.",
+    help="Simulated parts on I2C bus 0 of the --hardware board, each as PART[:ADDRESS][@CHANNEL], such as "
+    "pahub,bme688@2. Give a ds18b20 or dht22 as PART:PIN.",
 )
 @click.option(
     "--storage",
@@ -331,7 +342,7 @@ def app(
                 "plane can reach"
             )
         if cluster_limits and (worker or profile != "board-psram"):
-            raise StartError("--cluster-limits is for a control plane with --profile board-psram")
+            raise StartError("--cluster-limits applies only to a control plane with --profile board-psram")
         if join and not worker:
             raise StartError("--join needs --worker")
         for flag, given in (

@@ -62,7 +62,7 @@ async def open_store(options: SimOptions, limits: Limits) -> Store:
         if path.exists():
             raise StartError(
                 f"{options.data_dir} contains a cluster's objects, which --ephemeral would not serve: start "
-                "without it, or choose another --data-dir"
+                "without that flag, or choose another --data-dir"
             )
         return Store(limits)
     return await asyncio.to_thread(_open, options, limits)

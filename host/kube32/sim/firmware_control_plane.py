@@ -26,7 +26,7 @@ def check(cluster: ClusterFolder, board: str) -> None:
     if cluster.exists and not (record and record.control_plane):
         raise StartError(
             f"cluster {cluster.name} has the simulator as its control plane, whose keys and modules the firmware "
-            f"cannot take over: choose another name, or kube32-sim rm {cluster.name}"
+            f"cannot take over: choose another name, or delete the cluster with kube32-sim rm {cluster.name}"
         )
 
 

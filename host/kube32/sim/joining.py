@@ -43,7 +43,7 @@ class JoinToken:
         """Raises StartError if it is not whole."""
         found = _TOKEN.fullmatch(text.strip())
         if found is None:
-            what = "the token is incomplete" if text.strip() else "it is missing"
+            what = "the token is incomplete" if text.strip() else "the token is missing"
             raise StartError(
                 f"--token: {what}; copy the line that kube32-sim invite prints on the other computer"
             )

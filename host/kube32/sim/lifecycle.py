@@ -121,7 +121,7 @@ def start(name: str, alone: bool = False) -> None:
         record = cluster.record
         if record is None:
             raise StartError(
-                f"{cluster.name} was not started with up; use kube32-sim up {cluster.name} [--nodes N]"
+                f"{cluster.name} was not created by kube32-sim up; run kube32-sim up {cluster.name} [--nodes N]"
             )
         if alone and (not record.join or record.qemu_image):
             raise StartError(f"--alone applies only to a board or worker outside QEMU, not to {cluster.name}")
@@ -187,8 +187,8 @@ def rm(name: str) -> None:
                 ) from None
     if was_worker:
         print(
-            f"Worker {cluster.name} is deleted. If its Node still exists, remove and revoke it with "
-            f"kube32-cli node remove {cluster.name}"
+            f"Worker {cluster.name} is deleted. If its Node still exists, delete it and revoke its "
+            f"credentials with kube32-cli node remove {cluster.name}"
         )
     else:
         print(f"Cluster {cluster.name} is deleted.")

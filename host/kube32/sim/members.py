@@ -52,7 +52,7 @@ def start_boards(
             start_node(one, record)
             _tell_board(one, record, "Started")
         elif one.runs and not one.facts():
-            print(f"Waiting for {one.name}, which was started alone, to join.", flush=True)
+            print(f"Waiting for {one.name}, which was started with --alone, to join.", flush=True)
             if not background.wait_for_join(one):
                 print(f"{one.name} has not joined. For the cause, run: kube32-sim logs {one.name}")
 

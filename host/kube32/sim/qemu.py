@@ -35,7 +35,9 @@ def build(board: str) -> str:
         raise StartError("--qemu needs Linux")
     done = subprocess.run([*_COMMAND, "prepare", board], stdout=subprocess.PIPE, text=True, check=False)
     if done.returncode != 0:
-        raise StartError(done.stdout.strip() or f"the image of {board} was not built")
+        raise StartError(
+            done.stdout.strip() or f"the firmware build for {board} exited with code {done.returncode}"
+        )
     return done.stdout.splitlines()[-1]
 
 
@@ -48,7 +50,7 @@ def check_same_control_plane(cluster: ClusterFolder, board: str, is_emulated: bo
         where = "in QEMU" if record.qemu_image else "without QEMU"
         raise StartError(
             f"cluster {cluster.name} runs its control plane as {record.control_plane} {where}, and its data cannot "
-            f"be converted: choose another name, or kube32-sim rm {cluster.name}"
+            f"be converted: choose another name, or delete the cluster with kube32-sim rm {cluster.name}"
         )
 
 
@@ -132,7 +134,9 @@ def _join(cluster: ClusterFolder, spec: Obj) -> Obj:
         return asyncio.run(asyncio.wait_for(request(), _REQUEST_S))
     except (ApiError, OSError) as error:
         cause = str(error) or f"no response within {_REQUEST_S:g} s"
-        raise StartError(f"cluster {cluster.name} issued no token for {spec['nodeName']}: {cause}") from None
+        raise StartError(
+            f"cluster {cluster.name} did not issue a token for node {spec['nodeName']}: {cause}"
+        ) from None
 
 
 def spawn(node: ClusterFolder, record: Record, log: int, environment: Mapping[str, str]) -> Process:

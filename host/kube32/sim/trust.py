@@ -49,7 +49,9 @@ async def _checked_ca(server: str, token: JoinToken) -> str:
     try:
         certificate = x509.load_pem_x509_certificate(body)
     except ValueError:
-        raise StartError(f"{server} is not a Kube32 control plane that accepts nodes") from None
+        raise StartError(
+            f"{server} is not a Kube32 control plane that accepts nodes: it returned no CA certificate"
+        ) from None
     if certificate.fingerprint(SHA256()).hex() != token.fingerprint:
         raise StartError(
             f"{server} is not the control plane that issued the token: another cluster has this address, or "

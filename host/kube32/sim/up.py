@@ -66,7 +66,9 @@ _PATHS = ("--storage", "--console")
     "in QEMU use it (default address: the "
     f"API server's host, port {plaintext.DEFAULT_PORT} or the next free one).",
 )
-@click.option("--no-plain", is_flag=True, help="Disable the plaintext listener again.")
+@click.option(
+    "--no-plain", is_flag=True, help="Disable the plaintext listener that an earlier --plain enabled."
+)
 @click.option(
     "--board",
     multiple=True,
@@ -83,8 +85,8 @@ _PATHS = ("--storage", "--console")
 @click.option(
     "--sim-i2c",
     metavar="PARTS",
-    help="Parts on that board's I2C bus 0, each as PART[:ADDRESS][@CHANNEL], such as pahub,bme688@2. "
-    "A ds18b20 or dht22 is PART:PIN.",
+    help="Simulated parts on I2C bus 0 of the --hardware board, each as PART[:ADDRESS][@CHANNEL], such as "
+    "pahub,bme688@2. Give a ds18b20 or dht22 as PART:PIN.",
 )
 @click.option(
     "--control-plane",
@@ -197,7 +199,8 @@ def up(
                 )
             if before is None:
                 raise StartError(
-                    f"cluster {cluster.name} is already running in the foreground (process {cluster.pid()})"
+                    f"cluster {cluster.name} is already running in the foreground (process {cluster.pid()}); "
+                    f"stop it first with kube32-sim stop {cluster.name}"
                 )
             connect(cluster, before, target, board)
             start_boards(cluster, board, images)

@@ -70,7 +70,9 @@ class Gate:
         if not known:
             return _refused(_CLOSED.format(program=self._program))
         if request.path.startswith("/api/") and not _same(request.headers.get(KEY_HEADER, ""), self._key):
-            return _refused(f"reopen the URL printed by {self._program}\n")
+            return _refused(
+                f"this page's access key is missing or invalid; reopen the URL printed by {self._program}\n"
+            )
         return await handler(request)
 
     def _welcome(self) -> web.Response:

@@ -100,7 +100,7 @@ def test_a_push_asks_the_credential_helper(config, content, image, expected):
     [
         ({"credsStore": "absent"}, "docker-credential-absent is not on PATH"),
         ({"credsStore": "locked"}, "the keychain is locked"),
-        ({"credsStore": "garbled"}, "did not print a login$"),
+        ({"credsStore": "garbled"}, "did not return valid credentials$"),
         ('{"auths": ', "config.json: .*line 1"),
         ({"auths": {"r.example": {"auth": "eA=="}}}, 'config.json: the entry "r.example"'),
         ({"auths": []}, 'config.json: "auths"'),

@@ -45,7 +45,7 @@ def test_half_a_token_is_refused(text: str) -> None:
 
 
 def test_a_token_that_is_not_there_is_not_called_half() -> None:
-    with pytest.raises(StartError, match="--token: it is missing; copy the line"):
+    with pytest.raises(StartError, match="--token: the token is missing; copy the line"):
         JoinToken.read("")
 
 

@@ -102,7 +102,7 @@ function drawLeaving(place, node, leaving) {
   place.replaceChildren();
   if (!leaving) return;
   const { moved, left, stay } = leaving;
-  if (left) place.append(el("p", {}, `Draining: ${moved + stay.length} of ${moved + stay.length + left}`));
+  if (left) place.append(el("p", {}, `Draining: ${moved + stay.length} of ${some(moved + stay.length + left, "pod")} processed`));
   else if (!stay.length) place.append(el("p", {}, `${some(moved, "pod")} migrated. ${whatNow(node)}`));
   for (const { pod, reasons } of stay) {
     place.append(el("p", {}, el("b", {}, pod), " was not migrated:"), el("ul", {}, ...reasons.map((r) => el("li", {}, r))));

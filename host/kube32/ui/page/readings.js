@@ -23,7 +23,7 @@ export function drawDevices() {
 
 function newCard(device) {
   const send = (action) => act(`/api/devices/${path(device.namespace, device.name)}`, action)
-    .catch((error) => notice(`Could not operate ${device.name}`, [error.message]));
+    .catch((error) => notice(`Could not send the command to ${device.name}`, [error.message]));
   const toggle = el("button", {
     type: "button", role: "switch", "aria-label": device.name,
     onclick: () => send({ action: "set", on: toggle.getAttribute("aria-checked") !== "true" }),
