@@ -50,7 +50,7 @@ Error failed(std::string what, esp_err_t code) {
 }
 
 Error result(const esp_partition_t *partition, esp_err_t code) {
-    return code == ESP_OK ? Error() : failed(std::string("firmware in ") + partition->label, code);
+    return code == ESP_OK ? Error() : failed(std::string("OTA slot ") + partition->label, code);
 }
 
 } // namespace

@@ -76,7 +76,7 @@ namespace platform {
 Result<std::vector<uint8_t>> read_file(std::string_view path) {
     auto content = files ? files->read(path) : std::nullopt;
     if (!content) {
-        return Error(ErrorKind::io, std::string(path) + ": there is no such file, or it is damaged");
+        return Error(ErrorKind::io, std::string(path) + ": file is missing or damaged");
     }
     return std::move(*content);
 }

@@ -13,7 +13,7 @@ const char *tls_error_text(int code) {
     case MBEDTLS_ERR_SSL_PEER_CLOSE_NOTIFY:
         return "the peer closed the connection";
     case MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE:
-        return "the peer refused the handshake or a record";
+        return "the peer sent a fatal alert";
     case MBEDTLS_ERR_SSL_INVALID_RECORD:
         return "a record is invalid or too large";
 #ifdef MBEDTLS_ERR_SSL_HANDSHAKE_FAILURE // the host's mbedTLS 2, which checks this file, lacks both

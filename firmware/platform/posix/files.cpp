@@ -49,7 +49,7 @@ Result<std::vector<uint8_t>> read_file(std::string_view path) {
     if (const auto inner = on_flash(path)) {
         auto content = mounted()->read(*inner);
         if (!content) {
-            return Error(ErrorKind::io, std::string(path) + ": there is no such file, or it is damaged");
+            return Error(ErrorKind::io, std::string(path) + ": file is missing or damaged");
         }
         return std::move(*content);
     }

@@ -288,7 +288,7 @@ Error FlashFiles::flush(Draft &draft) {
             }
         }
         if (sector >= sectors_.size() || sectors_[sector] >= Use::cached) {
-            return Error(ErrorKind::full, "no free flash block is large enough for this file");
+            return Error(ErrorKind::full, "not enough contiguous free flash for this file");
         }
         Error error = sectors_[sector] == Use::erased ? Error() : space_.erase(sector);
         if (error) {
@@ -357,7 +357,7 @@ Error FlashFiles::remove(std::string_view path) {
 Error FlashFiles::move(std::string_view path, std::string_view to) {
     const auto record = is_cached(path) || is_cached(to) ? std::nullopt : log_.read(key_of(path));
     if (!record) {
-        return Error(ErrorKind::io, std::string(path) + ": there is no such file, or it is damaged");
+        return Error(ErrorKind::io, std::string(path) + ": file is missing or damaged");
     }
     Error error = note(to, *record);
     return error ? std::move(error) : note(path, std::nullopt);

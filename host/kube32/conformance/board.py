@@ -61,7 +61,9 @@ class Bench:
         await self.s.delete("Pod", name)
         owner = f"{self.s.namespace}/{name}"
         await self.s.until(
-            f"the release of {name}'s hardware", self.remote.state, lambda state: owner not in _owners(state)
+            f"pod {name} to release its hardware",
+            self.remote.state,
+            lambda state: owner not in _owners(state),
         )
 
     async def call(self, pod: str, function: str, *arguments: int, data: bytes = b"") -> int:
@@ -107,7 +109,9 @@ class Bench:
 
     async def expect_warnings(self, *warnings: str) -> None:
         """Checks what the models have noticed, and clears it."""
-        self.s.expect(f"warnings of {self.node}", (await self.remote.state())["warnings"], list(warnings))
+        self.s.expect(
+            f"hardware warnings of node {self.node}", (await self.remote.state())["warnings"], list(warnings)
+        )
         await self.remote.request("DELETE", "warnings")
 
 

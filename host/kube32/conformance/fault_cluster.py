@@ -83,7 +83,9 @@ class FaultCluster:
             for link in (link for node in nodes for link in node.links):
                 (link.up.set if action == "link-up" else link.up.clear)()
         else:
-            raise ValueError(f'unknown action "{action}"')
+            raise ValueError(
+                f'unknown action "{action}": expected power-cut, restart, no-clock, clock, link-down or link-up'
+            )
 
     def _add(self, name: str, options: Sequence[str]) -> _Node:
         node = self._nodes[name] = _Node(name, self._folder, self._program, options)

@@ -29,7 +29,7 @@ async def cause(s: Session, fault: str, node: str, undo: AsyncExitStack) -> list
     if is_clockless_cluster:
         lease = f"/apis/coordination.k8s.io/v1/namespaces/{NAMES.lease_namespace}/leases/{node}"
         await s.until(
-            f"a Lease of {node} without a clock",
+            f"{node} to renew its Lease with an unset clock",
             lambda: _try(s, lease),
             lambda found: found["spec"]["renewTime"] < "2020",
         )

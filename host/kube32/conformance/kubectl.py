@@ -62,7 +62,7 @@ async def _started(
         async with asyncio.timeout(2 * s.settings.timeout_s):
             yield process
     except TimeoutError:
-        raise Unmet(f"{name} {' '.join(words)} timed out") from None
+        raise Unmet(f"{name} {' '.join(words)} timed out after {2 * s.settings.timeout_s:g} s") from None
     finally:
         if process.returncode is None:
             with suppress(ProcessLookupError):

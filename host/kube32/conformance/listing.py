@@ -38,7 +38,7 @@ async def check_lists(s: Session, resource: Resource, selector: str, names: list
         pages = await _pages(s, f"{path}?limit={limit}", len(before))
         return (pages, before, limit) if before == await _names(s, path) else None
 
-    pages, everything, limit = await s.until("a list that does not change", unselected)
+    pages, everything, limit = await s.until("the collection to stop changing during pagination", unselected)
     _check_pages(s, pages, everything, limit)
     remaining = [page["metadata"].get("remainingItemCount") for page in pages]
     s.expect("remainingItemCount", remaining, [*range(len(everything) - limit, 0, -limit), None])
@@ -63,4 +63,6 @@ def _check_pages(s: Session, pages: list[Any], names: list[str], limit: int) -> 
         found,
         [names[at : at + limit] for at in range(0, len(names), limit)],
     )
-    s.expect("resource versions of the pages", {version_of(page) for page in pages}, {version_of(pages[0])})
+    s.expect(
+        "resource versions of a list's pages", {version_of(page) for page in pages}, {version_of(pages[0])}
+    )

@@ -173,7 +173,7 @@ def with_broker(
                 raise Skipped("mosquitto is not installed")
             status = await s.send("GET", STATUS_PATH)
             if status.code == 404 or status.body["configured"]:
-                has = "no MQTT client" if status.code == 404 else "an MQTT broker configured already"
+                has = "no MQTT client" if status.code == 404 else "an existing MQTT broker configuration"
                 raise Skipped(f"the {s.side.label} cluster has {has}")
             site = Site(s, Broker(s.folder))
             s.cleanup.push_async_callback(site.broker.stop)

@@ -82,8 +82,8 @@ def _load_folder(folder: Path) -> None:
             _run_file(name, file)
         if len(_declared) == before and not any(frame.filename == str(file) for _, frame in _declared):
             raise CannotRun(
-                f"{file}: no function has @scenario() of kube32.conformance.helpers; "
-                "start the name of a file without scenarios with _"
+                f"{file}: no function has @scenario() from kube32.conformance.helpers; "
+                "if it is a helper file, prefix its name with an underscore"
             )
 
 

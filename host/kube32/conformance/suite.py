@@ -118,7 +118,8 @@ async def _connect(options: Options, settings: Settings, stack: AsyncExitStack) 
     names = [node.name for node in tested.schedulable]
     if options.node and options.node not in names:
         raise CannotRun(
-            f'--node "{options.node}": the Ready, schedulable nodes are {", ".join(names) or "none"}'
+            f'--node "{options.node}" is not a Ready, schedulable node; '
+            f"the valid nodes are {', '.join(names) or 'none'}"
         )
     if options.power_cycle:
         tested.power_cycle = partial(_power_cycle, options.power_cycle, options.timeout_s)
@@ -131,7 +132,9 @@ async def _connect(options: Options, settings: Settings, stack: AsyncExitStack) 
         reference = await stack.enter_async_context(connected("reference", options.against))
         await check_usable(reference, settings)
     if reference.identity == tested.identity:
-        raise CannotRun(f"--against {options.against} is the tested cluster itself")
+        raise CannotRun(
+            f"--against {options.against} is the tested cluster itself; omit it to compare with a simulator"
+        )
     if options.node and reference.schedulable:
         role = min(names.index(options.node), len(reference.schedulable) - 1)
         tested.subject, reference.subject = options.node, reference.schedulable[role].name
@@ -164,6 +167,6 @@ async def _power_cycle(command: str, timeout_s: float, option: str = "--power-cy
         with suppress(ProcessLookupError):
             os.killpg(process.pid, signal.SIGKILL)
         await process.wait()
-        raise CannotRun(f"the {option} command did not finish within {timeout_s:g} s") from None
+        raise CannotRun(f"the {option} command did not finish within {timeout_s:g} s (--timeout)") from None
     if process.returncode:
         raise CannotRun(f"the {option} command exited with status {process.returncode}")

@@ -34,8 +34,8 @@ const std::string_view usage =
     "  --ephemeral          do not save pod state on shutdown or persist a control plane's objects\n"
     "  --worker-flash       store a worker's files in flash images in DIR/flash, as a board does\n"
     "  --profile NAME       limits profile: sim, board-psram or board\n"
-    "  --memory SIZE        pod memory capacity, such as 320Ki\n"
-    "  --pods COUNT         pod capacity\n"
+    "  --memory SIZE        pod memory capacity, such as 320Ki (default: from the profile)\n"
+    "  --pods COUNT         maximum number of pods (default: from the profile)\n"
     "  --hardware BOARD     run the drivers against models of this board's parts\n"
     "  --hardware-file FILE custom board layouts for --hardware, in the format that kube32-sim writes\n"
     "  --sim-i2c PARTS      simulated parts on I2C bus 0 or on pins, such as pahub,bme688@2,dht22:4\n"
@@ -93,7 +93,7 @@ struct ServerWords {
 
 Error read_server_options(const ServerWords &words, CommandLine &into) {
     if (board::profiles[platform::profile()] == "board") {
-        return wrong("--control-plane", "needs a board with PSRAM");
+        return wrong("--control-plane", "needs a board with PSRAM; use --profile board-psram");
     }
     if (const std::string &name = into.options.name;
         name.size() > limits::node_name_chars || api::syntax::subdomain(name)) {
@@ -252,7 +252,7 @@ Error read_command_line(int count, char **words, CommandLine &into) {
     if (!pods.empty()) {
         const auto number = parse_integer(pods);
         if (!number || *number < 0 || *number > UINT16_MAX) {
-            return wrong("--pods", "expected a number, such as 8");
+            return wrong("--pods", "expected a number from 0 to 65535");
         }
         into.options.pods = uint32_t(*number);
     }
@@ -274,7 +274,7 @@ Error read_command_line(int count, char **words, CommandLine &into) {
         return {};
     }
     if (join.empty() || token.empty()) {
-        return wrong("--join", "expected URL and --token TOKEN, or --kubeconfig FILE");
+        return wrong("--join", "needs a URL and --token, unless --kubeconfig is given");
     }
     Error error = read_server(join, into.options);
     return error ? std::move(error) : read_token(token, into.options);

@@ -89,7 +89,7 @@ Error FileFlash::open(const std::string &path, uint64_t bytes) {
     const auto size = size_t(status.st_size);
     if (size == 0 || size % k32l::sector_bytes != 0) {
         return Error(ErrorKind::refused, path + " has " + std::to_string(size) +
-                                             " bytes, which is not the size of a flash partition");
+                                             " bytes, which is not a positive multiple of 4096");
     }
     const void *mapped = mmap(nullptr, size, PROT_READ, MAP_SHARED, file_, 0);
     if (mapped == MAP_FAILED) {

@@ -23,6 +23,7 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <sstream>
 
 namespace kube32::node {
@@ -230,7 +231,7 @@ void Loader::guard(int child) const {
         _exit(code);
     }
     execvp(words_[0], words_);
-    tell("cannot restart; start it manually");
+    tell("cannot restart (" + std::string(std::strerror(errno)) + "); start the node manually");
     _exit(EXIT_FAILURE);
 }
 
@@ -258,7 +259,7 @@ int Loader::start_anew() {
         return anew_code;
     }
     execvp(words_[0], words_);
-    tell("cannot restart; start it manually");
+    tell("cannot restart (" + std::string(std::strerror(errno)) + "); start the node manually");
     return EXIT_FAILURE;
 }
 

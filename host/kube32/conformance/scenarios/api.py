@@ -97,13 +97,13 @@ async def invalid_http(s: Session) -> None:
     post = f"POST {path} HTTP/1.1"
     many = "".join(f"X-{number}: a\r\n" for number in range(limits.api_header_count + 1))
     for step, line, headers in (
-        ("no request line", "nonsense", ""),
+        ("malformed request line", "nonsense", ""),
         ("header without a colon", post, "nonsense\r\n"),
         ("negative Content-Length", post, "Content-Length: -1\r\n"),
         ("Content-Length with chunked encoding", post, "Content-Length: 1\r\nTransfer-Encoding: chunked\r\n"),
         ("long URL", f"GET /{'a' * limits.api_url_bytes} HTTP/1.1", ""),
         ("long header", post, f"X-Long: {'a' * limits.api_header_bytes}\r\n"),
-        ("many headers", post, many),
+        ("too many headers", post, many),
     ):
         code = await raw_status(s, line, headers)
         s.expect(f"{step}: status class", code // 100, 4)
@@ -133,7 +133,7 @@ async def slow_request(s: Session) -> None:
     )
     response, _ = await asyncio.gather(slow, meanwhile())
     async with response:
-        s.expect("status", response.status, 201)
+        s.expect("HTTP status of a slow upload", response.status, 201)
         s.observe("created", orjson.loads(await response.read()))
 
 

@@ -20,7 +20,11 @@ async def rollback(s: Session) -> None:
         await s.patch("Deployment", "web", spec={"revisionHistoryLimit": 1})
         while (event := await anext(events))["type"] != "DELETED":
             pass
-    s.expect("dropped", annotation(event["object"], "deployment.kubernetes.io/revision"), "2")
+    s.expect(
+        "revision of the deleted ReplicaSet",
+        annotation(event["object"], "deployment.kubernetes.io/revision"),
+        "2",
+    )
     s.observe("history", (await pods.rolled_out(s, "web"))["status"]["history"])
 
 

@@ -53,7 +53,7 @@ async def evictions(s: Session) -> None:
     await pods.probe(s, "probe")
     await _evict(s, "probe")
     await pods.triggered(s, "eviction", "Completed")
-    s.expect("count", (await pods.probe(s, "probe")).counter, 2)
+    s.expect("request count", (await pods.probe(s, "probe")).counter, 2)
 
 
 @scenario("Deployment")
@@ -117,10 +117,10 @@ async def deployment(s: Session) -> None:
     for name in before:
         await pods.probe(s, name)
     await kubectl(s, *await _drain_command(s))
-    s.expect("names", list(await _places(s)), list(before))
+    s.expect("pod names", list(await _places(s)), list(before))
     for name in before:
         s.expect("the pod has left the drained node", node_of(await pods.ready(s, name)) != s.nodes[0])
-        s.expect("count", (await pods.probe(s, name)).counter, 2)
+        s.expect("request count", (await pods.probe(s, name)).counter, 2)
 
 
 @scenario(kubectl=True, disruptive=True)
@@ -128,7 +128,7 @@ async def without_eviction(s: Session) -> None:
     await pods.run_pod(s, "gone")
     output = await kubectl(s, *await _drain_command(s), "--force", "--disable-eviction")
     s.expect("kubectl reports a deletion", "pod/gone deleted" in output)
-    s.expect("pods", await _places(s), {})
+    s.expect("node of each pod", await _places(s), {})
 
 
 @scenario("PodDisruptionBudget", nodes=2, kubectl=True, disruptive=True)
@@ -156,8 +156,8 @@ async def disruption_budget(s: Session) -> None:
         await pods.move(s, "move", "calm", s.nodes[1])
         drain.send_signal(signal.SIGCONT)
         await drain.communicate()
-        s.expect("exit code", drain.returncode, 0)
-    s.expect("pods", await _places(s), {"calm": s.nodes[1]})
+        s.expect("exit code of kubectl drain", drain.returncode, 0)
+    s.expect("node of each pod", await _places(s), {"calm": s.nodes[1]})
     s.expect("Checkpoints", [name_of(item) for item in await s.items("Checkpoint")], ["move"])
 
 
@@ -174,7 +174,7 @@ async def stopped_worker(s: Session) -> None:
         (True, "true"),
     )
     await pods.triggered(s, "eviction", "Completed")
-    s.expect("count", (await pods.probe(s, "probe")).counter, 2)
+    s.expect("request count", (await pods.probe(s, "probe")).counter, 2)
 
 
 @scenario("DaemonSet", "PodDisruptionBudget", disruptive=True)
@@ -204,4 +204,4 @@ async def stopped_worker_gives_up(s: Session) -> None:
     )
     s.expect("shutdown annotation", annotation(await s.get("Node", worker.name), NAMES.ann_left), "true")
     kept = {name_of(pod): node_of(pod) for pod in await s.items("Pod") if not is_deleting(pod)}
-    s.expect("pods", kept, before)
+    s.expect("node of each pod", kept, before)

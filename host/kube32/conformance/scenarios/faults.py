@@ -123,7 +123,7 @@ class _Job(_Workload):
 
     async def verify(self, *, restarted: bool, saved: bool) -> None:
         short = await self._complete(f"{self.name}-short")
-        self._record("successes of the short Job", short.get("succeeded"), 1)
+        self._record("succeeded pods of the short Job", short.get("succeeded"), 1)
         status = await self._complete(self.name)
         # A pod with an entry point cannot be saved.
         self._record(

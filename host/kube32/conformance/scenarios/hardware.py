@@ -135,9 +135,13 @@ async def display(b: Bench) -> None:
     s, state, seeded = b.s, await b.remote.state(), random.Random(1)
     await b.start("a", "hardware.kube32.io/tft-display")
     await b.expect(0, "a", "k32_display_info", BUFFER, BUFFER + 4, BUFFER + 8)
-    s.expect("size", struct.unpack_from("<3i", b.buffer), (240, 135, 1))
+    s.expect("result of k32_display_info", struct.unpack_from("<3i", b.buffer), (240, 135, 1))
     await b.expect(0, "a", "k32_display_rect", 239, 134, 2**31 - 1, 2**31 - 1, 0xF800)
-    s.expect("one red pixel on black", (await b.remote.screen(state)).pixels.lstrip(b"\0"), b"\xf8")
+    s.expect(
+        "screen content (one red pixel on black)",
+        (await b.remote.screen(state)).pixels.lstrip(b"\0"),
+        b"\xf8",
+    )
     for _ in range(6):
         for function, *rest in (
             ("rect", seeded.randint(-9, 200), seeded.randint(-9, 99), seeded.getrandbits(20)),
@@ -316,7 +320,7 @@ async def uart_and_infrared(b: Bench) -> None:
     await b.start("a", "esp32.io/uart-1", uart_1="baud=1000000,buffer=256")
     sent = bytes(range(200)) * 2
     await b.expect(400, "a", "esp32_uart_write", 1, BUFFER, 400, data=sent)
-    b.s.expect("sent", (await b.remote.state())["uart"], {"1": sent[-256:].hex()})
+    b.s.expect("bytes sent on the UART", (await b.remote.state())["uart"], {"1": sent[-256:].hex()})
     await b.put("uart/1", sent)
     for wanted, received in ((6, 6), (999, 250), (1, 0)):
         await b.expect(received, "a", "esp32_uart_read", 1, BUFFER, wanted)
@@ -327,7 +331,7 @@ async def uart_and_infrared(b: Bench) -> None:
     durations = [9000, 65535, 560, 1, 40000]
     await b.expect(6, "b", "esp32_rmt_send", BUFFER, 6, data=struct.pack("<6H", *durations, 99))
     b.s.expect(
-        "frame",
+        "infrared frame",
         (await b.remote.state())["infrared"],
         {"pin": 2, "duty": 33, "carrier": 36000, "durations": durations},
     )
@@ -350,6 +354,6 @@ async def speaker(b: Bench) -> None:
     state = await b.remote.state()
     b.s.expect("tones", state["speaker"]["tones"][-2:], [{"hz": 440, "ms": 120}, {"hz": 8000, "ms": 1}])
     count = state["audio"]["samples"] - before["samples"]
-    b.s.expect("samples", count, 121 * 16 + 500)
+    b.s.expect("number of audio samples", count, 121 * 16 + 500)
     # A CRC is linear, so this removes the effect of earlier sounds.
     b.s.observe("waveform", state["audio"]["crc32"] ^ zlib.crc32(bytes(2 * count), before["crc32"]))

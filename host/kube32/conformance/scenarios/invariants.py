@@ -47,7 +47,7 @@ async def _until_added(events: AsyncIterator[Obj], label: str) -> list[Obj]:
             break
         if label in labels_of(event["object"]):
             return found
-    raise Unmet(f"the watch ended early: {found[-1:]!s:.400}")
+    raise Unmet(f"the watch ended before the last write; last event: {found[-1:]!s:.400}")
 
 
 class _Objects:
@@ -112,7 +112,7 @@ async def _dry_creations(objects: _Objects) -> None:
         [_with(obj, name="", generateName=f"{s.namespace}-")] * 2 * name_of(obj).startswith(s.namespace)
     )
     names = [name_of(await s.call("POST", f"{objects.collection}?dryRun=All", o)) for o in (obj, *generated)]
-    s.expect(f"distinct names in {names}", len(set(names)), len(names))
+    s.expect(f"number of distinct names in {names}", len(set(names)), len(names))
     written = await s.items(objects.kind, f"?labelSelector={objects.selector}")
     for each in written:
         s.failures.append(f"a dry run created {name_of(each)}")
@@ -230,7 +230,7 @@ async def _stored(resource: Resource, s: Session) -> None:
             selected = await _until_added(chosen, "last")
         events = await _until_added(everything, "last")
     created = [*others, obj, again]
-    s.expect("distinct UIDs", len(set(map(uid_of, created))), len(created))
+    s.expect("number of distinct UIDs", len(set(map(uid_of, created))), len(created))
     history = History(events, len(others))
     s.failures += history.violations()
     expected = history.selected(version_of(obj), lambda each: "chosen" in labels_of(each))

@@ -50,10 +50,17 @@ async def watches(s: Session) -> None:
             await s.until(f"a slot for watch {number + 1}", watch, lambda error: error is None)
         if (refusal := await watch()) is None:
             raise Unmet("a watch above the limit was accepted")
-        s.expect("status and Retry-After", (refusal.code, refusal.retry_after_s), (429, 1))
+        s.expect(
+            "HTTP status and Retry-After of a watch above the limit",
+            (refusal.code, refusal.retry_after_s),
+            (429, 1),
+        )
         s.observe("refusal", refusal.body)
         await s.compare(
-            "followed log", 429, "GET", f"{s.path('Pod', 'probe', 'log')}?follow=true&limitBytes=1"
+            "followed log above the watch limit",
+            429,
+            "GET",
+            f"{s.path('Pod', 'probe', 'log')}?follow=true&limitBytes=1",
         )
         await s.create("Secret", "meanwhile")
 
@@ -62,7 +69,7 @@ async def watches(s: Session) -> None:
 async def full_store(s: Session) -> None:
     data = {"data": {"a": "x" * 20_000}}
     status = await _fill(s, "ConfigMap", data, 100)  # enough for a journal on microSD
-    s.expect("refusal", (status["code"], status["reason"]), (500, "StorageFull"))
+    s.expect("code and reason of the refusal", (status["code"], status["reason"]), (500, "StorageFull"))
     await s.patch("ConfigMap", f"{s.namespace}-0", data={"a": "y" * 20_000})
     for number in range(2):
         await s.delete("ConfigMap", f"{s.namespace}-{number}")

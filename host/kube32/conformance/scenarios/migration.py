@@ -45,7 +45,7 @@ async def keeps_state(s: Session) -> None:
         status = await pods.move(s, f"move-{moves}", "probe", node)
         old, pod = pod, await _arrived(s, "probe")
         s.expect(
-            "outcome",
+            "nodeName, targetNode and newPodName of the Checkpoint",
             [status.get(key) for key in ("nodeName", "targetNode", "newPodName")],
             [node_of(old), node, "probe"],
         )
@@ -57,13 +57,17 @@ async def keeps_state(s: Session) -> None:
         )
         s.expect("the migrated pod has a new UID", uid_of(pod) != uid_of(old))
         s.expect(
-            "spec and labels",
+            "spec and labels of the migrated pod",
             (pod["spec"], labels_of(pod)),
             (old["spec"] | {"nodeName": node}, labels_of(old)),
         )
         s.observe("replacement", without(pod["metadata"], "managedFields"))
         state = await pods.probe(s, "probe", "state")
-        s.expect("state", state, before._replace(restores=moves, ticks=state.ticks, time_ms=state.time_ms))
+        s.expect(
+            "state of the migrated pod",
+            state,
+            before._replace(restores=moves, ticks=state.ticks, time_ms=state.time_ms),
+        )
         s.expect("the pod's clock does not go back", state.time_ms >= before.time_ms)
         before = await pods.probe(s, "probe")
         s.expect(
@@ -121,8 +125,16 @@ async def replacement(s: Session) -> None:
         while (left := await anext(on_source))["type"] != "DELETED":
             pass
         events = (replaced, left, await anext(on_target))
-    s.expect("event types", [event["type"] for event in events], ["MODIFIED", "DELETED", "ADDED"])
-    s.expect("revisions", len({version_of(event["object"]) for event in events}), 1)
+    s.expect(
+        "types of the watch events for the migrated pod",
+        [event["type"] for event in events],
+        ["MODIFIED", "DELETED", "ADDED"],
+    )
+    s.expect(
+        "number of distinct resource versions in the events",
+        len({version_of(event["object"]) for event in events}),
+        1,
+    )
     new = replaced["object"]
     s.observe("replacement", without(new, "managedFields"))
     s.expect("restore-from", annotation(new, NAMES.ann_restore_from), "move")
@@ -131,7 +143,7 @@ async def replacement(s: Session) -> None:
         new["metadata"]["creationTimestamp"] > old["metadata"]["creationTimestamp"],
     )
     await pods.in_phase(s, "Checkpoint", "move", "Completed")
-    s.expect("restores", (await pods.probe(s, "probe")).restores, 1)
+    s.expect("restore count", (await pods.probe(s, "probe")).restores, 1)
     await s.until(
         "the source to release the pod's memory",
         lambda: s.call("GET", s.path("Node", s.nodes[0], "proxy/capacity")),
@@ -152,7 +164,11 @@ async def files_and_configuration(s: Session) -> None:
         await pods.probe(s, "probe", command)
     await s.patch("ConfigMap", "settings", data={"SETTING": "new."})
     await pods.move(s, "move", "probe", s.nodes[1])
-    s.expect("setting", (await pods.probe(s, "probe", "environment")).setting, b"old.")
+    s.expect(
+        "environment variable after the migration",
+        (await pods.probe(s, "probe", "environment")).setting,
+        b"old.",
+    )
     s.expect(
         "the snapshot contains the emptyDir file",
         b"file" in (await pods.snapshot(s, "probe", s.nodes[1])).own["FILES"],
@@ -237,7 +253,7 @@ async def targets(s: Session) -> None:
     await s.delete("Pod", "pinned")
     await pods.checkpoint(s, "check", "probe", "Completed", action="Check", target={"nodeName": s.nodes[1]})
     await pods.checkpoint(s, "selector", "probe", "Completed", action="Move", target={"nodeSelector": second})
-    s.expect("node", node_of(await _arrived(s, "probe")), s.nodes[1])
+    s.expect("node of the pod", node_of(await _arrived(s, "probe")), s.nodes[1])
     await s.create("Checkpoint", "anywhere", spec={"podName": "probe", "action": "Move"})
     await pods.in_phase(s, "Checkpoint", "anywhere", "Completed")
     s.expect("the scheduler picks another node", node_of(await s.get("Pod", "probe")) != s.nodes[1])
@@ -295,7 +311,7 @@ async def blockers_of_the_node(s: Session) -> None:
     for _ in range(2):
         await pods.probe(s, "files", "open")
     await _expect_blocked(s, "files", *(f"open file /data/file (descriptor {number})" for number in range(2)))
-    s.expect("count", (await pods.probe(s, "files")).counter, 1)
+    s.expect("request count", (await pods.probe(s, "files")).counter, 1)
 
 
 async def _expect_blocked(s: Session, name: str, *expected: str) -> None:
@@ -313,8 +329,8 @@ async def rollback(s: Session) -> None:
     await pods.probe(s, "probe")
     await pods.probe(s, "probe", "fail-restores")
     await pods.move(s, "move", "probe", s.nodes[1], "Failed")
-    s.expect("node", node_of(await _arrived(s, "probe")), s.nodes[0])
-    s.expect("count", (await pods.probe(s, "probe")).counter, 2)
+    s.expect("node of the pod", node_of(await _arrived(s, "probe")), s.nodes[0])
+    s.expect("request count", (await pods.probe(s, "probe")).counter, 2)
     await pods.observe_event(s, "probe", "MoveFailed")
     restored = await pods.observe_event(s, "probe", "Restored")
     s.expect(
@@ -432,7 +448,7 @@ async def rollback_after_timeout(s: Session) -> None:
     )
     message, pod = await _rolled_back(s, "rescheduled")
     s.expect("the message names the scheduler", message.endswith("the pod waits for the scheduler"))
-    s.expect("restores", (await pods.probe(s, "rescheduled")).restores, 1)
+    s.expect("restore count", (await pods.probe(s, "rescheduled")).restores, 1)
 
 
 @scenario(nodes=2, on_node=True)
@@ -456,7 +472,7 @@ async def phases_and_retention(s: Session) -> None:
         await s.create("Checkpoint", "move", spec={"podName": "probe", "action": "Move"})
         while not phases.keys() & {"Completed", "Failed"}:
             phases[(await anext(events))["object"]["status"]["phase"]] = None
-    s.expect("phases", list(phases), ["Pending", "Saving", "Moving", "Completed"])
+    s.expect("phases of the Checkpoint", list(phases), ["Pending", "Saving", "Moving", "Completed"])
     await pods.checkpoint(s, "save", "probe", "Saved")
     saved = await s.wait("Checkpoint", "save", "to have an expiry", lambda obj: obj["status"]["expiresAt"])
     s.expect("labels of a user's Checkpoint", labels_of(saved), {})
@@ -473,7 +489,7 @@ async def concurrent(s: Session) -> None:
         await pods.run_pod(s, name, nodeName=node)
         await pods.probe(s, name)
     await asyncio.gather(pods.move(s, "a", "a", s.nodes[1]), pods.move(s, "b", "b", s.nodes[0]))
-    s.expect("counts", [(await pods.probe(s, name)).counter for name in "ab"], [2, 2])
+    s.expect("request counts", [(await pods.probe(s, name)).counter for name in "ab"], [2, 2])
 
 
 @scenario("Deployment", "Service", nodes=2)
@@ -501,5 +517,9 @@ async def of_a_deployment(s: Session) -> None:
                 (name_of(pod), False),
             )
     await count_and_read()
-    s.expect("counts", counts, list(range(1, len(counts) + 1)))
-    s.expect("owners", seen["metadata"]["ownerReferences"], pod["metadata"]["ownerReferences"])
+    s.expect("request counts", counts, list(range(1, len(counts) + 1)))
+    s.expect(
+        "ownerReferences of the migrated pod",
+        seen["metadata"]["ownerReferences"],
+        pod["metadata"]["ownerReferences"],
+    )

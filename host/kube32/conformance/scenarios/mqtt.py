@@ -168,7 +168,7 @@ async def broker_restart(site: Site) -> None:
         await site.lamp(client)
     await site.broker.stop()
     status = await site.problem("lastError", "Unreachable")
-    site.s.expect("connected without a broker", status["connected"], False)
+    site.s.expect("the status reports a connection while the broker is down", status["connected"], False)
     await site.s.call("POST", site.s.path("Pod", "lamp-driver", "proxy/"), {"action": "toggle"})
     await site.broker.start()
     client = await site.client()
@@ -212,8 +212,10 @@ async def oversized_packet(site: Site) -> None:
     await client.publish(f"in/{'t' * 57}", "long")
     await site.problem("lastWarning", "MessageTooLarge", "ttt")
     await client.publish(f"in/{'t' * 56}", "small")
-    site.s.expect("events", (await site.heard("ears", "small"))["received"], 1)
-    site.s.expect("failures", (await site.connected())["failures"], 0)
+    site.s.expect(
+        "number of events that the pod received", (await site.heard("ears", "small"))["received"], 1
+    )
+    site.s.expect("number of connection failures", (await site.connected())["failures"], 0)
 
 
 @with_broker(pods=2)

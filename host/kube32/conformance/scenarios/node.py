@@ -78,8 +78,10 @@ async def request_pod(s: Session) -> None:
     clock_ms = (await pods.probe(s, "probe", "state")).time_ms
     s.expect("the clock starts with the pod", 0 < clock_ms <= (time.monotonic() - created_at) * 1000 + 1)
     await observe_table(s, "Pod", "probe")
-    s.expect("counts", [(await pods.probe(s, "probe")).counter for _ in range(3)], [1, 2, 3])
-    await s.until("a tick", lambda: pods.probe(s, "probe", "state"), lambda state: state.ticks)
+    s.expect("request counts", [(await pods.probe(s, "probe")).counter for _ in range(3)], [1, 2, 3])
+    await s.until(
+        "the pod to run k32_tick", lambda: pods.probe(s, "probe", "state"), lambda state: state.ticks
+    )
     await pods.observe_event(s, "probe", "Started")
     log = s.path("Pod", "probe", "log")
     for query in ("", "tailLines=0", "limitBytes=3", "timestamps=true"):
@@ -98,7 +100,9 @@ async def exit_codes(s: Session) -> None:
         s.observe(module, (await pods.in_phase(s, "Pod", module, phase))["status"])
         await observe_table(s, "Pod", module)
     await pods.run_pod(s, "trap", restartPolicy="Never")
-    s.observe("response to a trap", (await s.send("GET", s.path("Pod", "trap", "proxy/trap"))).code)
+    s.observe(
+        "HTTP status of a request that traps", (await s.send("GET", s.path("Pod", "trap", "proxy/trap"))).code
+    )
     s.observe("trap", without((await pods.in_phase(s, "Pod", "trap", "Failed"))["status"], "message"))
 
 
@@ -107,8 +111,8 @@ async def modules(s: Session) -> None:
     wasm, name = pods.module_bytes("job"), s.namespace
     await s.create("Module", name)
     path = s.path("Module", name, "data")
-    await s.compare("without data", 404, "GET", path)
-    await s.compare("not a module", 422, "PUT", path, b"not a module", OCTETS)
+    await s.compare("download of a Module without data", 404, "GET", path)
+    await s.compare("upload of invalid WebAssembly", 422, "PUT", path, b"not a module", OCTETS)
     await s.compare("wrong content type", 415, "PUT", path, wasm)
     await s.compare("upload", 200, "PUT", path, wasm, OCTETS)
     s.expect("download", (await s.send("GET", path)).data, wasm)
@@ -196,9 +200,9 @@ async def checkpoint_refusals(s: Session) -> None:
     for query in ("leave=other", "timeoutMs=0", "timeoutMs=60001"):
         await s.compare(query, 400, "POST", f"{path}?{query}")
     await pods.probe(s, "probe", "open")
-    refusal = await s.compare("open file", 409, "POST", path)
+    refusal = await s.compare("checkpoint of a pod with an open file", 409, "POST", path)
     s.expect(
-        "refusal",
+        "reason and blockers of the refusal",
         (refusal["reason"], refusal["blockers"]),
         ("NotMovable", ["open file /data/file (descriptor 0)"]),
     )
@@ -207,7 +211,12 @@ async def checkpoint_refusals(s: Session) -> None:
     await pods.probe(s, "probe", "release")
     await pods.checkpoint(s, "released", "probe", "Saved")
     await pods.run_pod(s, "endless", module="endless")
-    await s.compare("entry point", 409, "POST", pods.kubelet_path(s, "checkpoint", "endless"))
+    await s.compare(
+        "checkpoint of a pod with a running entry point",
+        409,
+        "POST",
+        pods.kubelet_path(s, "checkpoint", "endless"),
+    )
 
 
 @scenario(on_node=True)
@@ -225,9 +234,9 @@ async def freeze_timeout(s: Session) -> None:
             response = await s.until(
                 "a freeze to time out", lambda: s.send("POST", path), lambda r: b"k32_handle" in r.data
             )
-            s.observe_response("during a long call", 504, response)
+            s.observe_response("checkpoint during a long call", 504, response)
             s.expect(
-                "refusal",
+                "reason and blockers of the refusal",
                 (response.body["reason"], response.body["blockers"]),
                 ("Timeout", ["call k32_handle still running after 1 ms"]),
             )
@@ -237,4 +246,4 @@ async def freeze_timeout(s: Session) -> None:
             done.set()
 
     await asyncio.gather(keep_busy(), freeze())
-    s.expect("count", (await pods.probe(s, "probe")).counter, 1)
+    s.expect("request count", (await pods.probe(s, "probe")).counter, 1)

@@ -71,7 +71,7 @@ async def periodic_checkpoints(s: Session) -> None:
     await s.delete("Pod", name_of(waiting))
     await s.gone("Checkpoint", name_of(first))
     await pods.triggered(s, "periodic", "Saved")
-    s.expect("restores", (await pods.probe(s, "probe")).restores, 0)
+    s.expect("restore count", (await pods.probe(s, "probe")).restores, 0)
     await s.delete("Pod", "probe")
     await s.until(
         "the removal of the pod's Checkpoints", lambda: s.items("Checkpoint"), lambda items: not items
@@ -99,7 +99,7 @@ async def faster_node(s: Session) -> None:
     await pods.run_pod(s, "witness", _FASTEST, nodeName=second)
     await nodes.set_speed(s, first, 40)
     await s.wait("Pod", "witness", "to migrate", lambda pod: node_of(pod) == first and is_true(pod, "Ready"))
-    s.expect("node during the cooldown", node_of(await s.get("Pod", "swift")), second)
+    s.expect("the pod's node during the migration cooldown", node_of(await s.get("Pod", "swift")), second)
     status = await pods.checkpoint(s, "untargeted", "swift", "Completed", action="Move")
     s.expect("node chosen for a migration without a target", status["targetNode"], first)
 
@@ -120,7 +120,9 @@ async def faster_node_joins_and_leaves(s: Session) -> None:
     joined = await pods.triggered(s, "placement", "Completed")
     await worker.stop(signal.SIGTERM)
     left = await pods.triggered(s, "eviction", "Completed")
-    s.expect("targets", [one["status"]["targetNode"] for one in (joined, left)], [worker.name, s.nodes[1]])
+    s.expect(
+        "target nodes", [one["status"]["targetNode"] for one in (joined, left)], [worker.name, s.nodes[1]]
+    )
     state = await pods.probe(s, "swift")
     s.expect("request count and restore count", (state.counter, state.restores), (2, 2))
 

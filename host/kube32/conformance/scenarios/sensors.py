@@ -102,7 +102,7 @@ async def drivers(b: Bench) -> None:
     await b.expect_pin(2, mode="input")
     without_adc = {"driver": "analog", "nodeName": b.node, "pins": {"pin": 11}}
     body = {"metadata": {"name": "a"}, "spec": without_adc}
-    await b.s.compare("a pin without ADC", 422, "POST", b.s.path("Device"), body)
+    await b.s.compare("Device on a pin without an ADC", 422, "POST", b.s.path("Device"), body)
 
 
 @on_each_board("display")
@@ -171,7 +171,7 @@ async def single_wires(b: Bench) -> None:
     # Search ROM. The family code 0x28 begins with 0, 0, 0, 1, and each bit is followed by its complement.
     found = [await one_wire(2, RESET | BITS, "f0", 2, 8)]
     found += [await one_wire(2, BITS, "00", 2, 1) for _ in range(4)]
-    b.s.expect("search", found, ["0200", "0200", "0200", "0100", "0300"])
+    b.s.expect("bits read by Search ROM", found, ["0200", "0200", "0200", "0100", "0300"])
     await b.expect(3, "a", "k32_pulse_capture", 1, 500, 600, 1000, BUFFER, 9)
     b.s.expect(
         "durations of the reset and presence pulses", struct.unpack_from("<3H", b.buffer), (500, 30, 120)

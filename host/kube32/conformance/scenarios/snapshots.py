@@ -70,14 +70,14 @@ async def damaged(s: Session) -> None:
         411,
     )
     await s.compare("unknown Checkpoint", 404, "PUT", s.path("Checkpoint", "absent", "data"), data, OCTETS)
-    s.expect("the earlier data remains", (await s.send("GET", path)).data == data)
+    s.expect("the stored snapshot is unchanged by refused uploads", (await s.send("GET", path)).data == data)
 
 
 @scenario()
 async def status_subresource(s: Session) -> None:
     path, labels = s.path("Checkpoint", "a"), {"labels": {NAMES.label_trigger: "import"}}
     obj = manifest("Checkpoint", "a", metadata=labels, spec={"podName": "a"}, status={"message": "create"})
-    await s.compare("without a pod", 422, "POST", s.path("Checkpoint"), {**obj, "spec": {}})
+    await s.compare("create without spec.podName", 422, "POST", s.path("Checkpoint"), {**obj, "spec": {}})
     created = await s.compare("create", 201, "POST", s.path("Checkpoint"), obj)
     s.expect("default action", created["spec"]["action"], "Save")
     patched = await s.compare("patch", 200, "PATCH", path, {"status": {"message": "patch"}})
@@ -107,7 +107,11 @@ async def save_and_restore(s: Session) -> None:
     snapshot = await _saved_probe(s)
     await pods.observe_event(s, "probe", "Checkpointed")
     cells = await observe_table(s, "Checkpoint", "saved", "Size", "Message")
-    s.expect("row", [cells[title] for title in ("Pod", "Action", "Phase")], ["probe", "Save", "Saved"])
+    s.expect(
+        "Pod, Action and Phase columns",
+        [cells[title] for title in ("Pod", "Action", "Phase")],
+        ["probe", "Save", "Saved"],
+    )
     s.expect("request count of the original pod", (await pods.probe(s, "probe")).counter, 2)
 
     edited = replace(snapshot, pod_time_ms=10**9, events=[k32s.HeldEvent("news", b"held")])
@@ -153,12 +157,12 @@ async def settings_from_the_spec(s: Session) -> None:
         path = s.path("Node", s.nodes[0], f"proxy/events/{s.namespace}/{topic}")
         await s.call("POST", path, topic.encode(), OCTETS)
     copy = await s.until(
-        "ticks and an event",
+        "the copy to run ticks and receive an event",
         lambda: pods.probe(s, "copy", "state"),
         lambda state: state.ticks > original.ticks + 2 and state.last_event == ord("n"),
     )
-    s.expect("events", copy.events, 1)
-    s.expect("memory", (await pods.snapshot(s, "copy")).memory_bytes, 8192)
+    s.expect("number of events that the copy received", copy.events, 1)
+    s.expect("memory size of the copy in bytes", (await pods.snapshot(s, "copy")).memory_bytes, 8192)
 
 
 @scenario(on_node=True)
@@ -225,7 +229,12 @@ async def full_pool(s: Session) -> None:
     pages = s.side.limits.snapshot_pool_bytes // K32S.page_bytes
     stored = [await pods.import_snapshot(s, f"quarter-{number}", _blank(pages // 4)) for number in range(4)]
     await s.compare(
-        "larger than the pool", 413, "PUT", await pods.import_snapshot(s, "large"), _blank(pages), OCTETS
+        "upload larger than the snapshot pool",
+        413,
+        "PUT",
+        await pods.import_snapshot(s, "large"),
+        _blank(pages),
+        OCTETS,
     )
     s.expect(
         "HTTP status of each snapshot's download, oldest first",

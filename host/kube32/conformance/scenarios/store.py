@@ -68,7 +68,9 @@ async def object_size(s: Session) -> None:
         "object above the size limit", 413, "POST", s.path("ServiceAccount"), large, ignore=("message",)
     )
     await s.create("ConfigMap", "fits", data={"a": "x" * 60_000})
-    s.expect("stored length", len((await s.get("ConfigMap", "fits"))["data"]["a"]), 60_000)
+    s.expect(
+        "length of the stored ConfigMap value", len((await s.get("ConfigMap", "fits"))["data"]["a"]), 60_000
+    )
 
 
 async def _next_events(s: Session, step: str, events: Any, *types: str) -> list[Any]:
@@ -90,7 +92,9 @@ async def watch(s: Session) -> None:
         seen = await _next_events(s, "changes", events, "MODIFIED", "MODIFIED", "DELETED")
         order = [version_of(event["object"]) for event in seen]
         s.expect("order of the events' resource versions", order, sorted(set(order)))
-        await _next_events(s, "entering and leaving a selection", selected, "ADDED", "DELETED")
+        await _next_events(
+            s, "an object starts and stops matching the selector", selected, "ADDED", "DELETED"
+        )
     async with s.watch(f"{path}&resourceVersion={version_of(first)}") as events:
         await _next_events(s, "replay", events, "MODIFIED", "MODIFIED", "DELETED")
     last = await s.create("Secret", "b")
@@ -154,9 +158,9 @@ async def periodic_bookmark(s: Session) -> None:
     async with s.watch(path) as plain, s.watch(f"{path}&allowWatchBookmarks=true") as events:
         (bookmark,) = await _next_events(s, "idle watch", events, "BOOKMARK")
         await s.create("Secret", "a")
-        await _next_events(s, "without allowWatchBookmarks", plain, "ADDED")
+        await _next_events(s, "watch without allowWatchBookmarks", plain, "ADDED")
     async with s.watch(f"{path}&resourceVersion={version_of(bookmark['object'])}") as events:
-        await _next_events(s, "resumed from the bookmark", events, "ADDED")
+        await _next_events(s, "watch resumed from the bookmark", events, "ADDED")
 
 
 @scenario(power_cycle=True)
@@ -190,8 +194,8 @@ async def power_loss(s: Session) -> None:
 
     await _power_cycle(s)
 
-    s.expect("acknowledged patch", await s.get("Secret", "kept"), kept)
-    s.expect("acknowledged update", await s.get("ConfigMap", "updated"), updated)
+    s.expect("patched Secret after the power loss", await s.get("Secret", "kept"), kept)
+    s.expect("updated ConfigMap after the power loss", await s.get("ConfigMap", "updated"), updated)
     for name in ("deleted", "dry-run"):
         await s.compare(name, 404, "GET", s.path("Secret", name))
     for obj in volatile:
@@ -203,7 +207,9 @@ async def power_loss(s: Session) -> None:
     await _expired(s, "watch from a resource version before the power loss", "Secret", version_of(kept))
     await s.get("Checkpoint", "saved")
     data = await s.send("GET", s.path("Checkpoint", "saved", "data"))
-    s.expect("snapshot", data.code, 200 if s.side.limits.profile == "laptop" else 404)
+    s.expect(
+        "HTTP status of the snapshot's download", data.code, 200 if s.side.limits.profile == "laptop" else 404
+    )
     await _check_pods(s, placed)
     for pod in finished:
         s.expect(f"finished pod {name_of(pod)}", (await s.get("Pod", name_of(pod)))["status"], pod["status"])

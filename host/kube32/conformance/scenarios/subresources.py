@@ -141,7 +141,7 @@ async def pod_dry_runs(s: Session) -> None:
         ("", {"gracePeriodSeconds": 8}, 8),
     ):
         deleted = await s.call("DELETE", f"{path}?dryRun=All{query}", options)
-        s.expect("grace period", deleted["metadata"].get("deletionGracePeriodSeconds"), seconds)
+        s.expect("deletionGracePeriodSeconds", deleted["metadata"].get("deletionGracePeriodSeconds"), seconds)
     eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "probe"}}
     await s.compare("evict", 201, "POST", f"{path}/eviction?dryRun=All", eviction)
     await s.compare(

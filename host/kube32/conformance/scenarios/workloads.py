@@ -144,7 +144,7 @@ async def endpoints(s: Session) -> None:
     await s.compare("Endpoints with a pod", 200, "GET", s.path("Endpoints", "web"))
     s.observe("slices", without(await s.items("EndpointSlice"), "generation"))
     await observe_table(s, "Endpoints", "web")
-    s.expect("count", (await pods.probe(s, "web:http", kind="Service")).counter, 1)
+    s.expect("request count", (await pods.probe(s, "web:http", kind="Service")).counter, 1)
     await s.call("POST", f"{pods.kubelet_path(s, 'checkpoint', 'probe')}?leave=frozen")
     await s.wait(
         "Endpoints", "web", "to exclude a frozen pod", lambda obj: obj["subsets"][0]["notReadyAddresses"]

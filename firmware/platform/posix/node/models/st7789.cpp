@@ -62,9 +62,10 @@ bool St7789::accepts_commands() {
                    reset_ms = wires_.pins[size_t(wires_.layout.display.reset)].rose_ms;
     const char *fault = !sending_.empty() ? "ST7789: a command is sent during a pixel transfer"
                         : reset_ms == 0 || now_ms < reset_ms + 120
-                            ? "ST7789: no reset 120 ms before a command"
-                        : now_ms < awake_since_ms_.value_or(0) + 5 ? "ST7789: a command within 5 ms of SLPOUT"
-                                                                   : nullptr;
+                            ? "ST7789: a command is sent before a reset or within 120 ms of it"
+                        : now_ms < awake_since_ms_.value_or(0) + 5
+                            ? "ST7789: a command is sent within 5 ms of SLPOUT"
+                            : nullptr;
     if (fault != nullptr) {
         wires_.warn(fault);
     }
@@ -96,7 +97,7 @@ int32_t St7789::command(uint8_t code, Bytes parameters) {
 
 int32_t St7789::send_band(uint8_t code, size_t bytes) {
     if (code != 0x2C || bytes > band_.size() || (colmod_ & 7) != 5) {
-        wires_.warn("ST7789: pixels need RAMWR, 16-bit COLMOD and a size within the band");
+        wires_.warn("ST7789: pixel data needs RAMWR and 16-bit COLMOD, and must fit the buffer");
     } else if (accepts_commands()) {
         sending_ = band_.first(bytes);
         checksum_ = crc32(sending_);
@@ -108,7 +109,7 @@ int32_t St7789::send_band(uint8_t code, size_t bytes) {
 bool St7789::is_sending() {
     if (!sending_.empty() && !is_stuck && polls_++ != 0) {
         if (crc32(sending_) != checksum_) {
-            wires_.warn("ST7789: the band changed while it was sent");
+            wires_.warn("ST7789: the pixel buffer changed during its transfer");
         }
         store(std::exchange(sending_, {}));
     }
@@ -120,7 +121,7 @@ void St7789::store(Bytes pixels) {
     const uint32_t width = columns_[1] - columns_[0] + 1;
     if (columns_[0] > columns_[1] || rows_[0] > rows_[1] || columns_[1] >= (is_turned ? gates : sources) ||
         rows_[1] >= (is_turned ? sources : gates) || pixels.size() > 2 * width * (rows_[1] - rows_[0] + 1)) {
-        wires_.warn("ST7789: the window is outside the memory, or smaller than its pixels");
+        wires_.warn("ST7789: the window is outside display RAM or too small for the data");
         return;
     }
     const uint8_t *next = pixels.data();
