@@ -109,7 +109,7 @@ class BoundVolumes:
     async def _image(self, path: Path, claim: Obj) -> Path:
         node, first = self._options.node, annotation(claim, NAMES.ann_volume_first_node)
         if path.is_symlink() or (path.exists() and not path.is_file()):  # a Pod may have written the volume
-            raise Impossible(f"{path} is not a regular file")
+            raise Impossible(f"the disk image {path} of PVC {name_of(claim)} is not a regular file")
         if first and not path.exists():
             raise Impossible(words("claim_not_here", name=name_of(claim), node=node, other=first))
         # A file system of the requested size has less than that for its files.

@@ -21,7 +21,7 @@ _FORMS = {
 
 def _parameter(request: web.Request, name: str) -> str:
     if not re.fullmatch(_FORMS[name], value := request.query.get(name, "")):
-        raise RuntimeFault(400, f'the {name} "{value}" does not match {_FORMS[name]}')
+        raise RuntimeFault(400, f'the {name} "{value}" does not match the pattern {_FORMS[name]}')
     return value
 
 
@@ -53,7 +53,9 @@ class Catalog:
         link = self._folder / name
         exists = link.is_symlink()
         if exists and f"sha256:{link.readlink().name}" != digest:
-            raise RuntimeFault(409, f"image {name} exists with another digest; remove it first")
+            raise RuntimeFault(
+                409, f"image {name} exists with another digest; remove it first with kaironctl image remove"
+            )
         try:
             path = await self._images.fetch(url, digest)
         except Impossible as error:
@@ -67,7 +69,8 @@ class Catalog:
         records, link = await self._context.runtime.all(), self._folder / name
         records += await self._context.runtime.templates()
         if not link.is_symlink():
-            raise RuntimeFault(404, f"node {self._context.node} has no image {name}")
+            node = self._context.node
+            raise RuntimeFault(404, f"node {node} has no image {name}: see kaironctl image list {node}")
         file = link.resolve()
         # Local disks are overlays on the file, also those of halted machines.
         users = [

@@ -155,7 +155,7 @@ class Agent:
     "--name",
     default=os.environ.get("NODE_NAME") or socket.gethostname(),
     show_default="$NODE_NAME or the hostname",
-    help="Node name.",
+    help="Name of the Kubernetes Node on which this agent runs.",
 )
 @click.option(
     "--kubeconfig",
@@ -168,7 +168,11 @@ class Agent:
 @click.option(
     "--runtime", default=f"http://127.0.0.1:{NAMES.runtime_port}", help="The URL of kairon-runtime."
 )
-@click.option("--runtime-token", type=_PATH, help="File containing the runtime's bearer token.")
+@click.option(
+    "--runtime-token",
+    type=_PATH,
+    help="File containing the bearer token, as given to kairon-runtime --token-file.",
+)
 @click.option(
     "--root",
     type=_PATH,
@@ -176,7 +180,11 @@ class Agent:
     help="Data directory of kairon-runtime.",
 )
 @click.option("--images", type=_PATH, help="Disk image directory.  [default: ROOT/images]")
-@click.option("--claims", type=_PATH, help="Directory of PVC disk files; may be shared between nodes.")
+@click.option(
+    "--claims",
+    type=_PATH,
+    help="Directory in which unbound PVCs get their disk files; may be shared between nodes.",
+)
 @click.option(
     "--third-party-csi-driver",
     multiple=True,
@@ -187,10 +195,13 @@ class Agent:
     "--third-party-csi-secret-namespace",
     default="",
     show_default=False,
-    help="The only namespace from which Secrets are passed to CSI drivers.",
+    help="The only namespace from which Secrets are passed to CSI drivers.  [default: none]",
 )
 @click.option(
-    "--vfio-allow", multiple=True, metavar="PCI", help="PCI device allowed for passthrough; repeatable."
+    "--vfio-allow",
+    multiple=True,
+    metavar="PCI",
+    help="Address of a PCI device allowed for passthrough, such as 0000:01:00.0; repeatable.",
 )
 @click.option(
     "--state", type=_PATH, help="Directory for the agent's migration journals.  [default: ROOT/node]"
@@ -211,10 +222,13 @@ class Agent:
 @click.option(
     "--migration-ca",
     type=_PATH,
-    help="CA certificate. With --migration-cert and --migration-key, replaces --certificates.",
+    help="CA certificate for live migration. With --migration-cert and --migration-key, "
+    "replaces --certificates.",
 )
-@click.option("--migration-cert", type=_PATH, help="Node certificate, issued for the node name.")
-@click.option("--migration-key", type=_PATH, help="Private key of the node certificate.")
+@click.option(
+    "--migration-cert", type=_PATH, help="TLS certificate for live migration, issued for the node name."
+)
+@click.option("--migration-key", type=_PATH, help="Private key of --migration-cert.")
 @click.option(
     "--relay-port",
     default=0,
@@ -229,12 +243,17 @@ class Agent:
 )
 @click.option("--register", is_flag=True, help="Create the Node object, on a host without a kubelet.")
 @click.option("--label", multiple=True, metavar="KEY=VALUE", help="With --register: Node label; repeatable.")
-@click.option("--cpu", default="", show_default=False, help="With --register: CPU capacity.  [default: all]")
+@click.option(
+    "--cpu",
+    default="",
+    show_default=False,
+    help="With --register: CPU capacity in cores.  [default: all host CPUs]",
+)
 @click.option(
     "--memory",
     default="",
     show_default=False,
-    help="With --register: memory capacity.  [default: all]",
+    help="With --register: memory capacity, such as 16Gi.  [default: all host memory]",
 )
 def main(
     name: str,

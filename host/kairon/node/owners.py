@@ -22,7 +22,9 @@ class Owners:
         except FileNotFoundError:
             pass
         except (OSError, ValueError, AttributeError) as error:
-            _LOG.error("cannot read %s, so it is recreated: %s", path, files.why(error))
+            _LOG.error(
+                "cannot read the machine UIDs in %s; the file will be recreated: %s", path, files.why(error)
+            )
 
     def get(self, identity: str) -> str:
         """Returns the uid, "" if nobody knows it."""

@@ -47,7 +47,9 @@ async def run(guest: Channel, path: str, args: list[str], limits: Limits) -> dic
                 await asyncio.sleep(pause_s)
                 pause_s = min(pause_s * 2, 1)
     except TimeoutError:
-        raise VmmFault(f"{path} is still running in the guest after {limits.program_s:g} s") from None
+        raise VmmFault(
+            f"timed out after {limits.program_s:g} s: {path} is still running in the guest"
+        ) from None
     # A program that a signal ended has no code: as shells say it.
     code = state.get("exitcode", 128 + state.get("signal", 0))
     return {"exit_code": code, **_output(state, "out"), **_output(state, "err")}

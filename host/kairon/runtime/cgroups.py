@@ -104,7 +104,7 @@ class Groups:
                     await asyncio.sleep(0.01)
         except TimeoutError:
             raise VmmFault(
-                f"the process is not {'frozen' if frozen else 'thawed'} after {_FREEZE_S:g} s"
+                f"the machine's process did not {'freeze' if frozen else 'thaw'} within {_FREEZE_S:g} s"
             ) from None
 
     def frozen(self, identity: str) -> bool:

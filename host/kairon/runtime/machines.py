@@ -329,16 +329,18 @@ class Machines:
             if held.record.hold is not None:
                 self._refuse(held)
             if held.guest is not None and self._groups.frozen(held.record.id):
-                raise Conflict(f"machine {held.record.request.name} is frozen; thaw it first")
+                raise Conflict(
+                    f"machine {held.record.request.name} is frozen; thaw it first with kaironctl thaw"
+                )
             yield
 
     def _refuse(self, held: Held) -> None:
         hold = held.record.hold
         assert hold is not None
         how = (
-            f"is being sent to {hold.peer}"
+            f"is being sent to node {hold.peer}"
             if hold.role == "source"
-            else f"is being received from {hold.peer}"
+            else f"is being received from node {hold.peer}"
         )
         raise Conflict(f"machine {held.record.request.name} {how} by migration {hold.session}")
 
@@ -417,7 +419,7 @@ async def _set_clock(held: Held) -> None:
 
 def _check_cpuset(request: VmRequest) -> None:
     if request.cpuset and not parse(request.cpuset) <= os.sched_getaffinity(0):
-        raise NotOffered(f'this node does not have all cores of cpuset "{request.cpuset}"')
+        raise NotOffered(f'cpuset "{request.cpuset}" includes cores that are not available on this node')
 
 
 def _is_identity(name: str) -> bool:

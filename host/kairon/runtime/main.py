@@ -86,7 +86,10 @@ class Daemon:
 
 @click.command(context_settings={"show_default": True})
 @click.option(
-    "--root", type=click.Path(path_type=Path), default=Path("/var/lib/kairon"), help="Data directory."
+    "--root",
+    type=click.Path(path_type=Path),
+    default=Path("/var/lib/kairon"),
+    help="Data directory for the machines' disks, state and logs.",
 )
 @click.option(
     "--listen", default="127.0.0.1:7788", metavar="HOST:PORT", help="Listen address of the HTTP API."
@@ -131,10 +134,13 @@ class Daemon:
 @click.option(
     "--migration-ca",
     type=_FILE,
-    help="CA certificate. With --migration-cert and --migration-key, replaces --certificates.",
+    help="CA certificate for live migration. With --migration-cert and --migration-key, "
+    "replaces --certificates.",
 )
-@click.option("--migration-cert", type=_FILE, help="Node certificate, issued for the node name.")
-@click.option("--migration-key", type=_FILE, help="Private key of the node certificate.")
+@click.option(
+    "--migration-cert", type=_FILE, help="TLS certificate for live migration, issued for the node name."
+)
+@click.option("--migration-key", type=_FILE, help="Private key of --migration-cert.")
 @click.option(
     "--tap-network",
     default="",
@@ -147,7 +153,7 @@ class Daemon:
     default="",
     show_default=False,
     metavar="INTERFACE",
-    help="Interface on which the tap network is reachable.",
+    help="Host network interface that connects the guests of --tap-network to the LAN, such as eth0.",
 )
 @click.option(
     "--tap-dns", multiple=True, metavar="ADDRESS", help="DNS server for guests in tap mode; repeatable."

@@ -15,7 +15,9 @@ def text(machines: Machines) -> bytes:
     registry = CollectorRegistry()
     count = Gauge("kairon_runtime_machines", "Machines by status.", ["status"], registry=registry)
     memory = Gauge(
-        "kairon_runtime_memory_mib", "Memory of the machines that have a process.", registry=registry
+        "kairon_runtime_memory_mib",
+        "Guest memory, in MiB, of the machines that have a VMM process.",
+        registry=registry,
     )
     found = Counter(held.status for held in machines)
     for state in _STATES:

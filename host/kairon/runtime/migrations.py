@@ -112,7 +112,7 @@ class Migrations:
             raise Unprocessable("session.hardware is required to create an identical machine")
         if session.hardware.request.name != session.name:
             raise Unprocessable(
-                f"session.hardware describes {session.hardware.request.name}, not {session.name}"
+                f"session.hardware describes machine {session.hardware.request.name}, not {session.name}"
             )
         backend = self._machines.vmm.backend
         held = self._held(session.id, "destination")

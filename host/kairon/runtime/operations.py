@@ -41,7 +41,10 @@ class Operations:
     async def _execute(self, request: web.Request) -> web.Response:
         held = self._held(request)
         if not held.record.request.agent.enabled:
-            raise NotOffered("the machine was created without a second agent channel (agent.enabled)")
+            raise NotOffered(
+                "the machine was created without a second guest agent channel: "
+                "set agent.enabled (spec.guestAgent.console of a Machine)"
+            )
         order = read(Exec, await body(request))
         limits = agent.Limits(order.timeout_seconds, order.wait_seconds)
         return web.json_response(await agent.run(held.live.second_agent, order.path, order.args, limits))
@@ -95,7 +98,7 @@ class Operations:
         try:
             reader, writer = await asyncio.open_unix_connection(self._held(request).folder / "vnc.sock")
         except OSError as error:
-            raise VmmFault(f"the screen is not available: {error.strerror}") from None
+            raise VmmFault(f"cannot connect to the machine's VNC server: {error.strerror}") from None
         socket = web.WebSocketResponse(heartbeat=20)
         with closing(writer):
             await socket.prepare(request)

@@ -80,7 +80,10 @@ def _only_for(token: str) -> Any:
     async def check(request: web.Request, handler: Handler) -> web.StreamResponse:
         given = request.headers.get("Authorization", "").encode()
         if token and request.path not in _OPEN and not hmac.compare_digest(given, expected):
-            return web.json_response({"error": "a valid bearer token is required"}, status=401)
+            return web.json_response(
+                {"error": "a valid bearer token is required: send the one in kairon-runtime --token-file"},
+                status=401,
+            )
         return await handler(request)
 
     return check

@@ -206,7 +206,9 @@ async def test_a_guest_does_not_stay_frozen_if_whoever_asked_for_it_is_gone(
 
 async def test_only_who_knows_the_token_is_served(caller: Caller) -> None:
     caller.headers = {}
-    assert (await caller.ask("GET", "/v1/vms", expected=401))["error"] == "a valid bearer token is required"
+    assert (await caller.ask("GET", "/v1/vms", expected=401))[
+        "error"
+    ] == "a valid bearer token is required: send the one in kairon-runtime --token-file"
     await caller.ask("GET", "/healthz")
     assert 'kairon_runtime_machines{status="running"} 0.0' in await caller.ask("GET", "/metrics")
 

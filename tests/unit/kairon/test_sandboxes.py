@@ -211,7 +211,7 @@ async def test_failures_leave_nothing_behind_and_damaged_files_can_be_replaced(s
     (daemon.root / "pools/other.json").write_text("[]")
     await site.restart()
     assert [pool["error"] for pool in await site.api("GET", "nodes/b/pools")] == [
-        "this node has no template base"
+        "this node has no template base: see kaironctl template list"
     ]
     await site.api("POST", "nodes/b/templates", TEMPLATE)
     await site.pool(1)

@@ -106,11 +106,11 @@ class CsiVolumes:
                 return status_of(found).get("attachmentMetadata") or {}
             if failure := status_of(found).get("attachError"):
                 raise Impossible(
-                    f"CSI driver {driver} cannot attach {name_of(volume)}: {failure.get('message')}"
+                    f"CSI driver {driver} cannot attach volume {name_of(volume)}: {failure.get('message')}"
                 )
             await asyncio.sleep(0.5)
         raise Impossible(
-            f"CSI driver {driver} has not attached {name_of(volume)} yet: see VolumeAttachment {name}"
+            f"CSI driver {driver} has not attached volume {name_of(volume)} yet: see VolumeAttachment {name}"
         )
 
     async def release(self, vm: str) -> None:
@@ -129,7 +129,7 @@ class CsiVolumes:
         driver, volume, attachment = record["driver"], {"volume_id": record["handle"]}, record["attachment"]
         if (socket := self._options.csi_drivers.get(driver)) is None:
             raise Impossible(
-                f"cannot release {folder.name}, because CSI driver {driver} is no longer enabled: "
+                f"cannot release volume {folder.name}, because CSI driver {driver} is no longer enabled: "
                 "add it to kairon-node --third-party-csi-driver"
             )
         await protocol.call(
@@ -143,5 +143,6 @@ class CsiVolumes:
                 return
             await (asyncio.sleep(0.5) if is_deleting(found) else self._client.delete(_ATTACHMENT, attachment))
         raise Impossible(
-            f"CSI driver {driver} has not detached {folder.name} yet: see VolumeAttachment {attachment}"
+            f"CSI driver {driver} has not detached volume {folder.name} yet: "
+            f"see VolumeAttachment {attachment}"
         )

@@ -168,7 +168,9 @@ class Taps:
                 async with self._rules_lock:
                     for device in self._ports.keys() - await firewall.loaded():
                         port = self._ports[device]
-                        _LOG.warning("restoring the deleted nftables rules of %s", port.machine.request.name)
+                        _LOG.warning(
+                            "restoring the deleted nftables rules of machine %s", port.machine.request.name
+                        )
                         await firewall.load(device, port.tap, port.machine.network_quiesced)
             except RuntimeFault as error:
                 _LOG.error("cannot check the nftables rules: %s", error)

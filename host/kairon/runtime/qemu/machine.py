@@ -235,7 +235,7 @@ class QemuGuest:
         for disk in disks:
             if disk.format != "qcow2":
                 raise NotOffered(
-                    f"disk {disk.name} is {disk.format}; VM state can be saved only with qcow2 disks"
+                    f"disk {disk.name} has format {disk.format}; VM state can be saved only with qcow2 disks"
                 )
         if not disks:
             raise NotOffered("the machine has no disk in which to save its state")
@@ -278,7 +278,10 @@ class QemuGuest:
         self, command: str, arguments: dict[str, Any], patience_s: float, listens_s: float = 0
     ) -> Any:
         if not self.machine.request.qga.enabled:
-            raise NotOffered("the machine was created without a guest agent (qga.enabled)")
+            raise NotOffered(
+                "the machine was created without a guest agent: "
+                "set qga.enabled (spec.guestAgent.enabled of a Machine)"
+            )
         if self.status != "running":
             raise VmmFault(f"the guest agent is unavailable while the machine is {self.status}")
         return await self._agent.ask(command, arguments, patience_s, listens_s)

@@ -47,7 +47,7 @@ class Transfer:
     ) -> None:
         url = urlsplit(where)
         if url.scheme != _SCHEME or not url.hostname or not url.port:
-            raise BadRequest(f"endpoint {where} is not a QEMU migration endpoint")
+            raise BadRequest(f"endpoint {where} is not a QEMU migration endpoint ({_SCHEME}://HOST:PORT)")
         if options.mode == "post-copy":
             raise NotOffered("post-copy is not supported, because it cannot be rolled back")
         self.progress = Progress()

@@ -81,7 +81,8 @@ class Pools:
         pool = self.items.get(spec.name) or Pool(spec.model_copy(update={"size": 0}))
         if (pool.spec.template, pool.spec.egress) != (spec.template, spec.egress):
             raise Conflict(
-                f"pool {spec.name} exists with another template or egress setting; remove it first"
+                f"pool {spec.name} exists with another template or egress setting; "
+                "remove it first with kaironctl pool remove"
             )
         needed = self.reserved_mib() + (spec.size - pool.spec.size) * each_mib
         if needed > (total := os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") >> 20):
@@ -96,7 +97,7 @@ class Pools:
         """Removes a pool and its unclaimed members."""
         async with self._refilling:
             if name not in self.items:
-                raise NotFound(f"this node has no pool {name}")
+                raise NotFound(f"this node has no pool {name}: see kaironctl pool list")
             with disk_faults(self._root):
                 files.remove(self._root / f"{name}.json")
             for held in self.items.pop(name).members:

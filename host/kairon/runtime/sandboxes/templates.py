@@ -52,7 +52,7 @@ class Templates:
     def get(self, name: str) -> Template:
         """Raises NotFound."""
         if name not in self.items:
-            raise NotFound(f"this node has no template {name}")
+            raise NotFound(f"this node has no template {name}: see kaironctl template list")
         return self.items[name]
 
     def describe(self) -> list[dict[str, Any]]:
@@ -70,7 +70,9 @@ class Templates:
     async def build(self, order: TemplateRequest) -> None:
         """Boots a sandbox, runs the commands and saves it."""
         if order.name in self.items or order.name in self._building:
-            raise Conflict(f"template {order.name} already exists")
+            raise Conflict(
+                f"template {order.name} already exists; to rebuild it, first run kaironctl template remove"
+            )
         fields = order.model_dump(exclude={"egress", "commands", "timeout_seconds"})
         request = read(VmRequest, {**fields, "qga": {"enabled": True}, "sandbox": {"egress": order.egress}})
         self._building.add(order.name)
@@ -101,7 +103,7 @@ class Templates:
         if name in self._building:
             raise Conflict(f"template {name} is being built")
         if self.items.pop(name, None) is None and not folder.exists():
-            raise NotFound(f"this node has no template {name}")
+            raise NotFound(f"this node has no template {name}: see kaironctl template list")
         with disk_faults(folder), suppress(FileNotFoundError):
             files.remove(folder / records.FILE)
             shutil.rmtree(folder)
@@ -115,11 +117,11 @@ class Templates:
             for field in ("kernel", "image", "vcpus", "memory_mib", "qga", "agent", "hugepages", "numa_node")
         }
         if request.cpu_model not in ("", model := record.hardware.cpu_model):
-            raise BadRequest(f"cpu_model differs from that of template {request.template} ({model})")
+            raise BadRequest(f"cpu_model differs from that of template {request.template} ({model}): omit it")
         for field, value in inherited.items():
             if field in request.model_fields_set and getattr(request, field) != value:
                 raise BadRequest(
-                    f"{field} differs from that of template {request.template} ({value or 'none'})"
+                    f"{field} differs from that of template {request.template} ({value or 'none'}): omit it"
                 )
         for field, given in (
             ("volumes", request.volumes),
