@@ -97,7 +97,7 @@ TEST_CASE("64 KiB fit, and a byte more is refused") {
     const size_t room = limits::store_value_bytes - stored("\"\"", 2).size();
     CHECK(bool(store.put(pod_key, with('"' + std::string(room, 'x') + '"'))));
     const auto refused = store.put(pod_key, with('"' + std::string(room + 1, 'x') + '"'));
-    CHECK(told(refused) == std::string(pod_key) + ": the object has 65537 bytes, the limit is 65536");
+    CHECK(told(refused) == std::string(pod_key) + ": the object has 65537 bytes; the limit is 65536");
     CHECK(store.revision() == 2);
 }
 

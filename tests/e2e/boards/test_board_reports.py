@@ -140,4 +140,4 @@ def test_a_module_that_is_too_large_is_refused_with_its_size(site: SimCluster, n
     world.push("large", wasm)
     world.pod_of("large", f"large-{node}", node)
     site.until("the refusal", lambda: "the limit is" in json.dumps(world.pod(f"large-{node}")["status"]))
-    assert f"{len(wasm)} bytes, the limit is {limit}" in json.dumps(world.pod(f"large-{node}")["status"])
+    assert f"{len(wasm)} bytes; the limit is {limit}" in json.dumps(world.pod(f"large-{node}")["status"])

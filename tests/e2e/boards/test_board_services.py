@@ -277,7 +277,10 @@ def test_who_listens_to_a_board_without_tls_cannot_give_it_firmware(
         assert status == 200
         signature = hmac.digest(key, f"{facts['challenge']}\n{digest}".encode(), "sha256").hex()
         status, message = ask_board("PUT", {"X-Kube32-Signature": signature}, b"hello")
-        assert (status, message) == (403, "the image is not signed for node tiny, which has no TLS")
+        assert (status, message) == (
+            403,
+            "plaintext node tiny needs the API server's signature on an update; retry with kube32-build update",
+        )
     # By the API server, with the rights of whoever asks it, an image comes as far as its first bytes.
     status, _, body = cluster.http("PUT", f"/api/v1/nodes/tiny/proxy/firmware?sha256={digest}", b"hello")
     assert (status, "not a firmware image" in body.decode()) == (400, True)
@@ -293,7 +296,7 @@ def test_the_console_answers_as_a_boards(cluster: SimCluster) -> None:
     assert status[-1] == "K32_OK:STATUS"
     assert "K32_POOL:default/seen=65536" in command(cluster, "K32_CMD:POOL")
     assert any(line.startswith("K32_TASKS:default/seen=idle ") for line in command(cluster, "K32_CMD:TASKS"))
-    assert command(cluster, "K32_CMD:STORE")[0] == "K32_STORE:journal=none, this node stores no objects"
+    assert command(cluster, "K32_CMD:STORE")[0] == "K32_STORE:journal=none (this node stores no objects)"
     assert command(cluster, "help")[0].startswith("K32_ERR:commands begin with K32_CMD: ; the commands are ")
     assert command(cluster, "x" * 1000) == ["K32_ERR:a line may have at most 256 bytes"]
     cluster.kubectl("delete", "pod", "seen")

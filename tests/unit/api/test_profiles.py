@@ -11,7 +11,7 @@ from kube32.contract import NAMES, Limits, limits_for
 
 PODS = "/api/v1/namespaces/default/pods"
 MODULES = "/apis/kube32.io/v1/modules"
-TOO_LARGE = "module refused: table 0 declares 2000 entries, the limit is 1024"
+TOO_LARGE = "module refused: table 0 declares 2000 entries; the limit is 1024"
 
 
 @pytest.fixture
@@ -33,7 +33,7 @@ async def create(api: Api, annotations: dict[str, str], image: str = "wasm://ech
 
 async def test_a_pod_with_more_topics_than_a_board_takes_is_refused(api: Api) -> None:
     refused = await create(api, {NAMES.ann_topics: ",".join(f"t{i}" for i in range(20))})
-    assert refused.status == 422 and "names 20 topics, the limit is 8" in refused.message
+    assert refused.status == 422 and "names 20 topics; the limit is 8" in refused.message
     taken = await create(api, {NAMES.ann_topics: ",".join(f"t{i}" for i in range(8))})
     assert taken.status == 201
 

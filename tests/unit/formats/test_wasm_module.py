@@ -203,7 +203,7 @@ def test_what_the_pod_abi_does_not_offer_is_refused_by_name(
 def test_a_module_larger_than_the_profile_takes_is_refused() -> None:
     large = WHOLE + sec(0, b"\1x", bytes(300_000))
     assert parse_module(large, LIMITS).size == len(large)
-    with pytest.raises(ModuleRefused, match="bytes, the limit is 262144"):
+    with pytest.raises(ModuleRefused, match="bytes; the limit is 262144"):
         parse_module(large, limits_for("board"))
 
 

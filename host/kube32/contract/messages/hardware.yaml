@@ -19,7 +19,7 @@ rolling_update: "the new pod of a rolling update waits until the old one release
 
 # The kubelet's `hardware` endpoint.
 no_hardware:    "node {node} has no hardware; start a simulated node with --hardware BOARD"
-not_simulated:  "this is a physical board: it only reports its state and accepts keys"
+not_simulated:  "this is a physical board: it only reports its state and accepts keystrokes"
 no_input:       "the board has no {input}"
 bad_input:      "{input} must be {rule}"
 bad_key:        "no key produces the code {code}"

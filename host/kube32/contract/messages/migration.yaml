@@ -1,7 +1,7 @@
 # Binding, replacement and calls to kubelets.
 bind_deleting:     "pod {pod} is being deleted, cannot be assigned to a host"
 bind_assigned:     "pod {pod} is already assigned to node \"{node}\""
-replace_deleting:  "pod {pod} is being deleted, cannot be replaced"
+replace_deleting:  "pod {pod} is being deleted and cannot be replaced"
 unknown_field:     "strict decoding error: unknown field \"{name}\""
 preconditions:     "preconditions must be an object"
 precondition:      "preconditions.{name} is unknown or not a string"

@@ -224,7 +224,7 @@ def test_ephemeral_containers_are_refused_with_a_sentence(pod: dict[str, Any], r
         ),
         ("placement", "slowest", 'Unsupported value: "slowest": supported values: "fastest"'),
         ("event-topics", "x" * 65, "names a topic of more than 64 bytes"),
-        ("event-topics", ",".join(f"t{i}" for i in range(65)), "names 65 topics, the limit is 64"),
+        ("event-topics", ",".join(f"t{i}" for i in range(65)), "names 65 topics; the limit is 64"),
         ("wasm-sha256", "ABCD", "must be a SHA-256 in lower-case hex"),
         ("restore-from", "No Name", SUBDOMAIN_RULE),
     ],

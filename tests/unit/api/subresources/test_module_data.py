@@ -173,7 +173,7 @@ async def test_too_large_is_413_before_it_is_read(world: World) -> None:
 
     failure = await refused(world, never(), content_length=1_000_001)
     assert failure.code == 413
-    assert failure.message == "module refused: 1000001 bytes, the limit is 1000000"
+    assert failure.message == "module refused: it has 1000001 bytes; the limit is 1000000"
     assert (await refused(world, never(), content_length=2**63)).code == 413
 
 

@@ -213,10 +213,10 @@ Error Parts::define(std::string_view name, JsonView definition, int64_t place, i
     const std::optional<std::vector<uint8_t>> table = from_hex(definition["registers"].text("?"));
     constexpr WordList known =
         "registers pca9548a bme688 miniscale mfrc522 aht20 bh1750 bme280 bmp280 scd4x sht3x sht4x";
-    const char *fault = !is_part_name(name)                                                        ? "name"
-                        : !has_pin && !known.has(part.model)                                       ? "model"
-                        : has_pin && (place < 0 || place >= pin_count)                             ? "pin"
-                        : !has_pin && (place < 0x08 || place > 0x77)                               ? "address"
+    const char *fault = !is_part_name(name)                            ? "name"
+                        : !has_pin && !known.has(part.model)           ? "model"
+                        : has_pin && (place < 0 || place >= pin_count) ? "pin"
+                        : !has_pin && (place < 0x08 || place > 0x77)   ? "address must be 0x08 to 0x77"
                         : channel < -1 || channel > (has_pin || part.model == "pca9548a" ? -1 : 7) ? "channel"
                         : !table || table->size() > part.registers.size() ? "registers"
                                                                           : nullptr;
@@ -292,7 +292,7 @@ Error Parts::change(Part &part, JsonView changes) {
 Error Parts::put(std::string_view name, std::string_view json) {
     Json parsed;
     if (Json::parse(json, parsed) || parsed.type(0) != Json::Type::object) {
-        return bad_part("not a map");
+        return bad_part("expected a map");
     }
     const JsonView body(parsed, 0);
     if (body["address"]) {
