@@ -121,7 +121,9 @@ async def certificate(
     print(f"wrote {folder}/{certificates.KUBECONFIG} for its agent, with the API server {server}")
     if _is_here(urlsplit(server).hostname or "") and not all(map(_is_here, known)):
         print(
-            f"{server} is reachable only from this computer: for another host, pass --server", file=sys.stderr
+            f"{server} is reachable only from this computer: "
+            "for another host, pass --server with a URL that it can reach",
+            file=sys.stderr,
         )
 
 

@@ -28,7 +28,13 @@ class _InOrder(click.Group):
 
 @click.group(cls=_InOrder, context_settings={"show_default": True})
 @click.option("--kubeconfig", type=_PATH, help="Path to the kubeconfig.  [default: as for kubectl]")
-@click.option("--context", "context_name", default="", show_default=False, help="Kubeconfig context to use.")
+@click.option(
+    "--context",
+    "context_name",
+    default="",
+    show_default=False,
+    help="Kubeconfig context to use.  [default: the current context]",
+)
 @click.option(
     "-n", "--namespace", default="", show_default=False, help="Namespace.  [default: from the context]"
 )
@@ -62,7 +68,8 @@ def chart(directory: Path) -> None:
     except OSError as error:
         raise click.ClickException(f"{directory}: {error.strerror}") from None
     print(
-        f"next: helm install kairon {directory.absolute()} -n kairon-system --create-namespace --set image=IMAGE"
+        "To install the chart, run this with your Kairon container image as IMAGE:\n"
+        f"helm install kairon {directory.absolute()} -n kairon-system --create-namespace --set image=IMAGE"
     )
 
 
@@ -97,7 +104,7 @@ def doctor(target: Target) -> None:
     help="Guest CPU model: x86-64-v2, x86-64-v3, x86-64-v4 or a named QEMU model.  "
     "[default: an x86-64-v2 model]",
 )
-@click.option("--memory", default="512Mi", help="Guest memory.")
+@click.option("--memory", default="512Mi", help="Amount of guest memory, such as 2Gi.")
 @click.option(
     "--instance-type",
     default="",
@@ -138,7 +145,9 @@ def doctor(target: Target) -> None:
     help="Enable the channel to qemu-guest-agent in the guest. exec and quiesced snapshots require it.",
 )
 @click.option(
-    "--sandbox", is_flag=True, help="Boot --kernel as a microVM. Implied by the next three options."
+    "--sandbox",
+    is_flag=True,
+    help="Boot --kernel as a microVM. Implied by --template, --http-port and --egress.",
 )
 @click.option(
     "--template",
@@ -150,7 +159,7 @@ def doctor(target: Target) -> None:
     "--http-port",
     type=click.IntRange(1, 65535),
     multiple=True,
-    help="Sandbox port for the HTTP proxy; repeatable.",
+    help="Guest port of the sandbox that the HTTP proxy may reach; repeatable.",
 )
 @click.option("--egress", is_flag=True, help="Allow the sandbox to open outbound connections.")
 @_wait
@@ -224,7 +233,7 @@ def create(
 @click.argument("what", default="", metavar="[KIND|MACHINE]")
 @click.argument("name", default="", metavar="[NAME]")
 @click.option("-A", "--all-namespaces", "everywhere", is_flag=True, help="List resources in all namespaces.")
-@click.option("-o", "--output", type=click.Choice(["json"]), help="Output format.")
+@click.option("-o", "--output", type=click.Choice(["json"]), help="Output format.  [default: a table]")
 @click.pass_obj
 def get(target: Target, what: str, name: str, everywhere: bool, output: str | None) -> None:
     """List Kairon resources.
@@ -274,7 +283,7 @@ def console(target: Target, name: str) -> None:
     type=click.IntRange(1, 3600),
     default=120,
     metavar="SECONDS",
-    help="Time to wait for the guest agent to start, and again for the command.",
+    help="Time to wait for the guest agent to start, and then again for the command to finish.",
 )
 @click.option(
     "--channel",
@@ -324,7 +333,7 @@ main.commands.update(sandboxes.commands.commands)
     type=click.IntRange(min=0),
     default=0,
     metavar="MS",
-    help="Maximum downtime at switchover; 0 means 300 ms.",
+    help="Maximum downtime at switchover, in milliseconds; 0 means 300 ms.",
 )
 @click.option(
     "--channels",
@@ -393,10 +402,13 @@ _DIAGNOSES = ("DestinationCommitted", "DestinationNotCommitted", "Unknown")
     "--diagnosis",
     type=click.Choice(_DIAGNOSES),
     default=None,
-    help="Acknowledge the diagnosis that this command printed.",
+    help="Current diagnosis, as this command prints it without --action; required with --action.",
 )
 @click.option(
-    "--reason", default="", show_default=False, help="Reason for the action, recorded in the migration."
+    "--reason",
+    default="",
+    show_default=False,
+    help="Reason for the action, recorded in the migration; required with --action.",
 )
 @click.pass_obj
 def recover(target: Target, migration: str, action: str | None, diagnosis: str | None, reason: str) -> None:
@@ -426,7 +438,7 @@ def evacuate(target: Target, node: str, wait: float) -> None:
     "class_name",
     default="",
     show_default=False,
-    help="VolumeSnapshotClass to use for the machine's PVCs.",
+    help="VolumeSnapshotClass to use for the machine's PVCs.  [default: the cluster's default class]",
 )
 @_wait
 @click.pass_obj
@@ -467,7 +479,9 @@ def restore(target: Target, snapshot: str, target_claim: str, volume: str, wait:
     help="API server URL as seen from the node.  [default: from the kubeconfig]",
 )
 @click.option(
-    "--no-kubeconfig", is_flag=True, help="Write no kubeconfig, for an agent that the Helm chart runs."
+    "--no-kubeconfig",
+    is_flag=True,
+    help="Do not write a kubeconfig; an agent deployed by the Helm chart does not need one.",
 )
 @click.pass_obj
 def certificate(

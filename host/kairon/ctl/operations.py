@@ -68,7 +68,7 @@ def logs(target: Target, name: str, follow: bool, tail: int | None) -> None:
 def cp(target: Target, source: str, destination: str) -> None:
     """Copy a file to or from a guest, through its agent.
 
-    One argument is MACHINE:/PATH. The destination is replaced atomically.
+    Either SOURCE or DESTINATION must be MACHINE:/PATH. The destination is replaced atomically.
     """
     there, back = _GUEST_PATH.fullmatch(destination), _GUEST_PATH.fullmatch(source)
     if there and not back:

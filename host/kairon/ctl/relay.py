@@ -68,9 +68,9 @@ async def _heard(cluster: Cluster, name: str, body: Obj, patience_s: float, rout
         if response.status != HTTPStatus.SERVICE_UNAVAILABLE:
             raise CtlError(why)
         if loop.time() >= end:
-            raise CtlError(
-                f"machine {name}: {why} after {patience_s:g} s; is qemu-guest-agent running in the guest?"
-            )
+            # A 503 also means that the file systems are frozen, and then the agent is running.
+            hint = "; is qemu-guest-agent running in the guest?" if "guest agent" in why else ""
+            raise CtlError(f"machine {name}: {why} (waited {patience_s:g} s){hint}")
         if wait_s == _FIRST_WAIT_S:
             print(f"machine {name}: {why}; waiting for up to {patience_s:g} s", file=sys.stderr)
         wait_s *= 2

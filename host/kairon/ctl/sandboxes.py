@@ -29,8 +29,13 @@ def template() -> None:
 @click.option("--kernel", required=True, help="Kernel in the node's image directory.")
 @click.option("--image", default="", show_default=False, help="Disk image in the node's image directory.")
 @click.option("--cpu", type=click.IntRange(1, 255), default=1, help="Number of vCPUs.")
-@click.option("--memory", default="512Mi", help="Guest memory.")
-@click.option("--run", "scripts", multiple=True, help="Shell command to run before saving; repeatable.")
+@click.option("--memory", default="512Mi", help="Amount of guest memory, such as 2Gi.")
+@click.option(
+    "--run",
+    "scripts",
+    multiple=True,
+    help="Shell command to run in the guest before the template is saved; repeatable.",
+)
 @click.option("--egress", is_flag=True, help="Allow outbound connections during the build.")
 @click.option(
     "--second-agent",
@@ -85,7 +90,9 @@ def pool() -> None:
 @pool.command("set")
 @click.argument("node")
 @click.argument("name")
-@click.option("--template", "source", required=True, help="Template to copy.")
+@click.option(
+    "--template", "source", required=True, help="Template from which the pool's sandboxes are created."
+)
 @click.option("--size", type=int, required=True, help="Number of sandboxes to keep ready.")
 @click.option(
     "--egress",
@@ -125,11 +132,14 @@ _list_and_remove(pool)
 @click.argument("name")
 @click.argument("port", type=click.IntRange(1, 65535))
 @click.option(
-    "--local-port", type=click.IntRange(0, 65535), default=0, help="Port on 127.0.0.1; 0 picks a free one."
+    "--local-port",
+    type=click.IntRange(0, 65535),
+    default=0,
+    help="Local port to listen on (127.0.0.1); 0 picks a free one.",
 )
 @click.pass_obj
 def proxy(target: Target, name: str, port: int, local_port: int) -> None:
-    """Serve one of a sandbox's httpProxyPorts on this computer."""
+    """Forward a local port to one of a sandbox's httpProxyPorts."""
     run(target, lambda cluster: _serve(cluster, name, f"sandbox-http?port={port}", local_port))
 
 

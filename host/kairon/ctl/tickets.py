@@ -31,7 +31,9 @@ async def _relay_of(cluster: Cluster, node: str, machine: Obj) -> tuple[str, str
         relay = None if error.is_not_found else status_of(machine).get("relay")
     place, _, fingerprint = (relay or "").partition(" ")
     if not fingerprint:
-        raise CtlError(f"the agent of node {node} is not running: see kaironctl doctor")
+        raise CtlError(
+            f"the agent of node {node} is not running, or has not published its relay address: see kaironctl doctor"
+        )
     return place, fingerprint
 
 

@@ -19,11 +19,11 @@ ready_held: {reason: MigrationUnderWay, message: "the machine will be deleted wh
 expired: {reason: Expired, message: "deleting the machine, because spec.ttlSeconds has expired"}
 scheduled: {reason: Scheduled, message: "assigned to node {node}"}
 unscheduled: {reason: Unschedulable, type: Warning, message: "{why}"}
-over_quota: {reason: QuotaExceeded, type: Warning, message: "quota {quota} exceeded: {what} would be {used}, and the limit is {most}"}
-node_unreachable: {reason: NodeNotReady, type: Warning, message: "node {node} is not ready; the machine may still be running there, so it is not restarted elsewhere"}
+over_quota: {reason: QuotaExceeded, type: Warning, message: "quota {quota} exceeded: the namespace would use {used} {what}, and the limit is {most}"}
+node_unreachable: {reason: NodeNotReady, type: Warning, message: "node {node} is not ready; the machine may still be running there, so it is not restarted elsewhere; if the node is powered off, use kaironctl fence"}
 agent_silent: {reason: AgentLivenessStale, type: Warning, message: "the agent of node {node} is not responding; the machine may still be running there"}
-node_gone: {reason: NodeGone, type: Warning, message: "node {node} not found"}
-fenced: {message: "node {node} was fenced, so the machine can start elsewhere: {reason}"}
+node_gone: {reason: NodeGone, type: Warning, message: "node {node} not found; if it is powered off, use kaironctl fence to start the machine elsewhere"}
+fenced: {message: "node {node} was fenced, so the machine can start elsewhere; reason: {reason}"}
 node_reachable: {reason: NodeReady, message: "node {node} and its agent are ready"}
 fixed_after_creation: {message: "the change to {fields} takes effect after the machine is stopped and started"}
 
@@ -32,7 +32,7 @@ no_resources: {message: "set cpu and memory in spec.resources, or set spec.insta
 bad_quantity: {message: "{field} {value!r} is not a quantity such as {example}"}
 no_disk: {message: "the machine has nothing to boot from: set spec.image.path, spec.image.source.httpURL, spec.image.catalogName, spec.runtime.kernel or spec.volumes"}
 no_instance_type: {message: "MachineInstanceType {name} not found"}
-image_missing: {message: "image {path} not found on node {node}"}
+image_missing: {message: "image {path} not found on node {node}: add it to the node's image directory"}
 image_outside: {message: "image {path!r} is outside the node's image directory"}
 image_linked: {message: "image {path!r} is a symbolic link to {place}, outside the node's image directory: copy the file into the directory"}
 image_digest: {message: "image {path} has the digest {found}, not {wanted}"}
@@ -52,7 +52,7 @@ fields_ignored: {reason: FieldsIgnored, type: Warning, message: "these fields ha
 needs_network_mode: {message: "spec.network.{field} needs spec.network.mode {mode}"}
 tap_no_address: {message: "the machine has no tap address: stop it, then start it"}
 tap_exhausted: {message: "the tap network {subnet} has no free address"}
-policy_needs_tap: {message: "not enforced on machines without a tap network: {machines}"}
+policy_needs_tap: {message: "the policy is not enforced on machines without a tap network: {machines}"}
 policy_pending: {message: "waiting for the nodes to apply the policy to these machines: {machines}"}
 policy_unused: {message: "the policy selects no running machine"}
 policy_invalid: {message: "{why}; the policy denies every destination until it is fixed"}
@@ -65,7 +65,7 @@ devices_missing: {message: "ResourceClaim {name} is not allocated: Kubernetes al
 device_elsewhere: {message: "the devices of ResourceClaim {name} are not on node {node}"}
 device_no_address: {message: "device {device} of ResourceClaim {name} has no attribute {attribute} in a ResourceSlice: annotate the claim with kairon.zyvor.dev/vfio-bdf"}
 device_refused: {message: "PCI device {address} of ResourceClaim {name} is not in the node's --vfio-allow list"}
-console_named_users: {message: "machine {machine} is restricted by the annotation kairon.zyvor.dev/console-allowed-users, and this node cannot identify the caller"}
+console_named_users: {message: "machine {machine} is restricted by the annotation kairon.zyvor.dev/console-allowed-users, and this node cannot identify the caller: remove the annotation, and restrict access with RBAC"}
 
 # Placement: each reason is counted over the nodes
 placement_none: {message: "0/{total} nodes are available: {reasons}."}
@@ -124,7 +124,7 @@ why_backend: {message: "backend {backend} supports only cold migration"}
 why_volume: {message: "the machine's {driver} volume supports only cold migration (live migration requires an iscsi volume, or a hostPath or local volume with volumeMode Filesystem)"}
 why_devices: {message: "a machine with passthrough devices supports only cold migration"}
 why_not_sendable: {message: "the machine is {phase}; live migration requires Running, Paused or Halted"}
-why_edited_volumes: {message: "only cold migration is possible, and it would apply the edit of spec.volumes: revert the edit, or use strategy cold"}
+why_edited_volumes: {message: "only cold migration is possible, and it would apply the pending edit of spec.volumes: revert the edit, or use strategy cold"}
 why_own_disk: {message: "the machine's local disk cannot be transferred (strategy cold would delete it): {why}"}
 why_paused: {message: "machine {machine} is paused and would lose its memory: resume it first"}
 why_target_missing: {message: "node {node} not found"}
@@ -139,7 +139,7 @@ snapshot_waiting: {message: "{ready} of {all} volumes are ready{note}"}
 snapshot_ready: {reason: SnapshotReady, message: "all volumes are saved{note}"}
 snapshot_failed: {reason: SnapshotFailed, type: Warning, message: "{why}"}
 note_not_frozen: {message: "; the guest was not quiesced throughout, so the snapshot may be inconsistent"}
-why_no_volumes: {message: "machine {machine} has no volumes, and a snapshot does not include the local disk"}
+why_no_volumes: {message: "machine {machine} has no volumes, and a snapshot does not include the local disk: to save that disk, use kaironctl state save"}
 why_saved_before: {message: "VolumeSnapshot {name} already exists from an earlier snapshot: delete it, or choose another name"}
 why_wrong_volume: {message: "VolumeSnapshot {name} was taken by a CSI driver and lacks the guest's data, which is in a file in the kairon-node --claims directory: take a new snapshot with kairon-storage instead of the CSI driver"}
 note_retrying: {message: "; waiting for the storage driver to retry {error}"}
@@ -151,7 +151,7 @@ restore_failed: {reason: RestoreFailed, type: Warning, message: "{why}"}
 why_no_snapshot: {message: "MachineSnapshot {snapshot} not found"}
 why_snapshot_not_ready: {message: "MachineSnapshot {snapshot} is not ready"}
 why_saved_gone: {message: "VolumeSnapshot {name}, which held the snapshot's data, was deleted"}
-why_which_volume: {message: "MachineSnapshot {snapshot} has the volumes {volumes}: select one with spec.volumeName"}
+why_which_volume: {message: "MachineSnapshot {snapshot} has the volumes {volumes}: select one with spec.volumeName (kaironctl restore --volume)"}
 why_claim_exists: {message: "PersistentVolumeClaim {claim} already exists"}
 
 # Emptying nodes
@@ -159,7 +159,7 @@ evacuation: {reason: Evacuating, message: "node {node} is cordoned; migrating th
 evacuation_held: {reason: EvacuationHeld, type: Warning, message: "node {node} is cordoned, but MachineDisruptionBudget {budget} currently allows no disruption"}
 
 # Live migration, at the source
-migration_waits: {message: "node {node} is retrying: {why}"}
+migration_waits: {message: "node {node} is retrying a step of the migration: {why}"}
 why_no_address: {message: "cannot reach the agent of node {target}, because the Node has no InternalIP"}
 why_saved_states: {message: "a live migration would lose the machine's saved VM states ({tags}): to accept that, use --discard-saved-states (spec.discardSavedStates)"}
 why_refused: {message: "node {target} rejected the machine: {why}"}

@@ -34,5 +34,5 @@ def install() -> None:
     if subprocess.run(
         [npm, "ci", "--ignore-scripts", "--no-audit", "--no-fund"], cwd=folder(), check=False
     ).returncode:
-        raise CtlError("npm could not install noVNC and xterm.js")
+        raise CtlError("npm could not install noVNC and xterm.js: see its output above")
     shutil.copyfile(_LOCK, folder() / "installed")

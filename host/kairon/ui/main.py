@@ -21,14 +21,14 @@ from kube32.ui.server import listen
 @click.option(
     "--kubeconfig", type=click.Path(path_type=Path), help="Path to the kubeconfig.  [default: as for kubectl]"
 )
-@click.option("--context", help="Kubeconfig context to use.")
-@click.option("-n", "--namespace", default="", help="Show only this namespace.")
+@click.option("--context", help="Kubeconfig context to use.  [default: the current context]")
+@click.option("-n", "--namespace", default="", help="Show only this namespace.  [default: all namespaces]")
 @click.option(
     "--port",
     type=click.IntRange(0, 65535),
     default=0,
     metavar="PORT",
-    help="Local port.  [default: a free one]",
+    help="Local port for the dashboard.  [default: a free one]",
 )
 @click.option("--consoles", is_flag=True, help="Enable the text and VNC consoles.")
 @click.option("--install-consoles", is_flag=True, help="Install noVNC and xterm.js with npm, and exit.")

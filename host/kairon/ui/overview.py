@@ -82,7 +82,9 @@ async def _list(cluster: Cluster, everywhere: bool, kind: Resource | str, row: C
             return await _list(cluster, False, kind, row)
         return {
             "rows": [],
-            "error": "Run kaironctl install first." if error.is_not_found else error_text(error),
+            "error": "Kairon's CRDs are not installed. Run kaironctl install first."
+            if error.is_not_found
+            else error_text(error),
         }
     if kind in (MIGRATION, SNAPSHOT):
         found.items.sort(key=lambda obj: metadata_of(obj)["creationTimestamp"], reverse=True)

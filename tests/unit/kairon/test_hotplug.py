@@ -33,7 +33,7 @@ async def test_growth_waits_for_the_quota_without_rewriting_the_status(limited):
     assert await resize(limited, "3") == (1, 1)
     refused = limited.seen("web")
     await asyncio.sleep(15)
-    assert limited.seen("web") == refused and "CPUs would be 3" in refused["status"]["message"]
+    assert limited.seen("web") == refused and "would use 3 CPUs" in refused["status"]["message"]
     await limited.client.delete(QUOTA, "q", "default")
     await limited.until(lambda: limited.seen("web")["status"]["appliedVCPUs"] == 3)
     assert limited.seen("web")["status"]["message"] == ""
@@ -43,14 +43,14 @@ async def test_a_smaller_spec_frees_no_quota_while_the_vm_keeps_its_size(limited
     assert [await resize(limited, cpu) for cpu in "21"] == [(2, 2), (2, 2)]
     assert "spec.resources" in limited.seen("web")["status"]["message"]
     await limited.machine("other")
-    assert "CPUs would be 3" in (await limited.reach("other", "Pending"))["status"]["message"]
+    assert "would use 3 CPUs" in (await limited.reach("other", "Pending"))["status"]["message"]
 
 
 async def test_a_machine_over_its_quota_is_not_stopped_for_a_cold_migration(limited):
     await limited.node("b")
     await resize(limited, "3")
     await limited.migrate("web", "move", strategy="cold")
-    assert "CPUs would be 3" in (await limited.reach("move", "Blocked"))["status"]["message"]
+    assert "would use 3 CPUs" in (await limited.reach("move", "Blocked"))["status"]["message"]
 
 
 async def test_quantities_may_be_integers(limited):

@@ -213,7 +213,7 @@ async def test_a_full_disk_at_the_source_is_named_and_waited_for(
 
     monkeypatch.setattr(Journal, "put", put_if_there_is_room)
     await live.world.migrate("web", "move", strategy="live")
-    waits = "node a is retrying: No space left on device: departures"
+    waits = "node a is retrying a step of the migration: No space left on device: departures"
     await live.world.until(lambda: live.world.seen("move").get("status", {}).get("message") == waits)
     await live.world.migrate("web", "other", strategy="live")
     await live.world.client.patch(MIGRATION, "move", {"spec": {"cancel": True}}, "default")
@@ -375,7 +375,7 @@ async def test_growth_during_a_migration_is_checked_against_the_quota(live):
     await live.world.change("web", resources={"cpu": "2"})
     await live.world.reach("move", "Succeeded")
     assert live.world.seen("web")["status"]["appliedVCPUs"] == 1
-    await live.world.until(lambda: "CPUs would be 2" in live.world.seen("web")["status"]["message"])
+    await live.world.until(lambda: "would use 2 CPUs" in live.world.seen("web")["status"]["message"])
 
 
 async def test_a_pinned_guest_runs_on_the_cores_allocated_on_its_target(live, monkeypatch):

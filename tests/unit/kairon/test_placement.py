@@ -129,7 +129,7 @@ async def test_a_quota_holds_for_machines_that_are_made_at_once_and_for_starts(w
     await world.until(lambda: (world.seen(waiting).get("status") or {}).get("message"))
     assert (
         world.seen(waiting)["status"]["message"]
-        == "quota small exceeded: machines would be 3, and the limit is 2"
+        == "quota small exceeded: the namespace would use 3 machines, and the limit is 2"
     )
     await world.change(first, powerState="Stopped")
     await world.reach(waiting, "Running")

@@ -167,7 +167,8 @@ async def test_a_restore_of_what_is_gone_or_into_a_claim_in_use_fails(world: Wor
         ({"machineName": "none"}, "machine none not found"),
         (
             {"machineName": "web"},
-            "machine web has no volumes, and a snapshot does not include the local disk",
+            "machine web has no volumes, and a snapshot does not include the local disk: "
+            "to save that disk, use kaironctl state save",
         ),
     ],
 )

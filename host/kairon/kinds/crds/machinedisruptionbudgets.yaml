@@ -30,8 +30,8 @@ spec:
               required: [selector]
               properties:
                 selector: {type: object, additionalProperties: {type: string}, description: "Labels that select machines."}
-                minAvailable: {type: string, pattern: "^[0-9]+%?$", description: "Count or percentage that must stay available. Set either this or maxUnavailable."}
-                maxUnavailable: {type: string, pattern: "^[0-9]+%?$", description: "Count or percentage that may be unavailable."}
+                minAvailable: {type: string, pattern: "^[0-9]+%?$", description: "Number or percentage of the selected machines that must stay available. Set either this or maxUnavailable."}
+                maxUnavailable: {type: string, pattern: "^[0-9]+%?$", description: "Number or percentage of the selected machines that may be unavailable."}
             status:
               type: object
               description: "Observed state."
@@ -39,4 +39,4 @@ spec:
                 expectedMachines: {type: integer, description: "Machines covered by the budget."}
                 currentHealthy: {type: integer, description: "Machines currently available."}
                 desiredHealthy: {type: integer, description: "Machines that must stay available."}
-                disruptionsAllowed: {type: integer, description: "Further machines that may be disrupted now."}
+                disruptionsAllowed: {type: integer, description: "Number of machines that may be disrupted now."}

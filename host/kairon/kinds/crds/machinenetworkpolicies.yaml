@@ -48,8 +48,8 @@ spec:
                       description: "Allowed destination ports, such as tcp/443 or udp/5000-5100. With allowCidrs, both must match."
                       items: {type: string, pattern: '^(tcp|udp|sctp)/[1-9][0-9]{0,4}(-[1-9][0-9]{0,4})?$'}
                     allowIcmp: {type: boolean, description: "Allow ICMP to allowCidrs, or to any address if that is empty."}
-                    maxEgressMbps: {type: integer, minimum: 1, maximum: 100000, description: "Drop traffic above this bit rate."}
-                    maxEgressPps: {type: integer, minimum: 1, maximum: 100000000, description: "Drop traffic above this packet rate."}
+                    maxEgressMbps: {type: integer, minimum: 1, maximum: 100000, description: "Drop traffic above this rate, in Mbit/s."}
+                    maxEgressPps: {type: integer, minimum: 1, maximum: 100000000, description: "Drop traffic above this rate, in packets per second."}
                     auditMode: {type: boolean, description: "Count what the policy would drop, without enforcing it."}
                     allowFqdns: &unsupported {type: array, maxItems: 0, items: {type: string}, description: "Not supported: must be empty."}
                     groups: *unsupported
@@ -72,4 +72,4 @@ spec:
                 observedMachines: {type: integer, description: "Running or paused machines on which the current rules are loaded."}
                 effectiveSynced: {type: boolean, description: "Whether the policy selects at least one machine, and its current rules are loaded on all of them."}
                 ciliumNetworkPolicyRef: {type: string, description: "Name of the CiliumNetworkPolicy."}
-                ciliumSyncMessage: {type: string, description: "Why the policy is not synced, or only in part."}
+                ciliumSyncMessage: {type: string, description: "Why the policy is not synced to Cilium, or is only partly synced."}

@@ -29,11 +29,11 @@ spec:
               properties:
                 maxMachines: {type: integer, minimum: 0, description: "Maximum number of machines."}
                 maxTotalCpu: {x-kubernetes-int-or-string: true, description: "Maximum total vCPUs."}
-                maxTotalMemory: {x-kubernetes-int-or-string: true, description: "Maximum total memory."}
+                maxTotalMemory: {x-kubernetes-int-or-string: true, description: "Maximum total memory, such as 8Gi."}
             status:
               type: object
               description: "Observed state."
               properties:
                 usedMachines: {type: integer, description: "Machines that count against the quota."}
-                usedTotalCpuCores: {type: integer, description: "Their total vCPUs."}
-                usedTotalMemoryMiB: {type: integer, format: int64, description: "Their total memory."}
+                usedTotalCpuCores: {type: integer, description: "Total vCPUs that count against the quota."}
+                usedTotalMemoryMiB: {type: integer, format: int64, description: "Total memory that counts against the quota, in MiB."}

@@ -66,9 +66,9 @@ spec:
                       description: "cgroup limits. Can be changed while the machine runs."
                       properties:
                         cpuQuotaPercent: {type: integer, minimum: 1, description: "CPU time limit; 100 is one core."}
-                        memoryMaxBytes: {type: integer, format: int64, minimum: 1, description: "Memory limit of the QEMU process, including guest memory."}
+                        memoryMaxBytes: {type: integer, format: int64, minimum: 1, description: "Memory limit of the QEMU process in bytes, including guest memory."}
                         ioWeight: {type: integer, minimum: 1, maximum: 10000, description: "Relative share of disk I/O; the default is 100."}
-                        pidsMax: {type: integer, format: int64, minimum: 1, description: "Maximum number of QEMU's threads."}
+                        pidsMax: {type: integer, format: int64, minimum: 1, description: "Maximum number of QEMU threads."}
                 runtime:
                   type: object
                   description: "Hypervisor, CPU model and direct kernel boot."
@@ -82,7 +82,7 @@ spec:
                   description: "The guest's network interface."
                   default: {}
                   properties:
-                    mode: {type: string, default: user, enum: [user, tap, macvtap], description: "user (NAT) or tap; macvtap is not supported. Fixed at creation."}
+                    mode: {type: string, default: user, enum: [user, tap, macvtap], description: "Network mode: user (NAT) or tap; macvtap is not supported. Fixed at creation."}
                     netns: {type: boolean, default: false, description: "Not supported: a machine that sets it is not started."}
                     staticNetwork: {type: boolean, default: false, description: "Configure the address through cloud-init instead of DHCP. In mode user it only causes a warning."}
                     dataplaneRequired: {type: boolean, default: false, description: "Start only if network policies can be enforced, which needs mode tap."}
@@ -127,9 +127,9 @@ spec:
                   type: string
                   default: Running
                   enum: [Running, Stopped, Paused, Halted]
-                  description: "Stopped deletes the local disk; Halted keeps it. Put persistent data on a PVC."
+                  description: "Desired power state. Stopped deletes the local disk; Halted keeps it. Put persistent data on a PVC."
                 tenant: {type: string, description: "Opaque label passed to the runtime."}
-                ttlSeconds: {type: integer, format: int64, minimum: 0, description: "Delete the machine this long after its creation; 0 disables it."}
+                ttlSeconds: {type: integer, format: int64, minimum: 0, description: "Delete the machine this many seconds after its creation; 0 means never."}
                 placement:
                   type: object
                   description: "Scheduling constraints."
@@ -247,28 +247,28 @@ spec:
                       claimName: {type: string, description: "Name of the PVC."}
                 machineType: {type: string, description: "QEMU machine type, which the target of a live migration must support."}
                 cpuModel: {type: string, description: "Guest CPU model, which the target of a migration must support. It is kept while the machine is stopped."}
-                accelerator: {type: string, description: "kvm or tcg. The target of a live migration must use the same."}
+                accelerator: {type: string, description: "QEMU accelerator: kvm or tcg. The target of a live migration must use the same one."}
                 relay: {type: string, description: "Address and certificate fingerprint of the node's relay for console and exec."}
                 guestIP: {type: string, description: "IPv4 address of the guest. In mode user it is private to the machine."}
-                guestIPs: {type: array, items: {type: string}, description: "The same address, as a list."}
+                guestIPs: {type: array, items: {type: string}, description: "The address in status.guestIP, as a list."}
                 observedGeneration: {type: integer, format: int64, description: "The metadata.generation on which this status is based."}
                 message: {type: string, description: "Human-readable detail."}
                 appliedVCPUs: {type: integer, format: int64, description: "vCPUs that the guest has, including hot-plugged ones."}
-                appliedMemoryMiB: {type: integer, format: int64, description: "Memory that the guest has, including hot-plugged memory."}
+                appliedMemoryMiB: {type: integer, format: int64, description: "Memory that the guest has in MiB, including hot-plugged memory."}
                 appliedResourceLimits:
                   type: object
                   description: "The spec.resources.limits that are in effect."
                   properties:
                     cpuQuotaPercent: {type: integer, description: "CPU time limit; 100 is one core."}
-                    memoryMaxBytes: {type: integer, format: int64, description: "Memory limit of the QEMU process, including guest memory."}
+                    memoryMaxBytes: {type: integer, format: int64, description: "Memory limit of the QEMU process in bytes, including guest memory."}
                     ioWeight: {type: integer, description: "Relative share of disk I/O; the default is 100."}
-                    pidsMax: {type: integer, format: int64, description: "Maximum number of QEMU's threads."}
+                    pidsMax: {type: integer, format: int64, description: "Maximum number of QEMU threads."}
                 resourceUsage:
                   type: object
                   description: "Usage of the QEMU process, updated every minute. A cpuPercent of 100 is one core."
                   properties:
-                    cpuPercent: {type: number, description: "CPU usage."}
-                    memoryBytes: {type: integer, format: int64, description: "Host memory in use."}
+                    cpuPercent: {type: number, description: "CPU usage in percent; 100 is one core."}
+                    memoryBytes: {type: integer, format: int64, description: "Host memory in use, in bytes."}
                     diskReadBytes: {type: integer, format: int64, description: "Total bytes read from storage."}
                     diskWriteBytes: {type: integer, format: int64, description: "Total bytes written to storage."}
                 volumeStagingPath: {type: string, description: "Defined for compatibility with upstream Kairon; never set."}

@@ -32,7 +32,7 @@ spec:
                 snapshotName: {type: string, minLength: 1, description: "MachineSnapshot to restore."}
                 targetClaimName: {type: string, minLength: 1, description: "Name of the PVC to create."}
                 volumeName: {type: string, description: "Volume to restore; required if the snapshot has several."}
-                storageClassName: {type: string, description: "StorageClass of the new PVC."}
+                storageClassName: {type: string, description: "StorageClass of the new PVC. Defaults to that of the source PVC."}
                 storageSize: {x-kubernetes-int-or-string: true, description: "Size of the new PVC. Defaults to the snapshot's restoreSize, or else the size of its source PVC."}
             status:
               type: object

@@ -30,7 +30,7 @@ spec:
               required: [machineName]
               properties:
                 machineName: {type: string, minLength: 1, description: "Name of a Machine in the same namespace."}
-                volumeSnapshotClassName: {type: string, description: "Class of the VolumeSnapshots."}
+                volumeSnapshotClassName: {type: string, description: "VolumeSnapshotClass to use. If omitted, the cluster's default class applies."}
             status:
               type: object
               description: "Observed state."

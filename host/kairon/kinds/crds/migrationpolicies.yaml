@@ -29,5 +29,5 @@ spec:
               required: [selector]
               properties:
                 selector: {type: object, additionalProperties: {type: string}, description: "Labels that select machines."}
-                bandwidthMbps: {type: integer, format: int64, minimum: 0, description: "Bandwidth limit for copying the local disk and memory, in Mbit/s."}
+                bandwidthMbps: {type: integer, format: int64, minimum: 0, description: "Bandwidth limit for copying the local disk and memory, in Mbit/s; 0 is unlimited."}
                 maxConcurrent: {type: integer, minimum: 0, description: "Maximum concurrent migrations of the selected machines."}

@@ -18,35 +18,37 @@ const BUTTONS = {
   machines(row) {
     const runs = row.phase === "Running", on = runs || row.phase === "Paused";
     const nodes = () => cluster.lists.nodes.rows.map((node) => node.name).filter((name) => name !== row.node);
-    const warning = row.localDisk ? "This deletes the machine's local disk. Halt keeps it." : "Its volumes are kept.";
+    const warning = row.localDisk ? "This deletes the machine's local disk. Halt keeps it." : "This powers off the machine. Its PVCs are kept.";
     return [
       ["start", "Start", !runs],
       ["pause", "Pause", runs],
       ["halt", "Halt", on, ask({}, "The guest shuts down, and its disks are kept.")],
       ["stop", "Stop", row.phase !== "Stopped", ask({}, warning, { discard: row.localDisk ? "yes" : "" })],
       ["migrate", "Migrate", row.node, (...target) =>
-        ask({ node: ["", ...nodes()], strategy: ["auto", "live", "cold"] }, "Without a node, the scheduler chooses.")(...target)],
+        ask({ node: ["", ...nodes()], strategy: ["auto", "live", "cold"] }, "Leave Node empty to let the controller choose.")(...target)],
       ["snapshot", "Snapshot", row.volumes, ask({ name: "" }, "The name is optional.")],
       ["logs", "Logs", row.node, async (action) => sheet(`Logs of ${row.name}`, el("pre", {}, await send(action, row)))],
       ["network", "Network", on && row.address, showNetwork],
       ["console", "Console", on, openConsole],
       ["vnc", "VNC", on && !row.sandbox, openConsole],
-      ["exec", "Exec", runs && cluster.admin, ask({ command: "" })],
+      ["exec", "Exec", runs && cluster.admin, ask({ command: "" }, "Runs a command in the guest, without a shell.")],
       ["state", "VM state", on && cluster.admin,
-        ask({ action: ["list", "save", "restore", "delete"], tag: "" }, "A restore discards everything since that state.")],
+        ask({ action: ["list", "save", "restore", "delete"], tag: "" },
+          "Tag is the name of a saved state. A restore discards all changes made since the state was saved.")],
     ];
   },
   migrations(row) {
     const { diagnosis = "Unknown", sourceRuntimeStatus: source, destinationRuntimeStatus: target } = row.recovery;
-    const facts = `Diagnosis: ${diagnosis}. Source: ${source || "no answer"}. Destination: ${target || "no answer"}.`;
+    const facts = `Diagnosis: ${diagnosis}. Source: ${source || "no response"}. Destination: ${target || "no response"}.`;
     return [
       ["cancel", "Cancel migration", row.cancellable],
-      ["recover", "Recover", row.phase === "NeedsRecovery", ask({ action: RECOVERIES, reason: "" }, facts, { diagnosis })],
+      ["recover", "Recover", row.phase === "NeedsRecovery",
+        ask({ action: RECOVERIES, reason: "" }, `${facts} A reason is required.`, { diagnosis })],
     ];
   },
   snapshots: (row) => [
     ["restore", "Restore", row.phase === "Succeeded",
-      ask({ claim: "", volume: "" }, "Creates a new PVC. Name the volume if the snapshot has several.")],
+      ask({ claim: "", volume: "" }, "Claim is the name of the PVC to create. Volume is required if the snapshot has several volumes.")],
   ],
   policies: () => [],
   nodes: (row) => [
@@ -97,7 +99,7 @@ async function refresh() {
     if (!cluster || !document.hidden) cluster = await act("/api/overview");
     draw();
   } catch (error) {
-    write($("#server"), `Not up to date: ${error.message}`);
+    write($("#server"), `Cannot refresh this page: ${error.message}`);
   }
   setTimeout(refresh, REFRESH_MS);
 }
