@@ -132,9 +132,9 @@ Error read_image(std::string_view path, Options &options, std::vector<uint8_t> &
         std::string text(path);
         text += " has ";
         Field(content->size()).append_to(text);
-        text += " bytes, a journal of ";
+        text += " bytes, but a journal of ";
         Field(options.geometry.size()).append_to(text);
-        return Error(ErrorKind::refused, text + " was expected");
+        return Error(ErrorKind::refused, text + " bytes was expected");
     }
     image = std::move(*content);
     return {};

@@ -465,8 +465,8 @@ async::Task<void> PodWorker::delete_gracefully() {
 async::Task<std::string> PodWorker::keep() {
     silence();
     const auto cannot = [this](const std::string &part, std::string_view why) {
-        std::string line("cannot be saved and will restart without state: pod ");
-        line += space_ + "/" + name_ + part + ": ";
+        std::string line("cannot save pod ");
+        line += space_ + "/" + name_ + part + ", so it will restart without state: ";
         line += why;
         return line + "\n";
     };

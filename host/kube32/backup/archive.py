@@ -105,7 +105,9 @@ def _seekable(path: str, stack: ExitStack) -> IO[bytes]:
     while piece:
         copy.write(piece)
         if copy.tell() > _MOST_PIPED_BYTES:
-            raise BackupError(f"a piped backup must not exceed {_MOST_PIPED_BYTES} bytes; give it as a file")
+            raise BackupError(
+                f"a piped backup must not exceed {_MOST_PIPED_BYTES} bytes; save it to a file and pass the path"
+            )
         piece = file.read(1 << 20)
     return copy
 

@@ -150,7 +150,9 @@ def board_files(credentials: Obj) -> dict[str, bytes]:
     """The files in a board's flash. Raises BackupError for a CA with which the firmware cannot sign."""
     key, certificate = authority(credentials["ca"])
     if certificate.subject.rfc4514_string() != "CN=kube32-ca":
-        raise BackupError("the cluster's CA was not made by Kube32, and only the simulator can sign with it")
+        raise BackupError(
+            "the cluster's CA was not created by Kube32, so a board cannot sign with it; restore to kube32-sim instead"
+        )
     records = {"pki/tokens.json": {name: credentials["tokens"][name] for name in ("admin", "join")}}
     for name, row in credentials["nodes"].items():
         records[f"pki/nodes/{name}"] = _board_record(row)

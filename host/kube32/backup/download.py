@@ -46,7 +46,7 @@ class _Records:
             async with asyncio.timeout(SILENCE_S):
                 self._buffer += await anext(self._chunks)
         except TimeoutError:
-            raise BackupError("the control plane stopped sending the backup") from None
+            raise BackupError(f"the control plane sent no backup data for {SILENCE_S:g} s") from None
         except (StopAsyncIteration, ConnectionError):
             raise BackupError("the connection ended before the backup was complete") from None
 

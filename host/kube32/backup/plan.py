@@ -107,7 +107,7 @@ def _revoke(backup: Backup, names: tuple[str, ...]) -> list[str]:
 def _valid_credentials(backup: Backup) -> list[str]:
     names = [f"{kind}/{name}" for kind in ("node", "user") for name in backup.credentials[f"{kind}s"]]
     advice = "If any were revoked after the backup, run kube32-cli node remove or user remove again."
-    return [f"These credentials are valid: {', '.join(names)}. {advice}"] if names else []
+    return [f"The restored cluster accepts these credentials: {', '.join(names)}. {advice}"] if names else []
 
 
 def _hand_over_own_nodes(backup: Backup, target: Target) -> list[str]:

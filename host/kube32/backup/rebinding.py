@@ -54,8 +54,8 @@ def rebind(backup: Backup, reports: Reports) -> list[str]:
         )
     if silent := [node for node, pods in reports.items() if pods is None]:
         notes.append(
-            f"warning: these workers do not respond, so pods that migrated to them after the backup restart "
-            f"without state: {listed(silent)}"
+            f"warning: these workers do not respond, so any pods that migrated to them after the backup will "
+            f"restart without state: {listed(silent)}"
         )
     if unmatched:
         notes.append(f"warning: these pods are not in the backup and will be stopped: {', '.join(unmatched)}")
@@ -63,7 +63,7 @@ def rebind(backup: Backup, reports: Reports) -> list[str]:
         shown(p) for p in stale.values() if reports.get(node_of(p)) is not None and not is_finished(p)
     ]:
         notes.append(
-            f"warning: these pods no longer run on their workers and start without state: {listed(gone)}"
+            f"warning: these pods no longer run on their workers and will start without state: {listed(gone)}"
         )
     return notes
 

@@ -51,5 +51,5 @@ def _parent(extends: Field, shipped: Path, chain: tuple[Path, ...]) -> Path:
     if parent.resolve() in map(Path.resolve, chain):
         raise extends.error(f"extends forms a cycle: {' -> '.join(file.stem for file in (*chain, parent))}")
     if len(chain) > _MAX_ANCESTORS:
-        raise extends.error(f"{chain[0].stem} has more than {_MAX_ANCESTORS} ancestors")
+        raise extends.error(f"{chain[0].stem} has more than {_MAX_ANCESTORS} ancestors in its extends chain")
     return parent

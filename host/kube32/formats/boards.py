@@ -181,7 +181,9 @@ def read(path: Path) -> Board:
     if missing := [name for name in wanted if name not in found]:
         raise BoardError(f"{path}: missing required fields: {', '.join(missing)}")
     if found["chip"] in ESP_CHIPS and "profile" in found:
-        raise BoardError(f"{path}: omit profile: a board with this chip detects PSRAM when it boots")
+        raise BoardError(
+            f"{path}: remove the field profile: a board with this chip detects PSRAM when it boots"
+        )
     listed = found.get("components", all_components() if found["chip"] == "host" else ())
     if "mqtt" in listed and CONTROL_PLANE not in listed:
         raise fields["components"].error(f"the component mqtt needs {CONTROL_PLANE}", path)

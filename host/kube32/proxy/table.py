@@ -100,7 +100,7 @@ def parse(data: bytes) -> RouteTable:
     except orjson.JSONDecodeError as error:
         raise TableError(f"the route table is not JSON: {error}") from None
     except KeyError as error:
-        raise TableError(f"the route table lacks {error}") from None
+        raise TableError(f"the route table lacks the field {error}") from None
     except (TypeError, AttributeError) as error:
         raise TableError(f"the route table has a value of the wrong type: {error}") from None
 

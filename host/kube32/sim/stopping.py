@@ -111,9 +111,7 @@ async def _save_pods(nodes: Sequence[SimNode]) -> None:
     await asyncio.gather(*(node.keeper.freeze() for node in nodes))
     results = await asyncio.gather(*(node.keeper.save(_Room()) for node in nodes))
     for line in [line for _, lost in results for line in lost]:
-        print(
-            f"kube32-sim: cannot be saved and will restart without state: {line}", file=sys.stderr, flush=True
-        )
+        print(f"kube32-sim: {line}", file=sys.stderr, flush=True)
     if saved := sum(count for count, _ in results):
         what = "1 container was" if saved == 1 else f"{saved} containers were"
         print(f"kube32-sim: {what} saved and will resume at the next start", flush=True)

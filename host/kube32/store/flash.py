@@ -81,7 +81,7 @@ class FileFlash:
                 raise FlashError(f"{path} is not a file")
             if status.st_size != geometry.size:
                 raise FlashError(
-                    f"{path} has {status.st_size} bytes, a journal of {geometry.size} was expected"
+                    f"{path} has {status.st_size} bytes, but a journal of {geometry.size} bytes was expected"
                 )
             if not read_only:
                 _lock(fd, path)

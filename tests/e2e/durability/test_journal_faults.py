@@ -93,8 +93,8 @@ def test_an_image_that_another_process_has_open(image: Path) -> None:
 @pytest.mark.parametrize(
     ("content", "cause"),
     [
-        (b"no journal", "has 10 bytes, a journal of 4194304 was expected"),
-        (b"", "has 0 bytes, a journal of 4194304 was expected"),
+        (b"no journal", "has 10 bytes, but a journal of 4194304 bytes was expected"),
+        (b"", "has 0 bytes, but a journal of 4194304 bytes was expected"),
         (b"\x00" * 4194304, "it contains no complete K32L record, and is not erased"),
         (bytes(range(256)) * 16384, "it contains no complete K32L record, and is not erased"),
     ],

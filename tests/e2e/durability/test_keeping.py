@@ -52,7 +52,7 @@ def test_a_counter_goes_on_after_ctrl_c_and_starts_afresh_after_a_kill(
     assert process.stop(signal.SIGINT) == 0
     assert "2 containers were saved and will resume at the next start" in process.log
     assert (
-        "cannot be saved and will restart without state: pod default/entry, container entry: entry point"
+        "cannot save pod default/entry, container entry, so it will restart without state: entry point"
         in process.log
     )
     process = own_cluster.start("control", *listen, keeps=True)

@@ -277,7 +277,7 @@ def test_a_lie_in_any_section_is_refused_with_its_place(module: bytes, what: str
 def test_more_entries_than_the_contract_takes_are_refused() -> None:
     many = LIMITS.module_items + 1
     module = PREAMBLE + VOID + sec(3, leb(many), bytes(many))
-    assert f"has {many} functions, the limit is {LIMITS.module_items}" in cause(module)
+    assert f"has {many} functions, but the limit is {LIMITS.module_items}" in cause(module)
 
 
 def test_a_foreign_name_is_shown_on_one_short_line() -> None:

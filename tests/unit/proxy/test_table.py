@@ -49,7 +49,7 @@ def test_a_table_is_read() -> None:
     [
         (b"", "not JSON"),
         (b"[]", "wrong type"),
-        (b'{"services": []}', "lacks 'ingresses'"),
+        (b'{"services": []}', "lacks the field 'ingresses'"),
         (
             b'{"services": [{"namespace": 1, "name": "x", "ports": [{"port": 80, "endpoints": []}]}], "ingresses": []}',
             "1 where a string",

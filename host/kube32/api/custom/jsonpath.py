@@ -31,7 +31,7 @@ class JsonPath:
 
     def __init__(self, text: str) -> None:
         if len(text) > _LONGEST:
-            raise PathError(f"is longer than {_LONGEST} characters")
+            raise PathError(f"the path is longer than {_LONGEST} characters")
         self.text = text
         self._steps = _parse(text.strip().removeprefix("{").removesuffix("}").removeprefix("$"))
 
@@ -63,7 +63,7 @@ def _parse(text: str) -> list[Step]:
     steps: list[Step] = []
     at = 0
     if text and text[0] not in ".[":
-        raise PathError("must begin with a dot")
+        raise PathError("the path must begin with a dot")
     while at < len(text):
         if text.startswith("..", at):
             at += 2
@@ -81,7 +81,7 @@ def _parse(text: str) -> list[Step]:
         elif text[at] == "[":
             at = _bracket(text, at, steps)
         else:
-            raise PathError(f"unexpected {text[at]!r} at {at}")
+            raise PathError(f"unexpected {text[at]!r} at offset {at}")
     return steps
 
 
@@ -91,7 +91,7 @@ def _named(text: str, at: int, steps: list[Step]) -> int:
         return at + 1
     match = _NAME.match(text, at)
     if match is None:
-        raise PathError(f"a field name is missing at {at}")
+        raise PathError(f"a field name is missing at offset {at}")
     steps.append(_field(re.sub(r"\\(.)", r"\1", match[0])))
     return match.end()
 

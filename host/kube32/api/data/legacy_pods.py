@@ -36,4 +36,4 @@ def adopt(store: Store, modules: ModuleStore, limits: Limits) -> None:
         try:
             store.update(entry.key, lambda pod: pod if mark_abi(pod, modules, limits) else None)
         except StoreError as error:  # a full journal must not prevent the start
-            _LOG.warning("cannot mark the ABI of pod %s/%s: %s", *key_of(entry.obj), error)
+            _LOG.warning("cannot record which ABI pod %s/%s uses: %s", *key_of(entry.obj), error)

@@ -37,10 +37,16 @@ _WRITE = [
 ]
 _FORCE = _parameter("force", "boolean", "For server-side apply: take over fields that other managers own.")
 _LIST = [
-    _parameter("allowWatchBookmarks", "boolean", "Send BOOKMARK events from time to time."),
+    _parameter(
+        "allowWatchBookmarks",
+        "boolean",
+        "Send periodic BOOKMARK events with the watch's current resourceVersion.",
+    ),
     _parameter("continue", "string", "The continue token of the previous page, to get the next one."),
-    _parameter("fieldSelector", "string", "Return only objects whose fields match."),
-    _parameter("labelSelector", "string", "Return only objects whose labels match."),
+    _parameter(
+        "fieldSelector", "string", "Return only objects whose fields match, such as metadata.name=web."
+    ),
+    _parameter("labelSelector", "string", "Return only objects whose labels match, such as app=web."),
     _parameter("limit", "integer", "Return at most this many items."),
     _parameter("resourceVersion", "string", "The revision to read, or to start watching from."),
     _parameter(
@@ -48,12 +54,14 @@ _LIST = [
     ),
     _parameter("sendInitialEvents", "boolean", "Start the watch with all existing objects."),
     _parameter("timeoutSeconds", "integer", "End the watch after this many seconds."),
-    _parameter("watch", "boolean", "Stream changes instead of a list."),
+    _parameter("watch", "boolean", "Stream changes instead of returning a list."),
 ]
 _DELETE = [
     _PRETTY,
     _parameter("dryRun", "string", "With the value All, the request is checked but nothing is deleted."),
-    _parameter("gracePeriodSeconds", "integer", "Seconds until the object is deleted; 0 deletes it at once."),
+    _parameter(
+        "gracePeriodSeconds", "integer", "Seconds until the object is deleted; 0 deletes it immediately."
+    ),
     _parameter(
         "propagationPolicy", "string", "How to treat dependent objects: Orphan, Background or Foreground."
     ),

@@ -65,12 +65,12 @@ class Accounts:
             pki.write_private(path, pki.key_pem(key).encode())
             return cls(key, limits)
         except OSError as error:
-            raise pki.PkiError(f"{path}: cannot read it: {error.strerror}") from error
+            raise pki.PkiError(f"cannot read {path}: {error.strerror}") from error
         advice = "restore it from a copy, or delete it, which makes all ServiceAccount tokens invalid"
         try:
             found = serialization.load_pem_private_key(data, password=None)
         except (ValueError, TypeError) as error:
-            raise pki.PkiError(f"{path}: damaged, it does not contain a key; {advice}") from error
+            raise pki.PkiError(f"{path}: damaged (it contains no valid key); {advice}") from error
         if not isinstance(found, ec.EllipticCurvePrivateKey) or not isinstance(found.curve, ec.SECP256R1):
             raise pki.PkiError(f"{path}: its key is not ECDSA P-256; {advice}")
         return cls(found, limits)

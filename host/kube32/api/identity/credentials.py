@@ -321,7 +321,7 @@ class Credentials:
         for name in ("admin", "join", "controllers"):
             token = tokens.get(name)
             if not isinstance(token, str) or not re.fullmatch(r"[\x21-\x7e]{16,}", token):
-                raise pki.PkiError(f"{path}: damaged, it has no valid token {name!r}; {ADVICE}")
+                raise pki.PkiError(f"{path}: damaged (it has no valid token {name!r}); {ADVICE}")
         self.admin_token, self.join_token, self.controller_token = (
             tokens[name] for name in ("admin", "join", "controllers")
         )
@@ -347,7 +347,7 @@ class Credentials:
                 digest = bytes.fromhex(record.token_sha256)
             except (TypeError, KeyError, ValueError) as error:
                 raise pki.PkiError(
-                    f"{path}: damaged, the entry of node {name!r} is invalid; {ADVICE}"
+                    f"{path}: damaged (the entry of node {name!r} is invalid); {ADVICE}"
                 ) from error
             self._nodes[name] = record
             self._users[digest] = _node_user(name)

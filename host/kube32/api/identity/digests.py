@@ -23,9 +23,9 @@ def read_object(path: Path) -> dict[str, Any] | None:
     except FileNotFoundError:
         return None
     except OSError as error:
-        raise PkiError(f"{path}: cannot read it: {error.strerror}") from error
+        raise PkiError(f"cannot read {path}: {error.strerror}") from error
     except orjson.JSONDecodeError as error:
         raise PkiError(f"{path}: damaged or truncated: {error}; {ADVICE}") from error
     if not isinstance(value, dict):
-        raise PkiError(f"{path}: damaged, it is not a JSON object; {ADVICE}")
+        raise PkiError(f"{path}: damaged (it is not a JSON object); {ADVICE}")
     return cast(dict[str, Any], value)

@@ -88,17 +88,17 @@ def read_pair(path: Path) -> Pair | None:
     except FileNotFoundError:
         return None
     except OSError as error:
-        raise PkiError(f"{path}: cannot read it: {error.strerror}") from error
+        raise PkiError(f"cannot read {path}: {error.strerror}") from error
     advice = "restore it from a copy, or delete it and let every node join again"
     try:
         key = serialization.load_pem_private_key(data, password=None)
         cert = x509.load_pem_x509_certificate(data)
     except (ValueError, TypeError, UnsupportedAlgorithm) as error:
-        raise PkiError(f"{path}: damaged, it does not contain a key and a certificate; {advice}") from error
+        raise PkiError(f"{path}: damaged (it lacks a valid key or certificate); {advice}") from error
     if not isinstance(key, ec.EllipticCurvePrivateKey) or not isinstance(key.curve, ec.SECP256R1):
         raise PkiError(f"{path}: its key is not ECDSA P-256; {advice}")
     if cert.public_key() != key.public_key():
-        raise PkiError(f"{path}: damaged, key and certificate do not match; {advice}")
+        raise PkiError(f"{path}: damaged (the key and certificate do not match); {advice}")
     return Pair(key, cert)
 
 

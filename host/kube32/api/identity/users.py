@@ -146,8 +146,8 @@ class Users:
             self._set(records, removed)
         except (TypeError, KeyError, ValueError, AttributeError) as error:
             raise pki.PkiError(
-                f"{self._path}: damaged; restore it from a copy, or delete it; revoked certificates "
-                "are then valid again until you remove their users"
+                f"{self._path}: damaged; restore it from a copy, or delete it, which makes revoked "
+                "certificates valid until you remove their users again"
             ) from error
 
 

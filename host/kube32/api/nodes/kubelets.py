@@ -69,7 +69,7 @@ class KubeletStream:
             async for chunk in self:
                 size += len(chunk)
                 if size > limit:
-                    raise BodyCut(f"more than {limit} bytes")
+                    raise BodyCut(f"the response exceeds {limit} bytes")
                 parts.append(chunk)
         finally:
             await self.aclose()

@@ -72,7 +72,7 @@ def _parse_yaml(data: bytes, limit: int) -> Any:
         except orjson.JSONDecodeError:
             pass
     if len(data) > limit:
-        raise ValueError(f"yaml: the body has {len(data)} bytes, the limit is {limit}; send JSON")
+        raise ValueError(f"yaml: the body has {len(data)} bytes, but the limit is {limit}; send JSON")
     try:
         return yaml_io.load(text_files.decode(data), aliases=False)
     except text_files.TextError as error:

@@ -160,17 +160,25 @@ OPENAPI: dict[str, dict[str, Any]] = {
 OPENAPI_REFS: dict[str, tuple[str, dict[str, Any]]] = {
     "time": (
         "io.k8s.apimachinery.pkg.apis.meta.v1.Time",
-        {"type": "string", "format": "date-time", "description": "A time in RFC 3339."},
+        {
+            "type": "string",
+            "format": "date-time",
+            "description": "A timestamp in RFC 3339 format, such as 2026-01-31T12:00:00Z.",
+        },
     ),
     "microtime": (
         "io.k8s.apimachinery.pkg.apis.meta.v1.MicroTime",
-        {"type": "string", "format": "date-time", "description": "A time with microseconds, in RFC 3339."},
+        {
+            "type": "string",
+            "format": "date-time",
+            "description": "A timestamp in RFC 3339 format, with microsecond precision.",
+        },
     ),
     "quantity": (
         "io.k8s.apimachinery.pkg.api.resource.Quantity",
         {
             "oneOf": [{"type": "string"}, {"type": "number"}],
-            "description": "An amount with an optional suffix, such as 500m, 2, 1k, 32Ki or 16Mi.",
+            "description": "A quantity with an optional suffix, such as 500m, 2, 1k, 32Ki or 16Mi.",
         },
     ),
     "int-or-string": (
@@ -178,7 +186,7 @@ OPENAPI_REFS: dict[str, tuple[str, dict[str, Any]]] = {
         {
             "oneOf": [{"type": "integer"}, {"type": "string"}],
             "format": "int-or-string",
-            "description": "A number or a name.",
+            "description": "An integer or a string, such as a port number, a port name or a percentage.",
         },
     ),
 }

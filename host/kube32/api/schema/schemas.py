@@ -138,7 +138,9 @@ def _field(name: str, row: str | dict[str, Any], known: dict[str, Any]) -> Field
         retain_keys=data.get("retain", False),
         atomic=data.get("atomic", False),
         enum=tuple(data.get("enum", ())),
-        doc=f"{data.get('doc', '')} Without effect: {idle}.".lstrip() if idle else data.get("doc", ""),
+        doc=f"{data.get('doc', '')} This field has no effect: {idle}.".lstrip()
+        if idle
+        else data.get("doc", ""),
         idle=idle,
         idle_unless=data.get("idle_unless", ""),
     )

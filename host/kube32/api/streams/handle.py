@@ -111,7 +111,7 @@ def _ports(request: Request) -> list[int]:
     if not found:
         raise bad_request('query parameter "ports" is required')
     if len(found) > _MOST_PORTS:
-        raise bad_request(f'query parameter "ports" has {len(found)} ports, the limit is {_MOST_PORTS}')
+        raise bad_request(f'query parameter "ports" has {len(found)} ports, but the limit is {_MOST_PORTS}')
     for port in found:
         if not port.isascii() or not port.isdigit() or not 0 < int(port[:6]) < 65536:
             raise bad_request(

@@ -82,7 +82,7 @@ class Decoder:
             first, second = _HEAD.unpack_from(self._rest)
             length = second & 0xFFFFFF
             if length > _FRAME_BYTES:
-                raise SpdyError(f"a frame has {length} bytes, the limit is {_FRAME_BYTES}")
+                raise SpdyError(f"a frame has {length} bytes, but the limit is {_FRAME_BYTES}")
             if len(self._rest) < _HEAD.size + length:
                 return
             payload = bytes(self._rest[_HEAD.size : _HEAD.size + length])
@@ -128,7 +128,7 @@ class Decoder:
 def _pairs(plain: bytes) -> dict[str, str]:
     (count,) = struct.unpack_from(">I", plain)
     if count > _BLOCK_HEADERS:
-        raise SpdyError(f"a header block has {count} headers, the limit is {_BLOCK_HEADERS}")
+        raise SpdyError(f"a header block has {count} headers, but the limit is {_BLOCK_HEADERS}")
     at, found = 4, {}
     for _ in range(count):
         texts = []

@@ -41,12 +41,16 @@ def _pins(count: int | None = None) -> _Rule:
 
 
 def _number(least: int, most: int, *, is_pin: bool = False) -> _Rule:
-    return _Rule(f"{least} to {most}", lambda value: type(value) is int and least <= value <= most, is_pin)
+    return _Rule(
+        f"an integer from {least} to {most}",
+        lambda value: type(value) is int and least <= value <= most,
+        is_pin,
+    )
 
 
 _PIN = _Rule("a GPIO number", _is_pin, is_pin=True)
 _PAIR = _Rule(
-    "two numbers of pixels",
+    "a list of two integers from 0 to 320 (pixels)",
     lambda value: isinstance(value, list) and len(value) == 2 and all(map(_number(0, 320).holds, value)),
 )
 _OFF_BY_DEFAULT = _Rule("true or false", lambda value: isinstance(value, bool), default=False)
@@ -212,7 +216,10 @@ def _buses(path: str, fields: dict[str, Any], kind: str) -> dict[str, list[int]]
 
 
 def _layout(path: str, name: str, fields: dict[str, Any], octal_psram: bool) -> Layout:
-    label = _Rule("a label value", lambda value: isinstance(value, str) and bool(_NAME.fullmatch(value)))
+    label = _Rule(
+        "a label value (up to 63 letters, digits, - and _, with a letter or digit first and last)",
+        lambda value: isinstance(value, str) and bool(_NAME.fullmatch(value)),
+    )
     ports = _Rule("[usb] or [usb, uart]", lambda value: value in (["usb"], ["usb", "uart"], ["uart", "usb"]))
     uart_console = "uart" in _checked(f"{path}.console", fields.get("console", ["usb", "uart"]), ports)
     lists = _map(f"{path}.pins", fields.get("pins", {}), _PIN_LISTS)
@@ -253,7 +260,7 @@ def _conflicts(layout: Layout) -> Iterator[str]:
         if len(set(pins) & set(layout.free)) != len(pins):
             yield f"pins {pins} must be distinct and listed in pins.free"
     if any(uses.get(pin) in ("USB port", "flash and PSRAM") for pin in layout.detect):
-        yield "detect must not use a pin of the USB port or the flash"
+        yield "the field detect must not use a pin of the USB port, flash or PSRAM"
     parts = layout.parts
     if "internal_i2c" not in parts and {"tca8418", "es8311"} & {part.get("chip") for part in parts.values()}:
         yield "a tca8418 or es8311 needs internal_i2c"

@@ -89,7 +89,7 @@ class Cursor:
         if found > left:
             raise self.malformed(f"declares {found} {what}, but only {left} bytes remain")
         if found > limit:
-            raise self.malformed(f"has {found} {what}, the limit is {limit}")
+            raise self.malformed(f"has {found} {what}, but the limit is {limit}")
         return found
 
     def take(self, length: int) -> bytes:
@@ -110,7 +110,7 @@ class Cursor:
         """A length-prefixed UTF-8 name."""
         length = self.u32()
         if length > self.name_limit:
-            raise self.malformed(f"a name has {length} bytes, the limit is {self.name_limit}")
+            raise self.malformed(f"a name has {length} bytes, but the limit is {self.name_limit}")
         raw = self.take(length)
         try:
             return raw.decode("utf-8")

@@ -117,7 +117,8 @@ class StorageEndpoint:
                     raise _too_large(size, limit)
                 await asyncio.to_thread(file.write, data)
         except TimeoutError:
-            raise bad_request(text.answers.body_incomplete(cause="the upload stalled")) from None
+            cause = f"the upload stalled for {self._limits.api_read_stall_ms / 1000:g} s"
+            raise bad_request(text.answers.body_incomplete(cause=cause)) from None
         if request.content_length not in (None, size):
             raise bad_request(text.answers.body_length(found=size, expected=request.content_length))
         return size

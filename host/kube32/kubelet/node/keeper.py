@@ -100,7 +100,10 @@ class Keeper:
                     crowded[container] = worker
                     return
                 reason = error.strerror or str(error)
-            lost.append(f"pod {'/'.join(worker.key)}, container {container.name}: {reason}")
+            lost.append(
+                f"cannot save pod {'/'.join(worker.key)}, container {container.name}, "
+                f"so it will restart without state: {reason}"
+            )
             with suppress(OSError):  # the next life says less then
                 await asyncio.to_thread(kept.refuse, reason)
 

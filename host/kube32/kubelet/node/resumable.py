@@ -36,7 +36,11 @@ def mark(workers: Iterable[PodWorker]) -> None:
         try:
             write_atomic(worker.context.directory / _FILE, orjson.dumps(worker.pod))
         except OSError as error:
-            _LOG.warning("pod %s/%s will not resume without the control plane: %s", *worker.key, error)
+            _LOG.warning(
+                "cannot save the manifest of pod %s/%s, so it will not resume without the control plane: %s",
+                *worker.key,
+                error,
+            )
 
 
 def exist(data_dir: Path) -> bool:

@@ -94,7 +94,11 @@ class KeptState:
             await asyncio.to_thread(sync_directory, self._snapshot.parent)
         except OSError as error:
             # The file is gone, and with it the only other copy: what runs from it has to go on.
-            _LOG.warning("%s may reappear after a power cut: %s", self._snapshot, error.strerror)
+            _LOG.warning(
+                "cannot sync the deletion of %s, so it may reappear after a power loss: %s",
+                self._snapshot,
+                error.strerror,
+            )
 
     async def fill(self, instance: Instance) -> Snapshot:
         """See StateSource. Raises OSError if the snapshot cannot be read now."""

@@ -74,14 +74,14 @@ def test_the_headers_of_a_reply_are_empty_and_compressed_with_the_dictionary() -
 @pytest.mark.parametrize(
     ("sent", "says"),
     [
-        (b"\0\0\0\x03\0\xff\xff\xff", "bytes, the limit is"),
+        (b"\0\0\0\x03\0\xff\xff\xff", "bytes, but the limit is"),
         (control(1, b"\0" * 14, version=2), "version 2"),
         (control(77, b""), "type 77"),
         (control(6, b"\0"), "1 bytes"),
         (control(1, b"\0" * 10 + b"not zlib"), "decompress"),
         (Peer().open(1, {"a": "x" * 100_000}), "more than"),
         (Peer().open(1, {f"h{i}": "" for i in range(100)}), "100 headers"),
-        (b"GET / HTTP/1.1\r\nHost: x\r\n\r\n", "bytes, the limit is"),
+        (b"GET / HTTP/1.1\r\nHost: x\r\n\r\n", "bytes, but the limit is"),
     ],
 )
 def test_what_is_no_spdy_is_refused(sent: bytes, says: str) -> None:

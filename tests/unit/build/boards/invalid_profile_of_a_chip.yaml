@@ -1,4 +1,4 @@
-# : omit profile: a board with this chip detects PSRAM when it boots
+# : remove the field profile: a board with this chip detects PSRAM when it boots
 name: A board
 chip: esp32s3
 profile: board

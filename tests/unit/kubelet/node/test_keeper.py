@@ -145,7 +145,12 @@ async def test_a_pod_that_does_not_fit_on_the_disk_takes_no_room_from_others(
         lambda path: File(disk, path) if path.parent.name == "kept" else path.open("wb"),
     )
     saved, reasons = await save(node)
-    assert (saved, reasons) == (1, ["pod default/large, container main: No space left on device"])
+    assert (saved, reasons) == (
+        1,
+        [
+            "cannot save pod default/large, container main, so it will restart without state: No space left on device"
+        ],
+    )
 
 
 async def test_a_state_that_is_used_is_gone_for_good_before_the_pod_answers(
