@@ -103,7 +103,9 @@ class Clusters:
     async def check_upstream(self) -> None:
         """Raises ConnectionError if another cluster now answers, whose missing objects prove nothing."""
         if await _identity(self.upstream) != self.site_owner.labels[names.PEER]:
-            raise ConnectionError("this address now belongs to a different Kubernetes cluster")
+            raise ConnectionError(
+                "the API server address in --to now belongs to a different Kubernetes cluster"
+            )
 
     def record(self, obj: Obj, reason: str, message: str, kind: str = "Warning") -> None:
         """Records an Event about a Kubernetes object."""

@@ -133,7 +133,9 @@ class Pods:
         elif is_finished(pod) or is_true(pod, names.IN_SITE):
             await self._report(pod, status.failed(pod, "SitePodLost", "the pod no longer exists in the site"))
         elif foreign:
-            cause = Refused("the site has a pod of this name that the bridge did not create")
+            cause = Refused(
+                "the site has a pod of this name that the bridge did not create; delete it or rename this pod"
+            )
             await self._report(pod, status.refused(pod, cause))
         elif not await self._orphans.take_over(pod) and (refusal := await self._write_copy(pod, None)):
             await self._report(pod, status.refused(pod, refusal))

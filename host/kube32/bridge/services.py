@@ -115,7 +115,8 @@ class Services:
         ports = spec_of(service).get("ports") or []
         if spec_of(service).get("clusterIP") in (None, "None"):
             self._warn(
-                service, "its pods have no IP addresses, so only a Service with a cluster IP can reach them"
+                service,
+                "pods in a site have no IP addresses, so only a Service with a cluster IP can reach them",
             )
             return []
         if ipaddress.ip_address(self._published).is_loopback:
@@ -125,7 +126,7 @@ class Services:
             )
             return []
         if any(port["protocol"] != "TCP" for port in ports):
-            self._warn(service, "only TCP ports are forwarded to its pods")
+            self._warn(service, "only the Service's TCP ports are forwarded to the site")
         return [port.get("name", "") for port in ports if port["protocol"] == "TCP"]
 
     async def _publish(self, service: Obj, pods: list[Obj], ports: list[str], existing: Obj | None) -> None:

@@ -106,7 +106,10 @@ def _check_volumes(pod: Obj) -> None:
     for volume in spec_of(pod).get("volumes") or ():
         projected = {kind for source in _projections(volume) for kind in source}
         if kinds := (volume.keys() - _VOLUME_FIELDS) | (projected - _PROJECTIONS):
-            raise Refused(f'volume "{volume["name"]}": {min(kinds)} is not available in a site')
+            raise Refused(
+                f'volume "{volume["name"]}": {min(kinds)} is not supported in a site; '
+                "use configMap, secret, downwardAPI or emptyDir"
+            )
 
 
 def _projections(volume: Obj) -> list[Obj]:
@@ -177,7 +180,7 @@ def images_of(pod: Obj) -> dict[str, str]:
 def changes(pod: Obj, existing: Obj, owner: Owner) -> Obj:
     """Returns the strategic merge patch that updates a copy; {} if it is current. Raises Refused."""
     if spec_of(pod).get("ephemeralContainers"):
-        raise Refused("spec.ephemeralContainers is not available in a site")
+        raise Refused("a site does not support spec.ephemeralContainers")
     wanted = annotation(pod, names.SITE_NODE)
     if (None if wanted is None else _node_selector(wanted)) != spec_of(existing).get("nodeSelector"):
         raise Refused(f"annotation {names.SITE_NODE} cannot be changed on an existing pod; recreate the pod")

@@ -20,7 +20,11 @@ from kube32.contract import NAMES
     metavar="FILE.k32s|-|json",
     help="Write the snapshot to a file, a pipe or stdout (-), or print the Checkpoint as JSON.",
 )
-@click.option("--keep", is_flag=True, help="Keep the Checkpoint until it is deleted (default: one hour).")
+@click.option(
+    "--keep",
+    is_flag=True,
+    help="Keep the Checkpoint until you delete it (default: it expires after one hour).",
+)
 @click.pass_context
 def checkpoint(context: click.Context, pod: str, output: str, keep: bool) -> None:
     """Save the state of a running pod.
@@ -65,7 +69,7 @@ def checkpoint(context: click.Context, pod: str, output: str, keep: bool) -> Non
         elif status.get("expiresAt"):
             keep_it = f"kubectl annotate checkpoint {name} {NAMES.ann_keep}=true"
             sooner = "or sooner if the snapshot pool is full"
-            print(f"it will be deleted at {status['expiresAt']}, {sooner}. To keep it: {keep_it}")
+            print(f"the Checkpoint will be deleted at {status['expiresAt']}, {sooner}. To keep it: {keep_it}")
         return 0
 
     run_in_cluster(context.obj, verb)

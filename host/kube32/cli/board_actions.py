@@ -132,7 +132,7 @@ def check_condition(kind: str, value: str) -> None:
     if kind == "text" and not (value.strip() and re.fullmatch("[ -~]+", value)):
         raise CliError(f"the screen cannot show {value!r}: give printable ASCII")
     if kind == "led" and not re.fullmatch("#?[0-9a-fA-F]{6}", value):
-        raise CliError(f"{value!r} is not a color such as ff0000")
+        raise CliError(f"{value!r} is not a color; give six hex digits, such as ff0000")
     if kind == "pin" and not re.fullmatch(f"[0-9]+=({'|'.join(LEVELS)})", value):
         raise CliError(f"{value!r} is not PIN=0 or PIN=1")
 

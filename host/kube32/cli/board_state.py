@@ -50,7 +50,7 @@ def _rows(state: Obj) -> Iterator[tuple[str, str, list[str]]]:
 
 def _pin(pin: Obj, state: Obj) -> str:
     if pin["mode"] == "pwm":
-        return f"pwm {pin['hz']} Hz, {pin['duty'] / 65535:.0%}"
+        return f"pwm {pin['hz']} Hz, {pin['duty'] / 65535:.0%} duty"
     if pin["mode"] == "adc" and "adc" in state:
         return f"adc {state['adc'][str(pin['pin'] - 1)]}"
     return f"{pin['mode']}, {'high' if pin['level'] else 'low'}" if "level" in pin else str(pin["mode"])

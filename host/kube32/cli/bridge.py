@@ -33,7 +33,7 @@ def _address(value: str) -> str:
     with suppress(ValueError):
         if not (address := ipaddress.ip_address(value)).is_unspecified:
             return str(address)
-    raise click.BadParameter(f'"{value}" is not the IP address of one interface')
+    raise click.BadParameter(f'"{value}" is not a specific IP address; give the address of one interface')
 
 
 def _ports(value: str) -> range:
@@ -48,9 +48,9 @@ def _node_label(value: str) -> tuple[str, str]:
 
     key, equals, content = value.partition("=")
     if not (key and equals) or "," in content:
-        raise click.BadParameter(f'"{value}" is not one KEY=VALUE')
+        raise click.BadParameter(f'"{value}" is not one KEY=VALUE pair; repeat the option for each label')
     if key in (names.SITE, names.PEER):
-        raise click.BadParameter(f"the bridge sets {key} itself")
+        raise click.BadParameter(f"the bridge sets the label {key} itself")
     return key, content
 
 
@@ -113,7 +113,7 @@ def _address_toward(server: str) -> str:
     default="28000-28999",
     show_default=True,
     metavar="FIRST-LAST",
-    help="Ports to listen on, one for each Service.",
+    help="Port range for forwarding Service traffic to the site's pods.",
 )
 @click.option(
     "--apiserver-name",
@@ -125,7 +125,7 @@ def _address_toward(server: str) -> str:
 @click.option(
     "--client-ca",
     type=PATH,
-    help="CA of the API server's client certificate (default: the cluster's client CA).",
+    help="PEM file with the CA of the API server's client certificate (default: the cluster's client CA).",
 )
 @click.option(
     "--tls-cert",

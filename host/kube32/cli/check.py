@@ -92,12 +92,13 @@ def _warnings(data: bytes, info: ModuleInfo) -> list[str]:
     sizes = function_sizes(data, info)
     if (largest := max(sizes, default=0)) > _BOARD_FUNCTION_BYTES:
         found.append(
-            f"a function has {largest} bytes of code: more than {_BOARD_FUNCTION_BYTES} may not fit the RAM "
-            "of a board without PSRAM; inline less"
+            f"a function has {largest} bytes of code: more than {_BOARD_FUNCTION_BYTES} bytes may not fit in the RAM "
+            "of a board without PSRAM; reduce inlining or split the function"
         )
     if len(sizes) > _BOARD_FUNCTIONS:
         found.append(
-            f"{len(sizes)} functions: more than {_BOARD_FUNCTIONS} may not fit the RAM of a board without PSRAM"
+            f"the module has {len(sizes)} functions: more than {_BOARD_FUNCTIONS} may not fit in the RAM "
+            "of a board without PSRAM"
         )
     return found
 
@@ -117,10 +118,11 @@ def show(facts: Obj) -> None:
         "memory": pages,
         "min. memory": facts.get("minimumMemoryBytes")
         and f"{facts['minimumMemoryBytes'] // 1024} KiB ({facts['minimumMemoryBasis']})",
-        "constructors": facts["constructor"] and f"{facts['constructor']}, once, unless the pod is restored",
+        "constructors": facts["constructor"]
+        and f"{facts['constructor']} runs once at startup, but not after a restore",
         "WASI": ", ".join(facts["wasi"]),
         "WASI stubs": unsupported
-        and f"{unsupported}: a call returns an error; WASI has no files or sockets here",
+        and f"{unsupported}: a call returns an error; Kube32 has no WASI files or sockets",
         "on exit": "a Deployment restarts it; to run it once, use kube32-cli push and kubectl create job"
         if "_start" in facts["exports"]
         else "",

@@ -85,7 +85,7 @@ def _if_stopped(access: ClusterAccess) -> str:
     name = access.context.removeprefix("kube32-")
     if name == access.context or not access.server.startswith("https://127.0.0.1:"):
         return ""
-    return f"; if it is stopped: kube32-sim start {name}"
+    return f"; if the cluster is stopped, run kube32-sim start {name}"
 
 
 def run_in_cluster(

@@ -102,7 +102,7 @@ def inspect(file: str, output: str) -> None:
         print(f"workers   {', '.join(workers) or '<none>'}")
         print(f"users     {', '.join(users) or '<none>'}")
         print(f"objects   {', '.join(f'{count} {kind}' for kind, count in kinds.items())}")
-        print(f"modules   {len(found.module_sizes)}, {sum(found.module_sizes.values())} bytes")
+        print(f"modules   {len(found.module_sizes)} ({sum(found.module_sizes.values())} bytes in total)")
         return 0
 
     run_verb(verb)
@@ -132,7 +132,10 @@ def restore(
 
     def verb() -> int:
         if name and not is_dns_subdomain(name, CONSTANTS.node_name_chars):
-            raise CliError(f'--name "{name}" is not a valid node name')
+            raise CliError(
+                f'--name "{name}" is not a valid node name: use lowercase letters, digits, "-" and ".", '
+                f"at most {CONSTANTS.node_name_chars} characters"
+            )
         psram_bytes = _psram_of(board) if board else 0
         with _refusals(), archive.opened(file) as found:
             used = folder.check(data_dir, replace=replace)

@@ -33,7 +33,9 @@ from kube32.cli.words import in_front, of_another, plain_name
 @click.option(
     "--kubeconfig", type=PATH, help="Path to the kubeconfig (default: $KUBECONFIG or ~/.kube/config)."
 )
-@click.option("--context", "cluster", default="", help="Kubeconfig context to use.")
+@click.option(
+    "--context", "cluster", default="", help="Kubeconfig context to use (default: the current context)."
+)
 @click.option("-n", "--namespace", default="", help="Namespace (default: from the context).")
 @click.version_option(__version__, message="kube32-cli %(version)s")
 @click.pass_context
@@ -149,7 +151,7 @@ app.add_command(journal_app)
     "--role",
     default="",
     metavar="view|edit|admin|cluster-admin",
-    help="ClusterRole to bind to the user.",
+    help="ClusterRole to bind to the user (default: none).",
 )
 @click.option("--group", multiple=True, metavar="G", help="Group to add the user to; repeatable.")
 @click.option("-n", "--namespace", default="", metavar="NS", help="Bind the role in this namespace only.")
@@ -306,7 +308,7 @@ def node_logs(context: click.Context, name: str, follow: bool) -> None:
 
 @nodes_app.command("remove")
 @click.argument("name")
-@click.option("--no-drain", is_flag=True, help="Revoke at once, without migrating the node's pods.")
+@click.option("--no-drain", is_flag=True, help="Remove the node immediately, without migrating its pods.")
 @click.option(
     "--timeout",
     type=click.FloatRange(0),

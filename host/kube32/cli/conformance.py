@@ -25,7 +25,10 @@ from kube32.formats.disk import write_atomic
 )
 @click.option("--junit", type=PATH, metavar="FILE", help="Write a JUnit XML report.")
 @click.option(
-    "--only", multiple=True, metavar="PATTERN", help="Run an area, a scenario or a shell pattern; repeatable."
+    "--only",
+    multiple=True,
+    metavar="PATTERN",
+    help="Run only the areas or scenarios that match this name or glob (see --list); repeatable.",
 )
 @click.option(
     "--scenarios",
@@ -49,13 +52,14 @@ from kube32.formats.disk import write_atomic
     "--fault",
     default="",
     metavar="COMMAND",
-    help="Also run the fault matrix. The shell command receives an action and node names.",
+    help="Also run the fault injection scenarios. This shell command causes each fault: it receives an action, "
+    "such as power-cut or link-down, and node names.",
 )
 @click.option(
     "--fault-seed",
     type=click.IntRange(0),
     metavar="N",
-    help="Run only four cells of the fault matrix. Eight successive seeds cover it.",
+    help="With --fault: run only the four fault scenarios that this seed selects. Eight successive seeds cover all 32.",
 )
 @click.option(
     "--timeout",

@@ -37,7 +37,8 @@ def _find(target: Target, name: str) -> int:
     tls = access.ssl_context
     if tls is None or tls.verify_mode != ssl.CERT_REQUIRED:
         raise CliError(
-            f"context {access.context} does not verify its server, so no new address can be trusted"
+            f"context {access.context} does not verify the server's certificate, so no new address can be trusted; "
+            "use a context with an https server and without insecure-skip-tls-verify"
         )
     file, cluster = cluster_entry(target.kubeconfig, access.context)
     port, failures = urlsplit(access.server).port or 443, []
@@ -47,7 +48,9 @@ def _find(target: Target, name: str) -> int:
             with socket.create_connection((address, port), _HANDSHAKE_S) as connection:
                 tls.wrap_socket(connection, server_hostname=NAMES.api_server_name).close()
         except ssl.SSLCertVerificationError:
-            failures.append(f"{server} is not the control plane of {access.context}")
+            failures.append(
+                f"{server} is not the control plane of {access.context}: its certificate failed verification"
+            )
         except OSError as error:
             failures.append(f"cannot connect to {server}: {error.strerror or error}")
         else:

@@ -220,7 +220,11 @@ def plan(nodes: Iterable[Standing], images: Sequence[FirmwareImage], *, older: b
         if not alike:
             steps.append(Step(node, None, f"there is no image for {node.kind}"))
         elif fitting is None:  # another board's image would remove this one's drivers
-            why = f"there is no image for the board {node.board}" if node.board else "its board is unknown"
+            why = (
+                f"there is no image for the board {node.board}"
+                if node.board
+                else "the node's board type is unknown"
+            )
             steps.append(
                 Step(
                     node,

@@ -282,7 +282,9 @@ def salvage(path: Path, new: Path, profile: str = "") -> tuple[int, str]:
     block = LIMITS.journal_revision_block
     reserve = max(resolve(found).next_revision for found in runs) + (1 + lost) * block
     if reserve > _MOST_REVISION - block:
-        raise CliError(f"{path} records the impossible revision {reserve}", 1)
+        raise CliError(
+            f"{path} is corrupt: its next revision, {reserve}, is out of range; nothing was written", 1
+        )
     _write_new(new, geometry, writes, reserve)
     return sum(not write.key.startswith(FILES_PREFIX) for write in writes), profile
 

@@ -42,7 +42,7 @@ def _print(lines: Iterable[str]) -> None:
 
 @journal_app.command()
 @_file
-@click.option("--live", is_flag=True, help="Print live objects only.")
+@click.option("--live", is_flag=True, help="Print only current objects, without old versions and deletions.")
 @click.option("--keys", is_flag=True, help="Print keys without values.")
 @click.option("--show-secrets", is_flag=True, help="Print the values of Secrets and of a board's files.")
 def dump(file: Path, live: bool, keys: bool, show_secrets: bool) -> None:
@@ -114,11 +114,17 @@ def _lines(facts: Obj) -> list[str]:
         f"live       {facts['liveKeys']} objects, {facts['liveBytes']}{capacity} bytes",
         f"           {', '.join(names) or 'none'}",
         *(f"           {key}  {size} bytes" for key, size in facts["biggest"]),
-        f"sectors    {facts['sectorsUsed']} of {facts['sectors']} used, numbers {facts['tail']} to {facts['head']}",
+        f"sectors    {facts['sectorsUsed']} of {facts['sectors']} used, "
+        f"sequence numbers {facts['tail']} to {facts['head']}",
         f"records    {', '.join(records) or 'none'}",
         f"revision   {facts['nextRevision']} will be the first after the next boot",
         f"erases     {erases['least']} to {erases['most']} per sector",
-        f"life       {'unknown: the records span too little time' if life is None else f'{life} years at this rate'}",
+        "life       "
+        + (
+            "unknown: the records span too little time"
+            if life is None
+            else f"{life} years at this write rate"
+        ),
         f"faults     {facts['faults']} (unfinished commits: {facts['torn']})",
     ]
 
@@ -129,7 +135,8 @@ def _lines(facts: Obj) -> list[str]:
 @click.option(
     "--profile",
     default="",
-    help="Profile that sets the size of NEW (default: inferred from FILE, otherwise sim).",
+    help="Limits profile that sets the size of NEW: laptop, sim, board-psram or board "
+    "(default: inferred from FILE, otherwise sim).",
 )
 def salvage(file: Path, to: Path, profile: str) -> None:
     """Copy all readable objects into a new journal.

@@ -108,7 +108,10 @@ def container_of(pod: Obj, name: str) -> Obj:
     for container in containers:
         if name in (module_of(str(container.get("image", ""))), container.get("name")):
             return container
-    raise CliError(f"none of the {len(containers)} containers has the image {NAMES.image_prefix}{name}")
+    raise CliError(
+        f"cannot tell which of the pod's {len(containers)} containers runs the module: "
+        f"set the image of one to {NAMES.image_prefix}{name}"
+    )
 
 
 def _grant(container: Obj, needs: Needs, hardware: str, annotations: Obj) -> None:
@@ -140,7 +143,7 @@ def _devices(hardware: str) -> dict[str, str]:
     for entry in hardware.replace(",", " ").split():
         device, _, count = entry.partition("=")
         if count and not count.isdigit():
-            raise CliError(f'--hardware "{entry}": "{count}" is not a number')
+            raise CliError(f'--hardware "{entry}": the count "{count}" is not a whole number')
         pin = device.startswith(("gpio", "adc", "i2c", "uart", "rmt"))
         prefix = "" if "/" in device else "esp32.io/" if pin else "hardware.kube32.io/"
         found[f"{prefix}{device}"] = count or "1"

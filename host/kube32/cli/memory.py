@@ -26,7 +26,7 @@ def check_limit(name: str, limit: int | None, minimum: MinimumMemory) -> None:
         )
     if limit < minimum.recommended and minimum.is_exact:
         print(
-            f"kube32-cli: warning: with the memory limit {quantity(limit)}, {name} may fail to allocate; {advice}",
+            f"kube32-cli: warning: with the memory limit {quantity(limit)}, {name} may run out of memory; {advice}",
             file=sys.stderr,
         )
 

@@ -21,7 +21,11 @@ from kube32.formats.objects import Obj
     metavar="KEY=VALUE",
     help="Label that the target node must have; repeatable.",
 )
-@click.option("--dry-run", is_flag=True, help="List the eligible nodes, and why the others are not.")
+@click.option(
+    "--dry-run",
+    is_flag=True,
+    help="Show which nodes are eligible, and why the others are not, without migrating.",
+)
 @click.option("--cancel", is_flag=True, help="Cancel the pod's migration and roll it back.")
 @output_option
 @click.pass_context
@@ -48,7 +52,7 @@ def move(
         if to and labels:
             raise CliError("give --to or --selector, not both")
         if cancel and (to or labels or dry_run):
-            raise CliError("--cancel cannot be combined with other options")
+            raise CliError("--cancel cannot be combined with --to, --selector or --dry-run")
         target: Obj = {"nodeSelector": labels} if labels else {}
         if to:
             target = {"nodeName": plain_name("Node", to)}

@@ -17,7 +17,9 @@ def mqtt() -> None:
 @mqtt.command()
 @click.argument("url", metavar="mqtt[s]://HOST[:PORT]")
 @click.option("-u", "--username", default="", help="User name at the broker. Prompts for its password.")
-@click.option("--password-stdin", is_flag=True, help="Read the password from standard input instead.")
+@click.option(
+    "--password-stdin", is_flag=True, help="Read the password from standard input instead of prompting."
+)
 @click.option(
     "--ca",
     type=PATH,
@@ -29,13 +31,13 @@ def mqtt() -> None:
     "name",
     default="",
     metavar="NAME",
-    help="The cluster's name in topics (default: as before, or the control plane's node name).",
+    help="The cluster's name in topics (default: the previous setting, or the control plane's node name).",
 )
 @click.option(
     "--discovery-prefix",
     default="",
     metavar="PREFIX",
-    help=f"Home Assistant's discovery prefix (default: as before, or {WORDS['default_discovery_prefix']}).",
+    help=f"Home Assistant's discovery prefix (default: the previous setting, or {WORDS['default_discovery_prefix']}).",
 )
 @click.option(
     "--keepalive",

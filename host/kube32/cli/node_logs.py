@@ -72,7 +72,9 @@ async def _read(cluster: Cluster, name: str) -> Obj:
         if not error.is_not_found:
             raise
     await cluster.check_node(name)
-    raise CliError(f"node {name} does not serve its log: update it to this release", 1)
+    raise CliError(
+        f"node {name} does not serve its log: update the node to the same release as kube32-cli", 1
+    )
 
 
 def _note(message: str) -> None:

@@ -72,7 +72,8 @@ def _typed(verb: str, folder: Path) -> str:
     default="http",
     show_default=True,
     metavar="|".join(TEMPLATES),
-    help="An HTTP service, a Cardputer app with screen and keys, a pod that reads a sensor, or a Device driver.",
+    help="Project template: an HTTP service, a Cardputer app with screen and keys, "
+    "a pod that reads a sensor, or a Device driver.",
 )
 def new(folder: Path, lang: str, template: str = "http") -> None:
     """Create a project in DIR."""

@@ -33,7 +33,7 @@ def ui(context: click.Context, port: int, no_browser: bool) -> None:
         try:
             sock = listen(port)
         except OSError as error:
-            raise CliError(f"--port {port}: {os.strerror(error.errno or 0)}; choose another one") from None
+            raise CliError(f"--port {port}: {os.strerror(error.errno or 0)}; choose another port") from None
         stop = asyncio.Event()
         for number in (signal.SIGINT, signal.SIGTERM):
             with suppress(NotImplementedError):  # Windows, where Ctrl-C interrupts

@@ -47,7 +47,7 @@ def test_a_deleted_pod_comes_back_from_a_file_and_goes_on(cluster: SimCluster, t
 
 def test_a_checkpoint_restores_and_says_how_long_it_stays(cluster: SimCluster) -> None:
     counter(cluster, "hourly")
-    assert "it will be deleted at " in cluster.cli("checkpoint", "hourly")
+    assert "the Checkpoint will be deleted at " in cluster.cli("checkpoint", "hourly")
     kept = json.loads(cluster.cli("checkpoint", "hourly", "--keep", "-o", "json"))["metadata"]["name"]
     table = cluster.kubectl("get", "checkpoints", "-o", "wide")
     rows = {row.split()[0]: row for row in table.splitlines() if row.startswith("hourly-save-")}

@@ -93,7 +93,9 @@ TICK = '(func (export "k32_tick") (param i32) {})'
             "warning       a function has 50002 bytes",
             id="large function",
         ),
-        pytest.param(START + "(func)" * 2000, "warning       2001 functions", id="many functions"),
+        pytest.param(
+            START + "(func)" * 2000, "warning       the module has 2001 functions", id="many functions"
+        ),
         (START, "on exit       a Deployment restarts it"),
         (imported("fd_close", "i32") + START, "WASI          fd_close\n"),
         (

@@ -92,7 +92,7 @@ def test_a_folders_manifest_stays_but_for_what_is_missing(file: Path) -> None:
 def test_what_is_wrong_is_named(file: Path) -> None:
     folder = file.parents[1]
     assert "--port 70000" in refused(str(file), "--port", "70000")
-    assert '"x" is not a number' in refused(str(file), "--hardware", "led=x")
+    assert '"x" is not a whole number' in refused(str(file), "--hardware", "led=x")
     (folder / "main.c").write_text("")
     (folder / "pod.yaml").write_text("{apiVersion: v1, kind: ConfigMap, metadata: {name: asker}}")
     assert "no object is a Pod" in refused(str(folder))

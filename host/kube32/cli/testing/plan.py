@@ -128,7 +128,7 @@ def _steps(node: yaml.Node, section: str, file: Path) -> list[Step]:
         action = step.action
         if section == "setup" and not (isinstance(action, Input) and action.is_wiring):
             raise error_at(
-                item, "setup runs before the pod starts, so it takes only plug, unplug, set and pin"
+                item, "setup runs before the pod starts, so it accepts only plug, unplug, set and pin steps"
             )
         if isinstance(action, Screenshot):
             if action.name in names:

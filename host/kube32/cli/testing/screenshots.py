@@ -34,7 +34,9 @@ def read_reference(file: Path) -> bytes:
     except OSError as error:
         raise CliError(f"{file}: {error.strerror}; {advice}") from None
     except (ValueError, TextError):
-        raise CliError(f"{file} is not a screenshot as kube32-cli saves it; {advice}") from None
+        raise CliError(
+            f"{file} is not a screenshot saved by kube32-cli, or has been re-encoded; {advice}"
+        ) from None
 
 
 def difference(ours: bytes, theirs: bytes) -> str:
