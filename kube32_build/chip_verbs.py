@@ -39,7 +39,7 @@ def render_board(board: Board, output: Path | None, link: bool) -> None:
     "source",
     type=_PATH,
     metavar="FOLDER",
-    help="Build directory (default: that of kube32-build build).",
+    help="Build directory to package (default: the last build for BOARD).",
 )
 @click.option(
     "-o",

@@ -83,7 +83,7 @@ def _command(environment: Mapping[str, str], folder: Path) -> list[str]:
     older_python = pio.fallback_python(program) if program else None
     if not _has_platform(environment) and (why := _unreachable(REGISTRY)):
         raise BuildError(
-            f"PlatformIO's {'@'.join(PLATFORM)} is not on this computer, and its registry cannot be reached: {why}.\n"
+            f"PlatformIO's {'@'.join(PLATFORM)} is not installed, and its registry cannot be reached: {why}.\n"
             f"The project is in {folder}. Build it there with `idf.py build` of ESP-IDF {IDF_VERSION}, or take it to "
             "a computer with internet and use `pio run`."
         )

@@ -77,7 +77,7 @@ class Stack:
         """The path without those functions that hardly count."""
         large = [one for one in self.path if int(one.rpartition(" ")[2]) * _TOLD >= self.bytes]
         rest = len(self.path) - len(large)
-        return " > ".join(large) + (f" and {rest} smaller ones" if rest else "")
+        return " > ".join(large) + (f" and {rest} smaller frames" if rest else "")
 
 
 @dataclass(frozen=True, slots=True)
@@ -162,7 +162,7 @@ def _read(program: Path, regions: dict[str, tuple[int, int]]) -> tuple[dict[str,
                             place = (one["st_value"], one["st_size"])
                             symbols[place] = Symbol(one.name, one["st_size"], region)
     except (ELFError, OSError) as error:
-        raise BuildError(f"{program} is not an ELF file: {error}") from None
+        raise BuildError(f"{program} cannot be read as an ELF file: {error}") from None
     return dict(sorted(sizes.items())), list(symbols.values())
 
 
@@ -234,7 +234,9 @@ def report(found: Sizes, changes: dict[str, int] | None) -> str:
     lines += [f"{found.static_ram:9}  static internal SRAM"]
     lines += [f"{size:9}  {name}" for name, size in found.regions.items()]
     for task, stack in found.stacks.items():
-        lines.append(f"{stack.bytes:9}  stack of {task}, which has {stack.stack_bytes}: {stack.told()}")
+        lines.append(
+            f"{stack.bytes:9}  worst-case stack use of task {task} (of {stack.stack_bytes} bytes): {stack.told()}"
+        )
     if not found.stacks:
         lines.append("stacks are not checked: call graphs are missing; make a clean build without ccache")
     for title, rows in (

@@ -133,7 +133,7 @@ def check(board: Board, contents: dict[Part, bytes]) -> None:
         )
     programs = {part: content for part, content in contents.items() if part.offset in slots}
     if (end := max(part.offset + len(content) for part, content in contents.items())) > board.flash_bytes:
-        raise BuildError(f"the parts end at {end:#x}, beyond the flash of {board.id}")
+        raise BuildError(f"the firmware ends at {end:#x}, beyond the flash of {board.id}")
     if not programs:
         raise BuildError("no partition has an application image")
     for part, content in contents.items():
@@ -142,15 +142,15 @@ def check(board: Board, contents: dict[Part, bytes]) -> None:
         if len(content) <= _CHIP_AT or content[0] != _MAGIC:
             raise BuildError(f"{part.path} is not an ESP application image")
         if (chip := _CHIPS.get(content[_CHIP_AT], f"chip {content[_CHIP_AT]}")) != board.chip:
-            raise BuildError(f"{part.path} is for {chip}, and {board.id} has {board.chip}")
+            raise BuildError(f"{part.path} is for {chip}, but {board.id} has {board.chip}")
         if part not in programs and part.offset != BOOTLOADER_AT[chip]:
             raise BuildError(
-                f"{part.path} is listed at {part.offset:#x}, and an {chip} boots from {BOOTLOADER_AT[chip]:#x}"
+                f"{part.path} is listed at {part.offset:#x}, but an {chip} boots from {BOOTLOADER_AT[chip]:#x}"
             )
         if problem := firmware_image.damage(content) or missing_signature(content):
             raise BuildError(f"{part.path} {problem}")
         if (kind := firmware_image.kind_of(content)) not in ("", board.firmware_kind):
-            raise BuildError(f"{part.path} was built for {kind}, and {board.id} needs {board.firmware_kind}")
+            raise BuildError(f"{part.path} was built for {kind}, but {board.id} needs {board.firmware_kind}")
         if part in programs and (more := len(content) - slots[part.offset].size) > 0:
             slot = slots[part.offset]
             raise BuildError(

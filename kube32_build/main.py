@@ -171,7 +171,12 @@ def set_up_toolchain() -> None:
 
 @app.command("emulate", context_settings={"ignore_unknown_options": True, "allow_interspersed_args": False})
 @click.argument("arguments", nargs=-1, metavar="[SUBCOMMAND ...]")
-@click.option("--icount", "count", is_flag=True, help="Derive the clock from the instruction count.")
+@click.option(
+    "--icount",
+    "count",
+    is_flag=True,
+    help="Derive the emulated clock from the instruction count, and print that count at exit.",
+)
 def emulate_core(arguments: Sequence[str], count: bool) -> None:
     """Run k32core on an emulated Xtensa.
 
@@ -190,7 +195,7 @@ def emulate_core(arguments: Sequence[str], count: bool) -> None:
     "source",
     type=_PATH,
     metavar="FOLDER",
-    help="Build directory (default: that of kube32-build build).",
+    help="Build directory to measure (default: the last build for BOARD).",
 )
 @click.option(
     "--against", type=_PATH, metavar="FILE", help="Compare with the --json output of another build."

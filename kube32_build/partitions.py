@@ -241,7 +241,10 @@ def _faults(partitions: list[Partition], flash_bytes: int, worker_only: bool) ->
     listed = [one for one in partitions if one.kind not in _PRIMARY]
     for one in listed:
         if one.offset < _FIRST:
-            yield one.line, f"{one.name} begins at {one.offset:#x}, before the end of this table, {_FIRST:#x}"
+            yield (
+                one.line,
+                f"{one.name} begins at {one.offset:#x}, before the end of the partition table at {_FIRST:#x}",
+            )
     for before, after in pairwise(placed):
         if after.offset < before.end:
             yield (
@@ -275,14 +278,17 @@ def _missing(partitions: list[Partition], worker_only: bool) -> Iterator[tuple[i
     by_name = {one.name: one for one in partitions}
     last = partitions[-1].line
     if "journal" not in by_name:
-        yield last, "there is no partition named journal"
+        yield last, "the firmware needs a partition named journal"
         return
     journal, (type_name, subtype, offset) = by_name["journal"], JOURNAL
     size = limits_for("board").journal_bytes
     if worker_only:
         least = _WORKER_JOURNAL_MIN_BYTES
         if (journal.type, journal.subtype) != (_TYPES[type_name], subtype) or journal.size < least:
-            yield journal.line, f"journal must be {type_name}, {subtype:#x}, with at least {least:#x} bytes"
+            yield (
+                journal.line,
+                f"journal must have type {type_name}, subtype {subtype:#x} and a size of at least {least:#x} bytes",
+            )
     elif (journal.type, journal.subtype, journal.offset, journal.size) != (
         _TYPES[type_name],
         subtype,
@@ -291,8 +297,8 @@ def _missing(partitions: list[Partition], worker_only: bool) -> Iterator[tuple[i
     ):
         yield (
             journal.line,
-            f"journal must be {type_name}, {subtype:#x}, at {offset:#x}, with {size:#x} bytes, as the firmware "
-            "expects",
+            f"journal must have type {type_name}, subtype {subtype:#x}, offset {offset:#x} and size {size:#x}, "
+            "as the firmware expects",
         )
     slots = [one for one in partitions if one.type == 0 and 0x10 <= one.subtype < 0x20]
     if not {"app, ota_0", "app, ota_1"} <= {slot.kind for slot in slots if slot.size}:

@@ -78,7 +78,10 @@ def install(python: Python) -> list[str]:
     program = venv / ("Scripts/python.exe" if sys.platform == "win32" else "bin/python")
     with alone(place):
         if not (program.exists() and record.exists() and record.read_text(encoding="utf-8") == wanted):
-            print(f"PlatformIO needs an older Python: installing it for {python} in {venv}", file=sys.stderr)
+            print(
+                f"PlatformIO needs an older Python: installing PlatformIO for {python} in {venv}",
+                file=sys.stderr,
+            )
             record.unlink(missing_ok=True)
             run([*python.command, "-m", "venv", "--clear", str(venv)])
             run([str(program), "-m", "pip", "install", "--quiet", "--disable-pip-version-check", wanted])

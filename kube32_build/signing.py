@@ -40,7 +40,9 @@ def create_key(path: Path) -> None:
     try:
         os.close(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))
     except FileExistsError:
-        raise BuildError(f"{path} exists and was not replaced, because boards may depend on it") from None
+        raise BuildError(
+            f"{path} exists and was not replaced, because boards may depend on it; choose another file name"
+        ) from None
     try:
         write_atomic(path, pem)
     except BaseException:
@@ -62,7 +64,9 @@ def load_key(path: Path) -> SigningKey:
     except OSError as error:
         raise BuildError(f"{path}: cannot be read: {error.strerror}") from None
     except TypeError:
-        raise BuildError(f"{path} has a passphrase, which espsecure does not support") from None
+        raise BuildError(
+            f"{path} has a passphrase, which espsecure does not support; use an unencrypted key"
+        ) from None
     except (TextError, ValueError, UnsupportedAlgorithm):
         raise BuildError(f"{path} is not a private key in PEM format") from None
     if not isinstance(key, rsa.RSAPrivateKey) or key.key_size != _KEY_BITS:
@@ -90,7 +94,7 @@ def signed(content: bytes, key: SigningKey, name: Path) -> bytes:
     """
     if not firmware_signature.can_verify(content):
         raise BuildError(
-            f"{name} was built without signature verification, so a node would accept any firmware after it: "
+            f"{name} was built without signature verification, so a node that runs it would accept any firmware: "
             "build it with kube32-build build --signing-key"
         )
     if firmware_signature.modulus(content) == key.modulus:

@@ -154,7 +154,7 @@ def _extract(source: dict[str, Any]) -> None:
 def _different(archive: Path, member: str, data: bytes, digest: str) -> str:
     """The message about a file whose digest is not the expected one."""
     return (
-        f"{archive.name}: {member} has SHA-256 {hashlib.sha256(data).hexdigest()}, and {digest} was expected. "
+        f"{archive.name}: {member} has SHA-256 {hashlib.sha256(data).hexdigest()}, but {digest} was expected. "
         f"If a new point release of Debian {_DATA['release']} changed it, look at the change and put the new digest "
         "into kube32_build/toolchain.yaml"
     )
@@ -172,7 +172,7 @@ def _source_package(name: str) -> Path:
     if CACHE / "apt" / name not in found:
         raise BuildError(
             f"apt-get downloaded {', '.join(path.name for path in found) or 'no archive'} for the source "
-            f"package {package}, and {name} was expected: Debian {release} has a new version; put it into "
+            f"package {package}, but {name} was expected: Debian {release} has a new version; put it into "
             "kube32_build/toolchain.yaml with the digests of its files"
         )
     return CACHE / "apt" / name

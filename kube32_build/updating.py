@@ -92,7 +92,7 @@ def _given(source: str | Path | None, sha256: str) -> FirmwareImage | None:
     """The image that --image names: a program, or the one in an archive. Raises CliError, DeviceError, ImageError."""
     if source is None or not _is_archive(Location(str(source))):
         if sha256:
-            raise CliError("--sha256 needs an image archive to verify")
+            raise CliError("--sha256 needs an image archive to verify: give one with --image")
         return None if source is None else image_of(Path(source))
     found = firmware.load(source, sha256)
     slots = {one.offset for one in found.partitions if one.type == 0}
@@ -171,7 +171,7 @@ def _built(node: Standing, known: Sequence[Board], name: str) -> Path:
         raise CliError(f"nothing is built for {node.node}: run {_command(fitting)}, or give --image FILE")
     if len(built) > 1:
         raise CliError(
-            f"node {node.node} does not report its board, and {' and '.join(built)} are built: give --image FILE"
+            f"node {node.node} does not report its board, and builds exist for {' and '.join(built)}: give --image FILE"
         )
     return max(built.popitem()[1], key=lambda place: place.stat().st_mtime)
 

@@ -24,7 +24,7 @@ class Program:
         try:
             self._elf = ELFFile(BytesIO(path.read_bytes()))
         except (OSError, ELFError) as error:
-            raise DeviceError(f"{path} is not an ELF file: {error}", Exit.INPUT) from None
+            raise DeviceError(f"{path} cannot be read as an ELF file: {error}", Exit.INPUT) from None
         self._functions = sorted(self._read_functions())
 
     def _read_functions(self) -> Iterator[tuple[int, int, str]]:
@@ -48,7 +48,7 @@ class Program:
         """Function, file and line of an address, as far as they are known."""
         name = next(
             (name for start, size, name in self._functions if start <= address < start + size),
-            "not a function in this file",
+            "not a function in the ELF file",
         )
         return f"{address:#x} {name}{self._line(address)}"
 

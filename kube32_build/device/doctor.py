@@ -48,7 +48,9 @@ def _esptool() -> Finding:
     return Finding(
         "esptool",
         version,
-        "" if numbers >= _ESPTOOL else f"{'.'.join(map(str, _ESPTOOL))} is needed: {install}",
+        ""
+        if numbers >= _ESPTOOL
+        else f"version {'.'.join(map(str, _ESPTOOL))} or later is needed: {install}",
     )
 
 

@@ -83,7 +83,7 @@ def is_archive(source: str | Path | None, sha256: str = "") -> bool:
     if source and (Location(str(source)).is_url or not Path(source).is_dir()):
         return True
     if sha256:
-        raise DeviceError("--sha256 needs an image archive to verify", Exit.INPUT)
+        raise DeviceError("--sha256 needs an image archive to verify: give one with --from", Exit.INPUT)
     return False
 
 

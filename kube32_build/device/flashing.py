@@ -196,7 +196,7 @@ def _tell_plan(
     for part, data in firmware.parts:
         screen.say(f"would write {part.name}, {len(data)} bytes, to {part.offset:#x}")
     for one in outdated if not wishes.erase else ():
-        screen.say(f"would erase {one.name}, which holds other data")
+        screen.say(f"would erase {one.name}, whose contents are not valid for the new firmware")
     if old is not None:
         screen.say("would keep the journal of the old firmware")
     screen.say("nothing was written")

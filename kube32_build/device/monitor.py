@@ -54,7 +54,7 @@ class Follower:
                 if not was_open:
                     raise
                 if self._console is not None:
-                    self._show(f"-- {error}; waiting for it")
+                    self._show(f"-- {error}; waiting for it to reconnect")
                 self._console = None
                 self._ends.wait(_LOOK_S)
 

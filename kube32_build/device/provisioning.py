@@ -86,7 +86,9 @@ def check(settings: Settings) -> None:
     """Raises DeviceError if a board could not take these settings as they are."""
     limits = limits_for("board")
     if _UNTYPABLE.search(settings.name + settings.url + settings.token):
-        raise _wrong("a setting contains a character that cannot be sent over the serial console")
+        raise _wrong(
+            "the name, URL or token contains a character that cannot be sent over the serial console"
+        )
     if settings.network:
         _check_wifi(settings.network, settings.password)
     if settings.name and (
@@ -103,7 +105,8 @@ def check(settings: Settings) -> None:
     for command in settings.commands():
         if len(f"K32_CMD:{command}".encode()) > limits.console_line_bytes:
             raise _wrong(
-                f"the {command.partition(':')[0]} setting exceeds a console line of {limits.console_line_bytes} bytes"
+                f"the {command.partition(':')[0]} setting exceeds the console's line limit of "
+                f"{limits.console_line_bytes} bytes"
             )
 
 

@@ -96,7 +96,9 @@ def _unreachable(backup: Backup, name: str) -> list[str]:
     if startup.api_port(backup) != _API_PORT:
         causes.append(f"a board serves on port {_API_PORT}, but the backup was made at {source.server}")
     if source.mdns_name not in ("", host_of(name)):
-        causes.append(f"this board is {host_of(name)}, but the old control plane was {source.mdns_name}")
+        causes.append(
+            f"this board's host name is {host_of(name)}, but the old control plane's was {source.mdns_name}"
+        )
     advice = "workers that use the old address must be provisioned or joined again"
     return [f"warning: {cause}: {advice}" for cause in causes if backup.credentials["nodes"]]
 

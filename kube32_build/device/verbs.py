@@ -168,10 +168,13 @@ def flash(
 @click.argument("commands", nargs=-1, metavar="[COMMAND ...]")
 @click.option("--elf", type=_PATH, metavar="FILE", help="ELF file for decoding crash backtraces.")
 @click.option(
-    "--board", type=chosen.BoardName(), metavar="BOARD", help="Like --elf, with the last build for BOARD."
+    "--board",
+    type=chosen.BoardName(),
+    metavar="BOARD",
+    help="Decode crash backtraces with the last build for BOARD.",
 )
 @click.option("--time", "has_times", is_flag=True, help="Prefix each line with a timestamp.")
-@click.option("--seconds", type=float, metavar="N", help="Exit after this time (default: run until Ctrl-C).")
+@click.option("--seconds", type=float, metavar="N", help="Exit after N seconds (default: run until Ctrl-C).")
 @json_option
 @with_port
 def monitor(
@@ -198,7 +201,7 @@ def monitor(
             )
         return
     if elf and board:
-        raise DeviceError("give either --elf or --board", Exit.INPUT)
+        raise DeviceError("give either --elf or --board, not both", Exit.INPUT)
     explain = _explainer(_built_elf(board) if board else elf)
     show = watch.stamped(_print) if has_times else _print
     if sys.stdin.isatty() and seconds is None:
@@ -260,7 +263,12 @@ def _explainer(elf: Path | None) -> Callable[[str], list[str]]:
 @click.option(
     "--wifi", "network", default="", metavar="NETWORK", help="Wi-Fi SSID. Prompts for the password."
 )
-@click.option("--name", default="", metavar="NAME", help="Node name.")
+@click.option(
+    "--name",
+    default="",
+    metavar="NAME",
+    help="Node name (default: from the invitation on stdin, else unchanged).",
+)
 @click.option(
     "--wait",
     default=60.0,
@@ -277,7 +285,7 @@ def _explainer(elf: Path | None) -> Callable[[str], list[str]]:
     metavar="[PORT]",
     help=f"Enable the control plane's plaintext listener for boards without TLS (default port: {PLAIN_PORT}).",
 )
-@click.option("--no-plain", is_flag=True, help="Disable the plaintext listener again.")
+@click.option("--no-plain", is_flag=True, help="Disable the control plane's plaintext listener.")
 @click.option(
     "--change-role", is_flag=True, help="Change the role even if that deletes the board's pods or cluster."
 )
@@ -416,7 +424,9 @@ def pull(file: Path, port: Any) -> None:
         finally:
             loader.start()
     journals.write_file(file, image)
-    screen.say(f"{file}: {len(image)} bytes, revision {journals.revision(image)}")
+    screen.say(
+        f"saved the board's journal to {file}: {len(image)} bytes, revision {journals.revision(image)}"
+    )
 
 
 @journal.command()

@@ -46,7 +46,7 @@ def _last_builds(known: Sequence[Board]) -> list[Path]:
     ]
     if not built:
         raise BuildError(
-            "no board is built: run kube32-build build BOARD, or name a release's image archives"
+            "no firmware has been built: run kube32-build build BOARD, or name a release's image archives"
         )
     if missing := [board.id for board in known if board not in built and board.network == "wifi"]:
         click.echo(f"kube32-build: skipped boards that are not built: {', '.join(missing)}", err=True)
@@ -62,7 +62,9 @@ def _offers(found: Sequence[Firmware], known: Sequence[Board]) -> list[page.Offe
                 f"{image.source} does not name its board: package it with kube32-build image BOARD"
             )
         if board.id in offers:
-            raise BuildError(f"{offers[board.id].firmware.source} and {image.source} are both for {board.id}")
+            raise BuildError(
+                f"{offers[board.id].firmware.source} and {image.source} are both for {board.id}: give only one"
+            )
         firmware.check_for(board, image, known)
         if board.network == "wifi":
             offers[board.id] = page.Offer(board, image)

@@ -34,7 +34,7 @@ def check(board: Board) -> None:
     ):
         if size not in [each * _MIB for each in known]:
             raise BuildError(
-                f"{board.id} has {size / _MIB:g} MB of {what}, and QEMU's {board.chip} can have only "
+                f"{board.id} has {size / _MIB:g} MB of {what}, but QEMU's {board.chip} can have only "
                 f"{', '.join(map(str, known))} MB"
             )
 

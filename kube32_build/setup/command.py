@@ -62,7 +62,7 @@ _PATH = click.Path(path_type=Path)
     default=90.0,
     show_default=True,
     metavar="SECONDS",
-    help="Timeout for each of: booting, joining, becoming Ready.",
+    help="Timeout for each step: booting, joining and becoming Ready.",
 )
 @click.option("--kubeconfig", type=_PATH, help="The kubeconfig (default: $KUBECONFIG, else ~/.kube/config).")
 @click.option(

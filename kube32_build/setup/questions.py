@@ -19,7 +19,7 @@ def ask_board(fitting: Sequence[Board], hardware: str) -> Board:
     """Asks which of these boards is connected. There is no default. Raises DeviceError."""
     by_id = {board.id: board for board in fitting}
     if safe := " or ".join(board.id for board in fitting if not drives_pins(board)):
-        otherwise = f"For a board that is not listed choose {safe}, which drives no pin"
+        otherwise = f"For a board that is not listed, choose {safe}, which drives no pin"
     else:
         otherwise = "A board that is not listed needs its own board file (--boards)"
     problem = f"the chip does not identify the board ({hardware})"

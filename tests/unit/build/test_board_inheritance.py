@@ -127,7 +127,8 @@ def test_only_a_worker_may_have_a_small_journal(write, tmp_path):
     table = (boards.FOLDER / "partitions-4mb.csv").read_text()
     (tmp_path / "t.csv").write_text(table)
     with pytest.raises(
-        partitions.PartitionError, match=r"t\.csv:10: journal must be data, 0x40, at 0x6a0000"
+        partitions.PartitionError,
+        match=r"t\.csv:10: journal must have type data, subtype 0x40, offset 0x6a0000",
     ):
         partitions.of_board(write(attic="extends: devkit\npartitions: t.csv"))
     (tmp_path / "t.csv").write_text(table.replace("0x3E0000, 0x20000", "0x3E0000, 0x8000"))

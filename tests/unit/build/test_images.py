@@ -108,7 +108,7 @@ def test_images_are_made_anew_and_nothing_else_is_removed(tmp_path: Path) -> Non
 
 def test_a_program_for_another_chip_is_refused(tmp_path: Path) -> None:
     done = image("devkit", built_by_idf(tmp_path / "build", program(chip=ESP32)), tmp_path / "image")
-    assert done.exit_code == 2 and "kube32.bin is for esp32, and devkit has esp32s3" in done.output
+    assert done.exit_code == 2 and "kube32.bin is for esp32, but devkit has esp32s3" in done.output
     assert not (tmp_path / "image").exists()
 
 

@@ -40,7 +40,7 @@ def programs(site):
 
 
 def test_the_default_is_every_board_that_is_built(installer, tmp_path):
-    assert "no board is built" in installer(code=2)
+    assert "no firmware has been built" in installer(code=2)
     assert not (tmp_path / "site").exists()
     built = images.write(project.default_folder(boards.board("devkit")) / "build", app_bytes=6000)
     assert re.search("not built: .*cardputer", installer())

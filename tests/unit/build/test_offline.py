@@ -48,4 +48,4 @@ def test_verbs_without_a_network(tmp_path: Path) -> None:
     assert len(works) == len(words) - 1
     assert all(code == 0 for _, code, _, _ in works), works
     assert missing[1] == 2
-    assert "is not on this computer, and its registry cannot be reached" in missing[2]
+    assert "is not installed, and its registry cannot be reached" in missing[2]

@@ -32,7 +32,7 @@ def test_ports_are_on_loopback_and_pods_cannot_call_the_gateway():
 
 
 def test_a_flash_size_that_qemu_lacks_is_refused():
-    with pytest.raises(BuildError, match="32 MB of flash, and QEMU's esp32s3 can have only 2, 4, 8, 16 MB"):
+    with pytest.raises(BuildError, match="32 MB of flash, but QEMU's esp32s3 can have only 2, 4, 8, 16 MB"):
         machine.check(replace(DEVKIT, flash_bytes=32 << 20))
 
 

@@ -72,7 +72,7 @@ def test_a_stack_that_may_not_do_is_a_fault(built: Path, tmp_path: Path) -> None
     graph(folder, names, frames, [("board.cpp:live", "_Z4work"), (body, "inner")])
     done = size("--from", folder)
     assert done.exit_code == 2
-    assert "1300  stack of node, which has 20480: " in done.output
+    assert "1300  worst-case stack use of task node (of 20480 bytes): " in done.output
     assert "live 100 > work's body 500 > inner 700" in done.output
     assert (
         "the task storage may need 4000 bytes of stack, more than the budget of 3072 for its 4096-byte stack"
@@ -92,7 +92,7 @@ def test_what_is_no_program_is_named(tmp_path: Path) -> None:
     (tmp_path / "kube32.elf").write_bytes(b"\x7fELF")
     (tmp_path / "kube32.bin").write_bytes(b"")
     done = size("--from", tmp_path)
-    assert done.exit_code == 2 and "kube32.elf is not an ELF file" in done.output
+    assert done.exit_code == 2 and "kube32.elf cannot be read as an ELF file" in done.output
 
 
 def test_platformios_build_has_libraries_without_what_is_not_loaded(built: Path, tmp_path: Path) -> None:

@@ -88,7 +88,7 @@ def test_a_node_never_gets_another_boards_build(update):
     assert "firmware/cardputer/image/kube32.bin" in update("attic", board="cardputer")
     assert "firmware/devkit/image/kube32.bin" in update("devkit")
     assert "node cardputer not found" in update("cardputer", board="devkit")
-    assert "does not report its board, and cardputer and devkit are built" in update("attic")
+    assert "does not report its board, and builds exist for cardputer and devkit" in update("attic")
     assert "runs an image for the unknown board custom" in update("attic", board="custom")
 
 

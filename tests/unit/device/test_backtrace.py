@@ -45,5 +45,5 @@ def test_a_backtrace_names_functions_and_lines(tmp_path: Path) -> None:
 
 def test_what_is_no_program_is_said_to_be_none(tmp_path: Path) -> None:
     (tmp_path / "text").write_text("text")
-    with pytest.raises(DeviceError, match="is not an ELF file"):
+    with pytest.raises(DeviceError, match="cannot be read as an ELF file"):
         Program(tmp_path / "text")

@@ -26,8 +26,8 @@ def refused(run, usb, *words, code=2, **chip_options):
 @pytest.mark.parametrize(
     ("kind", "message"),
     [
-        ("esp32", "is for esp32, and cardputer has esp32s3"),
-        ("esp32s3-octal", "was built for esp32s3-octal, and cardputer needs esp32s3"),
+        ("esp32", "is for esp32, but cardputer has esp32s3"),
+        ("esp32s3-octal", "was built for esp32s3-octal, but cardputer needs esp32s3"),
     ],
 )
 def test_another_boards_image(run, usb, tmp_path, kind, message):

@@ -79,7 +79,7 @@ def test_a_terminal_is_asked_for_the_board_without_a_default(refused, board):
 def test_a_board_that_drives_no_pin_is_offered_for_unknown_ones(refused, tmp_path, monkeypatch):
     (tmp_path / "any.yaml").write_text(PLAIN_BOARD)
     monkeypatch.setenv("KUBE32_BOARDS", str(tmp_path))
-    assert "setup any|devkit. For a board that is not listed choose any, which drives no pin" in refused()
+    assert "setup any|devkit. For a board that is not listed, choose any, which drives no pin" in refused()
 
 
 def test_an_archive_names_its_board_unless_the_chip_rules_that_out(refused, tmp_path):
