@@ -68,9 +68,10 @@ async def _heard(cluster: Cluster, name: str, body: Obj, patience_s: float, rout
         if response.status != HTTPStatus.SERVICE_UNAVAILABLE:
             raise CtlError(why)
         if loop.time() >= end:
-            # A 503 also means that the file systems are frozen, and then the agent is running.
-            hint = "; is qemu-guest-agent running in the guest?" if "guest agent" in why else ""
-            raise CtlError(f"machine {name}: {why} (waited {patience_s:g} s){hint}")
+            raise CtlError(
+                f"machine {name}: {why} (waited {patience_s:g} s); "
+                "retry with a longer --timeout, or check that qemu-guest-agent runs in the guest"
+            )
         if wait_s == _FIRST_WAIT_S:
             print(f"machine {name}: {why}; waiting for up to {patience_s:g} s", file=sys.stderr)
         wait_s *= 2

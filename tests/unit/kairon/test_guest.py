@@ -2,7 +2,6 @@
 
 import re
 import uuid
-from contextlib import nullcontext
 from types import SimpleNamespace
 from unittest.mock import AsyncMock
 
@@ -10,7 +9,6 @@ import pytest
 
 from kairon.ctl import relay
 from kairon.ctl.cluster import Cluster
-from kairon.ctl.errors import CtlError
 from kairon.node.request import Parts, request_for
 from kairon.runtime import agent, records, seed
 from kairon.runtime.errors import Unheard, VmmFault
@@ -55,23 +53,6 @@ async def test_exec_prints_bytes_and_warns_of_truncation(world, monkeypatch, cap
         b"\xff\xfe",
         b"kaironctl: warning: the guest agent truncated stdout\n",
     )
-
-
-@pytest.mark.parametrize(
-    ("why", "hint"),
-    [
-        ("the guest agent does not respond", "; is qemu-guest-agent running in the guest?"),
-        ("the guest's file systems are frozen for a snapshot", ""),
-    ],
-)
-async def test_exec_suspects_the_guest_agent_only_if_it_is_the_cause(world, monkeypatch, why, hint):
-    response = SimpleNamespace(status=503, json=AsyncMock(return_value={"error": why}))
-    session = SimpleNamespace(post=lambda url, json: nullcontext(response))
-    monkeypatch.setattr(relay.tickets, "session", lambda cluster, name: nullcontext((session, "")))
-    await world.machine("m", guestAgent={"enabled": True})
-    with pytest.raises(CtlError) as caught:
-        await relay.execute(Cluster(world.client, "default"), "m", ["true"], 0)
-    assert str(caught.value) == f"machine m: {why} (waited 0 s){hint}"
 
 
 async def test_saved_states_are_found_beside_a_seed_disk(tmp_path):
