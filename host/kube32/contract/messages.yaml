@@ -917,7 +917,7 @@ console:
   no_socket: "the file already exists and is not a socket"
   in_use:    "another process is listening on it"
   no_terminal: "the device is not a terminal"
-  no_objects: "none (this node stores no objects)"
+  no_objects: "none, this node stores no objects"
   refused:   "K32_ERR:{command}: {cause}"
   boot:      "K32_BOOT:node={node} version={version}"
   # What is wrong with a setting.

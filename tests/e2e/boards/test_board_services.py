@@ -296,7 +296,7 @@ def test_the_console_answers_as_a_boards(cluster: SimCluster) -> None:
     assert status[-1] == "K32_OK:STATUS"
     assert "K32_POOL:default/seen=65536" in command(cluster, "K32_CMD:POOL")
     assert any(line.startswith("K32_TASKS:default/seen=idle ") for line in command(cluster, "K32_CMD:TASKS"))
-    assert command(cluster, "K32_CMD:STORE")[0] == "K32_STORE:journal=none (this node stores no objects)"
+    assert command(cluster, "K32_CMD:STORE")[0] == "K32_STORE:journal=none, this node stores no objects"
     assert command(cluster, "help")[0].startswith("K32_ERR:commands begin with K32_CMD: ; the commands are ")
     assert command(cluster, "x" * 1000) == ["K32_ERR:a line may have at most 256 bytes"]
     cluster.kubectl("delete", "pod", "seen")
