@@ -62,7 +62,8 @@ def connect(
     """Set the broker, and wait until the control plane has connected.
 
     The settings replace the previous ones, in the Secret kube-system/kube32-mqtt. If the connection fails, the
-    command exits with 1, and the control plane keeps trying.
+    command exits with 1. The control plane then returns to the previous settings if it was connected, and
+    otherwise keeps trying.
     """
     from kube32.cli.mqtt import ConnectFlags, set_broker
 
