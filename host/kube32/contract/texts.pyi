@@ -243,7 +243,7 @@ class Card:
     def journal_psram(self) -> str:
         """a journal on microSD needs 8 MB of PSRAM"""
     def journal_foreign(self, *, path: object) -> str:
-        """{path} belongs to another cluster"""
+        """{path} belongs to another cluster; use another card"""
     def journal_missing(self) -> str:
         """the cluster's objects are on a microSD card; insert it and restart"""
 
@@ -385,7 +385,7 @@ class Hardware:
     def no_hardware(self, *, node: object) -> str:
         """node {node} has no hardware; start a simulated node with --hardware BOARD"""
     def not_simulated(self) -> str:
-        """this is a physical board: it only reports its state and accepts keys"""
+        """this is a physical board: it only reports its state and accepts keystrokes"""
     def no_input(self, *, input: object) -> str:
         """the board has no {input}"""
     def bad_input(self, *, input: object, rule: object) -> str:
@@ -477,7 +477,7 @@ class Migration:
     def bind_assigned(self, *, pod: object, node: object) -> str:
         """pod {pod} is already assigned to node \"{node}\""""
     def replace_deleting(self, *, pod: object) -> str:
-        """pod {pod} is being deleted, cannot be replaced"""
+        """pod {pod} is being deleted and cannot be replaced"""
     def unknown_field(self, *, name: object) -> str:
         """strict decoding error: unknown field \"{name}\""""
     def preconditions(self) -> str:
@@ -529,7 +529,7 @@ class Mqtt:
     def no_ca(self) -> str:
         """a board has no root certificates; give the broker's CA with kube32-cli mqtt connect --ca FILE"""
     def unknown_key(self, *, key: object) -> str:
-        """the Secret has the unknown key {key}"""
+        """the Secret has the unknown key {key}; use url, username, password, ca.crt, cluster, discovery-prefix or keepalive"""
     def unreachable(self, *, cause: object) -> str:
         """cannot reach the broker: {cause}"""
     def untrusted(self, *, host: object) -> str:
@@ -561,7 +561,7 @@ class Mqtt:
     def lane_full(self, *, target: object) -> str:
         """dropped a message for {target}, because too many are waiting"""
     def undelivered(self, *, target: object) -> str:
-        """a message for {target} was not delivered"""
+        """a message for {target} was not delivered: the pod refused it or did not respond"""
     def no_driver(self, *, device: object) -> str:
         """ignored a command for Device {device}, which does not exist or is not running"""
     def command_failed(self, *, device: object, cause: object) -> str:
@@ -569,7 +569,7 @@ class Mqtt:
     def bad_report(self, *, device: object, limit: object) -> str:
         """a reading of Device {device} is not a JSON object of at most {limit} bytes"""
     def bad_description(self, *, device: object) -> str:
-        """Device {device} has no valid GET /describe, so it is not announced"""
+        """Device {device} is not announced: GET /describe returned no JSON object"""
     def skipped_entity(self, *, device: object, limit: object) -> str:
         """some entities of Device {device} are not announced: the limit is {limit}, and names may have only letters, digits, _ and -"""
     def denied(self, *, topic: object, annotation: object) -> str:
@@ -835,7 +835,7 @@ class Signing:
     def missing(self, *, key: object) -> str:
         """the image is unsigned or truncated, and this node accepts only firmware signed with key {key}: use kube32-build with --signing-key"""
     def other_key(self, *, found: object, key: object) -> str:
-        """the image is signed with key {found}, and this node accepts only firmware signed with key {key}"""
+        """the image is signed with key {found}, and this node accepts only firmware signed with key {key}: use --signing-key"""
     def invalid(self) -> str:
         """the image does not match its signature: it was modified or damaged after signing"""
 
@@ -959,7 +959,7 @@ class Refusals:
     def section_limit(self, *, name: object, found: object, unit: object, limit: object) -> str:
         """section {name} has {found} {unit}, the limit is {limit}"""
     def section_count(self, *, found: object, limit: object) -> str:
-        """the snapshot declares {found} sections, the limit is {limit}"""
+        """the snapshot declares {found} sections; the limit is {limit}"""
     def text_utf8(self, *, name: object) -> str:
         """section {name} holds text that is not UTF-8"""
     def channel_handle(self, *, handle: object) -> str:
@@ -1003,7 +1003,7 @@ class ModuleRefusals:
     def invalid(self, *, what: object) -> str:
         """not valid: {what}"""
     def too_large(self, *, found: object, limit: object) -> str:
-        """{found} bytes, the limit is {limit}"""
+        """it has {found} bytes; the limit is {limit}"""
     def feature(self, *, feature: object) -> str:
         """uses {feature}, which Kube32 does not support; turn it off in the compiler"""
     def import_module(self, *, module: object, name: object) -> str:
@@ -1025,9 +1025,9 @@ class ModuleRefusals:
     def no_export(self, *, names: object) -> str:
         """exports none of {names}; export k32_handle, or build a program with main for wasm32-wasip1"""
     def tables(self, *, count: object, limit: object) -> str:
-        """defines {count} tables, the limit is {limit}"""
+        """defines {count} tables; the limit is {limit}"""
     def table_elements(self, *, index: object, found: object, limit: object) -> str:
-        """table {index} declares {found} entries, the limit is {limit}"""
+        """table {index} declares {found} entries; the limit is {limit}"""
     def memory_limit(self, *, declared: object, limit: object, pages: object) -> str:
         """declares {declared} pages of memory, but the memory limit of {limit} bytes allows {pages}; raise limits.memory, or link with a smaller stack (-z stack-size=8192)"""
     def data_limit(self, *, index: object, end: object, limit: object) -> str:
@@ -1057,7 +1057,7 @@ class Storage:
     def not_empty(self, *, path: object) -> str:
         """the directory \"{path}\" is not empty"""
     def too_large(self, *, found: object, limit: object) -> str:
-        """the file has {found} bytes, the limit is {limit}"""
+        """the file has {found} bytes; the limit is {limit}"""
     def failed(self, *, node: object, cause: object) -> str:
         """node {node} cannot store the file: {cause}"""
 
@@ -1277,7 +1277,7 @@ class Statuses:
     def out_of_memory(self) -> str:
         """the node ran out of memory, and this container used the most"""
     def memory_quantity(self, *, value: object) -> str:
-        """limits.memory \"{value}\" is not a quantity"""
+        """limits.memory \"{value}\" is not a quantity such as 64Ki"""
 
 class NodeConditions:
     def memory_reason(self) -> str:
@@ -1429,9 +1429,9 @@ class Answers:
     def services_busy(self) -> str:
         """too many requests are waiting for pods of all services"""
     def body_too_large(self, *, found: object, limit: object) -> str:
-        """the request's body has {found} bytes, the limit is {limit}"""
+        """the request's body has {found} bytes; the limit is {limit}"""
     def headers_too_many(self, *, found: object, limit: object) -> str:
-        """the request has {found} headers, the limit is {limit}"""
+        """the request has {found} headers; the limit is {limit}"""
     def call_failed(self, *, pod: object, cause: object) -> str:
         """pod {pod}: {cause}"""
     def pod_not_found(self, *, namespace: object, pod: object, node: object) -> str:
@@ -2107,7 +2107,7 @@ class Validation:
     def size_between(self, *, least: object, most: object) -> str:
         """must be from {least} to {most} bytes"""
     def topics_many(self, *, count: object, limit: object) -> str:
-        """names {count} topics, the limit is {limit}"""
+        """names {count} topics; the limit is {limit}"""
     def topic_form(self, *, limit: object) -> str:
         """names a topic of more than {limit} bytes"""
     def target_for_move(self) -> str:
@@ -2157,7 +2157,7 @@ class Custom:
     def column_format(self) -> str:
         """must be one of byte,date,date-time,double,float,int32,int64,password"""
     def columns_many(self, *, count: object, limit: object) -> str:
-        """{count} columns, the limit is {limit}"""
+        """has {count} columns; the limit is {limit}"""
     def path_dot(self) -> str:
         """must be a simple json path starting with ."""
     def path_unreadable(self, *, cause: object) -> str:
@@ -2253,7 +2253,7 @@ class Custom:
     def deprecated_newer(self, *, group: object, version: object, kind: object, newer: object) -> str:
         """{group}/{version} {kind} is deprecated; use {group}/{newer} {kind}"""
     def object_size(self, *, plural: object, size: object, limit: object) -> str:
-        """{plural}: the object has {size} bytes, the limit is {limit}"""
+        """{plural}: the object has {size} bytes; the limit is {limit}"""
     def defaults_size(self, *, plural: object, limit: object) -> str:
         """{plural}: with its defaults the object has more than {limit} bytes"""
     def scale_missing(self, *, path: object) -> str:
@@ -2293,7 +2293,7 @@ class Store:
     def exists(self, *, revision: object) -> str:
         """already exists, with revision {revision}"""
     def too_large(self, *, size: object, limit: object) -> str:
-        """the object has {size} bytes, the limit is {limit}"""
+        """the object has {size} bytes; the limit is {limit}"""
     def not_json(self, *, cause: object) -> str:
         """the object cannot be stored as JSON: {cause}"""
     def memory(self) -> str:
@@ -2397,7 +2397,7 @@ class Board:
     def again(self, *, cause: object, seconds: object) -> str:
         """{cause}; retrying in {seconds} s"""
     def safe(self, *, count: object) -> str:
-        """it crashed {count} times in a row shortly after booting, so it is in safe mode and runs no pods; K32_CMD:REBOOT boots it normally"""
+        """the board crashed {count} times in a row shortly after booting, so it is in safe mode and runs no pods; K32_CMD:REBOOT boots it normally"""
 
 class Firmware:
     def none(self, *, node: object) -> str:
@@ -2419,7 +2419,7 @@ class Firmware:
     def moving(self, *, pod: object) -> str:
         """pod {pod} is migrating; retry when it has finished"""
     def unsigned(self, *, node: object) -> str:
-        """the image is not signed for node {node}, which has no TLS"""
+        """plaintext node {node} needs the API server's signature on an update; retry with kube32-build update"""
     def no_key(self, *, node: object) -> str:
         """plaintext node {node} has no OTA key; run `kube32-cli node add {node}` and provision it again"""
     def cut(self, *, found: object, size: object) -> str:

@@ -49,7 +49,9 @@ def test_a_program_in_a_guest_that_still_boots(vms: VmCluster) -> None:
     ]
     vms.fault("agent silent", 1000)
     late = vms.ctl("exec", "--timeout", "1", "slow", "--", "echo", code=1)
-    assert "does not respond (waited 1 s); retry with a longer --timeout, or check that qemu-guest-agent" in late
+    assert (
+        "does not respond (waited 1 s); retry with a longer --timeout, or check that qemu-guest-agent" in late
+    )
     vms.fault("agent silent", 0)
     vms.ctl("create", "mute", "--image", "disk.img")
     assert "machine mute was created without a guest agent" in vms.ctl("exec", "mute", "--", "echo", code=1)
