@@ -230,7 +230,7 @@ async def test_an_answer_larger_than_expected_is_not_read_to_its_end(world: Worl
 
     await world.kubelet("devkit", endless)
     stream = await world.kubelets.request("devkit", "GET", "/")
-    with pytest.raises(BodyCut, match="more than 100 bytes"):
+    with pytest.raises(BodyCut, match="exceeds 100 bytes"):
         await stream.read(100)
 
 
