@@ -44,7 +44,9 @@ def ui(context: click.Context, port: int, no_browser: bool) -> None:
             try:
                 await server.start(sock, about, cluster.namespace, everywhere=not context.obj.namespace)
                 print(
-                    f"{server.address}\nThis URL works in one browser only. Press Ctrl-C to exit.", flush=True
+                    f"{server.address}\nThis URL works only in the first browser to open it. "
+                    "Press Ctrl-C to exit.",
+                    flush=True,
                 )
                 if not no_browser and _has_screen():
                     await asyncio.to_thread(webbrowser.open, server.address)
