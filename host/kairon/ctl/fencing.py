@@ -37,7 +37,10 @@ async def fence(cluster: Cluster, name: str, reason: str, wait_s: float, discard
         )
     if not node:
         raise CtlError(f"machine {name} is not assigned to a node, so there is nothing to fence")
-    raise CtlError(f"node {node} of machine {name} is reachable: stop or migrate the machine instead")
+    raise CtlError(
+        f"node {node} of machine {name} is reachable, so it cannot be fenced: "
+        "halt or migrate the machine instead"
+    )
 
 
 async def _migration(cluster: Cluster, machine: Obj) -> Obj | None:

@@ -121,8 +121,8 @@ async def certificate(
     print(f"wrote {folder}/{certificates.KUBECONFIG} for its agent, with the API server {server}")
     if _is_here(urlsplit(server).hostname or "") and not all(map(_is_here, known)):
         print(
-            f"{server} is reachable only from this computer: "
-            "for another host, pass --server with a URL that it can reach",
+            f"API server {server} is reachable only from this computer: "
+            "if the node is another host, rerun with --server and a URL that the node can reach",
             file=sys.stderr,
         )
 
@@ -153,7 +153,10 @@ async def _access(cluster: Cluster, node: str) -> Obj:
                     return data
                 await asyncio.sleep(0.1)
     except TimeoutError:
-        raise CtlError(f"the cluster did not issue a token for Secret {name} in namespace {space}") from None
+        raise CtlError(
+            f"the cluster did not issue a token for Secret {name} in namespace {space}: "
+            "check that ServiceAccount kairon exists there (kaironctl install creates it)"
+        ) from None
 
 
 async def _all_served(cluster: Cluster, wanted: list[Obj]) -> bool:
@@ -201,8 +204,17 @@ async def doctor(cluster: Cluster) -> int:
             f"start kairon-node --name {name_of(node)} on that host",
         )
         if lease is not None and fresh and not annotation(lease, NAMES.ann_relay):
-            say(False, f"node {name_of(node)} has no relay for consoles", "see the agent's log")
-    say(agents > 0, f"{agents} node{'s' * (agents != 1)} can run machines", "start kairon-node --register")
+            say(
+                False,
+                f"node {name_of(node)} has no relay for consoles and exec",
+                "see the log of kairon-node on that host",
+            )
+    say(
+        agents > 0,
+        f"{agents} node{'s' * (agents != 1)} can run machines",
+        f"start kairon-node on a node labelled {NAMES.label_capable}=true, "
+        "or kairon-node --register on a host without a kubelet",
+    )
     return 1 if faults else 0
 
 

@@ -97,7 +97,7 @@ _COLUMNS: dict[str, tuple[tuple[str, str], ...]] = {
 }
 # What a power state does to what the guest has written onto its own disk.
 _KEEPS = {
-    "Stopped": "its local disk will be deleted (`kaironctl halt` keeps it)",
+    "Stopped": "its local disk, if any, will be deleted (in future, use kaironctl halt to keep it)",
     "Halted": "its local disk is kept",
     "Paused": "its memory is kept, and still counts against quotas and node capacity",
     "Running": "",
@@ -206,7 +206,9 @@ def manifest(name: str, namespace: str, new: NewMachine) -> Obj:
     elif not (new.image or new.kernel or new.claim):
         raise CtlError("nothing to boot from: pass --image, --kernel or --claim", 2)
     if new.tap and new.forwards:
-        raise CtlError("--forward needs --network user: a tap machine is reached at its own address", 2)
+        raise CtlError(
+            "--forward needs --network user: with --network tap, connect to the guest's own IP address", 2
+        )
     machine = {
         "apiVersion": MACHINE.api_version,
         "kind": MACHINE.kind,

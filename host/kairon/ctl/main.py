@@ -135,7 +135,7 @@ def doctor(target: Target) -> None:
 )
 @click.option("--hostname", default="", show_default=False, help="Guest hostname, set by cloud-init.")
 @click.option("--user", default="", show_default=False, help="Guest user, created by cloud-init.")
-@click.option("--ssh-key", multiple=True, help="SSH public key for cloud-init; repeatable.")
+@click.option("--ssh-key", multiple=True, help="SSH public key for cloud-init, not a path; repeatable.")
 @click.option("--package", multiple=True, help="Package to install on first boot; repeatable.")
 @click.option("--runcmd", multiple=True, help="Command to run on first boot; repeatable.")
 @click.option("--label", multiple=True, metavar="KEY=VALUE", help="Label for the Machine; repeatable.")
@@ -341,7 +341,9 @@ main.commands.update(sandboxes.commands.commands)
     default=0,
     help="Number of parallel connections for the memory transfer (multifd); 0 disables multifd.",
 )
-@click.option("--discard-disk", is_flag=True, help="With --strategy cold: delete the machine's local disk.")
+@click.option(
+    "--discard-disk", is_flag=True, help="With --strategy cold: accept the loss of the machine's local disk."
+)
 @click.option(
     "--discard-saved-states", is_flag=True, help="Accept the loss of VM states saved in the local disk."
 )

@@ -21,7 +21,7 @@ async def migrate(
     if spec.get("strategy") == "cold" and has_own_disk(found) and not discard_disk:
         raise CtlError(
             f"a cold migration deletes the local disk of machine {machine}: omit --strategy cold to "
-            "transfer it, or add --discard-disk"
+            "transfer the disk in a live migration, or add --discard-disk to accept its loss"
         )
     body = {
         "apiVersion": MIGRATION.api_version,
@@ -78,7 +78,10 @@ async def recover(cluster: Cluster, name: str, action: str, diagnosis: str, reas
     """Shows what is known of a migration that needs a person, and passes on the decision."""
     migration = await cluster.get(MIGRATION, name)
     if phase_of(migration).name != "NeedsRecovery":
-        raise CtlError(f"migration {name} is {phase_of(migration).name} and needs no recovery")
+        raise CtlError(
+            f"migration {name} is in phase {phase_of(migration).name}: "
+            "only a migration in phase NeedsRecovery can be recovered"
+        )
     known = status_of(migration).get("recovery") or {}
     source, target = (status_of(migration).get(field) for field in ("sourceNode", "targetNode"))
     print(f"machine    {machine_of(migration)[1]}")
@@ -97,7 +100,9 @@ async def recover(cluster: Cluster, name: str, action: str, diagnosis: str, reas
         raise CtlError("--action requires --reason, and --diagnosis with the current diagnosis", 2)
     if diagnosis != (known.get("diagnosis") or "Unknown"):
         raise CtlError(
-            f"the diagnosis is {known.get('diagnosis') or 'Unknown'}, not {diagnosis}: review it before you decide"
+            f"--diagnosis {diagnosis} does not match the current diagnosis, "
+            f"{known.get('diagnosis') or 'Unknown'}: check that --action still applies, "
+            "then retry with the current diagnosis"
         )
     recovery = {"action": action, "acknowledgedDiagnosis": diagnosis, "reason": reason}
     await cluster.client.patch(MIGRATION, name, {"spec": {"recovery": recovery}}, cluster.namespace)

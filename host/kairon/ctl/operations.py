@@ -76,7 +76,7 @@ def cp(target: Target, source: str, destination: str) -> None:
     elif back and not there:
         run(target, lambda cluster: _download(cluster, back[1], back[2], Path(destination)))
     else:
-        raise click.UsageError("exactly one argument must be MACHINE:/PATH")
+        raise click.UsageError("exactly one of SOURCE and DESTINATION must have the form MACHINE:/PATH")
 
 
 async def _upload(cluster: Cluster, source: Path, name: str, path: str) -> None:
@@ -89,7 +89,7 @@ async def _download(cluster: Cluster, name: str, path: str, destination: Path) -
     if destination.is_dir():
         destination /= PurePosixPath(path).name
     if destination.exists() and not destination.is_file():
-        raise CtlError(f"{destination} is not a regular file")
+        raise CtlError(f"cannot overwrite {destination}: it is not a regular file")
     async with tickets.request(cluster, "GET", "files", name, params={"path": path}) as response:
         with atomic_file(destination.resolve()) as file:
             async for piece in response.content.iter_any():

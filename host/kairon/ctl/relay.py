@@ -33,11 +33,14 @@ async def execute(
     machine = await cluster.machine(name)
     agents = spec_of(machine).get("guestAgent") or {}
     if channel == "agent" and not agents.get("console"):
-        raise CtlError(f"machine {name} has no second agent channel: set spec.guestAgent.console")
+        raise CtlError(
+            f"machine {name} has no second agent channel: omit --channel agent, or set "
+            "spec.guestAgent.console, then stop and start the machine (stop deletes its local disk)"
+        )
     if channel == "qga" and not agents.get("enabled"):
         raise CtlError(
             f"machine {name} was created without a guest agent: use kaironctl create --guest-agent, "
-            "or set spec.guestAgent.enabled"
+            "or set spec.guestAgent.enabled, then stop and start the machine (stop deletes its local disk)"
         )
     body = {"path": command[0], "args": list(command[1:]), "timeout_seconds": timeout_s}
     answer = await _heard(cluster, name, body, timeout_s, "agent" if channel == "agent" else "exec")

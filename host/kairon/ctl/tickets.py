@@ -44,7 +44,7 @@ async def session(
     """Yields a session that is good for one request, and the URL of machine `name`, or of `node`, at the relay."""
     machine = {} if node else await cluster.machine(name)
     if not (node := node or node_of(machine)):
-        raise CtlError(f"machine {name} is not scheduled yet")
+        raise CtlError(f"machine {name} is not scheduled to a node: see kaironctl get machines {name}")
     place, fingerprint = await _relay_of(cluster, node, machine)
     holder: tuple[Resource | str, str] = (MACHINE, name) if machine and not admin else ("Node", node)
     ticket, key = secrets.token_urlsafe(32), f"{NAMES.ann_ticket}-{secrets.token_hex(4)}"

@@ -7,7 +7,7 @@ ready_restarted: {reason: Restarted, type: Warning, message: "the machine stoppe
 ready_paused: {reason: Paused, message: the machine is paused}
 ready_halted: {reason: Halted, message: the machine is off; its disk is kept}
 ready_powered_off: {reason: PoweredOff, message: "the machine is off; its local disk was deleted"}
-ready_no_runtime: {reason: NoRuntime, message: "the machine has never been started: set spec.powerState to Running first"}
+ready_no_runtime: {reason: NoRuntime, message: "the machine has no VM to pause or halt: set spec.powerState to Running first"}
 ready_start_first: {reason: StartFirst, message: "the machine is off: set spec.powerState to Running before Paused"}
 ready_runtime_failed: {reason: RuntimeFailed, type: Warning, message: "the machine stopped unexpectedly: {error}"}
 ended_silently: {message: "the guest shut down, or QEMU or the node stopped"}
@@ -25,14 +25,14 @@ agent_silent: {reason: AgentLivenessStale, type: Warning, message: "the agent of
 node_gone: {reason: NodeGone, type: Warning, message: "node {node} not found; if it is powered off, use kaironctl fence to start the machine elsewhere"}
 fenced: {message: "node {node} was fenced, so the machine can start elsewhere; reason: {reason}"}
 node_reachable: {reason: NodeReady, message: "node {node} and its agent are ready"}
-fixed_after_creation: {message: "the change to {fields} takes effect after the machine is stopped and started"}
+fixed_after_creation: {message: "the change to {fields} takes effect after the machine is stopped and started (stopping deletes any local disk)"}
 
 # Why a Machine cannot be
 no_resources: {message: "set cpu and memory in spec.resources, or set spec.instanceTypeName"}
 bad_quantity: {message: "{field} {value!r} is not a quantity such as {example}"}
 no_disk: {message: "the machine has nothing to boot from: set spec.image.path, spec.image.source.httpURL, spec.image.catalogName, spec.runtime.kernel or spec.volumes"}
 no_instance_type: {message: "MachineInstanceType {name} not found"}
-image_missing: {message: "image {path} not found on node {node}: add it to the node's image directory"}
+image_missing: {message: "image {path} not found on node {node}: add it to the node's image directory (kairon-node --images)"}
 image_outside: {message: "image {path!r} is outside the node's image directory"}
 image_linked: {message: "image {path!r} is a symbolic link to {place}, outside the node's image directory: copy the file into the directory"}
 image_digest: {message: "image {path} has the digest {found}, not {wanted}"}
@@ -40,7 +40,7 @@ image_no_digest: {message: "image {url} requires spec.image.digest"}
 image_download: {message: "cannot download image {url}: {error}"}
 image_fetching: {message: "the image is being downloaded from {url}"}
 claim_missing: {message: "PersistentVolumeClaim {name} not found"}
-claim_elsewhere: {message: "node {node} has no storage for unbound PVCs: start its agent with --claims"}
+claim_elsewhere: {message: "node {node} has no storage for unbound PVCs: start kairon-node with --claims"}
 claim_not_here: {message: "the disk of PersistentVolumeClaim {name} was created by node {other} and is not visible on node {node}: the nodes must share the kairon-node --claims directory"}
 claim_source: {message: "the PVC's data source, {kind} {name}, does not exist or is not a VolumeSnapshot"}
 claim_bound: {message: "PersistentVolumeClaim {name} is bound to volume {volume} (driver: {driver}), which Kairon cannot attach: {why}"}
@@ -48,17 +48,17 @@ claim_provisioned: {message: "PersistentVolumeClaim {name} is being provisioned 
 claim_deleting: {message: "PersistentVolumeClaim {name} is being deleted"}
 claim_not_expanded: {message: "cannot resize the disks to match their PersistentVolumeClaims: {why}"}
 claim_size: {message: "PersistentVolumeClaim {name} has no storage request"}
-fields_ignored: {reason: FieldsIgnored, type: Warning, message: "these fields have no effect in network mode user: {fields}"}
-needs_network_mode: {message: "spec.network.{field} needs spec.network.mode {mode}"}
-tap_no_address: {message: "the machine has no tap address: stop it, then start it"}
-tap_exhausted: {message: "the tap network {subnet} has no free address"}
-policy_needs_tap: {message: "the policy is not enforced on machines without a tap network: {machines}"}
+fields_ignored: {reason: FieldsIgnored, type: Warning, message: "these fields have no effect when spec.network.mode is user: {fields}"}
+needs_network_mode: {message: "spec.network.{field} requires spec.network.mode to be {mode}"}
+tap_no_address: {message: "the machine has no tap address: stop it, then start it (stopping deletes any local disk)"}
+tap_exhausted: {message: "the tap network {subnet} has no free address: delete unused machines, or use a larger kairon-runtime --tap-network"}
+policy_needs_tap: {message: "the policy is not enforced on machines that were not started with spec.network.mode tap: {machines}"}
 policy_pending: {message: "waiting for the nodes to apply the policy to these machines: {machines}"}
 policy_unused: {message: "the policy selects no running machine"}
 policy_invalid: {message: "{why}; the policy denies every destination until it is fixed"}
 cilium_disabled: {message: "Cilium sync is disabled: start kairon-controller with --cilium-policy-sync"}
 cilium_missing: {message: "the CiliumNetworkPolicy CRD is not installed"}
-cilium_foreign: {message: "CiliumNetworkPolicy {name} exists and does not belong to this policy"}
+cilium_foreign: {message: "CiliumNetworkPolicy {name} exists and does not belong to this policy: delete it, or give this policy another name"}
 cilium_partial: {message: "the CiliumNetworkPolicy omits {fields}, which it cannot express"}
 not_offered: {message: "{field} is not supported by this node's runtime"}
 devices_missing: {message: "ResourceClaim {name} is not allocated: Kubernetes allocates a claim when a Pod that names it is scheduled"}
@@ -74,7 +74,7 @@ placement_not_ready: {message: "{count} node(s) were not ready"}
 placement_unschedulable: {message: "{count} node(s) were unschedulable"}
 placement_not_capable: {message: "{count} node(s) did not have the label kairon.zyvor.dev/capable=true"}
 placement_no_agent: {message: "{count} node(s) had no running agent"}
-placement_architecture: {message: "{count} node(s) had a different architecture"}
+placement_architecture: {message: "{count} node(s) did not match spec.placement.architecture"}
 placement_selector: {message: "{count} node(s) did not match the machine's node selector"}
 placement_taint: {message: "{count} node(s) had an untolerated taint {{{key}: {value}}}"}
 placement_affinity: {message: "{count} node(s) did not match the machine's affinity rules"}
@@ -82,19 +82,19 @@ placement_anti_affinity: {message: "{count} node(s) did not match the machine's 
 placement_spread: {message: "{count} node(s) did not match the machine's topology spread constraints"}
 placement_cpu: {message: "{count} Insufficient cpu"}
 placement_memory: {message: "{count} Insufficient memory"}
-placement_cores: {message: "{count} node(s) did not have enough free cores to pin"}
+placement_cores: {message: "{count} node(s) did not have enough free cores to pin (node label kairon.zyvor.dev/pinnable-cpus)"}
 placement_other: {message: "{count} node(s) were not the requested node"}
 placement_source: {message: "{count} node(s) already had the machine"}
-placement_storage_domain: {message: "{count} node(s) were in another storage domain"}
-placement_network_domain: {message: "{count} node(s) were in another network domain"}
+placement_storage_domain: {message: "{count} node(s) had a different kairon.zyvor.dev/storage-domain label than the source node"}
+placement_network_domain: {message: "{count} node(s) had a different kairon.zyvor.dev/network-domain label than the source node"}
 placement_volumes: {message: "{count} node(s) did not match a volume's node affinity"}
-placement_devices: {message: "{count} node(s) did not have the machine's devices"}
+placement_devices: {message: "{count} node(s) did not have the machine's devices (a migration also requires the same kairon.zyvor.dev/vfio-devices label on both nodes)"}
 placement_hardware: {message: "{count} node(s) did not support {missing}"}
 placement_template: {message: "{count} node(s) did not have template {template}"}
 placement_template_size: {message: "{count} node(s) had template {template} with different resources ({size})"}
 no_template: {message: "no node has template {template}: run kaironctl template build"}
-placement_tap: {message: "{count} node(s) did not have the tap network (kairon-runtime --tap-network)"}
-placement_live: {message: "{count} node(s) did not support live migration"}
+placement_tap: {message: "{count} node(s) did not have the machine's tap network (kairon-runtime --tap-network)"}
+placement_live: {message: "{count} node(s) did not support live migration from the source node (check that both have certificates from kaironctl certificate)"}
 
 # Migrations
 migration_blocked: {reason: MigrationBlocked, type: Warning, message: "{why}"}
@@ -116,17 +116,17 @@ migration_machine_gone: {reason: MigrationCancelled, message: "machine {machine}
 why_no_machine: {message: "machine {machine} not found"}
 why_not_placed: {message: "machine {machine} is not scheduled yet"}
 why_other_migration: {message: "migration {migration} of the same machine is in progress"}
-why_cluster_limit: {message: "{active} migration(s) are in progress, and the cluster's limit is {most}"}
-why_node_limit: {message: "{active} migration(s) are in progress on node {node}, and its limit is {most}"}
+why_cluster_limit: {message: "{active} migration(s) are in progress, and the cluster's limit is {most} (kairon-controller --max-migrations)"}
+why_node_limit: {message: "{active} migration(s) are in progress on node {node}, and its limit is {most} (kairon-controller --max-migrations-per-node)"}
 why_policy_limit: {message: "{active} migration(s) are in progress under MigrationPolicy {policy}, and its limit is {most}"}
 why_sandbox: {message: a sandbox cannot be live-migrated}
 why_backend: {message: "backend {backend} supports only cold migration"}
 why_volume: {message: "the machine's {driver} volume supports only cold migration (live migration requires an iscsi volume, or a hostPath or local volume with volumeMode Filesystem)"}
 why_devices: {message: "a machine with passthrough devices supports only cold migration"}
-why_not_sendable: {message: "the machine is {phase}; live migration requires Running, Paused or Halted"}
-why_edited_volumes: {message: "only cold migration is possible, and it would apply the pending edit of spec.volumes: revert the edit, or use strategy cold"}
+why_not_sendable: {message: "the machine's phase is {phase}; live migration requires Running, Paused or Halted"}
+why_edited_volumes: {message: "only cold migration is possible, and it would apply the pending edit of spec.volumes: revert the edit, or accept it with strategy cold"}
 why_own_disk: {message: "the machine's local disk cannot be transferred (strategy cold would delete it): {why}"}
-why_paused: {message: "machine {machine} is paused and would lose its memory: resume it first"}
+why_paused: {message: "machine {machine} is paused, and a cold migration would lose its memory state: resume it first"}
 why_target_missing: {message: "node {node} not found"}
 why_target_source: {message: "machine {machine} is already on node {node}"}
 why_post_copy: {message: "mode post-copy is not supported, because it cannot be rolled back"}
@@ -152,7 +152,7 @@ why_no_snapshot: {message: "MachineSnapshot {snapshot} not found"}
 why_snapshot_not_ready: {message: "MachineSnapshot {snapshot} is not ready"}
 why_saved_gone: {message: "VolumeSnapshot {name}, which held the snapshot's data, was deleted"}
 why_which_volume: {message: "MachineSnapshot {snapshot} has the volumes {volumes}: select one with spec.volumeName (kaironctl restore --volume)"}
-why_claim_exists: {message: "PersistentVolumeClaim {claim} already exists"}
+why_claim_exists: {message: "PersistentVolumeClaim {claim} already exists: restore to a new name (spec.targetClaimName)"}
 
 # Emptying nodes
 evacuation: {reason: Evacuating, message: "node {node} is cordoned; migrating the machine to another node"}
@@ -166,9 +166,9 @@ why_refused: {message: "node {target} rejected the machine: {why}"}
 why_silent: {message: "node {target} does not respond: {why}"}
 why_stuck: {message: "node {target} has accepted no data for {limit} s"}
 why_broken: {message: "the transfer failed: {why}"}
-why_not_loaded: {message: "the transfer finished, but node {target} did not load the machine: {why}"}
+why_not_loaded: {message: "the transfer finished, but node {target} did not load the machine (last status: {why})"}
 why_recovered: {message: "manual recovery returned the machine to its source node"}
 recovery_no_reason: {message: "spec.recovery.reason is required"}
-recovery_other_diagnosis: {message: "{action} requires both the acknowledged and the current diagnosis to be {needed} (the current one is {found}): review status.recovery"}
+recovery_other_diagnosis: {message: "{action} requires both spec.recovery.acknowledgedDiagnosis (--diagnosis) and the current diagnosis to be {needed} (the current one is {found}): review status.recovery"}
 recovery_refused: {message: "node {target} rejected the recovery action: {why}"}
-recovery_silent: {message: "node {target} does not respond and may be running the machine; after confirming that it is powered off, run kaironctl fence {machine}"}
+recovery_silent: {message: "node {target} does not respond and may be running the machine; after confirming that it is powered off, run kaironctl fence {machine} --reason TEXT"}

@@ -58,7 +58,8 @@ class BoundVolumes:
         owner = (spec.get("claimRef") or {}).get("uid")
         if owner != uid_of(claim):
             raise (Impossible if owner else NotYet)(
-                f"volume {name_of(volume)} is not bound to PersistentVolumeClaim {name_of(claim)}"
+                f"PersistentVolume {name_of(volume)} is not bound to PersistentVolumeClaim {name_of(claim)}: "
+                "the volume's spec.claimRef does not have the PVC's UID"
             )
         claim = await self._reserve(machine, await add_finalizer(self._written, claim, NAMES.finalizer_disk))
         if "iscsi" in spec:

@@ -163,7 +163,9 @@ class Agent:
     help="Path to the kubeconfig.  [default: CERTIFICATES/kubeconfig, then as for kubectl, then in-cluster]",
 )
 @click.option(
-    "--address", default="127.0.0.1", help="Address at which other nodes and kaironctl reach this node."
+    "--address",
+    default="127.0.0.1",
+    help="Address on which the agent listens; other nodes and kaironctl must be able to reach it.",
 )
 @click.option(
     "--runtime", default=f"http://127.0.0.1:{NAMES.runtime_port}", help="The URL of kairon-runtime."
@@ -204,7 +206,10 @@ class Agent:
     help="Address of a PCI device allowed for passthrough, such as 0000:01:00.0; repeatable.",
 )
 @click.option(
-    "--state", type=_PATH, help="Directory for the agent's migration journals.  [default: ROOT/node]"
+    "--state",
+    type=_PATH,
+    help="Directory for the agent's persistent state, including migration journals and CSI mounts.  "
+    "[default: ROOT/node]",
 )
 @click.option(
     "--adapter-socket", type=_PATH, help="Socket of the migration adapter.  [default: ROOT/migration.sock]"

@@ -107,7 +107,11 @@ class Relay:
     async def _proxy(self, request: web.Request, machine: Obj, record: Record) -> web.StreamResponse:
         context, name, port = self._context, name_of(machine), request.query.get("port", "")
         if not context.options.sandbox_proxy:
-            raise _Refused(403, f"the sandbox proxy is disabled on node {context.node} (--no-sandbox-proxy)")
+            raise _Refused(
+                403,
+                f"the sandbox proxy is disabled on node {context.node}: "
+                "start kairon-node without --no-sandbox-proxy",
+            )
         if not record.request.get("sandbox"):
             raise _Refused(409, f"machine {name} is not a sandbox")
         if port not in map(str, (spec_of(machine).get("sandbox") or {}).get("httpProxyPorts") or []):

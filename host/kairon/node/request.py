@@ -125,7 +125,8 @@ def _tap(machine: Obj, parts: Parts) -> Obj:
     if not wants_tap(machine):
         return {}
     if (dataplane := network.get("dataplaneMode", "legacy")) != "legacy":
-        raise Impossible(words("not_offered", field=f"spec.network.dataplaneMode {dataplane}"))
+        unsupported = words("not_offered", field=f"spec.network.dataplaneMode {dataplane}")
+        raise Impossible(f"{unsupported}; use legacy")
     for field in ("podUID", "macvtapMode"):
         if network.get(field):
             raise Impossible(words("not_offered", field=f"spec.network.{field}"))

@@ -206,7 +206,10 @@ class Runtime:
             async with self._open().ws_connect(url, headers=self._headers()) as socket:
                 yield socket
         except aiohttp.WSServerHandshakeError as error:
-            raise RuntimeFault(error.status, f"the console cannot be opened: {error.message}") from error
+            raise RuntimeFault(
+                error.status,
+                f"cannot connect to the machine ({path}): kairon-runtime responded with HTTP {error.status}",
+            ) from error
         except aiohttp.ClientError as error:
             raise ConnectionError(f"kairon-runtime does not respond: {error_line(error)}") from error
 

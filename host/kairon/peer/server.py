@@ -64,7 +64,7 @@ class PeerServer:
                     try:
                         identity.renew(context)
                     except OSError as error:  # somebody is just copying them
-                        _LOG.warning("the node's certificates cannot be read: %s", files.why(error))
+                        _LOG.warning("cannot reload the node's certificate; will retry: %s", files.why(error))
         finally:
             await runner.cleanup()
 
@@ -96,7 +96,7 @@ class PeerServer:
             first = error.errors()[0]
             raise Refused(400, f"session.{'.'.join(map(str, first['loc']))}: {first['msg']}") from None
         if session.targetNode != self._node:
-            raise Refused(403, f"this is node {self._node}, not {session.targetNode}")
+            raise Refused(403, f"the request for node {session.targetNode} reached node {self._node}")
         if session.sourceNode == self._node:
             raise Refused(400, "source and target are the same node")
         _check(request, session)

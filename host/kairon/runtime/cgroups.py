@@ -33,7 +33,7 @@ class Groups:
     def _join(self, identity: str, pid: int) -> Path:
         """The machine's group, with its process in it. Raises NotOffered."""
         if self.root is None:
-            raise NotOffered("this host does not have cgroup v2")
+            raise NotOffered("this host does not have cgroup v2, which resource limits and freezing require")
         group = self.root / identity
         try:
             group.mkdir(parents=True, exist_ok=True)

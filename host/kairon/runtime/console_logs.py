@@ -32,8 +32,6 @@ def _rotate(log: Path) -> None:
             try:
                 shutil.copyfile(log, before)
             except OSError as error:  # on a full disk, the machines need the space more than the copy does
-                _LOG.warning(
-                    "cannot rotate the console log of machine %s: %s", log.parent.name, files.why(error)
-                )
+                _LOG.warning("cannot rotate console log %s; discarding it: %s", log, files.why(error))
                 before.unlink(missing_ok=True)
             os.truncate(log, 0)

@@ -161,7 +161,7 @@ class FakeGuest:
 
     async def send(self, endpoint: str, peer: str, options: Options) -> None:
         if options.mode == "post-copy":
-            raise NotOffered("post-copy is not supported, because it cannot be rolled back")
+            raise NotOffered("post-copy is not supported, because it cannot be rolled back: use pre-copy")
         self.progress = Progress(phase="active", ram_total=1 << 20, ram_remaining=1 << 20)
         self._transfer = asyncio.get_running_loop().create_task(self._send(endpoint))
 
@@ -212,7 +212,7 @@ class FakeGuest:
         if self.faults.now("commit fails"):
             raise VmmFault("the guest cannot resume (injected fault)")
         if self.status == "receiving":
-            raise VmmFault("the guest has not been loaded yet")
+            raise VmmFault("the migrated VM state has not been fully received yet")
         self.become("paused" if paused else "running")
 
     async def wait_for_state(self) -> str:

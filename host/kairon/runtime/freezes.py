@@ -73,7 +73,11 @@ class Freezes:
             try:
                 if await agent.thaw(held.live) and after_s:
                     name = held.record.request.name
-                    _LOG.warning("thawing machine %s, which has been frozen for %g s", name, after_s)
+                    _LOG.warning(
+                        "thawed the file systems of machine %s: no thaw request arrived within %g s",
+                        name,
+                        after_s,
+                    )
                 break
             except RuntimeFault:  # it is paused, say
                 await asyncio.sleep(_AGAIN_S)

@@ -15,7 +15,10 @@ async def add_vcpus(held: Held, more: int) -> int:
     hardware, most = held.record.hardware, held.record.request.max_vcpus or held.record.request.vcpus
     now = hardware.vcpus + hardware.plugged_vcpus
     if now + more > most:
-        raise Conflict(f"adding {more} vCPUs to {now} would exceed max_vcpus ({most})")
+        raise Conflict(
+            f"adding {more} vCPU(s) to {now} would exceed max_vcpus ({most}), "
+            "which spec.resources.maxCpu sets at creation"
+        )
     await held.live.plug(vcpus=more)
     hardware.plugged_vcpus += more
     held.write()
@@ -28,7 +31,10 @@ async def add_memory(held: Held, more: int) -> int:
     most = held.record.request.max_memory_mib or held.record.request.memory_mib
     now = hardware.memory_mib + sum(hardware.plugged_memory_mib)
     if now + more > most:
-        raise Conflict(f"adding {more} MiB to {now} MiB would exceed max_memory_mib ({most})")
+        raise Conflict(
+            f"adding {more} MiB to {now} MiB would exceed max_memory_mib ({most}), "
+            "which spec.resources.maxMemory sets at creation"
+        )
     await held.live.plug(memory_mib=more)
     hardware.plugged_memory_mib.append(more)
     held.write()

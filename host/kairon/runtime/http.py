@@ -47,5 +47,5 @@ def number(request: web.Request, name: str, default: int) -> int:
     """A number of the query. Raises BadRequest."""
     text = request.query.get(name, str(default))
     if not text.isascii() or not text.isdigit() or len(text) > 9:
-        raise BadRequest(f"{name}={text} is not a non-negative integer")
+        raise BadRequest(f"query parameter {name}={text} is not an integer from 0 to 999999999")
     return int(text)

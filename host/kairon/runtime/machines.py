@@ -112,7 +112,7 @@ class Machines:
         """Raises NotOffered for a backend or cores that this node lacks."""
         if request.backend not in ("auto", self.vmm.backend):
             raise NotOffered(
-                f"backend {request.backend} is not supported on this node, only {self.vmm.backend}"
+                f"backend {request.backend} is not supported on this node; use {self.vmm.backend} or auto"
             )
         _check_cpuset(request)
 
@@ -342,7 +342,10 @@ class Machines:
             if hold.role == "source"
             else f"is being received from node {hold.peer}"
         )
-        raise Conflict(f"machine {held.record.request.name} {how} by migration {hold.session}")
+        raise Conflict(
+            f"machine {held.record.request.name} {how} by migration {hold.session}; "
+            "retry when the migration has finished"
+        )
 
     def _changed(self, held: Held) -> None:
         """The guest's state is new: perhaps it has ended."""

@@ -98,7 +98,7 @@ class Daemon:
 @click.option(
     "--adapter-socket",
     type=click.Path(path_type=Path),
-    help="Socket of the migration adapter.  [default: ROOT/migration.sock]",
+    help="Unix socket on which kairon-node controls live migrations.  [default: ROOT/migration.sock]",
 )
 @click.option(
     "--vmm",
@@ -113,7 +113,9 @@ class Daemon:
     help="QEMU accelerator. auto uses KVM if a test guest runs with it, and otherwise emulation (tcg).",
 )
 @click.option(
-    "--address", default="127.0.0.1", help="Node address for forwarded guest ports and incoming migrations."
+    "--address",
+    default="127.0.0.1",
+    help="IP address of this node on which forwarded guest ports and incoming migrations listen.",
 )
 @click.option(
     "--migration-ports",
@@ -217,7 +219,10 @@ def _ports(text: str) -> tuple[int, int]:
         return 0, 0
     first, _, last = text.partition("-")
     if not (first.isdecimal() and last.isdecimal() and 0 < int(first) < int(last) < 65536):
-        raise click.UsageError(f"--migration-ports {text}: expected FIRST-LAST, such as 49152-49215")
+        raise click.UsageError(
+            f"--migration-ports {text}: expected FIRST-LAST, such as 49152-49215, "
+            "with at least two ports between 1 and 65535"
+        )
     return int(first), int(last)
 
 

@@ -342,5 +342,6 @@ def _check_proofs(offer: Offer) -> None:
         if there != proof.content:
             where = Path(proof.path).parent
             raise NotOffered(
-                f"volume {volume} is not shared: {where} is not the same directory on both nodes"
+                f"volume {volume} is not shared: {where} is not the same directory on both nodes; "
+                "mount the same shared storage at that path on both"
             )

@@ -43,7 +43,8 @@ class Operations:
         if not held.record.request.agent.enabled:
             raise NotOffered(
                 "the machine was created without a second guest agent channel: "
-                "set agent.enabled (spec.guestAgent.console of a Machine)"
+                "set spec.guestAgent.console (agent.enabled in the runtime API), "
+                "then stop and start the machine, which deletes its local disk"
             )
         order = read(Exec, await body(request))
         limits = agent.Limits(order.timeout_seconds, order.wait_seconds)
@@ -90,7 +91,8 @@ class Operations:
         held = self._held(request)
         if not (pressure := self._groups.stats(held.record.id, held.live.pid)["pressure"]):
             raise NotOffered(
-                "pressure statistics require a kernel with PSI, and write access to cgroup v2 for kairon-runtime"
+                "pressure statistics require a kernel with PSI and write access to cgroup v2: "
+                "run kairon-runtime as root"
             )
         return web.json_response(pressure)
 

@@ -75,7 +75,11 @@ class Storage:
                 if is_new and disks.source_of(claim) == (VOLUME_SNAPSHOT.kind, name_of(snapshot)):
                     await self._fill(claim, saved)
         except (ApiError, OSError) as error:
-            _LOG.error("keeping %s, because a PVC still needs it: %s", saved, files.why(error))
+            _LOG.error(
+                "keeping the deleted snapshot's file %s: cannot copy it to the PVCs that may need it: %s",
+                saved,
+                files.why(error),
+            )
             return
         saved.unlink(missing_ok=True)
 

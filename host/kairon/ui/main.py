@@ -68,7 +68,11 @@ async def _serve(
         await runner.setup()
         try:
             await web.SockSite(runner, sock).start()
-            print(f"{access.address}\nThis URL works in one browser only. Press Ctrl-C to exit.", flush=True)
+            print(
+                f"{access.address}\nThis URL works only in the first browser to open it. "
+                "Press Ctrl-C to exit.",
+                flush=True,
+            )
             await stop.wait()
         finally:
             await runner.cleanup()

@@ -113,7 +113,7 @@ async def test_a_target_that_cannot_take_it_leaves_the_source_alone(live: LiveWo
     ("fault", "message"),
     [
         ("transfer fails", "the transfer failed: the connection was lost (injected fault)"),
-        ("not loaded", "the transfer finished, but node b did not load the machine: receiving"),
+        ("not loaded", "the transfer finished, but node b did not load the machine (last status: receiving)"),
     ],
 )
 async def test_a_transfer_that_breaks_leaves_the_machine_running(

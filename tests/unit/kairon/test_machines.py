@@ -179,10 +179,12 @@ async def test_what_cannot_be_says_so(world: World) -> None:
         for name in ("path", "missing", "digest", "tpm", "claim")
     }
     assert messages["path"] == "image '../../etc/passwd' is outside the node's image directory"
-    assert messages["missing"] == "image other.img not found on node a: add it to the node's image directory"
+    assert messages["missing"] == (
+        "image other.img not found on node a: add it to the node's image directory (kairon-node --images)"
+    )
     assert "has the digest sha256:" in messages["digest"]
     assert messages["tpm"] == "spec.security.tpm is not supported by this node's runtime"
-    assert messages["claim"] == "node a has no storage for unbound PVCs: start its agent with --claims"
+    assert messages["claim"] == "node a has no storage for unbound PVCs: start kairon-node with --claims"
     await world.change("tpm", security=None)
     await world.reach("tpm", "Running")
 

@@ -76,7 +76,8 @@ async def test_an_address_belongs_to_one_machine_until_that_is_deleted(tapped):
     await tapped.node("plain", cpu="64")
     await tapped.machine("first", network=TAP)
     await tapped.reach("first", "Running")
-    await reports(tapped, await tapped.migrate("first", strategy="cold"), "did not have the tap network")
+    migration = await tapped.migrate("first", strategy="cold")
+    await reports(tapped, migration, "did not have the machine's tap network")
     tapped.runtimes["b"] = TapRuntime()
     await tapped.node("b")
     await tapped.reach("move-first", "Succeeded")
@@ -118,7 +119,7 @@ async def test_a_policy_reports_where_it_is_not_enforced(tapped):
     await apply(tapped, selector={}, policy={}, cilium={"sync": True})
     status = await policy_status(tapped, phase="Error")
     assert (
-        status["message"].endswith("tap network: nat")
+        status["message"].endswith("spec.network.mode tap: nat")
         and "--cilium-policy-sync" in status["ciliumSyncMessage"]
     )
     await tapped.client.patch(NETWORK_POLICY, "p", {"spec": {"machineName": "web"}}, "default")
@@ -142,8 +143,11 @@ async def test_unsupported_network_fields_are_refused(tapped):
         "podUID is not supported": {**TAP, "podUID": "1"},
         "macvtapMode is not supported": {**TAP, "macvtapMode": "vepa"},
         "dataplaneMode ebpf is not supported": {**TAP, "dataplaneMode": "ebpf"},
-        "dataplaneRequired needs spec.network.mode tap": {"dataplaneRequired": True},
-        "forwards needs spec.network.mode user": {**TAP, "forwards": [{"hostPort": 1, "guestPort": 1}]},
+        "dataplaneRequired requires spec.network.mode to be tap": {"dataplaneRequired": True},
+        "forwards requires spec.network.mode to be user": {
+            **TAP,
+            "forwards": [{"hostPort": 1, "guestPort": 1}],
+        },
     }
     for number, (cause, network) in enumerate(cases.items()):
         await tapped.machine(f"m{number}", network=network)

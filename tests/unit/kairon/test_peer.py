@@ -162,7 +162,7 @@ async def test_only_the_source_decides_about_its_guest(target: Target) -> None:
     with pytest.raises(PeerRefused, match="node c is not the source of migration kmm-1") as refused:
         await target.peer("c").abort("kmm-1")
     assert refused.value.status == 403
-    with pytest.raises(PeerRefused, match="this is node b, not d"):
+    with pytest.raises(PeerRefused, match="the request for node d reached node b"):
         await target.peer("a").prepare(session(id="kmm-2", targetNode="d"))
 
 

@@ -180,7 +180,9 @@ async def test_a_machine_gets_more_only_up_to_what_it_was_made_for(caller: Calle
         "memory_mib": 1024
     }
     refused = await caller.ask("POST", f"{machine}/hotplug/cpu", {"add_vcpus": 1}, 409)
-    assert refused["error"] == "adding 1 vCPUs to 2 would exceed max_vcpus (2)"
+    assert refused["error"] == (
+        "adding 1 vCPU(s) to 2 would exceed max_vcpus (2), which spec.resources.maxCpu sets at creation"
+    )
 
 
 @pytest.mark.parametrize("meanwhile", ["nothing", "again", "pause"])

@@ -154,7 +154,9 @@ async def test_a_restore_of_what_is_gone_or_into_a_claim_in_use_fails(world: Wor
     assert (await ended(world, RESTORE, "one"))["phase"] == "Succeeded"
     # A machine may have written the claim since then.
     await make(world, RESTORE, "two", snapshotName="first", targetClaimName="copy")
-    assert (await ended(world, RESTORE, "two"))["message"] == "PersistentVolumeClaim copy already exists"
+    assert (await ended(world, RESTORE, "two"))["message"] == (
+        "PersistentVolumeClaim copy already exists: restore to a new name (spec.targetClaimName)"
+    )
     await world.client.delete(VOLUME_SNAPSHOT, "first-data", "default")
     await make(world, RESTORE, "three", snapshotName="first", targetClaimName="other")
     message = (await ended(world, RESTORE, "three"))["message"]

@@ -65,7 +65,9 @@ class Taps:
         """Sets the record's IP configuration from this node's network."""
         if (tap := machine.request.network.tap) is not None:
             if self.uplink is None:
-                raise NotOffered("this node has no tap network: start kairon-runtime with --tap-network")
+                raise NotOffered(
+                    "this node has no tap network: start kairon-runtime with --tap-network and --tap-uplink"
+                )
             machine.addressing = self.uplink.addressing(tap.address)
 
     def capabilities(self) -> dict[str, str]:
@@ -92,7 +94,9 @@ class Taps:
                 await _configure(device)
                 self._ports[device] = _Port(machine, tap, runs, Responder(device, machine.addressing))
             except OSError as error:
-                raise VmmFault(f"cannot set up the tap and its DHCP port: {error.strerror}") from None
+                raise VmmFault(
+                    f"cannot set up the tap device and its DHCP server: {error.strerror}"
+                ) from None
         if exists and old is None:
             self._published.setdefault(tap.address, "")  # the previous runtime may have left a route
         self.changed()
@@ -146,7 +150,7 @@ class Taps:
                 if commands or everything:
                     await ip(*commands, *uplink.setup())
             except RuntimeFault as error:
-                _LOG.warning("the routes to guests are incomplete: %s", error)
+                _LOG.warning("cannot update the routes to guests: %s", error)
             for address in added:
                 self._spawn(self._announce(uplink, address))
 
@@ -157,7 +161,12 @@ class Taps:
                 try:
                     uplink.announce(address)
                 except OSError as error:
-                    _LOG.warning("cannot announce %s on %s: %s", address, uplink.device, error.strerror)
+                    _LOG.warning(
+                        "cannot send a gratuitous ARP for %s on %s: %s",
+                        address,
+                        uplink.device,
+                        error.strerror,
+                    )
 
     async def _repair(self) -> None:
         """A firewall reload deletes the tables, and a restart of the uplink its routes."""

@@ -78,7 +78,7 @@ class Host:
                 f"{name} is outside the image directory {root}: copy the file there and use its relative path"
             )
         if not path.is_file():
-            raise NotOffered(f"this node has no image {path}")
+            raise NotOffered(f"image file {path} not found on this node: copy it there, or correct the name")
         return path
 
 

@@ -206,7 +206,7 @@ class QemuGuest:
             await asyncio.wait_for(self.process.gone.wait(), timeout_s)
         except TimeoutError:
             _LOG.warning(
-                "machine %s did not shut down within %g s and is powered off",
+                "machine %s did not shut down within %g s; forcing it off",
                 self.machine.request.name,
                 timeout_s,
             )
@@ -280,7 +280,8 @@ class QemuGuest:
         if not self.machine.request.qga.enabled:
             raise NotOffered(
                 "the machine was created without a guest agent: "
-                "set qga.enabled (spec.guestAgent.enabled of a Machine)"
+                "set spec.guestAgent.enabled (qga.enabled in the runtime API), "
+                "then stop and start the machine, which deletes its local disk"
             )
         if self.status != "running":
             raise VmmFault(f"the guest agent is unavailable while the machine is {self.status}")
@@ -326,7 +327,7 @@ class QemuGuest:
 
     async def take_over(self, paused: bool) -> None:
         if self.status != "paused" and await self.look() == "receiving":
-            raise VmmFault("the guest has not been loaded yet")
+            raise VmmFault("the migrated VM state has not been fully received yet")
         if any(disk.kind == "own" for disk in self.machine.hardware.disks):
             with suppress(VmmFault):  # an earlier attempt has stopped it
                 await self.monitor.ask("nbd-server-stop")

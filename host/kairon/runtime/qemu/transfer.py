@@ -49,7 +49,7 @@ class Transfer:
         if url.scheme != _SCHEME or not url.hostname or not url.port:
             raise BadRequest(f"endpoint {where} is not a QEMU migration endpoint ({_SCHEME}://HOST:PORT)")
         if options.mode == "post-copy":
-            raise NotOffered("post-copy is not supported, because it cannot be rolled back")
+            raise NotOffered("post-copy is not supported, because it cannot be rolled back: use pre-copy")
         self.progress = Progress()
         self.news = asyncio.Event()
         self._monitor, self._folder, self._host = monitor, folder, host

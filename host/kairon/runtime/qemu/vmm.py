@@ -39,7 +39,7 @@ class Qemu:
         try:
             return list(dict.fromkeys((default, *cpus.supported(hosts.PROGRAM, self._accelerator))))
         except VmmFault as error:
-            _LOG.warning("only CPU model %s is available: %s", default, error)
+            _LOG.warning("cannot list the supported CPU models, so only %s is available: %s", default, error)
             return [default]
 
     async def _check_cpu_model(self, model: str) -> None:
@@ -111,7 +111,7 @@ class Qemu:
             self.host.image(request.kernel)
         for disk in machine.hardware.disks:
             if not disk.is_iscsi and not Path(disk.path).exists():
-                raise NotOffered(f"this node has no disk {disk.path}")
+                raise NotOffered(f"disk {disk.path} does not exist on this node")
 
     async def start(
         self, machine: Machine, folder: Path, changed: Changed, tag: str = "", *, still: bool = False
@@ -128,7 +128,10 @@ class Qemu:
         hardware = template.record.hardware.model_copy(update={"uuid": machine.hardware.uuid}, deep=True)
         stale = f"template {template.folder.name} must be rebuilt"
         if hardware.accelerator != self._accelerator:
-            raise NotOffered(f"{stale}: it was saved with {hardware.accelerator}, not {self._accelerator}")
+            raise NotOffered(
+                f"{stale}: it was saved with the accelerator {hardware.accelerator}, "
+                f"but this node now uses {self._accelerator}"
+            )
         for disk in hardware.disks:
             if await asyncio.to_thread(disks.digest, self.host.image(machine.request.image)) != disk.base:
                 raise NotOffered(f"{stale}: image {machine.request.image} has changed")

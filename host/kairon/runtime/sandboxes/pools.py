@@ -86,7 +86,10 @@ class Pools:
             )
         needed = self.reserved_mib() + (spec.size - pool.spec.size) * each_mib
         if needed > (total := os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") >> 20):
-            raise NoRoom(f"the pools would need {needed} MiB, but this node has only {total} MiB of memory")
+            raise NoRoom(
+                f"the pools would need {needed} MiB, but this node has only {total} MiB of memory: "
+                "reduce the size of this pool or another"
+            )
         with disk_faults(self._root):
             self._root.mkdir(exist_ok=True)
             files.write_json(self._root / f"{spec.name}.json", spec.model_dump())

@@ -100,7 +100,9 @@ class Sandboxes:
         elif request.method == "DELETE":
             name = read(_Named, dict(request.query)).name
             if users := [key for key, pool in self._pools.items.items() if pool.spec.template == name]:
-                raise Conflict(f"template {name} is in use by pool {', '.join(users)}")
+                raise Conflict(
+                    f"template {name} is in use by pool {', '.join(users)}; first run kaironctl pool remove"
+                )
             self._templates.remove(name)
         return web.json_response({"items": self._templates.describe()})
 

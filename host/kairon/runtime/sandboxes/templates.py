@@ -101,7 +101,7 @@ class Templates:
         """Removes a template, even an unusable one. Its sandboxes are independent copies."""
         folder = self._root / name
         if name in self._building:
-            raise Conflict(f"template {name} is being built")
+            raise Conflict(f"template {name} is being built; remove it after the build finishes")
         if self.items.pop(name, None) is None and not folder.exists():
             raise NotFound(f"this node has no template {name}: see kaironctl template list")
         with disk_faults(folder), suppress(FileNotFoundError):
@@ -167,7 +167,8 @@ async def _provision(held: Held, order: TemplateRequest) -> None:
         with suppress(OSError):  # the log is deleted with the machine
             console = (held.folder / "console.log").read_bytes()[-300:].decode(errors="replace")
         raise VmmFault(
-            f"{error}; a template needs virtio-mmio and qemu-guest-agent. Last console output: {console!r}"
+            f"{error}; the guest's kernel must support virtio-mmio, and qemu-guest-agent must start at boot. "
+            f"Last console output: {console!r}"
         ) from None
     # A guest in which these fail is refused now, instead of in every copy.
     await guest.reseed(held.live)
