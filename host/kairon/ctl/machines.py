@@ -231,8 +231,8 @@ async def create(cluster: Cluster, name: str, new: NewMachine, wait_s: float) ->
         # The controller would skip the type if both sizes are set, and prefer the CRD's defaults to it.
         found = await cluster.client.find(INSTANCE_TYPE, new.instance_type, cluster.namespace)
         body["spec"]["resources"] = spec_of(found or {}) | overrides
-    if new.claim:
-        await cluster.get("PersistentVolumeClaim", new.claim)
+    for claim in filter(None, (new.claim, *new.more_claims)):
+        await cluster.get("PersistentVolumeClaim", claim)
     if new.node:
         await cluster.check_node(new.node)
     try:
