@@ -268,7 +268,7 @@ statuses:
   exit:              "exit code {code}"
   returned:          "entry point returned {code}"
   interrupted:       "stopped while call {export} was running"
-  host_fault:        "call {export} failed on the node: {cause}"
+  host_fault:        "internal error of the node while it ran {export}: {cause}"
   lost:              "the node restarted and the container's state is gone"
   run_lost:          "the node has restarted: the container resumes from its latest periodic checkpoint"
   no_checkpoint:     "node {node} stopped without saving its state, and the pod has no periodic checkpoint"
