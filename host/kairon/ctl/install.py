@@ -54,11 +54,17 @@ async def install(cluster: Cluster, storage: bool = False, cilium: bool = False)
         await cluster.client.apply(obj["kind"], obj, meta.get("namespace", ""), manager=_MANAGER)
         print(f"{obj['kind']} {meta['name']} installed")
     await _authority(cluster)
-    async with asyncio.timeout(_SERVED_S):
-        while True:
-            if await _all_served(cluster, found):
-                return
-            await asyncio.sleep(0.1)
+    try:
+        async with asyncio.timeout(_SERVED_S):
+            while True:
+                if await _all_served(cluster, found):
+                    return
+                await asyncio.sleep(0.1)
+    except TimeoutError:
+        raise CtlError(
+            f"Kairon's CRDs did not become Established within {_SERVED_S} s: "
+            "kubectl describe crds shows their conditions"
+        ) from None
 
 
 async def _authority(cluster: Cluster) -> Pair:

@@ -171,4 +171,5 @@ why_recovered: {message: "manual recovery returned the machine to its source nod
 recovery_no_reason: {message: "spec.recovery.reason is required"}
 recovery_other_diagnosis: {message: "{action} requires both spec.recovery.acknowledgedDiagnosis (--diagnosis) and the current diagnosis to be {needed} (the current one is {found}): review status.recovery"}
 recovery_refused: {message: "node {target} rejected the recovery action: {why}"}
+recovery_unable: {message: "node {target} cannot perform the recovery action ({why}); check that kairon-runtime is running there"}
 recovery_silent: {message: "node {target} does not respond and may be running the machine; after confirming that it is powered off, run kaironctl fence {machine} --reason TEXT"}

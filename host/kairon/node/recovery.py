@@ -107,10 +107,12 @@ class Recovery:
             verdict.back = True
         except PeerRefused as refused:
             verdict.message = words("recovery_refused", target=entry.target, why=refused)
-        except (OSError, TimeoutError) as error:
+        except PeerUnable as unable:
+            # A node that responds is not powered off, even if it was fenced.
+            verdict.message = words("recovery_unable", target=entry.target, why=unable)
+        except (OSError, TimeoutError):
             fenced = annotation(migration, NAMES.ann_fenced_node) == entry.target
-            # A node that says what it lacks is not off, whatever a person has said.
-            if action == "ForceAbort" and fenced and not isinstance(error, PeerUnable):
+            if action == "ForceAbort" and fenced:
                 verdict.back = verdict.from_disk = True
                 return
             verdict.message = words("recovery_silent", target=entry.target, machine=entry.machine)

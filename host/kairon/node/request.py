@@ -177,4 +177,10 @@ def changed_since(machine: Obj, request: Obj, cpu_model: str = "") -> list[str]:
         "spec.sandbox": (_sandbox(machine), request.get("sandbox")),
         "spec.cloudInit": (_cloud_init(spec.get("cloudInit") or {}), _kept(request.get("cloud_init") or {})),
     }
+    if not template_of(machine):  # a template determines the agent channels of its sandboxes
+        agents = spec.get("guestAgent") or {}
+        pairs["spec.guestAgent"] = (
+            [bool(agents.get(name)) for name in ("enabled", "console")],
+            [bool((request.get(name) or {}).get("enabled")) for name in ("qga", "agent")],
+        )
     return [field for field, (wanted, has) in pairs.items() if wanted != has]

@@ -1,5 +1,6 @@
 """The client of the node's VM daemon: kairon-runtime, or another with the same routes."""
 
+import shlex
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
@@ -113,8 +114,11 @@ class Runtime:
         return orjson.loads(content) if content else None
 
     def command(self, method: str, record: Record) -> str:
-        """What a person can type on the node, for what no verb of kaironctl does."""
-        return f"curl -X {method} {self._url}/v1/vms/{record.id}"
+        """A curl command to run on the node, where kaironctl has no subcommand. It never contains the token."""
+        header = ""
+        if self._token is not None:
+            header = f'-H "Authorization: Bearer $(cat {shlex.quote(str(self._token))})" '
+        return f"curl -X {method} {header}{self._url}/v1/vms/{record.id}"
 
     async def ready(self) -> bool:
         """Whether the daemon can run machines."""

@@ -63,8 +63,8 @@ class Storage:
     def _on_claim(self, kind: str, claim: Obj, old: Obj | None) -> None:
         disk = disks.disk_of(self._folder, claim)
         if kind == "DELETED" and _was_seen(claim, old, disk):
-            _LOG.info("deleted the disk of the deleted PVC %s", "/".join(key_of(claim)))
             disk.unlink(missing_ok=True)
+            _LOG.info("deleted the disk of the deleted PVC %s", "/".join(key_of(claim)))
 
     async def _remove(self, snapshot: Obj) -> None:
         """Removes what a snapshot holds. Claims that are made from it, and were not used yet, get it first."""

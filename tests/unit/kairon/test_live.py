@@ -21,6 +21,7 @@ from kairon.ctl.fencing import fence
 from kairon.kinds.tables import MACHINE, MIGRATION, NAMES, QUOTA, phase_of
 from kairon.node import move
 from kairon.peer.adapter import Adapter
+from kairon.peer.client import Peer, PeerUnable
 from kairon.peer.journal import Journal
 from kairon.runtime.fake import FakeGuest
 from kairon.runtime.request import VmRequest, read
@@ -199,6 +200,19 @@ async def test_a_forced_end_starts_the_machine_from_its_disk(live: LiveWorld) ->
     await stayed(live, "Failed")
     # It may have run there: what the source has in memory is old.
     assert live.a.machine.count < before
+
+
+async def test_recovery_does_not_suggest_fencing_a_node_that_responds(live, monkeypatch):
+    async def unable(*args, **options):
+        raise PeerUnable("kairon-runtime is down")
+
+    live.b.fake.faults.ask("commit fails", 1000)
+    await live.world.migrate("web", "move", strategy="live")
+    await live.world.reach("move", "NeedsRecovery")
+    monkeypatch.setattr(Peer, "abort", unable)
+    await confirm(live, "ForceAbort", "DestinationNotCommitted")
+    await live.world.until(lambda: "kairon-runtime is down" in live.world.seen("move")["status"]["message"])
+    assert "kaironctl fence" not in live.world.seen("move")["status"]["message"]
 
 
 async def test_a_full_disk_at_the_source_is_named_and_waited_for(
