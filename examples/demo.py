@@ -301,7 +301,7 @@ class Demo:
 
     def refuse(self) -> None:
         """A pod that must not move, and why."""
-        say("A pod that cannot migrate is refused with every reason, and keeps running")
+        say("A refused migration reports every blocker, and the pod keeps running")
         self.run("kube32-cli", "push", "examples/entry/entry.wasm")
         self.run("kubectl", "apply", "-f", "examples/demo-entry.yaml")
         self.run("kubectl", "wait", "--for=condition=Ready", "pod/entry", "--timeout=20s")

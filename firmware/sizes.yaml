@@ -1,6 +1,6 @@
-# What the core takes on an Xtensa, as it was last accepted: tests fail when it grows by more than a little.
-# `kube32-build size --accept` writes this file. `from` names the functions of a stack path, one after the other: where
-# one ends at an interface, the next begins behind it.
+# Baseline of the core's code, static RAM and stack sizes on Xtensa. Tests fail if growth exceeds a tolerance.
+# `kube32-build size --accept` writes this file. `from` lists the functions of a stack path in call order:
+# where one path ends at an interface call, the next function continues it.
 compiler: 13.3.0
 stacks:
   a write to the store:

@@ -21,9 +21,9 @@ SLACK = 0.02
 SLACK_BYTES = {"code": 512, "static_ram": 0, "stacks": 64}
 NAMED = 5
 _HEADER = """\
-# What the core takes on an Xtensa, as it was last accepted: tests fail when it grows by more than a little.
-# `kube32-build size --accept` writes this file. `from` names the functions of a stack path, one after the other: where
-# one ends at an interface, the next begins behind it.
+# Baseline of the core's code, static RAM and stack sizes on Xtensa. Tests fail if growth exceeds a tolerance.
+# `kube32-build size --accept` writes this file. `from` lists the functions of a stack path in call order:
+# where one path ends at an interface call, the next function continues it.
 """
 _NOTED_BYTES = 256  # smaller functions are not written down
 
@@ -113,7 +113,9 @@ def _stack(known: dict[str, stacks.Function], name: str, way: list[str]) -> stac
     for entry in way:
         found = stacks.worst(known, entry)
         if found is None:
-            raise BuildError(f"{FILE.name}: stacks: {name}: there is no function {entry}")
+            raise BuildError(
+                f"{FILE.name}: stacks: {name}: there is no function {entry}; update the `from` list"
+            )
         total += found.bytes
         path += found.path
     return stacks.Worst(total, tuple(path))

@@ -84,8 +84,8 @@ def _command(environment: Mapping[str, str], folder: Path) -> list[str]:
     if not _has_platform(environment) and (why := _unreachable(REGISTRY)):
         raise BuildError(
             f"PlatformIO's {'@'.join(PLATFORM)} is not installed, and its registry cannot be reached: {why}.\n"
-            f"The project is in {folder}. Build it there with `idf.py build` of ESP-IDF {IDF_VERSION}, or take it to "
-            "a computer with internet and use `pio run`."
+            f"The project is in {folder}. Build it there with `idf.py build` of ESP-IDF {IDF_VERSION}, "
+            "or copy it to a computer with internet access and use `pio run`."
         )
     if program is None:
         raise BuildError("PlatformIO is missing. Install it (pip install platformio) and run this again")

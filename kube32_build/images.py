@@ -129,7 +129,7 @@ def check(board: Board, contents: dict[Part, bytes]) -> None:
     slots = _app_slots(contents)
     if not slots:
         raise BuildError(
-            f"the firmware has no partition table with an app partition at offset {partitions.TABLE_AT:#x}"
+            f"the partition table at offset {partitions.TABLE_AT:#x} is missing or has no app partition"
         )
     programs = {part: content for part, content in contents.items() if part.offset in slots}
     if (end := max(part.offset + len(content) for part, content in contents.items())) > board.flash_bytes:

@@ -234,7 +234,8 @@ def _show_core(accept: bool) -> None:
         print(f"no baseline sizes exist for gcc {toolchain.version()}; record them with --accept")
     elif faults := budget.grown(now, before):
         raise failing.failed(
-            "the core has grown; if that is intended, record it with --accept:\n" + "\n".join(faults)
+            "the firmware core exceeds its size baseline; if that is intended, record it with --accept:\n"
+            + "\n".join(faults)
         )
 
 

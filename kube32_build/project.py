@@ -288,7 +288,7 @@ def _put(path: Path, content: bytes) -> None:
 
 def _link(place: Path, target: Path) -> None:
     if any(path.is_file() for path in place.rglob("*")):
-        raise BuildError(f"{place} has files that are not Kube32's; move them elsewhere")
+        raise BuildError(f"cannot replace {place} with a link to Kube32's sources: move its files elsewhere")
     if place.is_dir():
         shutil.rmtree(place)
     place.parent.mkdir(parents=True, exist_ok=True)

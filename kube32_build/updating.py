@@ -99,7 +99,7 @@ def _given(source: str | Path | None, sha256: str) -> FirmwareImage | None:
     for part, content in found.parts:
         if part.offset in slots:
             return firmware_image.parse(part.path, content)
-    raise CliError(f"{source} has no program for an OTA slot")
+    raise CliError(f"{source} contains no application image for an OTA slot")
 
 
 def _signed(image: FirmwareImage, key: SigningKey) -> FirmwareImage:

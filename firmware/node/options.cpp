@@ -54,7 +54,8 @@ Error read_server(std::string_view url, Options &into) {
 Error read_token(std::string_view token, Options &into) {
     const size_t dot = token.find('.');
     if (!into.is_plain && dot == token.npos) {
-        return Error(ErrorKind::argument, "invalid token: use the one that `kube32-sim invite` prints");
+        return Error(ErrorKind::argument,
+                     "invalid token: use the one that kube32-sim invite or kube32-cli node invite prints");
     }
     into.fingerprint = into.is_plain ? "" : token.substr(0, dot);
     into.secret = into.is_plain ? token.substr(0, dot) : token.substr(dot + 1);

@@ -141,7 +141,7 @@ def check_for(board: Board, found: Firmware, known: Sequence[Board]) -> str:
             f"{found.source} was built for {found.board}, whose image does not fit {board.id}. Nothing was written",
             Exit.INPUT,
         )
-    return f"warning: {other}, and has that board's drivers and pins" if is_other else ""
+    return f"warning: {other}, so it uses the drivers and pins of {found.board}" if is_other else ""
 
 
 def read_for(board: Board, folder: Path, known: Sequence[Board]) -> Firmware:

@@ -183,7 +183,7 @@ def check_role(control_plane: bool, status: dict[str, str]) -> None:
     if not control_plane:
         raise DeviceError(
             "this board is a control plane, and making it a worker deletes its cluster; to confirm, run "
-            "kube32-build provision --change-role",
+            "kube32-build provision URL --token TOKEN --change-role",
             Exit.BOARD,
         )
     if status.get("pods", "0") != "0":
@@ -253,7 +253,8 @@ def _store(console: Console, commands: list[str]) -> None:
         if not stored:
             raise
         raise DeviceError(
-            f"{error}; it has stored only {', '.join(stored)}, so run the command again", Exit.BROKEN_OFF
+            f"{error}; the board has stored only {', '.join(stored)}, so run the command again",
+            Exit.BROKEN_OFF,
         ) from None
 
 
@@ -289,7 +290,9 @@ def await_result(port: Port, began: float, patience_s: float, settings: Settings
         time.sleep(0.2)
     if not facts:
         raise DeviceError(
-            "the settings are stored, but the board did not respond after rebooting", Exit.NOT_SEEN
+            "the settings are stored, but the board did not respond after rebooting; check its output with "
+            "kube32-build monitor",
+            Exit.NOT_SEEN,
         )
     return facts
 

@@ -124,8 +124,8 @@ class BoardSetup(ABC):
         if board is None:
             if not (fitting := matching.candidates(facts, self._known)):
                 raise DeviceError(
-                    f"no board fits this hardware ({matching.describe(facts)}); kube32-build boards "
-                    "lists the supported boards. Nothing was written",
+                    f"no board definition matches this hardware ({matching.describe(facts)}); "
+                    "kube32-build boards lists the supported boards. Nothing was written",
                     Exit.BOARD,
                 )
             board = questions.ask_board(fitting, matching.describe(facts))

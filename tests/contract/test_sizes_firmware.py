@@ -17,7 +17,8 @@ def test_the_core_takes_no_more_than_was_accepted() -> None:
         pytest.fail(
             "\n".join(
                 [
-                    "the core has grown; if that is intended, record it with kube32-build size --accept",
+                    "the firmware core exceeds its size baseline; if that is intended, "
+                    "record it with kube32-build size --accept",
                     *faults,
                 ]
             ),

@@ -167,7 +167,8 @@ def _read(archive: zipfile.ZipFile) -> Backup:
             objects[key] = checked_object(key, row.get("object"))
     if len(objects) != manifest.get("objects"):
         raise BackupError(
-            f"{_OBJECTS} has {len(objects)} objects, and {_MANIFEST} states {manifest.get('objects')!r}"
+            f"the backup is damaged: {_OBJECTS} has {len(objects)} objects, "
+            f"but {_MANIFEST} states {manifest.get('objects')!r}"
         )
     digests = typed(manifest.get("modules"), list, "the list of modules")
     if not all(isinstance(digest, str) and DIGEST.fullmatch(digest) for digest in digests):
@@ -221,7 +222,7 @@ def _is_url(value: Any) -> bool:
 def checked_object(key: str, obj: Any) -> Obj:
     """Returns `obj` if it has the shape that restoring relies on. Raises BackupError."""
     if not key.startswith("/registry/") or len(key.encode()) > _MOST_KEY_BYTES:
-        raise BackupError(f"{key[:80]!r} is not the key of an object")
+        raise BackupError(f"{key[:80]!r} is not a valid object key")
     metadata = typed(typed(obj, dict, f"the object {key}").get("metadata"), dict, f"the metadata of {key}")
     if not key.endswith(f"/{typed(metadata.get('name'), str, f'the name of {key}')}"):
         raise BackupError(f"the name of the object {key} does not match its key")

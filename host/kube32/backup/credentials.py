@@ -80,7 +80,7 @@ def _node(name: str, row: Any) -> Obj:
     row = typed(row, dict, what)
     return {
         **_proofs(row, what),
-        "proof": _text(row.get("proof", ""), _DIGEST, f"the proof of {what}"),
+        "proof": _text(row.get("proof", ""), _DIGEST, f"the proof field of {what}"),
         "key": _text(row.get("key", ""), f"({_TOKEN})?", f"the key of {what}"),
         "invitation": int(_text(str(row.get("invitation", 0)), _TIME, f"the invitation of {what}")),
     }

@@ -80,7 +80,7 @@ async def press(remote: RemoteBoard, keys: Sequence[str]) -> None:
 @click.argument("level", type=click.Choice([*actions.LEVELS, "open"]), metavar="low|high|open")
 @_on_board
 async def pin(remote: RemoteBoard, number: int, level: str) -> None:
-    """Drive a GPIO from outside, or disconnect it."""
+    """Apply an external level to a GPIO, or disconnect it."""
     await actions.drive_pin(remote, number, level)
 
 
@@ -104,7 +104,7 @@ async def plug(remote: RemoteBoard, part: str) -> None:
     """Connect a part to I2C bus 0 or to a pin.
 
     PART is the name of an unplugged part, or a new one as for --sim-i2c, such as bme688:0x76@2, or ds18b20:4
-    for GPIO 4. A file defines a part by its registers.
+    for GPIO 4. FILE.yaml defines a custom part and its registers.
     """
     await actions.plug(remote, part)
 

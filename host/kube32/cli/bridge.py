@@ -25,7 +25,10 @@ _FOR_MANIFESTS = ("name", "to", "print_manifests", "allow_namespace")
 
 def _label(value: str) -> str:
     if not is_dns_label(value):
-        raise click.BadParameter(f'"{value}": use lower-case letters, digits and "-", at most 63 characters')
+        raise click.BadParameter(
+            f'"{value}": use lower-case letters, digits and "-", at most 63 characters, '
+            "starting and ending with a letter or digit"
+        )
     return value
 
 

@@ -243,7 +243,8 @@ def nodes_app() -> None:
 def node_invite(context: click.Context, output: str) -> None:
     """Print a join command with a token valid for 24 hours.
 
-    Run the command on a computer, or pipe it to kube32-build provision - for a board.
+    To join a computer, run the printed command on it. To join a board, pipe the output to
+    `kube32-build provision -`.
     """
     from kube32.cli import nodes
 

@@ -46,7 +46,7 @@ from kube32.formats.disk import write_atomic
     "--power-cycle",
     default="",
     metavar="COMMAND",
-    help="Also test power loss. The shell command turns the control plane off and on.",
+    help="Also test power loss. COMMAND is a shell command that turns the control plane off and on.",
 )
 @click.option(
     "--fault",

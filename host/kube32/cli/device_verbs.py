@@ -95,7 +95,7 @@ def set_device(context: click.Context, name: str, action: str, members: tuple[st
     """Operate a switch or a light, or send another action.
 
     A percentage such as 40% turns a light on at that brightness. `describe` lists the other actions, such as
-    `led r=0 g=32 b=0` for a scale. Prints the new readings.
+    `led r=0 g=32 b=0` for the LED of a weighing scale. Prints the new readings.
     """
     from kube32.cli.device_actions import operate
     from kube32.cli.devices import readings_text

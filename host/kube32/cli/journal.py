@@ -59,8 +59,8 @@ class Image:
         size = K32L.sector_bytes
         if len(data) % size or len(data) < _FEWEST_SECTORS * size:
             raise CliError(
-                f"{path} has {len(data)} bytes: a journal must have a whole number of sectors of {size} bytes, "
-                f"at least {_FEWEST_SECTORS}",
+                f"{path} has {len(data)} bytes: a journal must have a whole number of {size}-byte "
+                f"sectors, and at least {_FEWEST_SECTORS} of them",
                 1,
             )
         self.scan: Scan = scan(data, Geometry(len(data) // size))

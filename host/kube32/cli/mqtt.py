@@ -185,8 +185,8 @@ async def remove_broker(cluster: Cluster) -> int:
         print(f"disconnected from {status['url']}; the Devices are removed from Home Assistant")
     else:
         print(
-            "MQTT settings deleted; the broker was not connected, so it keeps its retained messages. "
-            "To remove them, connect with the same --cluster and disconnect again"
+            "MQTT settings deleted; the control plane was not connected, so the retained messages remain "
+            "on the broker. To remove them, connect with the same --cluster and disconnect again"
         )
     return 0
 

@@ -71,7 +71,7 @@ async def remove(cluster: Cluster, name: str, *, drain: bool, timeout_s: float, 
     if join_token == "Rotated":
         print(
             "its join token had no expiry and was replaced: nodes that have yet to join need a new invitation\n"
-            "if kube32-sim runs this node, it gets the new token at its next start; "
+            "if kube32-sim runs this node, the node gets the new token and rejoins at its next start; "
             f"to prevent that: kube32-sim rm {name}"
         )
     elif join_token == "NotStored":
@@ -210,7 +210,9 @@ class _Removal:
                 self._warned.add(key_of(pod))
                 _warn(warning)
         if annotation(pod, NAMES.ann_migration) == NEVER:
-            self._warn_about(pod, f"has {NAMES.ann_migration}: {NEVER}: it is deleted, and its state is lost")
+            self._warn_about(
+                pod, f"has {NAMES.ann_migration}: {NEVER}, so it is deleted and its state is lost"
+            )
         return True
 
     async def _report(self, before: Obj) -> None:

@@ -42,7 +42,7 @@ _POD_OPTIONS = (
     click.option(
         "--hardware",
         metavar="led,gpio-5",
-        help="Devices to request in addition to those inferred from the imports.",
+        help="Hardware to request in addition to what the module's imports require.",
     ),
     click.option("--topics", metavar="A,B", help="Event topics to subscribe to (delivered to k32_event)."),
     click.option("--tick", metavar="500ms", help="Call k32_tick at this interval."),

@@ -58,7 +58,7 @@ async def wait_for_driver(cluster: Cluster, device: Obj, translate: Translate | 
         if is_true(pod, "Ready"):
             return None
         if status_of(pod).get("phase") == "Failed":
-            return [(_REJECTED, f"its driver is rejected: {status_of(pod).get('message')}")]
+            return [(_REJECTED, f"its driver pod failed: {status_of(pod).get('message')}")]
         return [(reason, (translate or _unchanged)(words, pod)) for reason, words in troubles_of(pod)]
 
     await _wait(f"device {name}", look)

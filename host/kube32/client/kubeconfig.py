@@ -167,7 +167,8 @@ def _merged(path: Path | None) -> _Merged:
     if not merged.files:
         named = ":".join(str(f) for f in wanted)
         raise NoCurrentContext(
-            f"{named}: no such file; set KUBECONFIG to the kubeconfig that kube32-sim wrote"
+            f"{named}: no such file; set KUBECONFIG to the kubeconfig that kube32-sim wrote, "
+            "or connect a control plane board by USB and run kube32-build kubeconfig"
         )
     return merged
 

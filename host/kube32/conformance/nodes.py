@@ -50,7 +50,7 @@ def tolerations(s: Session) -> list[Obj]:
 async def temporary_worker(s: Session) -> NodeProcess:
     """Joins a simulated worker from this computer. Its taint keeps the user's pods away."""
     if s.side.psram_bytes and len(s.side.nodes) >= s.side.limits.cluster_nodes:
-        raise Skipped(f"the {s.side.label} cluster has no capacity for a temporary worker")
+        raise Skipped(f"the {s.side.label} cluster is at its node limit, so no temporary worker can join")
     worker = NodeProcess(s.namespace, s.folder)
     invitation = await s.call("POST", JOIN_PATH, join_request(nodeName=worker.name, invite=True))
     lease = f"/apis/coordination.k8s.io/v1/namespaces/{NAMES.lease_namespace}/leases/{worker.name}"

@@ -22,7 +22,7 @@ class Constants(Mapping[str, int]):
         self.__dict__.update(values)
 
     def __getattr__(self, name: str) -> int:
-        raise AttributeError(f"limits.yaml has no {name!r} here")
+        raise AttributeError(f"{type(self).__name__} has no value {name!r}; see limits.yaml")
 
     def __getitem__(self, name: str) -> int:
         return self._values[name]

@@ -148,7 +148,7 @@ events:
   MoveFailed:       {type: Warning, message: "Migration with checkpoint {checkpoint} failed: {cause}"}
   Restored:         {message: "Restored on {node} from checkpoint {checkpoint}, {age} old"}
   RestoredFromDisk: {reason: Restored, message: "Resumed container {container} from the state saved when node {node} stopped, {age} ago"}
-  FilesLeftBehind:  {type: Warning, message: "A snapshot was taken without files: {cause}"}
+  FilesLeftBehind:  {type: Warning, message: "A snapshot omits some files: {cause}"}
   ConfigLeftBehind: {type: Warning, message: "The snapshot omits {found} bytes of ConfigMap and Secret data (limit {limit}); a restore reads them from the cluster again"}
   EvictionBlocked:  {type: Warning, message: "Not evicted, because its state would be lost: {cause}. Fix that and drain again, or delete the pod"}
   StateLost:        {type: Warning, message: "Container {container} restarted without state: {cause}"}
@@ -253,7 +253,7 @@ statuses:
   no_buffer:         "[kube32] no response to {method} {target}: k32_alloc returned no buffer for the request"
   crash_loop:        "back-off {seconds}s restarting failed container={container} pod={pod}_{namespace}({uid})"
   image_invalid:     "image \"{image}\" is not the name of a module, such as wasm://counter or counter"
-  image_not_stored:  "the node's storage has no images/{file}.wasm, and module \"{name}\" not found; push it: kube32-cli push FILE --name {name}, with --node NODE for a single node"
+  image_not_stored:  "the node's storage has no images/{file}.wasm, and module \"{name}\" not found; push it: kube32-cli push FILE --name {name}, or --name {name}[:TAG] --node NODE for a single node"
   image_missing:     "module \"{name}\" not found; push it: kube32-cli push FILE --name {name} (images are WebAssembly modules here, not containers)"
   image_no_data:     "module \"{name}\" has no data yet; use kube32-cli push"
   image_digest:      "module \"{name}\" with digest {digest} is no longer stored"
@@ -454,14 +454,14 @@ answers:
   plain_who:         "only an administrator can add a plaintext node: kube32-cli node add"
   plain_only:        "the plaintext listener accepts only nodes added with kube32-cli node add"
   plain_token:       "plaintext nodes cannot obtain ServiceAccount tokens, because others could read them"
-  join_full:         "{limit} nodes have joined, which is the limit"
+  join_full:         "{limit} nodes have joined, which is the limit; remove one: kube32-cli node remove NAME"
   join_failed:       "the node's credentials cannot be written: {cause}"
   user_body:         "a user needs {what}"
   user_name:         "\"{name}\" is not a valid user name: use letters, digits and . _ - @, a letter or digit first and last, at most {limit} characters"
   user_reserved:     "\"{name}\" is reserved: names that begin with system: belong to the cluster"
   user_group:        "\"{name}\" is not a valid group name: use letters, digits and . _ - @ :, a letter or digit first and last, at most {limit} characters"
   user_groups:       "a user may have at most {limit} groups"
-  user_full:         "{limit} users have credentials, which is the limit; remove some first"
+  user_full:         "{limit} users have credentials, which is the limit; remove one: kube32-cli user remove NAME"
   user_failed:       "the user's credentials cannot be written: {cause}"
   account_missing:   "error looking up service account {namespace}/{name}: serviceaccount \"{name}\" not found"
   user_unknown:      "user {name} has no credential"
@@ -474,7 +474,7 @@ answers:
   expired:           "too old resource version: {asked} ({oldest})"
   future:            "Too large resource version: {asked}, current: {current}"
   apply_patch:       "server-side apply is not supported: field managers are not kept; use kubectl apply without --server-side, or a merge or strategic merge patch"
-  port_forward_refused: "port-forward is not supported; send requests with kubectl get --raw {path}"
+  port_forward_refused: "port-forward is not supported in board profiles; send requests with kubectl get --raw {path}"
   computed:          "{plural} are read-only here; write {source}"
   budget_refuses:    "Cannot evict pod as it would violate the pod's disruption budget. The disruption budget {budget} needs {desired} healthy pods and has {healthy} currently"
   cannot_move:       "; the pod cannot be migrated instead: {cause}"
@@ -505,7 +505,7 @@ failures:
   waits_for_node:    "no other node has capacity; the pod's state is saved until one does"
   waits_with_source: "no other node has capacity; the pod's state is held on {node} until one does, because the snapshot pool is full"
   snapshot:          "node {node} sent no snapshot: {cause}"
-  exceeds_pool:      "its state ({size} bytes) does not fit the snapshot pool ({limit} bytes), so it would be streamed from its node"
+  exceeds_pool:      "the pod's state ({size} bytes) does not fit the snapshot pool ({limit} bytes), so it would be streamed from its node"
   store:             "the snapshot could not be stored: {cause}"
   replacement:       "the replacement could not be written: {cause}"
   restore:           "the replacement failed to restore on {node}: {cause}"
@@ -551,7 +551,7 @@ scheduling:
   claim_ephemeral:   "waiting for ephemeral volume controller to create the persistentvolumeclaim \"{claim}\""
   claim_not_owned:   "PVC \"{claim}\" was not created for pod \"{pod}\" (pod is not owner)"
   claim_unbound:     "pod has unbound immediate PersistentVolumeClaims"
-  crowded:           "{waiting} pods are unscheduled; {missing} more will be created after them (cluster capacity: {room} pods)"
+  crowded:           "{waiting} pods are unscheduled; {missing} more will be created as those are scheduled (cluster capacity: {room} pods)"
   gated_reason:      SchedulingGated
   gated:             "Scheduling is blocked due to non-empty scheduling gates"
 
@@ -897,7 +897,7 @@ warnings:
   no_effect:  "{path} has no effect: {why}"
   label:      "label {name} has no effect: pods are WebAssembly modules, which have no privileges"
   annotation: "annotation {name} has no effect: Kube32 does not recognize it"
-  no_shell:   "modules have no command line interpreter, so {shell} is not run; a WASI program only gets these words as argv"
+  no_shell:   "modules have no command line interpreter, so {shell} is not run; a WASI program only gets the command as argv"
   load_balancer: "spec.type LoadBalancer: there is no load balancer here, so EXTERNAL-IP stays <pending>; use the Service's NodePort"
   annotation_idle: "annotation {name} has no effect yet: {why}"
   never_saved: "annotation kube32.io/checkpoint-interval has no effect: the pod has kube32.io/migration: Never, so it is never saved"

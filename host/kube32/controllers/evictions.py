@@ -91,7 +91,7 @@ class Evictions:
             raise NotYet("the pod is migrating again, after another eviction or a user's request")
         if self._may_come_back(pod, checkpoint):
             raise NotYet(
-                f"node {node_of(pod)} may be lost, and the pod would then resume from its checkpoint"
+                f"node {node_of(pod)} may have failed; if so, the pod will resume from its checkpoint"
             )
         message = str(status_of(checkpoint).get("message") or "")
         if _is_held_by_limits(pod, checkpoint):

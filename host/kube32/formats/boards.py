@@ -186,16 +186,16 @@ def read(path: Path) -> Board:
         )
     listed = found.get("components", all_components() if found["chip"] == "host" else ())
     if "mqtt" in listed and CONTROL_PLANE not in listed:
-        raise fields["components"].error(f"the component mqtt needs {CONTROL_PLANE}", path)
+        raise fields["components"].error(f"the component mqtt needs {CONTROL_PLANE} in components", path)
     found["hardware"] = _hardware(path, fields)
     found["partitions"] = _partitions(path, fields)
     drivers = [name for layout in found["hardware"] for name in layout.components]
     found["components"] = tuple(sorted({*listed, *drivers}))
     made = Board(id=path.stem, **found)
     if made.is_esp and made.internal_heap_bytes <= 0:
-        raise BoardError(f"{path}: heap_taken_bytes must be less than heap_bytes {made.heap_bytes}")
+        raise BoardError(f"{path}: total heap_taken_bytes must be less than heap_bytes {made.heap_bytes}")
     if made.external_heap_bytes < 0:
-        raise BoardError(f"{path}: psram_taken_bytes is more than psram_bytes {made.psram_bytes}")
+        raise BoardError(f"{path}: total psram_taken_bytes is more than psram_bytes {made.psram_bytes}")
     if made.is_esp and made.flash_bytes < FULL_FLASH_BYTES and CONTROL_PLANE in made.components:
         culprit = fields["components" if fields["components"].path == path else "flash_bytes"]
         raise culprit.error(

@@ -132,7 +132,7 @@ def model(board: str, folder: str = "", *, fresh: bool = False) -> Model:
     if facts.partition_table != paths.PARTITIONS:
         gaps.append("its flash is not modeled: the node has the partitions of an 8 MB board")
     if os.environ.get(PROGRAM_VARIABLE):
-        cause = f"{PROGRAM_VARIABLE} names a 64-bit program"
+        cause = f"{PROGRAM_VARIABLE} is set, and overrides the board's 32-bit build"
     else:
         try:
             return Model(_built(board, folder, fresh=fresh), tuple(gaps))

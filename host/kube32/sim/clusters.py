@@ -164,7 +164,7 @@ class ClusterFolder:
 def changing() -> Iterator[None]:
     """One command at a time starts, stops or removes clusters of this user."""
     folder = default_data_dir("x").parent
-    prepare_data_dir(folder, "", "clusters are kept in $HOME/.kube32")
+    prepare_data_dir(folder, "", "clusters are stored in $HOME/.kube32, which must be writable")
     fd = os.open(folder, os.O_RDONLY)
     try:
         try:

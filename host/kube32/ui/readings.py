@@ -78,7 +78,8 @@ class Readings:
             report = await remote.report()
         except ApiError as error:
             is_denied = error.code == HTTPStatus.FORBIDDEN
-            return {}, "Readings need access to pods/proxy." if is_denied else error.message or str(error)
+            denied = "Reading a Device requires RBAC permission for pods/proxy."
+            return {}, denied if is_denied else error.message or str(error)
         except OSError:
             return {}, "The cluster or the Device's driver is not responding."
         return readings_of(report), "" if report["ok"] else problem_of(report)

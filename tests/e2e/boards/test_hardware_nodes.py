@@ -172,7 +172,7 @@ def test_a_board_takes_its_type_from_the_console(desk, world):
     assert node["metadata"]["labels"]["kube32.io/board"] == "devkit"
     assert {"esp32.io/gpio", "esp32.io/psram", "hardware.kube32.io/led"} <= node["status"]["capacity"].keys()
     assert json.loads(desk.cli("board", "blank", "show", "-o", "json"))["board"] == "devkit"
-    assert "the boards with hardware are" in command(desk, "K32_CMD:BOARD:toaster")[-1]
+    assert "the supported board types are" in command(desk, "K32_CMD:BOARD:toaster")[-1]
 
 
 def test_the_status_screen_says_why_the_node_is_not_ready(tmp_path_factory):

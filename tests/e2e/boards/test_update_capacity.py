@@ -22,7 +22,7 @@ def test_an_update_is_refused_until_the_pods_fit_in_flash(tmp_path):
         status, _, body = update()
         assert status == 507 and b"drain it first" in body
         (refusal,) = command(cluster, "K32_CMD:REBOOT")
-        assert refusal.startswith("K32_ERR:REBOOT: saving its pods") and "REBOOT:force" in refusal
+        assert refusal.startswith("K32_ERR:REBOOT: saving the pods") and "REBOOT:force" in refusal
         cluster.kubectl("delete", "pod", "a")
         assert update()[0] == 400
         cluster.deploy_wat(tmp_path, "a", POD, "--memory", "768Ki")

@@ -79,7 +79,8 @@ def test_workers_of_every_kind_join_and_are_reached_after_a_power_cut(devkit):
 def test_a_sixth_node_is_refused_with_the_limit(devkit):
     tokens = [join(devkit, name)[1]["status"]["token"] for name in "abcd"]
     for status, answer in (join(devkit, "e"), devkit.join("e", plain=True)):
-        assert (status, answer["message"]) == (429, "5 nodes have joined, which is the limit")
+        full = "5 nodes have joined, which is the limit; remove one: kube32-cli node remove NAME"
+        assert (status, answer["message"]) == (429, full)
     assert join(devkit, "a", tokens[0])[1]["status"]["token"] == tokens[0]
 
 

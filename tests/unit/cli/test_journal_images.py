@@ -198,8 +198,8 @@ def test_four_sectors_are_enough_to_be_read(worn: Path, tmp_path: Path, verb: st
     file.write_bytes(b"".join(sectors[begin : begin + 3]))
     assert run(verb, file) == (
         1,
-        f"kube32-cli: {file} has 12288 bytes: a journal must have a whole number of sectors "
-        "of 4096 bytes, at least 4\n",
+        f"kube32-cli: {file} has 12288 bytes: a journal must have a whole number of 4096-byte "
+        "sectors, and at least 4 of them\n",
     )
 
 

@@ -35,7 +35,7 @@ def read(folder, text):
         ("type: é", 3, "the keyboard has no key for 'é'"),
         ("press: [Up, Home]", 3, "'Home' is not a key"),
         ("press: Meta+a", 3, "'Meta+a' is not a key"),
-        ("pin: {0: on}", 3, "pin maps GPIO numbers to low, high or open"),
+        ("pin: {0: on}", 3, "pin must map GPIO numbers to low, high or open"),
         ("set: {bme688: {temperature_c: '21,5'}}", 3, "temperature_c: '21,5' is not a number"),
         ("plug: missing.yaml", 3, "missing.yaml: No such file"),
         ("wait: {text: a, led: ff0000}", 3, "wait takes one condition"),

@@ -60,7 +60,7 @@ def test_a_lost_setting_is_repeated_and_wifi_comes_last(run: Run, usb: Usb, monk
 def test_a_failure_half_way_says_what_is_stored(run: Run, usb: Usb):
     plug(usb, {"TOKEN": ["K32_ERR:TOKEN: the flash is full\r\n"]})
     ended = run("provision", *CLUSTER, "--name", "tiny")
-    assert ended.code == 5 and "the flash is full; it has stored only NAME, API" in ended.err
+    assert ended.code == 5 and "the flash is full; the board has stored only NAME, API" in ended.err
 
 
 @pytest.mark.parametrize(

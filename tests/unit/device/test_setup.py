@@ -112,7 +112,7 @@ def test_boards_with_the_same_hardware_are_a_question(refused, tmp_path, monkeyp
 @pytest.mark.parametrize(
     ("words", "hardware", "code", "message"),
     [
-        ((), {"chip_id": 5}, 4, "no board fits this hardware (esp32c3"),
+        ((), {"chip_id": 5}, 4, "no board definition matches this hardware (esp32c3"),
         ((), {"flash_bytes": 4 << 20}, 4, "4 MB of flash"),
         ((), {"secure_boot": True}, 4, "secure boot"),
         (("devkit",), {"psram_mb": 8}, 4, "use the board devkit-octal"),

@@ -204,9 +204,10 @@ void Loader::run(const std::string &slot, bool is_child) const {
     setenv(variable, told.c_str(), 1);
     keep_open(lock_, true);
     execv(file(slot).c_str(), words_);
+    const int cause = errno;
     keep_open(lock_, false);
     unsetenv(variable);
-    tell(file(slot) + " cannot be started");
+    tell(file(slot) + " cannot be started: " + std::strerror(cause));
 }
 
 // Waits for an image that began on trial, and lives as long as it does.

@@ -216,7 +216,7 @@ def _pin(node: yaml.Node, _: Path) -> tuple[str, Action]:
     if not all(
         re.fullmatch("[0-9]{1,2}", pin) and to in (*actions.LEVELS, "open") for pin, to in levels.items()
     ):
-        raise error_at(node, "pin maps GPIO numbers to low, high or open, such as {0: low}")
+        raise error_at(node, "pin must map GPIO numbers to low, high or open, such as {0: low}")
 
     async def apply(board: RemoteBoard) -> None:
         for pin, level in levels.items():

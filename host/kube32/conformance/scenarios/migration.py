@@ -51,7 +51,7 @@ async def keeps_state(s: Session) -> None:
         )
         arrived = await pods.snapshot(s, "probe", node)
         s.expect(
-            "globals of each type, tables and channels",
+            "globals, tables and channels after the migration",
             (arrived.globals, arrived.tables, arrived.channels),
             (left.globals, left.tables, left.channels),
         )

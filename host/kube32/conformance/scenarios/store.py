@@ -130,7 +130,7 @@ async def watch_history(s: Session) -> None:
     created = [await s.create("Lease", f"lease-{number}") for number in range(count)]
     await _expired(s, "watch from an evicted resource version", "Lease", version_of(created[0]))
     async with s.watch(f"{s.path('Lease')}?watch=1") as events:
-        await _next_events(s, "more current objects than a stream buffers", events, *["ADDED"] * count)
+        await _next_events(s, "initial events that exceed the watch buffer", events, *["ADDED"] * count)
     async with s.watch(f"{s.path('Secret')}?watch=1&resourceVersion={version_of(quiet)}") as events:
         await s.delete("Secret", "quiet")
         await _next_events(s, "watch of a kind with no evicted events", events, "DELETED")
@@ -149,7 +149,7 @@ async def watch_history(s: Session) -> None:
                 s.expect("resource version of a replayed event", version_of(event["object"]), version)
         return True
 
-    await s.until("a replay of more events than a stream buffers", replay)
+    await s.until("a replay of events that exceed the watch buffer", replay)
 
 
 @scenario()

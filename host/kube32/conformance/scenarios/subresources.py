@@ -147,7 +147,7 @@ async def pod_dry_runs(s: Session) -> None:
     await s.compare(
         "evict", 201, "POST", f"{path}/eviction", {**eviction, "deleteOptions": {"dryRun": ["All"]}}
     )
-    s.expect("the pod is terminating after dry runs", is_deleting(await s.get("Pod", "probe")), False)
+    s.expect("whether dry runs made the pod terminate", is_deleting(await s.get("Pod", "probe")), False)
     await pods.create_pod(s, "unbound", nodeName=None, schedulerName="example")
     binding = {"metadata": {"name": "unbound"}, "target": {"kind": "Node", "name": s.nodes[0]}}
     await s.compare("bind", 201, "POST", s.path("Pod", "unbound", "binding?dryRun=All"), binding)

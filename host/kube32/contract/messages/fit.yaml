@@ -14,5 +14,5 @@ channels:          "open channels"
 table_elements:    "entries in one table"
 event_bytes:       "bytes in a pending event"
 # Why a board refuses an OTA update.
-flash:             "saving its pods takes {needed} bytes, and node {node} has {free} bytes of flash free; drain it first"
+flash:             "saving the pods needs {needed} bytes, but node {node} has {free} bytes of flash free; drain it first"
 update_memory:     "node {node} has too little free memory for an update; delete a pod or drain the node, then retry"

@@ -32,7 +32,7 @@ address_taken:  "part {part} already has this address"
 pin_taken:      "part {part} is already on this pin"
 many_parts:     "a board may have at most {limit} parts"
 bad_parts:      "\"{part}\" is not PART[:ADDRESS][@CHANNEL] or PART:PIN; the parts are {parts}"
-unknown_board:  "the boards with hardware are {boards}"
+unknown_board:  "the supported board types are {boards}"
 
 # Warnings of a simulated board.
 floating:       "GPIO {pin} was read while floating"
@@ -47,8 +47,8 @@ battery:        "battery {percent}%"
 no_pods:        "no pods"
 
 # The console.
-no_board:       "this board's type is not set, so no pin is driven. Send K32_CMD:BOARD:<name> and K32_CMD:REBOOT; this image drives: {boards}"
+no_board:       "this board's type is not set, so no pin is driven. Send K32_CMD:BOARD:<name> and K32_CMD:REBOOT; supported board types: {boards}"
 self_test_busy: "pod {pod} holds a built-in device; delete it first"
 self_test_led:  "the LED turns red, green, blue for 30 s. Press the button on GPIO 0, then repeat this command for the results."
-self_test_screen: "a white frame on all four edges, four bars in their named colors, a beep, and the LED in red, green, blue for 30 s. Type and press G0, then repeat this command for the results."
+self_test_screen: "a white frame on all four edges, four bars in their named colors, a beep, and the LED in red, green, blue for 30 s. Press some keys and G0, then repeat this command for the results."
 bad_scan_setting: "I2C discovery is off: the label {label} must be true, false, or a multiplexer's address from 0x70 to 0x77"

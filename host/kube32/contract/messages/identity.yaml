@@ -10,7 +10,7 @@ other_name:           "node \"{own}\" is not allowed to join as node \"{node}\""
 node_unknown:         "node {name} has no credential"
 node_is_local:        "node {name} runs in the control plane and cannot be removed"
 # Only the firmware.
-damaged:              "{path} is damaged: restore the journal from a copy, or erase the flash and let every node join again"
+damaged:              "{path} is damaged: restore a cluster backup, or erase the flash and let every node join again"
 no_clock:             "the control plane cannot issue or verify invitations while its clock is not set: give it a time server, or send K32_CMD:TIME on its console"
 plain_off:            "the plaintext listener is disabled: provision the control plane with --plain (k32node: --plain HOST:PORT), then add node {node}"
 user_connections:     "users have {limit} open connections to the API server, which is the limit"

@@ -22,7 +22,7 @@ long_topic:      "dropped a message on {topic}; a pod's topic is limited to {lim
 filter_refused:  "the broker refused the subscription to {filter}"
 many_filters:    "pods subscribe to more than {limit} topics; the others are ignored"
 outbox_full:     "dropped a message on {topic}, because the broker is disconnected or too slow"
-lane_full:       "dropped a message for {target}, because too many are waiting"
+lane_full:       "dropped a message for {target}, because its queue is full"
 undelivered:     "a message for {target} was not delivered: the pod refused it or did not respond"
 no_driver:       "ignored a command for Device {device}, which does not exist or is not running"
 command_failed:  "Device {device} refused a command: {cause}"

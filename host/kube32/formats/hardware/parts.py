@@ -102,7 +102,7 @@ def _value(name: Any, given: Any, defaults: Obj) -> Obj:
     _require(
         isinstance(name, str) and _NAME.fullmatch(name) and name != "state",
         path,
-        f'is an invalid name: it {_NAME_RULE}, and not "state"',
+        f'is an invalid name: it {_NAME_RULE}, and "state" is reserved',
     )
     _require(
         isinstance(given, dict) and given.keys() <= _VALUE_DEFAULTS.keys(),

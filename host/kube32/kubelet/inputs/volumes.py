@@ -190,7 +190,7 @@ class Volumes:
         if self._storage is None:
             return
         if not name or name != PurePosixPath(name).name or name in (".", ".."):
-            raise ValueError(f"{name!r} is not the name of a volume")
+            raise ValueError(f"{name!r} is not a valid volume name")
         await asyncio.to_thread(shutil.rmtree, self._storage.volumes / name, ignore_errors=True)
 
     async def _driver(self, pod: Obj, volume: Obj, source: ConfigSource) -> tuple[Path, bool, int | None]:

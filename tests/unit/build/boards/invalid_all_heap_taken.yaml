@@ -1,4 +1,4 @@
-# : heap_taken_bytes must be less than heap_bytes 60000
+# : total heap_taken_bytes must be less than heap_bytes 60000
 name: A board
 chip: esp32s3
 network: wifi

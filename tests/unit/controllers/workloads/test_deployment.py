@@ -282,8 +282,8 @@ async def test_a_slip_of_the_finger_makes_no_more_pods_than_may_wait(world: Worl
     found = await world.until(lambda: world.condition("ReplicaFailure"))
     assert (found["reason"], found["message"]) == (
         "NoRoom",
-        f"{waiting} pods are unscheduled; {100_000 - room - waiting} more will be created after them "
-        f"(cluster capacity: {room} pods)",
+        f"{waiting} pods are unscheduled; {100_000 - room - waiting} more will be created "
+        f"as those are scheduled (cluster capacity: {room} pods)",
     )
     assert len(world.alive()) == room + waiting
     await world.patch("Deployment", {"spec": {"replicas": 1}})
