@@ -143,7 +143,9 @@ async def holds(remote: RemoteBoard, state: Obj, kind: str, value: str) -> bool:
         number, _, level = value.partition("=")
         levels = {str(pin["pin"]): pin.get("level") for pin in state["pins"]}
         if number not in levels or level not in LEVELS:
-            raise CliError(f"{value!r} is not PIN=0 or PIN=1 for this board; the pins are {', '.join(levels)}")
+            raise CliError(
+                f"{value!r} is not PIN=0 or PIN=1 for this board; the pins are {', '.join(levels)}"
+            )
         return bool(levels[number] == (LEVELS[level] == "high"))
     check_condition(kind, value)
     if kind == "text":

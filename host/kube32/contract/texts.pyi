@@ -343,7 +343,7 @@ class Fit:
     def event_bytes(self) -> str:
         """bytes in a pending event"""
     def flash(self, *, needed: object, node: object, free: object) -> str:
-        """saving its pods takes {needed} bytes, and node {node} has {free} bytes of flash free; drain it first"""
+        """saving the pods needs {needed} bytes, but node {node} has {free} bytes of flash free; drain it first"""
     def update_memory(self, *, node: object) -> str:
         """node {node} has too little free memory for an update; delete a pod or drain the node, then retry"""
 
@@ -411,7 +411,7 @@ class Hardware:
     def bad_parts(self, *, part: object, parts: object) -> str:
         """\"{part}\" is not PART[:ADDRESS][@CHANNEL] or PART:PIN; the parts are {parts}"""
     def unknown_board(self, *, boards: object) -> str:
-        """the boards with hardware are {boards}"""
+        """the supported board types are {boards}"""
     def floating(self, *, pin: object) -> str:
         """GPIO {pin} was read while floating"""
     def contention(self, *, pin: object) -> str:
@@ -429,13 +429,13 @@ class Hardware:
     def no_pods(self) -> str:
         """no pods"""
     def no_board(self, *, boards: object) -> str:
-        """this board's type is not set, so no pin is driven. Send K32_CMD:BOARD:<name> and K32_CMD:REBOOT; this image drives: {boards}"""
+        """this board's type is not set, so no pin is driven. Send K32_CMD:BOARD:<name> and K32_CMD:REBOOT; supported board types: {boards}"""
     def self_test_busy(self, *, pod: object) -> str:
         """pod {pod} holds a built-in device; delete it first"""
     def self_test_led(self) -> str:
         """the LED turns red, green, blue for 30 s. Press the button on GPIO 0, then repeat this command for the results."""
     def self_test_screen(self) -> str:
-        """a white frame on all four edges, four bars in their named colors, a beep, and the LED in red, green, blue for 30 s. Type and press G0, then repeat this command for the results."""
+        """a white frame on all four edges, four bars in their named colors, a beep, and the LED in red, green, blue for 30 s. Press some keys and G0, then repeat this command for the results."""
     def bad_scan_setting(self, *, label: object) -> str:
         """I2C discovery is off: the label {label} must be true, false, or a multiplexer's address from 0x70 to 0x77"""
 
@@ -461,7 +461,7 @@ class Identity:
     def node_is_local(self, *, name: object) -> str:
         """node {name} runs in the control plane and cannot be removed"""
     def damaged(self, *, path: object) -> str:
-        """{path} is damaged: restore the journal from a copy, or erase the flash and let every node join again"""
+        """{path} is damaged: restore a cluster backup, or erase the flash and let every node join again"""
     def no_clock(self) -> str:
         """the control plane cannot issue or verify invitations while its clock is not set: give it a time server, or send K32_CMD:TIME on its console"""
     def plain_off(self, *, node: object) -> str:
@@ -559,7 +559,7 @@ class Mqtt:
     def outbox_full(self, *, topic: object) -> str:
         """dropped a message on {topic}, because the broker is disconnected or too slow"""
     def lane_full(self, *, target: object) -> str:
-        """dropped a message for {target}, because too many are waiting"""
+        """dropped a message for {target}, because its queue is full"""
     def undelivered(self, *, target: object) -> str:
         """a message for {target} was not delivered: the pod refused it or did not respond"""
     def no_driver(self, *, device: object) -> str:
@@ -1171,7 +1171,7 @@ class Statuses:
     def image_invalid(self, *, image: object) -> str:
         """image \"{image}\" is not the name of a module, such as wasm://counter or counter"""
     def image_not_stored(self, *, file: object, name: object) -> str:
-        """the node's storage has no images/{file}.wasm, and module \"{name}\" not found; push it: kube32-cli push FILE --name {name}, with --node NODE for a single node"""
+        """the node's storage has no images/{file}.wasm, and module \"{name}\" not found; push it: kube32-cli push FILE --name {name}, or --name {name}[:TAG] --node NODE for a single node"""
     def image_missing(self, *, name: object) -> str:
         """module \"{name}\" not found; push it: kube32-cli push FILE --name {name} (images are WebAssembly modules here, not containers)"""
     def image_no_data(self, *, name: object) -> str:
@@ -1201,7 +1201,7 @@ class Statuses:
     def interrupted(self, *, export: object) -> str:
         """stopped while call {export} was running"""
     def host_fault(self, *, export: object, cause: object) -> str:
-        """call {export} failed on the node: {cause}"""
+        """internal error of the node while it ran {export}: {cause}"""
     def lost(self) -> str:
         """the node restarted and the container's state is gone"""
     def run_lost(self) -> str:
@@ -1557,7 +1557,7 @@ class Answers:
     def plain_token(self) -> str:
         """plaintext nodes cannot obtain ServiceAccount tokens, because others could read them"""
     def join_full(self, *, limit: object) -> str:
-        """{limit} nodes have joined, which is the limit"""
+        """{limit} nodes have joined, which is the limit; remove one: kube32-cli node remove NAME"""
     def join_failed(self, *, cause: object) -> str:
         """the node's credentials cannot be written: {cause}"""
     def user_body(self, *, what: object) -> str:
@@ -1571,7 +1571,7 @@ class Answers:
     def user_groups(self, *, limit: object) -> str:
         """a user may have at most {limit} groups"""
     def user_full(self, *, limit: object) -> str:
-        """{limit} users have credentials, which is the limit; remove some first"""
+        """{limit} users have credentials, which is the limit; remove one: kube32-cli user remove NAME"""
     def user_failed(self, *, cause: object) -> str:
         """the user's credentials cannot be written: {cause}"""
     def account_missing(self, *, namespace: object, name: object) -> str:
@@ -1597,7 +1597,7 @@ class Answers:
     def apply_patch(self) -> str:
         """server-side apply is not supported: field managers are not kept; use kubectl apply without --server-side, or a merge or strategic merge patch"""
     def port_forward_refused(self, *, path: object) -> str:
-        """port-forward is not supported; send requests with kubectl get --raw {path}"""
+        """port-forward is not supported in board profiles; send requests with kubectl get --raw {path}"""
     def computed(self, *, plural: object, source: object) -> str:
         """{plural} are read-only here; write {source}"""
     def budget_refuses(self, *, budget: object, desired: object, healthy: object) -> str:
@@ -1655,7 +1655,7 @@ class Failures:
     def snapshot(self, *, node: object, cause: object) -> str:
         """node {node} sent no snapshot: {cause}"""
     def exceeds_pool(self, *, size: object, limit: object) -> str:
-        """its state ({size} bytes) does not fit the snapshot pool ({limit} bytes), so it would be streamed from its node"""
+        """the pod's state ({size} bytes) does not fit the snapshot pool ({limit} bytes), so it would be streamed from its node"""
     def store(self, *, cause: object) -> str:
         """the snapshot could not be stored: {cause}"""
     def replacement(self, *, cause: object) -> str:
@@ -1743,7 +1743,7 @@ class Scheduling:
     def claim_unbound(self) -> str:
         """pod has unbound immediate PersistentVolumeClaims"""
     def crowded(self, *, waiting: object, missing: object, room: object) -> str:
-        """{waiting} pods are unscheduled; {missing} more will be created after them (cluster capacity: {room} pods)"""
+        """{waiting} pods are unscheduled; {missing} more will be created as those are scheduled (cluster capacity: {room} pods)"""
     def gated_reason(self) -> str:
         """SchedulingGated"""
     def gated(self) -> str:
@@ -2311,7 +2311,7 @@ class Warnings:
     def annotation(self, *, name: object) -> str:
         """annotation {name} has no effect: Kube32 does not recognize it"""
     def no_shell(self, *, shell: object) -> str:
-        """modules have no command line interpreter, so {shell} is not run; a WASI program only gets these words as argv"""
+        """modules have no command line interpreter, so {shell} is not run; a WASI program only gets the command as argv"""
     def load_balancer(self) -> str:
         """spec.type LoadBalancer: there is no load balancer here, so EXTERNAL-IP stays <pending>; use the Service's NodePort"""
     def annotation_idle(self, *, name: object, why: object) -> str:

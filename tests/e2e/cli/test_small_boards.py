@@ -89,7 +89,9 @@ def test_a_board_reports_the_real_size_of_a_module_that_is_too_large(desk, user)
     user.types("kube32-cli deploy big.wasm --node tiny")
 
     def refusal():
-        return re.findall(r"module refused: it has (\d+) bytes", desk.kubectl("get", "pod", "big", "-o", "json"))
+        return re.findall(
+            r"module refused: it has (\d+) bytes", desk.kubectl("get", "pod", "big", "-o", "json")
+        )
 
     assert set(desk.until("the refusal", refusal)) == {str(len(module))}
 
