@@ -128,7 +128,7 @@ def _symbols(objects: Path) -> tuple[dict[str, int], dict[str, int], dict[str, i
         capture_output=True, text=True, check=False,
     )  # fmt: skip
     if done.returncode != 0:
-        raise BuildError(f"the objects cannot be measured: {done.stderr.strip()}")
+        raise BuildError(f"nm cannot read the object files in {objects}: {done.stderr.strip()}")
     code: Counter[str] = Counter()
     ram: Counter[str] = Counter()
     each: Counter[str] = Counter()

@@ -132,7 +132,7 @@ def _member(archive: zipfile.ZipFile, name: str, most_bytes: int) -> bytes:
     except _ZIP_ERRORS as error:
         raise BackupError(f"the backup is damaged in {name}: {error}") from None
     if len(data) > most_bytes:
-        raise BackupError(f"{name} has more than {most_bytes} bytes")
+        raise BackupError(f"{name} has more than the limit of {most_bytes} bytes")
     return data
 
 
@@ -191,7 +191,7 @@ def source_of(manifest: Obj) -> Source:
     }
     for name, is_valid in valid.items():
         if not is_valid:
-            raise BackupError(f"the field {name} is missing or invalid")
+            raise BackupError(f"the backup's manifest field {name} is missing or invalid")
     return Source(
         manifest["controlPlane"],
         tuple(manifest["ownNodes"]),

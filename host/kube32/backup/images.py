@@ -40,7 +40,9 @@ def build(plan: Plan, journal_bytes: int, modules_bytes: int) -> Images:
     backup, limits = plan.backup, plan.target.limits
     if journal_bytes < limits.journal_bytes:
         raise BackupError(
-            f"the journal partition has {journal_bytes} bytes, but a control plane needs {limits.journal_bytes}"
+            f"the journal partition has {journal_bytes} bytes, but a control plane needs "
+            f"{limits.journal_bytes}: run kube32-build flash with a board type that can be a control plane, "
+            "such as devkit"
         )
     modules = {f"modules/{digest}.wasm": backup.read_module(digest) for digest in backup.module_sizes}
     space, records = bytearray(), {}

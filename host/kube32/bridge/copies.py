@@ -46,7 +46,10 @@ def _refusals() -> Iterator[None]:
         if error.is_conflict:
             raise
         unreadable = error.code == 403 and "cannot get resource" in str(error)
-        hint = "; grant access with kube32-cli bridge --print-manifests --allow-namespace NS"
+        hint = (
+            "; to grant access, apply the output of "
+            "kube32-cli bridge --name SITE --print-manifests --allow-namespace NS"
+        )
         raise Refused(f"{error}{hint if unreadable else ''}") from None
 
 
@@ -74,7 +77,8 @@ class Copies:
             await self._with_capacity(lambda: self._site.create("Pod", copy))
         if spec_of(pod).get("runtimeClassName") != names.RUNTIME_CLASS:
             warnings.append(
-                f"without runtimeClassName: {names.RUNTIME_CLASS}, the pod may be evicted during an outage"
+                f"without runtimeClassName: {names.RUNTIME_CLASS}, "
+                "Kubernetes may evict the pod while the site is unreachable"
             )
         for line in warnings:
             self._clusters.record(pod, "SiteWarning", line)

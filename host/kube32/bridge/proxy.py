@@ -54,10 +54,10 @@ class ServiceProxy:
                         request.method, path, headers=headers, body=body, timeout_s=_TIMEOUT_S
                     )
             except OSError:
-                raise web.HTTPBadGateway(text="the site is not responding") from None
+                raise web.HTTPBadGateway(text="the Kube32 site of this Service is not responding") from None
             async with response:
                 if NAMES.header_not_delivered not in response.headers:
                     return await relay(request, response)
         raise web.HTTPServiceUnavailable(
-            text="no pod of this Service is ready in the site", headers={"Retry-After": "1"}
+            text="no pod of this Service is ready in the Kube32 site", headers={"Retry-After": "1"}
         )

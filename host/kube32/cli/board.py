@@ -103,8 +103,8 @@ async def set_values(remote: RemoteBoard, target: str, values: Sequence[str]) ->
 async def plug(remote: RemoteBoard, part: str) -> None:
     """Connect a part to I2C bus 0 or to a pin.
 
-    PART is the name of an unplugged part, or a new one as for --sim-i2c, such as bme688:0x76@2, or ds18b20:4
-    for GPIO 4. FILE.yaml defines a custom part and its registers.
+    PART is the name of an unplugged part, or a new part in the syntax of kube32-sim --sim-i2c, such as
+    bme688:0x76@2, or ds18b20:4 for GPIO 4. FILE.yaml defines a custom part and its registers.
     """
     await actions.plug(remote, part)
 

@@ -144,7 +144,7 @@ async def holds(remote: RemoteBoard, state: Obj, kind: str, value: str) -> bool:
         levels = {str(pin["pin"]): pin.get("level") for pin in state["pins"]}
         if number not in levels or level not in LEVELS:
             raise CliError(
-                f"{value!r} is not PIN=0 or PIN=1 for this board; the pins are {', '.join(levels)}"
+                f"{value!r} is not PIN=0 or PIN=1 with one of this board's pins: {', '.join(levels)}"
             )
         return bool(levels[number] == (LEVELS[level] == "high"))
     check_condition(kind, value)

@@ -206,7 +206,10 @@ def bridge(
         except ApiError as error:
             if error.code != 403:
                 raise
-            hint = f"the kubeconfig in --to must use the account defined by --print-manifests --name {name}"
+            hint = (
+                "if Kubernetes denied the request, the kubeconfig in --to must use the account "
+                f"defined by --print-manifests --name {name}"
+            )
             raise CliError(f"{error}\n{hint}", 1) from None
         except OSError as error:
             raise CliError(f"cannot bridge {site.server} to {server}: {str(error) or 'timed out'}") from None

@@ -31,7 +31,7 @@ def facts_of(path: Path) -> Obj:
     takes = [name for name in ("k32_handle", "k32_event") if name in info.exports]
     if takes and "k32_alloc" not in info.exports and not info.legacy:
         raise CliError(
-            f"{path}: exports {takes[0]} without k32_alloc, which must return the buffer for the node's input",
+            f"{path}: exports {takes[0]} without k32_alloc, which the node calls to allocate input buffers",
             1,
         )
     needs = needs_of(info)

@@ -234,7 +234,7 @@ def user_remove(context: click.Context, name: str) -> None:
 
 @app.group("node")
 def nodes_app() -> None:
-    """Create join tokens for new nodes, read their logs, and remove them."""
+    """Create join tokens, read the logs of nodes, and remove nodes."""
 
 
 @nodes_app.command("invite")
@@ -294,7 +294,7 @@ def node_add(context: click.Context, name: str, output: str) -> None:
 @click.option("-f", "--follow", is_flag=True, help="Keep printing new lines, also after the node restarts.")
 @click.pass_context
 def node_logs(context: click.Context, name: str, follow: bool) -> None:
-    """Print a node's own log, and a chip's last reset reason.
+    """Print a node's own log and, for a board, its last reset reason.
 
     Each line starts with the seconds since the log began. A board keeps the last 2 KiB, until it restarts.
     """

@@ -119,7 +119,7 @@ def conformance(
         if list_only and junit:
             raise CliError("--list runs nothing: omit --junit")
         if fault_seed is not None and not fault and not list_only:
-            raise CliError("--fault-seed selects from the fault matrix, which needs --fault")
+            raise CliError("--fault-seed needs --fault")
         results: list[Result] = []
         error = "the run was interrupted"
         write_report(

@@ -198,8 +198,8 @@ async def send(cluster: Cluster, plan: Plan, replace: bool, quiet: bool) -> Depl
             print(f"{_kind(sent)}/{sent['metadata']['name']} {_outcome(before, sent)}", flush=True)
     if "k32_event" in plan.info.exports and not manifests.topics_of(done):
         print(
-            f"kube32-cli: {plan.file} has k32_event, but the pod gets no events: list its topics with --topics "
-            f"A,B, or in the pod's annotation {NAMES.ann_topics}",
+            f"kube32-cli: {plan.file} exports k32_event, but the pod gets no events: subscribe to topics "
+            f"with --topics A,B, or in the pod's annotation {NAMES.ann_topics}",
             file=sys.stderr,
         )
     return Deployed(done, afresh, new)

@@ -143,7 +143,7 @@ class _Loop:
         if sys.stdout.isatty():
             print()  # after the ^C that the terminal shows
         space = "" if meta["namespace"] == "default" else f"-n {meta['namespace']} "
-        state = "is still running" if self._has_started else "is deployed, but its last build has not started"
+        state = "is still running" if self._has_started else "is deployed, but not running the last build"
         _say(f"{meta['name']} {state}. To delete it: kubectl {space}delete {what}")
 
 

@@ -48,7 +48,7 @@ def devices(context: click.Context, /, **options: Any) -> None:
     if context.invoked_subcommand is None:
         _show(context, **options)
     elif any(options.values()):
-        raise click.UsageError(f"put the options after {context.invoked_subcommand}")
+        raise click.UsageError(f'put the options after the subcommand "{context.invoked_subcommand}"')
 
 
 @devices.command("get")

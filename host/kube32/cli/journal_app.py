@@ -21,7 +21,7 @@ _file = click.argument("file", type=PATH, metavar="FILE")
 def journal_app() -> None:
     """Inspect or salvage a journal offline.
 
-    Reads DIR/kube32/store/journal.img, or a journal copied from a board.
+    Reads kube32/store/journal.img from a control plane's data directory, or a journal copied from a board.
     """
 
 

@@ -24,7 +24,7 @@ def mqtt() -> None:
     "--ca",
     type=PATH,
     metavar="FILE",
-    help="PEM certificate of the broker's CA (default: the system's roots; a board has none).",
+    help="PEM certificate of the broker's CA (default: the control plane's system CAs; a board has none).",
 )
 @click.option(
     "--cluster",
@@ -75,7 +75,7 @@ def connect(
 @output_option
 @click.pass_context
 def status(context: click.Context, output: str) -> None:
-    """Show the connection, its last error and the last dropped message.
+    """Show the connection's state, last error and last warning.
 
     Exits with 1 unless the control plane is connected.
     """

@@ -66,11 +66,12 @@ async def remove(cluster: Cluster, name: str, *, drain: bool, timeout_s: float, 
     if join_token is None:
         print(f"node {name} removed; it had no join credentials to revoke")
         return
-    invitation = ", and so is the invitation that it joined with" if join_token == "Revoked" else ""
+    invitation = ", and so is the token that it joined with" if join_token == "Revoked" else ""
     print(f"node {name} removed: its credentials are revoked{invitation}")
     if join_token == "Rotated":
         print(
-            "its join token had no expiry and was replaced: nodes that have yet to join need a new invitation\n"
+            "its join token had no expiry and was replaced: nodes that have yet to join need a new token "
+            "from kube32-cli node invite\n"
             "if kube32-sim runs this node, the node gets the new token and rejoins at its next start; "
             f"to prevent that: kube32-sim rm {name}"
         )
@@ -90,7 +91,7 @@ async def _revoke(cluster: Cluster, name: str, *, dry_run: bool) -> str | None:
             raise
         if (error.body.get("details") or {}).get("name") != name:
             raise CliError(
-                f"{cluster.server} cannot revoke nodes: it is an older release, or not Kube32", 1
+                f"{cluster.server} cannot revoke node credentials: it is an older release, or not Kube32", 1
             ) from None
         return None
     return str(answer["status"]["joinToken"])
@@ -156,7 +157,7 @@ class _Removal:
                 continue
             if latest_periodic(checkpoints, key_of(pod)) is None:
                 doomed.append(pod)
-                self._warn_about(pod, "is deleted, and its state is lost")
+                self._warn_about(pod, "will be deleted, and its state will be lost")
             else:
                 self._warn_about(pod, "will resume from its latest checkpoint; later work is lost")
         return doomed
@@ -219,7 +220,7 @@ class _Removal:
         namespace, name = key_of(before)
         pod = await self._client.find("Pod", name, namespace)
         if pod is None or uid_of(before) not in former_uids(pod):
-            self._warn_about(before, "could not migrate: it was deleted, and its state is lost")
+            self._warn_about(before, "could not migrate, so it was deleted and its state is lost")
         elif node_of(pod):
             print(f"pod {_shown(pod)} migrated to {node_of(pod)}")
         else:

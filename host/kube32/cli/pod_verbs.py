@@ -37,7 +37,8 @@ _POD_OPTIONS = (
         "--port",
         type=_Port(),
         metavar="PORT",
-        help="Create a Service on this port. A port from 30000 to 32767 is also its NodePort.",
+        help="Create a NodePort Service. A PORT from 30000 to 32767 sets its node port; any other sets its "
+        "Service port.",
     ),
     click.option(
         "--hardware",
@@ -220,8 +221,8 @@ def dev(
     """Rebuild and redeploy a project on every change.
 
     Follows the pod's log, and shows traps with their source lines. DIR defaults to the current directory. Each
-    new build restarts the pod without its memory; PVC data is kept. Ctrl-C exits and leaves the pod running.
-    The options are those of deploy.
+    new build restarts the pod and discards its in-memory state; PVC data is kept. Ctrl-C exits and leaves the
+    pod running. The options are those of deploy.
     """
     from kube32.cli import dev as developing
     from kube32.cli.manifests import PodFlags

@@ -193,7 +193,7 @@ async def _watched(cluster: Cluster, seen: list[Obj], shown: str) -> Obj:
         async for pod in states:
             if pod["metadata"]["uid"] != meta["uid"]:
                 # The control plane replaces a pod that cannot be restored by one that starts afresh.
-                told = f"{_restore_error(seen[-1]) or 'the restore failed'}. It started without state"
+                told = f"{_restore_error(seen[-1]) or 'the restore failed'}. The pod restarted without state"
                 break
             _report(seen[-1], pod)
             seen[:] = [pod]
@@ -203,7 +203,7 @@ async def _watched(cluster: Cluster, seen: list[Obj], shown: str) -> Obj:
                 return pod
         else:
             cause = _restore_error(seen[-1])
-            told = f"{cause}. It started without state" if cause else "it was deleted"
+            told = f"{cause}. The pod restarted without state" if cause else "it was deleted"
     raise CliError(f"pod/{meta['name']} did not resume from {shown}: {told}", 1)
 
 

@@ -58,7 +58,7 @@ async def wait_for_driver(cluster: Cluster, device: Obj, translate: Translate | 
         if is_true(pod, "Ready"):
             return None
         if status_of(pod).get("phase") == "Failed":
-            return [(_REJECTED, f"its driver pod failed: {status_of(pod).get('message')}")]
+            return [(_REJECTED, f"device {name}: its driver pod failed: {status_of(pod).get('message')}")]
         return [(reason, (translate or _unchanged)(words, pod)) for reason, words in troubles_of(pod)]
 
     await _wait(f"device {name}", look)
@@ -105,7 +105,8 @@ async def _troubles(cluster: Cluster, deployment: Obj, translate: Translate) -> 
     statuses = [pod.get("status") or {} for pod in pods.items]
     # Failed pods stay for a while. They say why only as long as there is no other.
     if statuses and all(status.get("phase") == "Failed" and status.get("message") for status in statuses):
-        return [(_REJECTED, f"its pods are rejected: {statuses[0]['message']}")]
+        name = deployment["metadata"]["name"]
+        return [(_REJECTED, f"deployment {name}: its pods are rejected: {statuses[0]['message']}")]
     return [(reason, translate(words, pod)) for pod in pods.items for reason, words in troubles_of(pod)]
 
 

@@ -259,7 +259,7 @@ def _write(path: Path, content: str) -> None:
 
 def _rights(flags: UserFlags) -> str:
     if not flags.role:
-        return "it has no role yet (grant one with kubectl create clusterrolebinding)"
+        return "no role was granted (to grant one, repeat the command with --role)"
     where = f"namespace {flags.namespace}" if flags.namespace else "the whole cluster"
     return f"role {flags.role} in {where}"
 

@@ -50,8 +50,8 @@ def of_another(words: list[str]) -> str:
     if at is None or any(not word.startswith("-") for word in words[:at:2]):
         return ""
     if words[at] in _OF_SIM:
-        return f"{words[at]} is a command of kube32-sim: kube32-sim {shlex.join(words[at:])}"
-    return f"{words[at]} is a command of kubectl: kubectl {shlex.join(words)}"
+        return f"{words[at]} is a command of kube32-sim; run: kube32-sim {shlex.join(words[at:])}"
+    return f"{words[at]} is a command of kubectl; run: kubectl {shlex.join(words)}"
 
 
 def names_of(kind: str) -> tuple[str, ...]:

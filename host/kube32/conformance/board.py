@@ -51,7 +51,7 @@ class Bench:
         await self.s.wait(
             "Pod",
             "unscheduled",
-            f'to be refused with "{cause}"',
+            f'to be unschedulable because of "{cause}"',
             lambda pod: cause in (condition(pod, "PodScheduled") or {})["message"],
         )
         await self.s.delete("Pod", "unscheduled")

@@ -40,7 +40,7 @@ async def nodes_are_back(s: Session) -> None:
     """Waits until the nodes that were schedulable are so again, and their kubelets respond."""
     for name in s.nodes:
         await s.until(
-            f"node {name} to be Ready",
+            f"node {name} to be Ready and have no taints",
             lambda name=name: _try(s, s.path("Node", name)),  # type: ignore[misc]
             lambda node: is_true(node, "Ready") and not spec_of(node).get("taints"),
         )

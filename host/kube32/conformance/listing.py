@@ -21,7 +21,7 @@ async def check_lists(s: Session, resource: Resource, selector: str, names: list
         s.expect(f"list with {query}", await _names(s, f"{path}?{query}"), expected)
     if resource.namespaced:
         s.expect(
-            "list of another namespace", await _names(s, resource.collection_path(f"{s.namespace}-x")), []
+            "list in another namespace", await _names(s, resource.collection_path(f"{s.namespace}-x")), []
         )
     partial = (await s.call("GET", f"{path}?labelSelector={selector}", headers=_METADATA))["items"]
     s.expect(

@@ -48,7 +48,7 @@ class NodeProcess:
         while not ready.exists():
             if self._process.returncode is not None or asyncio.get_running_loop().time() > deadline:
                 last = log.read_text(errors="replace").strip().rpartition("\n")[2]
-                raise CannotRun(f"the simulated node {self.name} did not start: {last}")
+                raise CannotRun(f"the simulated node {self.name} did not start: {last or 'no output'}")
             await asyncio.sleep(0.05)
         facts: Obj = orjson.loads(ready.read_bytes())
         return facts

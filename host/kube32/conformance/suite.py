@@ -49,7 +49,7 @@ def matching(options: Options) -> list[Scenario]:
         found = [one for one in found if not one.fault or one.name in selected]
     for pattern in options.only:
         if not any(one.matches(pattern) for one in found):
-            raise CannotRun(f'--only "{pattern}" matches no scenario; --list prints their names')
+            raise CannotRun(f'--only "{pattern}" matches no scenario; see --list without --only')
     return [one for one in found if not options.only or any(map(one.matches, options.only))]
 
 
@@ -79,7 +79,7 @@ async def run(options: Options, results: list[Result]) -> None:
         sides = await _connect(options, settings, stack)
         applicable = [one for one in chosen if one.applies_to(sides[0])]
         if not applicable:
-            raise CannotRun("none of the selected scenarios applies to this cluster's profile")
+            raise CannotRun("none of the selected scenarios applies to this cluster's profile and nodes")
         for side in sides:
             stack.push_async_callback(_finish, side, settings)
         for number, scenario in enumerate(applicable, 1):

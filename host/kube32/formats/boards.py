@@ -172,7 +172,10 @@ def layouts(own: Path | None = None) -> dict[str, Layout]:
 def read(path: Path) -> Board:
     """The board that a file describes, with what it inherits. Raises BoardError."""
     if not BOARD_ID.fullmatch(path.stem):
-        raise BoardError(f"{path}: a board file's name may contain only letters, digits, - and _")
+        raise BoardError(
+            f"{path}: a board file's name may contain only letters, digits, - and _, "
+            "and must start with a letter or digit"
+        )
     fields = merged_fields(path, FOLDER)
     found = {name: each.value for name, each in fields.items()}
     if "chip" not in found:

@@ -44,7 +44,10 @@ def _ask(program: str, server: str) -> Login | None:
             [program, "get"], input=server.encode(), capture_output=True, timeout=_HELPER_S, check=False
         )
     except FileNotFoundError:
-        raise OciError(f"the credential helper {program} is not on PATH") from None
+        raise OciError(
+            f"the credential helper {program} is not on PATH; install it, or remove it from credsStore "
+            "or credHelpers in Docker's config.json"
+        ) from None
     except (OSError, ValueError, subprocess.TimeoutExpired) as error:
         raise OciError(f"the credential helper {program} failed: {error}") from None
     if done.returncode:

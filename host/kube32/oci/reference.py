@@ -44,7 +44,10 @@ class Reference:
         """Raises OciError if `image` is malformed."""
         found = _REFERENCE.fullmatch(image)
         if found is None:
-            raise OciError(f'"{image}" is not of the form oci://REGISTRY/repository[:TAG][@sha256:DIGEST]')
+            raise OciError(
+                f'"{image}" is not of the form oci://REGISTRY/repository[:TAG][@sha256:DIGEST], '
+                "with the repository in lower case"
+            )
         return cls(canonical_registry(found[1]), found[2], found[3] or "latest", found[4] or "")
 
     @property

@@ -23,11 +23,13 @@ def new_project(folder: Path, language: str, template: str = "http") -> None:
     name = folder.resolve().name
     if not _NAME.fullmatch(name):
         raise SdkError(
-            f'"{name}" cannot be the name of a pod: use lower-case letters, digits and "-", beginning with a letter, '
-            "at most 63 characters"
+            f'the folder name "{name}" cannot be the name of a pod: use lower-case letters, digits and "-", '
+            "beginning with a letter, at most 63 characters"
         )
     if template == "driver" and len(name) > _DEVICE_NAME_LENGTH:
-        raise SdkError(f'"{name}" is too long for a Device: use at most {_DEVICE_NAME_LENGTH} characters')
+        raise SdkError(
+            f'the folder name "{name}" is too long for a Device: use at most {_DEVICE_NAME_LENGTH} characters'
+        )
     files = _files(name, language, template)
     try:
         folder.mkdir(parents=True, exist_ok=True)

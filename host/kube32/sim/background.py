@@ -38,7 +38,7 @@ def start(cluster: ClusterFolder, record: Record, then: Callable[[], None] = lam
     folder that is new is deleted then, and an old one is as it was.
     """
     new, before = not cluster.path.exists(), cluster.record
-    prepare_data_dir(cluster.path)
+    prepare_data_dir(cluster.path, "", "this path must be a writable directory")
     try:
         cluster.write(record)
         _start(cluster, record, then)

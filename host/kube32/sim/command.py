@@ -266,7 +266,7 @@ class InOrder(click.Group):
     "--hardware",
     default="",
     metavar="BOARD",
-    help="Simulate a board's pins and devices on the first node, such as cardputer, cardputer-adv or devkit.",
+    help="Board whose pins and devices the first node simulates, such as cardputer, cardputer-adv or devkit.",
 )
 @click.option(
     "--sim-i2c",
@@ -335,7 +335,7 @@ def app(
         if profile not in PROFILES:
             raise StartError(f'--profile "{profile}": the profiles are {", ".join(PROFILES)}')
         if worker and (kubeconfig is None) == (not join):
-            raise StartError("--worker needs --join URL with --token, or --kubeconfig FILE")
+            raise StartError("--worker needs --join URL with --token, or --kubeconfig FILE, but not both")
         if worker and network:
             raise StartError(
                 "--network applies only to a control plane; a worker listens on the address that the control "
@@ -455,7 +455,9 @@ def run() -> None:
     typed = sys.argv[1] if len(sys.argv) > 1 else ""
     if typed in _ELSEWHERE:
         print(
-            f"kube32-sim: {typed} is called {_ELSEWHERE[typed]} here; see kube32-sim --help", file=sys.stderr
+            f'kube32-sim: unknown command "{typed}"; use kube32-sim {_ELSEWHERE[typed]}, '
+            "or see kube32-sim --help",
+            file=sys.stderr,
         )
         raise SystemExit(2)
     if typed in _OF_CLI:

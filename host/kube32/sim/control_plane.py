@@ -276,7 +276,11 @@ async def _take_names(options: SimOptions, credentials: Credentials, store: Stor
     joined = [seat.name for seat in options.seats if credentials.has_joined(seat.name)]
     for name in joined:
         if store.journal is None or store.get(resource_of("Node").object_key("", name)) is not None:
-            free = "" if store.journal is None else f", or free the name with kubectl delete node {name}"
+            free = (
+                ""
+                if store.journal is None
+                else f", or start with the previous flags and free the name with kubectl delete node {name}"
+            )
             raise StartError(
                 f'a worker has joined as node "{name}": choose another --name or fewer --nodes{free}'
             )

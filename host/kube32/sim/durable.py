@@ -104,7 +104,7 @@ def _check_size(path: Path, options: SimOptions, limits: Limits) -> None:
     if size != limits.journal_bytes and made:
         raise StartError(
             f"{path} was created {made}. Use the same flags, or convert it: kube32-cli journal salvage {path} "
-            f"--to NEW --profile {_journal_profile(options)}"
+            f"--to NEW --profile {_journal_profile(options)} (then replace the journal with NEW)"
         )
 
 

@@ -116,7 +116,8 @@ def _ttl_ms(ttl: str) -> int:
         found = 0
     if found < _LEAST_TTL_MS and ttl != _FOR_EVER:
         raise StartError(
-            f'--ttl "{ttl}": give a time of 1s or more, such as 30m or 24h, or 0 for a token that never expires'
+            f'--ttl "{ttl}": give a duration of 1s or more, such as 30m or 24h, '
+            "or 0 for a token that never expires"
         )
     return found
 

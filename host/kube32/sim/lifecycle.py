@@ -194,7 +194,8 @@ def rm(name: str) -> None:
         print(f"Cluster {cluster.name} is deleted.")
     if contexts := choice(target) if target else []:
         print(
-            f"kubectl has no current context now. To choose one: kubectl config use-context {' | '.join(contexts)}"
+            "kubectl has no current context now. To choose one: kubectl config use-context NAME "
+            f"(available: {', '.join(contexts)})"
         )
 
 

@@ -133,8 +133,8 @@ def check_name(name: str, option: str = "--name ") -> str:
     """Returns the name, which was typed behind `option`. Raises StartError if it cannot name a node."""
     if check_name_or_none(name) is None:
         raise StartError(
-            f'{option}"{name}": a node name must consist of lowercase letters, digits, "-" and ".", at most '
-            f"{CONSTANTS.node_name_chars} characters"
+            f'{option}"{name}": a node name must consist of lowercase letters, digits, "-" and ".", '
+            f"start and end with a letter or digit, and have at most {CONSTANTS.node_name_chars} characters"
         )
     return name
 
@@ -193,7 +193,8 @@ def quantity(flag: str, value: str, unit: int = 1) -> int:
     except ValueError:
         amount = 0
     if amount <= 0:
-        raise StartError(f'{flag} "{value}": give a quantity above zero, such as 2, 500m or 512Mi')
+        example = "512Mi" if unit == 1 else "500m"
+        raise StartError(f'{flag} "{value}": give a quantity above zero, such as 2 or {example}')
     return amount
 
 

@@ -60,7 +60,7 @@ def restore(cluster: ClusterFolder, record: Record, backup: Backup, choices: Cho
     planned = plan.prepare(backup, target, choices)
     files = folder.contents(planned)
     _check_addresses(record)
-    prepare_data_dir(cluster.path)
+    prepare_data_dir(cluster.path, "", "this path must be a writable directory")
     cluster.write(record)
     startup.report(planned, folder.install(cluster.path, planned, files))
 

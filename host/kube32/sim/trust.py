@@ -55,7 +55,7 @@ async def _checked_ca(server: str, token: JoinToken) -> str:
     if certificate.fingerprint(SHA256()).hex() != token.fingerprint:
         raise StartError(
             f"{server} is not the control plane that issued the token: another cluster has this address, or "
-            "another host is impersonating it. Nothing was sent to it. "
+            "another host is impersonating it. The token was not sent to it. "
             "Run kube32-sim invite again, and compare the address and the token"
         )
     return certificate.public_bytes(Encoding.PEM).decode()

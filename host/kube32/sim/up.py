@@ -80,7 +80,7 @@ _PATHS = ("--storage", "--console")
 @click.option(
     "--hardware",
     metavar="BOARD",
-    help="Simulate a board's pins and devices on the first node, such as cardputer, cardputer-adv or devkit.",
+    help="Board whose pins and devices the first node simulates, such as cardputer, cardputer-adv or devkit.",
 )
 @click.option(
     "--sim-i2c",
@@ -99,8 +99,8 @@ _PATHS = ("--storage", "--console")
     "--qemu",
     "emulated",
     is_flag=True,
-    help="Run the chip images of this command's --control-plane and --board in Espressif's QEMU, instead of the "
-    "firmware for Linux.",
+    help="Run this command's --control-plane and --board nodes from their ESP32-S3 firmware images in "
+    "Espressif's QEMU, instead of using the Linux build of the firmware.",
 )
 @click.option(
     "--restore",

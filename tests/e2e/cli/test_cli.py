@@ -95,7 +95,7 @@ def test_deploy_keeps_a_change_made_between_its_read_and_its_write(cluster, monk
 def test_deploy_tells_when_a_pod_will_get_no_events(cluster: SimCluster) -> None:
     events = "examples/events/events.wasm"
     deaf = cluster.cli("deploy", events, "--name", "deaf", code=None)
-    assert "pod/deaf created" in deaf and "has k32_event, but the pod gets no events" in deaf
+    assert "pod/deaf created" in deaf and "exports k32_event, but the pod gets no events" in deaf
     keen = cluster.cli("deploy", events, "--name", "keen", "--topics", "news", code=None)
     assert "pod/keen created" in keen and "no events" not in keen
     again = cluster.cli("deploy", events, "--name", "pod/keen", "--replace", "-n", "default", code=None)

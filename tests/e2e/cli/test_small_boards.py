@@ -56,7 +56,7 @@ def test_dev_names_a_limit_that_fits_beside_another_pod(desk, user, monkeypatch)
     with user.develops("--node", "tiny") as dev:
         option = dev.until("hint: the pod takes 64Ki").rpartition("run with ")[2]
         dev.interrupt()
-        assert "its last build has not started" in dev.until("To delete it")
+        assert "is deployed, but not running the last build" in dev.until("To delete it")
     user.types(f"kube32-cli deploy --node tiny {option}")
     user.answers("Hello! You are visitor 1.")
 

@@ -38,7 +38,7 @@ def test_a_name_may_have_its_kind_in_front() -> None:
 
 
 def test_a_command_of_another_program_comes_with_what_to_type() -> None:
-    assert of_another(["stop", "desk"]) == "stop is a command of kube32-sim: kube32-sim stop desk"
+    assert of_another(["stop", "desk"]) == "stop is a command of kube32-sim; run: kube32-sim stop desk"
     assert of_another(["-n", "shop", "get", "pods"]).endswith(": kubectl -n shop get pods")
     assert not any(of_another(words) for words in (["move", "run"], ["deploy", "--name", "get"], []))
 

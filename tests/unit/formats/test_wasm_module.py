@@ -237,7 +237,7 @@ def test_a_module_that_is_cut_anywhere_is_refused(at: int) -> None:
         (PREAMBLE + sec(4, b"\1\x70\1\5\4"), "the minimum 5 is above the maximum 4"),
         (PREAMBLE + sec(4, b"\1\x70\x10\5"), "invalid limits flags 0x10"),
         (PREAMBLE + sec(4, b"\xff\xff\xff\xff\x0f"), "declares 4294967295 tables"),
-        (PREAMBLE + sec(5, b"\1\0\x81\x80\4"), "the size of a memory exceeds the limit of 65536"),
+        (PREAMBLE + sec(5, b"\1\0\x81\x80\4"), "the size of a memory exceeds the limit of 65536 pages"),
         (PREAMBLE + sec(6, b"\1\x7f\2\x41\0\x0b"), "invalid mutability flag 0x02"),
         (PREAMBLE + sec(6, b"\1\x7f\0\x42\0\x0b"), "a constant has type i64, expected i32"),
         (PREAMBLE + sec(6, b"\1\x7f\0\x23\0\x0b"), "reads a global"),

@@ -52,7 +52,7 @@ def test_a_token_that_is_not_there_is_not_called_half() -> None:
 @pytest.mark.parametrize("ttl", ["", "soon", "-1h", "999ms", "0.1ns", "0s", "1d"])
 def test_a_time_that_is_none_is_refused(ttl: str) -> None:
     invitation = Invitation("192.168.1.5", 6443, f"{'0' * 64}.{SECRET}", "")
-    with pytest.raises(StartError, match=f'--ttl "{ttl}": give a time of 1s or more, such as 30m'):
+    with pytest.raises(StartError, match=f'--ttl "{ttl}": give a duration of 1s or more, such as 30m'):
         invitation.lines(ttl)
 
 

@@ -159,7 +159,8 @@ Answer join_without_signing(const Call &call, const Value &spec) {
         return Failure(422, say(text::answers::join_name, node, uint32_t(limits::node_name_chars)));
     }
     if (spec["invite"] == true) {
-        return spec["plain"] ? Answer(join_needs("either spec.invite or spec.plain")) : invite(call, node);
+        return spec["plain"] ? Answer(join_needs("either spec.invite or spec.plain, not both"))
+                             : invite(call, node);
     }
     if (spec["plain"] == true) {
         return add_plain_node(call, node);

@@ -208,7 +208,7 @@ class CustomKinds:
                 new["metadata"].update(deletionTimestamp=stamp, deletionGracePeriodSeconds=0)
                 self.store.put(entry.key, new, expected_version=entry.revision)
         except StoreError as error:
-            _log.debug("%s: %s; trying again later", entry.key, error)
+            _log.debug("cannot delete %s: %s; trying again later", entry.key, error)
 
     def _finish(self, key: str) -> None:
         """Removes the finalizer, and deletes the definition if it was the last one."""

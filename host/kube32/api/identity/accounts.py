@@ -66,7 +66,7 @@ class Accounts:
             return cls(key, limits)
         except OSError as error:
             raise pki.PkiError(f"cannot read {path}: {error.strerror}") from error
-        advice = "restore it from a copy, or delete it, which makes all ServiceAccount tokens invalid"
+        advice = "restore it from a backup, or delete it, which makes all ServiceAccount tokens invalid"
         try:
             found = serialization.load_pem_private_key(data, password=None)
         except (ValueError, TypeError) as error:

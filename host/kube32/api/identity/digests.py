@@ -8,7 +8,7 @@ import orjson
 
 from kube32.api.identity.pki import PkiError
 
-ADVICE = "restore it from a copy, or delete it to create new tokens"
+ADVICE = "restore it from a backup, or delete it, which discards its credentials and revocations"
 
 
 def digest_of(token: str) -> bytes:

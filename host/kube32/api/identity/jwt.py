@@ -34,7 +34,7 @@ def sign(key: ec.EllipticCurvePrivateKey, claims: Obj) -> str:
 def verify(key: ec.EllipticCurvePublicKey, token: str) -> Obj:
     """Verifies the signature of a token and returns its claims. Raises BadToken."""
     if token.count(".") != 2 or not token.isascii():
-        raise BadToken("it does not have three parts")
+        raise BadToken("it is neither a known token nor a JWT")
     try:
         claims = orjson.loads(_JWS.decode(token, key, [_ALGORITHM]))
     except InvalidAlgorithmError:
@@ -44,7 +44,7 @@ def verify(key: ec.EllipticCurvePublicKey, token: str) -> Obj:
     except (InvalidTokenError, orjson.JSONDecodeError):
         claims = None
     if not isinstance(claims, dict):
-        raise BadToken("a part of it is not a JSON object in base64url")
+        raise BadToken("it is not a well-formed JWT")
     return claims
 
 

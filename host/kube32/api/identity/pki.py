@@ -89,7 +89,7 @@ def read_pair(path: Path) -> Pair | None:
         return None
     except OSError as error:
         raise PkiError(f"cannot read {path}: {error.strerror}") from error
-    advice = "restore it from a copy, or delete it and let every node join again"
+    advice = "restore it from a backup, or delete it to regenerate it (with a new CA, all nodes must rejoin)"
     try:
         key = serialization.load_pem_private_key(data, password=None)
         cert = x509.load_pem_x509_certificate(data)
@@ -143,7 +143,7 @@ class Authority:
             pair = Pair(key, builder.sign(key, hashes.SHA256()))
             write_pair(path, pair)
         elif not _is_authority(pair.cert):
-            raise PkiError(f"{path}: its certificate is not a CA certificate; restore it from a copy")
+            raise PkiError(f"{path}: its certificate is not a CA certificate; restore it from a backup")
         return cls(pair, limits)
 
     @property

@@ -146,8 +146,8 @@ class Users:
             self._set(records, removed)
         except (TypeError, KeyError, ValueError, AttributeError) as error:
             raise pki.PkiError(
-                f"{self._path}: damaged; restore it from a copy, or delete it, which makes revoked "
-                "certificates valid until you remove their users again"
+                f"{self._path}: damaged; restore it from a backup, or delete it, which invalidates all user "
+                "tokens and makes revoked certificates valid until you remove their users again"
             ) from error
 
 

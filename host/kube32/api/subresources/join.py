@@ -60,7 +60,7 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
     asked = read_spec(body, cluster.limits)
     if asked.get("invite") is True:
         if asked.get("plain"):
-            raise bad_request(text.answers.join_body(what="either spec.invite or spec.plain"))
+            raise bad_request(text.answers.join_body(what="either spec.invite or spec.plain, not both"))
         return _invite(cluster, user, asked["nodeName"])
     _check_board_limit(cluster, asked["nodeName"])
     if asked.get("plain") is True:

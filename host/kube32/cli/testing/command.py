@@ -20,7 +20,8 @@ from kube32.sdk.projects import Project
     "--board",
     default="",
     metavar="BOARD",
-    help="Also run the steps on this board's firmware, such as cardputer, and report differences.",
+    help="Also run the steps on the firmware of a simulated board, such as cardputer, and report "
+    "differences.",
 )
 @click.option("--junit", type=PATH, metavar="FILE", help="Write a JUnit XML report.")
 @click.option(

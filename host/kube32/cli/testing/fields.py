@@ -14,7 +14,7 @@ from kube32.formats.yaml_io.scalars import NULL, PREFIX
 def mapping(node: yaml.Node, what: str, known: Collection[str] | None = None) -> dict[str, yaml.Node]:
     """The entries of a mapping. Raises YamlError for a duplicate key, and for one that is not among `known`."""
     if not isinstance(node, yaml.MappingNode) or not node.value:
-        fields = f" with {', '.join(known)}" if known else ""
+        fields = f"; the fields are {', '.join(known)}" if known else ""
         raise error_at(node, f"{what} must be a mapping{fields}")
     found: dict[str, yaml.Node] = {}
     for key, value in node.value:

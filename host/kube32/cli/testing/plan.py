@@ -273,7 +273,10 @@ def _screenshot(node: yaml.Node, folder: Path) -> tuple[str, Action]:
     given = {"name": node} if isinstance(node, yaml.ScalarNode) else fields.mapping(node, "screenshot", known)
     name = fields.text(given["name"], "name") if "name" in given else ""
     if not re.fullmatch(r"\w[\w.-]{0,99}\.png", name):
-        raise error_at(given.get("name", node), "screenshot needs a name without a folder, such as start.png")
+        raise error_at(
+            given.get("name", node),
+            "screenshot needs a name without a folder or spaces, ending in .png, such as start.png",
+        )
     expected = None
     if "matches" in given:
         expected = screenshots.read_reference(folder / fields.text(given["matches"], "matches"))

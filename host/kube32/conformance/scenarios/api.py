@@ -187,7 +187,13 @@ async def finalizers(s: Session) -> None:
     s.cleanup.push_async_callback(s.send, "PATCH", path, release)
     await s.create("ConfigMap", "held", metadata={"finalizers": ["example.com/hold"]})
     await s.compare("delete", 200, "DELETE", path)
-    await s.compare("add a finalizer", 422, "PATCH", path, {"metadata": {"finalizers": ["example.com/more"]}})
+    await s.compare(
+        "add a finalizer to a terminating object",
+        422,
+        "PATCH",
+        path,
+        {"metadata": {"finalizers": ["example.com/more"]}},
+    )
     await s.compare("delete the namespace", 200, "DELETE", s.path("Namespace", s.namespace))
     await s.compare(
         "create in a terminating namespace", 403, "POST", s.path("Secret"), {"metadata": {"name": "late"}}

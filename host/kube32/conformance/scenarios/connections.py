@@ -23,7 +23,11 @@ async def _hold(s: Session, count: int, request_line: str, headers: str, admitte
         for number in range(count):  # those of an earlier scenario may still be closing
             await s.until(f"request {number + 1} to be admitted", send, lambda code: code == admitted)
         status = await send()
-    await s.until("the connections to close", lambda: s.send("GET", "/api"), lambda reply: reply.code == 200)
+    await s.until(
+        "the API server to accept requests again",
+        lambda: s.send("GET", "/api"),
+        lambda reply: reply.code == 200,
+    )
     return 200 if status == admitted else status
 
 

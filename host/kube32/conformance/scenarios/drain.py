@@ -113,7 +113,7 @@ async def deployment(s: Session) -> None:
     preferred = {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "preference": here}]}
     await pods.run_deployment(s, "web", 2, affinity={"nodeAffinity": preferred})
     before = await _places(s)
-    s.expect("a pod is on the drained node", s.nodes[0] in before.values())
+    s.expect("a pod is on the node before the drain", s.nodes[0] in before.values())
     for name in before:
         await pods.probe(s, name)
     await kubectl(s, *await _drain_command(s))

@@ -183,7 +183,7 @@ async def _updates(objects: _Objects, obj: Obj) -> None:
     )
     if change := _DATA["changes"].get(objects.kind):
         ignored = await s.call("PATCH", f"{path}/status", change)
-        s.expect("spec after a write to the status", difference(ignored["spec"], after["spec"]), "")
+        s.expect("spec change caused by a PATCH of /status", difference(ignored["spec"], after["spec"]), "")
         changed = await objects.write("a change of the spec", "PATCH", path, change)
         s.expect(
             "generations", [each["metadata"].get("generation") for each in (obj, after, changed)], [1, 1, 2]
@@ -234,7 +234,7 @@ async def _stored(resource: Resource, s: Session) -> None:
     history = History(events, len(others))
     s.failures += history.violations()
     expected = history.selected(version_of(obj), lambda each: "chosen" in labels_of(each))
-    s.expect("watch with a selector and a start version", steps_of(selected), expected)
+    s.expect("events of a watch with labelSelector and resourceVersion", steps_of(selected), expected)
     for step, returned in objects.returned:
         if (state := history.at(version_of(returned))) is not None:
             s.expect(

@@ -150,9 +150,11 @@ async def documented_manifests(s: Session) -> None:
             await s.wait(kind, name, f"to be {entry['condition']}", partial(is_true, kind=entry["condition"]))
         text = await kubectl(s, "describe", named)
         s.expect(
-            f"empty fields of {named}", {*_EMPTY.findall(text)} - {*entry["empty"]} - _MAY_BE_EMPTY, set()
+            f"unexpected empty fields in kubectl describe {named}",
+            {*_EMPTY.findall(text)} - {*entry["empty"]} - _MAY_BE_EMPTY,
+            set(),
         )
-        s.expect(f"{named} has no unknown values", "unknown>" not in text)
+        s.expect(f"kubectl describe {named} shows no unknown values", "unknown>" not in text)
         if entry.get("then_delete_pods"):  # a board has capacity for few
             await s.delete(kind, name)
             await s.call("DELETE", s.path("Pod"))

@@ -109,7 +109,7 @@ async def module_storage(s: Session) -> None:
 async def many_replicas(s: Session) -> None:
     await s.create("Deployment", "many", spec={**SAMPLES["Deployment"]["spec"], "replicas": 100_000})
     found = await s.wait(
-        "Deployment", "many", "to report a limit", lambda obj: condition(obj, "ReplicaFailure")
+        "Deployment", "many", "to report ReplicaFailure", lambda obj: condition(obj, "ReplicaFailure")
     )
     s.observe("condition", condition(found, "ReplicaFailure"))
     await pods.run_pod(s, "meanwhile")

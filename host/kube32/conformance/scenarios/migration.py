@@ -121,7 +121,7 @@ async def replacement(s: Session) -> None:
             spec={"podName": "probe", "action": "Move", "target": {"nodeName": s.nodes[1]}},
         )
         while uid_of((replaced := await anext(everywhere))["object"]) == uid_of(old):
-            s.expect("the old pod is not deleted first", replaced["type"] != "DELETED")
+            s.expect("the pod is replaced without a DELETED watch event", replaced["type"] != "DELETED")
         while (left := await anext(on_source))["type"] != "DELETED":
             pass
         events = (replaced, left, await anext(on_target))
@@ -447,7 +447,10 @@ async def rollback_after_timeout(s: Session) -> None:
         (True, s.nodes[0]),
     )
     message, pod = await _rolled_back(s, "rescheduled")
-    s.expect("the message names the scheduler", message.endswith("the pod waits for the scheduler"))
+    s.expect(
+        "the Checkpoint's message reports that the pod waits for the scheduler",
+        message.endswith("the pod waits for the scheduler"),
+    )
     s.expect("restore count", (await pods.probe(s, "rescheduled")).restores, 1)
 
 

@@ -46,7 +46,9 @@ async def discovery_and_readings(site: Site) -> None:
     await site.sees(client, f"{site.base}/absent/state", lambda state: state["ok"] is False)
     await site.sees(client, site.config("sensor", "absent_humidity_pct"), bool)
     s.expect(
-        "availability without a sensor", client.payloads(f"{site.base}/absent/availability"), ["offline"]
+        "availability messages of a Device whose sensor is missing",
+        client.payloads(f"{site.base}/absent/availability"),
+        ["offline"],
     )
 
     await site.disconnect()

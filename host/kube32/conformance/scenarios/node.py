@@ -57,7 +57,7 @@ async def memory_pressure(s: Session) -> None:
         found = await s.wait(
             "Node",
             node.name,
-            f"to report MemoryPressure={pressure}",
+            f"to report MemoryPressure={pressure} and update its taints",
             lambda obj: is_true(obj, "MemoryPressure") == bool(spec_of(obj).get("taints")) == pressure,
         )
         s.observe("condition and taints", [condition(found, "MemoryPressure"), spec_of(found).get("taints")])

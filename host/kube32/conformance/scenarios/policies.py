@@ -143,7 +143,7 @@ async def memory_pressure(s: Session) -> None:
     s.cleanup.push_async_callback(nodes.set_condition, s, node, "MemoryPressure", "False")
     await s.until("a migration", report)
     found = await s.until(
-        "a second migration", report, lambda items: items[1]["status"]["phase"] == "Completed"
+        "a second migration to complete", report, lambda items: items[1]["status"]["phase"] == "Completed"
     )
     s.expect(
         "order of the migrated pods", [one["spec"]["podName"] for one in found], ["very-large", "smaller"]
@@ -198,7 +198,9 @@ async def node_loss(s: Session) -> None:
     (used,) = (name_of(one) for one in saved if one["spec"]["podName"] == "bare")
     message = (await s.event("bare", "Restored"))["message"]
     s.expect("the Event reports the Checkpoint and its age", used in message and message.endswith(" old"))
-    s.expect("type of the Event", (await s.event("failing", "MoveFailed"))["type"], "Warning")
-    node = await s.wait("Node", worker.name, "to be tainted", lambda obj: len(obj["spec"]["taints"]) > 1)
+    s.expect("type of the MoveFailed Event", (await s.event("failing", "MoveFailed"))["type"], "Warning")
+    node = await s.wait(
+        "Node", worker.name, "to have at least two taints", lambda obj: len(obj["spec"]["taints"]) > 1
+    )
     s.observe("lost node", [without(condition(node, "Ready"), "lastHeartbeatTime"), node["spec"]])
     await pods.move(s, "to-lost", "bare", worker.name, "Failed")

@@ -174,9 +174,8 @@ async def container_and_footprint(s: Session) -> None:
 
     await pods.run_pod(s, "probe")
     await pods.checkpoint(s, "other", "probe", "Failed", containerName="other")
-    s.observe(
-        "footprint", (await s.until("a complete footprint", save, pods.has_live_footprint))["footprint"]
-    )
+    status = await s.until("a Checkpoint with status.footprint.moduleBytes", save, pods.has_live_footprint)
+    s.observe("footprint", status["footprint"])
 
 
 def _with_unknown_section(data: bytes) -> bytes:

@@ -104,7 +104,8 @@ async def watch(s: Session) -> None:
         s.expect("bookmark", end["object"]["metadata"]["annotations"], {"k8s.io/initial-events-end": "true"})
         s.expect("the bookmark is not older than the objects", version_of(end["object"]) >= version_of(last))
     async with s.watch(f"{path}&resourceVersion=0&timeoutSeconds=1", TABLE) as events:
-        s.expect("events until the timeout", [event["object"]["kind"] async for event in events], ["Table"])
+        kinds = [event["object"]["kind"] async for event in events]
+        s.expect("object kinds received by a Table watch until its timeout", kinds, ["Table"])
 
 
 async def _expired(s: Session, step: str, kind: str, version: int) -> None:

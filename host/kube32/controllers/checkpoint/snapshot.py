@@ -98,7 +98,7 @@ class Snapshots:
             async with await self._client.raw("POST", path, query=query, timeout_s=timeout_s) as response:
                 await response.read()
         except OSError as error:
-            _LOG.info("cannot preload the module on node %s: %s", node, error)
+            _LOG.info("cannot preload the module on node %s: %s", node, str(error) or "no response")
 
     async def store(self, place: PodPlace, record: CheckpointRecord, *, patient: bool = True) -> None:
         """Freezes the container and stores its snapshot as the Checkpoint's data.
@@ -186,7 +186,7 @@ class Snapshots:
                 # Not found: the pod is not frozen, or is gone. Held: for another Checkpoint by now.
                 return response.status in (HTTPStatus.OK, HTTPStatus.NOT_FOUND, REFUSALS["Held"])
         except OSError as error:
-            _LOG.info("cannot thaw pod %s/%s: %s", place.namespace, place.pod, error)
+            _LOG.info("cannot thaw pod %s/%s: %s", place.namespace, place.pod, str(error) or "no response")
             return False
 
     def _is_there(self, place: PodPlace) -> bool:

@@ -178,7 +178,7 @@ class RoutesController:
         try:
             await self._client.patch("Node", name, patch, subresource="status", type="strategic")
         except (ApiError, OSError) as error:
-            _LOG.info("cannot record whether node %s is reachable: %s", name, error)
+            _LOG.info("cannot record whether node %s is reachable: %s", name, str(error) or "no response")
 
     async def _tell_addresses(self, key: Key) -> None:
         """Writes the nodes that listen for an Ingress into its status.loadBalancer, if the Ingress is ours."""
@@ -318,6 +318,6 @@ class _Sender:
         except (ApiError, OSError, ValueError) as error:
             answered = isinstance(error, ApiError) and error.code not in _SILENCE
             self._cause = "" if answered else str(error) or type(error).__name__
-            _LOG.info("cannot send the route table to node %s: %s", self._node, error)
+            _LOG.info("cannot send the route table to node %s: %s", self._node, str(error) or "no response")
             return False
         return True

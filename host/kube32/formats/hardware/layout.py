@@ -10,6 +10,7 @@ from kube32.contract import ABI
 from kube32.contract.hardware import HARDWARE_LIMITS
 
 _ABSENT = range(22, 26)
+_PIN_RANGES = f"(0 to {_ABSENT.start - 1} or {_ABSENT.stop} to {HARDWARE_LIMITS.pin_count - 1})"
 _STRAPPING = (3, 45, 46)  # read at reset, so granted by name only
 _NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?")
 _PANEL_SIZE = (320, 240)  # of an ST7789 in landscape
@@ -34,7 +35,7 @@ def _is_pin(value: Any) -> bool:
 
 def _pins(count: int | None = None) -> _Rule:
     return _Rule(
-        f"a list of {count} GPIO numbers" if count else "a list of GPIO numbers",
+        f"a list of {count} GPIO numbers {_PIN_RANGES}" if count else f"a list of GPIO numbers {_PIN_RANGES}",
         lambda value: isinstance(value, list) and all(map(_is_pin, value)) and count in (None, len(value)),
         is_pin=True,
     )
@@ -48,7 +49,7 @@ def _number(least: int, most: int, *, is_pin: bool = False) -> _Rule:
     )
 
 
-_PIN = _Rule("a GPIO number", _is_pin, is_pin=True)
+_PIN = _Rule(f"a GPIO number {_PIN_RANGES}", _is_pin, is_pin=True)
 _PAIR = _Rule(
     "a list of two integers from 0 to 320 (pixels)",
     lambda value: isinstance(value, list) and len(value) == 2 and all(map(_number(0, 320).holds, value)),
@@ -146,7 +147,8 @@ def read_layouts(name: str, section: Any, *, octal_psram: bool = False) -> tuple
         path = f"hardware.variants.{variant}"
         if not _NAME.fullmatch(variant) or variant == name:
             raise LayoutError(
-                f"hardware.variants: {variant!r:.80} must be a unique name of letters, digits, - and _"
+                f"hardware.variants: {variant!r:.80} must differ from the board's name and have up to 63 "
+                "letters, digits, - and _, with a letter or digit first and last"
             )
         own = _map(path, changes, ("detect", *(field for field in _FIELDS if field != "console")))
         found.append(_layout(path, variant, base | own, octal_psram))
@@ -258,7 +260,7 @@ def _conflicts(layout: Layout) -> Iterator[str]:
             uses[pin] = use
     for pins in (*layout.i2c.values(), *layout.uart.values(), layout.pulled_up):
         if len(set(pins) & set(layout.free)) != len(pins):
-            yield f"pins {pins} must be distinct and listed in pins.free"
+            yield f"pins {pins} must be distinct and listed in pins.free to be used for I2C, UART or pull-ups"
     if any(uses.get(pin) in ("USB port", "flash and PSRAM") for pin in layout.detect):
         yield "the field detect must not use a pin of the USB port, flash or PSRAM"
     parts = layout.parts
@@ -269,6 +271,6 @@ def _conflicts(layout: Layout) -> Iterator[str]:
     if display := parts.get("display"):
         sides = zip(display["size"], display["offset"], _PANEL_SIZE, strict=True)
         if any(size < 64 or size + offset > most for size, offset, most in sides):
-            yield "display.size must be at least 64 by 64, and with its offset at most 320 by 240"
+            yield "display.size must be at least 64 by 64, and size plus offset must not exceed 320 by 240"
         if display["spi"] == parts.get("sd", {}).get("spi"):
             yield "display and sd need different SPI controllers"

@@ -120,7 +120,7 @@ def _value(name: Any, given: Any, defaults: Obj) -> Obj:
     _require(
         _within(value["bytes"], 1, 4) and _within(value["register"], 0, REGISTERS - value["bytes"]),
         path,
-        "must have a register and 1 to 4 bytes, within registers 0 to 255",
+        'must have "register" from 0 to 255 and "bytes" from 1 to 4, and must not extend past register 255',
     )
     _require(
         value["min"] <= value["value"] <= value["max"], path, "must have a value between its min and max"

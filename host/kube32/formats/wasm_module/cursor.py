@@ -154,7 +154,7 @@ class Cursor:
         least = self.u32()
         most = self.u32() if flags & 1 else None
         if least > maximum or (most is not None and most > maximum):
-            raise self.malformed(f"the size of {what} exceeds the limit of {maximum}")
+            raise self.malformed(f"the size of {what} exceeds the limit of {maximum} pages")
         if most is not None and most < least:
             raise self.malformed(f"{what}: the minimum {least} is above the maximum {most}")
         return least, most
