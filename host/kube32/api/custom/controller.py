@@ -24,6 +24,7 @@ from kube32.store import Change, Entry, NotFound, Store, StoreError, WatchHub
 
 _log = logging.getLogger(__name__)
 _RESOURCE = resource_of(KIND)
+_RETRY_S = 1
 
 
 @dataclass(slots=True)
@@ -187,17 +188,20 @@ class CustomKinds:
             # Objects with finalizers go later. Clients cannot create new objects any more.
             while self.store.count(prefix):
                 gone.clear()
+                succeeded = True
                 for entry in self.store.scan(prefix)[0]:
-                    self._delete(entry)
+                    succeeded &= self._delete(entry)
                     await asyncio.sleep(0)
-                if self.store.count(prefix):
+                if not succeeded:
+                    await asyncio.sleep(_RETRY_S)
+                elif self.store.count(prefix):
                     await gone.wait()
             self._finish(key)
         finally:
             unsubscribe()
 
-    def _delete(self, entry: Entry) -> None:
-        """Deletes one object, or marks it as deleted if it has finalizers."""
+    def _delete(self, entry: Entry) -> bool:
+        """Deletes one object, or marks it as deleted if it has finalizers. Returns False if that failed."""
         meta = entry.obj["metadata"]
         try:
             if not meta.get("finalizers"):
@@ -209,6 +213,8 @@ class CustomKinds:
                 self.store.put(entry.key, new, expected_version=entry.revision)
         except StoreError as error:
             _log.debug("cannot delete %s: %s; trying again later", entry.key, error)
+            return False
+        return True
 
     def _finish(self, key: str) -> None:
         """Removes the finalizer, and deletes the definition if it was the last one."""

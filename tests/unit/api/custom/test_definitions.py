@@ -8,6 +8,7 @@ from tests.unit.api.custom.conftest import CRDS, CRONTAB, TABS, crontab, definit
 from tests.unit.api.server import Api, make_server
 
 from kube32.contract import limits_for
+from kube32.store import StorageFull
 
 NAME = "crontabs.stable.example.com"
 
@@ -104,6 +105,23 @@ async def test_a_server_that_starts_serves_the_stored_definitions(tabs: Api, pki
     api = Api(again)
     assert (await api.get(f"{TABS}/a")).json["spec"]["replicas"] == 3
     await again.close()
+
+
+async def test_cleanup_retries_a_failed_delete(tabs, monkeypatch):
+    await tabs.create(TABS, crontab("a"))
+    store, faults = tabs.server.cluster.store, [StorageFull("a", "the journal is full")]
+    delete = type(store).delete
+
+    def delete_or_fail(self, key, *args, **options):
+        if key.endswith("/a") and faults:
+            raise faults.pop()
+        return delete(self, key, *args, **options)
+
+    monkeypatch.setattr(type(store), "delete", delete_or_fail)
+    await tabs.send("DELETE", f"{CRDS}/{NAME}")
+    await gone(tabs)
+    assert not faults
+    assert (await tabs.get(f"{CRDS}/{NAME}")).status == 404
 
 
 async def test_a_server_that_starts_goes_on_with_a_deletion(tabs: Api, pki_dir: Path) -> None:
