@@ -67,7 +67,7 @@ def checkpoint(context: click.Context, pod: str, output: str, keep: bool) -> Non
                 file=sys.stderr,
             )
         elif status.get("expiresAt"):
-            keep_it = f"kubectl annotate checkpoint {name} {NAMES.ann_keep}=true"
+            keep_it = f"kubectl annotate -n {cluster.namespace} checkpoint {name} {NAMES.ann_keep}=true"
             sooner = "or sooner if the snapshot pool is full"
             print(f"the Checkpoint will be deleted at {status['expiresAt']}, {sooner}. To keep it: {keep_it}")
         return 0

@@ -47,7 +47,9 @@ def test_a_deleted_pod_comes_back_from_a_file_and_goes_on(cluster: SimCluster, t
 
 def test_a_checkpoint_restores_and_says_how_long_it_stays(cluster: SimCluster) -> None:
     counter(cluster, "hourly")
-    assert "the Checkpoint will be deleted at " in cluster.cli("checkpoint", "hourly")
+    notice = cluster.cli("checkpoint", "hourly")
+    assert "the Checkpoint will be deleted at " in notice
+    assert "kubectl annotate -n default checkpoint " in notice
     kept = json.loads(cluster.cli("checkpoint", "hourly", "--keep", "-o", "json"))["metadata"]["name"]
     table = cluster.kubectl("get", "checkpoints", "-o", "wide")
     rows = {row.split()[0]: row for row in table.splitlines() if row.startswith("hourly-save-")}
