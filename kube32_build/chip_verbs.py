@@ -82,7 +82,8 @@ def list_boards(context: click.Context, as_json: bool) -> None:
         found = [boards.board(name, own) for name in boards.names(own)]
     for path in boards.skipped(own):
         click.echo(
-            f"kube32-build: skipped {path}: a board file's name may contain only letters, digits, - and _",
+            f"kube32-build: skipped {path}: a board file's name may contain only letters, digits, - and _, "
+            "and must start with a letter or digit",
             err=True,
         )
     print(listing.as_json(found) if as_json else listing.table(found), end="")

@@ -61,7 +61,8 @@ def make(wheel: Path, folder: Path, epoch: int) -> Path:
     machine = platform.machine()
     if sys.platform != "linux" or machine not in ARCHITECTURES:
         raise BuildError(
-            f"the image must be built on Linux for {' or '.join(ARCHITECTURES)}, not on {sys.platform} {machine}"
+            f"the container image must be built on Linux for {' or '.join(ARCHITECTURES)}, "
+            f"not on {sys.platform} {machine}"
         )
     if shutil.which("mmdebstrap") is None:
         raise MissingPackages(["mmdebstrap"])

@@ -71,7 +71,8 @@ def make(
     check(board, contents)
     if folder.exists() and any(folder.iterdir()) and not (folder / FLASH_JSON).is_file():
         raise BuildError(
-            f"{folder} is not empty, and was not written by kube32-build image: choose another directory with -o"
+            f"{folder} is not empty, and was not written by kube32-build image: move its files elsewhere, "
+            "or run kube32-build image with -o and another directory"
         )
     part_folder = folder.with_name(f"{folder.name}.part")  # of somebody who was killed
     shutil.rmtree(part_folder, ignore_errors=True)
@@ -129,13 +130,17 @@ def check(board: Board, contents: dict[Part, bytes]) -> None:
     slots = _app_slots(contents)
     if not slots:
         raise BuildError(
-            f"the partition table at offset {partitions.TABLE_AT:#x} is missing or has no app partition"
+            f"the supplied firmware's partition table at offset {partitions.TABLE_AT:#x} is missing "
+            "or has no app partition"
         )
     programs = {part: content for part, content in contents.items() if part.offset in slots}
     if (end := max(part.offset + len(content) for part, content in contents.items())) > board.flash_bytes:
         raise BuildError(f"the firmware ends at {end:#x}, beyond the flash of {board.id}")
     if not programs:
-        raise BuildError("no partition has an application image")
+        raise BuildError(
+            "the supplied firmware has no application image at the offset of an app partition: "
+            f"rebuild it with kube32-build build {board.id}"
+        )
     for part, content in contents.items():
         if part not in programs and part.offset >= partitions.TABLE_AT:
             continue

@@ -141,7 +141,8 @@ def build_firmware(
         elif chip_board and chip_board.is_esp:
             if (variant, target) != ("release", "all"):
                 raise build.BuildError(
-                    f"--variant and --target apply only to host builds; use --board {chip_board.id}"
+                    "--variant and --target apply only to host builds; omit them to build the chip image, "
+                    f"or use --board {chip_board.id} for a host build"
                 )
             print(esp.build(chip_board, key=signing_key))
         elif signing_key is not None and target in ("all", "k32node"):

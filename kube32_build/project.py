@@ -267,8 +267,8 @@ def _forget_options(folder: Path, wanted: dict[str, bytes]) -> list[str]:
             kept = path.with_name(f"{path.name}.old")
             path.replace(kept)
             notes.append(
-                f"{path.name} was generated from other defaults; it was renamed to {kept.name}, and ESP-IDF "
-                "will generate a new one"
+                f"{path.name} was generated from an earlier sdkconfig.defaults; it was renamed to "
+                f"{kept.name}, and ESP-IDF will generate a new one"
             )
     return notes
 

@@ -82,7 +82,8 @@ def board_for(board: Board, key: SigningKey | None) -> Board:
         )
     if firmware_signature.SIGNED_UPDATES in board.components:
         raise BuildError(
-            f"{board.id} has the component {firmware_signature.SIGNED_UPDATES}: give --signing-key FILE"
+            f"{board.id} needs signed firmware, because its board file lists the component "
+            f"{firmware_signature.SIGNED_UPDATES}: give --signing-key FILE"
         )
     return board
 

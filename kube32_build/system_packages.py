@@ -13,7 +13,7 @@ class MissingPackages(BuildError):
     """System packages are not installed. The message has the command that installs them."""
 
     def __init__(self, packages: Sequence[str], *, conda: bool = False) -> None:
-        command = "(conda-forge): micromamba install" if conda else "(Debian, Ubuntu): apt install"
+        command = "with conda-forge: micromamba install" if conda else "on Debian or Ubuntu: apt install"
         super().__init__(
             f"missing system packages; run `make deps` in a checkout, or {command} {' '.join(packages)}"
         )

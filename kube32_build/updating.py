@@ -163,12 +163,15 @@ def _built(node: Standing, known: Sequence[Board], name: str) -> Path:
     own = [board for board in fitting if board.id == node.board]
     if node.board and not own and node.kind != _LINUX:
         raise CliError(
-            f"node {node.node} runs an image for the unknown board {node.board}: give --boards FOLDER or --image FILE"
+            f"node {node.node} runs an image for the unknown board {node.board}: "
+            f"set {chosen.VARIABLE} to the folder of its board file, or give --image FILE"
         )
     fitting = own or [board for board in fitting if board.id == name] or fitting
     built = {board.id: found for board in fitting if (found := _programs(board))}
     if not built:
-        raise CliError(f"nothing is built for {node.node}: run {_command(fitting)}, or give --image FILE")
+        raise CliError(
+            f"no firmware has been built for node {node.node}: run {_command(fitting)}, or give --image FILE"
+        )
     if len(built) > 1:
         raise CliError(
             f"node {node.node} does not report its board, and builds exist for {' and '.join(built)}: give --image FILE"

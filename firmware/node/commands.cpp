@@ -195,7 +195,8 @@ std::string Commands::answer(std::string_view line) {
     }
     if (command == restart && kubelet_ != nullptr) {
         if (const std::string cause = kubelet_->unsavable(); !cause.empty()) {
-            return words(text::console::refused, restart, cause + ", or send K32_CMD:REBOOT:force");
+            return words(text::console::refused, restart,
+                         cause + ", or send K32_CMD:REBOOT:force (pods may lose state)");
         }
     }
     if (command == restart || command == forced_restart) {

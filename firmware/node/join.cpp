@@ -53,7 +53,8 @@ async::Task<Error> ask_ca(async::Loop &loop, const Options &options, std::string
     }
     if (!whole || fingerprint(ca) != options.fingerprint) {
         co_return Error(ErrorKind::conflict,
-                        options.server + " is not the control plane that issued the token");
+                        options.server +
+                            " is not the control plane that issued the token; check the URL and token");
     }
     co_return Error();
 }
@@ -121,7 +122,7 @@ Error refusal(const Options &options, const client::Answer &joined) {
         return Error(ErrorKind::io, options.server + ": " + std::string(joined.explained()));
     }
     return is_unavailable(joined)
-               ? Error(ErrorKind::io, options.server + " is not responding: " + joined.why)
+               ? Error(ErrorKind::io, options.server + " is unavailable: " + joined.why)
                : Error(ErrorKind::refused, options.server + " refused to let this node join: " + joined.why);
 }
 

@@ -120,7 +120,7 @@ def board_of(found: Firmware, known: Sequence[Board]) -> Board | None:
     if found.board and board is None:
         raise DeviceError(
             f'{found.source} was built for the unknown board "{found.board}": pass the folder of its board file '
-            "with --boards, or use the Kube32 version that built it",
+            "in KUBE32_BOARDS, or use the Kube32 version that built it",
             Exit.INPUT,
         )
     return board
@@ -138,7 +138,8 @@ def check_for(board: Board, found: Firmware, known: Sequence[Board]) -> str:
         raise DeviceError(f"{error}. Nothing was written", Exit.INPUT) from None
     if any(one.id == found.board and one.firmware_kind != board.firmware_kind for one in known):
         raise DeviceError(
-            f"{found.source} was built for {found.board}, whose image does not fit {board.id}. Nothing was written",
+            f"{found.source} was built for {found.board}, whose image is incompatible with {board.id}. "
+            "Nothing was written",
             Exit.INPUT,
         )
     return f"warning: {other}, so it uses the drivers and pins of {found.board}" if is_other else ""

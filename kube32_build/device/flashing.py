@@ -122,8 +122,8 @@ def await_firmware(port: Port, wishes: Wishes) -> dict[str, str]:
     start = await_start(port, wishes.patience_s)
     if not start.facts:
         raise DeviceError(
-            f"the firmware is written and verified, but the board did not report its boot: {start.why_not}. Unplug it, "
-            "plug it in again, and check its output with kube32-build monitor",
+            f"the firmware is written and verified, but the board did not respond: {start.why_not}. "
+            "Unplug it, plug it in again, and check its output with kube32-build monitor",
             Exit.NOT_SEEN,
         )
     return start.facts

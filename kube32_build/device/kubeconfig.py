@@ -73,7 +73,7 @@ def install(port: Port, target: Path) -> Access:
         raise DeviceError(str(error), Exit.INPUT) from None
     except (CliError, ApiError) as error:
         raise DeviceError(
-            f"context {access.context} is in {target}, but a request failed: {error}. "
+            f"context {access.context} was saved in {target}, but a test request failed: {error}. "
             "Check that this computer is on the board's network",
             Exit.NOT_SEEN,
         ) from None

@@ -94,7 +94,9 @@ def _unreachable(backup: Backup, name: str) -> list[str]:
     """Why the workers will not find this board."""
     source, causes = backup.source, []
     if startup.api_port(backup) != _API_PORT:
-        causes.append(f"a board serves on port {_API_PORT}, but the backup was made at {source.server}")
+        causes.append(
+            f"this board serves the API on port {_API_PORT}, but the old control plane was at {source.server}"
+        )
     if source.mdns_name not in ("", host_of(name)):
         causes.append(
             f"this board's host name is {host_of(name)}, but the old control plane's was {source.mdns_name}"

@@ -308,7 +308,7 @@ def provision(
 ) -> None:
     """Configure a board's Wi-Fi and cluster over USB.
 
-    URL is the control plane's. With -, the URL and token are read from stdin: kube32-sim invite |
+    URL is the control plane's address. With -, the URL and token are read from stdin: kube32-sim invite |
     kube32-build provision - --wifi Home. Set KUBE32_WIFI_PASSWORD to skip the password prompt.
 
     With --control-plane the board runs its own cluster, which becomes the current kubectl context.
@@ -387,7 +387,7 @@ def wifi_password(network: str) -> str:
         return known
     try:
         # From the terminal, also when standard input is something else.
-        return getpass(f"Password of {network} (empty for an open network): ")
+        return getpass(f"Wi-Fi password for {network} (empty for an open network): ")
     except EOFError:
         raise DeviceError(
             "a Wi-Fi password is required; set KUBE32_WIFI_PASSWORD, or run this in a terminal", Exit.INPUT

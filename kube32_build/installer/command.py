@@ -71,5 +71,8 @@ def _offers(found: Sequence[Firmware], known: Sequence[Board]) -> list[page.Offe
         else:
             click.echo(f"kube32-build: left out {board.id}, whose network card exists only in QEMU", err=True)
     if not offers:
-        raise BuildError("there is no image for a physical board")
+        raise BuildError(
+            "there is no image for a physical board: build one with kube32-build build BOARD, "
+            "or name a release's image archive"
+        )
     return [offers[name] for name in sorted(offers)]

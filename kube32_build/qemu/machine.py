@@ -63,7 +63,7 @@ def _candidates() -> Iterator[Path]:
 def _problem(program: Path, chip: str) -> str:
     """Why this program cannot run the chip; "" if it can."""
     for options, wanted, problem in (
-        (["-M", "help"], chip, f"has no machine {chip}"),
+        (["-M", "help"], chip, f"does not emulate the {chip}"),
         (["-M", "none", "-netdev", "help"], "user", "has no user-mode networking"),
     ):
         try:

@@ -143,7 +143,7 @@ def _stop(emulator: Emulator, console: Console) -> None:
             raise BuildError(f"the board did not stop within {_STOP_S:.0f} s, so its pods may not be saved")
         answer = console.ask(command, provisioning.ANSWER_S) if command else None
         if answer is not None and answer.refused:
-            print(f"kube32-sim: not all pods can be saved: {answer.text}", flush=True)
+            print(f"kube32-sim: not all pods can be saved; stopping anyway: {answer.text}", flush=True)
             command = "REBOOT:force"
         elif answer is not None:
             command = ""

@@ -94,7 +94,8 @@ class CurrentCluster:
         if local is None:
             flags = ["--network"] * lacks_network + ["--plain HOST:PORT"] * lacks_plain
             raise DeviceError(
-                f"the board cannot join {invitation['server']}: restart that kube32-sim with {' '.join(flags)}",
+                f"the cluster at {invitation['server']} has no listener that the board can use: "
+                f"restart its kube32-sim with {' '.join(flags)}",
                 Exit.INPUT,
             )
         if lacks_network and local.network:

@@ -56,7 +56,7 @@ class ControlPlaneSetup(BoardSetup):
             cause = (
                 "it has no PSRAM"
                 if self._lacks_psram
-                else f"{board.id} does not list the component {CONTROL_PLANE}"
+                else f"the board file of {board.id} does not list the component {CONTROL_PLANE}"
             )
             raise DeviceError(
                 f"this board cannot be a control plane: {cause}. Nothing was written", Exit.BOARD

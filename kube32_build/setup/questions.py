@@ -21,7 +21,7 @@ def ask_board(fitting: Sequence[Board], hardware: str) -> Board:
     if safe := " or ".join(board.id for board in fitting if not drives_pins(board)):
         otherwise = f"For a board that is not listed, choose {safe}, which drives no pin"
     else:
-        otherwise = "A board that is not listed needs its own board file (--boards)"
+        otherwise = "A board that is not listed needs its own board file: kube32-build --boards FOLDER setup"
     problem = f"the chip does not identify the board ({hardware})"
     if not sys.stdin.isatty():
         raise DeviceError(

@@ -256,7 +256,7 @@ def test_a_function_that_the_node_lacks_traps_each_time_and_is_named(engine: Eng
         module = tmp_path / f"{function.name}.wasm"
         module.write_bytes(prober([(function.name, *[0] * len(function.signature[0]))]))
         lines += [f"module {word(module)} pod grants=all", "tick", "tick"]
-        expected += ["ok", *[f"trap this node does not have env.{function.name}"] * 2]
+        expected += ["ok", *[f"trap call to unsupported import env.{function.name}"] * 2]
     assert both(engine, tmp_path, lines) == expected
 
 

@@ -116,7 +116,9 @@ def test_a_thousand_deployments_fit_the_heap_of_a_board(tmp_path: Path) -> None:
 def test_a_limit_below_the_modules_data_is_named_with_both_numbers(tmp_path: Path) -> None:
     path = module(tmp_path, POD.format(body="") + ' (data (i32.const 5000) "0123456789")')
     (answer,) = script([f"module {word(path)} pod memory=4096"], tmp_path)
-    assert answer == "refused data segment 0 ends at byte 5010, beyond the memory limit of 4096 bytes"
+    assert answer == (
+        "refused data segment 0 ends at byte 5010, beyond the memory limit of 4096 bytes; raise limits.memory"
+    )
 
 
 @pytest.mark.parametrize("limit", [1, 2, 3, 7, 8, 9, 4097, 65535])

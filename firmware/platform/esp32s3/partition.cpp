@@ -26,7 +26,7 @@ Error failed(const char *name, const char *what, esp_err_t code) {
 Error Partition::open(const char *name) {
     partition_ = esp_partition_find_first(ESP_PARTITION_TYPE_DATA, ESP_PARTITION_SUBTYPE_ANY, name);
     if (partition_ == nullptr) {
-        return failed(name, "is not in the partition table", ESP_OK);
+        return failed(name, "is not in the partition table; run kube32-build flash", ESP_OK);
     }
     if (partition_->encrypted || partition_->erase_size != k32l::sector_bytes) {
         return failed(name, "is encrypted, or its sectors are not 4096 bytes", ESP_OK);

@@ -19,7 +19,7 @@ constexpr const char *space = "k32";
 void open_settings() {
     esp_err_t code = nvs_flash_init();
     if (code == ESP_ERR_NVS_NO_FREE_PAGES || code == ESP_ERR_NVS_NEW_VERSION_FOUND) {
-        platform::print_error("erasing the unreadable settings in NVS\n");
+        platform::print_error("erasing the unreadable settings in NVS; run kube32-build provision\n");
         nvs_flash_erase();
         code = nvs_flash_init();
     }

@@ -94,7 +94,7 @@ void __throw_bad_variant_access(const char *what) {
     end_with("bad variant access", what);
 }
 void __throw_bad_function_call() {
-    end_with("an empty function was called");
+    end_with("an empty std::function was called");
 }
 
 // Only where another part of the program has RTTI would this hold; make_shared compares its tag's address

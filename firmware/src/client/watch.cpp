@@ -131,7 +131,7 @@ async::Task<bool> Watch::next_line(net::Response &response, ManagedFieldsFilter 
             // Resuming would replay this event even after its object is gone, so the next attempt lists.
             version_.clear();
             if (back_off_ms_ == 0) {
-                node_log::print("a watched object does not fit in memory; retrying with back-off");
+                node_log::print("a watched Pod object does not fit in memory; retrying with back-off");
             }
             back_off_ms_ = std::clamp(2 * back_off_ms_, watch_retry_ms, watch_retry_max_ms);
             co_return false;

@@ -159,7 +159,7 @@ Error FlashLog::append(std::span<const LogChange> changes, uint64_t reserve) {
             return error;
         }
     }
-    return Error(ErrorKind::full, "no sector could be reclaimed");
+    return Error(ErrorKind::full, "no journal sector could be reclaimed");
 }
 
 FlashLog::Batch FlashLog::new_batch() {

@@ -215,7 +215,7 @@ bool Loader::read_limits(uint64_t most, Limits &into) {
         return false;
     }
     if (into.minimum > most || (into.maximum && *into.maximum > most)) {
-        return fail("a size limit is too large");
+        return fail("a memory size exceeds 65536 pages");
     }
     if (into.maximum && *into.maximum < into.minimum) {
         return fail("the minimum is above the maximum");

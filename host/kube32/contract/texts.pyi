@@ -129,7 +129,7 @@ class Admission:
     def duration(self, *, value: object) -> str:
         """\"{value}\" is not a duration such as 500ms, 10s or 1m30s"""
     def protobuf_magic(self) -> str:
-        """protobuf: the body does not start with k8s"""
+        """protobuf: the body does not start with the k8s magic number"""
     def protobuf_encoding(self) -> str:
         """protobuf: content encodings are not supported"""
     def protobuf_no_kind(self) -> str:
@@ -295,7 +295,7 @@ class Egress:
     def no_rule(self) -> str:
         """no egress rule matches"""
     def guarded(self, *, setting: object) -> str:
-        """the address is loopback, link-local, reserved or a node's; {setting} can allow it"""
+        """the address is loopback, link-local, reserved or a node's; allow it with {setting}"""
     def no_roots(self) -> str:
         """HTTPS needs the server's root certificate in ca.crt of the ConfigMap kube-system/kube32-egress"""
     def ingress(self) -> str:
@@ -391,11 +391,11 @@ class Hardware:
     def bad_input(self, *, input: object, rule: object) -> str:
         """{input} must be {rule}"""
     def bad_key(self, *, code: object) -> str:
-        """no key produces the code {code}"""
+        """the keyboard has no key for character code {code}"""
     def no_listener(self) -> str:
         """no pod holds the keyboard"""
     def queue_full(self) -> str:
-        """the key queue is full: no pod reads it"""
+        """the key queue is full: the pod is not reading keys"""
     def no_value(self, *, name: object) -> str:
         """the part has no value named {name}"""
     def tag_rule(self) -> str:
@@ -415,7 +415,7 @@ class Hardware:
     def floating(self, *, pin: object) -> str:
         """GPIO {pin} was read while floating"""
     def contention(self, *, pin: object) -> str:
-        """GPIO {pin} is driven by the chip and from outside"""
+        """GPIO {pin} is an output but is also driven externally"""
     def ready(self) -> str:
         """Ready"""
     def not_ready(self, *, cause: object) -> str:
@@ -429,11 +429,11 @@ class Hardware:
     def no_pods(self) -> str:
         """no pods"""
     def no_board(self, *, boards: object) -> str:
-        """this board's type is not set, so no pin is driven. Send K32_CMD:BOARD:<name> and K32_CMD:REBOOT; supported board types: {boards}"""
+        """this board's type is not set, so no pin is driven. Send K32_CMD:BOARD:<type> and K32_CMD:REBOOT on its serial console; supported board types: {boards}"""
     def self_test_busy(self, *, pod: object) -> str:
         """pod {pod} holds a built-in device; delete it first"""
     def self_test_led(self) -> str:
-        """the LED turns red, green, blue for 30 s. Press the button on GPIO 0, then repeat this command for the results."""
+        """the LED cycles through red, green and blue for 30 s. Press the button on GPIO 0, then repeat this command for the results."""
     def self_test_screen(self) -> str:
         """a white frame on all four edges, four bars in their named colors, a beep, and the LED in red, green, blue for 30 s. Press some keys and G0, then repeat this command for the results."""
     def bad_scan_setting(self, *, label: object) -> str:
@@ -463,7 +463,7 @@ class Identity:
     def damaged(self, *, path: object) -> str:
         """{path} is damaged: restore a cluster backup, or erase the flash and let every node join again"""
     def no_clock(self) -> str:
-        """the control plane cannot issue or verify invitations while its clock is not set: give it a time server, or send K32_CMD:TIME on its console"""
+        """the control plane cannot issue or verify join tokens while its clock is not set: give it a time server, or send K32_CMD:TIME:<Unix time> on its serial console"""
     def plain_off(self, *, node: object) -> str:
         """the plaintext listener is disabled: provision the control plane with --plain (k32node: --plain HOST:PORT), then add node {node}"""
     def user_connections(self, *, limit: object) -> str:
@@ -543,7 +543,7 @@ class Mqtt:
     def no_answer(self) -> str:
         """the broker did not respond in time"""
     def lost(self) -> str:
-        """the broker closed the connection"""
+        """the connection to the broker was lost"""
     def malformed(self) -> str:
         """the broker sent a packet that is not valid MQTT 3.1.1"""
     def no_memory(self) -> str:
@@ -569,9 +569,9 @@ class Mqtt:
     def bad_report(self, *, device: object, limit: object) -> str:
         """a reading of Device {device} is not a JSON object of at most {limit} bytes"""
     def bad_description(self, *, device: object) -> str:
-        """Device {device} is not announced: GET /describe returned no JSON object"""
+        """Home Assistant gets no entities for Device {device}: its driver's GET /describe returned no JSON object"""
     def skipped_entity(self, *, device: object, limit: object) -> str:
-        """some entities of Device {device} are not announced: the limit is {limit}, and names may have only letters, digits, _ and -"""
+        """Home Assistant gets only some entities of Device {device}: the limit is {limit}, and names may have only letters, digits, _ and -"""
     def denied(self, *, topic: object, annotation: object) -> str:
         """MQTT topic \"{topic}\" is invalid, reserved, or not granted by the annotation {annotation} of the pod or its namespace"""
     def connected(self, *, url: object) -> str:
@@ -813,7 +813,7 @@ class Roles:
     def on_trial(self) -> str:
         """the role cannot change until the firmware update is confirmed or rolled back"""
     def needs_restart(self) -> str:
-        """the role has changed: K32_CMD:REBOOT applies it"""
+        """the role has changed: restart the board to apply it"""
     def is_worker(self) -> str:
         """this board is a worker; kube32-build provision --control-plane makes it a control plane"""
     def starting(self) -> str:
@@ -829,13 +829,13 @@ class Roles:
     def no_requests(self) -> str:
         """the API server received no authenticated request from the network"""
     def silent_gateway(self) -> str:
-        """the gateway is not responding: restarting the network driver"""
+        """the default gateway is not responding: restarting the network driver"""
 
 class Signing:
     def missing(self, *, key: object) -> str:
         """the image is unsigned or truncated, and this node accepts only firmware signed with key {key}: use kube32-build with --signing-key"""
     def other_key(self, *, found: object, key: object) -> str:
-        """the image is signed with key {found}, and this node accepts only firmware signed with key {key}: use --signing-key"""
+        """the image is signed with key {found}, and this node accepts only firmware signed with key {key}: use kube32-build update --signing-key"""
     def invalid(self) -> str:
         """the image does not match its signature: it was modified or damaged after signing"""
 
@@ -847,7 +847,7 @@ class Workloads:
     def module_replaced(self) -> str:
         """the module was replaced while its data was received"""
     def module_differs(self) -> str:
-        """the module's file differs from the data that was received"""
+        """the stored module differs from the uploaded data; push it again"""
     def modules_full(self, *, limit: object) -> str:
         """modules are limited to {limit} bytes in total (cluster_module_bytes); delete unused Modules, or lower the revisionHistoryLimit of Deployments"""
     def kubelet_status(self, *, status: object) -> str:
@@ -869,7 +869,7 @@ class Workloads:
     def kubelets_busy(self, *, limit: object) -> str:
         """none of the {limit} connections to other nodes is available (cluster_kubelet_connections)"""
     def logs_busy(self, *, limit: object) -> str:
-        """{limit} logs of pods on other nodes are being followed, which is the limit (cluster_kubelet_connections)"""
+        """{limit} logs of pods on other nodes are being followed, which is the limit (half of cluster_kubelet_connections)"""
 
 class Blockers:
     def grant_resource(self, *, resource: object) -> str:
@@ -919,15 +919,15 @@ class Refusals:
     def magic(self) -> str:
         """the snapshot does not begin with K32S"""
     def version(self, *, version: object, supported: object) -> str:
-        """the snapshot has version {version}, but this node reads version {supported}"""
+        """the snapshot has version {version}, but only {supported} is supported"""
     def flags(self, *, flags: object) -> str:
-        """the snapshot has flags {flags}, but this node supports none"""
+        """the snapshot has unsupported flags {flags}"""
     def image(self, *, found: object, expected: object) -> str:
         """the snapshot was taken from module {found}, but the pod runs {expected}"""
     def memory_limit(self, *, limit: object, found: object) -> str:
         """the pod's memory limit allows {limit} bytes, the snapshot holds {found}"""
     def memory_shape(self, *, bytes: object, pages: object) -> str:
-        """the snapshot's memory of {bytes} bytes does not fill {pages} pages"""
+        """the snapshot's memory of {bytes} bytes does not match its {pages} pages"""
     def memory_section(self, *, found: object, expected: object) -> str:
         """the MEMORY section has {found} bytes, but the header declares {expected}"""
     def memory_missing(self) -> str:
@@ -1031,7 +1031,7 @@ class ModuleRefusals:
     def memory_limit(self, *, declared: object, limit: object, pages: object) -> str:
         """declares {declared} pages of memory, but the memory limit of {limit} bytes allows {pages}; raise limits.memory, or link with a smaller stack (-z stack-size=8192)"""
     def data_limit(self, *, index: object, end: object, limit: object) -> str:
-        """data segment {index} ends at byte {end}, beyond the memory limit of {limit} bytes"""
+        """data segment {index} ends at byte {end}, beyond the memory limit of {limit} bytes; raise limits.memory"""
     def digest(self, *, found: object, expected: object) -> str:
         """its SHA-256 is {found}, but kube32.io/wasm-sha256 is {expected}"""
     def inline_missing(self, *, image: object) -> str:
@@ -1047,7 +1047,7 @@ class ModuleRefusals:
 
 class Storage:
     def none(self, *, node: object) -> str:
-        """node {node} has no storage"""
+        """node {node} has no storage; a board needs a microSD card"""
     def path(self, *, path: object, limit: object) -> str:
         """\"{path}\" is not a valid path: use names of letters, digits, \".\", \"_\" and \"-\", with \"/\" between them, {limit} bytes at most"""
     def missing(self, *, path: object, node: object) -> str:
@@ -1059,7 +1059,7 @@ class Storage:
     def too_large(self, *, found: object, limit: object) -> str:
         """the file has {found} bytes; the limit is {limit}"""
     def failed(self, *, node: object, cause: object) -> str:
-        """node {node} cannot store the file: {cause}"""
+        """storage error on node {node}: {cause}"""
 
 class Traps:
     def memory_bounds(self) -> str:
@@ -1085,13 +1085,13 @@ class Traps:
     def interrupted(self) -> str:
         """terminated by the node"""
     def fault(self, *, function: object, cause: object) -> str:
-        """the node failed in {function}: {cause}"""
+        """host function {function} failed: {cause}"""
     def memory_limit(self, *, limit: object, cause: object) -> str:
         """out of memory (the limit is {limit} bytes): {cause}"""
     def memory_node(self, *, cause: object) -> str:
         """out of memory (the node has none left): {cause}"""
     def not_offered(self, *, function: object) -> str:
-        """this node does not have {function}"""
+        """call to unsupported import {function}"""
     def returned(self, *, export: object, result: object) -> str:
         """{export} returned {result}"""
     def other(self, *, cause: object) -> str:
@@ -1199,7 +1199,7 @@ class Statuses:
     def returned(self, *, code: object) -> str:
         """entry point returned {code}"""
     def interrupted(self, *, export: object) -> str:
-        """stopped while call {export} was running"""
+        """killed while {export} was running"""
     def host_fault(self, *, export: object, cause: object) -> str:
         """internal error of the node while it ran {export}: {cause}"""
     def lost(self) -> str:
@@ -1241,7 +1241,7 @@ class Statuses:
     def volume_type(self, *, volume: object) -> str:
         """volume \"{volume}\" has an unsupported type; use configMap, secret, downwardAPI, projected, emptyDir or persistentVolumeClaim"""
     def volume_storage(self, *, volume: object, node: object) -> str:
-        """volume \"{volume}\" needs node storage, and node {node} has none"""
+        """volume \"{volume}\" needs node storage, and node {node} has none; a board needs a microSD card"""
     def volume_path(self, *, volume: object, path: object) -> str:
         """volume \"{volume}\": \"{path}\" is outside the volume"""
     def claim_missing(self, *, name: object) -> str:
@@ -1249,7 +1249,7 @@ class Statuses:
     def claim_unbound(self, *, name: object) -> str:
         """persistentvolumeclaim \"{name}\" is not bound"""
     def unhealthy(self) -> str:
-        """terminated because a probe failed too often"""
+        """terminated because its liveness or startup probe failed"""
     def hook_failed(self) -> str:
         """terminated because its postStart hook failed"""
     def init_stays(self, *, container: object) -> str:
@@ -1305,7 +1305,7 @@ class Routes:
     def no_rule(self, *, host: object, path: object) -> str:
         """no Ingress rule matches {host}{path}"""
     def no_port(self, *, namespace: object, service: object, port: object) -> str:
-        """service {namespace}/{service} has no port {port}"""
+        """service {namespace}/{service} does not exist or has no port {port}"""
     def no_named_port(self, *, namespace: object, service: object) -> str:
         """service {namespace}/{service} does not exist, or lacks the port that the Ingress names; compare kubectl describe ingress and kubectl describe service"""
     def no_endpoints(self, *, service: object) -> str:
@@ -1349,7 +1349,7 @@ class Routes:
     def path_utf8(self) -> str:
         """the path is not valid UTF-8"""
     def path_segment(self) -> str:
-        """the path contains an invalid segment"""
+        """the path contains an invalid segment, such as \"..\""""
     def table(self, *, cause: object) -> str:
         """the route table cannot be read: {cause}"""
     def port_taken(self, *, host: object, port: object, cause: object) -> str:
@@ -1377,7 +1377,7 @@ class Probes:
     def port(self, *, port: object) -> str:
         """port {port} not found"""
     def host(self, *, host: object, port: object) -> str:
-        """no Service of this cluster listens at {host}, port {port}"""
+        """no Service of this cluster responded at {host}, port {port}"""
     def not_running(self) -> str:
         """the container is not running"""
     def not_delivered(self) -> str:
@@ -1421,9 +1421,9 @@ class Answers:
     def no_handler(self, *, pod: object) -> str:
         """pod {pod} does not export k32_handle"""
     def busy(self, *, pod: object, limit: object) -> str:
-        """pod {pod} has {limit} requests waiting"""
+        """pod {pod} is busy: its queue of {limit} requests is full"""
     def busy_bytes(self, *, pod: object, limit: object) -> str:
-        """pod {pod} has {limit} bytes of requests and responses in flight"""
+        """pod {pod} is busy: it has reached its limit of {limit} bytes of requests and responses in flight"""
     def service_busy(self, *, service: object) -> str:
         """too many requests are waiting for pods of service {service}"""
     def services_busy(self) -> str:
@@ -1453,7 +1453,7 @@ class Answers:
     def held_invalid(self) -> str:
         """checkpoint and uid must both be given, with leave=frozen, or neither"""
     def snapshot_too_large(self, *, found: object, limit: object) -> str:
-        """the snapshot has {found} bytes, but the snapshot pool holds {limit}"""
+        """the snapshot has {found} bytes, but the snapshot pool holds at most {limit}"""
     def snapshot_no_room(self, *, found: object, free: object, limit: object) -> str:
         """the snapshot has {found} bytes, but the pool has {free} of {limit} free; the rest is used by migrations and periodic or retained checkpoints (kube32.io/keep)"""
     def checkpoint_no_data(self, *, name: object) -> str:
@@ -1475,9 +1475,9 @@ class Answers:
     def data_displaced(self) -> str:
         """newer snapshots needed the space"""
     def data_damaged(self) -> str:
-        """its file is damaged"""
+        """the snapshot file is damaged"""
     def data_unreadable(self, *, cause: object) -> str:
-        """its file cannot be read: {cause}"""
+        """the snapshot file cannot be read: {cause}"""
     def data_not_written(self, *, cause: object) -> str:
         """the snapshot could not be written to disk: {cause}"""
     def node_differs(self, *, wanted: object, found: object) -> str:
@@ -1507,7 +1507,7 @@ class Answers:
     def proxy_https(self, *, name: object) -> str:
         """invalid service request \"{name}\": pods serve only plain HTTP"""
     def proxy_port(self, *, name: object) -> str:
-        """invalid pod request \"{name}\": the pod's name must be followed by a port name or a number from 1 to 65535"""
+        """invalid pod request \"{name}\": use POD or POD:PORT, where PORT is a name or a number from 1 to 65535"""
     def topic_invalid(self, *, limit: object) -> str:
         """a topic must have 1 to {limit} bytes and must not be \".\" or \"..\""""
     def topic_unknown(self, *, pod: object) -> str:
@@ -1515,7 +1515,7 @@ class Answers:
     def payload_too_large(self, *, limit: object) -> str:
         """the payload has more than {limit} bytes"""
     def module_no_data(self, *, name: object) -> str:
-        """module {name} has no data"""
+        """module {name} has no data; use kube32-cli push"""
     def module_no_digest(self, *, name: object, digest: object) -> str:
         """module {name} has no data with digest {digest}"""
     def module_digest(self, *, value: object) -> str:
@@ -1609,7 +1609,7 @@ class Answers:
     def evicted_without_state(self, *, pod: object, cause: object) -> str:
         """pod {pod} cannot migrate ({cause}), so it is deleted and loses its state"""
     def pod_has_left(self, *, pod: object, node: object) -> str:
-        """pod {pod} has already left the node of this eviction, and is now on {node}"""
+        """pod {pod} has already left the node being drained and is now on {node}"""
     def daemon_pod(self) -> str:
         """it belongs to a DaemonSet, which has a pod on each node"""
     def no_other_node(self) -> str:
@@ -1633,7 +1633,7 @@ class Failures:
     def pod_replaced(self, *, pod: object) -> str:
         """pod {pod} was replaced during the migration"""
     def pod_other(self, *, pod: object, found: object) -> str:
-        """pod {pod} was replaced (UID {found})"""
+        """pod {pod} was replaced (new UID {found})"""
     def node_not_ready(self, *, node: object) -> str:
         """node {node} is not Ready"""
     def target_same(self, *, pod: object, node: object) -> str:
@@ -1659,13 +1659,13 @@ class Failures:
     def store(self, *, cause: object) -> str:
         """the snapshot could not be stored: {cause}"""
     def replacement(self, *, cause: object) -> str:
-        """the replacement could not be written: {cause}"""
+        """the replacement pod could not be created: {cause}"""
     def restore(self, *, node: object, cause: object) -> str:
-        """the replacement failed to restore on {node}: {cause}"""
+        """the replacement pod failed to restore on {node}: {cause}"""
     def replaced_failed(self, *, node: object, cause: object) -> str:
-        """the replacement failed on {node}: {cause}"""
+        """the replacement pod failed on {node}: {cause}"""
     def timeout(self, *, node: object, seconds: object) -> str:
-        """the replacement did not run on {node} within {seconds} s"""
+        """the replacement pod did not run on {node} within {seconds} s"""
     def rolled_back(self, *, cause: object, node: object) -> str:
         """{cause}; the pod went back to {node}"""
     def rolled_back_unbound(self, *, cause: object, node: object) -> str:
@@ -1689,7 +1689,7 @@ class Failures:
     def restore_fresh(self, *, cause: object) -> str:
         """{cause}; the pod restarts without state"""
     def restore_elsewhere(self, *, node: object, cause: object) -> str:
-        """node {node} cannot restore the pod: {cause}; it waits for another node with its state saved"""
+        """node {node} cannot restore the pod: {cause}; the pod keeps its saved state and waits for another node"""
     def restore_older(self, *, cause: object, checkpoint: object) -> str:
         """{cause}; the pod resumes from checkpoint {checkpoint}"""
 
@@ -1761,9 +1761,9 @@ class NodeRefusals:
     def unschedulable(self) -> str:
         """cordoned"""
     def selector(self) -> str:
-        """its labels do not match"""
+        """node affinity/selector does not match"""
     def i2c_scan(self, *, label: object) -> str:
-        """its labels do not match; I2C discovery needs {label}"""
+        """node affinity/selector does not match; I2C discovery needs label {label}"""
     def insufficient(self, *, resource: object) -> str:
         """not enough {resource}"""
     def too_many_pods(self) -> str:
@@ -1775,7 +1775,7 @@ class NodeRefusals:
     def pod_affinity(self) -> str:
         """the pod's affinity rules do not match"""
     def pod_anti_affinity(self) -> str:
-        """the pod's anti-affinity rules exclude it"""
+        """the pod's anti-affinity rules exclude this node"""
     def pod_repelled(self) -> str:
         """another pod's anti-affinity rules exclude this pod"""
     def capability(self, *, name: object) -> str:
@@ -2099,7 +2099,7 @@ class Validation:
     def note_chars(self, *, limit: object) -> str:
         """can have at most {limit} characters"""
     def module_fixed(self) -> str:
-        """the digest follows the pod's image; change the image instead"""
+        """may change only together with the pod's image"""
     def digest_form(self) -> str:
         """must be a SHA-256 in lower-case hex"""
     def duration_least(self, *, least: object) -> str:
@@ -2247,7 +2247,7 @@ class Custom:
     def depth(self, *, limit: object) -> str:
         """the schema has more than {limit} levels"""
     def rules_unevaluated(self, *, path: object, count: object) -> str:
-        """{path}.x-kubernetes-validations: CEL rules are stored but not evaluated ({count} in all)"""
+        """{path}.x-kubernetes-validations: CEL rules are stored but not evaluated (fields with rules: {count})"""
     def deprecated(self, *, group: object, version: object, kind: object) -> str:
         """{group}/{version} {kind} is deprecated"""
     def deprecated_newer(self, *, group: object, version: object, kind: object, newer: object) -> str:
@@ -2259,7 +2259,7 @@ class Custom:
     def scale_missing(self, *, path: object) -> str:
         """the spec replicas field \"{path}\" does not exist"""
     def validation_steps(self, *, limit: object) -> str:
-        """checking the object against its schema takes more than {limit} steps"""
+        """schema validation takes more than {limit} steps"""
     def strategic_patch(self) -> str:
         """the body of the request was in an unknown format - accepted media types include: application/json-patch+json, application/merge-patch+json, application/apply-patch+yaml"""
     def terminating_create(self) -> str:
@@ -2311,7 +2311,7 @@ class Warnings:
     def annotation(self, *, name: object) -> str:
         """annotation {name} has no effect: Kube32 does not recognize it"""
     def no_shell(self, *, shell: object) -> str:
-        """modules have no command line interpreter, so {shell} is not run; a WASI program only gets the command as argv"""
+        """WebAssembly pods have no shell, so {shell} is not run; a WASI program only gets the command as argv"""
     def load_balancer(self) -> str:
         """spec.type LoadBalancer: there is no load balancer here, so EXTERNAL-IP stays <pending>; use the Service's NodePort"""
     def annotation_idle(self, *, name: object, why: object) -> str:
@@ -2405,11 +2405,11 @@ class Firmware:
     def sha256(self) -> str:
         """sha256: expected the image's SHA-256 as 64 hex digits"""
     def length(self) -> str:
-        """Content-Length is required for a firmware image"""
+        """a firmware image requires a nonzero Content-Length"""
     def too_large(self, *, size: object, node: object, room: object) -> str:
         """the image ({size} bytes) exceeds the OTA slot of node {node} ({room} bytes)"""
     def wrong_chip(self, *, found: object, node: object, expected: object) -> str:
-        """the image is for {found}, but node {node} is {expected}"""
+        """the image is for {found}, but the platform of node {node} is {expected}"""
     def no_image(self, *, expected: object) -> str:
         """not a firmware image: it lacks the header of an image for {expected}"""
     def under_way(self, *, node: object) -> str:
@@ -2417,7 +2417,7 @@ class Firmware:
     def on_trial(self, *, node: object, seconds: object) -> str:
         """node {node} is still verifying its firmware; retry after it has been Ready for {seconds} s"""
     def moving(self, *, pod: object) -> str:
-        """pod {pod} is migrating; retry when it has finished"""
+        """pod {pod} is migrating; retry after the migration"""
     def unsigned(self, *, node: object) -> str:
         """plaintext node {node} needs the API server's signature on an update; retry with kube32-build update"""
     def no_key(self, *, node: object) -> str:

@@ -232,7 +232,7 @@ class FlashLog:
                     return
             if not self._make_room():
                 self._compact()
-        raise LogFull("no sector could be reclaimed")
+        raise LogFull("no journal sector could be reclaimed")
 
     def _compact(self) -> None:
         """Makes room as a boot does. Its copies may take the last free sectors, since only a fence makes them

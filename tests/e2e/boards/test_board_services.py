@@ -152,7 +152,7 @@ def test_requests_wait_while_the_pod_moves(cluster: SimCluster, door: None) -> N
 def test_the_board_says_what_a_node_port_cannot_do(cluster: SimCluster, door: None) -> None:
     assert curl("/a/%2e%2e/b") == (
         400,
-        {"error": "bad_request", "message": "the path contains an invalid segment"},
+        {"error": "bad_request", "message": 'the path contains an invalid segment, such as ".."'},
     )
     assert curl("/", b"x" * 1_100_000)[0] == 413
     cluster.kubectl("delete", "pod", "door")

@@ -124,7 +124,8 @@ def test_a_pod_does_not_move_away_from_its_assets(board, world) -> None:
     )
     status, _, body = world.cluster.http("PUT", place.format(board.name), b"hello")
     if board.name == "firmware":
-        assert (status, json.loads(body)["message"]) == (503, "node firmware has no storage")
+        message = "node firmware has no storage; a board needs a microSD card"
+        assert (status, json.loads(body)["message"]) == (503, message)
     else:
         world.moved("site", board.name)
 

@@ -185,8 +185,8 @@ def test_what_a_board_cannot_run_is_refused_before_it_is_written(
     arm = bytearray(program)
     arm[18] = 40 if platform.machine() != "armv7l" else 62
     for content, words in (
-        (other.read_bytes(), "the image is for a chip, but node phoenix is native"),
-        (bytes(arm), "the image is for arm, but node phoenix is native"),
+        (other.read_bytes(), "the image is for a chip, but the platform of node phoenix is native"),
+        (bytes(arm), "the image is for arm, but the platform of node phoenix is native"),
         (b"hello", "not a firmware image"),
     ):
         status, _, answer = cluster.http("PUT", sent, content)

@@ -153,7 +153,7 @@ def test_a_running_board_in_qemu_follows_its_cluster_to_a_new_address(equipped):
 def test_an_unsuitable_or_missing_qemu_gives_the_install_command_before_any_build(user, tmp_path):
     command = ("up", "lab", "--control-plane", "devkit", "--qemu")
     error = user.sim(*command, code=2)
-    assert "has no machine esp32s3" in error and "idf_tools.py install qemu-xtensa" in error
+    assert "does not emulate the esp32s3" in error and "idf_tools.py install qemu-xtensa" in error
     install_qemu(tmp_path / "bin", "echo 'libslirp.so.0: cannot open shared object file' >&2; exit 127")
     assert "does not run: libslirp.so.0" in user.sim(*command, code=2)
     assert "qemu-system-xtensa is not installed" in user.sim(*command, code=2, PATH=str(BIN))

@@ -121,7 +121,7 @@ def test_a_container_that_is_not_alive_is_restarted_and_its_log_kept(space: Spac
     space.cluster.until("a restart", lambda: space.value("alive", restarts) == "1")
     space.ready("alive")
     assert "Container main failed liveness probe, will be restarted" in space("describe", "pod", "alive")
-    why = "[kube32] exit code 137: terminated because a probe failed too often\n"
+    why = "[kube32] exit code 137: terminated because its liveness or startup probe failed\n"
     assert space("logs", "alive", "--previous") == "begins\n" + why
     assert space("logs", "alive", "--all-containers") == "begins\n"
     first = space.value("alive", ".status.containerStatuses[0].lastState.terminated.containerID")

@@ -223,7 +223,7 @@ def test_options_from_older_defaults_do_not_win(tmp_path: Path) -> None:
     assert (tmp_path / "sdkconfig.devkit").exists() and render("devkit", tmp_path).exit_code == 0
     assert (tmp_path / "sdkconfig.devkit").exists()  # nothing has changed
     done = render("devkit-octal", tmp_path)
-    assert "sdkconfig.devkit was generated from other defaults" in done.output
+    assert "sdkconfig.devkit was generated from an earlier sdkconfig.defaults" in done.output
     assert not (tmp_path / "sdkconfig.devkit").exists()
     assert (tmp_path / "sdkconfig.devkit.old").read_text() == "CONFIG_SPIRAM_MODE_QUAD=y\n"
 

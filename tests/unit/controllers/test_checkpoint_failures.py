@@ -83,7 +83,7 @@ async def test_a_snapshot_larger_than_the_pool_fails_a_save_but_not_a_move(cell:
     await cell.checkpoint("save")
     assert (await cell.finish("save"))["status"]["message"] == (
         f"the snapshot could not be stored: the snapshot has {len(snapshot_bytes())} bytes, "
-        "but the snapshot pool holds 100"
+        "but the snapshot pool holds at most 100"
     )
     status = (await cell.move("b"))["status"]
     assert status["phase"] == "Completed" and "sizeBytes" not in status
@@ -137,10 +137,10 @@ async def test_a_node_that_cannot_be_reached_is_thawed_as_soon_as_it_can(cell: C
 @pytest.mark.parametrize(
     ("status_of", "cause"),
     [
-        (restore_error, "the replacement failed to restore on b: cannot restore the snapshot: no"),
+        (restore_error, "the replacement pod failed to restore on b: cannot restore the snapshot: no"),
         (
             lambda pod: {"phase": "Failed", "reason": "Evicted", "message": "out of room"},
-            "the replacement failed on b: out of room",
+            "the replacement pod failed on b: out of room",
         ),
     ],
 )
@@ -183,7 +183,7 @@ async def test_a_replacement_that_does_not_run_in_time_goes_back(cell: Cell) -> 
     cell.kubelets.nodes["b"].on_pod = lambda pod: None
     done = await cell.move("b")
     assert done["status"]["message"] == (
-        "the replacement did not run on b within 0.2 s; the pod went back to a"
+        "the replacement pod did not run on b within 0.2 s; the pod went back to a"
     )
     assert (await cell.until(lambda: _restored(cell)))["spec"]["nodeName"] == "a"
 

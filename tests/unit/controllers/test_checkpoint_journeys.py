@@ -33,7 +33,9 @@ async def test_a_target_that_hangs_has_60_seconds(cell: Cell) -> None:
     begun = now_s()
     done = await cell.finish()
     assert 60 <= now_s() - begun < 61
-    assert done["status"]["message"] == "the replacement did not run on b within 60 s; the pod went back to a"
+    assert done["status"]["message"] == (
+        "the replacement pod did not run on b within 60 s; the pod went back to a"
+    )
     assert (await cell.until(lambda: arrived(cell)))["spec"]["nodeName"] == "a"
 
 
@@ -53,7 +55,8 @@ async def test_a_target_without_memory_gives_the_pod_back_at_once(cell: Cell) ->
     done = await cell.finish()
     assert now_s() - begun < 1
     assert done["status"]["message"] == (
-        "the replacement failed to restore on b: the node has 0 bytes of memory left for pods; the pod went back to a"
+        "the replacement pod failed to restore on b: the node has 0 bytes of memory left for pods; "
+        "the pod went back to a"
     )
     assert (await cell.until(lambda: arrived(cell)))["spec"]["nodeName"] == "a"
 
@@ -143,7 +146,7 @@ async def test_a_pod_whose_state_nobody_has_starts_afresh_and_says_so(cell: Cell
     cell.kubelets.nodes["b"].on_pod = lambda pod: None if restore_from(pod) else running(pod)
     done = await cell.finish()
     assert 59 <= now_s() - begun < 61
-    message = "the replacement did not run on b within 60 s; the pod restarts without state"
+    message = "the replacement pod did not run on b within 60 s; the pod restarts without state"
     assert (done["status"]["phase"], done["status"]["message"]) == ("Failed", message)
     pod = await cell.until(lambda: arrived(cell))
     assert pod["spec"]["nodeName"] == "b"

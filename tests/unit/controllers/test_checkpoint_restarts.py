@@ -88,7 +88,7 @@ async def test_a_replacement_that_failed_meanwhile_is_taken_back(cell: Cell) -> 
 
 async def test_a_rollback_that_was_written_is_reported_with_its_cause(cell: Cell) -> None:
     pod = await cell.add_pod()
-    cause = "the replacement did not run on b within 60 s; the pod went back to a"
+    cause = "the replacement pod did not run on b within 60 s; the pod went back to a"
     await _leave(cell, "Moving", message=cause)
     await _replace(cell, pod, "a")
     await cell.start()

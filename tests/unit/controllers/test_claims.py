@@ -217,7 +217,7 @@ async def test_a_claim_whose_node_is_away_says_what_holds_it_and_goes_with_the_n
 
     async def told() -> bool:
         return any(
-            "will be deleted when node a is reachable again" in message
+            "will be deleted when node a and its storage are available again" in message
             for _, message in await cell.reasons("data")
         )
 

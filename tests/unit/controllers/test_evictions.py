@@ -260,7 +260,7 @@ async def test_a_drain_that_was_told_to_wait_does_not_evict_the_moved_pod(cell: 
     await cell.client.patch("Pod", "echo", never, "default")
     assert (await cell.move("b"))["status"]["phase"] == "Completed"
     await cell.until(lambda: cell.pod()["status"].get("phase") == "Running")
-    with pytest.raises(ApiError, match="pod echo has already left the node of this eviction") as left:
+    with pytest.raises(ApiError, match="pod echo has already left the node being drained") as left:
         await evict(cell)
     assert left.value.is_not_found
     assert not await evictions(cell)

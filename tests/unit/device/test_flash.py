@@ -176,7 +176,7 @@ def test_a_bridge_that_drops_bytes_gets_small_blocks(run: Run, usb: Usb, tmp_pat
     ("faults", "code", "sentence"),
     [
         (Faults(is_silent=True), 4, "did not enter download mode: switch it off, hold G0"),
-        (Faults(stays_in_download_mode=True), 6, "did not report its boot: it is still in download mode"),
+        (Faults(stays_in_download_mode=True), 6, "did not respond: it is still in download mode"),
     ],
     ids=["never answers", "does not start"],
 )

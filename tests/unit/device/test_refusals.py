@@ -38,7 +38,7 @@ def test_another_boards_image_folder_is_recognised_by_its_listing(run, usb, firm
     (firmware / "kube32.bin").write_bytes(images.program(b"no mark"))
     assert run("image", "devkit-octal", "--from", firmware, "-o", tmp_path / "image").code == 0
     error = refused(run, usb, "flash", "cardputer", "--from", tmp_path / "image")
-    assert "was built for devkit-octal, whose image does not fit cardputer" in error
+    assert "was built for devkit-octal, whose image is incompatible with cardputer" in error
 
 
 DAMAGE = {

@@ -172,7 +172,7 @@ def test_a_failing_host_function_ends_the_call_and_not_the_node(lab: Lab) -> Non
         raise OSError("no clock")
 
     pod = lab.start(wat, services=lab.services(unix_ms=broken))
-    with pytest.raises(Trap, match="the node failed in k32_unix_time_ms: OSError: no clock") as caught:
+    with pytest.raises(Trap, match="host function k32_unix_time_ms failed: OSError: no clock") as caught:
         pod.call("k32_tick", 0, timeout_ms=None)
     assert caught.value.kind == "fault"
 

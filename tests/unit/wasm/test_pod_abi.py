@@ -330,7 +330,7 @@ def test_what_nobody_knows_loads_and_traps_each_time(lab: Lab) -> None:
     for name, argument in (("k32_from_tomorrow", 1), ("k32_softmax_f32", 0), ("k32_from_tomorrow", 1)):
         with pytest.raises(Trap) as caught:
             found.call("k32_tick", argument, timeout_ms=1000)
-        assert (caught.value.kind, caught.value.message) == ("trap", f"this node does not have env.{name}")
+        assert (caught.value.kind, caught.value.message) == ("trap", f"call to unsupported import env.{name}")
 
 
 def test_the_state_goes_along_also_without_an_exported_memory(lab: Lab) -> None:

@@ -51,7 +51,7 @@ const std::string_view usage =
     "  --advertise NAME     name or address for the kubeconfig and the certificate; repeatable\n"
     "  --mdns NAME.local    publish this name over multicast DNS, as a control plane board does\n"
     "  --psram SIZE         use the limits of a board with this much PSRAM (default: 2Mi)\n"
-    "  --no-ingress         disable the Ingress listener (default: port 8080, or any free port)\n"
+    "  --no-ingress         disable the Ingress listener (default: port 8080, or another if in use)\n"
     "  --enable-flash       store the cluster in flash images; this is the default\n";
 
 namespace {
@@ -136,7 +136,7 @@ Error read_kubeconfig(const std::string &path, Options &into) {
     }
     const client::ObjectPtr config = client::Object::read(std::string(as_text(*content)));
     if (config == nullptr) {
-        return wrong(path, "is not the worker.kubeconfig of a control plane");
+        return wrong(path, "is not a JSON object, so it is not the worker.kubeconfig of a control plane");
     }
     const JsonView cluster = (*(*config)["clusters"].begin())["cluster"];
     into.ca = from_base64(cluster["certificate-authority-data"].text());

@@ -102,7 +102,8 @@ Error ControlPlaneProcess::open_flash(FileFlash &journal, FileFlash &modules) co
 Error ControlPlaneProcess::forget(Machine &machine) const {
     for (const char *name : {journal_file, modules_file, "kubeconfig", "worker.kubeconfig"}) {
         if (!platform::remove_file(file(name))) {
-            return Error(ErrorKind::io, file(name) + " cannot be deleted");
+            return Error(ErrorKind::io,
+                         file(name) + " cannot be deleted after the role change; delete it manually");
         }
     }
     return forget_control_plane(machine, nullptr);

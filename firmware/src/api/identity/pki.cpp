@@ -64,7 +64,7 @@ async::Task<void> run_key_job(async::Loop &loop, const std::shared_ptr<KeyJob> &
 
 // With keys of our own, nothing else makes mbedTLS fail.
 Error no_memory_for_keys() {
-    return Error(ErrorKind::memory, "not enough memory to sign a certificate");
+    return Error(ErrorKind::memory, "not enough memory to create a certificate");
 }
 
 async::Task<Result<Certificate>> make_certificate(async::Loop &loop, const KeyPair &authority,

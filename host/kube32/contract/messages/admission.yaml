@@ -19,7 +19,7 @@ base64: "illegal base64 data at input byte {at}"
 quantity: "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
 duration: '"{value}" is not a duration such as 500ms, 10s or 1m30s'
 
-protobuf_magic: "protobuf: the body does not start with k8s"
+protobuf_magic: "protobuf: the body does not start with the k8s magic number"
 protobuf_encoding: "protobuf: content encodings are not supported"
 protobuf_no_kind: "protobuf: the body does not name a kind"
 protobuf_kind: "protobuf: kind {kind} is not supported; send JSON"

@@ -3,7 +3,7 @@ not_own_pod:  "the pod is not on this node, or lacks the capability SERVICE_CALL
 malformed:    "an egress request needs pod=NAMESPACE/NAME, and either a service or address with a port, or timeout, limit and an HTTP request with an absolute URL"
 denied:       "[NETPOL] {pod} -> {target} denied: {reason}"
 no_rule:      "no egress rule matches"
-guarded:      "the address is loopback, link-local, reserved or a node's; {setting} can allow it"
+guarded:      "the address is loopback, link-local, reserved or a node's; allow it with {setting}"
 no_roots:     "HTTPS needs the server's root certificate in ca.crt of the ConfigMap kube-system/kube32-egress"
 ingress:      "ingress rules have no effect: Kube32 enforces only egress rules"
 # Validation, in kube-apiserver's words.

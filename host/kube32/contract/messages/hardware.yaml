@@ -22,9 +22,9 @@ no_hardware:    "node {node} has no hardware; start a simulated node with --hard
 not_simulated:  "this is a physical board: it only reports its state and accepts keystrokes"
 no_input:       "the board has no {input}"
 bad_input:      "{input} must be {rule}"
-bad_key:        "no key produces the code {code}"
+bad_key:        "the keyboard has no key for character code {code}"
 no_listener:    "no pod holds the keyboard"
-queue_full:     "the key queue is full: no pod reads it"
+queue_full:     "the key queue is full: the pod is not reading keys"
 no_value:       "the part has no value named {name}"
 tag_rule:       "a UID of 8, 14 or 20 hex digits, or none"
 bad_part:       "invalid part: {field}"
@@ -36,7 +36,7 @@ unknown_board:  "the supported board types are {boards}"
 
 # Warnings of a simulated board.
 floating:       "GPIO {pin} was read while floating"
-contention:     "GPIO {pin} is driven by the chip and from outside"
+contention:     "GPIO {pin} is an output but is also driven externally"
 
 # The status screen.
 ready:          "Ready"
@@ -47,8 +47,8 @@ battery:        "battery {percent}%"
 no_pods:        "no pods"
 
 # The console.
-no_board:       "this board's type is not set, so no pin is driven. Send K32_CMD:BOARD:<name> and K32_CMD:REBOOT; supported board types: {boards}"
+no_board:       "this board's type is not set, so no pin is driven. Send K32_CMD:BOARD:<type> and K32_CMD:REBOOT on its serial console; supported board types: {boards}"
 self_test_busy: "pod {pod} holds a built-in device; delete it first"
-self_test_led:  "the LED turns red, green, blue for 30 s. Press the button on GPIO 0, then repeat this command for the results."
+self_test_led:  "the LED cycles through red, green and blue for 30 s. Press the button on GPIO 0, then repeat this command for the results."
 self_test_screen: "a white frame on all four edges, four bars in their named colors, a beep, and the LED in red, green, blue for 30 s. Press some keys and G0, then repeat this command for the results."
 bad_scan_setting: "I2C discovery is off: the label {label} must be true, false, or a multiplexer's address from 0x70 to 0x77"

@@ -11,7 +11,7 @@ node_unknown:         "node {name} has no credential"
 node_is_local:        "node {name} runs in the control plane and cannot be removed"
 # Only the firmware.
 damaged:              "{path} is damaged: restore a cluster backup, or erase the flash and let every node join again"
-no_clock:             "the control plane cannot issue or verify invitations while its clock is not set: give it a time server, or send K32_CMD:TIME on its console"
+no_clock:             "the control plane cannot issue or verify join tokens while its clock is not set: give it a time server, or send K32_CMD:TIME:<Unix time> on its serial console"
 plain_off:            "the plaintext listener is disabled: provision the control plane with --plain (k32node: --plain HOST:PORT), then add node {node}"
 user_connections:     "users have {limit} open connections to the API server, which is the limit"
 name_taken:           "a worker has joined as node \"{name}\": choose another name, or free it with kubectl delete node {name}"

@@ -130,7 +130,7 @@ async def test_a_damaged_file_is_told_and_never_given_out(tmp_path: Path, damage
         with pytest.raises(ApiError) as refused:
             await life.load("one")
         assert refused.value.code == 404
-        assert life.status("one")["dataGone"] == "its file is damaged"
+        assert life.status("one")["dataGone"] == "the snapshot file is damaged"
         assert not file.exists()
 
 

@@ -63,7 +63,7 @@ def test_storing_again_makes_a_snapshot_the_newest() -> None:
 def test_larger_than_the_whole_pool_is_refused_before_anything_is_dropped() -> None:
     pool = pool_of()
     put(pool, "a", LIMIT)
-    with pytest.raises(SnapshotTooLarge, match="has 1001 bytes, but the snapshot pool holds 1000"):
+    with pytest.raises(SnapshotTooLarge, match="has 1001 bytes, but the snapshot pool holds at most 1000"):
         pool.begin("b", LIMIT + 1)
     assert kept(pool, "a") == ["a"]
 

@@ -157,7 +157,7 @@ async def test_each_container_is_pinned_to_its_own_module(api: Api, monkeypatch:
     pins = {"kube32.io/wasm-sha256": "1" * 64, "sha256.kube32.io/two": "2" * 64}
     assert made["metadata"]["annotations"] == pins
     answer = await api.patch(f"{PODS}/p", {"metadata": {"annotations": {"sha256.kube32.io/two": "1" * 64}}})
-    assert answer.status == 422 and "the digest follows the pod's image" in answer.message
+    assert answer.status == 422 and "may change only together with the pod's image" in answer.message
     # A client that writes its own annotations in place of all others knows nothing of these.
     made["metadata"]["annotations"] = {"team": "a"}
     answer = await api.send("PUT", f"{PODS}/p", made)
@@ -217,7 +217,7 @@ async def test_what_is_accepted_in_vain_is_named(api: Api) -> None:
     said = answer.headers["Warning"]
     for words in (
         "spec.hostNetwork has no effect: pods have no sockets",
-        "spec.containers[0].command has no effect: modules have no command line",
+        "spec.containers[0].command has no effect: WebAssembly pods have no shell",
         "spec.containers[0].tty has no effect",
         "spec.containers[0].livenessProbe.exec has no effect",
         "spec.containers[0].readinessProbe.httpGet.scheme has no effect",

@@ -300,7 +300,7 @@ def test_tolerations_are_only_added_and_deadlines_only_shortened(pod: dict[str, 
 
 
 def test_the_digest_of_an_image_stays(pod: dict[str, Any]) -> None:
-    fixed = "the digest follows the pod's image"
+    fixed = "may change only together with the pod's image"
     digest = {"kube32.io/wasm-sha256": "1" * 64}
     assert updated(pod, "metadata.annotations", digest) is None
     pod["metadata"]["annotations"] = digest

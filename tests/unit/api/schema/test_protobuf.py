@@ -114,8 +114,8 @@ async def test_a_deletion_with_protobuf_options_honours_them(api: Api) -> None:
 @pytest.mark.parametrize(
     ("body", "code", "said"),
     [
-        (b"", 400, "does not start with k8s"),
-        (b"{}", 400, "does not start with k8s"),
+        (b"", 400, "does not start with the k8s magic number"),
+        (b"{}", 400, "does not start with the k8s magic number"),
         (b"k8s\x00", 400, "does not name a kind"),
         (KUBECTL_NAMESPACE[:-5], 400, "unexpected end"),
         (b"k8s\x00\x0b", 400, "wire type 3"),

@@ -151,9 +151,9 @@ BAD: dict[str, tuple[Callable[[bytes], bytes], str]] = {
     "magic": (lambda d: b"K32X" + d[4:], "the snapshot does not begin with K32S"),
     "version": (
         lambda d: d[:4] + b"\x02" + d[5:],
-        "the snapshot has version 2, but this node reads version 1",
+        "the snapshot has version 2, but only 1 is supported",
     ),
-    "memory size": (lambda d: d[:40] + b"\xff" * 4 + d[44:], "does not fill"),
+    "memory size": (lambda d: d[:40] + b"\xff" * 4 + d[44:], "bytes does not match its"),
     "sections": (lambda d: d[:64] + b"\xff" * 4 + d[68:], "declares 4294967295 sections"),
     "memory": (lambda d: flipped(d, 1000), "trailer does not match"),
     "trailer": (lambda d: flipped(d, len(d) - 1), "trailer does not match"),
@@ -218,7 +218,7 @@ async def test_larger_than_the_whole_space_is_413_before_it_is_read(world: World
     for size in (400_001, 2**62):
         failure = await refused(world, never(), content_length=size)
         assert failure.code == 413
-        assert failure.message == f"the snapshot has {size} bytes, but the snapshot pool holds 400000"
+        assert failure.message == f"the snapshot has {size} bytes, but the snapshot pool holds at most 400000"
 
 
 @pytest.mark.parametrize("why", ["Saving", "Moving", "restore-from", "kept"])

@@ -129,7 +129,7 @@ async def test_a_module_without_data_or_a_name_without_a_module_is_404(world: Wo
     module(world)
     assert world.modules.digest_of("counter") is None
     failure = await get_refused(world)
-    assert (failure.code, failure.message) == (404, "module counter has no data")
+    assert (failure.code, failure.message) == (404, "module counter has no data; use kube32-cli push")
 
 
 @pytest.mark.parametrize("bad", ["x", "../../../etc/passwd", "A" * 64, "0" * 63, "0" * 64 + "%00"])

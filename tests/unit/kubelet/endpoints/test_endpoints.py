@@ -142,7 +142,10 @@ async def test_more_requests_than_the_queue_takes_are_busy(bench: Bench) -> None
     busy = [r for r in replies if r.status == 503]
     assert len(busy) >= 3 and len([r for r in replies if r.status == 200]) >= 2
     assert all(r.headers["Retry-After"] == "1" and "X-Kube32-Frozen" not in r.headers for r in busy)
-    assert busy[0].json == {"error": "unavailable", "message": "pod slow has 2 requests waiting"}
+    assert busy[0].json == {
+        "error": "unavailable",
+        "message": "pod slow is busy: its queue of 2 requests is full",
+    }
 
 
 async def test_large_bodies_under_way_are_bounded(bench: Bench) -> None:

@@ -138,7 +138,8 @@ async def test_claims_of_an_older_release_are_found(bench: Bench, tmp_path: Path
 
 async def test_a_node_without_storage_says_so(bench: Bench) -> None:
     answer = await (await bench.node()).get("/storage/")
-    assert answer.status == 503 and answer.json["message"] == "node one has no storage"
+    assert answer.status == 503
+    assert answer.json["message"] == "node one has no storage; a board needs a microSD card"
 
 
 @pytest.mark.parametrize(("image", "file"), [("wasm://sd/echo", "echo"), ("wasm://sd/echo:v2", "echo-v2")])

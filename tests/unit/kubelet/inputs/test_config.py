@@ -137,9 +137,12 @@ async def test_config_map_and_secret_volumes_are_files(bench: Bench) -> None:
         ({"csi": {"driver": "x.y"}}, text.statuses.volume_type(volume="v")),
         (
             {"persistentVolumeClaim": {"claimName": "c"}},
-            'volume "v" needs node storage, and node one has none',
+            'volume "v" needs node storage, and node one has none; a board needs a microSD card',
         ),
-        ({"csi": {"driver": "kube32.io/sd"}}, 'volume "v" needs node storage, and node one has none'),
+        (
+            {"csi": {"driver": "kube32.io/sd"}},
+            'volume "v" needs node storage, and node one has none; a board needs a microSD card',
+        ),
     ],
 )
 async def test_a_volume_that_the_node_cannot_give_is_told_as_a_failed_mount(

@@ -204,7 +204,7 @@ async def test_a_hook_with_a_host_asks_that_service(bench: Bench) -> None:
     bench.pod("lost", NO_HANDLER, container={"lifecycle": lost})
     await tools.until(lambda: bench.cluster.events("FailedPostStartHook"))
     words = bench.cluster.events("FailedPostStartHook")[0]["message"]
-    assert "no Service of this cluster listens at 10.1.2.3, port 80" in words
+    assert "no Service of this cluster responded at 10.1.2.3, port 80" in words
 
 
 async def test_a_probe_is_a_request_as_the_kubelet_makes_it() -> None:
