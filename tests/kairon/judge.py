@@ -81,7 +81,12 @@ def running(node: Node) -> int:
 
 def _writes(pid: int, claims: str) -> bool:
     """Whether a QEMU has the lock of a claim's disk, to write there."""
-    for path in Path(f"/proc/{pid}/fd").glob("*"):
+    try:
+        descriptors = list(Path(f"/proc/{pid}/fd").iterdir())
+    except (FileNotFoundError, ProcessLookupError, PermissionError):
+        # The process has exited; the descriptors of a zombie belong to root.
+        return False
+    for path in descriptors:
         with suppress(OSError):
             if str(path.readlink()).startswith(claims):
                 lines = Path(f"/proc/{pid}/fdinfo/{path.name}").read_text().splitlines()
