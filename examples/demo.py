@@ -318,7 +318,7 @@ class Demo:
         say("What kubectl shows afterwards")
         table = self.run("kubectl", "get", "checkpoints", "-o", "wide")
         self.check(
-            "Completed and Failed are among the checkpoints", "Completed" in table and "Failed" in table
+            "both Completed and Failed checkpoints are listed", "Completed" in table and "Failed" in table
         )
         events = self.run("kubectl", "get", "events", "--sort-by=.lastTimestamp")
         self.check("Moved and MoveFailed are among the events", "Moved " in events and "MoveFailed" in events)

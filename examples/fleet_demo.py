@@ -70,7 +70,7 @@ def demo(fleet: Fleet, firmware: Path) -> None:
     show(fleet, "kube32-cli", "move", pod, "-n", "k8s-default", site="shed")
     expect_count(fleet, 2)
 
-    print("\nKilling and restarting the bridge of shed.")
+    print("\nKilling and restarting the bridge of the site 'shed'.")
     fleet.kill("bridge-shed")
     fleet.bridge("shed", accounts["shed"])
     show(fleet, "kubectl", "get", "pods")

@@ -1,4 +1,4 @@
-# Baseline of the core's code, static RAM and stack sizes on Xtensa. Tests fail if growth exceeds a tolerance.
+# Baseline of firmware code, static RAM and stack sizes on Xtensa. Tests fail if growth exceeds a tolerance.
 # `kube32-build size --accept` writes this file. `from` lists the functions of a stack path in call order:
 # where one path ends at an interface call, the next function continues it.
 compiler: 13.3.0

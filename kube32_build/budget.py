@@ -21,7 +21,7 @@ SLACK = 0.02
 SLACK_BYTES = {"code": 512, "static_ram": 0, "stacks": 64}
 NAMED = 5
 _HEADER = """\
-# Baseline of the core's code, static RAM and stack sizes on Xtensa. Tests fail if growth exceeds a tolerance.
+# Baseline of firmware code, static RAM and stack sizes on Xtensa. Tests fail if growth exceeds a tolerance.
 # `kube32-build size --accept` writes this file. `from` lists the functions of a stack path in call order:
 # where one path ends at an interface call, the next function continues it.
 """
@@ -69,8 +69,8 @@ def grown(now: Sizes, before: dict[str, Any]) -> list[str]:
         old = before["stacks"][name]
         if way.bytes > _most("stacks", old.get("bytes", 0)):
             faults.append(
-                f"stack, {name}: {way.bytes} bytes, but the baseline is {old.get('bytes', 0)}; "
-                f"the path is now {' > '.join(way.path)}"
+                f"stack use of {name}: {way.bytes} bytes, but the baseline is {old.get('bytes', 0)}; "
+                f"the worst-case call path is now {' > '.join(way.path)}"
             )
     return faults
 

@@ -76,7 +76,7 @@ def build(board: boards.Board | str, variant: str = "release", target: str = "al
     if facts.chip == "qemu":
         raise BuildError(f"{facts.id} needs the Xtensa cross-compiler, so it has no host build")
     if sys.platform != "linux" and target in ("all", "k32node"):
-        raise BuildError("k32node needs Linux; kube32-build build BOARD builds for a real board")
+        raise BuildError("k32node needs Linux; to build for a real board, run `kube32-build build BOARD`")
     capped = facts.chip != "host"
     if variant != "zig":
         need_native(variant)

@@ -97,7 +97,8 @@ def show_sizes(board: Board, source: Path | None, against: Path | None, as_json:
         raise failing.failed(f"{error.name} is missing: pip install 'kube32[boards]'") from None
     if not board.is_esp:
         raise failing.failed(
-            f"{board.id} has no flash; kube32-build size without a board name measures the core"
+            f"{board.id} is a host build and has no flash to measure. Name an ESP32 board, or omit the "
+            "board to measure the Xtensa build of the portable firmware code"
         )
     with failing.told():
         before = _sizes_before(against) if against else None

@@ -34,7 +34,7 @@ def run(arguments: Sequence[str], *, count: bool = False, timeout_s: int = _TIME
     """Runs a verb of k32core and returns its exit code. Raises BuildError if nothing is built or it takes too long."""
     if not xtensa.program().exists():
         raise BuildError(
-            f"nothing is built for {xtensa.BOARD}; use kube32-build build --board {xtensa.BOARD}"
+            f"the firmware for {xtensa.BOARD} is not built; run kube32-build build --board {xtensa.BOARD}"
         )
     sys.stdout.flush()
     try:

@@ -39,8 +39,8 @@ def build(
     with alone(folder.parent):
         if key is None and any(key_digest(one.read_bytes()) for one in images.built_programs(board, folder)):
             print(
-                f"kube32-build: warning: the last build of {board.id} was signed; without --signing-key this one "
-                "is not, and accepts any OTA update",
+                f"kube32-build: warning: the last build of {board.id} was signed; without --signing-key "
+                "this build is unsigned, and a board that runs it accepts unsigned OTA updates",
                 file=sys.stderr,
             )
         for note in project.write(board, folder):

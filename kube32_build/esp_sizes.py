@@ -117,7 +117,7 @@ def measured(board: Board, built: Path, tasks: Path = firmware.TASKS) -> Sizes:
     program = images.elf_file(built)
     image = program.with_suffix(".bin") if program else None
     if program is None or image is None or not image.is_file():
-        raise BuildError(f"{built} has no program; use kube32-build build {board.id}")
+        raise BuildError(f"{built} has no built firmware; run: kube32-build build {board.id}")
     layout = {one.kind: one for one in partitions.of_board(board)}
     regions, symbols = _read(program, _REGIONS[board.chip])
     return Sizes(

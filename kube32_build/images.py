@@ -135,7 +135,10 @@ def check(board: Board, contents: dict[Part, bytes]) -> None:
         )
     programs = {part: content for part, content in contents.items() if part.offset in slots}
     if (end := max(part.offset + len(content) for part, content in contents.items())) > board.flash_bytes:
-        raise BuildError(f"the firmware ends at {end:#x}, beyond the flash of {board.id}")
+        raise BuildError(
+            f"the firmware does not fit in the flash of {board.id}: it ends at offset {end:#x}, "
+            f"but the flash size is {board.flash_bytes:#x}"
+        )
     if not programs:
         raise BuildError(
             "the supplied firmware has no application image at the offset of an app partition: "

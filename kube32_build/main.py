@@ -87,13 +87,13 @@ def render_firmware(output: Path, board: Board) -> None:
 @render.command("types")
 @click.option("--check", is_flag=True, help="Write nothing; fail if a stub is out of date.")
 def render_types(check: bool) -> None:
-    """Write the contract's type stubs (*.pyi), for editors and mypy."""
+    """Write the type stubs (*.pyi) of host/kube32/contract, for editors and mypy."""
     if not check:
         _need_checkout("render types")
         types.write()
     elif stale := types.stale():
         names = " and ".join(path.name for path in stale)
-        raise failing.failed(f"{names}: out of date with the contract's YAML; run make format")
+        raise failing.failed(f"{names}: out of date with the YAML in host/kube32/contract; run make format")
 
 
 @app.command("build")
@@ -102,7 +102,7 @@ def render_types(check: bool) -> None:
     "--board",
     type=chosen.BoardName(),
     metavar="BOARD",
-    help="Build for this computer with the board's heap limits, instead of for its chip.",
+    help="Make a host build with this board's heap limits, instead of a chip image.",
 )
 @click.option(
     "--variant",
@@ -179,7 +179,7 @@ def set_up_toolchain() -> None:
     help="Derive the emulated clock from the instruction count, and print that count at exit.",
 )
 def emulate_core(arguments: Sequence[str], count: bool) -> None:
-    """Run k32core on an emulated Xtensa.
+    """Run the firmware test tool k32core in QEMU (Xtensa).
 
     It has access to local files. `emulate help` lists its subcommands.
     """
@@ -260,7 +260,7 @@ def show_partitions(
     FILE defaults to the board's table, or else the built-in one for the flash size.
     """
     if board and not board.is_esp:
-        raise failing.failed(f"board {board.id} has no flash")
+        raise failing.failed(f"board {board.id} has no flash, so it has no partition table")
     flash_bytes, chip = (board.flash_bytes, board.chip) if board else (8 << 20, "esp32s3")
     if flash_size:
         flash_bytes = int(flash_size.removesuffix("MB")) << 20

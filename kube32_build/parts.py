@@ -104,11 +104,13 @@ def _number(value: Any) -> int:
 
 def _part(file: Path, path: str, offset: int, wanted: str) -> Part:
     if offset < 0 or not path.isprintable():
-        raise PartsError(f"{file}: {path!r} at {offset:#x} is not a valid file name and offset")
+        raise PartsError(
+            f"{file}: the part {path!r} at {offset:#x} has an unprintable file name or a negative offset"
+        )
     place = file.parent / path
     digest = hashlib.sha256(_read(place)).hexdigest()
     if wanted and wanted.lower() != digest:
-        raise PartsError(f"{place} is damaged: its SHA-256 is not the one in {file.name}")
+        raise PartsError(f"{place} is damaged: its SHA-256 does not match the checksum in {file.name}")
     return Part(place.stem, offset, place, digest)
 
 

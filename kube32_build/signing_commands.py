@@ -53,7 +53,7 @@ def sign(image: Path, output: Path | None, signing_key: SigningKey | None) -> No
     The signature replaces that of any other key.
     """
     if signing_key is None:
-        raise failing.failed("give --signing-key FILE; kube32-build keygen creates one")
+        raise failing.failed("no signing key: give --signing-key FILE; kube32-build keygen creates one")
     output = output or image
     with failing.told():
         try:

@@ -75,7 +75,7 @@ def _ports() -> Iterator[Finding]:
         yield Finding(
             "boards",
             "none is connected",
-            "try another cable, since many carry only power, or another port or hub",
+            "try another USB cable, port or hub; many cables carry only power",
             False,
         )
     for port in boards:

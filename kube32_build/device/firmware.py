@@ -119,8 +119,8 @@ def board_of(found: Firmware, known: Sequence[Board]) -> Board | None:
     board = next((one for one in known if one.id == found.board and one.is_esp), None)
     if found.board and board is None:
         raise DeviceError(
-            f'{found.source} was built for the unknown board "{found.board}": pass the folder of its board file '
-            "in KUBE32_BOARDS, or use the Kube32 version that built it",
+            f'{found.source} was built for the unknown board "{found.board}": set KUBE32_BOARDS to the '
+            "folder of its board file, or use the Kube32 version that built it",
             Exit.INPUT,
         )
     return board

@@ -198,7 +198,7 @@ def _tell_plan(
     for one in outdated if not wishes.erase else ():
         screen.say(f"would erase {one.name}, whose contents are not valid for the new firmware")
     if old is not None:
-        screen.say("would keep the journal of the old firmware")
+        screen.say("would save the journal of the old firmware to a file")
     screen.say("nothing was written")
 
 

@@ -76,7 +76,8 @@ def push(loader: Loader, image: bytes, progress: Progress, *, force: bool) -> No
         )
     if not force and revision(loader.read(place.offset, place.size)) > revision(image):
         raise DeviceError(
-            "the board's journal is newer. Nothing was written; use --force to overwrite it", Exit.INPUT
+            "the board's journal is newer than the file. Nothing was written; use --force to overwrite it",
+            Exit.INPUT,
         )
     loader.write(place.offset, image, progress)
 

@@ -185,7 +185,7 @@ def look(port: Port) -> None:
         raise DeviceError(f"{path} does not exist; is the board still connected?", Exit.PORT)
     if not _is_serial(path):
         raise DeviceError(
-            f"{path} is not a serial port; kube32-build doctor lists the connected boards", Exit.PORT
+            f"{path} is not a serial port; list the connected boards with kube32-build doctor", Exit.PORT
         )
     if not os.access(path, os.R_OK | os.W_OK, effective_ids=os.access in os.supports_effective_ids):
         raise DeviceError(f"permission denied for {path}: {_remedy(path)}", Exit.PORT)

@@ -113,7 +113,7 @@ def check(settings: Settings) -> None:
 def _check_wifi(network: str, password: str) -> None:
     if "\0" in network or len(_raw(network)) > _NETWORK_BYTES:
         raise _wrong(
-            f'the Wi-Fi SSID "{shown(_raw(network))}" has a zero byte, or more than {_NETWORK_BYTES} bytes'
+            f'the Wi-Fi SSID "{shown(_raw(network))}" has a NUL character or more than {_NETWORK_BYTES} bytes'
         )
     is_passphrase = _LEAST_PASSWORD <= len(_raw(password)) <= _MOST_PASSWORD and "\0" not in password
     if password and not is_passphrase and not _RAW_KEY.fullmatch(password):
@@ -188,8 +188,9 @@ def check_role(control_plane: bool, status: dict[str, str]) -> None:
         )
     if status.get("pods", "0") != "0":
         raise DeviceError(
-            f"this board runs pods as a worker: first run kubectl drain {status.get('node', 'NODE')} in its cluster, "
-            "or discard them with kube32-build provision --control-plane --change-role",
+            "this board runs pods as a worker: first run "
+            f"kubectl drain {status.get('node', 'NODE')} in its cluster, "
+            "or discard the pods with kube32-build provision --control-plane --change-role",
             Exit.BOARD,
         )
 

@@ -39,10 +39,10 @@ def restore(
     file: Path | None,
     port: Any,
 ) -> None:
-    """Make a flashed board the control plane of a backup's cluster.
+    """Restore a cluster backup to a flashed board.
 
-    FILE is from kube32-cli backup create. The board gets the old control plane's name and plaintext port, and
-    becomes the current kubectl context. --replace also discards the pods of a worker.
+    FILE is from kube32-cli backup create. The board becomes the control plane, with the old one's name and
+    plaintext port. kubectl switches to its context. --replace also discards the pods of a worker.
     """
     from kube32.backup import archive, startup
     from kube32_build.device import kubeconfig as contexts

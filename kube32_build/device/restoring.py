@@ -44,7 +44,9 @@ def check_running_board(port: Port, wanted: provisioning.Settings) -> None:
         if answer.facts.get("role") == CONTROL_PLANE and answer.facts.get("state") == "ready":
             raise DeviceError(_HAS_CLUSTER, Exit.BOARD)
         if answer.facts.get("pods", "0") != "0":
-            raise DeviceError("the board runs pods. Nothing was written; --replace discards them", Exit.BOARD)
+            raise DeviceError(
+                "the board is running pods. Nothing was written; add --replace to discard the pods", Exit.BOARD
+            )
     if answer.facts.get("networkState") == "unconfigured" and not wanted.network:
         raise DeviceError("the board has no Wi-Fi settings: add --wifi NETWORK", Exit.INPUT)
 

@@ -37,7 +37,7 @@ class ControlPlaneSetup(BoardSetup):
         )
         if is_current or has_pods(status):
             self._screen.say(
-                f"Keeping firmware {status['version']}; kube32-build update {status['node']} replaces it."
+                f"Keeping firmware {status['version']}. To replace it: kube32-build update {status['node']}"
             )
             self._ask_password()
         else:

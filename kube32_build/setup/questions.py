@@ -21,11 +21,15 @@ def ask_board(fitting: Sequence[Board], hardware: str) -> Board:
     if safe := " or ".join(board.id for board in fitting if not drives_pins(board)):
         otherwise = f"For a board that is not listed, choose {safe}, which drives no pin"
     else:
-        otherwise = "A board that is not listed needs its own board file: kube32-build --boards FOLDER setup"
-    problem = f"the chip does not identify the board ({hardware})"
+        otherwise = (
+            "A board that is not listed needs its own board file. Put that file in a folder and run: "
+            "kube32-build --boards FOLDER setup"
+        )
+    problem = f"cannot identify the board from its chip ({hardware})"
     if not sys.stdin.isatty():
         raise DeviceError(
-            f"{problem}; name it: kube32-build setup {'|'.join(by_id)}. {otherwise}. Nothing was written",
+            f"{problem}; specify the board: kube32-build setup {'|'.join(by_id)}. {otherwise}. "
+            "Nothing was written",
             Exit.INPUT,
         )
     click.echo(f"{problem[0].upper()}{problem[1:]}. It may be:", err=True)

@@ -47,7 +47,7 @@ class Setup(BoardSetup):
         if not self._keeps_firmware(status, is_member):
             return self._join(self._flash(status.get("node", "")))
         name = status["node"]
-        self._screen.say(f"Keeping firmware {status['version']}; kube32-build update {name} replaces it.")
+        self._screen.say(f"Keeping firmware {status['version']}. To replace it: kube32-build update {name}")
         same_name = self._options.name in ("", name)
         if (
             is_member

@@ -56,7 +56,8 @@ def test_a_node_is_alike_to_its_own_reference_and_the_cluster_is_left_as_it_was(
         "conformance", "--node=tiny", "--only=request-pod", "--only=*/keeps-*", f"--junit={report}"
     )
     assert output.count("tiny (simulator, board)") == 2
-    assert "[1/2] migration/keeps-state ... ok" in output and "2 alike, 0 different, 0 skipped" in output
+    assert "[1/2] migration/keeps-state ... ok" in output
+    assert "2 matching, 0 different, 0 skipped" in output
     suites = ElementTree.parse(report).getroot()
     assert [(suite.get("name"), suite.get("failures")) for suite in suites] == [
         ("migration", "0"),
@@ -71,7 +72,7 @@ def test_a_planted_difference_is_found_although_both_clusters_meet_the_expectati
     report = tmp_path / "report.xml"
     only = ("--only=invalid-http", "--only=request-pod")
     output = tested.cli("conformance", f"--against={smaller.kubeconfig}", *only, f"--junit={report}", code=1)
-    assert "1 alike, 1 different" in output and "expected" not in output
+    assert "1 matching, 1 different" in output and "expected" not in output
     (failure,) = ElementTree.parse(report).iter("failure")
     for text in (output, failure.text):
         assert "large body: .body.message" in text and "131072" in text and "98304" in text

@@ -35,7 +35,7 @@ def write(folder, **files):
 
 def test_the_example_migrates_its_module_and_leaves_nothing_behind(tested):
     output = tested.cli("conformance", "--strict", "--scenarios", "examples/conformance")
-    assert "[1/1] counter/keeps-its-count ... ok" in output and "2 comparisons: 1 alike" in output
+    assert "[1/1] counter/keeps-its-count ... ok" in output and "2 comparisons: 1 matching" in output
     assert tested.kubectl("get", "modules,pods,checkpoints", "-A", "-o", "name") == ""
 
 
@@ -93,7 +93,7 @@ def test_failures_name_their_line_and_the_other_scenarios_still_run(tested, tmp_
         "mine/skips ... skipped: no sensor",
         "mine/echoes ... ok",
         "Scenarios not selected because they need --disruptive: 1",
-        "1 alike, 5 different, 1 skipped",
+        "1 matching, 5 different, 1 skipped",
     ):
         assert expected in output
     assert "Traceback" not in output

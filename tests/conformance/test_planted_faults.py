@@ -43,7 +43,7 @@ async def test_the_command_reports_the_fault(fault, clusters, controls):
     if fault.scenario not in controls:
         controls[fault.scenario] = await clusters.conformance(None, fault.scenario)
     control = controls[fault.scenario]
-    assert control.returncode == 0 and "1 alike" in control.stdout, control.stdout + control.stderr
+    assert control.returncode == 0 and "1 matching" in control.stdout, control.stdout + control.stderr
 
     done = await clusters.conformance(fault, fault.scenario, *[SHORT_TIMEOUT_S] * fault.waits)
     print(f"{clusters.proxy.injected} messages altered\n{done.stdout}{done.stderr}")

@@ -15,7 +15,7 @@ const char *tls_error_text(int code) {
     case MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE:
         return "the peer sent a fatal alert";
     case MBEDTLS_ERR_SSL_INVALID_RECORD:
-        return "a record is invalid or too large";
+        return "invalid or oversized TLS record";
 #ifdef MBEDTLS_ERR_SSL_HANDSHAKE_FAILURE // the host's mbedTLS 2, which checks this file, lacks both
     case MBEDTLS_ERR_SSL_HANDSHAKE_FAILURE:
     case MBEDTLS_ERR_SSL_BAD_PROTOCOL_VERSION:

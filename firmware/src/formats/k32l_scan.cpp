@@ -256,7 +256,7 @@ std::string damaged_record(const Image &image, uint64_t address) {
     const std::string_view key = as_text(bytes.subspan(from, size));
     const bool plain = std::all_of(key.begin(), key.end(), [](char c) { return c >= 0x20 && c < 0x7F; });
     return key.substr(0, 10) == "/registry/" && plain
-               ? std::string(unknown) + ", apparently that of " + std::string(key)
+               ? std::string(unknown) + ", probably for key " + std::string(key)
                : std::string(unknown);
 }
 

@@ -81,7 +81,7 @@ Error Recovery::look() {
     const bool is_new = scan_.blank || never_begun(scan_);
     says_ = resolve(scan_);
     if (!is_new && says_.last < 0) {
-        return Error(ErrorKind::refused, "it contains no complete K32L record, and is not erased");
+        return Error(ErrorKind::refused, "it contains no complete K32L record, and is not blank");
     }
     if (says_.last + 2 * int64_t(geometry_.sectors) > most_sectors) {
         return Error(ErrorKind::refused,

@@ -250,12 +250,12 @@ Error Instance::call(const Export &entry, std::span<const Value> arguments, std:
     }
     if (arguments.size() != params.size() || results.size() < gives.size() ||
         std::max(type.param_slots, type.result_slots) + 16 > stack_.size()) {
-        return Error(ErrorKind::argument, "the function has type " + type_text(params, gives));
+        return Error(ErrorKind::argument, "call does not match type " + type_text(params, gives));
     }
     uint32_t slot = 0;
     for (size_t i = 0; i < params.size(); i++) {
         if (arguments[i].type != params[i]) {
-            return Error(ErrorKind::argument, "the function has type " + type_text(params, gives));
+            return Error(ErrorKind::argument, "call does not match type " + type_text(params, gives));
         }
         stack_[slot++] = uint32_t(arguments[i].bits);
         if (is_wide(params[i])) {

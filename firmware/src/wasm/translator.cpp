@@ -192,7 +192,7 @@ bool FunctionTranslator::instruction(uint8_t opcode) {
         return select(none);
     case 0x1C: {
         if (u32() != 1) {
-            return fail("a select must have exactly one type");
+            return fail("select needs exactly one result type");
         }
         const uint8_t type = value_type(byte());
         return !error_ && select(type);
@@ -354,7 +354,7 @@ bool FunctionTranslator::select(uint8_t type) {
     }
     if (type == none) {
         if (found == funcref) {
-            return fail("a select of references needs a type");
+            return fail("select on references needs a result type");
         }
         if (otherwise.type != none && otherwise.type != found) {
             return fail("type mismatch: the two values of a select differ");

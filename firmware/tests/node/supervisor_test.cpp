@@ -237,7 +237,7 @@ TEST_CASE("STATUS names what is wrong with the Wi-Fi, until it is fixed") {
              {"WIFI:hmoe:password", "not-found", "\"hmoe\" was not found"},
              {"WIFIHEX:610a62:", "not-found", "\"a?b\" was not found"},
              {"WIFI:home:passwrod", "wrong-password", "rejected the password"},
-             {"WIFI:home:", "wrong-security", "does not match"},
+             {"WIFI:home:", "wrong-security", "wrong security mode"},
              {"WIFI:home:password", "up", "state=ready"}}) {
         board.commands.answer("K32_CMD:" + command);
         CHECK(board.reports("networkState=connecting"));

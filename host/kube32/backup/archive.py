@@ -132,7 +132,7 @@ def _member(archive: zipfile.ZipFile, name: str, most_bytes: int) -> bytes:
     except _ZIP_ERRORS as error:
         raise BackupError(f"the backup is damaged in {name}: {error}") from None
     if len(data) > most_bytes:
-        raise BackupError(f"{name} has more than the limit of {most_bytes} bytes")
+        raise BackupError(f"{name} has more than {most_bytes} bytes, the limit for this file in a backup")
     return data
 
 

@@ -40,7 +40,10 @@ def check(folder: Path, *, replace: bool) -> int:
             return 0
         present = [name for name in _STATE if (folder / name).exists()]
         if present and not any((folder / name).exists() for name in (_JOURNAL, "pki/tokens.json")):
-            raise BackupError(f"{folder} has {present[0]}, but is not a data directory: choose another one")
+            raise BackupError(
+                f"{folder} is not a data directory, and a restore would replace {folder / present[0]}: "
+                "choose another directory"
+            )
         if present and not replace:
             raise BackupError(f"{folder} already has a cluster: add --replace to restore over it")
         return images.next_revision((folder / _JOURNAL).read_bytes()) if (folder / _JOURNAL).exists() else 0

@@ -73,7 +73,7 @@ def prepare(backup: Backup, target: Target, choices: Choices) -> Plan:
     ]
     if own:
         notes.append(
-            "warning: these pods ran on the control plane, and the backup does not have their memory: "
+            "warning: these pods ran on the control plane, and will start without state: "
             + listed(map(shown, own))
         )
     writes = _restamped(backup, target)

@@ -96,7 +96,9 @@ class Logs:
             return web.json_response(_LOGS_ONLY, status=400)
         copy = self._clusters.copy_of((parts[2], parts[3]))
         if copy is None:
-            raise web.HTTPBadRequest(text=f'pod "{parts[3]}" is not in the site; see kubectl describe pod')
+            raise web.HTTPBadRequest(
+                text=f'pod "{parts[3]}" does not exist in the Kube32 site; see kubectl describe pod'
+            )
         query = {name: request.query[name] for name in _OPTIONS if name in request.query} | {
             "container": parts[4]
         }
@@ -108,4 +110,4 @@ class Logs:
         except ApiError as error:
             return web.Response(status=error.code, text=str(error))
         except OSError as error:
-            raise web.HTTPBadGateway(text=f"the site is not responding: {error}") from None
+            raise web.HTTPBadGateway(text=f"the site's API server is not responding: {error}") from None

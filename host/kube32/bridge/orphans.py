@@ -129,7 +129,7 @@ class Orphans:
         annotations = {names.UID: uid_of(pod), names.POD: name_of(pod)}
         await self._clusters.change_copy(copy, {"labels": {names.ORPHAN: None}, "annotations": annotations})
         self.forget(former)
-        message = f"took over the running pod {name_of(copy)} in the site, whose Node had been deleted"
+        message = f"took over the running pod {name_of(copy)} after the site's Node was deleted"
         self._clusters.record(pod, "TookOver", message, "Normal")
 
     async def release(self, copy: Obj) -> None:

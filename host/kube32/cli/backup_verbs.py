@@ -29,8 +29,8 @@ from kube32.contract import NAMES
 def checkpoint(context: click.Context, pod: str, output: str, keep: bool) -> None:
     """Save the state of a running pod.
 
-    The pod keeps running. POD may be a Deployment with one pod. Use restore to create a pod from the
-    checkpoint.
+    The pod keeps running. POD may be a Deployment with one pod. To create a pod from the checkpoint, run
+    kube32-cli restore.
     """
     from kube32.cli import checkpoints
     from kube32.cli.pods import find_pod

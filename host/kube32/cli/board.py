@@ -25,7 +25,7 @@ from kube32.formats.disk import write_atomic
 def board(context: click.Context, node: str) -> None:
     """Inspect a board, or operate a simulated one.
 
-    A physical board supports show, type, press, and wait for a pin or the LED.
+    A physical board supports only these subcommands: show, type, press, wait pin and wait led.
     """
     context.meta["node"] = node
 
@@ -80,7 +80,7 @@ async def press(remote: RemoteBoard, keys: Sequence[str]) -> None:
 @click.argument("level", type=click.Choice([*actions.LEVELS, "open"]), metavar="low|high|open")
 @_on_board
 async def pin(remote: RemoteBoard, number: int, level: str) -> None:
-    """Apply an external level to a GPIO, or disconnect it."""
+    """Drive a GPIO low or high from outside the board, or leave it unconnected (open)."""
     await actions.drive_pin(remote, number, level)
 
 

@@ -134,7 +134,7 @@ def check_condition(kind: str, value: str) -> None:
     if kind == "led" and not re.fullmatch("#?[0-9a-fA-F]{6}", value):
         raise CliError(f"{value!r} is not a color; give six hex digits, such as ff0000")
     if kind == "pin" and not re.fullmatch(f"[0-9]+=({'|'.join(LEVELS)})", value):
-        raise CliError(f"{value!r} is not PIN=0 or PIN=1")
+        raise CliError(f"{value!r} is not PIN=0 or PIN=1, where PIN is a GPIO number")
 
 
 async def holds(remote: RemoteBoard, state: Obj, kind: str, value: str) -> bool:
@@ -144,7 +144,7 @@ async def holds(remote: RemoteBoard, state: Obj, kind: str, value: str) -> bool:
         levels = {str(pin["pin"]): pin.get("level") for pin in state["pins"]}
         if number not in levels or level not in LEVELS:
             raise CliError(
-                f"{value!r} is not PIN=0 or PIN=1 with one of this board's pins: {', '.join(levels)}"
+                f"{value!r} is not PIN=0 or PIN=1, where PIN is a GPIO of this board: {', '.join(levels)}"
             )
         return bool(levels[number] == (LEVELS[level] == "high"))
     check_condition(kind, value)

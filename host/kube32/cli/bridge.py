@@ -66,7 +66,13 @@ def _address_toward(server: str) -> str:
 
 @click.command()
 @click.option("--to", type=PATH, metavar="KUBECONFIG", help="Kubeconfig of the Kubernetes cluster.")
-@click.option("--name", type=_label, required=True, metavar="SITE", help="Name of the Node in Kubernetes.")
+@click.option(
+    "--name",
+    type=_label,
+    required=True,
+    metavar="SITE",
+    help="Name of the Kubernetes Node that represents this Kube32 cluster.",
+)
 @click.option(
     "--print-manifests", is_flag=True, help="Print the RBAC objects and the RuntimeClass, and exit."
 )

@@ -83,7 +83,7 @@ def _warnings(data: bytes, info: ModuleInfo) -> list[str]:
             f"k32_handle is never called, because the module exports {info.entry_point}: build a reactor or cdylib"
         )
     if info.entry_point == "main" and info.type_of(info.exports["main"].index).params:
-        found.append("main gets no arguments and has no stdout: build for wasm32-wasip1")
+        found.append("main gets no arguments or stdout without a _start export: build for wasm32-wasip1")
     board = limits_for("board")
     try:
         plan_memory(parse_module(data, board), None, board)
@@ -109,7 +109,7 @@ def show(facts: Obj) -> None:
     pages = f"{64 * facts['memoryPages']} KiB" + (f", {64 * most} KiB at most" if most is not None else "")
     if facts["growsMemory"]:
         board_kib = limits_for("board").pod_memory_default_max_bytes // 1024
-        pages += f"; it may grow, and a board without PSRAM allows {board_kib} KiB"
+        pages += f"; it may grow, but a board without PSRAM allows only {board_kib} KiB by default"
     unsupported = ", ".join(facts["wasiUnsupported"])
     lines = {
         "kind": f"{facts['kind']} pod: {', '.join(facts['exports'])}",

@@ -110,7 +110,7 @@ def inspect(file: str, output: str) -> None:
 
 @backup.command()
 @_file
-@click.option("--data-dir", type=PATH, required=True, metavar="DIR", help="The data directory to write.")
+@click.option("--data-dir", type=PATH, required=True, metavar="DIR", help="Data directory to restore into.")
 @click.option(
     "--control-plane",
     "board",

@@ -59,7 +59,9 @@ for _verb in (pod_verbs.new, pod_verbs.build, pod_verbs.check, pod_verbs.deploy,
     help="Upload to this node's storage instead of creating a Module.",
 )
 @click.option(
-    "--to", metavar="oci://REGISTRY/REPO:TAG", help="Publish the module to an OCI registry instead."
+    "--to",
+    metavar="oci://REGISTRY/REPO:TAG",
+    help="Publish the module to an OCI registry instead of creating a Module.",
 )
 @output_option
 @click.pass_context
@@ -281,7 +283,7 @@ def node_add(context: click.Context, name: str, output: str) -> None:
         if as_json:
             print_json(added)
         else:
-            print(f"node {added['node']} may join, without TLS:")
+            print(f"join command for node {added['node']} (without TLS):")
             url = await nodes.board_url(added)
             print(f"k32node --name {added['node']} --join {url} --token {added['token']}")
         return 0
@@ -317,7 +319,7 @@ def node_logs(context: click.Context, name: str, follow: bool) -> None:
     metavar="SECONDS",
     help="Time to wait for the drain (default: 120).",
 )
-@click.option("--dry-run", is_flag=True, help="Print what would be lost without changing anything.")
+@click.option("--dry-run", is_flag=True, help="Only print which pods and volumes would lose state.")
 @click.pass_context
 def node_remove(context: click.Context, name: str, no_drain: bool, timeout: float, dry_run: bool) -> None:
     """Drain a node, revoke its credentials and delete it.

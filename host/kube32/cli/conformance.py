@@ -40,7 +40,9 @@ from kube32.formats.disk import write_atomic
 @click.option("--node", default="", metavar="NAME", help="Compare this node with a simulated node.")
 @click.option("--strict", is_flag=True, help="Fail if a scenario is skipped.")
 @click.option(
-    "--disruptive", is_flag=True, help="Also change, drain and add nodes, and fill the cluster to its limits."
+    "--disruptive",
+    is_flag=True,
+    help="Also run the scenarios that modify, drain or add nodes, or fill the cluster to its limits.",
 )
 @click.option(
     "--power-cycle",
@@ -91,7 +93,7 @@ def conformance(
     """Compare the cluster with the simulator.
 
     Runs the same scenarios on both, in temporary namespaces, and prints each difference. Exits with 0 if they
-    are alike, 1 if they differ, and 2 if the comparison could not run.
+    match, 1 if they differ, and 2 if the comparison could not run.
     """
     from kube32.conformance import report, suite
     from kube32.conformance.errors import CannotRun
@@ -115,7 +117,7 @@ def conformance(
 
     def verb() -> int:
         if target.namespace:
-            raise CliError("conformance creates its own namespaces: omit --namespace")
+            raise CliError("the conformance suite creates its own namespaces: omit --namespace")
         if list_only and junit:
             raise CliError("--list runs nothing: omit --junit")
         if fault_seed is not None and not fault and not list_only:

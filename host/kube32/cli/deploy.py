@@ -57,7 +57,8 @@ def planned(source: Path, name: str, flags: manifests.PodFlags) -> Plan:
             objects, file, shown = project.manifests, project.module, str(source / MANIFEST)
             if not objects and (source / MANIFEST).exists():
                 print(
-                    f"kube32-cli: {shown} has no objects, so the module runs as a bare pod", file=sys.stderr
+                    f"kube32-cli: {shown} defines no objects, so the module runs as a bare pod",
+                    file=sys.stderr,
                 )
             if objects and name:
                 raise CliError(f"{shown} already sets the name: omit --name")

@@ -132,7 +132,7 @@ class _Loop:
                 _say("Watching for changes. Press Ctrl-C to exit.")
 
     def _complain(self, what: str) -> None:
-        print(f"kube32-cli: {what}. Save a file to try again.", file=sys.stderr, flush=True)
+        print(f"kube32-cli: {what}. Save a source file to try again.", file=sys.stderr, flush=True)
 
     def say_what_stays(self) -> None:
         """Says what goes on running, and how to delete it."""

@@ -91,7 +91,7 @@ async def standings(cluster: Cluster, names: Sequence[str] = (), selector: str =
         for node in (await cluster.client.list("Node", label_selector=selector)).items
     }
     if missing := [name for name in names if name not in found]:
-        what = f"no node is named {missing[0]}" + (f" with the labels {selector}" if selector else "")
+        what = f"node {missing[0]} not found" + (f" with the selector {selector}" if selector else "")
         raise CliError(f"{what}; list the nodes with kubectl get nodes", 1)
     return [found[name] for name in sorted(names or found)]
 
@@ -229,7 +229,7 @@ def plan(nodes: Iterable[Standing], images: Sequence[FirmwareImage], *, older: b
                 Step(
                     node,
                     None,
-                    f"{why}; kube32-build update {node.node} --image FILE installs a specific image",
+                    f"{why}; to install a specific image, run kube32-build update {node.node} --image FILE",
                 )
             )
         elif node.sha256 == fitting.sha256 and not node.is_on_trial:
@@ -253,5 +253,5 @@ async def roll_out(cluster: Cluster, steps: Sequence[Step], tell: Tell) -> int:
         except CliError as error:
             left = [later.node.node for later in wanted[done + 1 :]]
             untouched = f"; not attempted: {', '.join(left)}" if left else ""
-            raise CliError(f"{error}. The rollout stopped: {done} updated{untouched}", 1) from None
+            raise CliError(f"{error}. The rollout stopped: {done} node(s) updated{untouched}", 1) from None
     return len(wanted)

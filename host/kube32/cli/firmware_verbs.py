@@ -40,7 +40,7 @@ def status(context: click.Context, nodes: Sequence[str], selector: str, output: 
         rows += [
             (one.node, one.version, one.kind, one.slot, one.sha256[:_SHOWN_DIGITS], one.message)
             if one.kind
-            else (one.node, one.version, "-", "-", "-", "no firmware: a simulator node")
+            else (one.node, one.version, "-", "-", "-", "simulator node (no firmware)")
             for one in found
         ]
         widths = [max(len(row[at]) for row in rows) for at in range(len(rows[0]))]

@@ -66,7 +66,7 @@ class Image:
         self.scan: Scan = scan(data, Geometry(len(data) // size))
         self.says: Resolution = resolve(self.scan)
         if not self.scan.blank and not self.scan.records and self.scan.head < 0:
-            raise CliError(f"{path} is not a K32L journal: it has no intact record, and is not erased", 1)
+            raise CliError(f"{path} is not a K32L journal: it has no intact record, and is not blank", 1)
 
     @property
     def faults(self) -> list[str]:

@@ -44,7 +44,7 @@ def _print(lines: Iterable[str]) -> None:
 @_file
 @click.option("--live", is_flag=True, help="Print only current objects, without old versions and deletions.")
 @click.option("--keys", is_flag=True, help="Print keys without values.")
-@click.option("--show-secrets", is_flag=True, help="Print the values of Secrets and of a board's files.")
+@click.option("--show-secrets", is_flag=True, help="Print Secrets and the board's files (keys and tokens).")
 def dump(file: Path, live: bool, keys: bool, show_secrets: bool) -> None:
     """Print each record as a line of JSON.
 
@@ -117,11 +117,11 @@ def _lines(facts: Obj) -> list[str]:
         f"sectors    {facts['sectorsUsed']} of {facts['sectors']} used, "
         f"sequence numbers {facts['tail']} to {facts['head']}",
         f"records    {', '.join(records) or 'none'}",
-        f"revision   {facts['nextRevision']} will be the first after the next boot",
+        f"revision   {facts['nextRevision']} (the first to be assigned after the next boot)",
         f"erases     {erases['least']} to {erases['most']} per sector",
         "life       "
         + (
-            "unknown: the records span too little time"
+            "unknown: the records span too little time to estimate flash wear"
             if life is None
             else f"{life} years at this write rate"
         ),
@@ -131,7 +131,7 @@ def _lines(facts: Obj) -> list[str]:
 
 @journal_app.command()
 @_file
-@click.option("--to", type=PATH, required=True, metavar="NEW", help="The journal to write.")
+@click.option("--to", type=PATH, required=True, metavar="NEW", help="New journal file; it must not exist.")
 @click.option(
     "--profile",
     default="",

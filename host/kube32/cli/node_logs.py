@@ -33,7 +33,7 @@ class LogPrinter:
             self._boot, self._seen = log["boot"], 0
         dropped, lines = log["dropped"], log["text"].split("\n")[:-1]
         if dropped > self._seen:
-            _note(f"node {self._node} has dropped {dropped - self._seen} older lines")
+            _note(f"node {self._node} has dropped {dropped - self._seen} older lines from its log")
         for line in lines[max(0, self._seen - dropped) :]:
             print(line)
         sys.stdout.flush()

@@ -140,8 +140,8 @@ class _Removal:
                 names = ", ".join(sorted("/".join(key) for key in {*moving, *map(key_of, pods)}))
                 cause = f" ({self._refusal})" if self._refusal else ""
                 raise CliError(
-                    f"node {self._node} is cordoned but not removed: {names} did not leave within {timeout_s:g} s"
-                    f"{cause}; {_ADVICE}",
+                    f"node {self._node} is cordoned but not removed: {names} could not be migrated or "
+                    f"evicted within {timeout_s:g} s{cause}; {_ADVICE}",
                     1,
                 )
             await asyncio.sleep(_POLL_S)
@@ -212,7 +212,8 @@ class _Removal:
                 _warn(warning)
         if annotation(pod, NAMES.ann_migration) == NEVER:
             self._warn_about(
-                pod, f"has {NAMES.ann_migration}: {NEVER}, so it is deleted and its state is lost"
+                pod,
+                f"has the annotation {NAMES.ann_migration}: {NEVER}, so it is deleted and its state is lost",
             )
         return True
 

@@ -60,7 +60,7 @@ def parse(shown: str, data: bytes, checkpoint: str = "") -> SavedState:
         reader.finish()
     except SnapshotRefused as refusal:
         cut = refusal.cause == text.refusals.truncated()
-        advice = f": it is truncated after {len(data)} bytes; copy it again" if cut else ""
+        advice = f": the snapshot is truncated after {len(data)} bytes; copy it again" if cut else ""
         raise CliError(f"{shown}: {refusal.cause}{advice}") from None
     assert reader.header is not None
     return SavedState(shown, data, reader.header, read(data, reader.sections), checkpoint)

@@ -122,9 +122,13 @@ def _group_of(flags: UserFlags) -> str:
     group = _GROUPS_OF.get(flags.role)
     if group is None:
         known = " or ".join(_GROUPS_OF)
-        raise CliError(f"this cluster has no RBAC objects, so --role must be {known}, not {flags.role}")
+        raise CliError(
+            f"this cluster does not support RBAC objects, so --role must be {known}, not {flags.role}"
+        )
     if flags.namespace:
-        raise CliError("this cluster has no RBAC objects, so roles are cluster-wide; omit --namespace")
+        raise CliError(
+            "this cluster does not support RBAC objects, so roles are cluster-wide; omit --namespace"
+        )
     return group
 
 

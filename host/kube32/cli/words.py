@@ -65,5 +65,5 @@ def plain_name(kind: str, written: str) -> str:
     """NAME of NAME or KIND/NAME. Raises CliError if that is another kind."""
     found, slash, name = written.rpartition("/")
     if slash and found.lower() not in names_of(kind):
-        raise CliError(f"{written}: give the name of a {kind.lower()}")
+        raise CliError(f"{written}: wrong resource type; give the name of a {kind.lower()}")
     return name

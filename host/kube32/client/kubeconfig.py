@@ -241,7 +241,7 @@ def _token(user: _Entry) -> str | None:
         token = content.decode("utf-8", "replace").strip() if content is not None else ""
     if not token.isprintable() or not token.isascii():
         raise KubeconfigError(
-            f"{user.file}: the token of user {user.name!r} must be a single line of text; correct it"
+            f"{user.file}: the token of user {user.name!r} must be a single line of printable ASCII"
         )
     return token or None
 

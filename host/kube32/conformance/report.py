@@ -28,7 +28,7 @@ def summary(results: Sequence[Result]) -> str:
     different, skipped = _counts(results)
     totals = (
         f"{len(results)} scenario{'s' * (len(results) != 1)}, {sum(r.compared for r in results)} comparisons: "
-        f"{len(results) - different - skipped} alike, {different} different, {skipped} skipped"
+        f"{len(results) - different - skipped} matching, {different} different, {skipped} skipped"
     )
     return "\n".join([*(f"Accepted difference: {reason}" for reason in accepted), totals])
 

@@ -189,7 +189,7 @@ def read(path: Path) -> Board:
         )
     listed = found.get("components", all_components() if found["chip"] == "host" else ())
     if "mqtt" in listed and CONTROL_PLANE not in listed:
-        raise fields["components"].error(f"the component mqtt needs {CONTROL_PLANE} in components", path)
+        raise fields["components"].error(f"the component mqtt needs {CONTROL_PLANE}: list both", path)
     found["hardware"] = _hardware(path, fields)
     found["partitions"] = _partitions(path, fields)
     drivers = [name for layout in found["hardware"] for name in layout.components]

@@ -17,7 +17,7 @@ def new_project(folder: Path, language: str, template: str = "http") -> None:
     """Writes a small pod into `folder`, which is made if it is missing. Raises SdkError."""
     kind = LANGUAGES.get(language)
     if kind is None:
-        raise SdkError(f'--lang "{language}": the languages are {", ".join(LANGUAGES)}')
+        raise SdkError(f'--lang "{language}" is not supported; the languages are {", ".join(LANGUAGES)}')
     if template not in TEMPLATES:
         raise SdkError(f'--template "{template}": the templates are {", ".join(TEMPLATES)}')
     name = folder.resolve().name

@@ -145,7 +145,9 @@ def stop(cluster: ClusterFolder, tell: Callable[[str], None], *, saves: bool = T
     except ProcessLookupError:
         return False
     except PermissionError:
-        raise StartError(f"cluster {cluster.name} is run by another user (process {pid})") from None
+        raise StartError(
+            f"cannot stop cluster {cluster.name}: its process {pid} belongs to another user"
+        ) from None
     end = time.monotonic() + _STOP_S
     while cluster.pid() == pid:
         if time.monotonic() > end:

@@ -49,7 +49,7 @@ def read(name: str, folder: str, flag: str = "--board") -> boards.Board:
     try:
         known = [each for each in boards.names(own) if each != _EMULATED_CORE]
         if name not in known and (own is None or own.is_dir()):
-            raise StartError(f'{flag} "{name}": the boards are {", ".join(known)}')
+            raise StartError(f'{flag} "{name}": unknown board; the boards are {", ".join(known)}')
         return boards.board(name, own)
     except boards.BoardError as error:
         raise StartError(str(error)) from None

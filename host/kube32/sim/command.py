@@ -144,7 +144,7 @@ class InOrder(click.Group):
 @click.option(
     "--kubeconfig",
     type=_PATH,
-    help="With --worker, instead of --join: the control plane's worker.kubeconfig.",
+    help="With --worker, instead of --join: worker.kubeconfig from the control plane's data directory.",
 )
 @click.option(
     "--plain",
@@ -176,13 +176,13 @@ class InOrder(click.Group):
     type=click.IntRange(0, LARGEST_PORT),
     default=0,
     show_default=True,
-    help="Kubelet port of the first node; additional nodes use the next ports. 0 picks free ports, starting "
-    "at 10250 unless the nodes listen on loopback.",
+    help="Kubelet port of the first node; additional nodes use the next ports. With 0, the nodes use "
+    "free ports from 10250 up, or any free ports if they listen on loopback.",
 )
 @click.option(
     "--enable-flash",
     is_flag=True,
-    help="Persist objects in a journal of the size used in a board's flash: 4 MiB, or 1 MiB with a board "
+    help="Store the cluster's objects in a smaller, flash-sized journal: 4 MiB, or 1 MiB with a board "
     "profile.",
 )
 @click.option(

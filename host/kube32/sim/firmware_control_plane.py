@@ -25,8 +25,9 @@ def check(cluster: ClusterFolder, board: str) -> None:
     record = cluster.record
     if cluster.exists and not (record and record.control_plane):
         raise StartError(
-            f"cluster {cluster.name} has the simulator as its control plane, whose keys and modules the firmware "
-            f"cannot take over: choose another name, or delete the cluster with kube32-sim rm {cluster.name}"
+            f"cluster {cluster.name} uses the simulator as its control plane, and its keys and modules "
+            "cannot be transferred to the firmware: choose another name, or delete the cluster with "
+            f"kube32-sim rm {cluster.name}"
         )
 
 

@@ -130,7 +130,7 @@ def start(name: str, alone: bool = False) -> None:
                 print(f"Worker {cluster.name} is already running.")
             elif alone:
                 background.start_alone(cluster, record)
-                print(f"{cluster.name} is running, and joins once {record.join} responds.")
+                print(f"{cluster.name} is running and will join the cluster when {record.join} responds.")
                 print(f"To see its log: kube32-sim logs {cluster.name}")
             else:
                 _start_worker(cluster, record)
@@ -183,7 +183,8 @@ def rm(name: str) -> None:
                 drop_context(target, cluster.context)
             except KubeconfigError as error:
                 raise StartError(
-                    f"cluster {cluster.name} is deleted, but not its context {cluster.context}: {error}"
+                    f"cluster {cluster.name} is deleted, but its kubeconfig context {cluster.context} "
+                    f"could not be removed: {error}"
                 ) from None
     if was_worker:
         print(

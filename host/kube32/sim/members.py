@@ -91,7 +91,7 @@ def _start_simulated_workers(cluster: ClusterFolder) -> None:
 
 def _tell_board(board: ClusterFolder, record: Record, verb: str = "Added") -> None:
     has = boards.room(record.board, record.boards_folder)
-    size = "" if has is None else f", with {has.memory_bytes // 1024} KiB for pods"
+    size = "" if has is None else f", with {has.memory_bytes // 1024} KiB of pod memory"
     size = " in QEMU" if record.qemu_image else size
     print(f"{verb} node {board.name} ({record.board}{size}).")
 

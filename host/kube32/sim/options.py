@@ -149,14 +149,16 @@ def check_nodes(count: int, name: str, kubelet_port: int, joined: Limits | None 
     if joined is not None and count > max(joined.watch_streams // 2, 1):
         raise StartError(
             f"--nodes {count}: each node that joins uses one of the control plane's {joined.watch_streams} "
-            f"watches; give {joined.watch_streams // 2} at most, or start the control plane with --nodes"
+            f"watches, and clients need some too; give at most {joined.watch_streams // 2}, or pass --nodes "
+            "to the control plane instead"
         )
     last = f"{name}-{count}"
     if count > 1 and check_name_or_none(last) is None:
         raise StartError(f'--nodes {count}: "{last}" is too long for a node name; choose a shorter --name')
     if kubelet_port + count - 1 > LARGEST_PORT:
         raise StartError(
-            f"--kubelet-port {kubelet_port}: {count} nodes need that many consecutive ports; choose a lower port"
+            f"--kubelet-port {kubelet_port}: {count} nodes need consecutive ports, and the last would "
+            f"exceed {LARGEST_PORT}; choose a lower port"
         )
     return count
 

@@ -53,4 +53,4 @@ def _free_port() -> int:
     for port in range(DEFAULT_PORT, LARGEST_PORT + 1):
         if is_free("0.0.0.0", port):
             return port
-    raise StartError(f"{_FLAG}: no port is free")
+    raise StartError(f"{_FLAG}: no port from {DEFAULT_PORT} to {LARGEST_PORT} is free")

@@ -49,8 +49,9 @@ def check_same_control_plane(cluster: ClusterFolder, board: str, is_emulated: bo
     if (is_emulated and not record.qemu_image) or (record.qemu_image and board != record.control_plane):
         where = "in QEMU" if record.qemu_image else "without QEMU"
         raise StartError(
-            f"cluster {cluster.name} runs its control plane as {record.control_plane} {where}, and its data cannot "
-            f"be converted: choose another name, or delete the cluster with kube32-sim rm {cluster.name}"
+            f"cluster {cluster.name} runs its control plane on board type {record.control_plane} {where}, "
+            "and its data cannot be converted: choose another name, or delete the cluster with "
+            f"kube32-sim rm {cluster.name}"
         )
 
 
@@ -65,7 +66,8 @@ def check_control_plane(record: Record) -> None:
     for flag, address in (("--listen", record.listen), ("--plain", plaintext.address(record))):
         if address and (parse_listen(address)[0] != _LOOPBACK or not parse_listen(address)[1]):
             raise StartError(
-                f"{flag} {address}: a control plane in QEMU needs {_LOOPBACK} and a port other than 0"
+                f"{flag} {address}: a control plane in QEMU must listen on {_LOOPBACK} "
+                "and a port other than 0"
             )
 
 

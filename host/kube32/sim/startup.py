@@ -77,7 +77,8 @@ def _tell(cluster: ClusterFolder, record: Record, target: Path, boards: Sequence
     print(f"Cluster {cluster.name} runs at {cluster.server} with {count}.")
     if record.control_plane:
         print(
-            f"Its control plane is the firmware ({record.control_plane}{' in QEMU' * bool(record.qemu_image)})."
+            "Its control plane runs the firmware "
+            f"({record.control_plane}{' in QEMU' * bool(record.qemu_image)})."
         )
     if found := cluster.facts().get("ingress"):
         print(f"Ingresses are at http://{found}.")

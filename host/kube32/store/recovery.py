@@ -99,7 +99,7 @@ class _Recovery:
         self._scan = found
         self._says = says = resolve(found)
         if not new and says.last < 0:
-            raise LogUnreadable("it contains no complete K32L record, and is not erased")
+            raise LogUnreadable("it contains no complete K32L record, and is not blank")
         if says.last + 2 * flash.geometry.sectors > LAST_SEQUENCE:
             raise LogUnreadable(f"sector {says.last} has the highest possible sequence number")
         self._room = room

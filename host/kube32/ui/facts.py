@@ -25,7 +25,7 @@ from kube32.formats.quantity import whole_quantity
 
 Item = dict[str, Any]
 FINAL = ("Saved", "Completed", "Failed")
-_DRIVER_STAYS = "it is the driver of a Device, whose part is wired to this node"
+_DRIVER_STAYS = "it is the driver of a Device whose hardware is wired to this node"
 _ROLE = "node-role.kubernetes.io/"
 
 

@@ -41,7 +41,9 @@ def minimum_memory(wasm: bytes, info: ModuleInfo) -> MinimumMemory:
         required = declared if _END_OF_PAGES in wasm else static
         return MinimumMemory(required, declared, "its allocator uses whole pages")
     if heap_base is None:
-        return MinimumMemory(static, declared, "or less; link with --export=__heap_base to find out", False)
+        return MinimumMemory(
+            static, declared, "or less; link with --export=__heap_base for the exact minimum", False
+        )
     heap = _HEAP_BYTES if has_instruction(wasm, info, MEMORY_GROW) else 0
     basis = f"stack, data and {heap // 1024} KiB of heap" if heap else "stack and data"
     total = static + heap

@@ -276,7 +276,10 @@ def test_a_board_gives_roles_by_groups(own_cluster: SimCluster, tmp_path: Path) 
     own_cluster.cli("user", "add", "vera", "--role", "cluster-admin", "-o", str(path))
     vera("get", "secrets")
     answer = own_cluster.cli("user", "add", "vera", "--role", "edit", "-o", str(path), code=2)
-    assert "this cluster has no RBAC objects, so --role must be view or cluster-admin, not edit" in answer
+    assert (
+        "this cluster does not support RBAC objects, so --role must be view or cluster-admin, not edit"
+        in answer
+    )
     own_cluster.cli("user", "remove", "vera")
     assert "Unauthorized" in vera("get", "nodes", code=1)
 

@@ -195,7 +195,7 @@ def test_programs_on_the_same_machine_ask_for_pods_by_name(cluster: SimCluster, 
 def tiny(cluster: SimCluster) -> Process:
     """A board that joined in plain text, as kube32-cli says."""
     said = cluster.cli("node", "add", "tiny").splitlines()
-    assert said[0] == "node tiny may join, without TLS:"
+    assert said[0] == "join command for node tiny (without TLS):"
     program, *options = shlex.split(said[1])
     assert program == "k32node"
     return cluster.board("tiny", *options[2:])

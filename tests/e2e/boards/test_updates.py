@@ -125,7 +125,7 @@ def test_firmware_that_ends_at_its_start_is_given_up(
     ends.write_bytes(Path("/bin/false").read_bytes() + f"K32_FIRMWARE:kind=native;version={NEXT};".encode())
     said = cluster.cli("firmware", "rollout", "--to", str(ends), code=1)
     assert "rolled back: it exited with code 1" in said
-    assert "The rollout stopped: 0 updated" in said
+    assert "The rollout stopped: 0 node(s) updated" in said
     assert version(cluster) == NOW
     assert board.popen.poll() is None  # who waits for the process has not noticed
     cluster.until("an Event", lambda: "FirmwareRolledBack" in events(cluster))

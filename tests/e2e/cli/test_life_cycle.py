@@ -82,7 +82,8 @@ def test_a_cluster_gets_a_board_that_nobody_has_to_own(home: Home) -> None:
     assert json.loads(home.type(*ASK))["count"] == 1
     cardputer()  # skips where there is no 32-bit build
     said = home.sim("up", "desk", "--board", "cardputer")
-    assert "Added node desk-cardputer (cardputer, with 80 KiB for pods)" in said and "Warning" not in said
+    assert "Added node desk-cardputer (cardputer, with 80 KiB of pod memory)" in said
+    assert "Warning" not in said
     assert "Board" not in home.sim("up", "desk", "--board", "cardputer")
     assert "with 2 nodes" in home.sim("up", "desk", "--board", "cardputer")
     rows = [[*row[:3], row[-1]] for row in map(str.split, home.sim("ls").splitlines()[1:])]
@@ -172,7 +173,7 @@ def test_the_firmware_as_control_plane(home: Home) -> None:
     assert "needs PSRAM" in home.sim(*up, "cardputer", code=2)
     assert "at most 5 nodes" in home.sim(*up, "devkit", "--nodes", "6", code=2)
     said = home.sim(*up, "devkit", "--nodes", "2", "--board", "cardputer", "--plain", str(own_port()))
-    assert "Its control plane is the firmware (devkit)" in said
+    assert "Its control plane runs the firmware (devkit)" in said
     rows = [line.split()[:2] for line in home.sim("ls").splitlines()[1:]]
     assert rows == [[name, "Running"] for name in ("desk", "desk-2", "desk-cardputer")]
     assert "--join http://127.0.0.1:" in home.type("kube32-cli", "node", "add", "tiny")
@@ -222,7 +223,12 @@ def test_what_cannot_be_started_leaves_nothing_behind(home: Home, tmp_path: Path
             "--data-dir is not allowed after --": ["up", "e", "--", "--data-dir", "x"],
             "--nodes is not allowed before up": ["--nodes", "3", "up"],
             "there is no cluster; start one with kube32-sim up": ["stop"],
-            '--board "arduino": the boards are atoms3-lite, cardputer': ["up", "f", "--board", "arduino"],
+            '--board "arduino": unknown board; the boards are atoms3-lite, cardputer': [
+                "up",
+                "f",
+                "--board",
+                "arduino",
+            ],
         }
         with ThreadPoolExecutor(3) as pool:
             said = pool.map(lambda arguments: home.sim(*arguments, code=2), faults.values())

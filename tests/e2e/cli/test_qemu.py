@@ -167,7 +167,7 @@ def test_an_unsuitable_or_missing_qemu_gives_the_install_command_before_any_buil
         ("--board native", "native has no ESP32 chip"),
         ("--control-plane devkit --network", "--network does not apply"),
         ("--control-plane devkit --hardware devkit", "--hardware does not apply"),
-        ("--control-plane devkit --listen 0.0.0.0:6443", "needs 127.0.0.1"),
+        ("--control-plane devkit --listen 0.0.0.0:6443", "must listen on 127.0.0.1"),
     ],
 )
 def test_an_option_that_qemu_cannot_follow_is_refused(user, options, message):

@@ -57,7 +57,7 @@ def test_check_tells_the_place_of_the_first_fault(own_cluster: SimCluster, image
     assert place
     # The record begins there, and the changed byte is in it.
     assert 0 < at - (int(place[1]) * 4096 + int(place[2])) < 1024
-    assert first.endswith("a record is damaged, apparently that of /registry/configmaps/default/a")
+    assert first.endswith("a record is damaged, probably for key /registry/configmaps/default/a")
     for verb in ("dump", "stats"):
         output = own_cluster.cli("journal", verb, str(image), code=1)
         assert f"slot {place[1]} offset {place[2]} " in output

@@ -95,8 +95,8 @@ def test_an_image_that_another_process_has_open(image: Path) -> None:
     [
         (b"no journal", "has 10 bytes, but a journal of 4194304 bytes was expected"),
         (b"", "has 0 bytes, but a journal of 4194304 bytes was expected"),
-        (b"\x00" * 4194304, "it contains no complete K32L record, and is not erased"),
-        (bytes(range(256)) * 16384, "it contains no complete K32L record, and is not erased"),
+        (b"\x00" * 4194304, "it contains no complete K32L record, and is not blank"),
+        (bytes(range(256)) * 16384, "it contains no complete K32L record, and is not blank"),
     ],
 )
 def test_an_image_that_is_none(tmp_path: Path, content: bytes, cause: str) -> None:

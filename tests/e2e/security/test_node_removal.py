@@ -58,7 +58,8 @@ def test_a_running_board_is_drained_first(own_cluster):
     api.ready("stays")
     assert api.seen("moves").requests == 1
     lost = (
-        "warning: pod default/stays has kube32.io/migration: Never, so it is deleted and its state is lost\n"
+        "warning: pod default/stays has the annotation kube32.io/migration: Never, "
+        "so it is deleted and its state is lost\n"
     )
     assert remove(api, "board", "--dry-run") == (
         "pod default/moves would be evicted\nnode board would be removed (dry run)\n",

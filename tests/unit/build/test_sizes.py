@@ -88,7 +88,7 @@ def test_an_image_beyond_its_partition_is_a_fault(built: Path, tmp_path: Path) -
 
 
 def test_what_is_no_program_is_named(tmp_path: Path) -> None:
-    assert "has no program; use kube32-build build devkit" in size("--from", tmp_path).output
+    assert "has no built firmware; run: kube32-build build devkit" in size("--from", tmp_path).output
     (tmp_path / "kube32.elf").write_bytes(b"\x7fELF")
     (tmp_path / "kube32.bin").write_bytes(b"")
     done = size("--from", tmp_path)

@@ -14,4 +14,4 @@ def test_each_line_is_printed_once_and_gaps_are_named(capsys):
         printer.take({"boot": boot, "reset": reset, "dropped": dropped, "text": text})
     out, err = capsys.readouterr()
     assert out.splitlines() == ["last reset: power-on", "a", "b", "c", "f", "last reset: panic", "a"]
-    assert err.splitlines() == ["node a has dropped 2 older lines", "node a has restarted"]
+    assert err.splitlines() == ["node a has dropped 2 older lines from its log", "node a has restarted"]

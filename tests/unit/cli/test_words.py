@@ -33,7 +33,7 @@ def test_a_name_may_have_its_kind_in_front() -> None:
         assert plain_name("Pod", written) == "web"
     assert plain_name("Checkpoint", "checkpoints.kube32.io/a") == "a"
     assert plain_name("Node", "") == ""
-    with pytest.raises(CliError, match="service/web: give the name of a pod"):
+    with pytest.raises(CliError, match="service/web: wrong resource type; give the name of a pod"):
         plain_name("Pod", "service/web")
 
 

@@ -330,11 +330,11 @@ async def test_a_failed_save_is_told_as_checkpoint_failed(cell: Cell) -> None:
     await cell.start()
     await cell.add_pod()
     cell.kubelets.nodes["a"].on_checkpoint = lambda: json_answer(
-        409, blockers=["container restarted during the freeze"]
+        409, blockers=["container restarted during the snapshot"]
     )
     await cell.checkpoint()
     done = await cell.finish()
-    assert done["status"]["blockers"] == ["container restarted during the freeze"]
+    assert done["status"]["blockers"] == ["container restarted during the snapshot"]
     assert (
         "CheckpointFailed",
         f"Checkpoint ckpt failed: {done['status']['message']}",

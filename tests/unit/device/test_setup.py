@@ -39,7 +39,7 @@ def refused(run, usb, tmp_path, monkeypatch, three_boards):
 )
 def test_the_hardware_narrows_the_choice_of_boards(refused, flash_mb, psram_mb, board):
     hardware = {"flash_bytes": flash_mb << 20, "psram_mb": psram_mb}
-    assert f"name it: kube32-build setup {board}. " in refused(**hardware)
+    assert f"specify the board: kube32-build setup {board}. " in refused(**hardware)
     said = refused(board, **hardware)
     assert f"using {board} (" in said and "add --yes to create the cluster" in said
     assert "--plain" not in said
@@ -67,7 +67,7 @@ interpreter: flash
 )
 def test_a_chip_without_psram_is_never_guessed(refused, hardware, choices):
     said = refused("--yes", "--plain", **hardware)
-    assert f"name it: kube32-build setup {choices}. " in said and "using" not in said
+    assert f"specify the board: kube32-build setup {choices}. " in said and "using" not in said
 
 
 @pytest.mark.parametrize("board", ["cardputer", "devkit"])

@@ -118,7 +118,7 @@ def test_a_boot_says_which_record_was_damaged_and_serves_the_others() -> None:
     (line,) = log.report.faults
     slot = victim.address // GEOMETRY.sector_bytes % GEOMETRY.sectors
     assert line.startswith(f"slot {slot} offset {victim.address % GEOMETRY.sector_bytes} ")
-    assert line.endswith(f"a record is damaged, apparently that of {victim.key.decode()}")
+    assert line.endswith(f"a record is damaged, probably for key {victim.key.decode()}")
 
 
 def test_revisions_do_not_go_back_when_marks_are_damaged() -> None:

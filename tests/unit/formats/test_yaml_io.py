@@ -105,7 +105,7 @@ REJECTED = {
     "line 1: an integer exceeds 64 bits": "1" * 30,
     "line 1: found character '`' that": "```yaml",
     "line 2: mapping values are not allowed here; line 1 has a no-break space": "a:\xa01\nb: 2",
-    "line 1: << needs a mapping": "<<: 1",
+    "line 1: the merge key << needs a mapping": "<<: 1",
 }
 
 

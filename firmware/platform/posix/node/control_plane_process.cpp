@@ -88,8 +88,8 @@ Error ControlPlaneProcess::open_flash(FileFlash &journal, FileFlash &modules) co
                      [bytes](const auto &sizes) { return sizes.bytes == bytes; })) {
         return Error(ErrorKind::refused,
                      cat(file(journal_file), " has ", bytes,
-                         " bytes, which is not the size of a board's journal; kube32-cli journal salvage "
-                         "--profile board-psram copies its objects into a board-sized journal"));
+                         " bytes, which is not the size of a board's journal; convert it with: "
+                         "kube32-cli journal salvage FILE --to NEW --profile board-psram"));
     }
     Error error = modules.open(file(modules_file), modules_partition_bytes);
     if (is_ephemeral) {

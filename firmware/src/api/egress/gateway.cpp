@@ -160,7 +160,7 @@ class Outbound {
         const Value settings = call_.cluster.get(Kind::ConfigMap, "kube-system/kube32-egress")["data"];
         if (is_protected(place_.host, settings["allow"].str(), bool(verdict["node"]))) {
             log_denial(call_, place_.host, place_.port,
-                       say(text::egress::guarded, "the key allow of ConfigMap kube-system/kube32-egress"));
+                       say(text::egress::guarded, "data.allow in ConfigMap kube-system/kube32-egress"));
             return abi::K32_ERR_PERM;
         }
         return url_.is_secure ? trust(settings["ca.crt"].str()) : 0;

@@ -170,7 +170,7 @@ async def broker_restart(site: Site) -> None:
         await site.lamp(client)
     await site.broker.stop()
     status = await site.problem("lastError", "Unreachable")
-    site.s.expect("status field connected while the broker is down", status["connected"], False)
+    site.s.expect("status.connected while the broker is down", status["connected"], False)
     await site.s.call("POST", site.s.path("Pod", "lamp-driver", "proxy/"), {"action": "toggle"})
     await site.broker.start()
     client = await site.client()

@@ -129,7 +129,7 @@ async def watch_history(s: Session) -> None:
     count = s.side.limits.watch_ring_events + 2
     quiet = await s.create("Secret", "quiet")
     created = [await s.create("Lease", f"lease-{number}") for number in range(count)]
-    await _expired(s, "watch from an evicted resource version", "Lease", version_of(created[0]))
+    await _expired(s, "watch from an expired resource version", "Lease", version_of(created[0]))
     async with s.watch(f"{s.path('Lease')}?watch=1") as events:
         await _next_events(s, "initial events that exceed the watch buffer", events, *["ADDED"] * count)
     async with s.watch(f"{s.path('Secret')}?watch=1&resourceVersion={version_of(quiet)}") as events:

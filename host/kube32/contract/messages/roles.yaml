@@ -1,5 +1,5 @@
 # A board's role, and the console commands of a control plane.
-unknown: "the roles are worker and control-plane"
+unknown: "the role must be worker or control-plane"
 no_psram: "a control plane needs PSRAM, and none was found"
 no_component: "this image has no control plane: flash one whose board file lists the component control-plane"
 on_trial: "the role cannot change until the firmware update is confirmed or rolled back"

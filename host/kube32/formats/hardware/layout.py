@@ -265,7 +265,7 @@ def _conflicts(layout: Layout) -> Iterator[str]:
         yield "the field detect must not use a pin of the USB port, flash or PSRAM"
     parts = layout.parts
     if "internal_i2c" not in parts and {"tca8418", "es8311"} & {part.get("chip") for part in parts.values()}:
-        yield "a tca8418 or es8311 needs internal_i2c"
+        yield "a part with the chip tca8418 or es8311 needs internal_i2c, the pins of its I2C bus"
     if "internal_i2c" in parts and "1" in layout.i2c:
         yield "I2C bus 1 is reserved for internal_i2c"
     if display := parts.get("display"):

@@ -74,7 +74,9 @@ def normalized(name: str, definition: Any) -> Obj:
 def _registers(given: Any) -> str:
     if isinstance(given, str):
         _require(
-            re.fullmatch(r"([0-9a-fA-F]{2}){0,256}", given), "registers", "must be at most 256 bytes in hex"
+            re.fullmatch(r"([0-9a-fA-F]{2}){0,256}", given),
+            "registers",
+            "must be a hex string of at most 256 bytes, with two digits per byte",
         )
         return given
     _require(isinstance(given, dict), "registers", "must be a map or a hex string")
@@ -83,7 +85,7 @@ def _registers(given: Any) -> str:
         _require(
             re.fullmatch(r"0|[1-9][0-9]{0,2}|0x[0-9a-fA-F]{1,2}", str(key)),
             f"registers.{key}",
-            "is not a register from 0 to 255",
+            "is not a register address from 0 to 255",
         )
         first, data = int(str(key), 0), content if isinstance(content, list) else [content]
         for byte in data:
@@ -91,7 +93,7 @@ def _registers(given: Any) -> str:
         _require(
             first + len(data) <= REGISTERS and all(_within(b, 0, 255) for b in data),
             f"registers.{key}",
-            "must hold bytes from 0 to 255, within registers 0 to 255",
+            "must hold bytes from 0 to 255, and must not extend past register 255",
         )
         table[first : first + len(data)] = data
     return table.rstrip(b"\0").hex()

@@ -271,7 +271,7 @@ class _Scanner:
             key_bytes = K32L.record_header.unpack(header)[4]
             key = self._image[at + RECORD_BYTES : at + RECORD_BYTES + min(key_bytes, 512)]
             if key.startswith(b"/registry/") and key.isascii() and key.decode().isprintable():
-                return f"a record is damaged, apparently that of {key.decode()}"
+                return f"a record is damaged, probably for key {key.decode()}"
         return "a record is damaged"
 
     def _fault(self, address: int, end: int, cause: str) -> None:

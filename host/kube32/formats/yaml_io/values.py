@@ -69,7 +69,7 @@ def _mapping(node: yaml.MappingNode, convert: Convert | None) -> dict[str, Any]:
         if key.tag == MERGE:
             for source in reversed(value.value) if isinstance(value, yaml.SequenceNode) else [value]:
                 if not isinstance(source, yaml.MappingNode):
-                    raise error_at(key, "<< needs a mapping or a list of mappings")
+                    raise error_at(key, "the merge key << needs a mapping or a list of mappings")
                 found.update(_mapping(source, convert))
         elif convert and isinstance(value, yaml.ScalarNode) and value.tag != NULL:
             found[_key(key)] = convert(_key(key), value)

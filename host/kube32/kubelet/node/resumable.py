@@ -71,5 +71,7 @@ def take(data_dir: Path, node: str) -> list[Obj]:
             ] == node:
                 found[key_of(pod)] = pod
         except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:
-            _LOG.warning("%s cannot be used, so its pod waits for the control plane: %s", file, error)
+            _LOG.warning(
+                "cannot load %s, so its pod starts only once the control plane is reachable: %s", file, error
+            )
     return list(found.values())

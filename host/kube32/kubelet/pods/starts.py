@@ -158,7 +158,7 @@ class Starts:
                 return
             except OSError as error:
                 _LOG.warning(
-                    "pod %s/%s waits until its saved state can be deleted: %s", *self._context.key, error
+                    "cannot delete the saved state of pod %s/%s; retrying: %s", *self._context.key, error
                 )
             await asyncio.wait([run.ended], timeout=self._node.limits.pod_image_retry_ms / 1000)
 

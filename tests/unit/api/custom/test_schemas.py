@@ -341,7 +341,7 @@ async def test_defaults_that_multiply_are_refused(api: Api) -> None:
     )
     answer = await api.send("POST", TABS, crontab(spec={"l": [{}] * 10_000}))
     assert answer.status == 413
-    assert answer.message == "crontabs: with its defaults the object has more than 131072 bytes"
+    assert answer.message == "crontabs: the object exceeds 131072 bytes after defaulting"
 
 
 async def test_an_object_that_is_too_large_is_refused_before_it_is_checked(tabs: Api) -> None:

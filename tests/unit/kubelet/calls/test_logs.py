@@ -55,7 +55,7 @@ async def test_what_a_loop_writes_too_much_is_dropped_and_counted(limits: Limits
         log.write("x")
     log.close()
     lines = (await read(log)).splitlines()
-    assert lines[-1] == b"50 log lines dropped: more than 10 a second"
+    assert lines[-1] == b"50 log lines dropped: more than 10 per second"
 
 
 async def test_tail_since_limit_and_timestamps(limits: Limits) -> None:

@@ -50,7 +50,7 @@ async def test_a_hold_needs_both_names_and_leave_frozen(bench: Bench, query: str
     await bench.running("echo")
     reply = await node.checkpoint("echo", query)
     assert reply.status == 400
-    assert reply.json["message"] == "checkpoint and uid must both be given, with leave=frozen, or neither"
+    assert reply.json["message"] == "checkpoint and uid must be given together, and only with leave=frozen"
 
 
 async def test_a_pod_is_held_for_one_checkpoint_until_that_is_over(bench: Bench) -> None:

@@ -175,7 +175,7 @@ async def test_a_trap_while_a_freeze_waits_is_a_blocker(bench: Bench) -> None:
     call = asyncio.create_task(node.ask("bad"))
     reply = await freeze_during_call(node, "bad")
     assert reply.status == 409
-    assert reply.json["blockers"] == ["container restarted during the freeze"]
+    assert reply.json["blockers"] == ["container restarted during the snapshot"]
     assert (await call).status == 500
     await bench.until_ready("bad")
 
