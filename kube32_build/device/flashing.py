@@ -17,10 +17,7 @@ from kube32_build.partitions import Partition
 # The first start formats the storage before the console answers.
 PATIENCE_S = 30
 _UNTOUCHED = "Nothing was written"
-_UNFINISHED = (
-    "Flashing is incomplete, and the board will not boot. Run kube32-build flash again to resume; settings and "
-    "cluster state are intact"
-)
+_UNFINISHED = "Flashing is incomplete, and the board will not boot. Run kube32-build flash again to resume"
 _UNFINISHED_ERASED = (
     "The flash has already been erased; run kube32-build flash again without --erase to resume"
 )
@@ -111,7 +108,9 @@ def install(loader: Loader, firmware: Firmware, port: Port, wishes: Wishes, scre
             "the new partition table moves the journal, so the node starts without its saved state. "
             f"The old journal is saved in {result.journal}"
         )
-    result.written_bytes = _guarded(lambda: _write(loader, firmware, outdated, old, wishes, screen), wishes)
+    result.written_bytes = _guarded(
+        lambda: _write(loader, firmware, outdated, old, wishes, screen), wishes, result.journal
+    )
     result.erased = ["all"] if wishes.erase else [one.name for one in outdated]
     loader.start()
     return result
@@ -202,9 +201,16 @@ def _tell_plan(
     screen.say("nothing was written")
 
 
-def _guarded(write: Callable[[], int], wishes: Wishes) -> int:
-    """Whatever ends the writing, the user hears in which state the board is."""
-    state = _UNFINISHED_ERASED if wishes.erase else _UNFINISHED
+def _guarded(write: Callable[[], int], wishes: Wishes, saved_journal: str) -> int:
+    """Runs `write`. If it is interrupted, raises a DeviceError that describes the state of the board."""
+    if wishes.erase:
+        state = _UNFINISHED_ERASED
+    elif saved_journal:
+        state = (
+            f"{_UNFINISHED}; settings are intact, but the cluster state may now exist only in {saved_journal}"
+        )
+    else:
+        state = f"{_UNFINISHED}; settings and cluster state are intact"
     try:
         return write()
     except KeyboardInterrupt:

@@ -7,7 +7,7 @@ import pytest
 from kube32_build import partitions
 from kube32_build.device.journals import revision
 from tests.unit.device import images, old_board
-from tests.unit.device.chip import Chip, Mode
+from tests.unit.device.chip import Chip, Faults, Mode
 from tests.unit.device.conftest import Run, Usb, new_chip
 
 from kube32.contract import K32L, limits_for
@@ -77,6 +77,19 @@ def test_a_change_of_layout_keeps_the_settings_and_saves_the_journal(run, usb, t
     assert ended.code == 0 and "the node starts without its saved state" in ended.err
     assert chip.flash[0x9000:0x9008] == b"settings"
     assert chip.flash[0x340000:0x400000] == b"\xff" * 0xC0000
+    assert (tmp_path / "journal-f412fa010203.img").read_bytes() == NEW
+
+
+def test_an_interrupted_change_of_layout_names_the_saved_journal(run, usb, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    chip = new_chip(faults=Faults(vanish_after_blocks=1))
+    chip.flash[0x8000:0x8C00] = partitions.binary(partitions.read())
+    chip.flash[JOURNAL] = NEW
+    usb.plug(chip)
+    small = images.write(tmp_path / "small", app_bytes=6000, board="generic-s3-4mb")
+    ended = run("flash", "generic-s3-4mb", "--from", small, "--wait", "0")
+    assert ended.code == 5 and "cluster state are intact" not in ended.err
+    assert "the cluster state may now exist only in journal-f412fa010203.img" in ended.err
     assert (tmp_path / "journal-f412fa010203.img").read_bytes() == NEW
 
 
