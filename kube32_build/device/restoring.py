@@ -45,7 +45,8 @@ def check_running_board(port: Port, wanted: provisioning.Settings) -> None:
             raise DeviceError(_HAS_CLUSTER, Exit.BOARD)
         if answer.facts.get("pods", "0") != "0":
             raise DeviceError(
-                "the board is running pods. Nothing was written; add --replace to discard the pods", Exit.BOARD
+                "the board is running pods. Nothing was written; add --replace to discard the pods",
+                Exit.BOARD,
             )
     if answer.facts.get("networkState") == "unconfigured" and not wanted.network:
         raise DeviceError("the board has no Wi-Fi settings: add --wifi NETWORK", Exit.INPUT)

@@ -143,7 +143,7 @@ class Admission:
     def protobuf_end(self) -> str:
         """protobuf: unexpected end of the message"""
     def protobuf_long(self) -> str:
-        """protobuf: a number is too long"""
+        """protobuf: varint is too long"""
     def protobuf_number(self) -> str:
         """protobuf: found a number instead of a message"""
     def protobuf_bytes(self) -> str:
@@ -255,7 +255,7 @@ class Code:
     def flash_full(self, *, free: object) -> str:
         """the largest free block of flash has {free} bytes; delete another pod"""
     def write_paused(self) -> str:
-        """writing it failed repeatedly, and is retried with a back-off"""
+        """flash writes failed repeatedly; retrying after a back-off"""
     def differs(self) -> str:
         """read-back verification failed"""
     def digest(self) -> str:
@@ -431,7 +431,7 @@ class Hardware:
     def no_board(self, *, boards: object) -> str:
         """this board's type is not set, so no pin is driven. Send K32_CMD:BOARD:<type> and K32_CMD:REBOOT on its serial console; supported board types: {boards}"""
     def self_test_busy(self, *, pod: object) -> str:
-        """pod {pod} holds a built-in device; delete it first"""
+        """pod {pod} holds a built-in device; delete the pod first"""
     def self_test_led(self) -> str:
         """the LED cycles through red, green and blue for 30 s. Press the button on GPIO 0, then repeat this command for the results."""
     def self_test_screen(self) -> str:
@@ -521,7 +521,7 @@ class Mqtt:
     def bad_keepalive(self, *, limit: object) -> str:
         """keepalive must be 1 to {limit} seconds"""
     def bad_credentials(self, *, limit: object) -> str:
-        """username and password must have at most {limit} bytes, and a password needs a username"""
+        """username and password are limited to {limit} bytes each, and a password needs a username"""
     def bad_ca(self) -> str:
         """ca.crt is not a PEM certificate"""
     def ca_without_tls(self) -> str:
@@ -555,7 +555,7 @@ class Mqtt:
     def filter_refused(self, *, filter: object) -> str:
         """the broker refused the subscription to {filter}"""
     def many_filters(self, *, limit: object) -> str:
-        """pods subscribe to more than {limit} topics; the others are ignored"""
+        """pods subscribe to more than {limit} topics; extra topics are ignored"""
     def outbox_full(self, *, topic: object) -> str:
         """dropped a message on {topic}, because the broker is disconnected or too slow"""
     def lane_full(self, *, target: object) -> str:
@@ -805,7 +805,7 @@ class Requests:
 
 class Roles:
     def unknown(self) -> str:
-        """the roles are worker and control-plane"""
+        """the role must be worker or control-plane"""
     def no_psram(self) -> str:
         """a control plane needs PSRAM, and none was found"""
     def no_component(self) -> str:
@@ -869,7 +869,7 @@ class Workloads:
     def kubelets_busy(self, *, limit: object) -> str:
         """none of the {limit} connections to other nodes is available (cluster_kubelet_connections)"""
     def logs_busy(self, *, limit: object) -> str:
-        """{limit} logs of pods on other nodes are being followed, which is the limit (half of cluster_kubelet_connections)"""
+        """at most {limit} logs of pods on other nodes can be followed at once (half of cluster_kubelet_connections)"""
 
 class Blockers:
     def grant_resource(self, *, resource: object) -> str:
@@ -893,7 +893,7 @@ class Blockers:
     def dropped_elem(self, *, index: object) -> str:
         """dropped element segment {index}"""
     def restarted(self) -> str:
-        """container restarted during the freeze"""
+        """container restarted during the snapshot"""
     def many_containers(self, *, count: object) -> str:
         """the pod has {count} containers, but a snapshot holds only one"""
     def not_running(self, *, container: object) -> str:
@@ -1089,7 +1089,7 @@ class Traps:
     def memory_limit(self, *, limit: object, cause: object) -> str:
         """out of memory (the limit is {limit} bytes): {cause}"""
     def memory_node(self, *, cause: object) -> str:
-        """out of memory (the node has none left): {cause}"""
+        """out of memory (node memory is exhausted): {cause}"""
     def not_offered(self, *, function: object) -> str:
         """call to unsupported import {function}"""
     def returned(self, *, export: object, result: object) -> str:
@@ -1201,7 +1201,7 @@ class Statuses:
     def interrupted(self, *, export: object) -> str:
         """killed while {export} was running"""
     def host_fault(self, *, export: object, cause: object) -> str:
-        """internal error of the node while it ran {export}: {cause}"""
+        """internal node error while running {export}: {cause}"""
     def lost(self) -> str:
         """the node restarted and the container's state is gone"""
     def run_lost(self) -> str:
@@ -1223,7 +1223,7 @@ class Statuses:
     def state_discarded(self, *, pod: object, node: object) -> str:
         """discarding the saved state of pod {pod}: the pod was deleted or replaced while node {node} was stopped"""
     def log_dropped(self, *, count: object, limit: object) -> str:
-        """{count} log lines dropped: more than {limit} a second"""
+        """{count} log lines dropped: more than {limit} per second"""
     def configmap_missing(self, *, name: object) -> str:
         """configmap \"{name}\" not found"""
     def secret_missing(self, *, name: object) -> str:
@@ -1427,7 +1427,7 @@ class Answers:
     def service_busy(self, *, service: object) -> str:
         """too many requests are waiting for pods of service {service}"""
     def services_busy(self) -> str:
-        """too many requests are waiting for pods of all services"""
+        """too many requests are waiting for pods across all services"""
     def body_too_large(self, *, found: object, limit: object) -> str:
         """the request's body has {found} bytes; the limit is {limit}"""
     def headers_too_many(self, *, found: object, limit: object) -> str:
@@ -1451,7 +1451,7 @@ class Answers:
     def node_stopping(self, *, node: object) -> str:
         """node {node} has saved its pods and is shutting down"""
     def held_invalid(self) -> str:
-        """checkpoint and uid must both be given, with leave=frozen, or neither"""
+        """checkpoint and uid must be given together, and only with leave=frozen"""
     def snapshot_too_large(self, *, found: object, limit: object) -> str:
         """the snapshot has {found} bytes, but the snapshot pool holds at most {limit}"""
     def snapshot_no_room(self, *, found: object, free: object, limit: object) -> str:
@@ -1561,7 +1561,7 @@ class Answers:
     def join_failed(self, *, cause: object) -> str:
         """the node's credentials cannot be written: {cause}"""
     def user_body(self, *, what: object) -> str:
-        """a user needs {what}"""
+        """a User object needs {what}"""
     def user_name(self, *, name: object, limit: object) -> str:
         """\"{name}\" is not a valid user name: use letters, digits and . _ - @, a letter or digit first and last, at most {limit} characters"""
     def user_reserved(self, *, name: object) -> str:
@@ -1655,7 +1655,7 @@ class Failures:
     def snapshot(self, *, node: object, cause: object) -> str:
         """node {node} sent no snapshot: {cause}"""
     def exceeds_pool(self, *, size: object, limit: object) -> str:
-        """the pod's state ({size} bytes) does not fit the snapshot pool ({limit} bytes), so it would be streamed from its node"""
+        """the pod's state ({size} bytes) does not fit the snapshot pool ({limit} bytes), so in a migration it would be streamed from its node"""
     def store(self, *, cause: object) -> str:
         """the snapshot could not be stored: {cause}"""
     def replacement(self, *, cause: object) -> str:
@@ -1727,7 +1727,7 @@ class Scheduling:
     def legacy_abi(self, *, count: object) -> str:
         """{count} node(s) were boards, which cannot run a module built for the legacy pod ABI"""
     def hardware(self, *, count: object, cause: object) -> str:
-        """{count} node(s) could not grant the hardware ({cause})"""
+        """{count} node(s) could not allocate the hardware ({cause})"""
     def cannot_restore(self, *, count: object, cause: object) -> str:
         """{count} node(s) could not restore the pod ({cause})"""
     def volume_node(self, *, count: object) -> str:
@@ -2255,7 +2255,7 @@ class Custom:
     def object_size(self, *, plural: object, size: object, limit: object) -> str:
         """{plural}: the object has {size} bytes; the limit is {limit}"""
     def defaults_size(self, *, plural: object, limit: object) -> str:
-        """{plural}: with its defaults the object has more than {limit} bytes"""
+        """{plural}: the object exceeds {limit} bytes after defaulting"""
     def scale_missing(self, *, path: object) -> str:
         """the spec replicas field \"{path}\" does not exist"""
     def validation_steps(self, *, limit: object) -> str:
@@ -2375,7 +2375,7 @@ class Board:
     def wifi_password(self, *, network: object) -> str:
         """the Wi-Fi network \"{network}\" rejected the password"""
     def wifi_security(self, *, network: object) -> str:
-        """the security of the Wi-Fi network \"{network}\" does not match: give a password for WPA2 or WPA3 Personal, and none for an open network"""
+        """wrong security mode for the Wi-Fi network \"{network}\": give a password for WPA2 or WPA3 Personal, and none for an open network"""
     def wifi_failed(self, *, network: object, reason: object) -> str:
         """cannot connect to the Wi-Fi network \"{network}\" (driver reason {reason})"""
     def no_address(self) -> str:
@@ -2411,7 +2411,7 @@ class Firmware:
     def wrong_chip(self, *, found: object, node: object, expected: object) -> str:
         """the image is for {found}, but the platform of node {node} is {expected}"""
     def no_image(self, *, expected: object) -> str:
-        """not a firmware image: it lacks the header of an image for {expected}"""
+        """not a firmware image: it has no {expected} image header"""
     def under_way(self, *, node: object) -> str:
         """node {node} is already receiving an update"""
     def on_trial(self, *, node: object, seconds: object) -> str:
@@ -2429,7 +2429,7 @@ class Firmware:
     def not_noted(self, *, node: object, cause: object) -> str:
         """node {node} cannot record the pending update, and keeps its current firmware: {cause}"""
     def never_ready(self, *, seconds: object, minutes: object) -> str:
-        """the node did not stay Ready for {seconds} s within {minutes} minutes"""
+        """the node did not stay Ready for {seconds} s in its first {minutes} minutes"""
     def ended(self, *, code: object) -> str:
         """it exited with code {code}"""
     def killed(self, *, signal: object) -> str:
