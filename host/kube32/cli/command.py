@@ -319,7 +319,7 @@ def node_logs(context: click.Context, name: str, follow: bool) -> None:
     metavar="SECONDS",
     help="Time to wait for the drain (default: 120).",
 )
-@click.option("--dry-run", is_flag=True, help="Only print which pods and volumes would lose state.")
+@click.option("--dry-run", is_flag=True, help="Print what would be evicted or lost, and change nothing.")
 @click.pass_context
 def node_remove(context: click.Context, name: str, no_drain: bool, timeout: float, dry_run: bool) -> None:
     """Drain a node, revoke its credentials and delete it.

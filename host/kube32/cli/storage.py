@@ -48,8 +48,8 @@ async def _refuse_board(cluster: Cluster, node: str) -> None:
     is_board = (status_of(found).get("nodeInfo") or {}).get("kernelVersion") == "k32node"
     if is_board and annotation(found, NAMES.ann_storage) != "true":
         raise CliError(
-            f"node {node} is a board without a microSD card, so it has no storage for assets, blobs or "
-            "modules. Insert a FAT32-formatted card, or push modules without --node",
+            f"node {node} is a board without a mounted microSD card, so it has no storage for assets, "
+            "blobs or modules. Insert a FAT32-formatted card, or push modules without --node",
             code=1,
         )
 

@@ -104,7 +104,7 @@ def test_a_dropped_event_is_reported_with_the_limit(site: SimCluster, node, case
 
 def test_a_push_to_a_board_says_that_it_has_no_storage(site: SimCluster) -> None:
     said = site.cli("push", str(ROOT / "examples/hello"), "--node", "board", code=1)
-    assert "is a board without a microSD card, so it has no storage" in said
+    assert "is a board without a mounted microSD card, so it has no storage" in said
 
 
 @pytest.mark.parametrize("node", NODES)
