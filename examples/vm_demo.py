@@ -285,13 +285,13 @@ def main() -> int:
     for number in _ENDS:
         signal.signal(number, _end)
     if not (ROOT / "build" / "guest" / "complete").exists():
-        print("Downloading QEMU and a small Linux from Debian. This takes a few minutes, once.", flush=True)
+        print("Downloading QEMU and a Linux guest from Debian (a few minutes, first run only).", flush=True)
     try:
         if shutil.which("qemu-system-x86_64") is None:
             raise MissingPackages(["qemu-system-x86", "qemu-utils"])
         kernel = guest()
     except BuildError as error:
-        print(f"the demo needs QEMU and a guest for it: {error}", file=sys.stderr)
+        print(f"the demo needs QEMU and a Linux guest image: {error}", file=sys.stderr)
         return 2
     folder = ROOT / "build" / "vms"
     shutil.rmtree(folder, ignore_errors=True)

@@ -101,7 +101,7 @@ def test_a_saved_state_is_restored(vms):
     shell(vms, "echo before >/tmp/f")
     vms.ctl("state", "save", "m", "one")
     shell(vms, "echo after >/tmp/f")
-    assert "no snapshot two" in vms.ctl("state", "restore", "m", "two", code=1)
+    assert "no saved state two" in vms.ctl("state", "restore", "m", "two", code=1)
     assert shell(vms, "cat /tmp/f") == "after\n"
     vms.ctl("state", "restore", "m", "one", "-n", "default")
     assert shell(vms, "cat /tmp/f") == "before\n"

@@ -115,7 +115,7 @@ async def certificate(
     except ValueError as error:
         raise CtlError(f"--address: {error}", 2) from None
     certificates.write(pair, authority[0], folder)
-    print(f"wrote {folder}/ca.crt, tls.crt and tls.key for node {node} at {', '.join(known)}")
+    print(f"wrote {folder}/ca.crt, tls.crt and tls.key for node {node} (valid for {', '.join(known)})")
     if not kubeconfig:
         return
     server = server or cluster.server
@@ -124,7 +124,7 @@ async def certificate(
         server, base64.b64decode(secret["ca.crt"]), node, base64.b64decode(secret["token"]).decode(), "kairon"
     )
     files.write(folder / certificates.KUBECONFIG, text.encode())
-    print(f"wrote {folder}/{certificates.KUBECONFIG} for its agent, with the API server {server}")
+    print(f"wrote {folder}/{certificates.KUBECONFIG} for kairon-node to connect to API server {server}")
     if _is_here(urlsplit(server).hostname or "") and not all(map(_is_here, known)):
         print(
             f"API server {server} is reachable only from this computer: "
@@ -206,7 +206,7 @@ async def doctor(cluster: Cluster) -> int:
         agents += fresh
         say(
             fresh,
-            f"node {name_of(node)} has {'an' if fresh else 'no running'} agent",
+            f"node {name_of(node)} has {'a' if fresh else 'no'} running kairon-node agent",
             f"start kairon-node --name {name_of(node)} on that host",
         )
         if lease is not None and fresh and not annotation(lease, NAMES.ann_relay):

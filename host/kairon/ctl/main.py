@@ -289,8 +289,8 @@ def console(target: Target, name: str) -> None:
     "--channel",
     type=click.Choice(["qga", "agent"]),
     default="qga",
-    help="Guest agent that runs the command: qga is the standard qemu-guest-agent, and agent is the "
-    "second one, which spec.guestAgent.console enables.",
+    help="Guest agent that runs the command: qga is the standard qemu-guest-agent, and agent is a "
+    "second qemu-guest-agent on its own virtio-serial port, which requires spec.guestAgent.console.",
 )
 @click.pass_obj
 def execute(target: Target, name: str, command: Sequence[str], timeout: int, channel: str = "qga") -> None:

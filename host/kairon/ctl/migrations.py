@@ -97,7 +97,7 @@ async def recover(cluster: Cluster, name: str, action: str, diagnosis: str, reas
         print(f"if one of the nodes is powered off: kaironctl fence {machine_of(migration)[1]} --reason TEXT")
         return 0
     if not diagnosis or not reason.strip():
-        raise CtlError("--action requires --reason, and --diagnosis with the current diagnosis", 2)
+        raise CtlError("--action requires --reason and --diagnosis (the diagnosis printed above)", 2)
     if diagnosis != (known.get("diagnosis") or "Unknown"):
         raise CtlError(
             f"--diagnosis {diagnosis} does not match the current diagnosis, "

@@ -142,7 +142,7 @@ _machine_command("cpuset", "Print the host CPUs that a machine may use.")
 @click.argument("name")
 @click.pass_obj
 def network(target: Target, view: str, name: str) -> None:
-    """Print a tap machine's policies, counters, connections or drops as JSON."""
+    """Print a machine's network policies, counters, connections or drops as JSON (network mode tap only)."""
     relayed(target, "GET", f"network-{view}", name)
 
 

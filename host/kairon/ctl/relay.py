@@ -34,7 +34,7 @@ async def execute(
     agents = spec_of(machine).get("guestAgent") or {}
     if channel == "agent" and not agents.get("console"):
         raise CtlError(
-            f"machine {name} has no second agent channel: omit --channel agent, or set "
+            f"machine {name} has no second guest agent channel: omit --channel agent, or set "
             "spec.guestAgent.console, then stop and start the machine (stop deletes its local disk)"
         )
     if channel == "qga" and not agents.get("enabled"):

@@ -8,7 +8,7 @@ ready_paused: {reason: Paused, message: the machine is paused}
 ready_halted: {reason: Halted, message: the machine is off; its disk is kept}
 ready_powered_off: {reason: PoweredOff, message: "the machine is off; its local disk was deleted"}
 ready_no_runtime: {reason: NoRuntime, message: "the machine has no VM to pause or halt: set spec.powerState to Running first"}
-ready_start_first: {reason: StartFirst, message: "the machine is off: set spec.powerState to Running before Paused"}
+ready_start_first: {reason: StartFirst, message: "the machine is off and cannot be paused: set spec.powerState to Running first"}
 ready_runtime_failed: {reason: RuntimeFailed, type: Warning, message: "the machine stopped unexpectedly: {error}"}
 ended_silently: {message: "the guest shut down, or QEMU or the node stopped"}
 ready_incoming_missing: {reason: IncomingRuntimeMissing, type: Warning, message: "the migrated machine is missing on node {node}; it is not recreated, because another copy may be running"}
@@ -61,7 +61,7 @@ cilium_missing: {message: "the CiliumNetworkPolicy CRD is not installed"}
 cilium_foreign: {message: "CiliumNetworkPolicy {name} exists and does not belong to this policy: delete it, or give this policy another name"}
 cilium_partial: {message: "the CiliumNetworkPolicy omits {fields}, which it cannot express"}
 not_offered: {message: "{field} is not supported by this node's runtime"}
-devices_missing: {message: "ResourceClaim {name} is not allocated: Kubernetes allocates a claim when a Pod that names it is scheduled"}
+devices_missing: {message: "ResourceClaim {name} is not allocated: Kubernetes allocates a claim only when a Pod that references it is scheduled; create such a Pod"}
 device_elsewhere: {message: "the devices of ResourceClaim {name} are not on node {node}"}
 device_no_address: {message: "device {device} of ResourceClaim {name} has no attribute {attribute} in a ResourceSlice: annotate the claim with kairon.zyvor.dev/vfio-bdf"}
 device_refused: {message: "PCI device {address} of ResourceClaim {name} is not in the node's --vfio-allow list"}
@@ -84,7 +84,7 @@ placement_cpu: {message: "{count} Insufficient cpu"}
 placement_memory: {message: "{count} Insufficient memory"}
 placement_cores: {message: "{count} node(s) did not have enough free cores to pin (node label kairon.zyvor.dev/pinnable-cpus)"}
 placement_other: {message: "{count} node(s) were not the requested node"}
-placement_source: {message: "{count} node(s) already had the machine"}
+placement_source: {message: "{count} node(s) were the migration's source node"}
 placement_storage_domain: {message: "{count} node(s) had a different kairon.zyvor.dev/storage-domain label than the source node"}
 placement_network_domain: {message: "{count} node(s) had a different kairon.zyvor.dev/network-domain label than the source node"}
 placement_volumes: {message: "{count} node(s) did not match a volume's node affinity"}

@@ -83,13 +83,13 @@ class BoundVolumes:
         driver, spec = driver_of(volume), spec_of(volume)
         source = spec.get("csi") or spec.get(driver) or {}
         if "csi" in spec and driver not in self._options.csi_drivers:
-            return "the driver is not enabled with kairon-node --third-party-csi-driver"
+            return "the driver is not enabled on this node: add it to kairon-node --third-party-csi-driver"
         if "csi" not in spec and driver not in (*HOST_DRIVERS, "iscsi"):
             return "only hostPath, local, iscsi and CSI volumes are supported"
         if source.get("readOnly") or spec["accessModes"] == ["ReadOnlyMany"]:
             return "it is read-only"
         if "iscsi" in spec and not is_block(volume):
-            return "it needs volumeMode: Block"
+            return "an iSCSI volume needs volumeMode: Block"
         for field in ("chapAuthSession", "chapAuthDiscovery", "portals", "initiatorName"):
             if source.get(field):
                 return f"iscsi.{field} is not supported"

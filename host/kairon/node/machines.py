@@ -123,11 +123,12 @@ class Machines:
                 await self._strangers.look(records)
             except (RuntimeFault, ApiError, OSError) as error:
                 _LOG.warning(
-                    "cannot compare local machines with the cluster: %s", str(error) or type(error).__name__
+                    "cannot sync this node's machines with the cluster; retrying: %s",
+                    str(error) or type(error).__name__,
                 )
             except Exception:
                 # An answer that is none, say. The agent must not go on without this, and seem to be well.
-                _LOG.exception("cannot compare local machines with the cluster")
+                _LOG.exception("cannot sync this node's machines with the cluster; retrying")
             await asyncio.sleep(_LOOK_S)
 
     async def _release_abandoned(self) -> None:

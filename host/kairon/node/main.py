@@ -160,7 +160,8 @@ class Agent:
 @click.option(
     "--kubeconfig",
     type=_PATH,
-    help="Path to the kubeconfig.  [default: CERTIFICATES/kubeconfig, then as for kubectl, then in-cluster]",
+    help="Path to the kubeconfig.  [default: the file named kubeconfig in the --certificates directory, "
+    "then as for kubectl, then the in-cluster configuration]",
 )
 @click.option(
     "--address",
@@ -222,7 +223,8 @@ class Agent:
 @click.option(
     "--certificates",
     type=_PATH,
-    help="Output directory of `kaironctl certificate`; enables live migration.  [default: ROOT/certificates]",
+    help="Directory with the TLS certificates that enable live migration; create them with "
+    "`kaironctl certificate`.  [default: ROOT/certificates]",
 )
 @click.option(
     "--migration-ca",

@@ -45,9 +45,9 @@ async def take_name(client: ApiClient, node: str, state: Path) -> str:
         except ApiError as error:
             if error.is_outdated:  # somebody else was quicker
                 continue
-            _LOG.warning("cannot determine the owner of node %s: %s", node, error)
+            _LOG.warning("cannot reserve the node name %s for this host; retrying: %s", node, error)
         except OSError as error:
-            _LOG.warning("cannot determine the owner of node %s: %s", node, files.why(error))
+            _LOG.warning("cannot reserve the node name %s for this host; retrying: %s", node, files.why(error))
         await asyncio.sleep(_NODE_LEASE_S)
 
 
@@ -88,7 +88,7 @@ async def keep_lease(
         try:
             await _renew(client, namespace, name, told)
         except (ApiError, OSError) as error:
-            _LOG.warning("cannot renew Lease %s: %s", name, str(error) or type(error).__name__)
+            _LOG.warning("cannot renew Lease %s, will retry: %s", name, str(error) or type(error).__name__)
         await asyncio.sleep(every_s)
 
 
@@ -120,7 +120,11 @@ async def keep_node(client: ApiClient, name: str, address: str, labels: dict[str
                 await _register(client, name, address, labels, size)
                 is_told = True
         except (ApiError, OSError) as error:
-            _LOG.warning("cannot register node %s: %s", name, str(error) or type(error).__name__)
+            _LOG.warning(
+                "cannot register node %s or renew its Lease; retrying: %s",
+                name,
+                str(error) or type(error).__name__,
+            )
         await asyncio.sleep(_NODE_LEASE_S)
 
 

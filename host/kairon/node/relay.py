@@ -94,7 +94,7 @@ class Relay:
         if route.name == "sandbox-http":
             return await self._proxy(request, machine, record)
         if route.name == "vnc" and record.request.get("sandbox"):
-            raise _Refused(409, f"machine {name} is a sandbox and has no screen")
+            raise _Refused(409, f"machine {name} is a sandbox, which has no VNC console")
         if route.target == EXEC:
             return web.json_response(
                 await context.runtime.post(record, EXEC, orjson.loads(await request.read()))
@@ -129,7 +129,7 @@ class Relay:
         if machine is not None and await self._use(MACHINE, machine, digest):
             return
         if not await self._use("Node", await self._context.client.get("Node", self._context.node), digest):
-            raise _Refused(403, "the ticket is not valid, or has already been used; run the command again")
+            raise _Refused(403, "the single-use access ticket is invalid or already used; run the command again")
 
     async def _use(self, kind: Resource | str, holder: Obj, digest: str) -> bool:
         for key, value in (metadata_of(holder).get("annotations") or {}).items():

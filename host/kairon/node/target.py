@@ -70,7 +70,7 @@ class Target:
                 self.heard_at = asyncio.get_running_loop().time()
             except PeerRefused as refused:
                 self.heard_at = asyncio.get_running_loop().time()
-                _LOG.warning("node %s rejected the heartbeat: %s", entry.target, refused)
+                _LOG.warning("target node %s rejected the migration heartbeat: %s", entry.target, refused)
             except (ApiError, OSError, TimeoutError) as error:
                 why = str(error) or type(error).__name__
                 _LOG.warning("%s", words("why_silent", target=entry.target, why=why))

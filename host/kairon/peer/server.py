@@ -96,7 +96,11 @@ class PeerServer:
             first = error.errors()[0]
             raise Refused(400, f"session.{'.'.join(map(str, first['loc']))}: {first['msg']}") from None
         if session.targetNode != self._node:
-            raise Refused(403, f"the request for node {session.targetNode} reached node {self._node}")
+            raise Refused(
+                403,
+                f"the request for node {session.targetNode} reached node {self._node}: "
+                f"check the address of node {session.targetNode}",
+            )
         if session.sourceNode == self._node:
             raise Refused(400, "source and target are the same node")
         _check(request, session)
@@ -297,7 +301,12 @@ class PeerServer:
                 try:
                     await self._tend(session)
                 except (AdapterFault, Refused, OSError) as error:
-                    _LOG.warning("migration %s is still %s: %s", session.id, session.phase, error)
+                    _LOG.warning(
+                        "cannot commit or abort migration %s (phase %s); will retry: %s",
+                        session.id,
+                        session.phase,
+                        error,
+                    )
             over = {session.id for session in self.journal.all() if session.phase in OVER}
             try:
                 self.journal.drop_old(over)

@@ -151,7 +151,7 @@ class FakeGuest:
         (folder / _FILE).write_text(json.dumps(self.state))
 
     async def open_port(self, port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-        raise NotOffered("a simulated guest has no ports")
+        raise NotOffered("a simulated guest (kairon-runtime --vmm fake) does not accept connections")
 
     async def plug(self, vcpus: int = 0, memory_mib: int = 0) -> None:
         """Nothing to do: the record has the numbers."""

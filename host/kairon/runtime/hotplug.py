@@ -48,7 +48,10 @@ async def expand_volume(held: Held, name: str, size: int) -> None:
         None,
     )
     if disk is None:
-        raise NotFound(f"machine {held.record.request.name} has no raw volume {name}")
+        raise NotFound(
+            f"machine {held.record.request.name} has no raw volume {name}; "
+            "only volumes in raw format can be expanded"
+        )
     size += -size % _SECTOR
     with disk_faults(Path(disk.path)):
         if size <= (await asyncio.to_thread(os.stat, disk.path)).st_size:

@@ -198,7 +198,7 @@ class Machines:
                     raise Conflict(f"machine {held.record.request.name} is {held.status}; stop it first")
                 return
             if tag and tag not in await self.vmm.saved(held.record, held.folder):
-                raise NotFound(f"machine {held.record.request.name} has no snapshot {tag}")
+                raise NotFound(f"machine {held.record.request.name} has no saved state {tag}")
             await self._start(held, tag)
             if tag:
                 self._spawn(_set_clock, held)
@@ -207,7 +207,7 @@ class Machines:
         """Returns a machine to a saved state. It is one change, so nobody can boot it between stop and start."""
         async with self.changing(held):
             if tag not in await held.live.snapshots():
-                raise NotFound(f"machine {held.record.request.name} has no snapshot {tag}")
+                raise NotFound(f"machine {held.record.request.name} has no saved state {tag}")
             await self._stop(held, 0)
             await self._start(held, tag)
             self._spawn(_set_clock, held)

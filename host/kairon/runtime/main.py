@@ -130,8 +130,8 @@ class Daemon:
 @click.option(
     "--certificates",
     type=click.Path(path_type=Path),
-    help="Output directory of `kaironctl certificate`; encrypts live migration.  [default: "
-    "ROOT/certificates]",
+    help="Directory with the TLS certificates that encrypt live migration; create them with "
+    "`kaironctl certificate`.  [default: ROOT/certificates]",
 )
 @click.option(
     "--migration-ca",

@@ -245,7 +245,9 @@ class Migrations:
         async with held.lock:
             record = held.record
             if record.request.name != session.name:
-                raise Conflict(f"machine {record.id} is {record.request.name}, not {session.name}")
+                raise Conflict(
+                    f"runtime ID {record.id} belongs to machine {record.request.name}, not {session.name}"
+                )
             if record.hold is not None:
                 if record.hold.session != session.id:
                     raise Conflict(f"machine {session.name} is locked by migration {record.hold.session}")

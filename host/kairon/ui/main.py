@@ -40,7 +40,7 @@ def main(
     consoles: bool,
     install_consoles: bool,
 ) -> None:
-    """Serve the dashboard for virtual machines on this computer."""
+    """Serve a local web dashboard for the cluster's virtual machines."""
     try:
         if install_consoles:
             libraries.install()

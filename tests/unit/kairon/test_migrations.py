@@ -92,7 +92,9 @@ async def test_a_blocked_migration_begins_once_there_is_a_target(world: World) -
     await running(world, "web")
     await world.migrate("web", "move", strategy="cold")
     migration = await world.reach("move", "Blocked")
-    assert migration["status"]["message"] == "0/1 nodes are available: 1 node(s) already had the machine."
+    assert migration["status"]["message"] == (
+        "0/1 nodes are available: 1 node(s) were the migration's source node."
+    )
     await world.node("b")
     await world.reach("move", "Succeeded")
 

@@ -83,7 +83,8 @@ class CsiVolumes:
         if named["namespace"] != self._options.csi_secret_namespace:
             raise Impossible(
                 f"CSI driver {source['driver']} needs a Secret from namespace {named['namespace']}, "
-                "which is not allowed by kairon-node --third-party-csi-secret-namespace"
+                "but kairon-node reads Secrets only from the namespace given with "
+                "--third-party-csi-secret-namespace"
             )
         secret = await self._client.get("Secret", named["name"], named["namespace"])
         return {key: base64.b64decode(value).decode() for key, value in secret.get("data", {}).items()}

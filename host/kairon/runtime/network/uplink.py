@@ -81,7 +81,10 @@ class Uplink:
     def addressing(self, address: str) -> Addressing:
         """Returns a guest's IP configuration. Raises BadRequest."""
         if int(IPv4Address(address)) not in guest_addresses(self.subnet):
-            raise BadRequest(f"{address} is not a guest address of this node's tap network, {self.subnet}")
+            raise BadRequest(
+                f"{address} is not a guest address of this node's tap network, {self.subnet}: "
+                "use an address in that subnet other than its network, gateway or broadcast address"
+            )
         return Addressing(
             address=f"{address}/{self.subnet.prefixlen}",
             gateway=str(self.subnet[1]),
