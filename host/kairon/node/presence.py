@@ -47,7 +47,9 @@ async def take_name(client: ApiClient, node: str, state: Path) -> str:
                 continue
             _LOG.warning("cannot reserve the node name %s for this host; retrying: %s", node, error)
         except OSError as error:
-            _LOG.warning("cannot reserve the node name %s for this host; retrying: %s", node, files.why(error))
+            _LOG.warning(
+                "cannot reserve the node name %s for this host; retrying: %s", node, files.why(error)
+            )
         await asyncio.sleep(_NODE_LEASE_S)
 
 

@@ -129,7 +129,9 @@ class Relay:
         if machine is not None and await self._use(MACHINE, machine, digest):
             return
         if not await self._use("Node", await self._context.client.get("Node", self._context.node), digest):
-            raise _Refused(403, "the single-use access ticket is invalid or already used; run the command again")
+            raise _Refused(
+                403, "the single-use access ticket is invalid or already used; run the command again"
+            )
 
     async def _use(self, kind: Resource | str, holder: Obj, digest: str) -> bool:
         for key, value in (metadata_of(holder).get("annotations") or {}).items():
