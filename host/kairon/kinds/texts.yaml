@@ -11,7 +11,7 @@ ready_no_runtime: {reason: NoRuntime, message: "the machine has no VM to pause o
 ready_start_first: {reason: StartFirst, message: "the machine is off and cannot be paused: set spec.powerState to Running first"}
 ready_runtime_failed: {reason: RuntimeFailed, type: Warning, message: "the machine stopped unexpectedly: {error}"}
 ended_silently: {message: "the guest shut down, or QEMU or the node stopped"}
-ready_incoming_missing: {reason: IncomingRuntimeMissing, type: Warning, message: "the migrated machine is missing on node {node}; it is not recreated, because another copy may be running"}
+ready_incoming_missing: {reason: IncomingRuntimeMissing, type: Warning, message: "the migrated VM was not found on node {node}; it is not recreated, because another copy may be running; after confirming that no node is running it, remove the machine's annotation kairon.zyvor.dev/adopt-only to start it again (its memory state and any local disk are lost)"}
 ready_elsewhere: {reason: RunsElsewhere, type: Warning, message: "node {node} cannot start the machine until node {other} has stopped its copy; if node {other} is powered off, set spec.nodeName back to it and use kaironctl fence"}
 ready_disk_elsewhere: {reason: DiskElsewhere, type: Warning, message: "the machine's local disk is on node {other}: set spec.nodeName back to {other}, and use kaironctl migrate to migrate the machine with its disk"}
 ready_reconcile_failed: {reason: ReconcileFailed, type: Warning, message: "{error}"}
@@ -35,8 +35,8 @@ no_instance_type: {message: "MachineInstanceType {name} not found"}
 image_missing: {message: "image {path} not found on node {node}: add it to the node's image directory (kairon-node --images)"}
 image_outside: {message: "image {path!r} is outside the node's image directory"}
 image_linked: {message: "image {path!r} is a symbolic link to {place}, outside the node's image directory: copy the file into the directory"}
-image_digest: {message: "image {path} has the digest {found}, not {wanted}"}
-image_no_digest: {message: "image {url} requires spec.image.digest"}
+image_digest: {message: "image {path} has the digest {found}, not {wanted}: replace the image, or correct spec.image.digest"}
+image_no_digest: {message: "image {url} is downloaded, so it requires a checksum: set spec.image.digest to sha256:DIGEST"}
 image_download: {message: "cannot download image {url}: {error}"}
 image_fetching: {message: "the image is being downloaded from {url}"}
 claim_missing: {message: "PersistentVolumeClaim {name} not found"}
@@ -47,7 +47,7 @@ claim_bound: {message: "PersistentVolumeClaim {name} is bound to volume {volume}
 claim_provisioned: {message: "PersistentVolumeClaim {name} is being provisioned by driver {driver}, and is not bound yet"}
 claim_deleting: {message: "PersistentVolumeClaim {name} is being deleted"}
 claim_not_expanded: {message: "cannot resize the disks to match their PersistentVolumeClaims: {why}"}
-claim_size: {message: "PersistentVolumeClaim {name} has no storage request"}
+claim_size: {message: "PersistentVolumeClaim {name} has no storage request (spec.resources.requests.storage)"}
 fields_ignored: {reason: FieldsIgnored, type: Warning, message: "these fields have no effect when spec.network.mode is user: {fields}"}
 needs_network_mode: {message: "spec.network.{field} requires spec.network.mode to be {mode}"}
 tap_no_address: {message: "the machine has no tap address: stop it, then start it (stopping deletes any local disk)"}
@@ -57,7 +57,7 @@ policy_pending: {message: "waiting for the nodes to apply the policy to these ma
 policy_unused: {message: "the policy selects no running machine"}
 policy_invalid: {message: "{why}; the policy denies every destination until it is fixed"}
 cilium_disabled: {message: "Cilium sync is disabled: start kairon-controller with --cilium-policy-sync"}
-cilium_missing: {message: "the CiliumNetworkPolicy CRD is not installed"}
+cilium_missing: {message: "the CiliumNetworkPolicy CRD is not installed: install Cilium, or set spec.cilium.sync to false"}
 cilium_foreign: {message: "CiliumNetworkPolicy {name} exists and does not belong to this policy: delete it, or give this policy another name"}
 cilium_partial: {message: "the CiliumNetworkPolicy omits {fields}, which it cannot express"}
 not_offered: {message: "{field} is not supported by this node's runtime"}

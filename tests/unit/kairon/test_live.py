@@ -15,6 +15,7 @@ from tests.unit.kairon.disks import make
 from tests.unit.kairon.live import RUNTIME, LiveWorld, Node
 from tests.unit.kairon.world import World, finalizers
 
+from kairon.controller.migrations import Migrations
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.ctl.fencing import fence
@@ -70,6 +71,25 @@ async def test_a_running_machine_moves_with_its_memory(live: LiveWorld) -> None:
     assert migration["status"]["ramTransferred"] == migration["status"]["ramTotal"] > 0
     machine = live.world.seen("web")
     assert machine["spec"]["nodeName"] == machine["status"]["nodeName"] == "b"
+
+
+async def test_a_vm_lost_at_cutover_restarts_only_after_the_suggested_remedy(live, monkeypatch):
+    assign = Migrations._assign
+
+    async def lose_the_vm_first(*arguments):
+        if held := live.b.daemon.machines.named(RUNTIME):
+            await live.b.daemon.machines.delete(held.record.id, shutdown_s=0)
+        await assign(*arguments)
+
+    monkeypatch.setattr(Migrations, "_assign", lose_the_vm_first)
+    await live.world.migrate("web", "move", strategy="live")
+    machine = await live.world.reach("web", "Blocked")
+    assert live.running() == []
+    assert f"remove the machine's annotation {NAMES.ann_adopt_only}" in machine["status"]["message"]
+    removal = {"metadata": {"annotations": {NAMES.ann_adopt_only: None}}}
+    await live.world.client.patch(MACHINE, "web", removal, "default")
+    await live.world.reach("move", "Succeeded")
+    assert live.running() == ["b"]
 
 
 @pytest.mark.parametrize(("power", "status"), [("Paused", "paused"), ("Halted", "stopped")])
