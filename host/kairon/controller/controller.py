@@ -174,7 +174,7 @@ class Controller:
             if not error.is_outdated:
                 raise
             # The watch brings the newest soon.
-            raise NotYet(f"{kind} {key[1]} was modified concurrently") from None
+            raise NotYet(f"{kind} {key[1]} or a related object was changed or deleted concurrently") from None
         if again_s is not None:
             self._queue.add_after(task, again_s)
 

@@ -33,13 +33,14 @@ async def fence(cluster: Cluster, name: str, reason: str, wait_s: float, discard
         if await _is_silent(cluster, target):
             return await _take_back(cluster, migration, reason, wait_s)
         raise CtlError(
-            f"nodes {source} and {target} are both reachable: use kaironctl recover {name_of(migration)}"
+            f"nodes {source} and {target} are both reachable: use kaironctl recover {name_of(migration)} "
+            "to resolve the migration. If a node was just powered off, retry after its Lease expires"
         )
     if not node:
         raise CtlError(f"machine {name} is not assigned to a node, so there is nothing to fence")
     raise CtlError(
         f"node {node} of machine {name} is reachable, so it cannot be fenced: "
-        "halt or migrate the machine instead"
+        "halt or migrate the machine instead. If the node was just powered off, retry after its Lease expires"
     )
 
 

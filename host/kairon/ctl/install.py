@@ -107,7 +107,9 @@ async def certificate(
         except ApiError as error:
             if not error.is_not_found:
                 raise
-            raise CtlError(f"node {node} is not registered yet: pass its address with --address", 2) from None
+            raise CtlError(
+                f"node {node} is not registered yet: check the name, or pass its IP address with --address", 2
+            ) from None
         known = [row["address"] for row in rows if row.get("type") == "InternalIP"]
     authority = await _authority(cluster)
     try:
@@ -115,7 +117,7 @@ async def certificate(
     except ValueError as error:
         raise CtlError(f"--address: {error}", 2) from None
     certificates.write(pair, authority[0], folder)
-    print(f"wrote {folder}/ca.crt, tls.crt and tls.key for node {node} (valid for {', '.join(known)})")
+    print(f"wrote {folder}/ca.crt, tls.crt and tls.key for node {node} (IP addresses: {', '.join(known)})")
     if not kubeconfig:
         return
     server = server or cluster.server
@@ -207,7 +209,7 @@ async def doctor(cluster: Cluster) -> int:
         say(
             fresh,
             f"node {name_of(node)} has {'a' if fresh else 'no'} running kairon-node agent",
-            f"start kairon-node --name {name_of(node)} on that host",
+            f"start kairon-node --name {name_of(node)} on that host (with --register if it has no kubelet)",
         )
         if lease is not None and fresh and not annotation(lease, NAMES.ann_relay):
             say(

@@ -201,7 +201,9 @@ def manifest(name: str, namespace: str, new: NewMachine) -> Obj:
     )
     if sandbox or new.sandbox:
         if not (new.kernel or new.template):
-            raise CtlError("a sandbox needs --kernel or --template", 2)
+            raise CtlError(
+                "a sandbox needs --kernel or --template (--http-port and --egress imply --sandbox)", 2
+            )
         spec["sandbox"] = sandbox
     elif not (new.image or new.kernel or new.claim):
         raise CtlError("nothing to boot from: pass --image, --kernel or --claim", 2)
@@ -239,7 +241,10 @@ async def create(cluster: Cluster, name: str, new: NewMachine, wait_s: float) ->
         await cluster.client.create(MACHINE, body, cluster.namespace)
     except ApiError as error:
         if error.is_not_found:
-            raise CtlError("Kairon's CRDs are not installed: run kaironctl install") from None
+            raise CtlError(
+                "either the namespace does not exist (see kubectl get namespaces) "
+                "or Kairon's CRDs are not installed (run kaironctl install)"
+            ) from None
         raise
     print(f"machine {name} created")
     return await until(cluster, name, "Running", wait_s)
@@ -284,7 +289,10 @@ async def set_power(cluster: Cluster, name: str, power: str, wait_s: float) -> i
     if power == "Paused" and status_of(machine).get("phase") not in ("Running", "Paused"):
         raise CtlError(f"machine {name} is not running: start it before you pause it")
     if power == "Halted" and not status_of(machine).get("runtimeID"):
-        raise CtlError(f"machine {name} has no local disk to keep: use kaironctl stop {name}")
+        raise CtlError(
+            f"machine {name} is stopped or has not started yet, so it has no local disk to keep: "
+            f"use kaironctl stop {name}"
+        )
     if wanted(machine) != power:
         await cluster.client.patch(MACHINE, name, {"spec": {"powerState": power}}, cluster.namespace)
         if _KEEPS[power]:

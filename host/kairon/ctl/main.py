@@ -120,7 +120,11 @@ def doctor(target: Target) -> None:
 @click.option(
     "--node", default="", show_default=False, help="Node to run on.  [default: chosen by the controller]"
 )
-@click.option("--pin", is_flag=True, help="Pin each vCPU to a dedicated core.")
+@click.option(
+    "--pin",
+    is_flag=True,
+    help="Pin each vCPU to a dedicated core, from those in the node label kairon.zyvor.dev/pinnable-cpus.",
+)
 @click.option(
     "--network",
     type=click.Choice(["user", "tap"]),
@@ -131,13 +135,15 @@ def doctor(target: Target) -> None:
     "--forward",
     multiple=True,
     metavar="HOST:GUEST[/udp]",
-    help="Forward a node port to a guest port; repeatable.",
+    help="Forward a port on the node's address to a guest port; repeatable. Requires --network user.",
 )
 @click.option("--hostname", default="", show_default=False, help="Guest hostname, set by cloud-init.")
-@click.option("--user", default="", show_default=False, help="Guest user, created by cloud-init.")
+@click.option(
+    "--user", default="", show_default=False, help="Guest user with passwordless sudo, created by cloud-init."
+)
 @click.option("--ssh-key", multiple=True, help="SSH public key for cloud-init, not a path; repeatable.")
-@click.option("--package", multiple=True, help="Package to install on first boot; repeatable.")
-@click.option("--runcmd", multiple=True, help="Command to run on first boot; repeatable.")
+@click.option("--package", multiple=True, help="Package for cloud-init to install on first boot; repeatable.")
+@click.option("--runcmd", multiple=True, help="Command for cloud-init to run on first boot; repeatable.")
 @click.option("--label", multiple=True, metavar="KEY=VALUE", help="Label for the Machine; repeatable.")
 @click.option(
     "--guest-agent",
@@ -239,7 +245,7 @@ def get(target: Target, what: str, name: str, everywhere: bool, output: str | No
     """List Kairon resources.
 
     KIND is machines, migrations, snapshots, restores, quotas, budgets, migrationpolicies, networkpolicies or
-    instancetypes.
+    instancetypes; the default is machines. With NAME or MACHINE, show only that object.
     """
     run(target, lambda cluster: machines.get(cluster, what, name, everywhere, output == "json"))
 
@@ -333,7 +339,8 @@ main.commands.update(sandboxes.commands.commands)
     type=click.IntRange(min=0),
     default=0,
     metavar="MS",
-    help="Maximum downtime at switchover, in milliseconds; 0 means 300 ms.",
+    help="Maximum downtime at switchover, in milliseconds; 0 means 300 ms. QEMU applies it to an estimate, "
+    "so the actual downtime can be longer.",
 )
 @click.option(
     "--channels",
@@ -345,7 +352,9 @@ main.commands.update(sandboxes.commands.commands)
     "--discard-disk", is_flag=True, help="With --strategy cold: accept the loss of the machine's local disk."
 )
 @click.option(
-    "--discard-saved-states", is_flag=True, help="Accept the loss of VM states saved in the local disk."
+    "--discard-saved-states",
+    is_flag=True,
+    help="Accept the loss of VM states saved in the local disk by kaironctl state save.",
 )
 @_wait
 @click.pass_obj
@@ -363,8 +372,8 @@ def migrate(
 ) -> None:
     """Live-migrate a machine with its memory and local disk.
 
-    If the nodes do not support live migration, a machine without a local disk is stopped and restarted on the
-    target.
+    If the machine or the nodes do not support live migration, the default strategy stops a machine without a
+    local disk and restarts it on the target. The migration of a machine with a local disk is blocked instead.
     """
     spec = {
         "strategy": strategy,
@@ -383,7 +392,8 @@ def migrate(
 def cancel_migration(target: Target, migration: str) -> None:
     """Cancel a pending or live migration.
 
-    The machine remains on its source node.
+    The machine remains on its source node. A live migration can be cancelled only before switchover, and a
+    cold migration only before it starts.
     """
     run(target, lambda cluster: migrations.cancel(cluster, migration))
 
@@ -398,7 +408,10 @@ _DIAGNOSES = ("DestinationCommitted", "DestinationNotCommitted", "Unknown")
     "--action",
     type=click.Choice(_ACTIONS),
     default=None,
-    help="Confirm whether the target committed the migration, or destroy the target's copy with ForceAbort.",
+    help="Recovery action. ConfirmDestinationCommitted keeps the machine on the target and deletes the "
+    "source's copy. ConfirmDestinationNotCommitted returns it to the source, unless the target can still "
+    "commit the migration. ForceAbort returns it to the source and destroys the target's copy, even if "
+    "that copy is running.",
 )
 @click.option(
     "--diagnosis",
@@ -426,7 +439,11 @@ def recover(target: Target, migration: str, action: str | None, diagnosis: str |
 @_wait
 @click.pass_obj
 def evacuate(target: Target, node: str, wait: float) -> None:
-    """Cordon a node and migrate its machines, honoring disruption budgets."""
+    """Cordon a node and migrate its machines, honoring disruption budgets.
+
+    A machine that cannot be live-migrated and has no local disk is restarted on another node. The node stays
+    cordoned until you run kubectl uncordon NODE.
+    """
     run(target, lambda cluster: migrations.evacuate(cluster, node, wait))
 
 
@@ -445,7 +462,10 @@ def evacuate(target: Target, node: str, wait: float) -> None:
 @_wait
 @click.pass_obj
 def snapshot(target: Target, machine: str, name: str, class_name: str, wait: float) -> None:
-    """Snapshot a machine's PVCs."""
+    """Snapshot a machine's PVCs.
+
+    The snapshot does not include the local disk or memory.
+    """
     run(target, lambda cluster: snapshots.snapshot(cluster, machine, name, class_name, wait))
 
 
@@ -453,7 +473,10 @@ def snapshot(target: Target, machine: str, name: str, class_name: str, wait: flo
 @click.argument("snapshot")
 @click.option("--target-claim", required=True, help="Name of the PersistentVolumeClaim to create.")
 @click.option(
-    "--volume", default="", show_default=False, help="Volume to restore, if the snapshot has several."
+    "--volume",
+    default="",
+    show_default=False,
+    help="Volume to restore, by its name in the machine's spec.volumes; required if there are several.",
 )
 @_wait
 @click.pass_obj
@@ -470,7 +493,7 @@ def restore(target: Target, snapshot: str, target_claim: str, volume: str, wait:
 @click.option(
     "--address",
     multiple=True,
-    help="Address to include in the certificate; repeatable.  [default: from the Node]",
+    help="IP address to include in the certificate; repeatable.  [default: the Node's InternalIP addresses]",
 )
 @click.option("-o", "--output", type=_PATH, required=True, metavar="DIR", help="Output directory.")
 @click.option(
@@ -502,7 +525,10 @@ def certificate(
 @main.command()
 @click.argument("machine")
 @click.option(
-    "--reason", required=True, help="How you confirmed that the node is powered off; recorded in the Machine."
+    "--reason",
+    required=True,
+    help="How you confirmed that the node is powered off; recorded in the Machine, or in the migration if "
+    "its target is fenced.",
 )
 @click.option("--discard-disk", is_flag=True, help="Accept the loss of the machine's local disk.")
 @_wait

@@ -53,7 +53,10 @@ async def follow(cluster: Cluster, name: str, wait_s: float, decided: bool = Fal
                     return 1
                 await asyncio.sleep(0.2)
     except TimeoutError:
-        print(f"the migration is still in progress: see kaironctl get migrations {name}", file=sys.stderr)
+        print(
+            f"the migration is still in progress or blocked: see kaironctl get migrations {name}",
+            file=sys.stderr,
+        )
         return 1
     return 0
 
@@ -71,7 +74,10 @@ async def cancel(cluster: Cluster, name: str) -> None:
             "once started, only a live migration in phase Starting or Running can be cancelled"
         )
     await cluster.client.patch(MIGRATION, name, {"spec": {"cancel": True}}, cluster.namespace)
-    print(f"migration {name} is being cancelled; the machine remains on its source node")
+    print(
+        f"migration {name} is being cancelled; the machine remains on its source node "
+        "unless the switchover has already begun"
+    )
 
 
 async def recover(cluster: Cluster, name: str, action: str, diagnosis: str, reason: str) -> int:
@@ -106,7 +112,10 @@ async def recover(cluster: Cluster, name: str, action: str, diagnosis: str, reas
         )
     recovery = {"action": action, "acknowledgedDiagnosis": diagnosis, "reason": reason}
     await cluster.client.patch(MIGRATION, name, {"spec": {"recovery": recovery}}, cluster.namespace)
-    print(f"recovery action {action} was requested; node {source} will apply it")
+    print(
+        f"recovery action {action} was requested; node {source} will apply it or report why it cannot: "
+        "see kaironctl get migrations"
+    )
     return 0
 
 
@@ -119,7 +128,10 @@ async def evacuate(cluster: Cluster, node: str, wait_s: float) -> int:
         if error.is_not_found:
             raise CtlError(f"node {node} not found: see kubectl get nodes") from None
         raise
-    print(f"node {node} is cordoned and being evacuated; to stop that, run kubectl uncordon {node}")
+    print(
+        f"node {node} is cordoned and being evacuated; to stop that, run kubectl uncordon {node} "
+        "(migrations that have already started continue)"
+    )
     left = -1
     told: set[Key] = set()
     try:
@@ -142,6 +154,10 @@ async def evacuate(cluster: Cluster, node: str, wait_s: float) -> int:
                         )
                 await asyncio.sleep(0.5)
     except TimeoutError:
-        print("the evacuation is still in progress: see kaironctl get migrations -A", file=sys.stderr)
+        print(
+            "the evacuation is still in progress: see kaironctl get migrations -A; if a machine has no "
+            "migration, a disruption budget may be delaying it: see kaironctl get budgets -A",
+            file=sys.stderr,
+        )
         return 1
     return 0

@@ -66,7 +66,7 @@ def logs(target: Target, name: str, follow: bool, tail: int | None) -> None:
 @click.argument("destination")
 @click.pass_obj
 def cp(target: Target, source: str, destination: str) -> None:
-    """Copy a file to or from a guest, through its agent.
+    """Copy a file to or from a machine, through its guest agent.
 
     Either SOURCE or DESTINATION must be MACHINE:/PATH. The destination is replaced atomically.
     """
@@ -98,7 +98,11 @@ async def _download(cluster: Cluster, name: str, path: str, destination: Path) -
 
 @commands.group()
 def state() -> None:
-    """Save and restore a machine's memory, devices and local disk."""
+    """Save and restore a machine's memory, devices and local disk.
+
+    States are stored in the local disk, so kaironctl stop deletes them. The state of a machine with PVCs
+    cannot be saved: use kaironctl snapshot for its PVCs.
+    """
 
 
 @state.command("list")
@@ -173,7 +177,7 @@ def image_list(target: Target, node: str) -> None:
 @click.argument("source", metavar="URL#sha256:DIGEST")
 @click.pass_obj
 def image_add(target: Target, node: str, name: str, source: str) -> None:
-    """Download and verify an image on the node."""
+    """Download and verify an image on the node, and add it to the catalog as NAME."""
     url, _, digest = source.partition("#")
     query = {"name": name, "url": url, "digest": digest}
     relayed(target, "POST", "images", node=node, params=query, done=f"image {name} added to {node}")
@@ -184,7 +188,7 @@ def image_add(target: Target, node: str, name: str, source: str) -> None:
 @click.argument("name")
 @click.pass_obj
 def image_remove(target: Target, node: str, name: str) -> None:
-    """Remove an image that no machine uses."""
+    """Remove an image that no machine or sandbox template on the node uses."""
     relayed(
         target, "DELETE", "images", node=node, params={"name": name}, done=f"image {name} removed from {node}"
     )

@@ -35,12 +35,14 @@ async def execute(
     if channel == "agent" and not agents.get("console"):
         raise CtlError(
             f"machine {name} has no second guest agent channel: omit --channel agent, or set "
-            "spec.guestAgent.console, then stop and start the machine (stop deletes its local disk)"
+            "spec.guestAgent.console, then stop and start the machine (stop deletes its local disk); "
+            "a sandbox from a template needs no restart, but the template must be built with --second-agent"
         )
     if channel == "qga" and not agents.get("enabled"):
         raise CtlError(
             f"machine {name} was created without a guest agent: use kaironctl create --guest-agent, "
-            "or set spec.guestAgent.enabled, then stop and start the machine (stop deletes its local disk)"
+            "or set spec.guestAgent.enabled, then stop and start the machine (stop deletes its local disk); "
+            "for a sandbox from a template, setting the field is enough"
         )
     body = {"path": command[0], "args": list(command[1:]), "timeout_seconds": timeout_s}
     answer = await _heard(cluster, name, body, timeout_s, "agent" if channel == "agent" else "exec")

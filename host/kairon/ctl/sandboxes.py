@@ -63,11 +63,16 @@ def template_build(
     second_agent: bool,
     timeout: int,
 ) -> None:
-    """Boot a sandbox and save its state as a template."""
+    """Boot a sandbox and save its state as a template.
+
+    The guest must start qemu-guest-agent at boot.
+    """
     try:
         mib = memory_mib({"spec": {"resources": {"memory": memory}}})
     except Impossible:
-        raise click.BadParameter(f'"{memory}" is not a size such as 512Mi', param_hint="--memory") from None
+        raise click.BadParameter(
+            f'"{memory}" is not a positive size such as 512Mi', param_hint="--memory"
+        ) from None
     body = {
         "name": name,
         "kernel": kernel,

@@ -67,7 +67,10 @@ async def session(
         with suppress(ApiError, OSError):
             await write(None)
         why = error_line(error)
-        raise CtlError(f"node {node} is unreachable at {place} (see kaironctl doctor): {why}") from None
+        raise CtlError(
+            f"node {node} is unreachable at {place}: {why}; check that its agent is running "
+            "(kaironctl doctor) and that this computer can reach that port (kairon-node --relay-port)"
+        ) from None
 
 
 @asynccontextmanager

@@ -33,7 +33,7 @@ def rules_of(policy: Obj) -> Obj:
     spec = spec_of(policy)
     given = spec["policy"]
     if not spec.get("machineName") and "selector" not in spec:
-        raise ValueError("spec.machineName or spec.selector is required")
+        raise ValueError("spec.machineName or spec.selector is required, so no machine is selected")
     if spec.get("cnp"):
         raise ValueError("spec.cnp is not supported")
     for field in _UNSUPPORTED:

@@ -18,7 +18,10 @@ def port_range(text: str) -> tuple[str, int, int]:
     """Parses tcp/443 or udp/5000-5100 into protocol, first and last port. Raises ValueError."""
     found = _PORTS.fullmatch(text)
     if found is None or not 0 < int(found[2]) <= int(found[3] or found[2]) <= 0xFFFF:
-        raise ValueError(f"{text!r} is not a protocol and port (1-65535), such as tcp/443 or udp/5000-5100")
+        raise ValueError(
+            f"{text!r} is not a protocol and port (1-65535) or ascending port range, "
+            "such as tcp/443 or udp/5000-5100"
+        )
     return found[1], int(found[2]), int(found[3] or found[2])
 
 

@@ -6,7 +6,7 @@ ready_running: {reason: Running, message: "the machine is running on node {node}
 ready_restarted: {reason: Restarted, type: Warning, message: "the machine stopped unexpectedly and was restarted from its disk: {error}"}
 ready_paused: {reason: Paused, message: the machine is paused}
 ready_halted: {reason: Halted, message: the machine is off; its disk is kept}
-ready_powered_off: {reason: PoweredOff, message: "the machine is off; its local disk was deleted"}
+ready_powered_off: {reason: PoweredOff, message: "the machine is off; its local disk, if it had one, was deleted"}
 ready_no_runtime: {reason: NoRuntime, message: "the machine has no VM to pause or halt: set spec.powerState to Running first"}
 ready_start_first: {reason: StartFirst, message: "the machine is off and cannot be paused: set spec.powerState to Running first"}
 ready_runtime_failed: {reason: RuntimeFailed, type: Warning, message: "the machine stopped unexpectedly: {error}"}
@@ -21,7 +21,7 @@ scheduled: {reason: Scheduled, message: "assigned to node {node}"}
 unscheduled: {reason: Unschedulable, type: Warning, message: "{why}"}
 over_quota: {reason: QuotaExceeded, type: Warning, message: "quota {quota} exceeded: the namespace would use {used} {what}, and the limit is {most}"}
 node_unreachable: {reason: NodeNotReady, type: Warning, message: "node {node} is not ready; the machine may still be running there, so it is not restarted elsewhere; if the node is powered off, use kaironctl fence"}
-agent_silent: {reason: AgentLivenessStale, type: Warning, message: "the agent of node {node} is not responding; the machine may still be running there"}
+agent_silent: {reason: AgentLivenessStale, type: Warning, message: "the agent of node {node} is not responding; the machine may still be running there; check that kairon-node is running on the node and can reach the API server"}
 node_gone: {reason: NodeGone, type: Warning, message: "node {node} not found; if it is powered off, use kaironctl fence to start the machine elsewhere"}
 fenced: {message: "node {node} was fenced, so the machine can start elsewhere; reason: {reason}"}
 node_reachable: {reason: NodeReady, message: "node {node} and its agent are ready"}
@@ -29,11 +29,11 @@ fixed_after_creation: {message: "the change to {fields} takes effect after the m
 
 # Why a Machine cannot be
 no_resources: {message: "set cpu and memory in spec.resources, or set spec.instanceTypeName"}
-bad_quantity: {message: "{field} {value!r} is not a quantity such as {example}"}
+bad_quantity: {message: "{field} {value!r} is not a positive quantity such as {example}"}
 no_disk: {message: "the machine has nothing to boot from: set spec.image.path, spec.image.source.httpURL, spec.image.catalogName, spec.runtime.kernel or spec.volumes"}
 no_instance_type: {message: "MachineInstanceType {name} not found"}
 image_missing: {message: "image {path} not found on node {node}: add it to the node's image directory (kairon-node --images)"}
-image_outside: {message: "image {path!r} is outside the node's image directory"}
+image_outside: {message: "image {path!r} is outside the node's image directory: copy the file into the directory (kairon-node --images) and use its relative path"}
 image_linked: {message: "image {path!r} is a symbolic link to {place}, outside the node's image directory: copy the file into the directory"}
 image_digest: {message: "image {path} has the digest {found}, not {wanted}: replace the image, or correct spec.image.digest"}
 image_no_digest: {message: "image {url} is downloaded, so it requires a checksum: set spec.image.digest to sha256:DIGEST"}
@@ -41,7 +41,7 @@ image_download: {message: "cannot download image {url}: {error}"}
 image_fetching: {message: "the image is being downloaded from {url}"}
 claim_missing: {message: "PersistentVolumeClaim {name} not found"}
 claim_elsewhere: {message: "node {node} has no storage for unbound PVCs: start kairon-node with --claims"}
-claim_not_here: {message: "the disk of PersistentVolumeClaim {name} was created by node {other} and is not visible on node {node}: the nodes must share the kairon-node --claims directory"}
+claim_not_here: {message: "the disk of PersistentVolumeClaim {name} was created by node {other} and is not visible on node {node}: either the disk file was deleted, or the nodes do not share its storage (the kairon-node --claims directory, or the PersistentVolume if the disk is on one)"}
 claim_source: {message: "the PVC's data source, {kind} {name}, does not exist or is not a VolumeSnapshot"}
 claim_bound: {message: "PersistentVolumeClaim {name} is bound to volume {volume} (driver: {driver}), which Kairon cannot attach: {why}"}
 claim_provisioned: {message: "PersistentVolumeClaim {name} is being provisioned by driver {driver}, and is not bound yet"}
@@ -55,15 +55,15 @@ tap_exhausted: {message: "the tap network {subnet} has no free address: delete u
 policy_needs_tap: {message: "the policy is not enforced on machines that were not started with spec.network.mode tap: {machines}"}
 policy_pending: {message: "waiting for the nodes to apply the policy to these machines: {machines}"}
 policy_unused: {message: "the policy selects no running machine"}
-policy_invalid: {message: "{why}; the policy denies every destination until it is fixed"}
+policy_invalid: {message: "{why}; the policy denies every destination to any machine that it selects until it is fixed, unless it is in audit mode"}
 cilium_disabled: {message: "Cilium sync is disabled: start kairon-controller with --cilium-policy-sync"}
 cilium_missing: {message: "the CiliumNetworkPolicy CRD is not installed: install Cilium, or set spec.cilium.sync to false"}
-cilium_foreign: {message: "CiliumNetworkPolicy {name} exists and does not belong to this policy: delete it, or give this policy another name"}
-cilium_partial: {message: "the CiliumNetworkPolicy omits {fields}, which it cannot express"}
+cilium_foreign: {message: "CiliumNetworkPolicy {name} exists and does not belong to this policy: delete it, or recreate this policy under another name"}
+cilium_partial: {message: "the CiliumNetworkPolicy omits {fields}, which it cannot express; a policy in audit mode gets no CiliumNetworkPolicy"}
 not_offered: {message: "{field} is not supported by this node's runtime"}
-devices_missing: {message: "ResourceClaim {name} is not allocated: Kubernetes allocates a claim only when a Pod that references it is scheduled; create such a Pod"}
+devices_missing: {message: "ResourceClaim {name} is not allocated or does not exist: Kubernetes allocates a claim only when a Pod that references it is scheduled; check the claim's name, and create such a Pod"}
 device_elsewhere: {message: "the devices of ResourceClaim {name} are not on node {node}"}
-device_no_address: {message: "device {device} of ResourceClaim {name} has no attribute {attribute} in a ResourceSlice: annotate the claim with kairon.zyvor.dev/vfio-bdf"}
+device_no_address: {message: "device {device} of ResourceClaim {name} has no attribute {attribute} in a ResourceSlice: annotate the claim with kairon.zyvor.dev/vfio-bdf=PCI_ADDRESS, such as 0000:3b:00.0"}
 device_refused: {message: "PCI device {address} of ResourceClaim {name} is not in the node's --vfio-allow list"}
 console_named_users: {message: "machine {machine} is restricted by the annotation kairon.zyvor.dev/console-allowed-users, and this node cannot identify the caller: remove the annotation, and restrict access with RBAC"}
 
@@ -73,7 +73,7 @@ placement_no_nodes: {message: no nodes available to schedule machines}
 placement_not_ready: {message: "{count} node(s) were not ready"}
 placement_unschedulable: {message: "{count} node(s) were unschedulable"}
 placement_not_capable: {message: "{count} node(s) did not have the label kairon.zyvor.dev/capable=true"}
-placement_no_agent: {message: "{count} node(s) had no running agent"}
+placement_no_agent: {message: "{count} node(s) had no running agent (kairon-node)"}
 placement_architecture: {message: "{count} node(s) did not match spec.placement.architecture"}
 placement_selector: {message: "{count} node(s) did not match the machine's node selector"}
 placement_taint: {message: "{count} node(s) had an untolerated taint {{{key}: {value}}}"}
@@ -92,7 +92,7 @@ placement_devices: {message: "{count} node(s) did not have the machine's devices
 placement_hardware: {message: "{count} node(s) did not support {missing}"}
 placement_template: {message: "{count} node(s) did not have template {template}"}
 placement_template_size: {message: "{count} node(s) had template {template} with different resources ({size})"}
-no_template: {message: "no node has template {template}: run kaironctl template build"}
+no_template: {message: "no node has template {template}: run kaironctl template build, or if it is already built, check that kairon-node is running on its node"}
 placement_tap: {message: "{count} node(s) did not have the machine's tap network (kairon-runtime --tap-network)"}
 placement_live: {message: "{count} node(s) did not support live migration from the source node (check that both have certificates from kaironctl certificate)"}
 
@@ -100,7 +100,7 @@ placement_live: {message: "{count} node(s) did not support live migration from t
 migration_blocked: {reason: MigrationBlocked, type: Warning, message: "{why}"}
 migration_unsupported: {reason: MigrationBlocked, type: Warning, message: "node {target} cannot accept the machine: {why}"}
 migration_failed: {reason: MigrationFailed, type: Warning, message: "{why}"}
-migration_stopping: {reason: MigrationStopping, message: "stopping the machine on node {source} to restart it on node {target}; its local disk will be deleted"}
+migration_stopping: {reason: MigrationStopping, message: "stopping the machine on node {source} to restart it on node {target}; its local disk, if any, will be deleted"}
 migration_restarting: {reason: MigrationRestarting, message: "starting the machine on node {target}"}
 migration_starting: {reason: MigrationStarting, message: "preparing node {target} to receive the machine"}
 migration_running: {reason: MigrationRunning, message: "transferring the machine to node {target}"}
@@ -110,12 +110,12 @@ migration_succeeded: {reason: MigrationSucceeded, message: "the machine was migr
 migration_cancelled: {reason: MigrationCancelled, message: "cancelled; the machine remains on node {source}"}
 migration_needs_recovery: {reason: MigrationNeedsRecovery, type: Warning, message: "it is unknown whether the machine is running on node {target}: {why}; see kaironctl recover"}
 migration_no_start: {reason: MigrationFailed, type: Warning, message: "the machine was assigned to node {target}, but cannot start there: {why}"}
-migration_fenced: {reason: MigrationFailed, type: Warning, message: "the machine's node was fenced"}
+migration_fenced: {reason: MigrationFailed, type: Warning, message: "the machine's node was fenced, or its spec.nodeName was changed; kaironctl get machines shows its current node"}
 migration_machine_gone: {reason: MigrationCancelled, message: "machine {machine} was deleted"}
 
 why_no_machine: {message: "machine {machine} not found"}
-why_not_placed: {message: "machine {machine} is not scheduled yet"}
-why_other_migration: {message: "migration {migration} of the same machine is in progress"}
+why_not_placed: {message: "machine {machine} is not scheduled yet, so there is nothing to migrate; it is scheduled when its spec.powerState is Running and a node can run it"}
+why_other_migration: {message: "migration {migration} of the same machine is in progress; this one waits until it has finished"}
 why_cluster_limit: {message: "{active} migration(s) are in progress, and the cluster's limit is {most} (kairon-controller --max-migrations)"}
 why_node_limit: {message: "{active} migration(s) are in progress on node {node}, and its limit is {most} (kairon-controller --max-migrations-per-node)"}
 why_policy_limit: {message: "{active} migration(s) are in progress under MigrationPolicy {policy}, and its limit is {most}"}
@@ -126,11 +126,11 @@ why_devices: {message: "a machine with passthrough devices supports only cold mi
 why_not_sendable: {message: "the machine's phase is {phase}; live migration requires Running, Paused or Halted"}
 why_edited_volumes: {message: "only cold migration is possible, and it would apply the pending edit of spec.volumes: revert the edit, or accept it with strategy cold"}
 why_own_disk: {message: "the machine's local disk cannot be transferred (strategy cold would delete it): {why}"}
-why_paused: {message: "machine {machine} is paused, and a cold migration would lose its memory state: resume it first"}
+why_paused: {message: "machine {machine} is paused, and a cold migration would lose its memory state: to accept that, resume it first"}
 why_target_missing: {message: "node {node} not found"}
 why_target_source: {message: "machine {machine} is already on node {node}"}
-why_post_copy: {message: "mode post-copy is not supported, because it cannot be rolled back"}
-why_network: {message: "migrationNetwork {network} is not supported: migrations use the nodes' addresses"}
+why_post_copy: {message: "mode post-copy is not supported, because it cannot be rolled back: set spec.mode to pre-copy"}
+why_network: {message: "migrationNetwork {network} is not supported: migrations use the nodes' addresses; remove spec.migrationNetwork"}
 
 # Snapshots and restores
 snapshot_freezing: {reason: SnapshotFreezing, message: "the guest's file systems are being frozen"}
@@ -139,20 +139,20 @@ snapshot_waiting: {message: "{ready} of {all} volumes are ready{note}"}
 snapshot_ready: {reason: SnapshotReady, message: "all volumes are saved{note}"}
 snapshot_failed: {reason: SnapshotFailed, type: Warning, message: "{why}"}
 note_not_frozen: {message: "; the guest was not quiesced throughout, so the snapshot may be inconsistent"}
-why_no_volumes: {message: "machine {machine} has no volumes, and a snapshot does not include the local disk: to save that disk, use kaironctl state save"}
-why_saved_before: {message: "VolumeSnapshot {name} already exists from an earlier snapshot: delete it, or choose another name"}
+why_no_volumes: {message: "machine {machine} has no volumes, and a snapshot does not include the local disk: to save that disk, use kaironctl state save, which stores the state on the same disk"}
+why_saved_before: {message: "VolumeSnapshot {name} already exists from an earlier snapshot: take a new snapshot with another name, or delete that VolumeSnapshot (its data is lost) and this MachineSnapshot to reuse the name"}
 why_wrong_volume: {message: "VolumeSnapshot {name} was taken by a CSI driver and lacks the guest's data, which is in a file in the kairon-node --claims directory: take a new snapshot with kairon-storage instead of the CSI driver"}
 note_retrying: {message: "; waiting for the storage driver to retry {error}"}
-why_no_size: {message: "the size of VolumeSnapshot {name} is unknown: set spec.storageSize"}
-why_no_storage: {message: "the VolumeSnapshot CRD is not installed: run kaironctl install --storage"}
+why_no_size: {message: "the size of VolumeSnapshot {name} is unknown: create a new MachineSnapshotRestore with spec.storageSize set"}
+why_no_storage: {message: "the VolumeSnapshot CRD is not installed: run kaironctl install --storage, start kairon-storage, and take a new snapshot"}
 restore_waiting: {message: "{why}"}
-restore_made: {reason: RestoreMade, message: "PersistentVolumeClaim {claim} was restored from the snapshot"}
+restore_made: {reason: RestoreMade, message: "PersistentVolumeClaim {claim} was created from the snapshot"}
 restore_failed: {reason: RestoreFailed, type: Warning, message: "{why}"}
 why_no_snapshot: {message: "MachineSnapshot {snapshot} not found"}
 why_snapshot_not_ready: {message: "MachineSnapshot {snapshot} is not ready"}
 why_saved_gone: {message: "VolumeSnapshot {name}, which held the snapshot's data, was deleted"}
-why_which_volume: {message: "MachineSnapshot {snapshot} has the volumes {volumes}: select one with spec.volumeName (kaironctl restore --volume)"}
-why_claim_exists: {message: "PersistentVolumeClaim {claim} already exists: restore to a new name (spec.targetClaimName)"}
+why_which_volume: {message: "MachineSnapshot {snapshot} has the volumes {volumes}: delete this MachineSnapshotRestore and create it again with one of them in spec.volumeName (kaironctl restore --volume)"}
+why_claim_exists: {message: "PersistentVolumeClaim {claim} already exists: create a new MachineSnapshotRestore with another spec.targetClaimName (kaironctl restore --target-claim)"}
 
 # Emptying nodes
 evacuation: {reason: Evacuating, message: "node {node} is cordoned; migrating the machine to another node"}
@@ -161,15 +161,15 @@ evacuation_held: {reason: EvacuationHeld, type: Warning, message: "node {node} i
 # Live migration, at the source
 migration_waits: {message: "node {node} is retrying a step of the migration: {why}"}
 why_no_address: {message: "cannot reach the agent of node {target}, because the Node has no InternalIP"}
-why_saved_states: {message: "a live migration would lose the machine's saved VM states ({tags}): to accept that, use --discard-saved-states (spec.discardSavedStates)"}
+why_saved_states: {message: "a live migration would lose the machine's saved VM states ({tags}): to accept that, start a new migration with kaironctl migrate --discard-saved-states (spec.discardSavedStates)"}
 why_refused: {message: "node {target} rejected the machine: {why}"}
 why_silent: {message: "node {target} does not respond: {why}"}
-why_stuck: {message: "node {target} has accepted no data for {limit} s"}
+why_stuck: {message: "node {target} has accepted no data for {limit} s: check that node and the network to it, then start a new migration"}
 why_broken: {message: "the transfer failed: {why}"}
 why_not_loaded: {message: "the transfer finished, but node {target} did not load the machine (last status: {why})"}
 why_recovered: {message: "manual recovery returned the machine to its source node"}
 recovery_no_reason: {message: "spec.recovery.reason is required"}
 recovery_other_diagnosis: {message: "{action} requires both spec.recovery.acknowledgedDiagnosis (--diagnosis) and the current diagnosis to be {needed} (the current one is {found}): review status.recovery"}
-recovery_refused: {message: "node {target} rejected the recovery action: {why}"}
+recovery_refused: {message: "node {target} rejected the recovery action: {why}; review status.recovery, and change the action if it no longer applies"}
 recovery_unable: {message: "node {target} cannot perform the recovery action ({why}); check that kairon-runtime is running there"}
 recovery_silent: {message: "node {target} does not respond and may be running the machine; after confirming that it is powered off, run kaironctl fence {machine} --reason TEXT"}

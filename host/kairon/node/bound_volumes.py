@@ -59,7 +59,8 @@ class BoundVolumes:
         if owner != uid_of(claim):
             raise (Impossible if owner else NotYet)(
                 f"PersistentVolume {name_of(volume)} is not bound to PersistentVolumeClaim {name_of(claim)}: "
-                "the volume's spec.claimRef does not have the PVC's UID"
+                "the volume's spec.claimRef does not have the PVC's UID; if it has the UID of a deleted PVC, "
+                "remove spec.claimRef so that Kubernetes can bind the volume again"
             )
         claim = await self._reserve(machine, await add_finalizer(self._written, claim, NAMES.finalizer_disk))
         if "iscsi" in spec:
@@ -85,7 +86,10 @@ class BoundVolumes:
         if "csi" in spec and driver not in self._options.csi_drivers:
             return "the driver is not enabled on this node: add it to kairon-node --third-party-csi-driver"
         if "csi" not in spec and driver not in (*HOST_DRIVERS, "iscsi"):
-            return "only hostPath, local, iscsi and CSI volumes are supported"
+            return (
+                "only hostPath, local, iscsi and CSI volumes are supported; if the driver is unknown, "
+                "check that the PersistentVolume exists and that kairon-node may read it"
+            )
         if source.get("readOnly") or spec["accessModes"] == ["ReadOnlyMany"]:
             return "it is read-only"
         if "iscsi" in spec and not is_block(volume):
@@ -104,13 +108,19 @@ class BoundVolumes:
         if holder and (other := await self._client.find(MACHINE, holder, namespace_of(claim))):
             wanted = [row["claimName"] for row in spec_of(other).get("volumes") or () if wants_power(other)]
             if name_of(claim) in (*wanted, *status_of(other).get("claims", ())):
-                raise Impossible(f"PersistentVolumeClaim {name_of(claim)} is in use by machine {holder}")
+                raise Impossible(
+                    f"PersistentVolumeClaim {name_of(claim)} is in use by machine {holder}: "
+                    "use another PVC, or stop that machine, which deletes its local disk but keeps its PVCs"
+                )
         return await self._annotate(claim, NAMES.ann_used_by, name_of(machine))
 
     async def _image(self, path: Path, claim: Obj) -> Path:
         node, first = self._options.node, annotation(claim, NAMES.ann_volume_first_node)
         if path.is_symlink() or (path.exists() and not path.is_file()):  # a Pod may have written the volume
-            raise Impossible(f"the disk image {path} of PVC {name_of(claim)} is not a regular file")
+            raise Impossible(
+                f"the disk image {path} of PVC {name_of(claim)} is not a regular file: "
+                "replace it with a raw disk image; symbolic links are not followed"
+            )
         if first and not path.exists():
             raise Impossible(words("claim_not_here", name=name_of(claim), node=node, other=first))
         # A file system of the requested size has less than that for its files.

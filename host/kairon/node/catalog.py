@@ -21,7 +21,11 @@ _FORMS = {
 
 def _parameter(request: web.Request, name: str) -> str:
     if not re.fullmatch(_FORMS[name], value := request.query.get(name, "")):
-        raise RuntimeFault(400, f'the {name} "{value}" does not match the pattern {_FORMS[name]}')
+        raise RuntimeFault(
+            400,
+            f'the image {name} "{value}" does not match the pattern {_FORMS[name]}; '
+            "an image is added with kaironctl image add NODE NAME URL#sha256:DIGEST",
+        )
     return value
 
 
@@ -84,7 +88,9 @@ class Catalog:
             if (spec_of(machine).get("image") or {}).get("catalogName") == name
         ]
         if users:
-            raise RuntimeFault(409, f"image {name} is in use by {', '.join(users)}")
+            raise RuntimeFault(
+                409, f"image {name} is in use by {', '.join(users)}; first delete those machines or templates"
+            )
         link.unlink()
         sync_directory(self._folder)
         # Other nodes may share a directory outside this node's data, and their machines are not known here.

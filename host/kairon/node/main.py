@@ -213,7 +213,10 @@ class Agent:
     "[default: ROOT/node]",
 )
 @click.option(
-    "--adapter-socket", type=_PATH, help="Socket of the migration adapter.  [default: ROOT/migration.sock]"
+    "--adapter-socket",
+    type=_PATH,
+    help="Socket of the migration adapter, kairon-runtime's API for live migration.  "
+    "[default: ROOT/migration.sock]",
 )
 @click.option(
     "--peer-port",
@@ -347,7 +350,7 @@ async def _run(
         await asyncio.wait((starting, waiting), return_when=asyncio.FIRST_COMPLETED)
         if starting.done():
             starting.result()
-            _LOG.info("node %s is ready for machines", options.node)
+            _LOG.info("the agent of node %s has started", options.node)
             await waiting
         starting.cancel()
     finally:

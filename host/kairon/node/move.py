@@ -220,7 +220,9 @@ class Move:
         try:
             await runtime.post(record, "network/migration/quiesce")
         except RuntimeFault as fault:
-            _LOG.warning("migration %s: cannot quiesce the network: %s", self._key[1], fault)
+            _LOG.warning(
+                "migration %s: cannot quiesce the network; continuing anyway: %s", self._key[1], fault
+            )
         channels = int(spec.get("multifdChannels") or 0)
         session = Session(
             id=entry.id,

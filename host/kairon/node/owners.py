@@ -48,4 +48,6 @@ class Owners:
             self._path.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
             files.write_json(self._path, self._uids)
         except OSError as error:
-            _LOG.warning("cannot record the UIDs of local machines: %s", files.why(error))
+            _LOG.warning(
+                "cannot record the UIDs of local machines in the --state directory: %s", files.why(error)
+            )

@@ -41,7 +41,11 @@ async def take_name(client: ApiClient, node: str, state: Path) -> str:
         try:
             if await _takes(client, node, own):
                 return own
-            _LOG.error("another host is already registered as node %s: choose a different --name", node)
+            _LOG.error(
+                "another host is already registered as node %s: choose a different --name; "
+                "if this host has a new --state directory, wait for its previous Lease to expire",
+                node,
+            )
         except ApiError as error:
             if error.is_outdated:  # somebody else was quicker
                 continue

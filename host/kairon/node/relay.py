@@ -87,7 +87,11 @@ class Relay:
         if annotation(machine, NAMES.ann_console_users) and not route.admin:
             raise _Refused(403, words("console_named_users", machine=name))
         if route.name == "vnc" and not context.options.vnc:
-            raise _Refused(403, f"VNC is disabled on node {context.node}: start kairon-node with --vnc")
+            raise _Refused(
+                403,
+                f"VNC is disabled on node {context.node}: start kairon-node with --vnc, "
+                "or set console.enabled=true in the Helm chart",
+            )
         record = await context.runtime.find(runtime_name(machine))
         if not record.id or (route.needs_guest and record.status not in _ON):
             raise _Refused(409, f"machine {name} is not running: run kaironctl start {name}")
@@ -110,7 +114,8 @@ class Relay:
             raise _Refused(
                 403,
                 f"the sandbox proxy is disabled on node {context.node}: "
-                "start kairon-node without --no-sandbox-proxy",
+                "start kairon-node without --no-sandbox-proxy, "
+                "or set sandboxes.httpProxy=true in the Helm chart",
             )
         if not record.request.get("sandbox"):
             raise _Refused(409, f"machine {name} is not a sandbox")

@@ -35,7 +35,9 @@ async def run(guest: Channel, path: str, args: list[str], limits: Limits) -> dic
         raise
     except VmmFault:
         if await frozen(guest) == "frozen":
-            raise Unheard("the guest's file systems are frozen for a snapshot") from None
+            raise Unheard(
+                "the guest's file systems are frozen for a snapshot; try again when it has finished"
+            ) from None
         raise
     pause_s = 0.02
     try:

@@ -74,7 +74,10 @@ class Groups:
         for name, text in wanted.items():
             file = group / name
             if given[name] and not file.exists():
-                raise NotOffered(f"this host's cgroups do not support {name}")
+                raise NotOffered(
+                    f"this host's cgroups do not support {name}: make its cgroup v2 controller "
+                    "available to kairon-runtime, or remove the limit from spec.resources.limits"
+                )
             if file.exists():
                 try:
                     file.write_text(text, encoding="ascii")
@@ -95,7 +98,7 @@ class Groups:
     async def freeze(self, identity: str, pid: int, frozen: bool) -> None:
         """Stops or continues the whole process, even one that no longer answers."""
         if pid == os.getpid():
-            raise NotOffered("a simulated machine has no process to freeze")
+            raise NotOffered("a simulated machine (kairon-runtime --vmm fake) has no process to freeze")
         group = self._join(identity, pid)
         (group / "cgroup.freeze").write_text(str(int(frozen)), encoding="ascii")
         try:
@@ -104,7 +107,8 @@ class Groups:
                     await asyncio.sleep(0.01)
         except TimeoutError:
             raise VmmFault(
-                f"the machine's process did not {'freeze' if frozen else 'thaw'} within {_FREEZE_S:g} s"
+                f"the machine's process did not {'freeze' if frozen else 'thaw'} within {_FREEZE_S:g} s; "
+                "the request stays in effect and may still complete"
             ) from None
 
     def frozen(self, identity: str) -> bool:
@@ -176,5 +180,8 @@ def parse(cpuset: str) -> set[int]:
                 raise ValueError
             found.update(numbers)
     except ValueError:
-        raise BadRequest(f'cpuset "{cpuset}" is not a list of cores such as 2-5,8') from None
+        raise BadRequest(
+            f'cpuset "{cpuset}" is not a list of cores such as 2-5,8: '
+            "use numbers from 0 to 4095 and ascending ranges"
+        ) from None
     return found

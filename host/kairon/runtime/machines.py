@@ -373,7 +373,10 @@ class Machines:
         wanted, record.wanted = record.wanted, "creating"
         async with self._making:
             if record.request.name in self._by_name:
-                raise NotOffered(f"machine {record.request.name} already exists on this node")
+                raise NotOffered(
+                    f"machine {record.request.name} already exists on this node; "
+                    "migrate it to another node, or migrate it again after that copy has been deleted"
+                )
             held = self._folder(record)
         async with held.lock:
             try:

@@ -115,7 +115,8 @@ class Daemon:
 @click.option(
     "--address",
     default="127.0.0.1",
-    help="IP address of this node on which forwarded guest ports and incoming migrations listen.",
+    help="IP address of this node on which forwarded guest ports and incoming migrations listen. "
+    "For live migration, other nodes must be able to connect to it.",
 )
 @click.option(
     "--migration-ports",
@@ -130,7 +131,7 @@ class Daemon:
 @click.option(
     "--certificates",
     type=click.Path(path_type=Path),
-    help="Directory with the TLS certificates that encrypt live migration; create them with "
+    help="Directory with the TLS certificates that live migration requires; create them with "
     "`kaironctl certificate`.  [default: ROOT/certificates]",
 )
 @click.option(
@@ -148,7 +149,8 @@ class Daemon:
     default="",
     show_default=False,
     metavar="CIDR",
-    help="IPv4 range of guests in tap mode; must be the same on all nodes of a network segment.",
+    help="IPv4 range of guests in tap mode; must be the same on all nodes of a network segment. "
+    "Requires --tap-uplink.",
 )
 @click.option(
     "--tap-uplink",

@@ -216,7 +216,8 @@ class Migrations:
                 await asyncio.to_thread(files.write, path, content.encode())
             except OSError as error:
                 raise RuntimeFault(
-                    f"cannot write the file that tests whether volume {name} is shared: {error}"
+                    f"cannot write the file that tests whether volume {name} is shared: {error}; "
+                    f"check that kairon-runtime on the source node can write to {path.parent}"
                 ) from None
         offer = Offer(
             request=record.request,

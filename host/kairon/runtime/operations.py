@@ -92,7 +92,7 @@ class Operations:
         if not (pressure := self._groups.stats(held.record.id, held.live.pid)["pressure"]):
             raise NotOffered(
                 "pressure statistics require a kernel with PSI and write access to cgroup v2: "
-                "run kairon-runtime as root"
+                "run kairon-runtime as root, then halt and start the machine"
             )
         return web.json_response(pressure)
 
@@ -100,7 +100,10 @@ class Operations:
         try:
             reader, writer = await asyncio.open_unix_connection(self._held(request).folder / "vnc.sock")
         except OSError as error:
-            raise VmmFault(f"cannot connect to the machine's VNC server: {error.strerror}") from None
+            raise VmmFault(
+                f"cannot connect to the machine's VNC server: {error.strerror}; "
+                "check that the machine is running and is not a sandbox"
+            ) from None
         socket = web.WebSocketResponse(heartbeat=20)
         with closing(writer):
             await socket.prepare(request)

@@ -170,8 +170,8 @@ class VmRequest(Strict):
             raise ValueError("a sandbox needs a kernel or a template")
         for feature, given in (
             ("PCI devices", self.vfio_devices),
-            ("CPU hotplug", self.max_vcpus),
-            ("memory hotplug", self.max_memory_mib),
+            ("CPU hotplug (a maximum CPU count)", self.max_vcpus),
+            ("memory hotplug (a maximum memory size)", self.max_memory_mib),
             (f"network mode {self.network.mode}", self.network.mode != "user"),
         ):
             if given:

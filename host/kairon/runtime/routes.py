@@ -314,7 +314,9 @@ class Routes:
     async def freeze(self, request: web.Request) -> web.Response:
         held = self._held(request)
         if held.record.hold is not None:
-            raise Conflict(f"machine {held.record.request.name} is migrating")
+            raise Conflict(
+                f"machine {held.record.request.name} is migrating; retry when the migration has finished"
+            )
         await self.groups.freeze(held.record.id, held.live.pid, True)
         return web.json_response({"frozen": True})
 

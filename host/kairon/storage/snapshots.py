@@ -107,7 +107,10 @@ class Storage:
                 driver = driver_of(volume := await volume_of(self._client, claim))
                 if "csi" in spec_of(volume):
                     return  # its driver takes the snapshot
-                raise OSError(f"kairon-storage cannot take a snapshot of a volume of type {driver}")
+                raise OSError(
+                    f"kairon-storage cannot take a snapshot of a volume of type {driver}; "
+                    "snapshots require a CSI volume, or a PVC whose disk is in the --claims directory"
+                )
             taken = now_rfc3339()
             await asyncio.to_thread(disks.copy, disk, disks.snapshot_of(self._folder, snapshot))
             size = (await asyncio.to_thread(disk.stat)).st_size

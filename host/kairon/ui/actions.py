@@ -40,7 +40,10 @@ async def perform(cluster: Cluster, action: str, name: str, form: Mapping[str, s
         case "restore":
             if await snapshots.restore(cluster, name, form["claim"], form["volume"], 30):
                 restore = await cluster.get(RESTORE, form["claim"])
-                raise CtlError(status_of(restore).get("message") or "the restore has not finished yet")
+                raise CtlError(
+                    status_of(restore).get("message")
+                    or "the restore has not finished yet; check it with kubectl get machinesnapshotrestores"
+                )
             return f"PersistentVolumeClaim {form['claim']} was created."
         case "evacuate":
             await migrations.evacuate(cluster, name, 0)

@@ -310,7 +310,10 @@ async def test_a_source_that_is_off_leaves_the_machine_to_the_target(live: LiveW
     await live.world.client.delete("Lease", "kairon-node-a", "kairon-system")
     assert await fence(Cluster(live.world.client, "default"), "web", "it burns", 1000) == 0
     migration = await live.world.reach("move", "Failed")
-    assert migration["status"]["message"] == "the machine's node was fenced"
+    assert migration["status"]["message"] == (
+        "the machine's node was fenced, or its spec.nodeName was changed; "
+        "kaironctl get machines shows its current node"
+    )
     assert live.running() == ["b"]
     await live.a.start_agent()
     await eventually(lambda: live.a.status == "")

@@ -178,7 +178,10 @@ async def test_what_cannot_be_says_so(world: World) -> None:
         name: (await world.reach(name, "Error"))["status"]["message"]
         for name in ("path", "missing", "digest", "tpm", "claim")
     }
-    assert messages["path"] == "image '../../etc/passwd' is outside the node's image directory"
+    assert messages["path"] == (
+        "image '../../etc/passwd' is outside the node's image directory: "
+        "copy the file into the directory (kairon-node --images) and use its relative path"
+    )
     assert messages["missing"] == (
         "image other.img not found on node a: add it to the node's image directory (kairon-node --images)"
     )
@@ -341,7 +344,7 @@ async def test_a_running_machine_grows_and_says_what_needs_a_new_one(world: Worl
     ("cpu", "memory", "field"), [("0", "1Gi", "cpu"), ("1", "lots", "memory"), ("1", "-5Mi", "memory")]
 )
 def test_create_refuses_a_bad_quantity_before_anything_is_made(cpu: str, memory: str, field: str) -> None:
-    with pytest.raises(CtlError, match=f"spec.resources.{field} .* is not a quantity"):
+    with pytest.raises(CtlError, match=f"spec.resources.{field} .* is not a positive quantity"):
         manifest("web", "default", NewMachine("disk.img", cpu, memory))
 
 

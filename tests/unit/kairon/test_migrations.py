@@ -107,11 +107,12 @@ async def test_a_blocked_migration_begins_once_there_is_a_target(world: World) -
         ({"targetNode": "a"}, "machine web is already on node a"),
         (
             {"strategy": "live", "mode": "post-copy"},
-            "mode post-copy is not supported, because it cannot be rolled back",
+            "mode post-copy is not supported, because it cannot be rolled back: set spec.mode to pre-copy",
         ),
         (
             {"strategy": "live", "migrationNetwork": "fast"},
-            "migrationNetwork fast is not supported: migrations use the nodes' addresses",
+            "migrationNetwork fast is not supported: migrations use the nodes' addresses; "
+            "remove spec.migrationNetwork",
         ),
     ],
 )

@@ -180,7 +180,8 @@ async def test_a_machine_whose_agent_falls_silent_is_started_nowhere_else(world:
     migration = await world.reach("move", "Blocked")
     assert (
         migration["status"]["message"]
-        == "the agent of node a is not responding; the machine may still be running there"
+        == "the agent of node a is not responding; the machine may still be running there; "
+        "check that kairon-node is running on the node and can reach the API server"
     )
     await world.client.delete(MIGRATION, "move", "default")
     await world.client.delete("Node", "a")

@@ -178,7 +178,7 @@ async def test_answers_to_others_are_not_taken_for_ours(tmp_path: Path) -> None:
         (
             '-device {"driver": "virtio-blk-pci", "drive": "disk-a"}: Failed to get "write" lock\n'
             "Is another process using the image [/claims/default.data.img]?",
-            "another machine uses the disk /claims/default.data.img",
+            "another machine or process uses the disk /claims/default.data.img",
         ),
         (
             "-netdev user,id=net0,hostfwd=tcp:10.0.0.1:80-:80: "

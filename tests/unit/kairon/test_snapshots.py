@@ -155,7 +155,8 @@ async def test_a_restore_of_what_is_gone_or_into_a_claim_in_use_fails(world: Wor
     # A machine may have written the claim since then.
     await make(world, RESTORE, "two", snapshotName="first", targetClaimName="copy")
     assert (await ended(world, RESTORE, "two"))["message"] == (
-        "PersistentVolumeClaim copy already exists: restore to a new name (spec.targetClaimName)"
+        "PersistentVolumeClaim copy already exists: create a new MachineSnapshotRestore "
+        "with another spec.targetClaimName (kaironctl restore --target-claim)"
     )
     await world.client.delete(VOLUME_SNAPSHOT, "first-data", "default")
     await make(world, RESTORE, "three", snapshotName="first", targetClaimName="other")
@@ -170,7 +171,7 @@ async def test_a_restore_of_what_is_gone_or_into_a_claim_in_use_fails(world: Wor
         (
             {"machineName": "web"},
             "machine web has no volumes, and a snapshot does not include the local disk: "
-            "to save that disk, use kaironctl state save",
+            "to save that disk, use kaironctl state save, which stores the state on the same disk",
         ),
     ],
 )

@@ -95,7 +95,9 @@ class Taps:
                 self._ports[device] = _Port(machine, tap, runs, Responder(device, machine.addressing))
             except OSError as error:
                 raise VmmFault(
-                    f"cannot set up the tap device and its DHCP server: {error.strerror}"
+                    f"cannot set up the tap device and its DHCP server: {error.strerror}; "
+                    "check that kairon-runtime runs as root or with the capabilities of its systemd unit, "
+                    "and that no other program uses UDP port 67"
                 ) from None
         if exists and old is None:
             self._published.setdefault(tap.address, "")  # the previous runtime may have left a route
@@ -182,7 +184,7 @@ class Taps:
                         )
                         await firewall.load(device, port.tap, port.machine.network_quiesced)
             except RuntimeFault as error:
-                _LOG.error("cannot check the nftables rules: %s", error)
+                _LOG.error("cannot check or restore the nftables rules: %s", error)
 
 
 async def _configure(device: str) -> None:

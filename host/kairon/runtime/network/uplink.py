@@ -83,6 +83,7 @@ class Uplink:
         if int(IPv4Address(address)) not in guest_addresses(self.subnet):
             raise BadRequest(
                 f"{address} is not a guest address of this node's tap network, {self.subnet}: "
+                "if kairon-runtime's --tap-network was changed, restore its previous value; otherwise "
                 "use an address in that subnet other than its network, gateway or broadcast address"
             )
         return Addressing(

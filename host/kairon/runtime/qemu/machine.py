@@ -236,9 +236,13 @@ class QemuGuest:
             if disk.format != "qcow2":
                 raise NotOffered(
                     f"disk {disk.name} has format {disk.format}; VM state can be saved only with qcow2 disks"
+                    " (to save the data on PVCs, create a MachineSnapshot instead)"
                 )
         if not disks:
-            raise NotOffered("the machine has no disk in which to save its state")
+            raise NotOffered(
+                "the machine has no disk in which to save its state: "
+                "saving requires a machine that was created with a disk image"
+            )
         return [f"disk-{disk.name}" for disk in disks]
 
     async def _job(self, name: str, arguments: dict[str, Any]) -> None:

@@ -47,7 +47,12 @@ class Mirrors:
                 await self._monitor.give("blockdev-add", far)
             except VmmFault as error:
                 late = "timeout" in str(error)
-                why = f"the target did not respond within {_OPEN_S} s" if late else str(error)
+                why = (
+                    f"the target did not respond within {_OPEN_S} s; check that the source node can reach "
+                    "the target's migration ports (kairon-runtime --address and --migration-ports)"
+                    if late
+                    else str(error)
+                )
                 raise VmmFault(f"disk {name} could not be copied: {why}") from None
             # In the background: the guest's own writes never wait for the network.
             order = {

@@ -20,7 +20,7 @@ _KILL_S = 20.0
 _PLAINLY = (
     (
         r'[^;]*Failed to get "[^"]*" lock; Is another process using the image \[([^]]*)\]\?',
-        r"another machine uses the disk \1",
+        r"another machine or process uses the disk \1",
     ),
     (
         r"[^;]*Could not set up host forwarding rule '(\w+):([^']*):(\d+)-[^']*'",

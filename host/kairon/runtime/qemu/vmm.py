@@ -48,7 +48,8 @@ class Qemu:
             models = await asyncio.to_thread(lambda: self._cpu_models)
             if model not in models:
                 raise NotOffered(
-                    f"this node does not support CPU model {model} with {self._accelerator}, only {', '.join(models)}"
+                    f"this node does not support CPU model {model} with the accelerator {self._accelerator}; "
+                    f"supported models: {', '.join(models)}"
                 )
 
     def capabilities(self) -> dict[str, Any]:
