@@ -125,7 +125,7 @@ why_volume: {message: "the machine's {driver} volume supports only cold migratio
 why_devices: {message: "a machine with passthrough devices supports only cold migration"}
 why_not_sendable: {message: "the machine's phase is {phase}; live migration requires Running, Paused or Halted"}
 why_edited_volumes: {message: "only cold migration is possible, and it would apply the pending edit of spec.volumes: revert the edit, or accept it with strategy cold"}
-why_own_disk: {message: "the machine's local disk cannot be transferred (strategy cold would delete it): {why}"}
+why_own_disk: {message: "the machine's local disk cannot be transferred, because live migration is not possible: {why}; to migrate without that disk, which deletes it, use kaironctl migrate --strategy cold --discard-disk"}
 why_paused: {message: "machine {machine} is paused, and a cold migration would lose its memory state: to accept that, resume it first"}
 why_target_missing: {message: "node {node} not found"}
 why_target_source: {message: "machine {machine} is already on node {node}"}
