@@ -164,7 +164,8 @@ def pin(pid: int, cpuset: str) -> None:
     cores = parse(cpuset)
     try:
         for thread in Path(f"/proc/{pid}/task").iterdir():
-            os.sched_setaffinity(int(thread.name), cores)
+            with suppress(ProcessLookupError):  # the thread has exited since it was listed
+                os.sched_setaffinity(int(thread.name), cores)
     except OSError as error:
         raise BadRequest(f'cannot pin the machine to cpuset "{cpuset}": {error.strerror}') from None
 
