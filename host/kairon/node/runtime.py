@@ -89,7 +89,9 @@ class Runtime:
     def _open(self) -> aiohttp.ClientSession:
         if self._session is None or self._session.closed:
             timeout = aiohttp.ClientTimeout(total=_TIMEOUT_S, sock_connect=5)
-            self._session = aiohttp.ClientSession(timeout=timeout, connector=aiohttp.TCPConnector(limit=0))
+            self._session = aiohttp.ClientSession(
+                timeout=timeout, connector=aiohttp.TCPConnector(limit=0), raise_for_status=_check_status
+            )
         return self._session
 
     def _headers(self) -> dict[str, str]:
@@ -109,8 +111,6 @@ class Runtime:
             raise ConnectionError(
                 f"kairon-runtime at {self._url} does not respond: {error_line(error)}"
             ) from error
-        if response.status >= HTTPStatus.BAD_REQUEST:
-            raise RuntimeFault(response.status, _reason(response.status, content))
         return orjson.loads(content) if content else None
 
     def command(self, method: str, record: Record) -> str:
@@ -194,8 +194,6 @@ class Runtime:
             async with self._open().request(
                 method, f"{self._url}/v1/{path}", headers=self._headers(), timeout=limit, **options
             ) as response:
-                if not response.ok:
-                    raise RuntimeFault(response.status, _reason(response.status, await response.read()))
                 yield response
         except aiohttp.ClientError as error:
             raise ConnectionError(f"kairon-runtime does not respond: {error_line(error)}") from error
@@ -211,8 +209,9 @@ class Runtime:
                 yield socket
         except aiohttp.WSServerHandshakeError as error:
             raise RuntimeFault(
-                error.status,
-                f"cannot connect to the machine ({path}): kairon-runtime responded with HTTP {error.status}",
+                HTTPStatus.BAD_GATEWAY,
+                f"the response from {url} (HTTP {error.status}) is not a WebSocket handshake: "
+                "check that this is the address of kairon-runtime",
             ) from error
         except aiohttp.ClientError as error:
             raise ConnectionError(f"kairon-runtime does not respond: {error_line(error)}") from error
@@ -221,6 +220,12 @@ class Runtime:
         """Closes the connections."""
         if self._session is not None:
             await self._session.close()
+
+
+async def _check_status(response: aiohttp.ClientResponse) -> None:
+    """Raises RuntimeFault. As a session hook, it also sees the body of a refused WebSocket handshake."""
+    if not response.ok:
+        raise RuntimeFault(response.status, _reason(response.status, await response.read()))
 
 
 def _reason(status: int, content: bytes) -> str:

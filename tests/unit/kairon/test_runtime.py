@@ -15,6 +15,7 @@ import aiohttp
 import pytest
 from tests.unit.controllers.peers import eventually
 
+from kairon.node.runtime import Record, Runtime, RuntimeFault
 from kairon.runtime import console_logs, freezes
 from kairon.runtime.errors import BadRequest, VmmFault
 from kairon.runtime.fake import Fake
@@ -270,3 +271,17 @@ async def test_a_volume_grows_by_whole_sectors_and_never_shrinks(caller, tmp_pat
     for name, size, status in (("data", 1000, 204), ("data", 1, 204), ("other", 5000, 404)):
         await caller.ask("POST", f"{vm}/volumes/expand", {"name": name, "size_bytes": size}, status)
     assert disk.read_bytes() == b"data".ljust(1024, b"\0")
+
+
+@pytest.mark.parametrize(
+    ("token", "reason"), [("secret", "machine ID zo\u00eb not found"), ("wrong", "a valid bearer token")]
+)
+async def test_the_agent_learns_why_a_console_was_refused(caller, tmp_path, token, reason):
+    (tmp_path / "token").write_text(token)
+    runtime = Runtime(f"http://127.0.0.1:{caller.daemon.port}", tmp_path / "token")
+    try:
+        with pytest.raises(RuntimeFault, match=reason):
+            async with runtime.serial(Record(id="zo\u00eb")):
+                pass
+    finally:
+        await runtime.close()
