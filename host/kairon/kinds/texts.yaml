@@ -26,6 +26,8 @@ node_gone: {reason: NodeGone, type: Warning, message: "node {node} not found; if
 fenced: {message: "node {node} was fenced, so the machine can start elsewhere; reason: {reason}"}
 node_reachable: {reason: NodeReady, message: "node {node} and its agent are ready"}
 fixed_after_creation: {message: "the change to {fields} takes effect after the machine is stopped and started (stopping deletes any local disk)"}
+limits_not_applied: {message: "cannot apply spec.resources.limits: {why}"}
+hotplug_failed: {message: "cannot resize the running machine: {why}; revert spec.resources, or make sure that any maxCpu and maxMemory allow the new size, then stop and start the machine (stopping deletes any local disk)"}
 
 # Why a Machine cannot be
 no_resources: {message: "set cpu and memory in spec.resources, or set spec.instanceTypeName"}

@@ -247,9 +247,11 @@ class Machines:
             await self._csi.release(runtime_name(machine))
         status = dict(status_of(machine))
         notes = changed_since(machine, record.request, record.cpu_model) if record.id else []
+        failures = [expansion] if expansion else []
         if record.status == "running":
-            status |= await self._adjust(machine, record, notes)
-        note = words("fixed_after_creation", fields=", ".join(notes)) if notes else expansion
+            status |= await self._adjust(machine, record, notes, failures)
+        pending = [words("fixed_after_creation", fields=", ".join(notes))] if notes else []
+        note = "; ".join(pending + failures)
         if record.request.get("volumes"):
             self._queue.add_after(key_of(machine), _EXPAND_S)
         text = words(ready_text(todo.reason), node=self._context.node, error=record.error)
@@ -322,10 +324,10 @@ class Machines:
         )
         return request_for(machine, parts)
 
-    async def _adjust(self, machine: Obj, record: Record, notes: list[str]) -> Obj:
+    async def _adjust(self, machine: Obj, record: Record, notes: list[str], failures: list[str]) -> Obj:
         """Gives a running machine the limits, CPUs and memory that were changed. Returns what it has now.
 
-        What it cannot be given while it runs is added to `notes`.
+        Fields that need a restart are added to `notes`, and the messages of failed changes to `failures`.
         """
         runtime, status = self._context.runtime, status_of(machine)
         same = status.get("runtimeID") == record.id
@@ -336,6 +338,9 @@ class Machines:
             if limits != (applied or {}):
                 await runtime.post(record, "resources", host_limits(limits))
                 applied = limits
+        except RuntimeFault as error:
+            failures.append(words("limits_not_applied", why=error))
+        try:
             admitted = self._may_run(machine)
             if admitted and (cpus(machine) < has_cpus or memory_mib(machine) < has_mib):
                 notes.append("spec.resources")
@@ -345,7 +350,7 @@ class Machines:
                 answer = await runtime.post(record, "hotplug/memory", {"add_memory_mib": more})
                 has_mib = int(answer["memory_mib"])
         except RuntimeFault as error:
-            notes.append(f"spec.resources ({error})")
+            failures.append(words("hotplug_failed", why=error))
         return {"appliedVCPUs": has_cpus, "appliedMemoryMiB": has_mib, "appliedResourceLimits": applied}
 
     async def _fail(self, machine: Obj, phase: str, error: Exception) -> None:

@@ -1,4 +1,4 @@
-"""Hotplug cannot exceed a MachineQuota."""
+"""Hotplug cannot exceed a MachineQuota, and a change that fails is reported with its cause."""
 
 import asyncio
 
@@ -6,6 +6,7 @@ import pytest
 from tests.unit.kairon.disks import make
 
 from kairon.kinds.tables import QUOTA
+from kairon.node.runtime import RuntimeFault
 
 
 @pytest.fixture
@@ -56,3 +57,23 @@ async def test_a_machine_over_its_quota_is_not_stopped_for_a_cold_migration(limi
 async def test_quantities_may_be_integers(limited):
     await limited.client.patch(QUOTA, "q", {"spec": {"maxTotalCpu": 3}}, "default")
     assert await resize(limited, 3) == (3, 3)
+
+
+async def test_a_failed_limit_neither_advises_a_restart_nor_prevents_hotplug(limited):
+    limited.runtimes["a"].refuses["resources"] = RuntimeFault(501, "no cgroup v2")
+    await limited.change("web", resources={"limits": {"pidsMax": 100}})
+    assert await resize(limited, "2") == (2, 2)
+    status = limited.seen("web")["status"]
+    assert status["message"] == "cannot apply spec.resources.limits: no cgroup v2"
+    assert "appliedResourceLimits" not in status
+    await limited.change("web", resources={"limits": None})
+    await limited.until(lambda: not limited.seen("web")["status"]["message"])
+
+
+async def test_a_failed_hotplug_is_reported_beside_a_pending_change(limited):
+    limited.runtimes["a"].refuses["hotplug/cpu"] = RuntimeFault(502, "no free slot")
+    await limited.change("web", cloudInit={"hostname": "other"})
+    await resize(limited, "2")
+    message = limited.seen("web")["status"]["message"]
+    assert message.startswith("the change to spec.cloudInit takes effect")
+    assert "; cannot resize the running machine: no free slot;" in message
