@@ -109,7 +109,7 @@ def install(loader: Loader, firmware: Firmware, port: Port, wishes: Wishes, scre
             f"The old journal is saved in {result.journal}"
         )
     result.written_bytes = _guarded(
-        lambda: _write(loader, firmware, outdated, old, wishes, screen), wishes, result.journal
+        lambda: _write(loader, firmware, outdated, old, wishes, screen), _interrupted_state(wishes, result)
     )
     result.erased = ["all"] if wishes.erase else [one.name for one in outdated]
     loader.start()
@@ -201,16 +201,20 @@ def _tell_plan(
     screen.say("nothing was written")
 
 
-def _guarded(write: Callable[[], int], wishes: Wishes, saved_journal: str) -> int:
-    """Runs `write`. If it is interrupted, raises a DeviceError that describes the state of the board."""
+def _interrupted_state(wishes: Wishes, result: Result) -> str:
+    """Describes the board after an interruption. An earlier run may already have erased all or part of its journal."""
     if wishes.erase:
-        state = _UNFINISHED_ERASED
-    elif saved_journal:
-        state = (
-            f"{_UNFINISHED}; settings are intact, but the cluster state may now exist only in {saved_journal}"
-        )
-    else:
-        state = f"{_UNFINISHED}; settings and cluster state are intact"
+        return _UNFINISHED_ERASED
+    state = f"{_UNFINISHED}; settings are intact"
+    if files := " or ".join(map(str, journals.saved_files(result.mac))):
+        condition = "" if result.journal else "if an earlier run moved the journal, "
+        return f"{state}, but {condition}the cluster state may now exist only in {files}"
+    name = journals.saved_name(result.mac)
+    return f"{state}, and so is the cluster state unless an earlier run moved it to {name}"
+
+
+def _guarded(write: Callable[[], int], state: str) -> int:
+    """Runs `write`. If it is interrupted, raises a DeviceError that includes the `state` of the board."""
     try:
         return write()
     except KeyboardInterrupt:

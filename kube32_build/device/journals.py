@@ -91,9 +91,19 @@ def _place(loader: Loader) -> Partition:
     return place
 
 
+def saved_name(mac: str) -> Path:
+    """The name of a board's first saved journal. Later ones are numbered."""
+    return Path(f"journal-{mac.replace(':', '')}.img")
+
+
+def saved_files(mac: str) -> list[Path]:
+    """A board's saved journals in the current directory."""
+    return sorted(Path().glob(f"{saved_name(mac).stem}*.img"), key=lambda path: path.stem)
+
+
 def save(image: bytes, mac: str) -> Path:
     """Writes a journal to a new file in the current folder, and returns that. Raises DeviceError."""
-    stem = Path(f"journal-{mac.replace(':', '')}.img")
+    stem = saved_name(mac)
     names = (stem.with_stem(f"{stem.stem}{f'-{number}' if number else ''}") for number in count())
     path = next(name for name in names if not name.exists())
     write_file(path, image)

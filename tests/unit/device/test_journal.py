@@ -88,8 +88,42 @@ def test_an_interrupted_change_of_layout_names_the_saved_journal(run, usb, tmp_p
     usb.plug(chip)
     small = images.write(tmp_path / "small", app_bytes=6000, board="generic-s3-4mb")
     ended = run("flash", "generic-s3-4mb", "--from", small, "--wait", "0")
-    assert ended.code == 5 and "cluster state are intact" not in ended.err
+    assert ended.code == 5 and "so is the cluster state" not in ended.err
     assert "the cluster state may now exist only in journal-f412fa010203.img" in ended.err
+    assert (tmp_path / "journal-f412fa010203.img").read_bytes() == NEW
+
+
+@pytest.mark.parametrize(
+    ("has_new_table", "directory", "message"),
+    [
+        (True, ".", "may now exist only in journal-f412fa010203.img\n"),
+        (True, "small", "unless an earlier run moved it to journal-f412fa010203.img\n"),
+        (False, ".", "may now exist only in journal-f412fa010203.img or journal-f412fa010203-1.img\n"),
+    ],
+    ids=["new table", "another directory", "old table"],
+)
+def test_a_second_interruption_names_the_saved_journal(
+    run, usb, tmp_path, monkeypatch, has_new_table, directory, message
+):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "journal-f412fa0a0b0c.img").write_bytes(OLD)  # from another board
+    table = partitions.binary(partitions.read())
+    chip = new_chip(faults=Faults(vanish_after_blocks=6 if has_new_table else 1))
+    chip.flash[0x8000:0x8C00] = table
+    chip.flash[JOURNAL] = NEW
+    port = usb.plug(chip)
+    small = images.write(tmp_path / "small", board="generic-s3-4mb")
+    command = ("flash", "generic-s3-4mb", "--from", small, "--wait", "0")
+    assert run(*command).code == 5
+    assert (chip.flash[0x8000:0x8C00] != table) == has_new_table
+
+    usb.forget(port)
+    chip.mode, chip.faults = Mode.ROM, Faults(vanish_after_blocks=chip.blocks + 1)
+    usb.plug(chip)
+    monkeypatch.chdir(directory)
+    resumed = run(*command)
+    assert resumed.code == 5
+    assert message in resumed.err
     assert (tmp_path / "journal-f412fa010203.img").read_bytes() == NEW
 
 
