@@ -22,5 +22,7 @@ def told() -> Iterator[None]:
         yield
     except (BoardError, BuildError, PartitionError) as error:
         raise failed(str(error)) from None
+    except BrokenPipeError:  # click exits silently when the reader of the output has exited
+        raise
     except OSError as error:
         raise failed(f"{error.filename}: {error.strerror}" if error.filename else str(error)) from None

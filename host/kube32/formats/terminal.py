@@ -5,6 +5,7 @@ They are written as in JSON (\\u001b), so JSON output keeps its meaning. Binary 
 
 import codecs
 import logging
+import os
 import re
 import sys
 from collections.abc import Iterable
@@ -30,6 +31,15 @@ class _EscapingStream:
     def writelines(self, lines: Iterable[str]) -> None:
         self.write("".join(lines))
 
+    def flush(self) -> None:
+        try:
+            self.unescaped.flush()
+        except BrokenPipeError:
+            if not sys.is_finalizing():
+                raise
+            # No command can catch a failure of the interpreter's last flush, so discard the unread output.
+            os.dup2(os.open(os.devnull, os.O_WRONLY), self.unescaped.fileno())
+
     def __getattr__(self, name: str) -> Any:
         return getattr(self.unescaped, name)
 
@@ -43,7 +53,7 @@ class _OneLineRecord(logging.LogRecord):
 
 
 def escape_output() -> None:
-    """Escapes all further text on stdout and stderr.
+    """Escapes all further text on stdout and stderr, and ignores a broken pipe on them at exit.
 
     Each command calls this first, and whoever replaces a stream calls it again.
     """
