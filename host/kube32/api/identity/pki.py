@@ -267,10 +267,10 @@ def checked_request(pem: str) -> x509.CertificateSigningRequest:
         list(request.subject)
     except (ValueError, UnsupportedAlgorithm, InvalidSignature) as error:
         raise RequestRefused(text.identity.request_malformed()) from error
-    if not signed:
-        raise RequestRefused(text.identity.request_signature())
     if not isinstance(key, ec.EllipticCurvePublicKey) or not isinstance(key.curve, ec.SECP256R1):
         raise RequestRefused(text.identity.request_key())
+    if not signed:
+        raise RequestRefused(text.identity.request_signature())
     return request
 
 

@@ -176,6 +176,16 @@ def test_a_key_of_another_kind_is_refused(authority: pki.Authority) -> None:
             authority.sign_client(csr(RIGHT, key=key), "devkit")
 
 
+def test_an_rsa_request_with_sha1_is_refused_for_its_key(authority):
+    pem = csr(RIGHT, key=rsa.generate_private_key(65537, 2048))
+    der = x509.load_pem_x509_csr(pem.encode()).public_bytes(Encoding.DER)
+    # cryptography neither signs nor verifies requests with SHA-1, so only the algorithm's OID is replaced.
+    sha256_with_rsa, sha1_with_rsa = bytes.fromhex("2a864886f70d01010b"), bytes.fromhex("2a864886f70d010105")
+    request = x509.load_der_x509_csr(der.replace(sha256_with_rsa, sha1_with_rsa))
+    with pytest.raises(pki.RequestRefused, match="P-256"):
+        authority.sign_client(request.public_bytes(Encoding.PEM).decode(), "devkit")
+
+
 NO_REQUEST = "-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----"
 
 
