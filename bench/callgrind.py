@@ -3,6 +3,7 @@
 import re
 import time
 from collections import Counter
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -61,9 +62,10 @@ class Callgrind:
         quiet = 0
         while quiet < 3:
             time.sleep(0.03)
-            states = [
-                path.read_text().rpartition(")")[2] for path in Path(f"/proc/{pid}/task").glob("*/stat")
-            ]
+            states = []
+            for thread in Path(f"/proc/{pid}/task").glob("*"):
+                with suppress(FileNotFoundError, ProcessLookupError):  # it has exited since it was listed
+                    states.append((thread / "stat").read_text().rpartition(")")[2])
             quiet = 0 if any(state.split()[0] in "RD" for state in states) else quiet + 1
 
     def reset(self, pid: int) -> None:
