@@ -41,9 +41,9 @@ _NOT_DRAINED = ("DaemonSet", "Device")
 
 async def remove(cluster: Cluster, name: str, *, drain: bool, timeout_s: float, dry_run: bool) -> None:
     """Raises CliError or ApiError. Nothing is revoked if the drain fails."""
-    has_credential = await _revoke(cluster, name, dry_run=True) is not None
+    planned = await _revoke(cluster, name, dry_run=True)
     node = await presence(cluster, name) if drain else None
-    if not has_credential:
+    if planned is None:
         await cluster.check_node(name)
     removal = _Removal(cluster, name)
     await removal.warn_about_volumes()
@@ -69,15 +69,19 @@ async def remove(cluster: Cluster, name: str, *, drain: bool, timeout_s: float, 
     invitation = ", and so is the token that it joined with" if join_token == "Revoked" else ""
     print(f"node {name} removed: its credentials are revoked{invitation}")
     if join_token == "Rotated":
+        cause = (
+            "the control plane's flash is full, so all join tokens were revoked instead of only this node's"
+            if planned == "Revoked"
+            else "its join token had no expiry and was replaced"
+        )
         print(
-            "its join token had no expiry and was replaced: nodes that have yet to join need a new token "
-            "from kube32-cli node invite\n"
+            f"{cause}: nodes that have yet to join need a new token from kube32-cli node invite\n"
             "if kube32-sim runs this node, the node gets the new token and rejoins at its next start; "
             f"to prevent that: kube32-sim rm {name}"
         )
     elif join_token == "NotStored":
         raise CliError(
-            f"the control plane's flash is full or failing, so the join token of {name} is still valid", 1
+            f"the control plane's flash cannot be written, so the join token of {name} is still valid", 1
         )
 
 

@@ -6,7 +6,7 @@ import signal
 import ssl
 from contextlib import ExitStack, closing, suppress
 from dataclasses import replace
-from itertools import product
+from itertools import count, product
 
 import pytest
 
@@ -146,6 +146,46 @@ def test_a_join_token_without_expiry_is_revoked_under_every_name(own_cluster, ki
     api.node("other", other[0])
     api.node("lost", api.invitation())
     api.node("new", replacement)
+
+
+def fill_journal(api, node):
+    """ConfigMaps use up the capacity, and then a Node, which may use all of the reserve, takes the rest."""
+    path, names = "/api/v1/namespaces/default/configmaps", count()
+    for size in (16384, 1024):
+        code = 201
+        while code == 201:
+            body = {"metadata": {"name": f"filler-{next(names)}"}, "data": {"text": "x" * size}}
+            code, answer = api.send(api.admin, "POST", path, body)
+        assert "StorageFull" in str(answer), answer
+    stored = 0
+    for bit in reversed(range(16)):
+        patch = {"metadata": {"annotations": {"filler": "x" * (stored + 2**bit)}}}
+        code, answer = api.send(api.admin, "PATCH", f"{NODES}/{node}", patch, "application/merge-patch+json")
+        assert code == 200 or "StorageFull" in str(answer), answer
+        stored += 2**bit if code == 200 else 0
+
+
+@pytest.mark.parametrize("control_plane_kind", ["firmware"], indirect=True)
+def test_a_full_flash_does_not_keep_an_invitation_valid(own_cluster):
+    api = Issuer(own_cluster, "--enable-flash")
+    invitation = api.invitation()
+    lost, other = api.node("lost", invitation), api.node("other", invitation)
+    # Removing a taint later would free space in the journal.
+    own_cluster.until(
+        "control has no taints", lambda: not api.json("GET", f"{NODES}/control")["spec"].get("taints")
+    )
+    fill_journal(api, "other")
+    printed, _ = remove(api, "lost", "--no-drain")
+    assert "flash is full, so all join tokens were revoked" in printed
+    for is_rebooted in (False, True):
+        for credential in (*lost, invitation):
+            assert api.send(credential, "POST", JOIN_PATH, tls_join_body("lost"))[0] == 401
+        assert [api.send(credential, "GET", SERVICES)[0] for credential in other] == [200, 200]
+        if not is_rebooted:
+            own_cluster.processes["control"].stop(signal.SIGKILL)
+            api.boot()
+    api.json("DELETE", "/api/v1/namespaces/default/configmaps/filler-0")
+    api.node("lost", api.invitation())
 
 
 @pytest.mark.both_control_planes

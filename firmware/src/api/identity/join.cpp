@@ -205,15 +205,16 @@ bool revoke_invitation(Records &revoked, int64_t expires_s, std::string_view nod
     return !revoked.store(decimal(expires_s), make_json("{node:$}", node));
 }
 
-// Returns status.joinToken. A token without expiry has no identity, so it is revoked by rotation.
+// Returns status.joinToken. A token without expiry has no identity, so it is revoked by rotation. So is an
+// invitation when the flash is full: rotation replaces a record of the same size, which needs no free space.
 const char *revoke_join_token(Credentials &credentials, std::string_view node, bool is_dry_run) {
     if (!credentials.proof_of(node).empty()) {
         return "None";
     }
-    if (const int64_t invitation = credentials.nodes.all()[node]["invitation"].integer()) {
-        return is_dry_run || revoke_invitation(credentials.revoked_invitations, invitation, node)
-                   ? "Revoked"
-                   : "NotStored";
+    const int64_t invitation = credentials.nodes.all()[node]["invitation"].integer();
+    if (invitation != 0 &&
+        (is_dry_run || revoke_invitation(credentials.revoked_invitations, invitation, node))) {
+        return "Revoked";
     }
     return is_dry_run || !credentials.rotate_join_token() ? "Rotated" : "NotStored";
 }
@@ -228,7 +229,7 @@ Answer revoke_node(Call &call) {
         return Failure(404, say(text::identity::node_unknown, call.name))
             .with_details(make_json("{name:$,group:'kube32.io',kind:'nodecredentials'}", call.name));
     }
-    // The join token goes first, because the record names it. A full flash must not keep the node valid.
+    // The join token goes first, because the record names it. A failed write must not keep the node valid.
     const char *join_token = revoke_join_token(credentials, call.name, call.dry_run);
     if (!call.dry_run) {
         K32_TRY(store_node(call.cluster, call.name, Value::none()));
