@@ -97,7 +97,7 @@ _COLUMNS: dict[str, tuple[tuple[str, str], ...]] = {
 }
 # What a power state does to what the guest has written onto its own disk.
 _KEEPS = {
-    "Stopped": "its local disk, if any, will be deleted (in future, use kaironctl halt to keep it)",
+    "Stopped": "its local disk, if any, will be deleted (unlike with kaironctl halt)",
     "Halted": "its local disk is kept",
     "Paused": "its memory is kept, and still counts against quotas and node capacity",
     "Running": "",
@@ -287,7 +287,7 @@ async def set_power(cluster: Cluster, name: str, power: str, wait_s: float) -> i
     """Asks for a power state."""
     machine = await cluster.machine(name)
     if power == "Paused" and status_of(machine).get("phase") not in ("Running", "Paused"):
-        raise CtlError(f"machine {name} is not running: start it before you pause it")
+        raise CtlError(f"machine {name} is not running: run kaironctl start {name} before you pause it")
     if power == "Halted" and not status_of(machine).get("runtimeID"):
         raise CtlError(
             f"machine {name} is stopped or has not started yet, so it has no local disk to keep: "

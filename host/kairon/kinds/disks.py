@@ -64,7 +64,9 @@ def copy(source: Path, target: Path) -> None:
         # The lock ends with its process, so what that has left behind is written again.
         fcntl.flock(draft, fcntl.LOCK_EX | fcntl.LOCK_NB)
         if not path.exists() or not os.path.samestat(path.stat(), os.fstat(draft.fileno())):
-            raise BlockingIOError(errno.EAGAIN, "another process has just copied the disk", str(target))
+            raise BlockingIOError(
+                errno.EAGAIN, "another process copied the disk at the same time", str(target)
+            )
         if target.exists():
             path.unlink()
             return

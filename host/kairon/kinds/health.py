@@ -89,7 +89,8 @@ class Health:
             await web.TCPSite(self._runner, host, port).start()
         except OSError as error:
             _LOG.warning(
-                "cannot serve /healthz and /metrics on port %s of %s: %s; see --health-port",
+                "cannot serve /healthz and /metrics on port %s of %s: %s; "
+                "choose another --health-port, or 0 to disable them",
                 port,
                 host,
                 error.strerror,

@@ -33,12 +33,12 @@ def rules_of(policy: Obj) -> Obj:
     spec = spec_of(policy)
     given = spec["policy"]
     if not spec.get("machineName") and "selector" not in spec:
-        raise ValueError("spec.machineName or spec.selector is required, so no machine is selected")
+        raise ValueError("spec.machineName or spec.selector is required to select machines")
     if spec.get("cnp"):
-        raise ValueError("spec.cnp is not supported")
+        raise ValueError("spec.cnp is not supported: put the rules in spec.policy")
     for field in _UNSUPPORTED:
         if given.get(field):
-            raise ValueError(f"spec.policy.{field} is not supported")
+            raise ValueError(f"spec.policy.{field} is not supported: remove it")
     return {
         "name": name_of(policy),
         "audit": bool(given.get("auditMode")),

@@ -172,7 +172,9 @@ def move(kind: str, phase: str, event: str) -> Move:
     try:
         return moves(kind)[phase, event]
     except KeyError:
-        raise LookupError(f"{kind} in phase {phase} has no transition for event {event!r}") from None
+        raise LookupError(
+            f"internal error: {kind} in phase {phase} has no transition for event {event!r}"
+        ) from None
 
 
 def moved(obj: Obj, event: str, /, **values: object) -> Obj:

@@ -19,7 +19,7 @@ ready_held: {reason: MigrationUnderWay, message: "the machine will be deleted wh
 expired: {reason: Expired, message: "deleting the machine, because spec.ttlSeconds has expired"}
 scheduled: {reason: Scheduled, message: "assigned to node {node}"}
 unscheduled: {reason: Unschedulable, type: Warning, message: "{why}"}
-over_quota: {reason: QuotaExceeded, type: Warning, message: "quota {quota} exceeded: the namespace would use {used} {what}, and the limit is {most}"}
+over_quota: {reason: QuotaExceeded, type: Warning, message: "quota {quota} exceeded: the namespace would use {used} {what}, and the limit is {most}; stop or shrink a machine, or raise the MachineQuota"}
 node_unreachable: {reason: NodeNotReady, type: Warning, message: "node {node} is not ready; the machine may still be running there, so it is not restarted elsewhere; if the node is powered off, use kaironctl fence"}
 agent_silent: {reason: AgentLivenessStale, type: Warning, message: "the agent of node {node} is not responding; the machine may still be running there; check that kairon-node is running on the node and can reach the API server"}
 node_gone: {reason: NodeGone, type: Warning, message: "node {node} not found; if it is powered off, use kaironctl fence to start the machine elsewhere"}
@@ -33,7 +33,7 @@ hotplug_failed: {message: "cannot resize the running machine: {why}; revert spec
 no_resources: {message: "set cpu and memory in spec.resources, or set spec.instanceTypeName"}
 bad_quantity: {message: "{field} {value!r} is not a positive quantity such as {example}"}
 no_disk: {message: "the machine has nothing to boot from: set spec.image.path, spec.image.source.httpURL, spec.image.catalogName, spec.runtime.kernel or spec.volumes"}
-no_instance_type: {message: "MachineInstanceType {name} not found"}
+no_instance_type: {message: "MachineInstanceType {name} not found: create it, or correct spec.instanceTypeName"}
 image_missing: {message: "image {path} not found on node {node}: add it to the node's image directory (kairon-node --images)"}
 image_outside: {message: "image {path!r} is outside the node's image directory: copy the file into the directory (kairon-node --images) and use its relative path"}
 image_linked: {message: "image {path!r} is a symbolic link to {place}, outside the node's image directory: copy the file into the directory"}
@@ -41,15 +41,15 @@ image_digest: {message: "image {path} has the digest {found}, not {wanted}: repl
 image_no_digest: {message: "image {url} is downloaded, so it requires a checksum: set spec.image.digest to sha256:DIGEST"}
 image_download: {message: "cannot download image {url}: {error}"}
 image_fetching: {message: "the image is being downloaded from {url}"}
-claim_missing: {message: "PersistentVolumeClaim {name} not found"}
+claim_missing: {message: "PersistentVolumeClaim {name} not found: create it in the machine's namespace, or correct spec.volumes"}
 claim_elsewhere: {message: "node {node} has no storage for unbound PVCs: start kairon-node with --claims"}
 claim_not_here: {message: "the disk of PersistentVolumeClaim {name} was created by node {other} and is not visible on node {node}: either the disk file was deleted, or the nodes do not share its storage (the kairon-node --claims directory, or the PersistentVolume if the disk is on one)"}
-claim_source: {message: "the PVC's data source, {kind} {name}, does not exist or is not a VolumeSnapshot"}
+claim_source: {message: "the PVC's data source, {kind} {name}, does not exist or is not a VolumeSnapshot: recreate the PVC from an existing VolumeSnapshot"}
 claim_bound: {message: "PersistentVolumeClaim {name} is bound to volume {volume} (driver: {driver}), which Kairon cannot attach: {why}"}
 claim_provisioned: {message: "PersistentVolumeClaim {name} is being provisioned by driver {driver}, and is not bound yet"}
-claim_deleting: {message: "PersistentVolumeClaim {name} is being deleted"}
+claim_deleting: {message: "PersistentVolumeClaim {name} is being deleted: use another PVC in spec.volumes"}
 claim_not_expanded: {message: "cannot resize the disks to match their PersistentVolumeClaims: {why}"}
-claim_size: {message: "PersistentVolumeClaim {name} has no storage request (spec.resources.requests.storage)"}
+claim_size: {message: "PersistentVolumeClaim {name} has no storage request: recreate it with spec.resources.requests.storage"}
 fields_ignored: {reason: FieldsIgnored, type: Warning, message: "these fields have no effect when spec.network.mode is user: {fields}"}
 needs_network_mode: {message: "spec.network.{field} requires spec.network.mode to be {mode}"}
 tap_no_address: {message: "the machine has no tap address: stop it, then start it (stopping deletes any local disk)"}
@@ -62,11 +62,11 @@ cilium_disabled: {message: "Cilium sync is disabled: start kairon-controller wit
 cilium_missing: {message: "the CiliumNetworkPolicy CRD is not installed: install Cilium, or set spec.cilium.sync to false"}
 cilium_foreign: {message: "CiliumNetworkPolicy {name} exists and does not belong to this policy: delete it, or recreate this policy under another name"}
 cilium_partial: {message: "the CiliumNetworkPolicy omits {fields}, which it cannot express; a policy in audit mode gets no CiliumNetworkPolicy"}
-not_offered: {message: "{field} is not supported by this node's runtime"}
+not_offered: {message: "{field} is not supported by this node's runtime: remove the field"}
 devices_missing: {message: "ResourceClaim {name} is not allocated or does not exist: Kubernetes allocates a claim only when a Pod that references it is scheduled; check the claim's name, and create such a Pod"}
-device_elsewhere: {message: "the devices of ResourceClaim {name} are not on node {node}"}
+device_elsewhere: {message: "the devices of ResourceClaim {name} are not on node {node}: run the machine on the node where the claim is allocated"}
 device_no_address: {message: "device {device} of ResourceClaim {name} has no attribute {attribute} in a ResourceSlice: annotate the claim with kairon.zyvor.dev/vfio-bdf=PCI_ADDRESS, such as 0000:3b:00.0"}
-device_refused: {message: "PCI device {address} of ResourceClaim {name} is not in the node's --vfio-allow list"}
+device_refused: {message: "PCI device {address} of ResourceClaim {name} is not allowed on this node: add it to kairon-node --vfio-allow"}
 console_named_users: {message: "machine {machine} is restricted by the annotation kairon.zyvor.dev/console-allowed-users, and this node cannot identify the caller: remove the annotation, and restrict access with RBAC"}
 
 # Placement: each reason is counted over the nodes
@@ -129,7 +129,7 @@ why_not_sendable: {message: "the machine's phase is {phase}; live migration requ
 why_edited_volumes: {message: "only cold migration is possible, and it would apply the pending edit of spec.volumes: revert the edit, or accept it with strategy cold"}
 why_own_disk: {message: "the machine's local disk cannot be transferred, because live migration is not possible: {why}; to migrate without that disk, which deletes it, use kaironctl migrate --strategy cold --discard-disk"}
 why_paused: {message: "machine {machine} is paused, and a cold migration would lose its memory state: to accept that, resume it first"}
-why_target_missing: {message: "node {node} not found"}
+why_target_missing: {message: "node {node} not found: see kubectl get nodes"}
 why_target_source: {message: "machine {machine} is already on node {node}"}
 why_post_copy: {message: "mode post-copy is not supported, because it cannot be rolled back: set spec.mode to pre-copy"}
 why_network: {message: "migrationNetwork {network} is not supported: migrations use the nodes' addresses; remove spec.migrationNetwork"}
@@ -152,25 +152,26 @@ restore_made: {reason: RestoreMade, message: "PersistentVolumeClaim {claim} was 
 restore_failed: {reason: RestoreFailed, type: Warning, message: "{why}"}
 why_no_snapshot: {message: "MachineSnapshot {snapshot} not found"}
 why_snapshot_not_ready: {message: "MachineSnapshot {snapshot} is not ready"}
-why_saved_gone: {message: "VolumeSnapshot {name}, which held the snapshot's data, was deleted"}
+why_saved_gone: {message: "VolumeSnapshot {name}, which held the snapshot's data, was deleted, so this snapshot cannot be restored; use or take another one"}
 why_which_volume: {message: "MachineSnapshot {snapshot} has the volumes {volumes}: delete this MachineSnapshotRestore and create it again with one of them in spec.volumeName (kaironctl restore --volume)"}
 why_claim_exists: {message: "PersistentVolumeClaim {claim} already exists: create a new MachineSnapshotRestore with another spec.targetClaimName (kaironctl restore --target-claim)"}
 
 # Emptying nodes
 evacuation: {reason: Evacuating, message: "node {node} is cordoned; migrating the machine to another node"}
-evacuation_held: {reason: EvacuationHeld, type: Warning, message: "node {node} is cordoned, but MachineDisruptionBudget {budget} currently allows no disruption"}
+evacuation_held: {reason: EvacuationHeld, type: Warning, message: "node {node} is cordoned, but MachineDisruptionBudget {budget} currently allows no disruption; the machine will be migrated when the budget allows it"}
 
 # Live migration, at the source
 migration_waits: {message: "node {node} is retrying a step of the migration: {why}"}
-why_no_address: {message: "cannot reach the agent of node {target}, because the Node has no InternalIP"}
+why_no_address: {message: "cannot reach the agent of node {target}, because the Node has no InternalIP in status.addresses: check its kubelet, or its kairon-node --address"}
 why_saved_states: {message: "a live migration would lose the machine's saved VM states ({tags}): to accept that, start a new migration with kaironctl migrate --discard-saved-states (spec.discardSavedStates)"}
+why_vm_not_sendable: {message: "the VM on the source node is not running, paused or halted (runtime status: {status}): start a new migration when kaironctl get machines shows the machine as Running"}
 why_refused: {message: "node {target} rejected the machine: {why}"}
 why_silent: {message: "node {target} does not respond: {why}"}
 why_stuck: {message: "node {target} has accepted no data for {limit} s: check that node and the network to it, then start a new migration"}
 why_broken: {message: "the transfer failed: {why}"}
 why_not_loaded: {message: "the transfer finished, but node {target} did not load the machine (last status: {why})"}
 why_recovered: {message: "manual recovery returned the machine to its source node"}
-recovery_no_reason: {message: "spec.recovery.reason is required"}
+recovery_no_reason: {message: "spec.recovery.reason is required: state why the action is safe (kaironctl recover --reason)"}
 recovery_other_diagnosis: {message: "{action} requires both spec.recovery.acknowledgedDiagnosis (--diagnosis) and the current diagnosis to be {needed} (the current one is {found}): review status.recovery"}
 recovery_refused: {message: "node {target} rejected the recovery action: {why}; review status.recovery, and change the action if it no longer applies"}
 recovery_unable: {message: "node {target} cannot perform the recovery action ({why}); check that kairon-runtime is running there"}

@@ -75,7 +75,8 @@ class BoundVolumes:
             if not (place.exists() and place.is_dir() != is_block(volume)):
                 kind = "block device" if is_block(volume) else "directory"
                 raise Impossible(
-                    f"{driver} volume {name_of(volume)}: node {self._options.node} has no {kind} {place}"
+                    f"{driver} volume {name_of(volume)}: node {self._options.node} has no {kind} {place}; "
+                    "create it there, or use a PersistentVolume with the correct path and node affinity"
                 )
             path = str(place if is_block(volume) else await self._image(place / _DISK, claim))
         return {"path": path, "claim": name_of(claim), "driver": driver}
@@ -91,12 +92,12 @@ class BoundVolumes:
                 "check that the PersistentVolume exists and that kairon-node may read it"
             )
         if source.get("readOnly") or spec["accessModes"] == ["ReadOnlyMany"]:
-            return "it is read-only"
+            return "it is read-only, and machines need writable volumes"
         if "iscsi" in spec and not is_block(volume):
             return "an iSCSI volume needs volumeMode: Block"
         for field in ("chapAuthSession", "chapAuthDiscovery", "portals", "initiatorName"):
             if source.get(field):
-                return f"iscsi.{field} is not supported"
+                return f"iscsi.{field} is not supported; use a PersistentVolume without it, or a CSI driver"
         node = await self._client.get("Node", self._options.node)
         return "" if reaches(volume, node) else f"its node affinity excludes node {self._options.node}"
 

@@ -24,7 +24,7 @@ def _parameter(request: web.Request, name: str) -> str:
         raise RuntimeFault(
             400,
             f'the image {name} "{value}" does not match the pattern {_FORMS[name]}; '
-            "an image is added with kaironctl image add NODE NAME URL#sha256:DIGEST",
+            "to add an image, run kaironctl image add NODE NAME URL#sha256:DIGEST",
         )
     return value
 

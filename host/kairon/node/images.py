@@ -108,7 +108,9 @@ class Images:
                         found.update(block)
                         await asyncio.to_thread(file.write, block)
             if f"sha256:{found.hexdigest()}" != digest:
-                raise ValueError(f"its digest is sha256:{found.hexdigest()}, not {digest}")
+                raise ValueError(
+                    f"its digest is sha256:{found.hexdigest()}, not {digest}; check the URL and the expected digest"
+                )
             draft.chmod(0o444)
             await asyncio.to_thread(commit_file, draft, path)
         finally:

@@ -212,7 +212,7 @@ class Move:
             machine = self._context.machines.items.get(machine_of(self.migration))
             if machine is None or is_deleting(machine):
                 raise Stays("cancelled")
-            raise Stays("failed", words("why_not_sendable", phase=record.status))
+            raise Stays("failed", words("why_vm_not_sendable", status=record.status))
         if not entry.runtime and not spec.get("discardSavedStates"):
             await self._refuse_saved_states(record)
         entry = entry.model_copy(update={"runtime": record.id})

@@ -83,7 +83,11 @@ class Relay:
         machine = await context.client.find(MACHINE, name, request.match_info["namespace"])
         await self._authorize(request, None if route.admin else machine)
         if machine is None or spec_of(machine).get("nodeName") != context.node:
-            raise _Refused(409, f"machine {name} was deleted or is no longer on node {context.node}")
+            raise _Refused(
+                409,
+                f"machine {name} was deleted or is no longer on node {context.node}: "
+                "see kaironctl get machines, and retry if it has migrated",
+            )
         if annotation(machine, NAMES.ann_console_users) and not route.admin:
             raise _Refused(403, words("console_named_users", machine=name))
         if route.name == "vnc" and not context.options.vnc:
@@ -98,7 +102,9 @@ class Relay:
         if route.name == "sandbox-http":
             return await self._proxy(request, machine, record)
         if route.name == "vnc" and record.request.get("sandbox"):
-            raise _Refused(409, f"machine {name} is a sandbox, which has no VNC console")
+            raise _Refused(
+                409, f"machine {name} is a sandbox, which has no VNC console: use kaironctl console {name}"
+            )
         if route.target == EXEC:
             return web.json_response(
                 await context.runtime.post(record, EXEC, orjson.loads(await request.read()))
@@ -118,9 +124,11 @@ class Relay:
                 "or set sandboxes.httpProxy=true in the Helm chart",
             )
         if not record.request.get("sandbox"):
-            raise _Refused(409, f"machine {name} is not a sandbox")
+            raise _Refused(409, f"machine {name} is not a sandbox, and the HTTP proxy serves only sandboxes")
         if port not in map(str, (spec_of(machine).get("sandbox") or {}).get("httpProxyPorts") or []):
-            raise _Refused(403, f"port {port} is not in spec.sandbox.httpProxyPorts of machine {name}")
+            raise _Refused(
+                403, f"port {port} is not in spec.sandbox.httpProxyPorts of machine {name}: add it there"
+            )
         if record.status != "running":
             raise _Refused(409, f"machine {name} is {record.status}: run kaironctl start {name}")
         async with context.runtime.serial(record, f"sandbox-http?port={port}") as guest:

@@ -196,7 +196,9 @@ class Runtime:
             ) as response:
                 yield response
         except aiohttp.ClientError as error:
-            raise ConnectionError(f"kairon-runtime does not respond: {error_line(error)}") from error
+            raise ConnectionError(
+                f"kairon-runtime at {self._url} does not respond: {error_line(error)}"
+            ) from error
 
     @asynccontextmanager
     async def serial(
@@ -214,7 +216,9 @@ class Runtime:
                 "check that this is the address of kairon-runtime",
             ) from error
         except aiohttp.ClientError as error:
-            raise ConnectionError(f"kairon-runtime does not respond: {error_line(error)}") from error
+            raise ConnectionError(
+                f"kairon-runtime at {self._url} does not respond: {error_line(error)}"
+            ) from error
 
     async def close(self) -> None:
         """Closes the connections."""
@@ -233,4 +237,4 @@ def _reason(status: int, content: bytes) -> str:
         reason = orjson.loads(content).get("error")
     except (orjson.JSONDecodeError, AttributeError):
         reason = content.decode("utf-8", "replace").strip()[:500]
-    return str(reason or f"kairon-runtime responded with HTTP {status}")
+    return str(reason or f"kairon-runtime responded with HTTP {status} and no reason: see its log")

@@ -37,7 +37,8 @@ class LiveMigrations:
             for entry in self._means.journal.all():
                 if entry.uid not in self._moves:
                     _LOG.warning(
-                        "migration %s was force-deleted; resolving it from the journal", entry.migration
+                        "migration %s was force-deleted; completing or rolling it back from the node's journal",
+                        entry.migration,
                     )
                     self._begin(removed(entry, self._context.node), gone=True)
             await asyncio.Event().wait()

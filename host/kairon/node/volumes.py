@@ -112,7 +112,7 @@ class Volumes:
                 raise Impossible(words("claim_source", kind=kind, name=name)) from None
             raise
         if not status_of(snapshot).get("readyToUse"):
-            raise NotYet(f"VolumeSnapshot {name} is not ready")
+            raise NotYet(f"waiting for VolumeSnapshot {name}, which is not ready")
         try:
             await asyncio.to_thread(disks.copy, disks.snapshot_of(self._folder, snapshot), path)
         except BlockingIOError:

@@ -110,7 +110,7 @@ class Journal(Generic[E]):
                 entry = kind.model_validate_json(path.read_bytes())
                 self._entries[entry.id] = entry
             except (ValidationError, ValueError) as error:
-                _LOG.error("ignoring the invalid journal entry %s: %s", path, error)
+                _LOG.error("ignoring the invalid migration journal entry %s: %s", path, error)
         self._fill_reserve()
 
     def get(self, identity: str) -> E | None:

@@ -89,7 +89,7 @@ class PeerServer:
     async def _prepare(self, request: web.Request) -> web.Response:
         body = await _json(request)
         if not isinstance(body, dict) or set(body) != {"session"}:
-            raise Refused(400, "the body must have exactly one field, session")
+            raise Refused(400, "the request body must be a JSON object whose only field is session")
         try:
             session = Session.model_validate(body["session"])
         except ValidationError as error:
@@ -102,7 +102,7 @@ class PeerServer:
                 f"check the address of node {session.targetNode}",
             )
         if session.sourceNode == self._node:
-            raise Refused(400, "source and target are the same node")
+            raise Refused(400, "the migration's source and target are the same node")
         _check(request, session)
         new, session = await _whole(self.prepare(session))
         return web.json_response(session.answer(), status=201 if new else 200)
@@ -116,7 +116,9 @@ class PeerServer:
                 if known.identity != session.identity:
                     raise Refused(409, f"migration ID {session.id} is already used by another migration")
                 if known.phase not in (Phase.PREPARED, Phase.UNSUPPORTED):
-                    raise Refused(409, f"migration {session.id} is {known.phase} on the target")
+                    raise Refused(
+                        409, f"cannot prepare migration {session.id}: it is {known.phase} on the target"
+                    )
                 return False, known
             self.journal.put(session.model_copy(update={"phase": Phase.PREPARING, "createdAt": now()}))
             try:
@@ -126,7 +128,10 @@ class PeerServer:
                     raise
                 answer = {"transferSupported": False, "reason": str(fault)}
             if answer.get("transferSupported") and not answer.get("endpoint"):
-                raise Refused(502, "the migration adapter returned no endpoint")
+                raise Refused(
+                    502,
+                    "the migration adapter returned no endpoint for the transfer: see the log of kairon-runtime",
+                )
             words = ("transferSupported", "endpoint", "backend", "reason", "dataPlaneEncrypted")
             phase = Phase.PREPARED if answer.get("transferSupported") else Phase.UNSUPPORTED
             found = {name: answer[name] for name in words if name in answer}
@@ -159,7 +164,9 @@ class PeerServer:
                 await self._check_loaded(session.id)
                 session = self._write(session, Phase.COMMITTING, mayHaveRun=True)
             if session.phase != Phase.COMMITTING:
-                raise Refused(409, f"migration {session.id} is {session.phase} on the target")
+                raise Refused(
+                    409, f"cannot commit migration {session.id}: it is {session.phase} on the target"
+                )
             await self._resume(session.id)
             return self._write(session, Phase.COMMITTED)
 
@@ -178,13 +185,15 @@ class PeerServer:
             return
         status = (await self._adapter.arrival(identity))["status"]
         if status != "paused":
-            raise Refused(409, f"the target has not loaded the guest: its machine is {status}")
+            raise Refused(
+                409, f"the target has not loaded the guest: its runtime status is {status}, not paused"
+            )
 
     def _write(self, session: Session, phase: Phase, **more: Any) -> Session:
         session = session.model_copy(update={"phase": phase, **more})
         self.journal.put(session)
         if phase != Phase.COMMITTING:  # the guest is paused
-            _LOG.info("migration %s of machine %s is %s", session.id, session.machine, phase)
+            _LOG.info("migration %s of machine %s entered phase %s", session.id, session.machine, phase)
         return session
 
     async def _on_abort(self, request: web.Request) -> web.Response:
@@ -207,7 +216,7 @@ class PeerServer:
                 targetNode=self._node,
             )
         except ValidationError:
-            raise Refused(400, "invalid migration ID") from None
+            raise Refused(400, "invalid migration ID in the request path") from None
 
     async def abort(self, session: Session, force: bool = False) -> Session:
         """Forgets the guest. Answers when its process is gone. Raises Refused if it runs here, unless `force`."""
@@ -219,7 +228,8 @@ class PeerServer:
                 session = self._write(session, Phase.COMMITTED)
             if session.phase == Phase.COMMITTED and not force:
                 raise Refused(
-                    409, f"the guest of migration {session.id} is already running on node {self._node}"
+                    409,
+                    f"cannot abort migration {session.id}: its guest is already running on node {self._node}",
                 )
             await self._adapter.abort(session.id, force)
             return self._write(session, Phase.ABORTED)
@@ -311,7 +321,7 @@ class PeerServer:
             try:
                 self.journal.drop_old(over)
             except OSError as error:
-                _LOG.warning("cannot delete old journal entries: %s", files.why(error))
+                _LOG.warning("cannot delete old migration journal entries: %s", files.why(error))
             for identity in set(self._locks) - {session.id for session in self.journal.all()}:
                 if not self._locks[identity].locked():
                     del self._locks[identity]
@@ -352,7 +362,7 @@ async def _json(request: web.Request) -> Any:
         return {}
     with suppress(ValueError):
         return await request.json()
-    raise Refused(400, "the body is not JSON")
+    raise Refused(400, "the request body is not JSON")
 
 
 @web.middleware

@@ -137,7 +137,7 @@ class FakeGuest:
             said = base64.b64encode(f"{self.state['said']}\n".encode()).decode()
             return {"exited": True, "exitcode": 0, "out-data": said}
         if command.startswith("guest-file"):
-            raise NotOffered("a simulated guest has no files")
+            raise NotOffered("a simulated guest (kairon-runtime --vmm fake) has no files")
         if command.startswith("guest-fsfreeze"):
             verb = command.removeprefix("guest-fsfreeze-")
             if verb == "status":

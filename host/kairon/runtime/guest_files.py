@@ -57,7 +57,9 @@ async def write(channel: Channel, path: str, content: AsyncIterable[bytes]) -> N
                 if (await channel.ask_agent("guest-file-write", arguments, agent.PATIENCE_S))["count"] != len(
                     piece
                 ):
-                    raise VmmFault(f"cannot write {path}: the guest accepted only part of the data")
+                    raise VmmFault(
+                        f"cannot write {path}: the guest accepted only part of the data; check its free disk space"
+                    )
             await channel.ask_agent("guest-file-flush", file, agent.PATIENCE_S)
         await shell('sync && mv -f "$2" "$1" && sync')
     except BaseException:

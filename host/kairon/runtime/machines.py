@@ -128,11 +128,15 @@ class Machines:
                 held.record.unclaimed = unclaimed
         if known is not None:
             if known.record.request != request:
-                raise Conflict(f"machine {request.name} already exists with a different configuration")
+                raise Conflict(
+                    f"machine {request.name} already exists with a different configuration: "
+                    "delete it, or use another name"
+                )
             async with known.lock:  # still being made: its maker's answer is awaited
                 if known.gone:
                     raise VmmFault(
-                        f"machine {request.name} was deleted, or a concurrent request to create it failed"
+                        f"machine {request.name} was deleted, or a concurrent request to create it failed: "
+                        "send the request again"
                     )
             return known, False
         async with held.lock:
@@ -153,7 +157,10 @@ class Machines:
         """Turns a running, unclaimed machine into the one of `request`. Raises Conflict if that name is taken."""
         record = held.record
         if request.name in self._by_name:
-            raise Conflict(f"machine {request.name} already exists with a different configuration")
+            raise Conflict(
+                f"machine {request.name} already exists with a different configuration: "
+                "delete it, or use another name"
+            )
         del self._by_name[record.request.name]
         record.request, record.wanted, record.unclaimed = request, "running", False
         record.created_at = records.now()
@@ -195,10 +202,15 @@ class Machines:
         async with self.changing(held):
             if held.status not in ("stopped", "failed"):
                 if tag:
-                    raise Conflict(f"machine {held.record.request.name} is {held.status}; stop it first")
+                    raise Conflict(
+                        f"machine {held.record.request.name} is {held.status}; "
+                        "stop it first to start it from a saved state"
+                    )
                 return
             if tag and tag not in await self.vmm.saved(held.record, held.folder):
-                raise NotFound(f"machine {held.record.request.name} has no saved state {tag}")
+                raise NotFound(
+                    f"machine {held.record.request.name} has no saved state {tag}: see kaironctl state list"
+                )
             await self._start(held, tag)
             if tag:
                 self._spawn(_set_clock, held)
@@ -207,7 +219,9 @@ class Machines:
         """Returns a machine to a saved state. It is one change, so nobody can boot it between stop and start."""
         async with self.changing(held):
             if tag not in await held.live.snapshots():
-                raise NotFound(f"machine {held.record.request.name} has no saved state {tag}")
+                raise NotFound(
+                    f"machine {held.record.request.name} has no saved state {tag}: see kaironctl state list"
+                )
             await self._stop(held, 0)
             await self._start(held, tag)
             self._spawn(_set_clock, held)
@@ -425,7 +439,10 @@ async def _set_clock(held: Held) -> None:
 
 def _check_cpuset(request: VmRequest) -> None:
     if request.cpuset and not parse(request.cpuset) <= os.sched_getaffinity(0):
-        raise NotOffered(f'cpuset "{request.cpuset}" includes cores that are not available on this node')
+        raise NotOffered(
+            f'cpuset "{request.cpuset}" includes cores that are not available on this node: '
+            "correct spec.resources.cpuSet, or the node label kairon.zyvor.dev/pinnable-cpus"
+        )
 
 
 def _is_identity(name: str) -> bool:

@@ -109,7 +109,7 @@ class Migrations:
     async def prepare(self, session: Session) -> dict[str, Any]:
         """Makes the machine that waits for the guest. What cannot be done here is no error but a reason."""
         if session.hardware is None:
-            raise Unprocessable("session.hardware is required to create an identical machine")
+            raise Unprocessable("session.hardware is required to recreate the machine on the target")
         if session.hardware.request.name != session.name:
             raise Unprocessable(
                 f"session.hardware describes machine {session.hardware.request.name}, not {session.name}"
@@ -251,10 +251,16 @@ class Migrations:
                 )
             if record.hold is not None:
                 if record.hold.session != session.id:
-                    raise Conflict(f"machine {session.name} is locked by migration {record.hold.session}")
+                    raise Conflict(
+                        f"machine {session.name} is locked by migration {record.hold.session}; "
+                        "retry when that migration has finished"
+                    )
                 return self._progress(held)
             if held.status not in MOVES:
-                raise Conflict(f"machine {session.name} cannot migrate while it is {held.status}")
+                raise Conflict(
+                    f"machine {session.name} cannot migrate while it is {held.status}; "
+                    "retry when it is running"
+                )
             record.hold = Hold(
                 session=session.id,
                 role="source",

@@ -83,7 +83,9 @@ class Operations:
         held, tag = self._held(request), read(Tag, await body(request)).tag
         async with self._machines.changing(held):
             if tag not in await held.live.snapshots():
-                raise NotFound(f"machine {held.record.request.name} has no saved state {tag}")
+                raise NotFound(
+                    f"machine {held.record.request.name} has no saved state {tag}: see kaironctl state list"
+                )
             await held.live.delete_snapshot(tag)
         return web.json_response(held.answer())
 

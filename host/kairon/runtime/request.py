@@ -181,10 +181,13 @@ class VmRequest(Strict):
     @model_validator(mode="after")
     def _fits(self) -> "VmRequest":
         if self.max_vcpus is not None and self.max_vcpus < self.vcpus:
-            raise ValueError(f"max_vcpus {self.max_vcpus} is less than vcpus {self.vcpus}")
+            raise ValueError(
+                f"max_vcpus {self.max_vcpus} is less than vcpus {self.vcpus}: raise it (spec.resources.maxCpu)"
+            )
         if self.max_memory_mib is not None and self.max_memory_mib < self.memory_mib:
             raise ValueError(
-                f"max_memory_mib {self.max_memory_mib} is less than memory_mib {self.memory_mib}"
+                f"max_memory_mib {self.max_memory_mib} is less than memory_mib {self.memory_mib}: "
+                "raise it (spec.resources.maxMemory)"
             )
         if not (self.image or self.kernel or self.volumes or self.template):
             raise ValueError("nothing to boot from: image, kernel or volumes is required")

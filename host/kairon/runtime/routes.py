@@ -349,7 +349,10 @@ async def _well(request: web.Request) -> web.Response:
 
 
 async def _not_offered(request: web.Request) -> web.Response:
-    raise NotOffered(f"{request.path} requires FluxVM's guest agent, which kairon-runtime does not support")
+    raise NotOffered(
+        f"{request.path} requires FluxVM's guest agent, which kairon-runtime does not support; "
+        "use the serial console at /v1/vms/ID/serial"
+    )
 
 
 def _done() -> web.Response:

@@ -33,7 +33,7 @@ def test_a_machine_from_its_creation_to_its_end(vms: VmCluster) -> None:
     assert "its memory is kept" in vms.ctl("pause", "web")
     vms.ctl("start", "web")
     assert "its local disk is kept" in vms.ctl("halt", "web")
-    assert "is not running: start it before you pause it" in vms.ctl("pause", "web", code=1)
+    assert "is not running: run kaironctl start web before you pause it" in vms.ctl("pause", "web", code=1)
     vms.ctl("delete", "web")
     vms.cluster.kubectl("wait", "--for=delete", "machine/web", "--timeout=60s")
     events = vms.cluster.kubectl("get", "events", "-o", "custom-columns=R:.reason,N:.involvedObject.name")

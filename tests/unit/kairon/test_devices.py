@@ -66,7 +66,7 @@ async def test_a_machine_is_scheduled_to_its_device_and_stays_there(world, alloc
     [
         ("a", {}, "not on node a"),
         ("b", {"nodeSelector": {"nodeSelectorTerms": [BY_LABEL]}}, "not on node b"),
-        ("b", {}, f"{ADDRESS} .* not in the node's --vfio-allow list"),
+        ("b", {}, f"{ADDRESS} .* not allowed on this node: add it to kairon-node --vfio-allow"),
         ("b", {"devices": {"results": [{"device": "gpu-9"}]}}, "gpu-9 .* has no attribute"),
     ],
 )

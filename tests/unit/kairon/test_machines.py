@@ -186,7 +186,7 @@ async def test_what_cannot_be_says_so(world: World) -> None:
         "image other.img not found on node a: add it to the node's image directory (kairon-node --images)"
     )
     assert "has the digest sha256:" in messages["digest"]
-    assert messages["tpm"] == "spec.security.tpm is not supported by this node's runtime"
+    assert messages["tpm"] == "spec.security.tpm is not supported by this node's runtime: remove the field"
     assert messages["claim"] == "node a has no storage for unbound PVCs: start kairon-node with --claims"
     await world.change("tpm", security=None)
     await world.reach("tpm", "Running")

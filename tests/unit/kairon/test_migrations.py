@@ -103,7 +103,7 @@ async def test_a_blocked_migration_begins_once_there_is_a_target(world: World) -
     ("spec", "message"),
     [
         ({"machineName": "none"}, "machine none not found"),
-        ({"targetNode": "z"}, "node z not found"),
+        ({"targetNode": "z"}, "node z not found: see kubectl get nodes"),
         ({"targetNode": "a"}, "machine web is already on node a"),
         (
             {"strategy": "live", "mode": "post-copy"},

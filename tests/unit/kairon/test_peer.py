@@ -133,7 +133,9 @@ async def test_a_guest_is_expected_once_and_committed_once(target: Target) -> No
     await a.commit("kmm-1")
     await a.commit("kmm-1")
     assert target.adapter.calls == ["prepare", "commit"]
-    with pytest.raises(PeerRefused, match="the guest of migration kmm-1 is already running on node b"):
+    with pytest.raises(
+        PeerRefused, match="cannot abort migration kmm-1: its guest is already running on node b"
+    ):
         await a.abort("kmm-1")
     assert await a.abort("kmm-1", force=True) is True
 
@@ -142,10 +144,12 @@ async def test_a_commit_needs_a_guest_that_has_come(target: Target) -> None:
     a = target.peer("a")
     await a.prepare(session())
     target.adapter.status = "receiving"
-    with pytest.raises(PeerRefused, match="the target has not loaded the guest: its machine is receiving"):
+    with pytest.raises(
+        PeerRefused, match="the target has not loaded the guest: its runtime status is receiving"
+    ):
         await a.commit("kmm-1")
     assert await a.abort("kmm-1") is False
-    with pytest.raises(PeerRefused, match="migration kmm-1 is Aborted on the target"):
+    with pytest.raises(PeerRefused, match="migration kmm-1: it is Aborted on the target"):
         await a.commit("kmm-1")
 
 

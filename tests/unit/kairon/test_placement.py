@@ -129,7 +129,8 @@ async def test_a_quota_holds_for_machines_that_are_made_at_once_and_for_starts(w
     await world.until(lambda: (world.seen(waiting).get("status") or {}).get("message"))
     assert (
         world.seen(waiting)["status"]["message"]
-        == "quota small exceeded: the namespace would use 3 machines, and the limit is 2"
+        == "quota small exceeded: the namespace would use 3 machines, and the limit is 2; "
+        "stop or shrink a machine, or raise the MachineQuota"
     )
     await world.change(first, powerState="Stopped")
     await world.reach(waiting, "Running")
@@ -149,7 +150,10 @@ async def test_resources_by_the_name_of_their_type(world: World) -> None:
     await world.node("a")
     await world.machine("web", instanceTypeName="small", resources={"cpu": None, "memory": None})
     await world.until(lambda: (world.seen("web").get("status") or {}).get("message"))
-    assert world.seen("web")["status"]["message"] == "MachineInstanceType small not found"
+    assert (
+        world.seen("web")["status"]["message"]
+        == "MachineInstanceType small not found: create it, or correct spec.instanceTypeName"
+    )
     body = {
         "apiVersion": INSTANCE_TYPE.api_version,
         "kind": INSTANCE_TYPE.kind,

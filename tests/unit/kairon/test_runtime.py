@@ -67,7 +67,10 @@ async def test_a_machine_is_made_once_however_often_it_is_asked_for(caller: Call
     again = await asyncio.gather(*(caller.ask("POST", "/v1/vms", WEB) for _ in range(3)))
     assert {record["id"] for record in again} == {made["id"]} and again[0]["status"] == "running"
     other = await caller.ask("POST", "/v1/vms", {**WEB, "vcpus": 2}, 409)
-    assert other["error"] == "machine kairon-default-web already exists with a different configuration"
+    assert (
+        other["error"]
+        == "machine kairon-default-web already exists with a different configuration: delete it, or use another name"
+    )
     assert len((await caller.ask("GET", "/v1/vms?name=kairon-default-web"))["items"]) == 1
     assert (await caller.ask("GET", "/v1/vms?name=other"))["items"] == []
 
@@ -164,7 +167,10 @@ async def test_a_machine_is_paused_saved_stopped_and_taken_back(caller: Caller) 
     await caller.ask("POST", f"{machine}/snapshot", {"tag": "one"})
     assert (await caller.ask("POST", f"{machine}/resume"))["status"] == "running"
     refused = await caller.ask("POST", f"{machine}/start-from-snapshot", {"tag": "one"}, 409)
-    assert refused["error"] == "machine kairon-default-web is running; stop it first"
+    assert (
+        refused["error"]
+        == "machine kairon-default-web is running; stop it first to start it from a saved state"
+    )
     await caller.ask("POST", f"{machine}/stop")
     await caller.ask("POST", f"{machine}/start-from-snapshot", {"tag": "two"}, 404)
     assert (await caller.ask("GET", f"{machine}/snapshots"))["items"] == [{"tag": "one"}]

@@ -161,7 +161,10 @@ async def test_a_restore_of_what_is_gone_or_into_a_claim_in_use_fails(world: Wor
     await world.client.delete(VOLUME_SNAPSHOT, "first-data", "default")
     await make(world, RESTORE, "three", snapshotName="first", targetClaimName="other")
     message = (await ended(world, RESTORE, "three"))["message"]
-    assert message == "VolumeSnapshot first-data, which held the snapshot's data, was deleted"
+    assert message == (
+        "VolumeSnapshot first-data, which held the snapshot's data, was deleted, "
+        "so this snapshot cannot be restored; use or take another one"
+    )
 
 
 @pytest.mark.parametrize(
@@ -192,7 +195,10 @@ async def test_a_claim_that_is_deleted_outlasts_the_machine_that_has_its_disk(wo
     assert not await gone(world, "data") and disk.exists()
     await world.machine("late", image=None, volumes=DISK)
     late = await world.reach("late", "Error")
-    assert late["status"]["message"] == "PersistentVolumeClaim data is being deleted"
+    assert (
+        late["status"]["message"]
+        == "PersistentVolumeClaim data is being deleted: use another PVC in spec.volumes"
+    )
     await world.client.delete(MACHINE, "db", "default")
     await eventually(lambda: gone(world, "data"))
 

@@ -71,7 +71,8 @@ class NetworkRoutes:
         held = self._machines.get(request.match_info["id"])
         if (tap := held.record.request.network.tap) is None:
             raise Conflict(
-                "network policies and diagnostics need a machine that was created with network mode tap"
+                "network policies and diagnostics need a machine that was created with network mode tap "
+                "(kaironctl create --network tap)"
             )
         return held, tap
 

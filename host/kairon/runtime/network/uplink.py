@@ -48,7 +48,7 @@ class Uplink:
         """Checks the host and routes the network to the link. Raises RuntimeFault."""
         forwarding = Path(f"/proc/sys/net/ipv4/conf/{self.device}/forwarding")
         if not forwarding.exists():
-            raise NotOffered(f"--tap-uplink: there is no interface {self.device}")
+            raise NotOffered(f"--tap-uplink: there is no interface {self.device}; see ip link")
         if forwarding.read_bytes().strip() == b"0":
             raise NotOffered("tap networks need IP forwarding: run sysctl -w net.ipv4.ip_forward=1")
         for tool in ("nft", "conntrack"):

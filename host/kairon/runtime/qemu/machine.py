@@ -108,7 +108,7 @@ class QemuGuest:
                     return
             with suppress(TimeoutError):
                 await asyncio.wait_for(self.process.gone.wait(), 0.02)
-        raise VmmFault(self.error or "QEMU exited during startup")
+        raise VmmFault(self.error or f"QEMU exited during startup: see {self.folder / 'qemu.log'}")
 
     async def _greet(self, socket: Path, limit_s: float) -> None:
         try:
@@ -117,7 +117,9 @@ class QemuGuest:
             # Perhaps it has just ended, and says why.
             with suppress(TimeoutError):
                 await asyncio.wait_for(self.process.gone.wait(), 1)
-                raise VmmFault(self.error or "QEMU exited during startup") from None
+                raise VmmFault(
+                    self.error or f"QEMU exited during startup: see {self.folder / 'qemu.log'}"
+                ) from None
             raise
 
     def ended(self) -> None:
@@ -190,7 +192,8 @@ class QemuGuest:
                 await asyncio.wait_for(self.process.gone.wait(), _KILL_S)
             except TimeoutError:
                 raise VmmFault(
-                    f"process {self.pid} cannot be killed: it is blocked in the host's kernel"
+                    f"process {self.pid} cannot be killed: it is blocked in the host's kernel; "
+                    "check the host for unresponsive storage (dmesg)"
                 ) from None
         await self.disconnect()
 

@@ -79,14 +79,17 @@ class Mirrors:
             if (offset := sum(int(job["offset"]) for job in jobs)) != copied:
                 copied, copied_at = offset, now
             if now - copied_at > _STUCK_S:
-                raise VmmFault(f"the target has accepted no disk data for {_STUCK_S:.0f} s")
+                raise VmmFault(
+                    f"the target has accepted no disk data for {_STUCK_S:.0f} s; "
+                    "check its storage and the network to it"
+                )
             await asyncio.sleep(_LOOK_S)
 
     async def _jobs(self) -> list[dict[str, Any]]:
         """What copies the disks. Raises VmmFault if one has failed."""
         jobs = {job["device"]: job for job in await self._monitor.ask("query-block-jobs")}
         for name in self.copies:
-            job = jobs.get(f"mirror-{name}", {"error": "its mirror job no longer exists"})
+            job = jobs.get(f"mirror-{name}", {"error": "its QEMU mirror job no longer exists"})
             if "error" in job:
                 raise VmmFault(f"disk {name} could not be copied: {job['error']}")
         return [jobs[f"mirror-{name}"] for name in self.copies]
@@ -103,7 +106,10 @@ class Mirrors:
                 while any(job["status"] != "concluded" for job in await self._jobs()):  # noqa: ASYNC110
                     await asyncio.sleep(0.002)
         except TimeoutError:
-            raise VmmFault(f"the target did not accept the final writes within {_FINISH_S:.0f} s") from None
+            raise VmmFault(
+                f"the target did not accept the final writes within {_FINISH_S:.0f} s; "
+                "check its storage and the network to it"
+            ) from None
         for name in self.copies:
             await self._monitor.ask("job-dismiss", id=f"mirror-{name}")
         self.finished = True

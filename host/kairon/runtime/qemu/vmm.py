@@ -107,12 +107,14 @@ class Qemu:
             )
         for address in request.vfio_devices:
             if not Path("/sys/bus/pci/devices", address).exists():
-                raise NotOffered(f"this node has no PCI device {address}")
+                raise NotOffered(f"this node has no PCI device {address}: check the address with lspci -D")
         if request.kernel:
             self.host.image(request.kernel)
         for disk in machine.hardware.disks:
             if not disk.is_iscsi and not Path(disk.path).exists():
-                raise NotOffered(f"disk {disk.path} does not exist on this node")
+                raise NotOffered(
+                    f"disk {disk.path} does not exist on this node: check that its storage is mounted"
+                )
 
     async def start(
         self, machine: Machine, folder: Path, changed: Changed, tag: str = "", *, still: bool = False
@@ -179,10 +181,14 @@ class Qemu:
             )
         hardware = machine.hardware
         if hardware.machine_type not in await asyncio.to_thread(hosts.machine_types):
-            raise NotOffered(f"this node's QEMU does not support machine type {hardware.machine_type}")
+            raise NotOffered(
+                f"this node's QEMU does not support machine type {hardware.machine_type}: "
+                "upgrade it to the source node's version, or choose another node"
+            )
         if hardware.accelerator != self._accelerator:
             raise NotOffered(
-                f"the guest uses the accelerator {hardware.accelerator}, but this node uses {self._accelerator}"
+                f"the guest uses the accelerator {hardware.accelerator}, but this node uses {self._accelerator}: "
+                "choose a node with the same kairon-runtime --accelerator"
             )
         await self._check_cpu_model(hardware.cpu_model)
         copies = await self._own_disks(machine, folder)

@@ -119,7 +119,10 @@ class Sandboxes:
         if not 0 < port < 65536:
             raise BadRequest(f"port {port} is not between 1 and 65535")
         if held.record.request.sandbox is None:
-            raise Conflict(f"machine {held.record.request.name} is not a sandbox")
+            raise Conflict(
+                f"machine {held.record.request.name} is not a sandbox, "
+                "and the HTTP proxy serves only sandboxes"
+            )
         reader, writer = await held.live.open_port(port)
         socket = web.WebSocketResponse()
         with closing(writer):
