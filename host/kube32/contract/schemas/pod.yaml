@@ -352,7 +352,7 @@ types:
       service: {type: string, doc: Name of the service to check.}
   HTTPGetAction:
     fields:
-      host: {type: string, doc: "For a hook, the Service to call, by name or clusterIP. For a probe, the Host header of the request to the pod."}
+      host: {type: string, doc: "For a hook on a simulator node, the Service to call, by name or clusterIP. Otherwise, the Host header of the request to the pod."}
       httpHeaders: {type: "[HTTPHeader]", doc: Further headers.}
       path: {type: string, doc: "The path, / by default."}
       port: {type: "int-or-string!", doc: A port by number or name.}
