@@ -211,11 +211,12 @@ async::Task<Health::Outcome> Health::probe_once(JsonView probe) {
                                      : Outcome();
     }
     const uint64_t timeout_ms = seconds(probe, "timeoutSeconds", 1);
-    Outcome outcome = co_await ask(wanted, container_, *run_, timeout_ms);
+    Outcome outcome = co_await ask(wanted, container_, *run_, timeout_ms, false);
     co_return outcome;
 }
 
-async::Task<Health::Outcome> Health::ask(JsonView wanted, JsonView container, Run &run, uint64_t timeout_ms) {
+async::Task<Health::Outcome> Health::ask(JsonView wanted, JsonView container, Run &run, uint64_t timeout_ms,
+                                         bool is_hook) {
     struct Leaver { // also when this task is dropped
         Call &call;
         ~Leaver() { call.abandon(); }
@@ -245,7 +246,8 @@ async::Task<Health::Outcome> Health::ask(JsonView wanted, JsonView container, Ru
     }
     co_return call->status >= 200 && call->status < 400
         ? Outcome{Outcome::Kind::good}
-        : Outcome{Outcome::Kind::bad, words(text::probes::status, call->status)};
+        : Outcome{Outcome::Kind::bad,
+                  words(is_hook ? text::probes::hook_status : text::probes::status, call->status)};
 }
 
 void Health::give_up(Kind kind) {
@@ -275,7 +277,7 @@ async::Task<std::string> Health::run_hook(JsonView hook, JsonView container, Run
     if (port_of(container, wanted["port"]) == 0) {
         co_return words(text::probes::port, wanted["port"].text());
     }
-    const Outcome outcome = co_await ask(wanted, container, run, limits::pod_call_timeout_ms);
+    const Outcome outcome = co_await ask(wanted, container, run, limits::pod_call_timeout_ms, true);
     co_return outcome.kind == Outcome::Kind::good ? std::string()
     : outcome.kind == Outcome::Kind::unknown      ? std::string(text::probes::not_running.text)
                                                   : outcome.why;

@@ -54,7 +54,8 @@ class Health {
     async::Task<void> tells_readiness(JsonView probe);
     async::Task<bool> next(Kind kind, JsonView probe, bool is_first);
     async::Task<Outcome> probe_once(JsonView probe);
-    async::Task<Outcome> ask(JsonView wanted, JsonView container, Run &run, uint64_t timeout_ms);
+    async::Task<Outcome> ask(JsonView wanted, JsonView container, Run &run, uint64_t timeout_ms,
+                             bool is_hook);
     async::Task<std::string> run_hook(JsonView hook, JsonView container, Run &run);
     async::Task<void> after_start(JsonView hook);
     void give_up(Kind kind);

@@ -355,6 +355,7 @@ routes:
 probes:
   unhealthy:  "{kind} probe failed: {cause}"
   status:     "HTTP probe failed with statuscode: {status}"
+  hook_status: "the response has HTTP status {status}"
   timeout:    "Get \"http://{host}{path}\": context deadline exceeded (Client.Timeout exceeded while awaiting headers)"
   busy:       "the pod has too many requests waiting"
   busy_bytes: "the pod has too many request bytes in flight"

@@ -443,7 +443,7 @@ class Identity:
     def request_malformed(self) -> str:
         """not a PEM certificate request"""
     def request_signature(self) -> str:
-        """its signature does not match its key"""
+        """its signature does not match its key, or uses an unsupported hash"""
     def request_key(self) -> str:
         """its key is not ECDSA P-256"""
     def request_subject(self, *, subject: object) -> str:
@@ -1360,6 +1360,8 @@ class Probes:
         """{kind} probe failed: {cause}"""
     def status(self, *, status: object) -> str:
         """HTTP probe failed with statuscode: {status}"""
+    def hook_status(self, *, status: object) -> str:
+        """the response has HTTP status {status}"""
     def timeout(self, *, host: object, path: object) -> str:
         """Get \"http://{host}{path}\": context deadline exceeded (Client.Timeout exceeded while awaiting headers)"""
     def busy(self) -> str:

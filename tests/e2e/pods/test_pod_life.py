@@ -99,6 +99,20 @@ def probe(**more: Any) -> Obj:
     return {"httpGet": {"path": "/healthz", "port": 80}, "periodSeconds": 1, "failureThreshold": 1, **more}
 
 
+def test_a_failed_hook_is_not_reported_as_a_probe(space):
+    space.pod(
+        "hooked",
+        {"lifecycle": {"preStop": {"httpGet": {"path": "/bye", "port": 80}}}},
+        terminationGracePeriodSeconds=30,
+    )
+    space.ready("hooked")
+    space.ask("hooked", "/set5")
+    space("delete", "pod", "hooked", PATIENCE)
+    query = ("--field-selector=reason=FailedPreStopHook", "-o", "jsonpath={.items[*].message}")
+    message = space.cluster.until("the Event is recorded", lambda: space("get", "events", *query))
+    assert message.strip() == "PreStopHook failed: the response has HTTP status 500"
+
+
 def test_readiness_follows_the_pods_answers(space: Space) -> None:
     space.pod("ready", {"readinessProbe": probe()})
     space.ready("ready")

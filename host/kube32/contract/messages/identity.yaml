@@ -1,6 +1,6 @@
 # Certificate requests, joins and credentials.
 request_malformed:    "not a PEM certificate request"
-request_signature:    "its signature does not match its key"
+request_signature:    "its signature does not match its key, or uses an unsupported hash"
 request_key:          "its key is not ECDSA P-256"
 request_subject:      "its subject must be {subject} and nothing else"
 request_client_names: "a client certificate must not have subject alternative names"

@@ -33,7 +33,7 @@ async def run_hook(container: Obj, name: str, thread: PodThread, context: PodCon
         else:
             status = await _ask_service(wanted, port, context)
         if not 200 <= status < 400:
-            raise HookFailed(text.probes.status(status=status))
+            raise HookFailed(text.probes.hook_status(status=status))
 
 
 async def _ask_itself(wanted: Obj, port: int, thread: PodThread, host: str) -> int:
