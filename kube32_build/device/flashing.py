@@ -1,6 +1,6 @@
 """The way of a firmware into a board: look, save what would be lost, write, verify, start, and see it run."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 from typing import Protocol
@@ -18,6 +18,7 @@ from kube32_build.partitions import Partition
 PATIENCE_S = 30
 _UNTOUCHED = "Nothing was written"
 _UNFINISHED = "Flashing is incomplete, and the board will not boot. Run kube32-build flash again to resume"
+_PARTLY_ERASED = "The flash may not be fully erased; run kube32-build flash again with --erase"
 _UNFINISHED_ERASED = (
     "The flash has already been erased; run kube32-build flash again without --erase to resume"
 )
@@ -108,9 +109,12 @@ def install(loader: Loader, firmware: Firmware, port: Port, wishes: Wishes, scre
             "the new partition table moves the journal, so the node starts without its saved state. "
             f"The old journal is saved in {result.journal}"
         )
-    result.written_bytes = _guarded(
-        lambda: _write(loader, firmware, outdated, old, wishes, screen), _interrupted_state(wishes, result)
-    )
+    if wishes.erase:
+        with _guarded(_PARTLY_ERASED), screen.progress("erasing the flash", 0):
+            loader.erase_all()
+        screen.say("the flash is erased")
+    with _guarded(_interrupted_state(wishes, result)):
+        result.written_bytes = _write(loader, firmware, outdated, old, wishes, screen)
     result.erased = ["all"] if wishes.erase else [one.name for one in outdated]
     loader.start()
     return result
@@ -213,10 +217,11 @@ def _interrupted_state(wishes: Wishes, result: Result) -> str:
     return f"{state}, and so is the cluster state unless an earlier run moved it to {name}"
 
 
-def _guarded(write: Callable[[], int], state: str) -> int:
-    """Runs `write`. If it is interrupted, raises a DeviceError that includes the `state` of the board."""
+@contextmanager
+def _guarded(state: str) -> Iterator[None]:
+    """If the block is interrupted, raises a DeviceError that includes the `state` of the board."""
     try:
-        return write()
+        yield
     except KeyboardInterrupt:
         raise DeviceError(f"interrupted. {state}", Exit.BROKEN_OFF) from None
     except DeviceError as error:
@@ -232,10 +237,6 @@ def _write(
     screen: Screen,
 ) -> int:
     """Returns how many bytes had to be written."""
-    if wishes.erase:
-        with screen.progress("erasing the flash", 0):
-            loader.erase_all()
-        screen.say("the flash is erased")
     for one in outdated if not wishes.erase else ():
         with screen.progress(f"erasing {one.name}", 0):
             loader.erase(one.offset, one.size)

@@ -81,6 +81,24 @@ def test_erase_forgets_everything(run: Run, usb: Usb, firmware: Path) -> None:
     assert chip.flash[0x6A0000:] == UNTOUCHED[0x6A0000:]
 
 
+def test_an_interrupted_erase_is_not_reported_as_complete(run, usb, firmware, monkeypatch):
+    def interrupt(loader):
+        raise KeyboardInterrupt
+
+    usb.plug(new_chip())
+    monkeypatch.setattr("kube32_build.device.loader.Loader.erase_all", interrupt)
+    ended = run("flash", "devkit", "--from", firmware, "--erase")
+    assert (
+        ended.code == 5 and "may not be fully erased; run kube32-build flash again with --erase" in ended.err
+    )
+
+
+def test_a_complete_erase_need_not_be_repeated(run, usb, firmware):
+    usb.plug(new_chip(faults=Faults(vanish_after_blocks=1)))
+    ended = run("flash", "devkit", "--from", firmware, "--erase", "--wait", "0")
+    assert ended.code == 5 and "again without --erase" in ended.err
+
+
 def test_a_dry_run_says_what_it_would_do_and_writes_nothing(run: Run, usb: Usb, firmware: Path) -> None:
     chip = new_chip()
     usb.plug(chip)
