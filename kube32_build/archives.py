@@ -115,5 +115,5 @@ def _problem(entry: zipfile.ZipInfo) -> str:
     if entry.flag_bits & 1:
         return "is encrypted"
     if entry.compress_type not in (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED):
-        return "uses a compression other than deflate"
+        return "uses a compression method other than deflate"
     return ""

@@ -94,10 +94,12 @@ def show_sizes(board: Board, source: Path | None, against: Path | None, as_json:
     try:
         from kube32_build import esp_sizes
     except ModuleNotFoundError as error:
-        raise failing.failed(f"{error.name} is missing: pip install 'kube32[boards]'") from None
+        raise failing.failed(
+            f"{error.name} is missing: {sys.executable} -m pip install 'kube32[boards]'"
+        ) from None
     if not board.is_esp:
         raise failing.failed(
-            f"{board.id} is a host build and has no flash to measure. Name an ESP32 board, or omit the "
+            f"{board.id} has no flash to measure. Name an ESP32 board, or omit the "
             "board to measure the Xtensa build of the portable firmware code"
         )
     with failing.told():

@@ -40,6 +40,6 @@ def run(arguments: Sequence[str], *, count: bool = False, timeout_s: int = _TIME
     try:
         return subprocess.run(command(arguments, count=count), check=False, timeout=timeout_s).returncode
     except FileNotFoundError:
-        raise BuildError("qemu-system-xtensa is missing; kube32-build toolchain installs it") from None
+        raise BuildError("qemu-system-xtensa is missing (Debian: apt install qemu-system-misc)") from None
     except subprocess.TimeoutExpired:
         raise BuildError(f"the emulated program did not exit within {timeout_s} s") from None

@@ -306,7 +306,7 @@ def _missing(partitions: list[Partition], worker_only: bool) -> Iterator[tuple[i
     elif len({slot.size for slot in slots}) > 1:
         yield (
             slots[-1].line,
-            f"{slots[-1].name} must have the same size as {slots[0].name}, so that an update fits both",
+            f"every OTA slot must have the same size as {slots[0].name}, so that an update fits each",
         )
     elif not any((one.type, one.subtype, one.size) == (1, 0, 2 * SECTOR) for one in partitions):
         yield last, 'the OTA slots need a "data, ota" partition of 0x2000 bytes, which selects the boot slot'

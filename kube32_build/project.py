@@ -230,7 +230,8 @@ def _record(folder: Path) -> dict[str, str]:
     except (ValueError, KeyError, TypeError, OSError):
         pass
     raise BuildError(
-        f"{folder} is not empty, and is not a kube32-build project; choose another directory with -o"
+        f"{folder} is not empty, and is not a kube32-build project: move its files elsewhere, "
+        "or run kube32-build render board with -o and another directory"
     )
 
 

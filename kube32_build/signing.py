@@ -53,7 +53,7 @@ def create_key(path: Path) -> None:
 def load_key(path: Path) -> SigningKey:
     """Checks a key file, so that a mistake shows before a long build. Raises BuildError."""
     if find_spec("espsecure") is None:
-        raise BuildError("signing needs espsecure: pip install 'kube32[boards]'")
+        raise BuildError(f"signing needs espsecure: {sys.executable} -m pip install 'kube32[boards]'")
     if not path.is_file():
         raise BuildError(f"the signing key {path} is not a file; kube32-build keygen creates one")
     try:
@@ -96,7 +96,7 @@ def signed(content: bytes, key: SigningKey, name: Path) -> bytes:
     if not firmware_signature.can_verify(content):
         raise BuildError(
             f"{name} was built without signature verification, so a node that runs it would accept any firmware: "
-            "build it with kube32-build build --signing-key"
+            "build it with kube32-build build BOARD --signing-key FILE"
         )
     if firmware_signature.modulus(content) == key.modulus:
         return content

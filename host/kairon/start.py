@@ -20,5 +20,8 @@ def _start(command: str, module: str) -> None:
     except ModuleNotFoundError as error:
         if (error.name or "").startswith(("kairon", "kube32")):
             raise
-        sys.exit(f"{command} needs the Python module {error.name}: run pip install 'kube32[kairon]'")
+        sys.exit(
+            f"{command} needs the Python module {error.name}: "
+            f"run {sys.executable} -m pip install 'kube32[kairon]'"
+        )
     main()

@@ -66,8 +66,8 @@ def push(loader: Loader, image: bytes, progress: Progress, *, force: bool) -> No
     place = _place(loader)
     if len(image) != place.size:
         raise DeviceError(
-            f"the journal has {len(image)} bytes, but the board's partition has {place.size}; convert it with "
-            "kube32-cli journal salvage FILE --to NEW --profile board",
+            f"the journal has {len(image)} bytes, but the board's partition has {place.size}; "
+            "for a 1 MiB partition, convert it with kube32-cli journal salvage FILE --to NEW --profile board",
             Exit.INPUT,
         )
     if not revision(image):

@@ -226,8 +226,8 @@ def _check_firmware(console: Console, settings: Settings) -> None:
     is_unusual = settings.network and (_needs_hex(settings) or _RAW_KEY.fullmatch(settings.password))
     if is_unusual and not _knows(console, "WIFIHEX"):
         raise DeviceError(
-            "this board's firmware cannot store a key of 64 hex digits, or a Wi-Fi name with a colon or "
-            "unprintable bytes; update it with kube32-build flash BOARD",
+            "this board's firmware cannot store a key of 64 hex digits, an SSID with a colon, or "
+            "unprintable bytes in an SSID or password; update it with kube32-build flash BOARD",
             Exit.BOARD,
         )
 

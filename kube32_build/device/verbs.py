@@ -28,7 +28,7 @@ from kube32_build.parts import FLASH_JSON
 from kube32_build.signing import SigningKey
 
 _PATH = click.Path(path_type=Path)
-_NEEDED = "pip install 'kube32[boards]'"
+_NEEDED = f"{sys.executable} -m pip install 'kube32[boards]'"
 _INVITATION_CHARS = 1 << 16
 psram_option = click.option(
     "--ignore-psram", is_flag=True, help="Skip the PSRAM check, for a board with a separate PSRAM chip."
@@ -161,7 +161,7 @@ def flash(
             f"{result.node.get('node', 'the board')} runs version {result.node.get('version', 'unknown')}"
         )
         if not result.node.get("state", "").startswith("ready"):
-            screen.say("To join it to a cluster: kube32-build provision")
+            screen.say("To join it to a cluster: kube32-build provision URL --token TOKEN --wifi NETWORK")
 
 
 @click.command()
@@ -373,7 +373,7 @@ def _piped_invitation() -> str:
     try:
         text = sys.stdin.read(_INVITATION_CHARS + 1)
     except UnicodeDecodeError:
-        raise DeviceError(f"standard input is not text in {sys.stdin.encoding}", Exit.INPUT) from None
+        raise DeviceError(f"standard input is not text (invalid {sys.stdin.encoding})", Exit.INPUT) from None
     if len(text) > _INVITATION_CHARS:
         raise DeviceError(
             f"standard input is too long for an invitation: over {_INVITATION_CHARS} characters", Exit.INPUT

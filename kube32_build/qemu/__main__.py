@@ -52,7 +52,7 @@ if __name__ == "__main__":
     except KeyboardInterrupt:
         sys.exit(130)
     except ModuleNotFoundError as error:
-        print(f"--qemu needs {error.name}: pip install 'kube32[boards]'")
+        print(f"--qemu needs {error.name}: {sys.executable} -m pip install 'kube32[boards]'")
         sys.exit(2)
     except (boards.BoardError, BuildError, DeviceError, PartitionError, OSError) as error:
         print(error)

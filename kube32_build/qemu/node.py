@@ -104,7 +104,7 @@ def _await_ready(node: Node, emulator: Emulator, console: Console) -> None:
 
 
 def _not_ready(node: Node, status: dict[str, str]) -> BuildError:
-    state = status.get("state", "its console does not respond")
+    state = status.get("state", "its console is not responding")
     return BuildError(f"node {node.settings.name} did not become Ready in QEMU: {state}")
 
 

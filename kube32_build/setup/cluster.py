@@ -130,7 +130,8 @@ class CurrentCluster:
         url = urlsplit(issued["server"])
         if not self._reaches(issued["server"]):
             raise DeviceError(
-                f"a board cannot reach {issued['server']}: connect this computer to its network and run this again",
+                f"a board cannot reach {issued['server']}: connect this computer to the board's network "
+                "and run this again",
                 Exit.INPUT,
             )
         host = self.address or nodes.stable_host(issued)

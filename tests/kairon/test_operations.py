@@ -115,7 +115,7 @@ def test_a_frozen_machine_does_not_run(vms):
     if "not have cgroup v2" in said or "cannot use" in said:
         pytest.skip("cgroup v2 is not writable")
     try:
-        assert "does not respond" in vms.ctl("exec", "--timeout=1", "m", "--", "/bin/true", code=1)
+        assert "is not responding" in vms.ctl("exec", "--timeout=1", "m", "--", "/bin/true", code=1)
         assert "thaw it first" in vms.ctl("state", "save", "m", "cold", code=1)
     finally:
         vms.ctl("thaw", "m")

@@ -83,7 +83,7 @@ _COLUMNS: dict[str, tuple[tuple[str, str], ...]] = {
     ),
     "MachineDisruptionBudget": (
         ("MIN", "spec.minAvailable"),
-        ("MAXAWAY", "spec.maxUnavailable"),
+        ("MAXUNAVAILABLE", "spec.maxUnavailable"),
         ("HEALTHY", "status.currentHealthy"),
         ("ALLOWED", "status.disruptionsAllowed"),
     ),

@@ -123,7 +123,8 @@ def doctor(target: Target) -> None:
 @click.option(
     "--pin",
     is_flag=True,
-    help="Pin each vCPU to a dedicated core, from those in the node label kairon.zyvor.dev/pinnable-cpus.",
+    help="Pin the machine to dedicated cores, one per vCPU, from those in the node label "
+    "kairon.zyvor.dev/pinnable-cpus.",
 )
 @click.option(
     "--network",

@@ -75,7 +75,7 @@ async def _heard(cluster: Cluster, name: str, body: Obj, patience_s: float, rout
         if loop.time() >= end:
             raise CtlError(
                 f"machine {name}: {why} (waited {patience_s:g} s); "
-                "retry with a longer --timeout, or check that qemu-guest-agent runs in the guest"
+                "retry with a longer --timeout, or check that qemu-guest-agent is running in the guest"
             )
         if wait_s == _FIRST_WAIT_S:
             print(f"machine {name}: {why}; waiting for up to {patience_s:g} s", file=sys.stderr)

@@ -68,7 +68,7 @@ async def session(
             await write(None)
         why = error_line(error)
         raise CtlError(
-            f"node {node} is unreachable at {place}: {why}; check that its agent is running "
+            f"the request to node {node} at {place} failed: {why}; check that its agent is running "
             "(kaironctl doctor) and that this computer can reach that port (kairon-node --relay-port)"
         ) from None
 

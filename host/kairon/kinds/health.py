@@ -90,7 +90,7 @@ class Health:
         except OSError as error:
             _LOG.warning(
                 "cannot serve /healthz and /metrics on port %s of %s: %s; "
-                "choose another --health-port, or 0 to disable them",
+                "check the address, or choose another --health-port (0 disables them)",
                 port,
                 host,
                 error.strerror,

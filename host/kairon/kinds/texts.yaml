@@ -61,7 +61,7 @@ policy_invalid: {message: "{why}; the policy denies every destination to any mac
 cilium_disabled: {message: "Cilium sync is disabled: start kairon-controller with --cilium-policy-sync"}
 cilium_missing: {message: "the CiliumNetworkPolicy CRD is not installed: install Cilium, or set spec.cilium.sync to false"}
 cilium_foreign: {message: "CiliumNetworkPolicy {name} exists and does not belong to this policy: delete it, or recreate this policy under another name"}
-cilium_partial: {message: "the CiliumNetworkPolicy omits {fields}, which it cannot express; a policy in audit mode gets no CiliumNetworkPolicy"}
+cilium_partial: {message: "a CiliumNetworkPolicy cannot express {fields}: rate limits and policies in audit mode are not synced to Cilium"}
 not_offered: {message: "{field} is not supported by this node's runtime: remove the field"}
 devices_missing: {message: "ResourceClaim {name} is not allocated or does not exist: Kubernetes allocates a claim only when a Pod that references it is scheduled; check the claim's name, and create such a Pod"}
 device_elsewhere: {message: "the devices of ResourceClaim {name} are not on node {node}: run the machine on the node where the claim is allocated"}
@@ -135,8 +135,8 @@ why_post_copy: {message: "mode post-copy is not supported, because it cannot be 
 why_network: {message: "migrationNetwork {network} is not supported: migrations use the nodes' addresses; remove spec.migrationNetwork"}
 
 # Snapshots and restores
-snapshot_freezing: {reason: SnapshotFreezing, message: "the guest's file systems are being frozen"}
-snapshot_thawing: {reason: SnapshotThawing, message: "the volumes are saved; the guest's file systems are being thawed"}
+snapshot_freezing: {reason: SnapshotFreezing, message: "freezing the guest's file systems and taking the volume snapshots"}
+snapshot_thawing: {reason: SnapshotThawing, message: "the volume snapshots were requested; thawing any frozen guest file systems"}
 snapshot_waiting: {message: "{ready} of {all} volumes are ready{note}"}
 snapshot_ready: {reason: SnapshotReady, message: "all volumes are saved{note}"}
 snapshot_failed: {reason: SnapshotFailed, type: Warning, message: "{why}"}
@@ -166,7 +166,7 @@ why_no_address: {message: "cannot reach the agent of node {target}, because the 
 why_saved_states: {message: "a live migration would lose the machine's saved VM states ({tags}): to accept that, start a new migration with kaironctl migrate --discard-saved-states (spec.discardSavedStates)"}
 why_vm_not_sendable: {message: "the VM on the source node is not running, paused or halted (runtime status: {status}): start a new migration when kaironctl get machines shows the machine as Running"}
 why_refused: {message: "node {target} rejected the machine: {why}"}
-why_silent: {message: "node {target} does not respond: {why}"}
+why_silent: {message: "node {target} is not responding: {why}"}
 why_stuck: {message: "node {target} has accepted no data for {limit} s: check that node and the network to it, then start a new migration"}
 why_broken: {message: "the transfer failed: {why}"}
 why_not_loaded: {message: "the transfer finished, but node {target} did not load the machine (last status: {why})"}
@@ -175,4 +175,4 @@ recovery_no_reason: {message: "spec.recovery.reason is required: state why the a
 recovery_other_diagnosis: {message: "{action} requires both spec.recovery.acknowledgedDiagnosis (--diagnosis) and the current diagnosis to be {needed} (the current one is {found}): review status.recovery"}
 recovery_refused: {message: "node {target} rejected the recovery action: {why}; review status.recovery, and change the action if it no longer applies"}
 recovery_unable: {message: "node {target} cannot perform the recovery action ({why}); check that kairon-runtime is running there"}
-recovery_silent: {message: "node {target} does not respond and may be running the machine; after confirming that it is powered off, run kaironctl fence {machine} --reason TEXT"}
+recovery_silent: {message: "node {target} is not responding and may be running the machine; after confirming that it is powered off, run kaironctl fence {machine} --reason TEXT"}

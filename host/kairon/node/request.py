@@ -126,7 +126,7 @@ def _tap(machine: Obj, parts: Parts) -> Obj:
         return {}
     if (dataplane := network.get("dataplaneMode", "legacy")) != "legacy":
         unsupported = words("not_offered", field=f"spec.network.dataplaneMode {dataplane}")
-        raise Impossible(f"{unsupported}; use legacy")
+        raise Impossible(f"{unsupported}, or set it to legacy")
     for field in ("podUID", "macvtapMode"):
         if network.get(field):
             raise Impossible(words("not_offered", field=f"spec.network.{field}"))

@@ -109,7 +109,7 @@ class Runtime:
                 content = await response.read()
         except aiohttp.ClientError as error:
             raise ConnectionError(
-                f"kairon-runtime at {self._url} does not respond: {error_line(error)}"
+                f"kairon-runtime at {self._url} is not responding: {error_line(error)}"
             ) from error
         return orjson.loads(content) if content else None
 
@@ -197,7 +197,7 @@ class Runtime:
                 yield response
         except aiohttp.ClientError as error:
             raise ConnectionError(
-                f"kairon-runtime at {self._url} does not respond: {error_line(error)}"
+                f"kairon-runtime at {self._url} is not responding: {error_line(error)}"
             ) from error
 
     @asynccontextmanager
@@ -217,7 +217,7 @@ class Runtime:
             ) from error
         except aiohttp.ClientError as error:
             raise ConnectionError(
-                f"kairon-runtime at {self._url} does not respond: {error_line(error)}"
+                f"kairon-runtime at {self._url} is not responding: {error_line(error)}"
             ) from error
 
     async def close(self) -> None:

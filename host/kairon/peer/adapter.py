@@ -46,7 +46,7 @@ class Adapter:
                 return dict(answer or {})
         except aiohttp.ClientError as error:
             raise ConnectionError(
-                f"the migration adapter (kairon-runtime) at {self._socket} does not respond: {error_line(error)}"
+                f"the migration adapter (kairon-runtime) at {self._socket} is not responding: {error_line(error)}"
             ) from error
 
     # The target's.

@@ -35,9 +35,7 @@ async def run(guest: Channel, path: str, args: list[str], limits: Limits) -> dic
         raise
     except VmmFault:
         if await frozen(guest) == "frozen":
-            raise Unheard(
-                "the guest's file systems are frozen for a snapshot; try again when it has finished"
-            ) from None
+            raise Unheard("the guest's file systems are frozen until a snapshot finishes") from None
         raise
     pause_s = 0.02
     try:

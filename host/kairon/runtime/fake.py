@@ -128,7 +128,7 @@ class FakeGuest:
     ) -> Any:
         """Runs nothing: any program prints its arguments, `count` what the guest has counted to."""
         if self.status != "running" or self.faults.now("agent silent"):
-            raise Unheard("the guest agent does not respond")
+            raise Unheard("the guest agent is not responding")
         if command == "guest-exec":
             line = [arguments["path"], *arguments.get("arg", [])]
             self.state["said"] = str(self.count) if line[0] == "count" else " ".join(line)

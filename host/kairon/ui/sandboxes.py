@@ -75,7 +75,7 @@ class SandboxApi:
                 )
             except aiohttp.ClientError as error:
                 raise ConnectionError(
-                    f"port {port} of machine {name} does not respond: {error_line(error)}"
+                    f"port {port} of machine {name} is not responding: {error_line(error)}"
                 ) from None
             async with answer:
                 return await _respond(request, answer)

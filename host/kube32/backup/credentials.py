@@ -91,7 +91,7 @@ def _user(name: str, row: Any) -> Obj:
     row = typed(row, dict, what)
     created = row.get("created")
     seconds = created if isinstance(created, int) else int(unix_seconds(created) or 0)
-    groups = typed(row.get("groups") or [], list, f"the groups of {what}")
+    groups = typed(row.get("groups") or [], list, f"the group list of {what}")
     return {
         **_proofs(row, what),
         "groups": [typed(group, str, f"a group of {what}") for group in groups],

@@ -157,7 +157,8 @@ def _reduce_for_board(backup: Backup) -> list[str]:
         name for name, row in backup.credentials["users"].items() if not fixed_roles & {*row["groups"]}
     ]:
         notes.append(
-            f"warning: these users have no role until you repeat kube32-cli user add: {listed(users)}"
+            "warning: these users have no role until you repeat kube32-cli user add "
+            f"with --role view or cluster-admin: {listed(users)}"
         )
     return notes
 

@@ -54,7 +54,7 @@ def rebind(backup: Backup, reports: Reports) -> list[str]:
         )
     if silent := [node for node, pods in reports.items() if pods is None]:
         notes.append(
-            f"warning: these workers do not respond, so any pods that migrated to them after the backup will "
+            f"warning: these workers are not responding, so any pods that migrated to them after the backup will "
             f"restart without state: {listed(silent)}"
         )
     if unmatched:

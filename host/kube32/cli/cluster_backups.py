@@ -134,7 +134,7 @@ def restore(
         if name and not is_dns_subdomain(name, CONSTANTS.node_name_chars):
             raise CliError(
                 f'--name "{name}" is not a valid node name: use lowercase letters, digits, "-" and ".", '
-                f"at most {CONSTANTS.node_name_chars} characters"
+                f"at most {CONSTANTS.node_name_chars} characters, each label starting and ending with a letter or digit"
             )
         psram_bytes = _psram_of(board) if board else 0
         with _refusals(), archive.opened(file) as found:

@@ -279,7 +279,8 @@ async def _remember(cluster: Cluster, plan: Plan) -> None:
     plan.flags, said = earlier.remember(plan.main, plan.name, plan.flags, before)
     if said:
         print(
-            f"kube32-cli: reusing earlier options: {said} (give an empty value to clear one)", file=sys.stderr
+            f"kube32-cli: reusing earlier options: {said} (to clear one, give an empty value; for --env, KEY=)",
+            file=sys.stderr,
         )
         _fill(plan)
 

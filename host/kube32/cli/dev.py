@@ -126,7 +126,7 @@ class _Loop:
         except (TransportError, TimeoutError) as error:
             if self._running is None:
                 raise
-            self._complain(f"{self._cluster.server} is not responding: {error or type(error).__name__}")
+            self._complain(f"{self._cluster.server} is not responding: {str(error) or type(error).__name__}")
         else:
             if first:
                 _say("Watching for changes. Press Ctrl-C to exit.")

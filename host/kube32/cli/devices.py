@@ -123,7 +123,7 @@ async def _read(cluster: Cluster, device: Obj) -> Obj:
     except (ApiError, OSError) as error:
         if isinstance(error, ApiError) and error.code in _DENIED:
             raise
-        return row | {"status": "Unknown", "message": str(error) or "the driver does not respond"}
+        return row | {"status": "Unknown", "message": str(error) or "the driver is not responding"}
     if report["ok"]:
         return row | {
             "status": "Healthy",

@@ -88,7 +88,7 @@ def rollout(
         names = [plain_name("Node", name) for name in nodes]
         steps = plan(await standings(cluster, names, selector), found, older=older)
         if not steps:
-            raise CliError("none of these nodes supports OTA updates", 1)
+            raise CliError("found no matching node that supports OTA updates", 1)
         for step in steps:
             if step.image is None:
                 print(f"{step.node.node}: skipped (running {step.node.version}): {step.why}")

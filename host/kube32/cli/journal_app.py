@@ -121,7 +121,7 @@ def _lines(facts: Obj) -> list[str]:
         f"erases     {erases['least']} to {erases['most']} per sector",
         "life       "
         + (
-            "unknown: the records span too little time to estimate flash wear"
+            "unknown: too little write history to estimate flash wear"
             if life is None
             else f"{life} years at this write rate"
         ),

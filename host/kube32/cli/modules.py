@@ -50,7 +50,8 @@ def check_name(name: str) -> str:
     """Returns `name` if a Module and a pod can have it, else raises CliError."""
     if not is_dns_label(name):
         raise CliError(
-            f'"{name}" is not a valid name: use lowercase letters, digits and "-", at most 63 characters'
+            f'"{name}" is not a valid name: use lowercase letters, digits and "-", at most 63 characters, '
+            "starting and ending with a letter or digit"
         )
     return name
 

@@ -96,8 +96,8 @@ async def move(cluster: Cluster, pod: str, target: Obj, on_phase: checkpoints.Ph
         with _ctrl_c() as pressed:
             while not await _either(following, pressed):
                 if not sys.stdin.isatty():
-                    raise _left(pod)
-                if await _wants_to_cancel(pod, following, pressed):
+                    raise _left(pod, cluster.namespace)
+                if await _wants_to_cancel(pod, cluster.namespace, following, pressed):
                     await _cancel(cluster, name)
                     cancelled = True
             result = await following
@@ -108,7 +108,9 @@ async def move(cluster: Cluster, pod: str, target: Obj, on_phase: checkpoints.Ph
         following.cancel()
 
 
-async def _wants_to_cancel(pod: str, following: "asyncio.Task[Obj]", pressed: asyncio.Event) -> bool:
+async def _wants_to_cancel(
+    pod: str, namespace: str, following: "asyncio.Task[Obj]", pressed: asyncio.Event
+) -> bool:
     """Asks. A second Ctrl-C leaves; the end of the move answers the question, too."""
     question = f"\nCancel the migration of pod {pod}? It will resume on its source node. [y/N] "
     print(question, end="", file=sys.stderr, flush=True)
@@ -126,13 +128,14 @@ async def _wants_to_cancel(pod: str, following: "asyncio.Task[Obj]", pressed: as
         return sys.stdin.readline().strip().lower() in ("y", "yes")
     print(file=sys.stderr)
     if pressed.is_set():
-        raise _left(pod)
+        raise _left(pod, namespace)
     return False
 
 
-def _left(pod: str) -> CliError:
+def _left(pod: str, namespace: str) -> CliError:
     return CliError(
-        f"the migration of pod {pod} continues. To cancel it: kube32-cli move --cancel {pod}", _INTERRUPTED
+        f"the migration of pod {pod} continues. To cancel it: kube32-cli move --cancel {pod} -n {namespace}",
+        _INTERRUPTED,
     )
 
 

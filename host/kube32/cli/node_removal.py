@@ -55,7 +55,7 @@ async def remove(cluster: Cluster, name: str, *, drain: bool, timeout_s: float, 
                 f"node {name} cannot be drained and is not removed: {error}; {_ADVICE}", 1
             ) from None
     elif node is not None:
-        _warn(f"node {name} does not respond and cannot be drained")
+        _warn(f"node {name} is not responding and cannot be drained")
     doomed = await removal.warn_about_remaining_pods()
     if dry_run:
         print(f"node {name} would be removed (dry run)")

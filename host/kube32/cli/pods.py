@@ -38,7 +38,9 @@ async def find_pod(cluster: Cluster, written: str) -> str:
     names = [pod["metadata"]["name"] for pod in pods.items if _runs_for(deployment, pod)]
     if len(names) != 1:
         which = (
-            f"specify one: {', '.join(sorted(names))}" if names else f"see kubectl describe deployment {name}"
+            f"specify one: {', '.join(sorted(names))}"
+            if names
+            else f"see kubectl describe deployment {name} -n {cluster.namespace}"
         )
         raise CliError(f"deployment {name} has {len(names)} pods; {which}", 1)
     return str(names[0])

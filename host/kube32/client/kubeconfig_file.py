@@ -157,7 +157,7 @@ def _locked(path: Path) -> Iterator[None]:
 
 
 def _cannot(path: Path, cause: str) -> KubeconfigError:
-    return KubeconfigError(f"{path} cannot be changed: {cause}; name another file with --kubeconfig")
+    return KubeconfigError(f"{path} cannot be changed: {cause}; fix it, or use another kubeconfig")
 
 
 def _read(path: Path) -> MappingNode:

@@ -421,7 +421,7 @@ class Hardware:
     def not_ready(self, *, cause: object) -> str:
         """NotReady: {cause}"""
     def unreachable(self) -> str:
-        """the control plane does not respond. Check that it is running and on this network."""
+        """the control plane is not responding. Check that it is running and on this network."""
     def free_memory(self, *, kilobytes: object) -> str:
         """{kilobytes} KiB free"""
     def battery(self, *, percent: object) -> str:
@@ -469,7 +469,7 @@ class Identity:
     def user_connections(self, *, limit: object) -> str:
         """users have {limit} open connections to the API server, which is the limit"""
     def name_taken(self, *, name: object) -> str:
-        """a worker has joined as node \"{name}\": choose another name, or free it with kubectl delete node {name}"""
+        """a worker has joined as node \"{name}\": give the control plane another name"""
 
 class Migration:
     def bind_deleting(self, *, pod: object) -> str:
@@ -489,7 +489,7 @@ class Migration:
     def annotations(self) -> str:
         """annotations must be an object of strings and nulls"""
     def data_replaced(self) -> str:
-        """the checkpoint was replaced while its data was received"""
+        """the checkpoint was replaced during the upload"""
     def stream_short(self, *, found: object, expected: object) -> str:
         """the snapshot is truncated after {found} of {expected} bytes"""
     def no_answer(self) -> str:
@@ -845,7 +845,7 @@ class Workloads:
     def base64_cut(self) -> str:
         """it is truncated"""
     def module_replaced(self) -> str:
-        """the module was replaced while its data was received"""
+        """the module was replaced during the upload; push it again"""
     def module_differs(self) -> str:
         """the stored module differs from the uploaded data; push it again"""
     def modules_full(self, *, limit: object) -> str:
@@ -867,7 +867,7 @@ class Workloads:
     def routes_full(self, *, kind: object, limit: object) -> str:
         """Requests are not routed to this {kind}: the route table is limited to {limit} bytes (routes_bytes)"""
     def kubelets_busy(self, *, limit: object) -> str:
-        """none of the {limit} connections to other nodes is available (cluster_kubelet_connections)"""
+        """too many connections to other nodes (cluster_kubelet_connections is {limit}); try again in 1 s"""
     def logs_busy(self, *, limit: object) -> str:
         """at most {limit} logs of pods on other nodes can be followed at once (half of cluster_kubelet_connections)"""
 
@@ -1171,7 +1171,7 @@ class Statuses:
     def image_invalid(self, *, image: object) -> str:
         """image \"{image}\" is not the name of a module, such as wasm://counter or counter"""
     def image_not_stored(self, *, file: object, name: object) -> str:
-        """the node's storage has no images/{file}.wasm, and module \"{name}\" not found; push it: kube32-cli push FILE --name {name}, or --name {name}[:TAG] --node NODE for a single node"""
+        """the node's storage has no images/{file}.wasm, and the cluster has no module \"{name}\"; push it: kube32-cli push FILE --name {name}[:TAG] --node NODE"""
     def image_missing(self, *, name: object) -> str:
         """module \"{name}\" not found; push it: kube32-cli push FILE --name {name} (images are WebAssembly modules here, not containers)"""
     def image_no_data(self, *, name: object) -> str:
@@ -1219,7 +1219,7 @@ class Statuses:
     def event_no_memory(self) -> str:
         """the node is out of memory"""
     def resumed_offline(self, *, node: object) -> str:
-        """the control plane is unreachable: node {node} starts the pods that cannot be running elsewhere"""
+        """the control plane is unreachable: node {node} is starting the pods that are safe to run offline"""
     def state_discarded(self, *, pod: object, node: object) -> str:
         """discarding the saved state of pod {pod}: the pod was deleted or replaced while node {node} was stopped"""
     def log_dropped(self, *, count: object, limit: object) -> str:
@@ -1271,7 +1271,7 @@ class Statuses:
     def no_memory_piece(self, *, free: object, needed: object) -> str:
         """the node's largest free block has {free} bytes, and this pod needs {needed}"""
     def no_heap(self, *, needed: object) -> str:
-        """the node's heap lacks the {needed} bytes that a pod needs besides its memory limit; delete another pod or Device, or stop following logs"""
+        """the node's heap is too full for this pod's overhead ({needed} bytes); delete another pod or Device, or stop following logs"""
     def no_heap_full_pool(self, *, needed: object) -> str:
         """the node's heap is nearly full, so this pod must leave {needed} contiguous bytes of pod memory free; lower its memory limit, or delete another pod or Device"""
     def out_of_memory(self) -> str:
@@ -1485,7 +1485,7 @@ class Answers:
     def node_differs(self, *, wanted: object, found: object) -> str:
         """the pod is not on node {wanted} but on {found}"""
     def node_heard(self, *, node: object) -> str:
-        """node {node} has renewed its Lease, so the pod may still be running there"""
+        """node {node} is not considered lost, so the pod may still be running there"""
     def log_unassigned(self, *, pod: object) -> str:
         """pod {pod} does not have a host assigned"""
     def log_waiting(self, *, container: object, pod: object, reason: object) -> str:

@@ -140,7 +140,7 @@ class ClusterFolder:
             return None
         except (OSError, ValueError, TypeError) as error:
             raise StartError(
-                f"{self._record}: cannot be read ({error}); delete it and run kube32-sim up again"
+                f"{self._record}: cannot be read ({error}); delete it and run kube32-sim up or join again"
             ) from None
 
     def write(self, record: Record | None) -> None:
@@ -164,7 +164,7 @@ class ClusterFolder:
 def changing() -> Iterator[None]:
     """One command at a time starts, stops or removes clusters of this user."""
     folder = default_data_dir("x").parent
-    prepare_data_dir(folder, "", "clusters are stored in $HOME/.kube32, which must be writable")
+    prepare_data_dir(folder, "", "clusters are stored here: make it writable, or set KUBE32_HOME")
     fd = os.open(folder, os.O_RDONLY)
     try:
         try:

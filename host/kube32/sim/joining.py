@@ -43,7 +43,7 @@ class JoinToken:
         """Raises StartError if it is not whole."""
         found = _TOKEN.fullmatch(text.strip())
         if found is None:
-            what = "the token is incomplete" if text.strip() else "the token is missing"
+            what = "the token is incomplete or malformed" if text.strip() else "the token is missing"
             raise StartError(
                 f"--token: {what}; copy the line that kube32-sim invite prints on the other computer"
             )
@@ -79,7 +79,7 @@ def server_url(value: str) -> str:
         host, port = None, 0
     if not host or parts.scheme != "https" or parts.path.strip("/") or parts.query:
         raise StartError(
-            f'--join "{value}": give the address of the control plane, such as https://192.168.1.5:6443'
+            f'invalid URL "{value}": give the address of the control plane, such as https://192.168.1.5:6443'
         )
     return https_url(host, port)
 

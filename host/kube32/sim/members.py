@@ -24,7 +24,7 @@ def start_boards(
     for place, kind in enumerate(wanted):
         number = wanted[:place].count(kind) + 1
         name = check_name(
-            f"{cluster.name}-{kind.lower().replace('_', '-')}" + (f"-{number}" if number > 1 else "")
+            f"{cluster.name}-{kind.lower().replace('_', '-')}" + (f"-{number}" if number > 1 else ""), ""
         )
         image = (images or {}).get(kind, "")
         if name in there:

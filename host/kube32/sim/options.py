@@ -154,7 +154,7 @@ def check_nodes(count: int, name: str, kubelet_port: int, joined: Limits | None 
         )
     last = f"{name}-{count}"
     if count > 1 and check_name_or_none(last) is None:
-        raise StartError(f'--nodes {count}: "{last}" is too long for a node name; choose a shorter --name')
+        raise StartError(f'--nodes {count}: "{last}" is too long for a node name; choose a shorter name')
     if kubelet_port + count - 1 > LARGEST_PORT:
         raise StartError(
             f"--kubelet-port {kubelet_port}: {count} nodes need consecutive ports, and the last would "
@@ -210,7 +210,10 @@ def check_ip(flag: str, value: str) -> str:
 
 def check_host(flag: str, value: str) -> str:
     """Returns a DNS name or an IP address. Raises StartError."""
-    return value if is_dns_subdomain(value.lower()) else check_ip(flag, value)
+    try:
+        return value if is_dns_subdomain(value.lower()) else check_ip(flag, value)
+    except StartError:
+        raise StartError(f'{flag} "{value}": give a hostname or an IP address') from None
 
 
 def prepare_data_dir(path: Path, flag: str = "--data-dir ", advice: str = "choose another directory") -> None:

@@ -50,7 +50,8 @@ async def leave(nodes: Sequence[SimNode], limits: Limits) -> None:
                 _say(f"migrating the pods of {_names(nodes)} to other nodes{hint}")
             await asyncio.gather(*(departure.empty() for departure in departures))
     except TimeoutError:
-        _say(f"these pods were not migrated within {limits.node_leave_ms // 1000} s: {_pods(departures)}")
+        if pods := _pods(departures):
+            _say(f"these pods were not migrated within {limits.node_leave_ms // 1000} s: {pods}")
     except (ApiError, OSError) as error:
         if pods := _pods(departures):
             _say(

@@ -253,7 +253,7 @@ def checked_options(options: Sequence[str]) -> list[str]:
     for word in options:
         flag, equals, value = word.partition("=")
         if flag in _OWN:
-            raise StartError(f"{flag} is not allowed after --; see kube32-sim up --help")
+            raise StartError(f"{flag} is not allowed after --; see --help")
         if is_path:
             word = str(Path(word).absolute())
         elif flag in _PATHS and equals:

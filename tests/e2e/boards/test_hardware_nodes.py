@@ -188,4 +188,4 @@ def test_the_status_screen_says_why_the_node_is_not_ready(tmp_path_factory):
         control_plane = cluster.boot()
         board = cluster.plain_board("board", "--hardware", "cardputer")
         control_plane.stop()
-        cluster.until("the cause", lambda: shows("NotReady: the control plane does not"))
+        cluster.until("the cause", lambda: shows("NotReady: the control plane is not"))

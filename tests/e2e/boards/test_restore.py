@@ -142,7 +142,7 @@ def test_a_background_cluster_replaces_a_dead_board(lost, kind):
     try:
         said = run(cluster, *up)
         assert f"Cluster control runs at https://127.0.0.1:{cluster.access[1]}" in said
-        assert "these workers do not respond" in said
+        assert "these workers are not responding" in said
         cluster.board(*lost.worker, keeps=True)
         assert requests(lost) == 4
         run(cluster, "kube32-sim", "stop", "control")

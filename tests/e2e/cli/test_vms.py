@@ -45,12 +45,13 @@ def test_a_program_in_a_guest_that_still_boots(vms: VmCluster) -> None:
     vms.fault("agent silent", 2)
     assert vms.ctl("exec", "slow", "--", "echo", "hello", code=None).splitlines() == [
         "echo hello",
-        "machine slow: the guest agent does not respond; waiting for up to 120 s",
+        "machine slow: the guest agent is not responding; waiting for up to 120 s",
     ]
     vms.fault("agent silent", 1000)
     late = vms.ctl("exec", "--timeout", "1", "slow", "--", "echo", code=1)
     assert (
-        "does not respond (waited 1 s); retry with a longer --timeout, or check that qemu-guest-agent" in late
+        "is not responding (waited 1 s); retry with a longer --timeout, or check that qemu-guest-agent"
+        in late
     )
     vms.fault("agent silent", 0)
     vms.ctl("create", "mute", "--image", "disk.img")

@@ -106,7 +106,7 @@ def test_a_lost_node_stays_revoked_after_a_power_cut(own_cluster):
     assert remove(api, "node/lost") == (
         "node lost removed: its credentials are revoked, and so is the token that it joined with\n",
         "warning: the data of PVC default/disk remains on node lost, where the cluster can no longer use it\n"
-        "warning: node lost does not respond and cannot be drained\n"
+        "warning: node lost is not responding and cannot be drained\n"
         "warning: pod default/counter will be deleted, and its state will be lost\n",
     )
     api.json("DELETE", f"{NODES}/plain")

@@ -110,7 +110,7 @@ def test_a_read_only_file_is_left_alone(tmp_path: Path) -> None:
     path = tmp_path / "config"
     path.write_text(OTHERS)
     path.chmod(0o444)
-    with pytest.raises(KubeconfigError, match="read-only; name another file with --kubeconfig"):
+    with pytest.raises(KubeconfigError, match="read-only; fix it, or use another kubeconfig"):
         check_change(path)
     assert [p.name for p in tmp_path.iterdir()] == ["config"]
 

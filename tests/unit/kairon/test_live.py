@@ -157,7 +157,7 @@ async def test_a_target_that_falls_silent_is_given_up(
     await live.world.reach("move", "Running")
     await live.b.kill_agent()
     migration = await live.world.reach("move", "Failed")
-    assert migration["status"]["message"] == "node b does not respond: timed out after 5 s"
+    assert migration["status"]["message"] == "node b is not responding: timed out after 5 s"
     assert live.running() == ["a"]
     await live.b.start_agent()
     await stayed(live, "Failed")

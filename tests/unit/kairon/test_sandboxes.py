@@ -203,7 +203,7 @@ async def test_failures_leave_nothing_behind_and_damaged_files_can_be_replaced(s
     daemon = site.daemons["b"]
     daemon.vmm.faults.ask("agent silent", 2)
     assert "qemu-guest-agent" in await site.api("POST", "nodes/b/templates", TEMPLATE | {"name": "t"}, 400)
-    with pytest.raises(RuntimeFault, match="does not respond"):
+    with pytest.raises(RuntimeFault, match="is not responding"):
         await site.runtime.create(COPY)
     assert [path.name for path in daemon.root.glob("*/*")] == ["base"]
     await site.pool(1)

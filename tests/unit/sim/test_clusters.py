@@ -92,6 +92,6 @@ def test_a_home_that_cannot_be_written_is_not_called_an_option(
 ) -> None:
     (tmp_path / "file").touch()
     monkeypatch.setenv("HOME", str(tmp_path / "file"))
-    expected = r"^/.*file/.kube32: .* in \$HOME/\.kube32, which must be writable$"
+    expected = r"^/.*file/.kube32: .* stored here: make it writable, or set KUBE32_HOME$"
     with pytest.raises(StartError, match=expected), changing():
         pass

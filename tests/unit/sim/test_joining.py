@@ -40,7 +40,7 @@ def test_what_is_no_address_is_refused(typed: str) -> None:
 
 @pytest.mark.parametrize("text", ["x", "0" * 64, f"{'0' * 63}.{SECRET}", f"{'0' * 64}.{SECRET} more"])
 def test_half_a_token_is_refused(text: str) -> None:
-    with pytest.raises(StartError, match="the token is incomplete"):
+    with pytest.raises(StartError, match="the token is incomplete or malformed"):
         JoinToken.read(text)
 
 

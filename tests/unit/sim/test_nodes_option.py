@@ -83,7 +83,7 @@ def test_nodes_that_join_leave_watches_to_others() -> None:
         (0, "desk", 0, "--nodes 0: give a number from 1 to"),
         (-1, "desk", 0, "--nodes -1: give a number from 1 to"),
         (10000, "desk", 0, "--nodes 10000: give a number from 1 to"),
-        (2, "d" * LIMITS.node_name_chars, 0, "choose a shorter --name"),
+        (2, "d" * LIMITS.node_name_chars, 0, "choose a shorter name"),
         (3, "desk", 65534, "--kubelet-port 65534: 3 nodes need consecutive ports, and the last would exceed"),
     ],
 )

@@ -35,4 +35,4 @@ spec:
                 hugepages: {type: boolean, description: "Back guest memory with huge pages."}
                 numaNode: {type: integer, minimum: 0, description: "Host NUMA node for guest memory."}
                 cpuSet: {type: string, description: "Host cores to run on, such as 2-3,5."}
-                cpuPinning: {type: boolean, description: "Pin each vCPU to a dedicated core."}
+                cpuPinning: {type: boolean, description: "Pin the machine to dedicated cores, one per vCPU."}

@@ -56,7 +56,7 @@ spec:
                     hugepages: {type: boolean, description: "Back guest memory with huge pages."}
                     numaNode: {type: integer, minimum: 0, description: "Host NUMA node for guest memory."}
                     cpuSet: {type: string, description: "Host cores to run on, such as 2-3,5."}
-                    cpuPinning: {type: boolean, default: false, description: "Pin each vCPU to a dedicated core."}
+                    cpuPinning: {type: boolean, default: false, description: "Pin the machine to dedicated cores, one per vCPU."}
                     allocatedCpuSet:
                       type: array
                       description: "Dedicated cores assigned by the controller."

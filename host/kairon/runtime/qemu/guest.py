@@ -36,7 +36,7 @@ class Agent:
                     writer.close()
         except TimeoutError:
             if fault is Unheard:
-                raise Unheard("the guest agent does not respond") from None
+                raise Unheard("the guest agent is not responding") from None
             raise VmmFault(f"the guest agent did not respond to {command} within {limit_s:g} s") from None
         except (OSError, EOFError, ValueError) as error:
             raise fault(f"the guest agent is unreachable: {error}") from None

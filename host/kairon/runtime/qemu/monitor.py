@@ -34,10 +34,10 @@ class Monitor:
         except ConnectError as error:
             if isinstance(error.exc, OSError):  # its socket is there a moment before it listens
                 raise error.exc from None
-            raise VmmFault(f"{self._name}: the QEMU monitor does not respond: {error}") from None
+            raise VmmFault(f"{self._name}: the QEMU monitor is not responding: {error}") from None
         except (QMPError, TimeoutError) as error:
             why = str(error) or f"timed out after {limit_s:g} s"
-            raise VmmFault(f"{self._name}: the QEMU monitor does not respond: {why}") from None
+            raise VmmFault(f"{self._name}: the QEMU monitor is not responding: {why}") from None
         self._listener = asyncio.get_running_loop().create_task(self._listen())
 
     async def _listen(self) -> None:

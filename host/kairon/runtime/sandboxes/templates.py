@@ -71,7 +71,8 @@ class Templates:
         """Boots a sandbox, runs the commands and saves it."""
         if order.name in self.items or order.name in self._building:
             raise Conflict(
-                f"template {order.name} already exists; to rebuild it, first run kaironctl template remove"
+                f"template {order.name} already exists or is being built; "
+                "to rebuild a finished template, first run kaironctl template remove"
             )
         fields = order.model_dump(exclude={"egress", "commands", "timeout_seconds"})
         request = read(VmRequest, {**fields, "qga": {"enabled": True}, "sandbox": {"egress": order.egress}})

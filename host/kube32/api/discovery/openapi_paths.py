@@ -23,7 +23,7 @@ def _parameter(name: str, kind: str, description: str) -> Obj:
     return {"name": name, "in": "query", "description": description, "schema": schema}
 
 
-_PRETTY = _parameter("pretty", "string", "If true, the JSON is indented.")
+_PRETTY = _parameter("pretty", "string", "This parameter has no effect.")
 _WRITE = [
     _PRETTY,
     _parameter("dryRun", "string", "With the value All, the request is checked but nothing is stored."),

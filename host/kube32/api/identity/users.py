@@ -147,7 +147,7 @@ class Users:
         except (TypeError, KeyError, ValueError, AttributeError) as error:
             raise pki.PkiError(
                 f"{self._path}: damaged; restore it from a backup, or delete it, which invalidates all user "
-                "tokens and makes revoked certificates valid until you remove their users again"
+                "tokens and makes revoked certificates valid until you add and remove their users again"
             ) from error
 
 

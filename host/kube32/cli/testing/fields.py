@@ -15,7 +15,7 @@ def mapping(node: yaml.Node, what: str, known: Collection[str] | None = None) ->
     """The entries of a mapping. Raises YamlError for a duplicate key, and for one that is not among `known`."""
     if not isinstance(node, yaml.MappingNode) or not node.value:
         fields = f"; the fields are {', '.join(known)}" if known else ""
-        raise error_at(node, f"{what} must be a mapping{fields}")
+        raise error_at(node, f"{what} must be a non-empty mapping{fields}")
     found: dict[str, yaml.Node] = {}
     for key, value in node.value:
         name = text(key, "a field name")

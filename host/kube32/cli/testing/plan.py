@@ -121,7 +121,7 @@ def _plan(root: yaml.Node, file: Path) -> Plan:
 
 def _steps(node: yaml.Node, section: str, file: Path) -> list[Step]:
     if not isinstance(node, yaml.SequenceNode) or not node.value:
-        raise error_at(node, f'{section} must be a list: start each step with "- "')
+        raise error_at(node, f'{section} must be a non-empty list: start each step with "- "')
     steps = [_step(item, file) for item in node.value]
     names: set[str] = set()
     for item, step in zip(node.value, steps, strict=True):

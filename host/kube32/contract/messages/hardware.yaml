@@ -41,7 +41,7 @@ contention:     "GPIO {pin} is an output but is also driven externally"
 # The status screen.
 ready:          "Ready"
 not_ready:      "NotReady: {cause}"
-unreachable:    "the control plane does not respond. Check that it is running and on this network."
+unreachable:    "the control plane is not responding. Check that it is running and on this network."
 free_memory:    "{kilobytes} KiB free"
 battery:        "battery {percent}%"
 no_pods:        "no pods"

@@ -14,4 +14,4 @@ damaged:              "{path} is damaged: restore a cluster backup, or erase the
 no_clock:             "the control plane cannot issue or verify join tokens while its clock is not set: give it a time server, or send K32_CMD:TIME:<Unix time> on its serial console"
 plain_off:            "the plaintext listener is disabled: provision the control plane with --plain (k32node: --plain HOST:PORT), then add node {node}"
 user_connections:     "users have {limit} open connections to the API server, which is the limit"
-name_taken:           "a worker has joined as node \"{name}\": choose another name, or free it with kubectl delete node {name}"
+name_taken:           "a worker has joined as node \"{name}\": give the control plane another name"

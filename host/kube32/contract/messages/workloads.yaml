@@ -1,7 +1,7 @@
 # Modules, proxies and the controllers of workloads.
 base64_excess:   "data follows the padding"
 base64_cut:      "it is truncated"
-module_replaced: "the module was replaced while its data was received"
+module_replaced: "the module was replaced during the upload; push it again"
 module_differs:  "the stored module differs from the uploaded data; push it again"
 modules_full:    "modules are limited to {limit} bytes in total (cluster_module_bytes); delete unused Modules, or lower the revisionHistoryLimit of Deployments"
 kubelet_status:  "the kubelet returned status {status}"
@@ -12,5 +12,5 @@ proxy_busy:      "too many requests to pods on other nodes (cluster_proxy_reques
 claim_elsewhere: "PVC {namespace}/{name} belongs to node {node}"
 computed_full:   "{kind} {name} is not listed: Endpoints, EndpointSlices and ReplicaSets are limited to {limit} bytes in total (cluster_computed_bytes). Pods and traffic are not affected"
 routes_full:     "Requests are not routed to this {kind}: the route table is limited to {limit} bytes (routes_bytes)"
-kubelets_busy:   "none of the {limit} connections to other nodes is available (cluster_kubelet_connections)"
+kubelets_busy:   "too many connections to other nodes (cluster_kubelet_connections is {limit}); try again in 1 s"
 logs_busy:       "at most {limit} logs of pods on other nodes can be followed at once (half of cluster_kubelet_connections)"
