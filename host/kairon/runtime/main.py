@@ -192,7 +192,7 @@ def main(
     """
     drop_ambient_capabilities()
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s", stream=sys.stderr)
-    token = token_file.read_text(encoding="utf-8").strip() if token_file else ""
+    token = _read_token(token_file) if token_file else ""
     given = (migration_ca, migration_cert, migration_key)
     try:
         uplink = Uplink.parse(tap_uplink, tap_network, tap_dns)
@@ -213,6 +213,17 @@ def main(
         asyncio.run(_run(daemon, ready_file))
     except (RuntimeFault, OSError, ValueError) as error:
         raise click.ClickException(str(error)) from None
+
+
+def _read_token(file: Path) -> str:
+    """Raises UsageError unless the file holds a token, because an empty one would disable authentication."""
+    try:
+        token = file.read_text(encoding="utf-8").strip()
+    except UnicodeError:
+        token = ""
+    if not token or "\n" in token:
+        raise click.UsageError(f"--token-file {file} must contain a token, as one line of UTF-8 text")
+    return token
 
 
 def _ports(text: str) -> tuple[int, int]:

@@ -13,13 +13,14 @@ from unittest.mock import AsyncMock
 
 import aiohttp
 import pytest
+from click.testing import CliRunner
 from tests.unit.controllers.peers import eventually
 
 from kairon.node.runtime import Record, Runtime, RuntimeFault
 from kairon.runtime import console_logs, freezes
 from kairon.runtime.errors import BadRequest, VmmFault
 from kairon.runtime.fake import Fake
-from kairon.runtime.main import Daemon
+from kairon.runtime.main import Daemon, main
 
 WEB = {"name": "kairon-default-web", "kernel": "vmlinuz"}
 
@@ -291,3 +292,13 @@ async def test_the_agent_learns_why_a_console_was_refused(caller, tmp_path, toke
                 pass
     finally:
         await runtime.close()
+
+
+@pytest.mark.parametrize("content", [b"", b" \r\n", b"one\ntwo", "secret".encode("utf-16")])
+def test_an_unusable_token_file_is_refused(tmp_path, monkeypatch, content):
+    monkeypatch.setattr("kairon.runtime.main._run", run := AsyncMock())
+    monkeypatch.setattr("kairon.runtime.main.Daemon", lambda *args, **options: None)
+    (file := tmp_path / "token").write_bytes(content)
+    done = CliRunner().invoke(main, ["--root", str(tmp_path), "--vmm", "fake", "--token-file", str(file)])
+    assert done.exit_code == 2 and f"--token-file {file} must contain a token" in done.output
+    run.assert_not_called()
