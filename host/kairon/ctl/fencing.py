@@ -31,7 +31,7 @@ async def fence(cluster: Cluster, name: str, reason: str, wait_s: float, discard
         return 0 if is_deleting(machine) else await until(cluster, name, power, wait_s)
     if migration is not None and phase_of(migration).name == "NeedsRecovery":
         if await _is_silent(cluster, target):
-            return await _take_back(cluster, migration, reason, wait_s)
+            return await _take_back(cluster, migration, wanted(machine), reason, wait_s)
         raise CtlError(
             f"nodes {source} and {target} are both reachable: use kaironctl recover {name_of(migration)} "
             "to resolve the migration. If a node was just powered off, retry after its Lease expires"
@@ -90,13 +90,14 @@ async def _free(cluster: Cluster, machine: Obj, target: str, reason: str) -> Non
         )
 
 
-async def _take_back(cluster: Cluster, migration: Obj, reason: str, wait_s: float) -> int:
-    """The target of an undecided migration is off: the source starts the machine again."""
+async def _take_back(cluster: Cluster, migration: Obj, power: str, reason: str, wait_s: float) -> int:
+    """The target of an undecided migration is off: returns the machine to the source, and waits for `power`."""
     source, target = nodes_of(migration)
     known = (status_of(migration).get("recovery") or {}).get("diagnosis") or "Unknown"
     recovery = {"action": "ForceAbort", "acknowledgedDiagnosis": known, "reason": reason}
     patch = {"metadata": {"annotations": {NAMES.ann_fenced_node: target}}, "spec": {"recovery": recovery}}
     await cluster.client.patch(MIGRATION, name_of(migration), patch, cluster.namespace)
-    print(f"node {target} is fenced: the machine will boot from its disk on node {source}")
+    outcome = "boot from its disk on" if power == "Running" else "remain on"
+    print(f"node {target} is fenced: the machine will {outcome} node {source}")
     await follow(cluster, name_of(migration), wait_s, decided=True)
-    return await until(cluster, machine_of(migration)[1], "Running", wait_s)
+    return await until(cluster, machine_of(migration)[1], power, wait_s)

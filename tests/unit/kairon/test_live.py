@@ -302,6 +302,17 @@ async def test_a_silent_target_that_is_off_gives_the_machine_back(live: LiveWorl
     assert live.running() == ["a"]
 
 
+async def test_fencing_the_target_waits_for_the_requested_power_state(live):
+    live.b.fake.faults.ask("commit fails", 1000)
+    await live.world.migrate("web", "move", strategy="live")
+    await live.world.reach("move", "NeedsRecovery")
+    await live.world.change("web", powerState="Halted")
+    await live.b.kill_agent()
+    await live.world.client.delete("Lease", "kairon-node-b", "kairon-system")
+    assert await fence(Cluster(live.world.client, "default"), "web", "powered off", 1000) == 0
+    assert (live.world.phase("web"), live.running()) == ("Halted", [])
+
+
 async def test_a_source_that_is_off_leaves_the_machine_to_the_target(live: LiveWorld) -> None:
     live.b.fake.faults.ask("commit fails", 1)
     await live.world.migrate("web", "move", strategy="live")
