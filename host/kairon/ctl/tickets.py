@@ -5,6 +5,7 @@ import secrets
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 from http import HTTPStatus
+from http import HTTPStatus
 from typing import Any
 from urllib.parse import unquote
 
@@ -92,6 +93,8 @@ async def request(
     ):
         if not response.ok:
             reason = unquote(response.headers.get(NAMES.header_reason, ""))
+            if reason and response.status == HTTPStatus.SERVICE_UNAVAILABLE:
+                reason += "; retry, or check that qemu-guest-agent is running in the guest"
             raise CtlError(
                 reason or f"the node responded with HTTP {response.status}; its agent may need an upgrade"
             )
