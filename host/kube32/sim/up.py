@@ -30,7 +30,7 @@ _OWN = (
     "--kubeconfig",
     "--ephemeral",
 )
-_PATHS = ("--storage", "--console")
+_PATHS = ("--storage", "--console", "--egress-ca")
 
 
 @click.command()
