@@ -213,8 +213,14 @@ def show_sizes(
     if accept:
         _need_checkout("size --accept")
     if board is not None:
+        if accept:
+            click.echo("kube32-build: warning: --accept has no effect with BOARD", err=True)
         chip_verbs.show_sizes(board, source, against, as_json)
         return
+    if source or against or as_json:
+        click.echo(
+            "kube32-build: warning: --from, --against and --json have no effect without BOARD", err=True
+        )
     with failing.told():
         _show_core(accept)
 

@@ -116,3 +116,9 @@ def test_stacks_are_left_out_when_call_graphs_are_missing(built: Path, tmp_path:
     done = size("--from", folder)
     assert done.exit_code == 0, done.output
     assert "60000  image" in done.output and "stacks are not checked" in done.output
+
+
+def test_options_of_the_other_report_get_a_warning(built, monkeypatch):
+    assert "--accept has no effect with BOARD" in size("--from", built, "--accept").stderr
+    monkeypatch.setattr("kube32_build.main._show_core", lambda accept: None)
+    assert "have no effect without BOARD" in CliRunner().invoke(app, ["size", "--json"]).stderr
