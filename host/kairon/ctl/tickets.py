@@ -5,7 +5,6 @@ import secrets
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 from http import HTTPStatus
-from http import HTTPStatus
 from typing import Any
 from urllib.parse import unquote
 
