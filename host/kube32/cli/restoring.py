@@ -203,7 +203,7 @@ async def _watched(cluster: Cluster, seen: list[Obj], shown: str) -> Obj:
                 return pod
         else:
             cause = _restore_error(seen[-1])
-            told = f"{cause}. The pod restarted without state" if cause else "it was deleted"
+            told = f"{cause}. The pod restarted without state" if cause else "the pod was deleted"
     raise CliError(f"pod/{meta['name']} did not resume from {shown}: {told}", 1)
 
 

@@ -7,7 +7,7 @@ types:
       apiVersion: {type: string, doc: API group and version of the object.}
       kind: {type: string, doc: Kind of the object.}
       metadata: {type: ObjectMeta, doc: Standard object metadata.}
-      addressType: {type: "string!", enum: [IPv4, IPv6, FQDN], doc: Kind of the addresses.}
+      addressType: {type: "string!", enum: [IPv4, IPv6, FQDN], doc: Address type.}
       endpoints: {type: "[Endpoint]!", list: atomic, doc: The pods.}
       ports: {type: "[EndpointSlicePort]", list: atomic, doc: Their ports.}
   Endpoint:

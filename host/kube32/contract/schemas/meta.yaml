@@ -56,7 +56,7 @@ types:
       selfLink: {type: string, doc: Deprecated.}
       shardInfo: {type: ShardInfo, doc: Not used.}
   DeleteOptions:
-    doc: How to delete.
+    doc: Deletion options.
     fields:
       apiVersion: {type: string, doc: API group and version of the object.}
       dryRun: {type: "[string]", doc: "With the value All, the request is checked but nothing is deleted."}

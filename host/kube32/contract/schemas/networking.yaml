@@ -83,7 +83,7 @@ types:
     doc: The controller of the class.
     fields:
       controller: {type: string, doc: "The controller: kube32.io/ingress for the nodes' own listeners."}
-      parameters: {type: IngressClassParametersReference, doc: Further settings of the controller.}
+      parameters: {type: IngressClassParametersReference, doc: Parameters of the controller.}
   IngressClassParametersReference:
     doc: An object with settings.
     fields:

@@ -12,7 +12,7 @@ types:
   PodSpec:
     doc: "Desired state of a pod. After creation, only images, activeDeadlineSeconds and terminationGracePeriodSeconds can change, tolerations can be added, and scheduling gates removed."
     fields:
-      activeDeadlineSeconds: {type: int64, doc: Seconds after which the pod is failed.}
+      activeDeadlineSeconds: {type: int64, doc: Seconds after which the pod fails.}
       affinity: {type: Affinity, doc: Rules on where the pod may run.}
       automountServiceAccountToken: {type: bool, doc: Whether the pod's calls to the API server carry its ServiceAccount's token.}
       containers: {type: "[Container]!", merge: name, doc: The containers. Only a pod with one container can migrate.}
@@ -27,7 +27,7 @@ types:
       hostPID: {type: bool, doc: Use the node's PID namespace., idle: WebAssembly pods have no processes}
       hostUsers: {type: bool, doc: No effect.}
       hostname: {type: string, doc: Hostname of the pod.}
-      hostnameOverride: {type: string, idle: "set hostname"}
+      hostnameOverride: {type: string, idle: "set spec.hostname instead"}
       imagePullSecrets: {type: "[LocalObjectReference]", merge: name, doc: "Registry credentials for oci:// images."}
       initContainers: {type: "[Container]", merge: name, doc: "Containers that run before the others, one at a time, each to completion."}
       nodeName: {type: string, doc: "Node that runs the pod. If empty, the scheduler chooses one. A migration sets it to the target."}
@@ -37,14 +37,14 @@ types:
       preemptionPolicy: {type: string, doc: Whether it may preempt other pods., idle: pods are never preempted, idle_unless: PreemptLowerPriority}
       priority: {type: int32, doc: Priority of the pod; higher is scheduled first.}
       priorityClassName: {type: string, doc: Name of the PriorityClass., idle: pods are never preempted}
-      readinessGates: {type: "[PodReadinessGate]", doc: Further conditions that must be True for the pod to be Ready.}
-      resourceClaims: {type: "[PodResourceClaim]", merge: name, retain: true, idle: "there are no device drivers"}
-      resources: {type: ResourceRequirements, doc: Resources of the pod as a whole., idle: "each container has its own"}
+      readinessGates: {type: "[PodReadinessGate]", doc: Extra conditions that must be True for the pod to be Ready.}
+      resourceClaims: {type: "[PodResourceClaim]", merge: name, retain: true, idle: "Dynamic Resource Allocation is not supported"}
+      resources: {type: ResourceRequirements, doc: Resources of the pod as a whole., idle: "set resources on each container"}
       restartPolicy: {type: string, enum: [Always, OnFailure, Never], doc: "When a terminated container restarts: Always (default), OnFailure or Never. A restart discards its state."}
-      runtimeClassName: {type: string, idle: "a node has one engine"}
+      runtimeClassName: {type: string, idle: "each node has one runtime"}
       schedulerName: {type: string, doc: "Scheduler that chooses the node, default-scheduler by default."}
       schedulingGates: {type: "[PodSchedulingGate]", merge: name, doc: The pod is not scheduled while this list has entries.}
-      schedulingGroup: {type: PodSchedulingGroup, idle: "each pod is scheduled by itself"}
+      schedulingGroup: {type: PodSchedulingGroup, idle: "pods are scheduled individually"}
       securityContext: {type: PodSecurityContext, doc: Privileges of all containers.}
       serviceAccount: {type: string, doc: "serviceAccountName, under its older name."}
       serviceAccountName: {type: string, doc: The ServiceAccount as which the pod calls the API server.}
@@ -69,16 +69,16 @@ types:
       env: {type: "[EnvVar]", merge: name, doc: "Environment variables, read with k32_env_get or through WASI."}
       envFrom: {type: "[EnvFromSource]", doc: ConfigMaps and Secrets whose keys become environment variables.}
       image: {type: string, doc: "The module: wasm://NAME for a Module, oci://REGISTRY/NAME:TAG, wasm://inline/NAME or wasm://sd/NAME:TAG."}
-      imagePullPolicy: {type: string, enum: [Always, IfNotPresent, Never], doc: "When the module is fetched. Nodes cache modules by digest, so it changes nothing."}
+      imagePullPolicy: {type: string, enum: [Always, IfNotPresent, Never], doc: "When an oci:// image is pulled. It has no effect on wasm:// images."}
       lifecycle: {type: Lifecycle, doc: What to do when the container starts or stops.}
       livenessProbe: {type: Probe, doc: The container restarts when this probe fails.}
       name: {type: "string!", doc: "Name of the container, a DNS label."}
       ports: {type: "[ContainerPort]", merge: containerPort, keys: [containerPort, protocol], doc: Ports that the container declares.}
       readinessProbe: {type: Probe, doc: The pod is not Ready while this probe fails.}
       resizePolicy: {type: "[ContainerResizePolicy]", idle: changing resources restarts the container}
-      resources: {type: ResourceRequirements, doc: "What the container needs and may use. limits.memory caps linear memory in bytes, also below a 64 KiB page."}
+      resources: {type: ResourceRequirements, doc: "Resource requests and limits. limits.memory caps linear memory in bytes, also below a 64 KiB page."}
       restartPolicy: {type: string, doc: "Not used: init containers exit before the others start."}
-      restartPolicyRules: {type: "[ContainerRestartRule]", idle: "the restartPolicy of the pod decides"}
+      restartPolicyRules: {type: "[ContainerRestartRule]", idle: "the pod's restartPolicy applies"}
       securityContext: {type: SecurityContext, doc: Privileges of the container; capabilities grant hardware.}
       startupProbe: {type: Probe, doc: The other probes start after this one succeeds.}
       stdin: {type: bool, idle: WebAssembly pods have no terminal}
@@ -93,7 +93,7 @@ types:
     fields:
       nameservers: {type: "[string]", doc: Addresses of DNS servers.}
       options: {type: "[PodDNSConfigOption]", doc: Options of the resolver.}
-      searches: {type: "[string]", doc: Domains that are tried.}
+      searches: {type: "[string]", doc: DNS search domains.}
   EphemeralContainer:
     doc: A container added for debugging. Kube32 does not run these.
     extends: Container
@@ -125,10 +125,10 @@ types:
       resourceClaimName: {type: string, doc: The claim.}
       resourceClaimTemplateName: {type: string, doc: The template of the claim.}
   ResourceRequirements:
-    doc: What the container needs and may use.
+    doc: Resource requests and limits.
     fields:
       claims: {type: "[ResourceClaim]", keys: [name], doc: Not used.}
-      limits: {type: "{quantity}", doc: "The most that the container may use: memory in bytes, cpu, hardware.kube32.io/ and esp32.io/ resources."}
+      limits: {type: "{quantity}", doc: "Resource limits: memory in bytes, cpu, hardware.kube32.io/ and esp32.io/ resources."}
       requests: {type: "{quantity}", doc: What the node must have free. Defaults to the limits.}
   PodSchedulingGate:
     fields:
@@ -173,17 +173,17 @@ types:
   NodeAffinity:
     doc: "Rules on the node's labels."
     fields:
-      preferredDuringSchedulingIgnoredDuringExecution: {type: "[PreferredSchedulingTerm]", doc: Terms with weights; the node with the largest sum is preferred.}
+      preferredDuringSchedulingIgnoredDuringExecution: {type: "[PreferredSchedulingTerm]", doc: Weighted terms; the node with the largest sum is preferred.}
       requiredDuringSchedulingIgnoredDuringExecution: {type: NodeSelector, doc: What the node must have.}
   PodAffinity:
     doc: Rules to run near other pods.
     fields:
-      preferredDuringSchedulingIgnoredDuringExecution: {type: "[WeightedPodAffinityTerm]", doc: Terms with weights.}
+      preferredDuringSchedulingIgnoredDuringExecution: {type: "[WeightedPodAffinityTerm]", doc: Weighted terms.}
       requiredDuringSchedulingIgnoredDuringExecution: {type: "[PodAffinityTerm]", doc: Terms that must all match.}
   PodAntiAffinity:
     doc: Rules to run away from other pods.
     fields:
-      preferredDuringSchedulingIgnoredDuringExecution: {type: "[WeightedPodAffinityTerm]", doc: Terms with weights.}
+      preferredDuringSchedulingIgnoredDuringExecution: {type: "[WeightedPodAffinityTerm]", doc: Weighted terms.}
       requiredDuringSchedulingIgnoredDuringExecution: {type: "[PodAffinityTerm]", doc: Terms that must all match.}
   EnvVar:
     doc: "An environment variable, read with k32_env_get."
@@ -202,13 +202,13 @@ types:
     fields:
       postStart: {type: LifecycleHandler, doc: Runs after the container starts.}
       preStop: {type: LifecycleHandler, doc: Runs before the container stops.}
-      stopSignal: {type: string, idle: "modules get no signals"}
+      stopSignal: {type: string, idle: "modules receive no signals"}
   Probe:
     doc: "A check of the container's health."
     fields:
       exec: {type: ExecAction, doc: A command to run., idle: "modules have no commands; the probe counts as passed"}
       failureThreshold: {type: int32, doc: "Consecutive failures after which the probe fails, 3 by default."}
-      grpc: {type: GRPCAction, doc: A gRPC request., idle: "only HTTP and TCP probes are made; this one counts as passed"}
+      grpc: {type: GRPCAction, doc: A gRPC request., idle: "only HTTP and TCP probes are run; this one counts as passed"}
       httpGet: {type: HTTPGetAction, doc: An HTTP request; 200 to 399 is success.}
       initialDelaySeconds: {type: int32, doc: Seconds after the start until the first check.}
       periodSeconds: {type: int32, doc: "Seconds between checks, 10 by default."}
@@ -258,7 +258,7 @@ types:
     fields:
       bindMountOptions: {type: "[string]", doc: No effect.}
       mountPath: {type: "string!", doc: Path in the container.}
-      mountPropagation: {type: string, idle: "nothing else mounts into pods"}
+      mountPropagation: {type: string, idle: "mounts do not propagate"}
       name: {type: "string!", doc: The volume.}
       readOnly: {type: bool, doc: Whether it is read only.}
       recursiveReadOnly: {type: string, doc: No effect.}
@@ -353,7 +353,7 @@ types:
   HTTPGetAction:
     fields:
       host: {type: string, doc: "For a hook on a simulator node, the Service to call, by name or clusterIP. Otherwise, the Host header of the request to the pod."}
-      httpHeaders: {type: "[HTTPHeader]", doc: Further headers.}
+      httpHeaders: {type: "[HTTPHeader]", doc: Custom headers.}
       path: {type: string, doc: "The path, / by default."}
       port: {type: "int-or-string!", doc: A port by number or name.}
       protocol: {type: string, doc: Not used.}
@@ -375,8 +375,8 @@ types:
     atomic: true
     doc: Requirements that must all match.
     fields:
-      matchExpressions: {type: "[NodeSelectorRequirement]", doc: "On the node's labels."}
-      matchFields: {type: "[NodeSelectorRequirement]", doc: "On the node's fields: metadata.name."}
+      matchExpressions: {type: "[NodeSelectorRequirement]", doc: "Node label requirements."}
+      matchFields: {type: "[NodeSelectorRequirement]", doc: "Requirements on metadata.name."}
   ConfigMapKeySelector:
     atomic: true
     fields:

@@ -15,7 +15,7 @@ types:
       allocateLoadBalancerNodePorts: {type: bool, doc: Whether a LoadBalancer gets NodePorts too.}
       clusterIP: {type: string, doc: "A virtual address that the server allocates, or None. It is not routed; use the Service's name."}
       clusterIPs: {type: "[string]", list: atomic, doc: "clusterIP, as a list."}
-      externalIPs: {type: "[string]", list: atomic, doc: Further addresses. Kube32 does not listen on them., idle: "use a Service of type NodePort"}
+      externalIPs: {type: "[string]", list: atomic, doc: External addresses. Kube32 does not listen on them., idle: "use a Service of type NodePort"}
       externalName: {type: string, doc: The DNS name that a Service of type ExternalName refers to., idle: "pods call outside hosts by their own names"}
       externalTrafficPolicy: {type: string, enum: [Cluster, Local], doc: Whether a NodePort sends requests to pods of other nodes., idle: "every Ready pod may get the request", idle_unless: Cluster}
       healthCheckNodePort: {type: int32, idle: there is no load balancer to check it}
@@ -44,16 +44,16 @@ types:
   SessionAffinityConfig:
     doc: How long an affinity lasts.
     fields:
-      clientIP: {type: ClientIPConfig, doc: By the address of the client.}
+      clientIP: {type: ClientIPConfig, doc: Client IP affinity settings.}
   ClientIPConfig:
-    doc: An affinity by the address of the client.
+    doc: Session affinity by client IP.
     fields:
       timeoutSeconds: {type: int32, doc: Duration in seconds.}
   ServiceStatus:
     doc: Where the Service is reached from outside.
     fields:
       conditions: {type: "[Condition]", merge: type, doc: Observed conditions.}
-      loadBalancer: {type: LoadBalancerStatus, doc: Where the load balancer is reached.}
+      loadBalancer: {type: LoadBalancerStatus, doc: Load balancer status.}
   LoadBalancerStatus:
     doc: Addresses of a load balancer.
     fields:
