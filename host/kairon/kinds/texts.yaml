@@ -19,7 +19,7 @@ ready_held: {reason: MigrationUnderWay, message: "the machine will be deleted wh
 expired: {reason: Expired, message: "deleting the machine, because spec.ttlSeconds has expired"}
 scheduled: {reason: Scheduled, message: "assigned to node {node}"}
 unscheduled: {reason: Unschedulable, type: Warning, message: "{why}"}
-over_quota: {reason: QuotaExceeded, type: Warning, message: "quota {quota} exceeded: the namespace would use {used} {what}, and the limit is {most}; stop or shrink a machine, or raise the MachineQuota"}
+over_quota: {reason: QuotaExceeded, type: Warning, message: "quota {quota} exceeded: the namespace would use {used} {what}, and the limit is {most}; raise the MachineQuota, or reduce the namespace's usage"}
 node_unreachable: {reason: NodeNotReady, type: Warning, message: "node {node} is not ready; the machine may still be running there, so it is not restarted elsewhere; if the node is powered off, use kaironctl fence"}
 agent_silent: {reason: AgentLivenessStale, type: Warning, message: "the agent of node {node} is not responding; the machine may still be running there; check that kairon-node is running on the node and can reach the API server"}
 node_gone: {reason: NodeGone, type: Warning, message: "node {node} not found; if it is powered off, use kaironctl fence to start the machine elsewhere"}

@@ -130,7 +130,7 @@ async def test_a_quota_holds_for_machines_that_are_made_at_once_and_for_starts(w
     assert (
         world.seen(waiting)["status"]["message"]
         == "quota small exceeded: the namespace would use 3 machines, and the limit is 2; "
-        "stop or shrink a machine, or raise the MachineQuota"
+        "raise the MachineQuota, or reduce the namespace's usage"
     )
     await world.change(first, powerState="Stopped")
     await world.reach(waiting, "Running")
