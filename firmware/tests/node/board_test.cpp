@@ -117,7 +117,7 @@ TEST_CASE("a new board says who it is and what it waits for") {
     const Error missing = node::read_settings(desk, options);
     CHECK(missing.text().find("K32_CMD:API:") != std::string_view::npos);
     desk.kept["role"] = "control-plane"; // by the public Kube32
-    CHECK(node::read_settings(desk, options).text().find("cannot be one") != std::string_view::npos);
+    CHECK(node::read_settings(desk, options).text().find("does not support") != std::string_view::npos);
 }
 
 TEST_CASE("a silent link is joined again, then its driver restarts, then the board") {

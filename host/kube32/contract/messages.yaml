@@ -417,7 +417,7 @@ answers:
   data_damaged:      "the snapshot file is damaged"
   data_unreadable:   "the snapshot file cannot be read: {cause}"
   data_not_written:  "the snapshot could not be written to disk: {cause}"
-  node_differs:      "the pod is not on node {wanted} but on {found}"
+  node_differs:      "the pod is on node {found}, not on {wanted}"
   node_heard:        "node {node} is not considered lost, so the pod may still be running there"
   log_unassigned:    "pod {pod} does not have a host assigned"
   log_waiting:       "container \"{container}\" in pod \"{pod}\" is waiting to start: {reason}"
@@ -930,7 +930,7 @@ console:
 # What a board waits for, told on its console.
 board:
   no_server: "no control plane is set: send K32_CMD:API:<url> and K32_CMD:TOKEN:<token>, which `kube32-sim invite` prints"
-  control_plane: "this board was told to be a control plane, but cannot be one; K32_CMD:ROLE:worker makes it a worker"
+  control_plane: "the role is control-plane, which this image or board does not support; send K32_CMD:ROLE:worker"
   no_network: "the network is not connected yet"
   no_wifi:   "Wi-Fi is not configured: send K32_CMD:WIFI:<network>:<password>"
   wifi_not_found: "the Wi-Fi network \"{network}\" was not found: check its name, and that it is in range on 2.4 GHz"

@@ -1482,8 +1482,8 @@ class Answers:
         """the snapshot file cannot be read: {cause}"""
     def data_not_written(self, *, cause: object) -> str:
         """the snapshot could not be written to disk: {cause}"""
-    def node_differs(self, *, wanted: object, found: object) -> str:
-        """the pod is not on node {wanted} but on {found}"""
+    def node_differs(self, *, found: object, wanted: object) -> str:
+        """the pod is on node {found}, not on {wanted}"""
     def node_heard(self, *, node: object) -> str:
         """node {node} is not considered lost, so the pod may still be running there"""
     def log_unassigned(self, *, pod: object) -> str:
@@ -2367,7 +2367,7 @@ class Board:
     def no_server(self) -> str:
         """no control plane is set: send K32_CMD:API:<url> and K32_CMD:TOKEN:<token>, which `kube32-sim invite` prints"""
     def control_plane(self) -> str:
-        """this board was told to be a control plane, but cannot be one; K32_CMD:ROLE:worker makes it a worker"""
+        """the role is control-plane, which this image or board does not support; send K32_CMD:ROLE:worker"""
     def no_network(self) -> str:
         """the network is not connected yet"""
     def no_wifi(self) -> str:

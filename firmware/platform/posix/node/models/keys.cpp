@@ -65,7 +65,7 @@ void KeysModel::note_read(uint32_t pin) {
         return;
     }
     if (wires_.settled_us < matrix_settle_us) {
-        wires_.warn("a key row is read before it has settled");
+        wires_.warn("a key row was read before it had settled");
     }
     if (++reads_ % key_count == 0 && !frames_.empty()) {
         frames_.erase(frames_.begin());

@@ -10,7 +10,7 @@ namespace kube32::hardware::models {
 
 int32_t LineModel::open(uint32_t pin, bool drives) {
     if (memory_) {
-        wires_.warn("RMT: the line is opened twice");
+        wires_.warn("RMT: the line was opened twice");
     }
     if (drives && !pulses_.borrow_channel()) {
         return abi::K32_ERR_BUSY;

@@ -148,7 +148,7 @@ int32_t AudioModel::open(const Layout::Speaker &, uint32_t rate) {
 
 void AudioModel::close() {
     if (platform::monotonic_ns() < drained_ns_) {
-        wires_.warn("I2S: the channel is closed during playback");
+        wires_.warn("I2S: the channel was closed before playback finished");
     }
     memory_.reset();
     route(nullptr);

@@ -128,7 +128,7 @@ int32_t SimulatedBoard::open(uint32_t bus, const BusSettings &settings) {
 
 void SimulatedBoard::close(uint32_t bus) {
     if (contains(busy_buses_, bus)) {
-        wires.warn("I2C: the bus is closed during a transfer");
+        wires.warn("I2C: the bus was closed during a transfer");
     }
     if (const auto closed = buses_.extract(bus)) {
         for (const int8_t pin : closed.mapped().first.pins) {

@@ -60,11 +60,11 @@ MutableBytes St7789::open(const Layout::Display &wiring, size_t band_bytes) {
 bool St7789::accepts_commands() {
     const uint64_t now_ms = platform::boot_ms(),
                    reset_ms = wires_.pins[size_t(wires_.layout.display.reset)].rose_ms;
-    const char *fault = !sending_.empty() ? "ST7789: a command is sent during a pixel transfer"
+    const char *fault = !sending_.empty() ? "ST7789: a command was sent during a pixel transfer"
                         : reset_ms == 0 || now_ms < reset_ms + 120
-                            ? "ST7789: a command is sent before a reset or within 120 ms of it"
+                            ? "ST7789: a command was sent before a reset or within 120 ms of it"
                         : now_ms < awake_since_ms_.value_or(0) + 5
-                            ? "ST7789: a command is sent within 5 ms of SLPOUT"
+                            ? "ST7789: a command was sent within 5 ms of SLPOUT"
                             : nullptr;
     if (fault != nullptr) {
         wires_.warn(fault);

@@ -81,7 +81,7 @@ void Wires::check_drivable(uint32_t pin) {
 
 void Wires::set_mode(uint32_t pin, PinMode mode) {
     if (pins.at(pin).peripheral != nullptr) {
-        warn("GPIO " + decimal(pin) + " is reconfigured while " + pins[pin].peripheral + " uses it");
+        warn("GPIO " + decimal(pin) + " was reconfigured while " + pins[pin].peripheral + " was using it");
     }
     if (mode == PinMode::output) {
         check_drivable(pin);
@@ -138,7 +138,7 @@ int32_t Wires::open_adc(uint32_t channel) {
 
 int32_t Wires::read_adc(uint32_t channel) {
     if (!contains(analog_, channel + 1)) {
-        warn("ADC channel " + decimal(channel) + " is read while its pin is digital");
+        warn("ADC channel " + decimal(channel) + " was read while its pin was digital");
     }
     return adc.at(channel);
 }
