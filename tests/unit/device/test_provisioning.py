@@ -7,6 +7,10 @@ from tests.unit.device.scripted_board import TOKEN, Board, running
 
 from kube32.contract import text
 
+RELEASED_WRONG_ROLE = (
+    "this board was told to be a control plane, which this firmware cannot be yet; "
+    "K32_CMD:ROLE:worker makes it a worker"
+)
 RELEASED_NO_TLS = "this board has no memory for TLS: no PSRAM was found"
 CLUSTER = ("https://192.168.1.5:6443", "--token", TOKEN)
 
@@ -67,7 +71,8 @@ def test_a_failure_half_way_says_what_is_stored(run: Run, usb: Usb):
     ("words", "facts"),
     [
         (CLUSTER, {"state": RELEASED_NO_TLS}),
-        (CLUSTER, {"state": text.board.control_plane()}),
+        (CLUSTER, {"state": RELEASED_WRONG_ROLE}),
+        (CLUSTER, {"state": text.board.control_plane(), "reason": "wrong-role"}),
         (CLUSTER, {"state": "any wording", "reason": "wrong-cluster"}),
         (CLUSTER, {"state": "any wording", "reason": "wrong-role"}),
         (CLUSTER, {"state": "any wording", "reason": "storage-unreadable"}),
