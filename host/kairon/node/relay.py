@@ -11,9 +11,9 @@ import hmac
 import ssl
 import tempfile
 from collections.abc import Awaitable, Callable
-from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from functools import partial
+from http import HTTPStatus
 from urllib.parse import quote
 
 import orjson
@@ -151,11 +151,15 @@ class Relay:
             if key.startswith(NAMES.ann_ticket) and hmac.compare_digest(str(value).encode(), digest.encode()):
                 path = f"/metadata/annotations/{key.replace('~', '~0').replace('/', '~1')}"
                 patch = [{"op": "test", "path": path, "value": value}, {"op": "remove", "path": path}]
-                with suppress(ApiError):
+                try:
                     await self._context.client.patch(
                         kind, name_of(holder), patch, namespace_of(holder), type="json"
                     )
                     return True
+                except (ApiError, OSError) as error:
+                    # Only a caller whose ticket matched gets here, so no one else learns the cause.
+                    if not _is_ticket_gone(error):
+                        raise _Refused(502, _ticket_failure(self._context.node, error)) from None
         return False
 
     async def _forward(self, request: web.Request, path: str) -> web.StreamResponse:
@@ -176,6 +180,29 @@ class _Refused(Exception):
     def __init__(self, status: int, reason: str) -> None:
         super().__init__(reason)
         self.status = status
+
+
+def _is_ticket_gone(error: ApiError | OSError) -> bool:
+    """Whether the patch failed because the ticket or its object was removed concurrently."""
+    if not isinstance(error, ApiError):
+        return False
+    # A JSON patch that does not apply is a 422 without causes. Validation errors list theirs.
+    causes = (error.body.get("details") or {}).get("causes")
+    return error.is_outdated or (error.code == HTTPStatus.UNPROCESSABLE_ENTITY and not causes)
+
+
+def _ticket_failure(node: str, error: ApiError | OSError) -> str:
+    """Returns why the agent could not remove a valid ticket, and what to do."""
+    remedy = "check the API server with kaironctl doctor, then run the command again"
+    if isinstance(error, ApiError) and error.code == HTTPStatus.FORBIDDEN:
+        remedy = (
+            "ask an admin to let the agent's account patch Machines and Nodes "
+            "(kaironctl install restores Kairon's RBAC objects)"
+        )
+    elif isinstance(error, ApiError) and error.code == HTTPStatus.UNAUTHORIZED:
+        remedy = "ask an admin to restart kairon-node with valid credentials"
+    cause = str(error) or type(error).__name__
+    return f"the agent of node {node} cannot consume the access ticket at the API server: {cause}; {remedy}"
 
 
 def _told(status: int, error: Exception) -> web.Response:

@@ -10,11 +10,14 @@ from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.kinds.relay import MACHINE_ROUTES, NODE_ROUTES
 from kairon.runtime.cgroups import Groups
+from kube32.client.api import ApiClient, ApiError
+from kube32.client.transport import TransportError
 
 ROUTES = [
     *((route, f"machines/default/m/{route.name}") for route in MACHINE_ROUTES),
     *((route, f"node/{route.name}") for route in NODE_ROUTES),
 ]
+INVALID = "the single-use access ticket is invalid or already used; run the command again"
 
 
 @pytest.fixture
@@ -49,6 +52,50 @@ async def test_a_ticket_works_once_and_vnc_is_off_by_default(cluster):
     with pytest.raises(CtlError, match="--vnc"):
         async with tickets.websocket(cluster, "m", "vnc"):
             pass
+
+
+@pytest.mark.parametrize(("holder", "route"), [({"name": "m"}, "pressure"), ({"node": "a"}, "images")])
+@pytest.mark.parametrize(
+    ("error", "remedy"),
+    [
+        (ApiError(403, "Forbidden", "the agent cannot patch"), "kaironctl install"),
+        (ApiError(401, "Unauthorized", "the token has expired"), "credentials"),
+        (ApiError(503, "ServiceUnavailable", "the server is busy"), "run the command again"),
+        (ApiError(422, "Invalid", "denied by a policy", {"details": {"causes": [{}]}}), "kaironctl doctor"),
+        (TransportError("Connection refused"), "run the command again"),
+    ],
+)
+async def test_only_the_ticket_holder_learns_why_the_agent_cannot_consume_the_ticket(
+    cluster, monkeypatch, holder, route, error, remedy
+):
+    patch = ApiClient.patch
+
+    async def failing(*arguments, **options):
+        if options.get("type") == "json":
+            raise error
+        return await patch(*arguments, **options)
+
+    monkeypatch.setattr(ApiClient, "patch", failing)
+    async with tickets.session(cluster, **holder) as (session, url):
+        async with session.get(f"{url}/{route}", headers={"Authorization": "Ticket wrong"}) as response:
+            assert (response.status, await response.json()) == (403, {"error": INVALID})
+        async with session.get(f"{url}/{route}") as response:
+            reason = (await response.json())["error"]
+            assert str(error) in reason and remedy in reason
+            assert response.status == 502
+
+
+async def test_a_ticket_that_a_concurrent_request_consumed_is_reported_as_used(cluster, monkeypatch):
+    patch = ApiClient.patch
+
+    async def second(*arguments, **options):
+        if options.get("type") == "json":
+            await patch(*arguments, **options)
+        return await patch(*arguments, **options)
+
+    monkeypatch.setattr(ApiClient, "patch", second)
+    with pytest.raises(CtlError, match=INVALID):
+        await tickets.call(cluster, "GET", "pressure", "m")
 
 
 def test_pressure_is_read_from_the_group_of_the_machine(tmp_path):
