@@ -102,21 +102,24 @@ class Snapshots:
             if agent and status_of(machine).get("phase") == "Running":
                 return await self._ask(snapshot, machine)
             rows = await self._take(snapshot, machine)
-            snapshot = await self._tell(snapshot, rows, quiesced=False)
+            snapshot = await self._tell(snapshot, rows, quiesced=False, note=_note(snapshot, machine))
         rows = await self._take(snapshot, machine)
         ready = sum(row["readyToUse"] for row in rows)
         if ready < len(rows):
-            await self._tell(snapshot, rows, quiesced=bool(status_of(snapshot).get("quiesced")))
+            quiesced = bool(status_of(snapshot).get("quiesced"))
+            await self._tell(snapshot, rows, quiesced=quiesced, note=_note(snapshot, machine))
             return _LOOK_S
         status = {"volumeSnapshots": [_shown(row) for row in rows], "readyToUse": True}
         await self._go(snapshot, "ready", status, note=_note(snapshot, machine))
         return None
 
-    async def _tell(self, snapshot: Obj, rows: list[Obj], *, quiesced: bool) -> Obj:
+    async def _tell(self, snapshot: Obj, rows: list[Obj], *, quiesced: bool, note: str = "") -> Obj:
         ready = sum(row["readyToUse"] for row in rows)
         shown = [_shown(row) for row in rows]
         status = {"volumeSnapshots": shown, "readyToUse": False, "quiesced": quiesced}
-        return await self._go(snapshot, "waiting", status, ready=ready, all=len(rows), note=_errors(rows))
+        return await self._go(
+            snapshot, "waiting", status, ready=ready, all=len(rows), note=note + _errors(rows)
+        )
 
     async def _ask(self, snapshot: Obj, machine: Obj) -> float | None:
         """Asks the machine's node to freeze the guest, unless it is busy with another snapshot."""
@@ -152,7 +155,8 @@ class Snapshots:
         quiesced = bool(status_of(snapshot).get("quiesced")) and not expired
         rows = await self._take(snapshot, machine)
         ready = sum(row["readyToUse"] for row in rows)
-        await self._go(snapshot, "thawed", {"quiesced": quiesced}, ready=ready, all=len(rows), note="")
+        note = "" if quiesced else words("note_not_frozen")
+        await self._go(snapshot, "thawed", {"quiesced": quiesced}, ready=ready, all=len(rows), note=note)
         if expired:
             await self._mark(machine, None)
         return 0
@@ -289,5 +293,8 @@ def _errors(rows: list[Obj]) -> str:
 
 
 def _note(snapshot: Obj, machine: Obj) -> str:
+    """Returns the consistency warning, if due. Once in status.message it stays, even if the machine halts."""
+    warning = words("note_not_frozen")
+    warned = warning in (status_of(snapshot).get("message") or "")
     wrote = status_of(machine).get("phase") == "Running" and not status_of(snapshot).get("quiesced")
-    return words("note_not_frozen") if wrote else ""
+    return warning if warned or wrote else ""

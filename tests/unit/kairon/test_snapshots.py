@@ -116,6 +116,41 @@ async def test_a_storage_that_needs_more_than_a_minute_does_not_hold_the_guest(w
     assert status["phase"] == "Succeeded" and not status["quiesced"]
 
 
+@pytest.mark.parametrize("guest", ["no agent", "freeze refused", "thawed early", "quiesced"])
+async def test_the_warning_survives_a_halt_and_a_controller_restart(world: World, guest: str) -> None:
+    controller = await world.control()
+    await world.node("a", claims=world.folder)
+    await world.claim("data")
+    await world.machine("db", image=None, volumes=DISK, guestAgent={"enabled": guest != "no agent"})
+    await world.reach("db", "Running")
+    if guest == "freeze refused":
+        world.runtimes["a"].refuses["qga/fsfreeze"] = RuntimeFault(502, "the guest agent does not answer")
+    world.runtimes["a"].thawed = int(guest != "thawed early")
+
+    async def report(**status: object) -> None:
+        await world.client.patch(
+            VOLUME_SNAPSHOT, "first-data", {"status": status}, "default", subresource="status"
+        )
+
+    async def waits_for_storage() -> bool:
+        status = (await world.client.get(SNAPSHOT, "first", "default"))["status"]
+        return status["phase"] == "Pending" and "quiesced" in status
+
+    await make(world, SNAPSHOT, "first", machineName="db")
+    await eventually(lambda: world.client.find(VOLUME_SNAPSHOT, "first-data", "default"))
+    await report(creationTime="2026-01-01T00:00:00Z")
+    await eventually(waits_for_storage)
+    await world.change("db", powerState="Halted")
+    await world.reach("db", "Halted")
+    controller.cancel()
+    await asyncio.gather(controller, return_exceptions=True)
+    await report(readyToUse=True, restoreSize="1Mi")
+    await world.control()
+    status = await ended(world, SNAPSHOT, "first")
+    assert (status["phase"], status["quiesced"]) == ("Succeeded", guest == "quiesced")
+    assert status["message"].count("was not quiesced throughout") == (guest != "quiesced")
+
+
 async def test_what_was_saved_before_is_not_taken_for_a_new_snapshot(world: World) -> None:
     await with_disk(world)
     await make(world, SNAPSHOT, "daily", machineName="db")
