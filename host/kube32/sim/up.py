@@ -1,6 +1,7 @@
 """kube32-sim up: creates a background cluster, or changes its options."""
 
 from collections.abc import Sequence
+from itertools import pairwise
 from pathlib import Path
 
 import click
@@ -30,7 +31,7 @@ _OWN = (
     "--kubeconfig",
     "--ephemeral",
 )
-_PATHS = ("--storage", "--console", "--egress-ca")
+_PATHS = ("--storage", "--console", "--egress-ca", "--snapshot-dir")
 
 
 @click.command()
@@ -153,7 +154,8 @@ def up(
         raise StartError("--replace, --revoke and --offline need --restore FILE")
     unnamed = backup.source.name if backup else default_name()
     cluster = ClusterFolder(check_name(words[0], "") if named else check_name(unnamed))
-    options = checked_options(words[1:] if named else words)
+    previous = cluster.record.options if cluster.record else []
+    options = checked_options(words[1:] if named else words, previous)
     target = file_to_change(kubeconfig)
     for kind in sorted(set(board)):
         boards.room(kind)
@@ -162,7 +164,6 @@ def up(
         qemu.check_same_control_plane(cluster, control_plane, emulated)
     if emulated and not (board or control_plane):
         raise StartError("--qemu needs --control-plane BOARD or --board BOARD")
-    previous = cluster.record.options if cluster.record else []
     if board and sim_i2c and "--hardware" not in boards.with_hardware(options, previous, hardware, None):
         raise StartError(
             "--sim-i2c needs --hardware. To add a part to a --board node: kube32-cli board NODE plug PART"
@@ -247,17 +248,25 @@ def _left_out(name: str, nodes: int, before: int) -> str:
     )
 
 
-def checked_options(options: Sequence[str]) -> list[str]:
-    """Further options, with whole paths. Raises StartError for one that `up` gives itself."""
-    found, is_path = [], False
-    for word in options:
+def checked_options(options: Sequence[str], previous: Sequence[str] = ()) -> list[str]:
+    """Returns the options after --, with absolute paths. `previous` are those that the cluster has stored.
+
+    Raises StartError for an option that `up` sets itself.
+    """
+    found = []
+    for before, word in pairwise(["", *options]):
         flag, equals, value = word.partition("=")
         if flag in _OWN:
             raise StartError(f"{flag} is not allowed after --; see --help")
-        if is_path:
-            word = str(Path(word).absolute())
+        if before in _PATHS:
+            word = _stored_path(before, word, previous)
         elif flag in _PATHS and equals:
-            word = f"{flag}={Path(value).absolute()}"
-        is_path = word in _PATHS
+            word = f"{flag}={_stored_path(flag, value, previous)}"
         found.append(word)
     return found
+
+
+def _stored_path(flag: str, path: str, previous: Sequence[str]) -> str:
+    # Released versions stored a relative --snapshot-dir as typed, so its snapshots are in the cluster's directory.
+    is_unchanged = f"{flag}={path}" in previous or (flag, path) in pairwise(previous)
+    return path if flag == "--snapshot-dir" and is_unchanged else str(Path(path).absolute())
