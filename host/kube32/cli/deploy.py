@@ -203,7 +203,21 @@ async def send(cluster: Cluster, plan: Plan, replace: bool, quiet: bool) -> Depl
             f"with --topics A,B, or in the pod's annotation {NAMES.ann_topics}",
             file=sys.stderr,
         )
+    if plan.flags.removed_env:
+        _check_env_removed(plan, done)
     return Deployed(done, afresh, new)
+
+
+def _check_env_removed(plan: Plan, done: Obj) -> None:
+    """Warns about variables that an apply keeps because another field manager owns them."""
+    remaining = plan.flags.removed_env & manifests.env_names(manifests.pod_of(done) or {}, plan.name)
+    metadata = done["metadata"]
+    for variable in sorted(remaining):
+        print(
+            f"kube32-cli: {variable} is still set, because another client manages it. To remove it: "
+            f"kubectl set env -n {metadata['namespace']} {_kind(done)}/{metadata['name']} {variable}-",
+            file=sys.stderr,
+        )
 
 
 async def _update_deployment(cluster: Cluster, plan: Plan) -> tuple[Obj, Obj]:
@@ -279,7 +293,7 @@ async def _remember(cluster: Cluster, plan: Plan) -> None:
     plan.flags, said = earlier.remember(plan.main, plan.name, plan.flags, before)
     if said:
         print(
-            f"kube32-cli: reusing earlier options: {said} (to clear one, give an empty value; for --env, KEY=)",
+            f"kube32-cli: reusing earlier options: {said} (to clear one, give an empty value; for --env, KEY-)",
             file=sys.stderr,
         )
         _fill(plan)

@@ -20,7 +20,7 @@ def has_own_driver(obj: Obj) -> bool:
 def run_module(device: Obj, name: str, digest: str, flags: PodFlags) -> None:
     """Makes the Device use the Module `name`. The tag changes the spec with each build, which replaces the pod."""
     for option in ("env", "port", "hardware", "topics", "embed"):
-        if getattr(flags, option):
+        if getattr(flags, option) or (option == "env" and flags.removed_env):
             raise CliError(
                 f"--{option} does not apply to a Device: use its spec.config, spec.pins or spec.i2c"
             )

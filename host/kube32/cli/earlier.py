@@ -6,7 +6,7 @@ from typing import Any
 
 import orjson
 
-from kube32.cli.manifests import PodFlags, container_of, pod_of
+from kube32.cli.manifests import PodFlags, container_of, env_names, pod_of
 from kube32.contract import NAMES
 from kube32.formats.objects import Obj, annotation, metadata_of
 
@@ -59,7 +59,7 @@ def _unsaid(key: str, value: Any, obj: Obj, name: str, flags: PodFlags) -> Any:
     pod = pod_of(obj) or {}
     container = container_of(pod, name)
     if key == "env":
-        said = {entry.get("name") for entry in container.get("env") or []}
+        said = env_names(pod, name) | flags.removed_env
         return {variable: str(text) for variable, text in value.items() if variable not in said}
     if getattr(flags, key) is not None:
         return None

@@ -29,6 +29,7 @@ class PodFlags:
     memory: str | None = None
     node: str = ""
     embed: bool = False
+    removed_env: frozenset[str] = frozenset()
 
 
 def new_pod(name: str) -> Obj:
@@ -60,6 +61,11 @@ def topics_of(obj: Obj) -> str:
     return ",".join(topics.topics_of((pod.get("metadata") or {}).get("annotations") or {}))
 
 
+def env_names(pod: Obj, name: str) -> set[str]:
+    """The environment variables of the container that runs the module `name`."""
+    return {entry.get("name") for entry in container_of(pod, name).get("env") or []}
+
+
 def run_module(pod: Obj, name: str, data: bytes, info: ModuleInfo, flags: PodFlags) -> None:
     """Makes a pod or template run the module, in place, with what its imports need and the flags say."""
     container = container_of(pod, name)
@@ -75,9 +81,11 @@ def run_module(pod: Obj, name: str, data: bytes, info: ModuleInfo, flags: PodFla
         annotations[NAMES.ann_topics] = flags.topics
     if flags.tick:
         annotations[NAMES.ann_tick_interval] = flags.tick
-    if flags.env:
-        kept = [entry for entry in container.get("env") or [] if entry.get("name") not in flags.env]
+    if changed := {*flags.env, *flags.removed_env}:
+        kept = [entry for entry in container.get("env") or [] if entry.get("name") not in changed]
         container["env"] = kept + [{"name": key, "value": value} for key, value in flags.env.items()]
+        if not container["env"]:  # an empty list would count as a changed template
+            del container["env"]
     if flags.memory:
         try:
             parse_quantity(flags.memory)

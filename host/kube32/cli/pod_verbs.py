@@ -31,7 +31,10 @@ class _Port(click.types.IntParamType):
 _POD_OPTIONS = (
     click.option("--name", default="", help="Pod and Module name (default: the file name)."),
     click.option(
-        "--env", multiple=True, metavar="KEY=VALUE", help="Set an environment variable; repeatable."
+        "--env",
+        multiple=True,
+        metavar="KEY=VALUE",
+        help="Set an environment variable, or remove one with KEY-; repeatable.",
     ),
     click.option(
         "--port",
@@ -51,6 +54,16 @@ _POD_OPTIONS = (
     click.option("--node", default="", help="Node to run on (default: chosen by the scheduler)."),
     click.option("--embed", is_flag=True, help="Embed the module in the Pod instead of creating a Module."),
 )
+
+
+def _env_changes(values: Sequence[str]) -> tuple[dict[str, str], frozenset[str]]:
+    """Returns the variables that --env sets, and those that it removes with KEY-. Raises CliError."""
+    removals = {value for value in values if len(value) > 1 and value.endswith("-") and "=" not in value}
+    variables = pairs([value for value in values if value not in removals], "--env")
+    removed = frozenset(value[:-1] for value in removals)
+    if both := removed.intersection(variables):
+        raise CliError(f"--env both sets and removes {min(both)}: give only one of the two")
+    return variables, removed
 
 
 def _pod_options(command: Callable[..., None]) -> Callable[..., None]:
@@ -172,14 +185,15 @@ def deploy(
     one, and otherwise becomes a bare pod.
 
     --env, --port, --hardware, --topics, --tick and --memory persist across deployments. An empty value clears
-    one.
+    one, and --env KEY- removes a variable.
     """
     from kube32.cli import deploy as deploying
     from kube32.cli.manifests import PodFlags
 
     def flags() -> PodFlags:
         where = plain_name("Node", node)
-        return PodFlags(pairs(env, "--env"), port, hardware, topics, tick, memory, where, embed)
+        variables, removed = _env_changes(env)
+        return PodFlags(variables, port, hardware, topics, tick, memory, where, embed, removed)
 
     if dry_run:
 
@@ -228,8 +242,9 @@ def dev(
     from kube32.cli.manifests import PodFlags
 
     async def verb(cluster: Cluster) -> int:
+        variables, removed = _env_changes(env)
         flags = PodFlags(
-            pairs(env, "--env"), port, hardware, topics, tick, memory, plain_name("Node", node), embed
+            variables, port, hardware, topics, tick, memory, plain_name("Node", node), embed, removed
         )
         stop = asyncio.Event()
         for number in (signal.SIGINT, signal.SIGTERM):

@@ -103,6 +103,40 @@ def test_deploy_tells_when_a_pod_will_get_no_events(cluster: SimCluster) -> None
     cluster.kubectl("delete", "pod", "deaf", "keen")
 
 
+@pytest.mark.parametrize("kind", ["pod", "deployment", "project"])
+def test_deploy_removes_an_environment_variable(cluster: SimCluster, tmp_path: Path, kind: str) -> None:
+    name = f"env-{kind}"
+    source = [COUNTER, "--name", name, "--replace"]
+    if kind == "deployment":
+        cluster.kubectl("create", "deployment", name, "--image=wasm://none")
+    elif kind == "project":
+        cluster.cli("new", str(tmp_path / name), "--lang", "c")
+        (tmp_path / name / "build").mkdir()
+        (tmp_path / name / "build" / f"{name}.wasm").write_bytes((ROOT / COUNTER).read_bytes())
+        source = [str(tmp_path / name)]
+    resource = "pod" if kind == "pod" else "deployment"
+
+    def deployed(*flags):
+        cluster.cli("deploy", *source, *flags)
+        spec = cluster.get(resource, name)["spec"]
+        container = (spec if kind == "pod" else spec["template"]["spec"])["containers"][0]
+        found = {entry["name"]: entry.get("value", "") for entry in container.get("env", [])}
+        assert found.pop("GREETING", None) == ("Hello!" if kind == "project" else None)  # from pod.yaml
+        return found
+
+    assert deployed("--env", "A=1", "--env", "B=2-", "--env", "C=") == {"A": "1", "B": "2-", "C": ""}
+    assert deployed("--env", "A-") == {"B": "2-", "C": ""}
+    assert deployed() == {"B": "2-", "C": ""}
+    assert deployed("--env", "A-", "--env", "B-", "--env", "C-") == {}
+    assert "both sets and removes A" in cluster.cli("deploy", *source, "--env", "A=1", "--env", "A-", code=2)
+    if kind == "project":
+        cluster.kubectl("set", "env", f"deployment/{name}", "D=1")
+        warning = cluster.cli("deploy", *source, "--env", "D-", code=None)
+        cluster.kubectl(*warning.partition("To remove it: kubectl ")[2].splitlines()[0].split())
+        assert deployed() == {}
+    cluster.kubectl("delete", resource, name)
+
+
 def test_deploy_tells_why_a_pod_does_not_start(cluster: SimCluster, tmp_path: Path) -> None:
     (tmp_path / "sick.wasm").write_bytes(wasmtime.wat2wasm(SICK))
     cluster.kubectl("create", "deployment", "sick", "--image=wasm://sick")
