@@ -79,10 +79,6 @@ async def remove(cluster: Cluster, name: str, *, drain: bool, timeout_s: float, 
             "if kube32-sim runs this node, the node gets the new token and rejoins at its next start; "
             f"to prevent that: kube32-sim rm {name}"
         )
-    elif join_token == "NotStored":
-        raise CliError(
-            f"the control plane's flash cannot be written, so the join token of {name} is still valid", 1
-        )
 
 
 async def _revoke(cluster: Cluster, name: str, *, dry_run: bool) -> str | None:

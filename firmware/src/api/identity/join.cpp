@@ -207,7 +207,7 @@ bool revoke_invitation(Records &revoked, int64_t expires_s, std::string_view nod
 
 // Returns status.joinToken. A token without expiry has no identity, so it is revoked by rotation. So is an
 // invitation when the flash is full: rotation replaces a record of the same size, which needs no free space.
-const char *revoke_join_token(Credentials &credentials, std::string_view node, bool is_dry_run) {
+Result<const char *> revoke_join_token(Credentials &credentials, std::string_view node, bool is_dry_run) {
     if (!credentials.proof_of(node).empty()) {
         return "None";
     }
@@ -216,7 +216,10 @@ const char *revoke_join_token(Credentials &credentials, std::string_view node, b
         (is_dry_run || revoke_invitation(credentials.revoked_invitations, invitation, node))) {
         return "Revoked";
     }
-    return is_dry_run || !credentials.rotate_join_token() ? "Rotated" : "NotStored";
+    if (Error error = is_dry_run ? Error() : credentials.rotate_join_token()) {
+        return error;
+    }
+    return "Rotated";
 }
 
 Answer revoke_node(Call &call) {
@@ -229,14 +232,17 @@ Answer revoke_node(Call &call) {
         return Failure(404, say(text::identity::node_unknown, call.name))
             .with_details(make_json("{name:$,group:'kube32.io',kind:'nodecredentials'}", call.name));
     }
-    // The join token goes first, because the record names it. A failed write must not keep the node valid.
-    const char *join_token = revoke_join_token(credentials, call.name, call.dry_run);
+    // The record names the join token, so it stays until that is revoked. A failed removal can be repeated.
+    const auto join_token = revoke_join_token(credentials, call.name, call.dry_run);
+    if (!join_token) {
+        return internal(say(text::answers::join_failed, join_token.error().text()));
+    }
     if (!call.dry_run) {
         K32_TRY(store_node(call.cluster, call.name, Value::none()));
     }
     return Answer(200, make_json("{kind:'NodeCredential',apiVersion:'kube32.io/v1',metadata:{name:$},"
                                  "status:{joinToken:$}}",
-                                 call.name, join_token));
+                                 call.name, *join_token));
 }
 
 } // namespace
