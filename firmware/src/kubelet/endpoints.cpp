@@ -290,6 +290,9 @@ async::Task<void> Endpoints::own_log(Request request) {
 async::Task<void> Endpoints::events(Request request) {
     std::string payload;
     const net::Exchange::Got got = co_await request.exchange.read_all(payload, limits::pod_payload_bytes);
+    if (got == net::Exchange::Got::broken) {
+        co_return;
+    }
     const std::string only = net::parameter(request.query, "pod").value_or("");
     if (got == net::Exchange::Got::no_room || got == net::Exchange::Got::too_large) {
         const std::string cause =

@@ -64,6 +64,9 @@ async::Task<void> Endpoints::board_hardware(net::Exchange &exchange, std::string
                                             std::string_view query) {
     std::string body;
     const net::Exchange::Got got = co_await exchange.read_all(body, hardware::input_bytes);
+    if (got == net::Exchange::Got::broken) {
+        co_return;
+    }
     Error error;
     if (node_.hardware == nullptr) {
         error = Error::of(ErrorKind::refused, text::hardware::no_hardware, node_.facts.name);

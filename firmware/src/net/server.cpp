@@ -73,6 +73,7 @@ async::Task<Exchange::Got> Exchange::read_all(std::string &into, size_t most) {
     while (true) {
         const int32_t got = co_await read(piece);
         if (got <= 0) {
+            is_broken_ = got < 0;
             co_return got == 0 ? Got::whole : Got::broken;
         }
         if (into.size() + size_t(got) > most) {
@@ -366,7 +367,8 @@ async::Task<bool> Server::serve_one(Stream &stream, Reader &reader, SocketBudget
     } else {
         co_await handle(exchange);
         if (!exchange.has_begun() && exchange.is_awaited()) {
-            co_await exchange.answer(500, "text/plain", reason_phrase(500));
+            const uint32_t status = exchange.is_broken_ ? 400 : 500;
+            co_await exchange.answer(status, "text/plain", reason_phrase(status));
         }
     }
     if (!reader.body_is_read()) { // so that its sender sees the answer

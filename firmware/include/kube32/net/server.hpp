@@ -64,6 +64,7 @@ class Exchange final : public BodySource {
     async::Loop *loop_ = nullptr; // set together with `connection_`
     SocketBudget::Connection *connection_ = nullptr;
     bool has_stalled_ = false;
+    bool is_broken_ = false; // `read_all` failed: the default response is 400 instead of 500
     Stream &stream_;
     Reader &reader_;
     Writer writer_;
