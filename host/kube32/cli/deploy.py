@@ -257,9 +257,15 @@ async def _check(cluster: Cluster, plan: Plan) -> None:
 
 
 async def _check_capacity(cluster: Cluster, plan: Plan, obj: Obj) -> None:
-    """Refuses to replace pods with ones that cannot be scheduled. A new object may wait for a larger node."""
+    """Refuses to replace pods with ones that cannot be scheduled. A new object may wait for a larger node.
+
+    A new bare pod gets a warning, because no rollout follows that would report it.
+    """
     pod = manifests.pod_of(obj)
-    if pod is None or await cluster.found(obj["kind"], obj["metadata"]["name"]) is None:
+    if pod is None:
+        return
+    is_new = await cluster.found(obj["kind"], obj["metadata"]["name"]) is None
+    if is_new and obj["kind"] != "Pod":
         return
     try:
         nodes = await cluster.client.list("Node")
@@ -268,7 +274,10 @@ async def _check_capacity(cluster: Cluster, plan: Plan, obj: Obj) -> None:
             raise
         return
     advice = memory.fit_advice(_limit(plan, obj), minimum_memory(plan.data, plan.info))
-    memory.check_capacity(pod, nodes.items, advice)
+    if not is_new:
+        memory.check_capacity(pod, nodes.items, advice)
+    elif shortage := memory.shortage(pod, nodes.items, advice):
+        print(f"kube32-cli: warning: the pod will stay Pending: it {shortage}", file=sys.stderr)
 
 
 async def _is_node_small(cluster: Cluster, plan: Plan, obj: Obj) -> bool:

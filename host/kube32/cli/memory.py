@@ -41,6 +41,12 @@ def fit_advice(limit: int | None, minimum: MinimumMemory) -> str:
 
 def check_capacity(pod: Obj, nodes: Sequence[Obj], advice: str) -> None:
     """Raises CliError if the scheduler would find nodes with the pod's hardware, but none with enough memory."""
+    if cause := shortage(pod, nodes, advice):
+        raise CliError(f"nothing was changed: the pod {cause}", 1)
+
+
+def shortage(pod: Obj, nodes: Sequence[Obj], advice: str) -> str:
+    """Describes how the pod's request exceeds every node with its hardware, or returns "" if it does not."""
     resources = [container.get("resources") or {} for container in spec_of(pod).get("containers") or []]
     requests = [amounts((one.get("limits") or {}) | (one.get("requests") or {})) for one in resources]
     needed = sum(request.get("memory", 0) for request in requests)
@@ -50,9 +56,9 @@ def check_capacity(pod: Obj, nodes: Sequence[Obj], advice: str) -> None:
         (offer.get("memory", needed), name) for name, offer in offers.items() if hardware <= offer.keys()
     ]
     most, largest = max(possible, default=(needed, ""))
-    if needed > most and not node_of(pod):
-        raise CliError(
-            f"nothing was changed: the pod requests {quantity(needed)} of memory, and the largest node that could "
-            f"run it, {largest}, has {quantity(most)}" + (f"; {advice}" if advice else ""),
-            1,
-        )
+    if needed <= most or node_of(pod):
+        return ""
+    return (
+        f"requests {quantity(needed)} of memory, and the largest node that could run it, {largest}, "
+        f"has {quantity(most)}" + (f"; {advice}" if advice else "")
+    )

@@ -137,6 +137,13 @@ def test_deploy_removes_an_environment_variable(cluster: SimCluster, tmp_path: P
     cluster.kubectl("delete", resource, name)
 
 
+def test_deploy_warns_about_a_new_pod_that_fits_no_node(cluster: SimCluster) -> None:
+    output = cluster.cli("deploy", COUNTER, "--name", "huge", "--memory", "4Gi", code=None)
+    assert "pod/huge created" in output and "the pod will stay Pending" in output
+    assert "can run with --memory" in output
+    cluster.kubectl("delete", "pod", "huge")
+
+
 def test_deploy_tells_why_a_pod_does_not_start(cluster: SimCluster, tmp_path: Path) -> None:
     (tmp_path / "sick.wasm").write_bytes(wasmtime.wat2wasm(SICK))
     cluster.kubectl("create", "deployment", "sick", "--image=wasm://sick")
