@@ -57,7 +57,7 @@ def planned(source: Path, name: str, flags: manifests.PodFlags) -> Plan:
             objects, file, shown = project.manifests, project.module, str(source / MANIFEST)
             if not objects and (source / MANIFEST).exists():
                 print(
-                    f"kube32-cli: {shown} defines no objects, so the module runs as a bare pod",
+                    f"kube32-cli: {shown} defines no objects, so only the module is deployed",
                     file=sys.stderr,
                 )
             if objects and name:
@@ -80,7 +80,10 @@ def planned(source: Path, name: str, flags: manifests.PodFlags) -> Plan:
         filter(drivers.has_own_driver, objects), None
     )
     if main is None:
-        raise CliError(f"{shown}: no object is a Pod or has a pod template, and no Device has spec.image")
+        raise CliError(
+            f"{shown}: no object is a Pod, a workload with spec.template.spec.containers, or a Device with "
+            "spec.image; add one, or check the spelling of these fields"
+        )
     plan = Plan(name, file, data, info, flags, objects, main, from_file)
     _fill(plan)
     return plan
@@ -351,7 +354,7 @@ def _resource(obj: Obj) -> Resource:
     if resource is None or resource.api_version != obj["apiVersion"]:
         raise CliError(
             f"{obj['apiVersion']} {obj['kind']} {obj['metadata']['name']}: "
-            "kube32-cli cannot deploy this kind or version; apply it with kubectl"
+            "kube32-cli cannot deploy this kind or version; check their spelling, or apply the object with kubectl"
         )
     return resource
 

@@ -62,7 +62,10 @@ class Project:
     def language(self) -> str:
         """The key of LANGUAGES. Raises SdkError if nothing in the folder can be built."""
         if not self.folder.is_dir():
-            raise SdkError(f"{self.folder} is not a folder")
+            cause = "is not a directory" if self.folder.exists() else "does not exist"
+            raise SdkError(
+                f"{self.folder} {cause}: give a project's directory, or create one with kube32-cli new"
+            )
         for name, kind in LANGUAGES.items():
             if any(any(self.folder.glob(mark)) for mark in kind.marks):
                 return name

@@ -88,4 +88,4 @@ def test_no_wrong_type_ends_in_a_traceback(deploy, wrong):
 @pytest.mark.parametrize("text", ["", "# nothing yet\n", "---\n"])
 def test_an_empty_manifest_is_not_ignored_silently(deploy, tmp_path, text):
     shutil.copy(COUNTER, tmp_path / f"build/{tmp_path.name}.wasm")
-    assert "pod.yaml defines no objects, so the module runs as a bare pod" in deploy(text).stderr
+    assert "pod.yaml defines no objects, so only the module is deployed" in deploy(text).stderr

@@ -132,3 +132,8 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t uptime_ms) { return MINE + (int
         (folder / "k32_app_abi.h").write_text(f"#define MINE 0\n{bindings('k32_app_abi.h')}")
     (tmp_path / "main.c").write_text(source)
     assert build(Project(tmp_path)).read_bytes().startswith(b"\0asm")
+
+
+def test_a_missing_project_directory_is_reported(tmp_path):
+    with pytest.raises(SdkError, match="helo does not exist: give a project's directory"):
+        assert Project(tmp_path / "helo").language
