@@ -47,5 +47,7 @@ def encode(base: bytes, data: bytes) -> bytes:
 
 
 def _common(text: bytes, earlier: int, later: int) -> int:
+    """The length of the common prefix at two offsets. Equal leading bytes XOR to leading zeros."""
     most = min(_LONGEST, len(text) - later)
-    return next((i for i in range(most) if text[earlier + i] != text[later + i]), most)
+    different = int.from_bytes(text[earlier : earlier + most]) ^ int.from_bytes(text[later : later + most])
+    return most - (different.bit_length() + 7) // 8

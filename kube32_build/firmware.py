@@ -68,10 +68,11 @@ def render(facts: boards.Board) -> dict[str, str]:
 
     limits, numbers = limits_for(facts.profiles[0]), load("limits.yaml")
     # By name, what each profile has where they differ.
+    of_profiles = [dict(limits_for(profile).items()) for profile in facts.profiles]
     choices = {
         name: values
         for name in dict(limits.items())
-        if len(set(values := [dict(limits_for(profile).items())[name] for profile in facts.profiles])) > 1
+        if len(set(values := [each[name] for each in of_profiles])) > 1
     }
     texts = {
         name: [_text(*entry, section=name) for entry in entries.items()]
