@@ -12,6 +12,7 @@ option(KUBE32_CORE_ONLY "Only k32core, without mbedTLS and doctest" OFF)
 option(KUBE32_ALONE "Compile each file alone" OFF)
 option(KUBE32_FUZZ "Build the fuzz targets (clang with libFuzzer)" OFF)
 set(KUBE32_MBEDTLS "" CACHE PATH "With KUBE32_CAPPED: the folder that has include/ and lib/ of mbedTLS in 32 bits")
+set(KUBE32_OPTIMIZE_NODE -O1 CACHE STRING "The optimization level of the node's libraries and the unit tests")
 set(KUBE32_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them")
 if(NOT KUBE32_GENERATED)
   message(FATAL_ERROR "KUBE32_GENERATED is not set; use `make firmware` or `kube32-build build`")
@@ -185,8 +186,13 @@ if(KUBE32_MBEDTLS OR NOT KUBE32_CAPPED)
   target_link_libraries(kube32_node PUBLIC kube32_net)
   foreach(library kube32_net kube32_node)
     compile_together(${library})
-    target_compile_options(${library} PRIVATE -O1) # it waits for sockets and pods: the compiler's time is worth more
+    target_compile_options(${library} PRIVATE ${KUBE32_OPTIMIZE_NODE}) # they mostly wait for sockets and pods
   endforeach()
+  if(NOT KUBE32_ALONE)
+    # Most of the node's folders include these.
+    target_precompile_headers(kube32_node PRIVATE <deque> <functional> <unordered_map>
+      <kube32/api/call.hpp> <kube32/api/cluster.hpp> <kube32/async/tasks.hpp> <kube32/net/client.hpp>)
+  endif()
   if(CMAKE_CXX_COMPILER_ID MATCHES Clang AND KUBE32_SANITIZE MATCHES undefined)
     target_compile_options(kube32_net PUBLIC -fno-sanitize=function) # clang 14 cannot do it with coroutines
   endif()
@@ -221,7 +227,7 @@ add_executable(k32tests ${TESTS})
 compile_together(k32tests)
 set_source_files_properties(tests/main.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON) # doctest itself
 target_link_libraries(k32tests PRIVATE kube32 Threads::Threads)
-target_compile_options(k32tests PRIVATE -O1)
+target_compile_options(k32tests PRIVATE ${KUBE32_OPTIMIZE_NODE})
 set(EXAMPLES KUBE32_EXAMPLES="${CMAKE_CURRENT_SOURCE_DIR}/../examples")
 if(TARGET kube32_node AND NOT KUBE32_CAPPED)
   sources_below(NODE_TESTS tests/node)
@@ -230,6 +236,7 @@ if(TARGET kube32_node AND NOT KUBE32_CAPPED)
   target_compile_definitions(k32tests PRIVATE ${EXAMPLES})
   add_executable(k32api EXCLUDE_FROM_ALL tests/api_driver/main.cpp ${UNCOUNTED})
   target_link_libraries(k32api PRIVATE kube32_node)
+  target_compile_options(k32api PRIVATE -O0)
   include(tests/card/target.cmake)
 
   # The control plane with a fake clock and scripted kubelets, for tests/contract/controllers.

@@ -35,6 +35,15 @@ VARIANTS: dict[str, tuple[str, ...]] = {
     "alone": ("-DCMAKE_BUILD_TYPE=None", "-DCMAKE_CXX_FLAGS=-O0", "-DKUBE32_ALONE=ON"),
     # Threads that do not lock.
     "threads": ("-DCMAKE_BUILD_TYPE=None", "-DCMAKE_CXX_FLAGS=-O1 -g1", "-DKUBE32_SANITIZE=thread"),
+    # ASan and UBSan for the unit tests. Only the core is optimized, so it compiles faster than "fuzz".
+    "sanitize": (
+        "-DCMAKE_BUILD_TYPE=None",
+        "-DCMAKE_CXX_FLAGS=-O1 -g1",
+        "-DKUBE32_OPTIMIZE_NODE=-O0",
+        "-DKUBE32_SANITIZE=address,undefined",
+        "-DCMAKE_C_COMPILER=clang",
+        "-DCMAKE_CXX_COMPILER=clang++",
+    ),
     # Memory that is misused, undefined behaviour: fuzz targets, unit tests and the node.
     "fuzz": (
         "-DCMAKE_BUILD_TYPE=None",
@@ -88,6 +97,7 @@ def build(board: boards.Board | str, variant: str = "release", target: str = "al
     if capped:  # the node takes a library of its own: only who asks for it has to wait
         library = mbedtls_of_32_bits() if target == "k32node" else None
         definitions.append(f"-DKUBE32_MBEDTLS={library or ''}")
+        definitions.append(f"-DCMAKE_CXX_COMPILER_LAUNCHER={';'.join(_shared_cache())}")
     place = folder(facts.id, variant)
     with alone(place):
         if variant == "zig":
@@ -95,6 +105,20 @@ def build(board: boards.Board | str, variant: str = "release", target: str = "al
         configure(facts, place, definitions)
         compile_all(place, target)
     return place
+
+
+def _shared_cache() -> list[str]:
+    """The command that runs the compiler through ccache, if it is installed: most objects are equal for all boards."""
+    if shutil.which("ccache") is None:
+        return []
+    return [
+        "env",
+        f"CCACHE_DIR={paths.build_dir() / 'ccache'}",
+        f"CCACHE_BASEDIR={paths.build_dir()}",  # hides the name of each board's folder
+        "CCACHE_DEPEND=1",
+        "CCACHE_SLOPPINESS=pch_defines,time_macros",
+        "ccache",
+    ]
 
 
 def described(board: boards.Board | str) -> boards.Board:
@@ -115,14 +139,15 @@ def compile_all(place: Path, target: str = "all") -> None:
 
 def need_native(variant: str = "release") -> None:
     """Raises MissingPackages unless the native toolchain and libraries are installed."""
-    tools = NATIVE_PACKAGES | (FUZZ_PACKAGES if variant == "fuzz" else {})
+    needs_clang = variant in ("fuzz", "sanitize")
+    tools = NATIVE_PACKAGES | (FUZZ_PACKAGES if needs_clang else {})
     missing = [package for tool, package in tools.items() if shutil.which(tool) is None]
     missing += [
         package
         for header, package in NATIVE_HEADERS.items()
         if not any((base / header).exists() for base in _INCLUDES)
     ]
-    if variant == "fuzz" and not any(Path("/usr/lib").glob(f"llvm-*/{FUZZ_RUNTIME}")):
+    if needs_clang and not any(Path("/usr/lib").glob(f"llvm-*/{FUZZ_RUNTIME}")):
         missing.append(FUZZ_RUNTIME_PACKAGE)
     if missing:
         raise MissingPackages(missing)
