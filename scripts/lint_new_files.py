@@ -10,6 +10,7 @@ import re
 import shutil
 import subprocess
 import sys
+import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -76,14 +77,40 @@ def clang_tidy(files: list[Path]) -> bool:
         *(f"-I{path}" for path in INCLUDES),
     ]
 
-    def check(path: Path) -> bool:
-        stamp = BUILD / hashlib.sha256(settings + path.read_bytes()).hexdigest()
-        if not stamp.exists() and passes(program, "--quiet", path, "--", *flags):
-            stamp.touch()
-        return stamp.exists()
+    def stamp(path: Path) -> Path:
+        return BUILD / hashlib.sha256(settings + path.read_bytes()).hexdigest()
 
+    def check(batch: list[Path]) -> bool:
+        passed = batch
+        if len(batch) == 1 or not passes_together(program, batch, flags):
+            # Files of one batch may clash, so only a file's own result counts as a failure.
+            passed = [path for path in batch if passes(program, "--quiet", path, "--", *flags)]
+        for path in passed:
+            stamp(path).touch()
+        return passed == batch
+
+    unchecked = [path for path in files if path.suffix in (".cpp", ".hpp") and not stamp(path).exists()]
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        return all(list(pool.map(check, [path for path in files if path.suffix in (".cpp", ".hpp")])))
+        return all(list(pool.map(check, batches(unchecked))))
+
+
+def batches(files: list[Path]) -> list[list[Path]]:
+    """Groups files by their first three folders, such as firmware/src/api."""
+    groups: dict[tuple[str, ...], list[Path]] = {}
+    for path in files:
+        groups.setdefault(path.parent.parts[:3], []).append(path)
+    return sorted(groups.values(), key=len, reverse=True)
+
+
+def passes_together(program: str, batch: list[Path], flags: list[str]) -> bool:
+    """Runs clang-tidy on one source that includes the files, because most of its time goes to shared headers."""
+    names = "|".join(re.escape(path.name) for path in batch)
+    with tempfile.NamedTemporaryFile("w", encoding="utf-8", suffix=".cpp", dir=BUILD) as source:
+        source.writelines(f'#include "{path.resolve()}" // NOLINT\n' for path in batch)
+        source.flush()
+        options = ["--quiet", "--config-file=.clang-tidy", f"--header-filter=/({names})$"]
+        command = [program, *options, source.name, "--", *flags]
+        return subprocess.run(command, capture_output=True, check=False).returncode == 0
 
 
 def eslint(files: list[Path]) -> bool:
