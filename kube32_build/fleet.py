@@ -64,14 +64,15 @@ class Fleet:
 
     def until(self, what: str, check: Callable[[], T | None], timeout_s: float = 180) -> T:
         """Returns the first true result of `check`. Fails at once if a process exits."""
-        deadline = time.monotonic() + timeout_s
+        deadline, pause_s = time.monotonic() + timeout_s, 0.1
         while not (found := check()):
             for name, process in self.processes.items():
                 if process.poll() is not None:
                     raise BuildError(f"{name} exited with status {process.returncode}:\n{self.log(name)}")
             if time.monotonic() > deadline:
                 raise BuildError(f"timed out after {timeout_s:g} s waiting for this condition: {what}")
-            time.sleep(0.1)
+            time.sleep(pause_s)
+            pause_s = min(pause_s * 1.2, 0.5)
         return found
 
     def run(self, tool: str, *arguments: str | Path, site: str = "", stdin: str = "") -> str:

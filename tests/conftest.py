@@ -13,7 +13,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
@@ -25,10 +25,13 @@ import wasmtime
 import yaml
 from hypothesis import HealthCheck, settings
 
+from kube32.client.quick_import import collect_seldom
 from tests import leases, warm
 from tests.lane import examples
 from tests.patience import PATIENCE, PATIENCE_S
 from tests.support.builds import build
+from tests.support.connections import IdleConnections
+from tests.support.waiting import poll
 
 ROOT = Path(__file__).resolve().parents[1]
 BIN = Path(sys.executable).parent
@@ -37,6 +40,7 @@ pytest_plugins = [
     "tests.plugins.cpu_time",
     "tests.plugins.skips",
     "tests.plugins.tiers",
+    "tests.plugins.trust_store",
 ]
 # Such as build/native/k32node: then clusters have nodes of both kinds.
 OTHER_PROGRAM = os.environ.get("KUBE32_NODE_PROGRAM", "")
@@ -54,6 +58,7 @@ settings.load_profile("steady")
 def pytest_configure():
     """Test files get the same permissions under any umask: some are read by a process of another user."""
     os.umask(0o022)
+    collect_seldom()  # as our commands do
 
 
 def pytest_collection_finish():
@@ -120,6 +125,7 @@ class SimCluster:
     long_leases: bool = field(default_factory=leases.long_by_default)
     control_plane_kind: str = os.environ.get("KUBE32_CONTROL_PLANE") or "simulator"
     control_plane_name: str = "control"
+    _idle: IdleConnections = field(default_factory=IdleConnections, init=False, repr=False)
 
     def start(
         self,
@@ -253,14 +259,25 @@ class SimCluster:
         """One request as it is, with the admin's token ("" for none): status, headers, body."""
         host, port, admin, context = self.access
         token = admin if token is None else token
-        connection = http.client.HTTPSConnection(host, port, context=context, timeout=timeout_s)
-        try:
+        pid = self._simulator_pid()
+        server = (pid, host, port, context, timeout_s)
+        connection = self._idle.take(server)
+        connection = connection or http.client.HTTPSConnection(host, port, context=context, timeout=timeout_s)
+        with ExitStack() as cleanup:
+            cleanup.callback(connection.close)
             authorization = {"Authorization": f"Bearer {token}"} if token else {}
             connection.request(method, path, body, {**authorization, **(headers or {})})
             response = connection.getresponse()
-            return response.status, dict(response.headers), response.read()
-        finally:
-            connection.close()
+            answer = response.status, dict(response.headers), response.read()
+            if pid and (response.status < 300 or body is None):  # a refused body may be left unread
+                cleanup.pop_all()
+                self._idle.keep(server, connection)
+            return answer
+
+    def _simulator_pid(self) -> int | None:
+        """Of the control plane. None for the firmware, whose few connections must not be held idle."""
+        process = self.processes.get(self.control_plane_name)
+        return process.popen.pid if process and Path(process.popen.args[0]).name == "kube32-sim" else None
 
     def deploy_wat(self, tmp_path: Path, name: str, wat: str, *arguments: str, ready: bool = True) -> None:
         """Assembles a module and deploys it as pod `name`."""
@@ -272,19 +289,14 @@ class SimCluster:
 
     def until(self, what: str, check: Callable[[], Any], timeout_s: float = PATIENCE_S) -> Any:
         """Waits until `check` gives something true and returns it."""
-        deadline = time.monotonic() + timeout_s
-        while True:
-            found = check()
-            if found:
-                return found
-            assert time.monotonic() < deadline, f"not within {timeout_s} s: {what}"
-            time.sleep(0.05)
+        return poll(what, check, timeout_s)
 
     def close(self) -> None:
         """Ends every process; one that does not end is killed and is a failure.
 
         One after the other, the control plane first: a worker that can ask nobody to take its pods does not wait.
         """
+        self._idle.close()
         stuck = []
         for process in self.processes.values():
             try:

@@ -1,4 +1,4 @@
-"""Starts kube32-sim and kube32-cli as processes that have their modules already: loading these is most of what a start
+"""Starts our commands as processes that have their modules already: loading these is most of what a start
 costs, and the tests start hundreds. A server that has loaded them forks each process (multiprocessing's forkserver).
 
 A test of the installed command itself starts it with `subprocess`.
@@ -19,9 +19,10 @@ from threading import Lock, Thread
 from tests import leases
 from tests.patience import PATIENCE_S
 
-_PRELOADED = {"kube32-sim": "kube32.sim.main", "kube32-cli": "kube32.cli.main"}
 MAINS = {
-    **_PRELOADED,
+    "kube32-sim": "kube32.sim.main",
+    "kube32-cli": "kube32.cli.main",
+    "kube32-build": "kube32_build.main",
     "kairon-controller": "kairon.controller.main",
     "kairon-node": "kairon.node.main",
     "kairon-runtime": "kairon.runtime.main",
@@ -34,7 +35,9 @@ _ASKING = Lock()
 _SERVER = multiprocessing.get_context("forkserver")
 _SERVER.set_forkserver_preload(
     [
-        *_PRELOADED.values(),
+        *MAINS.values(),
+        "encodings.idna",
+        "uvloop",
         "kube32.sim.command",
         "kube32.cli.command",
         "kube32.sim.process",

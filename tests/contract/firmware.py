@@ -9,8 +9,10 @@ from urllib.parse import quote, unquote
 
 import pytest
 from kube32_build import emulate, toolchain, xtensa
-from kube32_build.build import BuildError, build
+from kube32_build.build import BuildError
 from kube32_build.system_packages import MissingPackages
+
+from tests.support.builds import build
 
 
 @cache

@@ -10,8 +10,9 @@ from functools import cache
 from pathlib import Path
 
 import pytest
-from kube32_build import build
-from kube32_build.build import BuildError
+from kube32_build.build import BuildError, need_32_bits
+
+from tests.support.builds import build
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 PODS = [EXAMPLES / name / f"{name}.wasm" for name in ("counter", "echo", "events")]
@@ -23,10 +24,10 @@ SEED = int(os.environ.get("KUBE32_WORKDAY_SEED", "1"))
 def cardputer() -> Path:
     """The folder with the programs; skips where there is no 32-bit build."""
     try:
-        build.need_32_bits("cardputer")
+        need_32_bits("cardputer")
     except BuildError as missing:
         pytest.skip(f"no 32-bit build: {missing}")
-    return build.build("cardputer")
+    return build("cardputer")
 
 
 def test_the_journal_holds_within_a_cardputers_heap() -> None:

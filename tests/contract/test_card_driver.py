@@ -2,9 +2,8 @@
 
 import subprocess
 
-from kube32_build.build import build
-
 from tests.patience import PATIENCE_S
+from tests.support.builds import build
 
 
 def test_the_card_driver_passes_on_the_model():

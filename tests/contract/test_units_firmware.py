@@ -3,7 +3,8 @@
 import subprocess
 
 import pytest
-from kube32_build.build import build
+
+from tests.support.builds import build
 
 
 def test_the_firmwares_unit_tests_hold() -> None:

@@ -7,7 +7,6 @@ import signal
 import socket
 import subprocess
 import sys
-import time
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -16,6 +15,7 @@ from typing import Any
 
 from kairon.kinds import certificates
 from tests.patience import PATIENCE_S
+from tests.support.waiting import poll
 
 NAME = "kairon-default-web"
 
@@ -33,12 +33,7 @@ class _Unix(http.client.HTTPConnection):
 
 def until(what: str, check: Callable[[], Any]) -> Any:
     """Waits until `check` gives something true and returns it."""
-    deadline = time.monotonic() + PATIENCE_S
-    while True:
-        if found := check():
-            return found
-        assert time.monotonic() < deadline, f"not within {PATIENCE_S} s: {what}"
-        time.sleep(0.05)
+    return poll(what, check)
 
 
 @dataclass

@@ -24,7 +24,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 class Meter:
-    """Notes in each report how much processor time went by since the one before."""
+    """Adds each test's CPU time to its last report."""
 
     def __init__(self) -> None:
         self.before_s = 0.0
@@ -35,6 +35,8 @@ class Meter:
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(self) -> Generator[None, pytest.TestReport, pytest.TestReport]:
         report = yield
+        if report.when != "teardown":  # once for each test, because it reads /proc for every descendant
+            return report
         now_s = processor_s()
         report.user_properties.append(("processor_s", now_s - self.before_s))
         self.before_s = now_s

@@ -1,8 +1,17 @@
 """Firmware builds for tests."""
 
+import os
 from functools import cache
 
-import kube32_build.build
+from kube32_build import build as builder
 
-# Even an up-to-date build costs a second of CPU time, so each test process checks a target once.
-build = cache(kube32_build.build.build)
+
+@cache
+def build(board, variant="release", target="all"):
+    """Builds a target once for all workers of a test run, because even an up-to-date build takes seconds."""
+    place, run = builder.folder(board, variant), os.environ.get("PYTEST_XDIST_TESTRUNUID")
+    stamp = place / f"{target}.checked"
+    if not (run and stamp.exists() and stamp.read_text() == run):
+        builder.build(board, variant, target)
+        stamp.write_text(run or "")
+    return place

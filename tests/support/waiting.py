@@ -1,6 +1,7 @@
 """Waits for conditions, so that no test depends on how long something takes."""
 
 import asyncio
+import time
 
 from tests.patience import PATIENCE_S
 
@@ -10,6 +11,16 @@ async def until(check, timeout_s=PATIENCE_S):
     async with asyncio.timeout(timeout_s):
         while not (found := check()):  # noqa: ASYNC110 - the condition has no event
             await asyncio.sleep(0.005)
+    return found
+
+
+def poll(what, check, timeout_s=PATIENCE_S):
+    """Blocks until `check` is true, and returns its result. It is called less often as the wait grows."""
+    began = time.monotonic()
+    while not (found := check()):
+        waited_s = time.monotonic() - began
+        assert waited_s < timeout_s, f"not within {timeout_s} s: {what}"
+        time.sleep(min(max(waited_s / 8, 0.05), 0.5))
     return found
 
 

@@ -1,7 +1,7 @@
 import pytest
-from kube32_build.build import build
 
 from tests.contract.controllers.scripted import Firmware, FirmwareCell
+from tests.support.builds import build
 from tests.unit.controllers.conftest import clock
 
 __all__ = ["clock"]

@@ -5,11 +5,11 @@ import re
 
 import pytest
 from bench.sequences import on_board, profile
-from kube32_build.build import build
 
 from tests.contract.differential.batch import batch
 from tests.contract.differential.superinstructions import ROWS
 from tests.contract.firmware import word
+from tests.support.builds import build
 
 # Hand-written tests and the specification's cover these.
 NOT_GENERATED = r"(table|elem|data)_.*|memory_grow|call_host|enter_null|stack_exhausted|unreachable"

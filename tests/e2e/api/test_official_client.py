@@ -1,5 +1,8 @@
 """The official Python client, and the requests of newer client-go informers, against a running cluster."""
 
+# Evaluated annotations would load the client's API classes in every worker, which takes seconds.
+from __future__ import annotations
+
 import json
 from collections.abc import Iterator
 from contextlib import closing

@@ -9,22 +9,21 @@ from pathlib import Path
 from unittest import mock
 
 import pytest
-from kube32_build import build
+from kube32_build.build import BuildError, need_32_bits
 
 from kube32.contract import LIMITS
 from tests.patience import PATIENCE_S
+from tests.support.builds import build
 
 
 @cache
 def cardputer():
     """The program; skips where it cannot be built."""
     try:
-        build.need_32_bits("cardputer")
-    except build.BuildError as missing:
+        need_32_bits("cardputer")
+    except BuildError as missing:
         pytest.skip(f"no 32-bit build: {missing}")
-    program = Path(
-        os.environ.get("KUBE32_TINY_PROGRAM") or build.build("cardputer", target="k32node") / "k32node"
-    )
+    program = Path(os.environ.get("KUBE32_TINY_PROGRAM") or build("cardputer", target="k32node") / "k32node")
     if not program.exists():
         pytest.skip("mbedTLS in 32 bits cannot be had")
     return program
