@@ -20,6 +20,7 @@ jobs:
       fail-fast: false
       matrix:
         target:
+          - test-nightly ARGS=--strict-skips
           - chaos N=1000
           - chaos CONTROL_PLANE=firmware SECONDS=3600 PACE=2
           - chaos CONTROL_PLANE=firmware SECONDS=3600 PACE=2 CLOCK=0

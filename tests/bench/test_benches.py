@@ -34,6 +34,7 @@ def test_move() -> None:
     assert "frozen for a snapshot" in chart.read_text()
 
 
+@pytest.mark.nightly
 def test_api() -> None:
     found = outcome("api")
     found.has("start to serving, empty directory", "start to a Ready node")
@@ -47,6 +48,7 @@ def test_api() -> None:
         found.has("resident memory, idle", "resident memory, 20 pods stored")
 
 
+@pytest.mark.nightly
 def test_requests() -> None:
     found = outcome("requests")
     sides = ("examples/echo", "1 MiB streamed")
@@ -59,6 +61,7 @@ def journal():
     return outcome("journal")
 
 
+@pytest.mark.nightly
 def test_journal(journal) -> None:
     found = journal
     found.has("store, 1 writer", "store, threads, 32 writers", "store, tasks, 32 writers")
@@ -68,10 +71,12 @@ def test_journal(journal) -> None:
     found.has_or_skips("SQLite", "store to sqlite, 1 writer", "store to sqlite, 32 writers each")
 
 
+@pytest.mark.nightly
 def test_journal_against_etcd(journal):
     journal.has_or_skips("etcd", "store to etcd, 32 writers", "HTTP to etcd, 32 writers")
 
 
+@pytest.mark.nightly
 def test_scale() -> None:
     found = outcome("scale")
     found.has("pods let through and bound", "pods started", "POST of a pod to its Ready")
@@ -85,6 +90,7 @@ def test_start() -> None:
     )
 
 
+@pytest.mark.nightly
 def test_board() -> None:
     found = outcome("board")
     sides = ("k32node", "kube32-sim")
@@ -94,23 +100,28 @@ def test_board() -> None:
     found.has("NodePort rate, k32node / kube32-sim", "downtime, to k32node / to kube32-sim")
 
 
+@pytest.mark.nightly
 def test_mqtt() -> None:
     outcome("mqtt").has(*names(("button to broker,", "command to pin,"), ("kube32-sim", "k32node")))
 
 
+@pytest.mark.nightly
 def test_hardware() -> None:
     outcome("hardware").has("key to pixel, kube32-sim", "key to pixel, k32node")
 
 
+@pytest.mark.nightly
 def test_link() -> None:
     cardputer()
     outcome("link").has("downtime, TLS / plaintext", "whole migration, TLS / plaintext")
 
 
+@pytest.mark.nightly
 def test_dev() -> None:
     outcome("dev").has("save to pixel, median")
 
 
+@pytest.mark.nightly
 def test_control_plane() -> None:
     found = outcome("control-plane")
     rates, costs = ("GET, 1 connection,", "durable PUT, 1 writer,"), ("start time,", "resident memory,")
@@ -127,16 +138,19 @@ def test_instructions() -> None:
     assert counts["TLS handshake, precomputed"] > counts["TLS handshake, on the request's path"]
 
 
+@pytest.mark.nightly
 def test_growth():
     found = outcome("growth")
     found.has("bare pods, control", "pods of a Deployment with a Service, worker")
     found.has_or_skips("valgrind", "keys with PUT", "keys with server-side apply", "labels with a strategic")
 
 
+@pytest.mark.nightly
 def test_watches() -> None:
     outcome("watches").has("change to its event", "resident memory")
 
 
+@pytest.mark.nightly
 def test_machines() -> None:
     found = outcome("machines")
     found.has(
@@ -144,6 +158,7 @@ def test_machines() -> None:
     )
 
 
+@pytest.mark.nightly
 def test_interpreter() -> None:
     found = outcome("interpreter")
     found.has("interp-mops", "snapshot of 32 KiB", "load of counter.wasm")
@@ -170,6 +185,7 @@ def test_firmware(built, tmp_path):  # noqa: F811
     assert "no figures of cardputer: nothing is built" in found.printed
 
 
+@pytest.mark.nightly
 def test_fleet():
     for name in ("kube-apiserver", "docker-registry"):
         program(name)

@@ -1,4 +1,4 @@
-"""Test tiers and their order. `--tier fast` and `--tier slow` together run every test exactly once."""
+"""Test tiers and their order. The fast, slow and nightly tiers together run every test exactly once."""
 
 import os
 import zlib
@@ -27,7 +27,7 @@ MAX_WORKERS = 8
 def pytest_addoption(parser):
     parser.addoption(
         "--tier",
-        choices=("fast", "slow", "all"),
+        choices=("fast", "slow", "nightly", "all"),
         default="all",
         help="The tests to run when no path, -k, -m or --lf selects any.",
     )
@@ -49,6 +49,10 @@ def is_fast(item):
         return False
     slow = item.get_closest_marker("long") or hasattr(getattr(item, "obj", None), "hypothesis")
     return item.nodeid.startswith(MAIN_JOB) or (is_unit(item) and not slow)
+
+
+def tier_of(item):
+    return "nightly" if item.get_closest_marker("nightly") else "fast" if is_fast(item) else "slow"
 
 
 @pytest.hookimpl(optionalhook=True)
@@ -77,8 +81,8 @@ def pytest_collection_modifyitems(config, items):
     if chosen != "all":
         if stale := [entry for entry in MAIN_JOB if not any(item.nodeid.startswith(entry) for item in items)]:
             raise pytest.UsageError(f"{__file__}: no test was collected for {', '.join(stale)}")
-        config.hook.pytest_deselected(items=[item for item in items if is_fast(item) != (chosen == "fast")])
-        items[:] = [item for item in items if is_fast(item) == (chosen == "fast")]
+        config.hook.pytest_deselected(items=[item for item in items if tier_of(item) != chosen])
+        items[:] = [item for item in items if tier_of(item) == chosen]
     # Unit tests first; in the slow tier they come last, to keep all workers busy until the end.
     # The checksum is a fixed shuffle that mixes files that wait with files that compute.
     items.sort(key=lambda item: (is_unit(item) == (chosen == "slow"), zlib.crc32(item.path.name.encode())))

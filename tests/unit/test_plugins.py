@@ -45,6 +45,9 @@ def test_the_tiers_partition_the_suite_and_a_selection_reaches_any_test(tmp_path
         (tmp_path / file).parent.mkdir(parents=True, exist_ok=True)
         with (tmp_path / file).open("a") as out:
             out.write(f"def {name or 'test_it'}(): pass\n")
+    (tmp_path / "tests/unit/test_costly.py").write_text(
+        "import pytest\n@pytest.mark.nightly\ndef test_it(): pass\n"
+    )
 
     def collected(*arguments):
         return [
@@ -52,7 +55,9 @@ def test_the_tiers_partition_the_suite_and_a_selection_reaches_any_test(tmp_path
         ]
 
     fast, slow = collected("--tier=fast"), collected("--tier=slow")
-    assert sorted(fast + slow) == sorted(collected())
+    nightly = collected("--tier=nightly")
+    assert nightly == ["tests/unit/test_costly.py::test_it"]
+    assert sorted(fast + slow + nightly) == sorted(collected())
     assert fast[0].startswith("tests/unit/")
     compiles = fast.index("tests/contract/test_k32s_firmware.py::test_it")
     assert compiles < fast.index("tests/unit/test_quick.py::test_it")

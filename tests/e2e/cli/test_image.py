@@ -81,6 +81,7 @@ class Container:
         )
 
 
+@pytest.mark.nightly
 def test_the_image_runs_a_cluster(archive: Path, tmp_path: Path) -> None:
     assert archive.stat().st_size < MOST_BYTES
     container = Container(archive, tmp_path)
