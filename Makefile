@@ -56,10 +56,13 @@ check: lint ## Run lint and the quick unit tests, before each commit
 test: $(VENV)/.test ## Run the fast test tier; ARGS="tests/e2e -k moves" selects any others
 	$(PYTEST) $(SIDE_BY_SIDE) --tier=fast $(ARGS)
 
-test-slow: $(VENV)/.test ## Run the tests that make test leaves out
+test-slow: $(VENV)/.test ## Run the tests that CI runs after make test
 	$(PYTEST) $(SIDE_BY_SIDE) --tier=slow --cpu-time $(ARGS)
 
-test-all: $(VENV)/.test ## Run both test tiers
+test-nightly: $(VENV)/.test ## Run the costly tests that CI leaves to the nightly workflow
+	$(PYTEST) $(SIDE_BY_SIDE) --tier=nightly --cpu-time $(ARGS)
+
+test-all: $(VENV)/.test ## Run all test tiers
 	$(PYTEST) $(SIDE_BY_SIDE) --cpu-time $(ARGS)
 
 conformance: $(VENV)/.test ## Compare the firmware's control plane with the simulator; ARGS="--only migration"
@@ -75,8 +78,8 @@ conformance-chip: $(VENV)/.demo ## Conformance with a chip image in Espressif's 
 	$(BIN)/python scripts/conformance_chip.py $(or $(BOARD),devkit) --junit build/conformance-chip.xml $(ARGS)
 
 sanitize-units: $(VENV)/.test ## Run the C++ unit tests under ASan and UBSan
-	$(BIN)/kube32-build build --variant fuzz --target k32tests
-	build/native-fuzz/k32tests
+	$(BIN)/kube32-build build --variant sanitize --target k32tests
+	build/native-sanitize/k32tests
 
 bench: $(VENV)/.bench ## Run the benchmarks; ARGS selects one
 	@$(BIN)/python -m bench $(ARGS)
@@ -88,6 +91,10 @@ firmware: $(VENV)/.test ## Build the firmware for this machine and for an emulat
 	$(BIN)/kube32-build build --board native
 	$(BIN)/kube32-build build --board qemu-xtensa
 	$(BIN)/kube32-build size
+
+firmware-boards: $(VENV)/.test ## Build the firmware for this machine with the heap of each board that tests use
+	$(BIN)/kube32-build build --board devkit --target k32node
+	$(BIN)/kube32-build build --board cardputer --target k32node
 
 release: $(VENV)/.demo ## Build the wheel, container image and checksums in build/release
 	$(BIN)/kube32-build release

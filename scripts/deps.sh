@@ -1,6 +1,7 @@
 #!/bin/sh
 # Installs the system packages of `make test-all`, `make firmware` and `make kairon-demo` on Debian or Ubuntu.
 # Nothing else in the project installs system packages. With --list it only prints their names.
+# With --base it installs only what .venv needs, so that CI can create .venv while the rest is installed.
 set -eu
 
 base="python3 python3-venv python3-dev git curl ca-certificates"
@@ -9,7 +10,7 @@ sanitizers="clang lld libclang-rt-dev"
 machines="qemu-system-x86 qemu-utils qemu-block-extra libaio-dev libibverbs1 librdmacm1"
 machines="$machines iproute2 nftables conntrack"
 linters="clang-tidy shellcheck"
-tests="wabt mmdebstrap cargo libstd-rust-dev-wasm32"
+tests="ccache wabt mmdebstrap cargo libstd-rust-dev-wasm32"
 tests="$tests wasi-libc libc++-dev-wasm32 libclang-rt-dev-wasm32 wrk valgrind"
 # The Xtensa test toolchain is built from files of Debian 12 (kube32_build/toolchain.yaml).
 bookworm="binutils-source binutils-xtensa-lx106 gcc-12-source gcc-xtensa-lx106 libstdc++-arm-none-eabi-dev patchelf
@@ -26,10 +27,12 @@ if [ "${1:-}" = --list ]; then
     exit 0
 fi
 
+if [ "${1:-}" = --base ]; then packages=$base; fi
+
 # Upstream Kubernetes, its clients and an OCI client come from conda-forge, into the build folder.
 upstream="kubernetes-server=1.34 etcd kubernetes-helm=4 k9s oras"
 prefix=${KUBE32_BUILD_DIR:-$PWD/build}/toolchain/kubernetes
-if [ ! -x "$prefix/bin/kube-apiserver" ] || [ ! -x "$prefix/bin/oras" ]; then
+if [ "$packages" != "$base" ] && { [ ! -x "$prefix/bin/kube-apiserver" ] || [ ! -x "$prefix/bin/oras" ]; }; then
     if conda=$(command -v micromamba || command -v mamba || command -v conda); then
         echo "Installing: $upstream"
         if [ -d "$prefix/conda-meta" ]; then verb=install; else verb=create; fi
@@ -73,6 +76,7 @@ if [ -n "$missing" ]; then
     $sudo apt-get update -qq
     $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing >/dev/null
 fi
+[ "$packages" != "$base" ] || exit 0
 if [ ! -x "$eslint/node_modules/.bin/eslint" ]; then
     npm install --silent --no-audit --no-fund --ignore-scripts --prefix "$eslint" eslint@9.39.1 @eslint/js@9.39.1 globals@16.5.0
 fi

@@ -31,4 +31,5 @@ pip_install() { .venv/bin/python -m pip install --quiet --disable-pip-version-ch
 pip_install "pip>=26.2,<26.3"
 pip_install --no-compile -c "${CONSTRAINTS:-constraints.txt}" -e ".${extras:+[$extras]}"
 # pip would compile on one core. Like pip, ignore files that do not compile, such as a package's templates.
-.venv/bin/python -m compileall -qq -j0 .venv/lib || true
+# The Kubernetes client is larger than all the others together, and the tests load little of it.
+.venv/bin/python -m compileall -qq -j0 -x /site-packages/kubernetes/ .venv/lib || true
