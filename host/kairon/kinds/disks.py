@@ -10,6 +10,7 @@ from kube32.client.objects import Obj, key_of, spec_of, uid_of
 from kube32.formats.disk import commit_file
 
 _SNAPSHOTS = "snapshots"
+_CHUNK_BYTES = 1 << 20
 
 
 def disk_of(folder: Path, claim: Obj) -> Path:
@@ -79,6 +80,13 @@ def copy(source: Path, target: Path) -> None:
         commit_file(path, target)
 
 
+def _copy_range(source: int, target: int, size: int, offset: int) -> int:
+    """Copies up to `size` bytes, and returns how many. Some builds of Python, such as conda's, lack the faster call."""
+    if hasattr(os, "copy_file_range"):
+        return os.copy_file_range(source, target, size, offset, offset)
+    return os.pwrite(target, os.pread(source, min(size, _CHUNK_BYTES), offset), offset)
+
+
 def _copy_into(source: Path, new: BinaryIO) -> None:
     with source.open("rb") as old:
         size = os.fstat(old.fileno()).st_size
@@ -92,7 +100,7 @@ def _copy_into(source: Path, new: BinaryIO) -> None:
                 break
             end = os.lseek(old.fileno(), start, os.SEEK_HOLE)
             while start < end:
-                copied = os.copy_file_range(old.fileno(), new.fileno(), end - start, start, start)
+                copied = _copy_range(old.fileno(), new.fileno(), end - start, start)
                 if not copied:
                     break
                 start += copied

@@ -2,7 +2,6 @@
 
 import asyncio
 import errno
-import os
 from pathlib import Path
 
 import pytest
@@ -282,7 +281,7 @@ def test_a_copy_for_which_there_is_no_room_leaves_none_of_it(
         raise OSError(errno.ENOSPC, "No space left on device")
 
     (tmp_path / "disk.img").write_bytes(b"disk")
-    monkeypatch.setattr(os, "copy_file_range", fail)
+    monkeypatch.setattr(disks, "_copy_range", fail)
     with pytest.raises(OSError, match="No space left"):
         disks.copy(tmp_path / "disk.img", tmp_path / "copy.img")
     assert [path.name for path in tmp_path.iterdir()] == ["disk.img"]

@@ -3,7 +3,6 @@
 import asyncio
 import errno
 import itertools
-import os
 from pathlib import Path
 from unittest.mock import AsyncMock
 
@@ -114,14 +113,14 @@ def test_a_disk_that_two_machines_want_is_copied_once_and_then_left_alone(
 ) -> None:
     saved, disk = tmp_path / "saved.img", tmp_path / "disk.img"
     saved.write_bytes(b"saved")
-    copy = os.copy_file_range
+    copy = disks._copy_range
 
     def copied(*arguments: int) -> int:
         with pytest.raises(BlockingIOError):
             disks.copy(saved, disk)
         return copy(*arguments)
 
-    monkeypatch.setattr(os, "copy_file_range", copied)
+    monkeypatch.setattr(disks, "_copy_range", copied)
     disks.copy(saved, disk)
     assert disk.read_bytes() == b"saved"
     disk.write_bytes(b"written by the first machine")

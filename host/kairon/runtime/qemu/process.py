@@ -5,13 +5,13 @@ import logging
 import os
 import re
 import select
-import signal
 import subprocess
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
 
 from kairon.runtime.errors import VmmFault
+from kairon.runtime.qemu import pidfd
 
 _LOG = logging.getLogger(__name__)
 _LOG_END = 600
@@ -37,7 +37,7 @@ class Process:
         self.gone = asyncio.Event()
         self._ended, self._child = ended, child
         try:
-            self._handle = os.pidfd_open(pid)
+            self._handle = pidfd.open_process(pid)
         except ProcessLookupError:
             self._handle = -1
             asyncio.get_running_loop().call_soon(self._tell)
@@ -59,7 +59,7 @@ class Process:
         """At once; it may be gone already."""
         if self._handle >= 0:
             with suppress(ProcessLookupError):
-                signal.pidfd_send_signal(self._handle, signal.SIGKILL)
+                pidfd.kill(self._handle)
 
     def forget(self) -> None:
         """Leaves it alone."""
@@ -95,11 +95,11 @@ def end_lost(word: str) -> None:
     """Ends a process with `word` in its command that nobody knows: its daemon died before it had noted the number."""
     for path in Path("/proc").glob("[0-9]*/cmdline"):
         with suppress(OSError):  # gone meanwhile
-            handle = os.pidfd_open(int(path.parent.name))
+            handle = pidfd.open_process(int(path.parent.name))
             try:
                 if word.encode() in path.read_bytes():
                     _LOG.warning("killing orphaned QEMU process %s", path.parent.name)
-                    signal.pidfd_send_signal(handle, signal.SIGKILL)
+                    pidfd.kill(handle)
                     select.select([handle], [], [], _KILL_S)
             finally:
                 os.close(handle)
