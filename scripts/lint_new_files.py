@@ -77,8 +77,12 @@ def clang_tidy(files: list[Path]) -> bool:
         *(f"-I{path}" for path in INCLUDES),
     ]
 
-    def stamp(path: Path) -> Path:
-        return BUILD / hashlib.sha256(settings + path.read_bytes()).hexdigest()
+    # Hashed before the check, so that a file which is edited meanwhile is checked again.
+    stamps = {
+        path: BUILD / hashlib.sha256(settings + path.read_bytes()).hexdigest()
+        for path in files
+        if path.suffix in (".cpp", ".hpp")
+    }
 
     def check(batch: list[Path]) -> bool:
         passed = batch
@@ -86,10 +90,10 @@ def clang_tidy(files: list[Path]) -> bool:
             # Files of one batch may clash, so only a file's own result counts as a failure.
             passed = [path for path in batch if passes(program, "--quiet", path, "--", *flags)]
         for path in passed:
-            stamp(path).touch()
+            stamps[path].touch()
         return passed == batch
 
-    unchecked = [path for path in files if path.suffix in (".cpp", ".hpp") and not stamp(path).exists()]
+    unchecked = [path for path, stamp in stamps.items() if not stamp.exists()]
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         return all(list(pool.map(check, batches(unchecked))))
 
