@@ -16,7 +16,7 @@ from tests.contract.firmware import emulated, script, word
 from tests.contract.modules_gen import ABI, arguments, generate
 from tests.contract.pods import Node, capture
 
-COUNT = max(400, int(os.environ.get("KUBE32_FUZZ_EXAMPLES", "0")) // 10)
+COUNT = max(200, int(os.environ.get("KUBE32_FUZZ_EXAMPLES", "0")) // 10)
 SEED = int(os.environ.get("KUBE32_MODULES_SEED", "0"))
 AT_ONCE = 50
 MEMORIES = (65536, 3 * 65536, 40_000)

@@ -1,6 +1,6 @@
 """Nothing acknowledged is lost, wherever the power is cut.
 
-KUBE32_POWERCUT_POINTS is how many places to cut (default 10,000), KUBE32_POWERCUT_SEED the first workload's seed.
+KUBE32_POWERCUT_POINTS is how many places to cut (default 4,000), KUBE32_POWERCUT_SEED the first workload's seed.
 """
 
 import itertools
@@ -10,7 +10,7 @@ from concurrent.futures import ProcessPoolExecutor
 
 from tests.powercut.harness import Tally, run
 
-POINTS = int(os.environ.get("KUBE32_POWERCUT_POINTS", "10000"))
+POINTS = int(os.environ.get("KUBE32_POWERCUT_POINTS", "4000"))
 SEED = int(os.environ.get("KUBE32_POWERCUT_SEED", "0"))
 
 

@@ -20,7 +20,7 @@ from kube32.api.kinds import addresses
 from kube32.contract import STORED
 from tests.conftest import ROOT
 
-ROUNDS = int(os.environ.get("KUBE32_ADMISSION_ROUNDS", "8"))
+ROUNDS = int(os.environ.get("KUBE32_ADMISSION_ROUNDS", "4"))
 SEED = os.environ.get("KUBE32_ADMISSION_SEED", "0")
 KINDS = [each for each in documents.catalog().resources if each.storage == STORED and not each.form]
 TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io"

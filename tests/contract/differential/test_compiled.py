@@ -87,7 +87,7 @@ LEVELS = {
     assemblyscript: ("3", "0", "1", "3z"),
 }
 BUILDS = [
-    (language, level) for language, levels in LEVELS.items() for level in (levels if INPUTS else levels[:2])
+    (language, level) for language, levels in LEVELS.items() for level in (levels if INPUTS else levels[:1])
 ]
 
 

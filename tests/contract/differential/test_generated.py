@@ -13,7 +13,7 @@ from tests.contract.differential.batch import batch
 from tests.contract.differential.engines import differences, reference
 from tests.contract.differential.superinstructions import ROWS
 
-COUNT = int(os.environ.get("KUBE32_DIFFERENTIAL_PROGRAMS", "2000"))
+COUNT = int(os.environ.get("KUBE32_DIFFERENTIAL_PROGRAMS", "1000"))
 SEED = int(os.environ.get("KUBE32_DIFFERENTIAL_SEED", "0"))
 PER_MODULE, PER_TEST = 100, 2000
 

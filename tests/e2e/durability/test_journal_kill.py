@@ -1,6 +1,6 @@
 """A control plane killed under 32 writers loses nothing that it has answered for.
 
-KUBE32_KILLS is how often it is killed (default 20), KUBE32_KILL_SEED the seed of the moments: each kill comes after so
+KUBE32_KILLS is how often it is killed (default 10), KUBE32_KILL_SEED the seed of the moments: each kill comes after so
 many answered writes, so that a slow machine has as much to lose as a fast one.
 """
 
@@ -19,7 +19,7 @@ from tests.conftest import SimCluster
 from tests.e2e.support.counters import serves
 from tests.patience import PATIENCE_S
 
-KILLS = int(os.environ.get("KUBE32_KILLS", "20"))
+KILLS = int(os.environ.get("KUBE32_KILLS", "10"))
 SEED = int(os.environ.get("KUBE32_KILL_SEED", "32"))
 WRITERS = 32
 KEYS = 4

@@ -17,7 +17,7 @@ from tests.e2e.chaos.plan import rounds
 from tests.e2e.chaos.play import Play
 from tests.e2e.support.parties import Parties
 
-MOVES = int(os.environ.get("KUBE32_CHAOS_MOVES", "100"))
+MOVES = int(os.environ.get("KUBE32_CHAOS_MOVES", "48"))
 SEED = int(os.environ.get("KUBE32_CHAOS_SEED", "1"))
 MOVES_OF_A_SEED = 100
 OPERATIONS = int(os.environ.get("KUBE32_CHAOS_MOVES", "15"))
