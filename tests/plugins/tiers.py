@@ -5,7 +5,7 @@ import zlib
 
 import pytest
 
-# The fast tier: the unit tests that are not `long`, and these. None needs root or a system package.
+# The fast tier: the unit tests that are neither `long` nor DEFERRED, and these. None needs root or a system package.
 MAIN_JOB = (
     "tests/contract/differential/test_fusions.py",
     "tests/contract/test_interpreter.py::test_a_random_pod_moves_to_the_interpreter_and_back",
@@ -16,6 +16,20 @@ MAIN_JOB = (
     "tests/e2e/migration/test_drain.py",
     "tests/e2e/migration/test_moves.py::test_a_pod_keeps_its_state_over_many_moves",
     "tests/unit/device/test_flash.py",
+)
+# Unit tests that the fast tier leaves to the slow tier: those of optional features, and the costliest files.
+DEFERRED = (
+    "tests/unit/bridge/",
+    "tests/unit/controllers/test_checkpoint_failures.py",
+    "tests/unit/controllers/test_evictions_without_room.py",
+    "tests/unit/controllers/test_policies.py",
+    "tests/unit/controllers/test_protection.py",
+    "tests/unit/controllers/workloads/test_job.py",
+    "tests/unit/controllers/workloads/test_pod_slots.py",
+    "tests/unit/device/test_archives.py",
+    "tests/unit/kairon/",
+    "tests/unit/oci/",
+    "tests/unit/wasm/test_lies.py",
 )
 # These leave a core idle: one waits for a serial port, and one compiles the firmware, partly on a single core.
 # The fast tier starts them first, so that they overlap with the unit tests.
@@ -43,6 +57,8 @@ def is_unit(item):
 
 
 def is_fast(item):
+    if item.nodeid.startswith(DEFERRED):
+        return False
     if "xtensa" in item.name.partition("[")[2]:  # a parameter: needs the cross toolchain
         return False
     if getattr(item, "callspec", None) and item.callspec.params.get("control_plane_kind") == "firmware":
@@ -67,6 +83,8 @@ def pytest_ignore_collect(collection_path, config):
     """The fast tier does not import files that it takes nothing from."""
     if tier(config) == "fast" and collection_path.match("test_*.py"):
         name = collection_path.relative_to(config.rootpath).as_posix()
+        if name.startswith(DEFERRED):
+            return True
         if not name.startswith("tests/unit/") and not any(entry.startswith(name) for entry in MAIN_JOB):
             return True
     return None

@@ -40,7 +40,8 @@ def test_only_unexpected_skips_fail_a_strict_run(tmp_path, body, strict_code):
 
 
 def test_the_tiers_partition_the_suite_and_a_selection_reaches_any_test(tmp_path):
-    for entry in (*MAIN_JOB, "tests/unit/test_quick.py", "tests/e2e/test_other.py"):
+    deferred = "tests/unit/kairon/test_optional.py"
+    for entry in (*MAIN_JOB, "tests/unit/test_quick.py", "tests/e2e/test_other.py", deferred):
         file, _, name = entry.partition("::")
         (tmp_path / file).parent.mkdir(parents=True, exist_ok=True)
         with (tmp_path / file).open("a") as out:
@@ -61,7 +62,8 @@ def test_the_tiers_partition_the_suite_and_a_selection_reaches_any_test(tmp_path
     assert fast[0].startswith("tests/unit/")
     compiles = fast.index("tests/contract/test_k32s_firmware.py::test_it")
     assert compiles < fast.index("tests/unit/test_quick.py::test_it")
-    assert slow == ["tests/e2e/test_other.py::test_it"] == collected("--tier=fast", "-k", "test_other")
+    assert slow == ["tests/e2e/test_other.py::test_it", f"{deferred}::test_it"]
+    assert slow == collected("--tier=fast", "-k", "test_other or test_optional")[::-1]
 
 
 def test_a_port_is_not_handed_out_twice():
