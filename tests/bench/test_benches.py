@@ -26,6 +26,7 @@ def test_snapshot() -> None:
     found.has("call of an empty export", "host call k32_time_ms", "k32_handle of examples/echo")
 
 
+@pytest.mark.nightly
 def test_move() -> None:
     chart = FIGURES / "move.svg"
     chart.unlink(missing_ok=True)
@@ -83,6 +84,7 @@ def test_scale() -> None:
     found.has("Deployment to its endpoints", "rolling update")
 
 
+@pytest.mark.nightly
 def test_start() -> None:
     found = outcome("start")
     found.has(
@@ -130,6 +132,7 @@ def test_control_plane() -> None:
     found.has_or_skips("kube-apiserver", *ratios)
 
 
+@pytest.mark.nightly
 def test_instructions() -> None:
     found = outcome("instructions")
     found.has_or_skips("valgrind", "idle minute", "migration, in total", "migration, without TLS")
@@ -176,6 +179,7 @@ def test_a_program_that_fails_is_a_sentence_and_the_other_benches_run(tmp_path: 
     assert "k32_handle of examples/echo" in done.stdout
 
 
+@pytest.mark.nightly
 def test_firmware(built, tmp_path):  # noqa: F811
     """A built board is measured, and the others are left out by name."""
     shutil.copytree(built, tmp_path / "firmware" / "devkit" / "build")

@@ -30,6 +30,7 @@ def cardputer() -> Path:
     return build("cardputer")
 
 
+@pytest.mark.nightly
 def test_the_journal_holds_within_a_cardputers_heap() -> None:
     """And the heap does what it promises. Other unit tests store more than a board without PSRAM could."""
     files = ",".join(f"*{name}_test.cpp" for name in ("heap", "flash_log", "persist_policy"))

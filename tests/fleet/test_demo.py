@@ -3,12 +3,14 @@
 import subprocess
 import sys
 
+import pytest
 from kube32_build.build import need_native
 from kube32_build.kubernetes import program
 
 from tests.conftest import ROOT
 
 
+@pytest.mark.nightly
 def test_the_demo_keeps_the_state_in_both_sites():
     need_native()
     for name in ("kube-apiserver", "docker-registry"):

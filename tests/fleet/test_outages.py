@@ -6,9 +6,12 @@ KUBE32_OUTAGE_SECONDS sets the outage's length and keeps Kubernetes' default tim
 import os
 import time
 
+import pytest
 from kube32_build.fleet import is_ready
 
 from tests.fleet.lab import CORE, ask
+
+pytestmark = pytest.mark.nightly
 
 OUTAGE_S = float(os.environ.get("KUBE32_OUTAGE_SECONDS", "0"))
 API_SERVER_FLAGS = () if OUTAGE_S else ("--default-unreachable-toleration-seconds=1",)

@@ -3,9 +3,12 @@
 This needs the default period: on a busy machine a restart can take longer than the one of test_outages.py.
 """
 
+import pytest
+
 from tests.fleet.lab import CORE, ask
 
 
+@pytest.mark.nightly
 def test_a_restarted_bridge_keeps_pods_and_catches_up(lab):
     lab.create("secrets", "token", stringData={"A": "1"})
     lab.pod("kept")

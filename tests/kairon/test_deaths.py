@@ -15,9 +15,11 @@ from tests.kairon.daemons import answers, certified, until
 from tests.kairon.judge import Judge
 from tests.kairon.system import SMALL, Node, System
 
+pytestmark = pytest.mark.nightly
+
 # `make kairon-deaths` has these too.
 RARE = pytest.mark.rare
-# Moments in which most was found, or most is at stake: `make test` has these alone.
+# Moments in which most was found, or most is at stake: `make test-nightly` has these alone.
 OFTEN = {
     "source": ("after Released", "after Returning"),
     "target": ("after Committing",),

@@ -74,6 +74,7 @@ def writing(system):
     assert stored == list(range(1, len(stored) + 1)) and len(stored) >= last
 
 
+@pytest.mark.nightly
 def test_live_migrations_with_a_copied_disk(local_disk):
     """A lost sector stays lost in later copies, so one check covers ten migrations."""
     for first in range(0, MIGRATIONS, 10):

@@ -12,6 +12,8 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 from typing import Any
 
+import pytest
+
 from tests.conftest import own_port
 from tests.kairon.conftest import PORTS, Pair
 from tests.kairon.daemons import answers, count, until
@@ -122,6 +124,7 @@ def interrupted(pair: Pair) -> Iterator[dict[str, Any]]:
         thread.join()
 
 
+@pytest.mark.nightly
 def test_what_a_kernel_writes_while_it_is_sent_arrives(pair: Pair) -> None:
     """It hardly may stand still, so its memory goes in many passes. Where a write is lost it crashes."""
     with interrupted(pair) as port:
@@ -196,6 +199,7 @@ def test_a_disk_that_the_target_does_not_see_is_copied_while_it_is_written(pair:
     until("it writes there", lambda: answers(pair.target.address, pair.port)[2] > after[2])
 
 
+@pytest.mark.nightly
 def test_a_paused_guest_moves_without_running(pair: Pair) -> None:
     """There and back again, so that it leaves both as one that was made there and as one that came."""
     identity = pair.run()

@@ -166,8 +166,13 @@ SHOWN = {
     "sensor": ("Temperature", "/"),
     "driver": ("tmp102", "/describe"),
 }
-# CI takes each template and each language once.
-SELECTION = [("http", "rust"), ("screen", "c"), ("sensor", "assemblyscript"), ("driver", "zig")]
+# Each template and each language once.
+SELECTION = [
+    ("http", "rust"),
+    pytest.param("screen", "c", marks=pytest.mark.nightly),
+    pytest.param("sensor", "assemblyscript", marks=pytest.mark.nightly),
+    pytest.param("driver", "zig", marks=pytest.mark.nightly),
+]
 
 
 @pytest.mark.parametrize(
@@ -230,6 +235,7 @@ def test_a_template_is_tested_deployed_edited_and_survives_a_power_cut(
     assert (user.folder / "app/pod.yaml").read_bytes() == manifest
 
 
+@pytest.mark.nightly
 def test_every_board_is_rendered_as_in_a_checkout(user: Elsewhere) -> None:
     bundled = next(user.venv.glob("lib/*/site-packages/kube32/bundled"))
     for name in ("boards", "firmware"):
@@ -303,6 +309,7 @@ def test_setup_turns_new_boards_into_nodes_that_take_a_pod(user: Elsewhere, k32n
         assert count() == 3
 
 
+@pytest.mark.nightly
 @needs_address
 def test_setup_creates_a_cluster_and_recovers_from_a_wrong_password(user: Elsewhere, k32node: Path) -> None:
     archive = images.archive(user.folder / "release", "cardputer")

@@ -75,6 +75,7 @@ def test_a_cluster_lives_in_the_background(home: Home) -> None:
     assert "There is no cluster" in home.sim("ls")
 
 
+@pytest.mark.nightly
 def test_a_cluster_gets_a_board_that_nobody_has_to_own(home: Home) -> None:
     home.sim("up", "desk")
     home.type("kube32-cli", "deploy", "examples/counter/counter.wasm", "--name", "counter")

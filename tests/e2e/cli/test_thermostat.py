@@ -74,6 +74,7 @@ def shell(tmp_path):
         assert shell.run(f"kube32-sim rm {lock.parent.name}").returncode == 0
 
 
+@pytest.mark.nightly
 def test_the_tutorial_as_it_is(shell, control_plane_kind):
     for command, shown in session():
         if command.startswith("kube32-sim up"):

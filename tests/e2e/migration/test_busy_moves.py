@@ -13,6 +13,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.http import HttpTransport
 from kube32.client.kubeconfig import load_kubeconfig
@@ -189,6 +191,7 @@ async def played(cluster: SimCluster, seed: int) -> tuple[World, bytes]:
         await transport.close()
 
 
+@pytest.mark.nightly
 def test_random_moves_lose_and_double_nothing(own_cluster: SimCluster, tmp_path: Path) -> None:
     own_cluster.control_plane("control", "--pods", "110", "--memory", "1Gi")  # the simulator's defaults
     own_cluster.worker("node-a")

@@ -51,6 +51,7 @@ async def review_diagnosis(page, expected):
             await page.click("[data-action=close]")
 
 
+@pytest.mark.nightly
 async def test_the_dashboard_migrates_cancels_recovers_and_restores(kairon, tmp_path):
     kairon.claim("data")
     kairon.machine("web", "data", nodeName="a")

@@ -12,6 +12,8 @@ from tests.kairon.daemons import answers
 from tests.kairon.kubernetes.dashboard import dashboard, press, shows
 from tests.kairon.kubernetes.installation import installed
 
+pytestmark = pytest.mark.nightly
+
 TARGET = "iqn.2026-01.com.example:disk"
 
 

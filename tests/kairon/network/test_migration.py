@@ -3,6 +3,7 @@
 import asyncio
 from contextlib import closing, suppress
 
+import pytest
 from aiohttp.test_utils import TestServer as Server
 
 from kairon.ctl import machines, migrations, tickets
@@ -67,6 +68,7 @@ async def cancelled_migration(world, guest, address, target):
     await waiting
 
 
+@pytest.mark.nightly
 async def test_a_guest_keeps_its_address_connections_and_policy(world, runtimes, tmp_path):
     guest = Guest(Cluster(world.client, "default"))
     spec = {"machineName": "web", "policy": {"allowCidrs": [f"{LAN}/32"], "allowPorts": ["tcp/8000"]}}

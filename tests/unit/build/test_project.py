@@ -61,6 +61,7 @@ def devkit(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("name", ESP_BOARDS)
 def test_the_same_board_gives_the_same_project(name: str, tmp_path: Path) -> None:
     done = render(name, tmp_path / "one")

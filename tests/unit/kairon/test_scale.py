@@ -8,6 +8,7 @@ from tests.unit.kairon.world import World
 from kairon.kinds.tables import BUDGET
 
 
+@pytest.mark.nightly
 @pytest.mark.long
 async def test_two_hundred_machines_on_twenty_nodes(world: World) -> None:
     await world.control()

@@ -99,6 +99,7 @@ class Day:
         self.now = float(DAY_S)
 
 
+@pytest.mark.nightly
 @pytest.mark.long
 def test_a_busy_day_leaves_ten_years_of_life() -> None:
     day = Day()

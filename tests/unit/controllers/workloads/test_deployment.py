@@ -290,6 +290,7 @@ async def test_a_slip_of_the_finger_makes_no_more_pods_than_may_wait(world: Worl
     await world.until(lambda: len(world.alive()) == 1 and not world.condition("ReplicaFailure"))
 
 
+@pytest.mark.nightly
 @pytest.mark.long
 async def test_a_job_makes_no_more_pods_than_may_wait(world: World) -> None:
     await world.create(job(parallelism=100_000, completions=100_000))
