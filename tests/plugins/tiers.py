@@ -17,15 +17,11 @@ MAIN_JOB = (
     "tests/e2e/migration/test_moves.py::test_a_pod_keeps_its_state_over_many_moves",
     "tests/unit/device/test_flash.py",
 )
-# Unit tests that the fast tier leaves to the slow tier: those of optional features, and the costliest files.
+# Unit tests that the fast tier leaves to the slow tier: those of optional features, and the costliest of the core.
 DEFERRED = (
+    "tests/unit/api/",
     "tests/unit/bridge/",
-    "tests/unit/controllers/test_checkpoint_failures.py",
-    "tests/unit/controllers/test_evictions_without_room.py",
-    "tests/unit/controllers/test_policies.py",
-    "tests/unit/controllers/test_protection.py",
-    "tests/unit/controllers/workloads/test_job.py",
-    "tests/unit/controllers/workloads/test_pod_slots.py",
+    "tests/unit/controllers/",
     "tests/unit/device/test_archives.py",
     "tests/unit/kairon/",
     "tests/unit/oci/",
