@@ -164,9 +164,15 @@ def test_watched_rows_are_tables_too(kubectl: Kubectl) -> None:
     command = [str(BIN / "kubectl"), "-n", SPACE, "get", "pods", "-w", "--output-watch-events"]
     selector = ["--field-selector", "metadata.name=watched"]
     process = subprocess.Popen(
-        [*command, *selector], env=kubectl.cluster.environment, stdout=subprocess.PIPE, text=True
+        [*command, *selector, "-v=6"],
+        env=kubectl.cluster.environment,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+        text=True,
     )
     try:
+        # -v=6 logs each request. A watch that started late would first list the pod as already running.
+        assert process.stderr is not None and any("watch=true" in line for line in process.stderr)
         manifest = inline_pod("watched", kubectl_wasm(), nodeName="node-b")
         kubectl("apply", "-f", "-", stdin=manifest)
         kubectl("wait", "--for=condition=Ready", "pod/watched", PATIENCE)
