@@ -87,7 +87,6 @@ def test_a_node_that_cannot_be_reached_says_so_on_both_sides(machines: tuple[Mac
     desk.types("kubectl delete node far")
 
 
-@pytest.mark.nightly
 def test_both_go_on_when_their_addresses_change(machines: tuple[Machine, Machine]) -> None:
     desk, laptop = machines
 
