@@ -184,7 +184,6 @@ def greedy(fields: str) -> bytes:
     return bytes(wasmtime.wat2wasm(f'(module {fields} (func $tick (export "k32_tick") (param i32)))'))
 
 
-@pytest.mark.nightly
 def test_a_module_that_lies_is_refused_when_pushed(victim: Victim) -> None:
     assert victim.api.ask("POST", MODULES, {"metadata": {"name": "liar"}}).status == 201
     refused = 0
@@ -198,7 +197,6 @@ def test_a_module_that_lies_is_refused_when_pushed(victim: Victim) -> None:
     assert victim.api.ask("DELETE", f"{MODULES}/liar").status == 200
 
 
-@pytest.mark.nightly
 def test_pods_with_lying_modules_harm_nobody(victim: Victim) -> None:
     modules = {name: greedy(fields) for name, fields in GREEDY.items()}
     sample = random.Random(1).sample(list(lies(COUNTER.read_bytes())), 150)
