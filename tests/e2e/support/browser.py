@@ -23,6 +23,13 @@ FLAGS = ("--no-sandbox", "--disable-dev-shm-usage", "--disable-gpu", "--remote-d
 
 # The protocol's errors for a script that a navigation interrupted.
 _NAVIGATED = ("Inspected target navigated or closed", "Execution context was destroyed.")
+# Records whether the next mouse press hits the element of a selector, and hides a miss from the page.
+_CHECK_PRESS = """window.pressHit = false;
+addEventListener("pointerdown", (event) => {
+  window.pressHit = document.querySelector(%r)?.contains(event.target) ?? false;
+  if (!window.pressHit) event.stopImmediatePropagation();
+}, { capture: true, once: true })"""
+_PRESS_ATTEMPTS = 10
 
 
 class Navigated(Exception):
@@ -115,11 +122,23 @@ class Page:
         button = {"button": "left", "buttons": 1, "clickCount": 1}
         await self.call("Input.dispatchMouseEvent", type=kind, x=at[0], y=at[1], **button)
 
+    async def _press_on(self, selector: str) -> tuple[float, float]:
+        """Presses the mouse button on an element and returns the position.
+
+        A live update can move the element after it was measured, so a press that misses is repeated.
+        """
+        for _ in range(_PRESS_ATTEMPTS):
+            at = await self.middle(selector)
+            await self.run(_CHECK_PRESS % selector)
+            await self._mouse("mousePressed", at)
+            if await self.run("window.pressHit"):
+                return at
+            await self._mouse("mouseReleased", (-1, -1))  # outside the page, so that nothing is clicked
+        raise AssertionError(f"the mouse cannot reach {selector}: it is covered or outside the window")
+
     async def click(self, selector: str) -> None:
         """Clicks on an element."""
-        at = await self.middle(selector)
-        await self._mouse("mousePressed", at)
-        await self._mouse("mouseReleased", at)
+        await self._mouse("mouseReleased", await self._press_on(selector))
 
     async def press(self, key: str, text: str = "") -> None:
         """Presses a key: its name, and what it types."""
@@ -128,8 +147,7 @@ class Page:
 
     async def drag(self, selector: str, onto: str) -> None:
         """Drags one element onto another."""
-        begin, end = await self.middle(selector), await self.middle(onto)
-        await self._mouse("mousePressed", begin)
+        begin, end = await self._press_on(selector), await self.middle(onto)
         await self._mouse("mouseMoved", ((begin[0] + end[0]) / 2, (begin[1] + end[1]) / 2))
         await self._mouse("mouseMoved", end)
         await self._mouse("mouseReleased", end)
