@@ -99,7 +99,7 @@ def test_kubectl_watches_pods_become_endpoints_and_replicas(space: Space) -> Non
         space.run(2)
         space.cluster.until("two addresses", lambda: endpoints.lines[-1][1].count(":80") == 2)
         space.cluster.until("two endpoints", lambda: slices.lines[-1][3].count(",") == 1)
-        space.cluster.until("two replicas", lambda: sets.lines[-1][1:4] == ["2", "2", "2"])
+        space.cluster.until("two replicas", lambda: sets.lines and sets.lines[-1][1:4] == ["2", "2", "2"])
         space("scale", "deployment/web", "--replicas=0")
         space.cluster.until("no endpoint", lambda: endpoints.lines[-1][1] == "<none>")
         space.cluster.until("no replica", lambda: sets.lines[-1][1:4] == ["0", "0", "0"])

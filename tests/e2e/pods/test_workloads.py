@@ -217,6 +217,7 @@ def test_a_pod_of_a_deployment_moves_ten_times_and_none_is_added(space: Space) -
     space("create", "deployment", "mover", "--image=wasm://counter", "--replicas=2")
     space("rollout", "status", "deployment/mover", PATIENCE)
     count = PodCount(space, "app=mover")
+    space.cluster.until("kubectl has listed both pods", lambda: len(count.pods) == 2)
     name = space.json("pods", "-l", "app=mover")["items"][0]["metadata"]["name"]
     for _ in range(10):
         node = space.json("pod", name)["spec"]["nodeName"]
