@@ -4,6 +4,7 @@ import asyncio
 import base64
 import getpass
 import hashlib
+import itertools
 import secrets
 import shutil
 import signal
@@ -28,6 +29,10 @@ if TYPE_CHECKING:
 HOST = "127.0.0.1"
 USERNAME = "kube32"
 _START_S = 60
+# Below the ephemeral range, so that no other socket is assigned one before mosquitto starts or while it restarts.
+_PORTS = range(2_000, 5_000)
+# The rotation keeps the brokers of one process apart, and the random start those of different processes.
+_candidates = itertools.islice(itertools.cycle(_PORTS), secrets.randbelow(len(_PORTS)), None)
 
 
 def find_mosquitto() -> str | None:
@@ -49,15 +54,20 @@ def self_signed(name: str) -> tuple[str, str]:
     return builder.sign(key, hashes.SHA256()).public_bytes(pem).decode(), private.decode()
 
 
+def _free_port() -> int:
+    for port in itertools.islice(_candidates, len(_PORTS)):
+        with suppress(OSError), socket.create_server((HOST, port)):
+            return port
+    raise Unmet(f"no port from {_PORTS[0]} to {_PORTS[-1]} is free for mosquitto")
+
+
 class Broker:
     """It requires a password and keeps no message over a restart. Its TLS port has the name localhost."""
 
     def __init__(self, folder: Path) -> None:
         self.password = f"pass wörd {secrets.token_hex(8)}"
         self.ca, key = self_signed("localhost")
-        with socket.create_server((HOST, 0)) as plain, socket.create_server((HOST, 0)) as secure:
-            self.port: int = plain.getsockname()[1]
-            self.tls_port: int = secure.getsockname()[1]
+        self.port, self.tls_port = _free_port(), _free_port()
         self.url, self.tls_url = f"mqtt://{HOST}:{self.port}", f"mqtts://localhost:{self.tls_port}"
         self._folder = folder
         self._process: asyncio.subprocess.Process | None = None
