@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 from tests import warm
-from tests.conftest import BIN, SimCluster
+from tests.conftest import BIN, SimCluster, own_port
 from tests.e2e.support.raw import Api, assert_status
 from tests.patience import PATIENCE, PATIENCE_S
 
@@ -186,7 +186,7 @@ def test_ctrl_c_ends_a_cluster_in_order(own_cluster: SimCluster) -> None:
 
 
 def test_a_control_plane_that_comes_again_knows_its_users(own_cluster: SimCluster) -> None:
-    port = socket_port()
+    port = own_port()
     control = own_cluster.start("control", "--listen", f"127.0.0.1:{port}")
     before = own_cluster.kubeconfig.read_text()
     control.popen.kill()
@@ -194,13 +194,6 @@ def test_a_control_plane_that_comes_again_knows_its_users(own_cluster: SimCluste
     own_cluster.start("control", "--listen", f"127.0.0.1:{port}")
     assert own_cluster.kubeconfig.read_text() == before
     assert own_cluster.kubectl("get", "nodes", "-o", "name") == "node/control\n"
-
-
-def socket_port() -> int:
-    """A free port of loopback."""
-    with socket.socket() as sock:
-        sock.bind(("127.0.0.1", 0))
-        return int(sock.getsockname()[1])
 
 
 def test_a_worker_that_comes_again_is_the_same_node(own: SimCluster) -> None:

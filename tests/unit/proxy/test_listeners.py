@@ -10,6 +10,7 @@ from typing import Any
 import aiohttp
 import orjson
 import pytest
+from tests.conftest import own_port
 from tests.patience import PATIENCE_S
 from tests.support.waiting import until
 
@@ -110,12 +111,6 @@ async def http() -> AsyncIterator[aiohttp.ClientSession]:
 async def fetch(http: aiohttp.ClientSession, url: str, **options: Any) -> tuple[int, str]:
     async with http.request(options.pop("method", "GET"), url, **options) as answer:
         return answer.status, await answer.text()
-
-
-def free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
 
 
 async def status_of(http: aiohttp.ClientSession, url: str, **options: Any) -> int:
@@ -283,7 +278,7 @@ async def test_a_body_that_no_pod_takes_is_refused_before_it_is_read(
 async def test_a_node_port_opens_and_closes_with_its_service(
     world: World, http: aiohttp.ClientSession
 ) -> None:
-    port = free_port()
+    port = own_port()
     url = f"http://127.0.0.1:{port}"
     await world.routes(("a", "here"), node_port=port)
 
