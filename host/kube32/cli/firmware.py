@@ -4,6 +4,7 @@ import asyncio
 import time
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
+from http import HTTPStatus
 from pathlib import Path
 from urllib.parse import quote
 
@@ -21,6 +22,8 @@ Tell = Callable[[str], None]
 _LOOK_S = 0.5
 # A board takes a while to write its flash, and says nothing meanwhile.
 _SEND_S = 600
+_SEND_ATTEMPTS = 4
+_RESEND_S = 2
 # Beyond the trial: pods leave before the restart, and the old firmware has to come back and join.
 _MORE_MS = CONSTANTS.node_leave_ms + CONSTANTS.board_trial_hung_ms + 120_000
 
@@ -131,7 +134,7 @@ async def update(cluster: Cluster, node: Standing, image: FirmwareImage, tell: T
     again = "another build of " if image.version == node.version else ""
     tell(f"{node.node}: running {node.version}; sending {again}{image.version}, {size}")
     try:
-        await _send(cluster, node.node, image)
+        await _send(cluster, node.node, image, tell)
         tell(f"{node.node}: image written; the node is saving its pods and rebooting")
         await _confirmed(cluster, node, image, tell)
     except asyncio.CancelledError:  # Ctrl-C ends only the waiting
@@ -142,7 +145,20 @@ async def update(cluster: Cluster, node: Standing, image: FirmwareImage, tell: T
     tell(f"{node.node}: {image.version} is verified")
 
 
-async def _send(cluster: Cluster, node: str, image: FirmwareImage) -> None:
+async def _send(cluster: Cluster, node: str, image: FirmwareImage, tell: Tell) -> None:
+    """Uploads the image. Retries if the node lacks capacity, because requests can fill its heap for a moment."""
+    for attempts_left in reversed(range(_SEND_ATTEMPTS)):
+        try:
+            await _upload(cluster, node, image)
+            return
+        except ApiError as error:
+            if error.code != HTTPStatus.INSUFFICIENT_STORAGE or not attempts_left:
+                raise CliError(error.message or str(error), 1) from None
+            tell(f"{node}: the update was refused ({error}); retrying in {_RESEND_S} s")
+        await asyncio.sleep(_RESEND_S)
+
+
+async def _upload(cluster: Cluster, node: str, image: FirmwareImage) -> None:
     path = resource_of("Node").object_path("", quote(node, safe=""), "proxy") + KUBELET["firmware"].path()
     headers = {"Content-Type": "application/octet-stream", "Content-Length": str(len(image.content))}
     response = await cluster.client.raw(
@@ -154,10 +170,7 @@ async def _send(cluster: Cluster, node: str, image: FirmwareImage) -> None:
         timeout_s=_SEND_S,
     )
     async with response:
-        try:
-            await cluster.client.check(response)
-        except ApiError as error:
-            raise CliError(error.message or str(error), 1) from None
+        await cluster.client.check(response)
 
 
 async def _confirmed(cluster: Cluster, before: Standing, image: FirmwareImage, tell: Tell) -> None:
