@@ -163,6 +163,21 @@ def socket_to(cluster: SimCluster, path: str, *protocols: str) -> Iterator[webso
         opened.shutdown()
 
 
+def test_a_client_that_offers_only_v5_is_refused_in_the_handshake(cluster, pod):
+    """kubectl is such a client. It can discard a message that follows the handshake at once, and exit with 0."""
+    path = f"/api/v1/namespaces/{SPACE}/pods/{pod}/exec?command=ls&stdout=true"
+    with (
+        pytest.raises(websocket.WebSocketBadStatusException) as refused,
+        socket_to(cluster, path, "v5.channel.k8s.io"),
+    ):
+        pass
+    assert refused.value.status_code == 405
+    assert json.loads(refused.value.resp_body)["message"] == WORDS
+
+    with socket_to(cluster, path, "v5.channel.k8s.io", "v4.channel.k8s.io") as opened:
+        assert json.loads(opened.recv().removeprefix(b"\x03"))["message"] == WORDS
+
+
 def test_browsers_watch_and_read_logs_by_websocket(cluster: SimCluster, pod: str) -> None:
     path = f"/api/v1/namespaces/{SPACE}/pods"
     with socket_to(cluster, f"{path}?watch=1") as watch:

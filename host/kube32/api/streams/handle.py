@@ -58,8 +58,8 @@ async def port_forward(cluster: Cluster, request: Request, info: RequestInfo) ->
 async def refuse(cluster: Cluster, request: Request, info: RequestInfo) -> Response:
     """Refuses exec and attach.
 
-    The reason is sent in the client's streaming protocol, or as a Status if the client did not ask for an
-    upgrade.
+    The reason is sent in the client's streaming protocol. It is a Status if the client did not ask for an
+    upgrade, or asked for a WebSocket without offering a channel protocol older than v5.
     """
     proxy.existing_pod(cluster, info.namespace, info.name)
     # Clients look for an exit code here, as after a command that could not be run.
@@ -79,7 +79,9 @@ async def refuse(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
             await refuse_on_spdy(channel, failure, protocol, streams)
 
     else:
-        if not protocol:
+        # kubectl offers only v5. Some versions discard a message that arrives before their streams are set up,
+        # and then exit with 0. After a refused handshake they retry with SPDY, where the server can wait for them.
+        if not protocol or offered == ["v5.channel.k8s.io"]:
             raise failure
 
         async def serve(channel: Channel) -> None:
