@@ -132,8 +132,9 @@ class Journal:
     def note(self, change: Change, persist: Persist) -> None:
         """Takes the store's next change. Called under the store's lock, so by ascending revision."""
         entry = None if change.type == "DELETED" else change.entry
-        self.note_revision(change.revision)
+        # One critical section: a commit in between would declare the revision durable without its change.
         with self._lock:
+            self._use(change.revision)
             if persist == Persist.NEVER:
                 return
             self._resize(change.key, entry)
@@ -153,10 +154,13 @@ class Journal:
     def note_revision(self, revision: int) -> None:
         """Notes that a revision is used, and has another block reserved before this one is used up."""
         with self._lock:
-            self._noted = revision
-            if revision > self._log.reserved - self._block // 2:
-                self._wanted_mark = max(self._wanted_mark, revision + self._block)
-                self._changed.notify()
+            self._use(revision)
+
+    def _use(self, revision: int) -> None:
+        self._noted = revision
+        if revision > self._log.reserved - self._block // 2:
+            self._wanted_mark = max(self._wanted_mark, revision + self._block)
+            self._changed.notify()
 
     def _due(self, persist: Persist) -> float:
         now = self._clock()

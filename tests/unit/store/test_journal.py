@@ -263,6 +263,26 @@ def test_threads_share_commits_and_each_write_is_durable_when_it_returns(world: 
     assert failures == []
 
 
+def test_a_write_is_durable_although_another_commit_interrupts_it(world: World) -> None:
+    journal, lock = world.journal, world.journal._lock
+
+    class Interrupting:
+        """The journal's lock. When it is first released, a commit runs, as another thread's might."""
+
+        def __enter__(self):
+            lock.acquire()
+
+        def __exit__(self, *_):
+            lock.release()
+            journal._lock = lock
+            journal.commit()
+
+    journal._lock = Interrupting()
+    entry = world.store.put(CONFIG + "a", config())
+    assert journal._lock is lock
+    assert world.boot().get(CONFIG + "a") == entry
+
+
 # --- a flash that fails ---
 
 
