@@ -32,12 +32,10 @@ SETTLE_S = sized(2.5 * LIMITS.node_status_ms / 1000, 0.0)
 PAUSE_S = sized(2.0, 0.0)
 NODES = ("control", "worker")
 
-HANDSHAKE, PRECOMPUTED = "TLS handshake, on the request's path", "TLS handshake, precomputed"
-IDLE = "idle minute"
-MIGRATION, ON_PATH = "migration, in total", "migration, without precomputation"
+HANDSHAKE, IDLE, MIGRATION = "TLS handshake", "idle minute", "migration, in total"
 REST = "migration, without TLS handshakes and SHA-256"
-AIMS = {HANDSHAKE: 20 / 34, IDLE: 12 / 34, MIGRATION: 50 / 150}
-_PRECOMPUTES, _GREETS, _HASHES = r"KeyPool::add", r"^mbedtls_ssl_handshake$", r"kube32::Sha256::"
+AIMS = {IDLE: 12 / 34, MIGRATION: 50 / 150}
+_GREETS, _HASHES = r"^mbedtls_ssl_handshake$", r"kube32::Sha256::"
 
 
 async def run() -> Path:
@@ -62,7 +60,6 @@ async def measure(program: Path, label: str) -> dict[str, float]:
     with BenchCluster() as cluster:
         plane = _ControlPlane(cluster, program, OUTPUT / "instructions" / label)
         await plane.populate()
-        await plane.handshake()  # so that the first measured one finds keys
         await asyncio.sleep(SETTLE_S)
         idle, idle_s = await plane.profile("idle", lambda: asyncio.sleep(IDLE_S), 1)
         greeted, greeted_s = await plane.profile("handshakes", plane.handshake, HANDSHAKES)
@@ -70,14 +67,11 @@ async def measure(program: Path, label: str) -> dict[str, float]:
     # A shortened run is too short to find the idle rate.
     background = idle.total / idle_s * sized(1.0, 0.0)
     handshakes, migrations = greeted.total - background * greeted_s, moved.total - background * moved_s
-    on_path = migrations - moved.within(_PRECOMPUTES)
     return {
-        HANDSHAKE: (handshakes - greeted.within(_PRECOMPUTES)) / HANDSHAKES,
-        PRECOMPUTED: greeted.within(_PRECOMPUTES) / HANDSHAKES,
+        HANDSHAKE: handshakes / HANDSHAKES,
         IDLE: idle.total / idle_s * 60,
         MIGRATION: migrations / MIGRATIONS,
-        ON_PATH: on_path / MIGRATIONS,
-        REST: (on_path - moved.within(_GREETS) - moved.within(_HASHES)) / MIGRATIONS,
+        REST: (migrations - moved.within(_GREETS) - moved.within(_HASHES)) / MIGRATIONS,
     }
 
 

@@ -77,28 +77,13 @@ endif()
 
 # --- this machine
 
-# mbedTLS is linked statically where the system has the archives: the linker cannot wrap a call inside a shared library
-# (src/net/key_pool.hpp).
-foreach(library mbedtls mbedx509 mbedcrypto)
-  if(NOT KUBE32_CAPPED AND NOT KUBE32_CORE_ONLY)
-    find_library(KUBE32_ARCHIVE_${library} lib${library}.a)
-  endif()
-  set(LINK_${library} ${library})
-  if(KUBE32_ARCHIVE_${library})
-    set(LINK_${library} ${KUBE32_ARCHIVE_${library}})
-  endif()
-endforeach()
-if(NOT APPLE)
-  set(WRAP_MBEDTLS -Wl,--wrap=mbedtls_ecp_mul_restartable)
-endif()
-
 add_library(kube32 STATIC ${SOURCES} platform/posix/files.cpp platform/posix/mutex.cpp platform/common/external_ram.cpp)
 target_include_directories(kube32 PUBLIC include ${KUBE32_GENERATED})
 if(KUBE32_CAPPED OR KUBE32_CORE_ONLY)
   target_sources(kube32 PRIVATE platform/common/sha256.cpp)
 else()
   target_sources(kube32 PRIVATE platform/mbedtls/sha256.cpp)
-  target_link_libraries(kube32 PUBLIC ${LINK_mbedcrypto})
+  target_link_libraries(kube32 PUBLIC mbedcrypto)
 endif()
 # In 32 bits GCC 12 breaks down over the loop when it optimizes more, and speed does not matter there.
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT KUBE32_CAPPED AND CMAKE_BUILD_TYPE STREQUAL Release)
@@ -181,8 +166,7 @@ if(KUBE32_MBEDTLS OR NOT KUBE32_CAPPED)
     target_include_directories(kube32_net SYSTEM PUBLIC ${KUBE32_MBEDTLS}/include)
     target_link_directories(kube32_net PUBLIC ${KUBE32_MBEDTLS}/lib/i386-linux-gnu)
   endif()
-  target_link_libraries(kube32_net PUBLIC kube32 ${LINK_mbedtls} ${LINK_mbedx509} ${LINK_mbedcrypto})
-  target_link_options(kube32_net PUBLIC ${WRAP_MBEDTLS})
+  target_link_libraries(kube32_net PUBLIC kube32 mbedtls mbedx509 mbedcrypto)
   target_link_libraries(kube32_node PUBLIC kube32_net)
   foreach(library kube32_net kube32_node)
     compile_together(${library})
@@ -213,7 +197,7 @@ if(KUBE32_MBEDTLS OR NOT KUBE32_CAPPED)
     target_link_libraries(k32node-portable PRIVATE
       $<TARGET_FILE:kube32_node> $<TARGET_FILE:kube32_net> $<TARGET_FILE:kube32>
       -l:libmbedtls.a -l:libmbedx509.a -l:libmbedcrypto.a)
-    target_link_options(k32node-portable PRIVATE ${WRAP_MBEDTLS} -s)
+    target_link_options(k32node-portable PRIVATE -s)
   endif()
 endif()
 

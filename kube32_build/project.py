@@ -157,10 +157,9 @@ def _facts(board: Board) -> dict[str, object]:
 
 
 def _wrapped(board: Board) -> list[str]:
-    """The functions of ESP-IDF that the linker replaces with wrappers of platform/esp32s3 and src/net."""
+    """The functions of ESP-IDF that the linker replaces with wrappers of platform/esp32s3."""
     return [
         "memmove",
-        "mbedtls_ecp_mul_restartable",
         "mbedtls_strerror",
         *(("heap_caps_aligned_alloc", "sdmmc_init_spi_crc") if "sd" in board.components else ()),
         *(("lwip_connect",) if board.is_emulated else ()),

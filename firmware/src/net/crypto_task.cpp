@@ -22,7 +22,6 @@ struct CryptoTask::Job final : async::Message {
     async::Loop &loop;
     std::function<void()> work;
     std::weak_ptr<async::Signal> done; // expires if the caller is cancelled
-    bool is_idle_work = false;         // has no caller, and runs after all other jobs
     std::unique_ptr<Job> following;
 };
 
@@ -36,12 +35,11 @@ CryptoTask::~CryptoTask() {
 
 void CryptoTask::add(std::unique_ptr<Job> job) {
     pthread_mutex_lock(&mutex_);
-    std::unique_ptr<Job> *link = &first_;
-    while (*link && !(*link)->is_idle_work) {
-        link = &(*link)->following;
+    std::unique_ptr<Job> *end = &first_;
+    while (*end) {
+        end = &(*end)->following;
     }
-    job->following = std::move(*link);
-    *link = std::move(job);
+    *end = std::move(job);
     pthread_cond_signal(&changed_);
     pthread_mutex_unlock(&mutex_);
 }
@@ -61,7 +59,7 @@ std::unique_ptr<CryptoTask::Job> CryptoTask::take() {
 
 void CryptoTask::run() {
     while (std::unique_ptr<Job> job = take()) {
-        if (job->is_idle_work || !job->done.expired()) {
+        if (!job->done.expired()) {
             job->work();
         }
         async::Loop &loop = job->loop;
@@ -86,14 +84,6 @@ async::Task<void> off_loop(async::Loop &loop, std::function<void()> job) {
     queued->done = done;
     crypto_task->add(std::move(queued));
     co_await done->wait();
-}
-
-void when_idle(async::Loop &loop, std::function<void()> job) {
-    if (crypto_task != nullptr) {
-        auto queued = std::make_unique<CryptoTask::Job>(loop, std::move(job));
-        queued->is_idle_work = true;
-        crypto_task->add(std::move(queued));
-    }
 }
 
 } // namespace kube32::net

@@ -2,7 +2,6 @@
 #include "kube32/net/tls.hpp"
 
 #include "handshake_gate.hpp"
-#include "key_pool.hpp"
 #include "tls_buffers.hpp"
 #include "tls_records.hpp"
 
@@ -24,7 +23,6 @@
 
 #include <algorithm>
 #include <array>
-#include <atomic>
 #include <cerrno>
 #include <cstring>
 #include <optional>
@@ -100,18 +98,6 @@ int request_small_records(mbedtls_ssl_config &config, bool is_server) {
                      : mbedtls_ssl_conf_max_frag_len(&config, MBEDTLS_SSL_MAX_FRAG_LEN_2048);
 }
 
-// Counts a handshake until it ends or is cancelled.
-class CountedHandshake {
-  public:
-    explicit CountedHandshake(std::atomic<uint32_t> &count) : count_(count) { count_++; }
-    ~CountedHandshake() { count_--; }
-    CountedHandshake(const CountedHandshake &) = delete;
-    CountedHandshake &operator=(const CountedHandshake &) = delete;
-
-  private:
-    std::atomic<uint32_t> &count_;
-};
-
 } // namespace
 
 Error tls_error(std::string_view what, int code) {
@@ -154,8 +140,6 @@ struct Tls::State {
     std::shared_ptr<HandshakeGate> gate;              // with small records
     std::array<std::optional<async::Turn>, 2> greets; // whose handshake it is
     size_t greeted = 0;
-    std::unique_ptr<KeyPool> key_pool;    // of an API server
-    std::atomic<uint32_t> handshakes = 0; // in progress
 };
 
 // What a handshake step needs. The crypto task shares it, because the session may be dropped meanwhile.
@@ -438,10 +422,7 @@ Result<std::unique_ptr<Tls>> Tls::for_server(const std::string &ca, const Identi
 Result<std::unique_ptr<Tls>> Tls::for_api_server(const std::string &ca, const Identity &identity) {
     auto made = for_server(ca, identity);
     if (made) {
-        State &state = *(*made)->state_;
-        mbedtls_ssl_conf_authmode(&state.config, MBEDTLS_SSL_VERIFY_OPTIONAL);
-        state.key_pool = std::make_unique<KeyPool>(identity.key);
-        mbedtls_ssl_conf_rng(&state.config, KeyPool::random, state.key_pool.get());
+        mbedtls_ssl_conf_authmode(&(*made)->state_->config, MBEDTLS_SSL_VERIFY_OPTIONAL);
     }
     return made;
 }
@@ -459,19 +440,8 @@ async::Task<Result<std::unique_ptr<Stream>>> Tls::open(async::Loop &loop, Socket
         greets.emplace(loop);
     }
     auto session = std::make_unique<Session>(loop, std::make_shared<Context>(state_, std::move(socket)));
-    const std::shared_ptr<State> state = state_;
-    std::optional<CountedHandshake> counted(state->handshakes);
     auto greeted = co_await async::within(loop, limits::api_handshake_ms,
                                           session->greet(*this, *greets, std::move(server_name)));
-    counted.reset();
-    // One job per pair, and none during a handshake, whose next step would have to wait for it.
-    for (size_t i = 0; state->key_pool && state->handshakes == 0 && i < KeyPool::capacity; i++) {
-        when_idle(loop, [state] {
-            if (state->handshakes == 0) {
-                state->key_pool->add();
-            }
-        });
-    }
     if (!greeted || *greeted) {
         co_return greeted ? std::move(*greeted) : Error(ErrorKind::io, "the TLS handshake timed out");
     }

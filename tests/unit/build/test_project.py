@@ -324,9 +324,10 @@ def test_the_image_for_qemu_has_ethernet_a_uart_console_and_a_kind_of_its_own(na
 def test_each_wrapper_that_the_linker_is_told_of_is_compiled(name):
     files = project.files(boards.board(name))
     component = files["components/kube32/CMakeLists.txt"].decode()
-    sources = re.findall(r"^ +(platform/\S+\.cpp)$", component, re.M)
-    sources += re.findall(r'"\.\./(\S+)"', files["components/kube32/unity/src-net.cpp"].decode())
-    compiled = b"".join(files[f"components/kube32/{source}"] for source in sources)
+    compiled = b"".join(
+        files[f"components/kube32/{source}"]
+        for source in re.findall(r"^ +(platform/\S+\.cpp)$", component, re.M)
+    )
     wrapped = re.findall(r"--wrap=(\w+)", component)
     assert "memmove" in wrapped
     assert [function for function in wrapped if f"__wrap_{function}(".encode() not in compiled] == []

@@ -15,10 +15,6 @@ namespace kube32::net {
 // the loop.
 async::Task<void> off_loop(async::Loop &loop, std::function<void()> job);
 
-// Runs `job` on the crypto task when no job of `off_loop` waits, or never if there is no task. The same rules
-// apply.
-void when_idle(async::Loop &loop, std::function<void()> job);
-
 // At most one exists. The platform provides the thread, which must end before the loop is destroyed.
 class CryptoTask {
   public:
@@ -33,7 +29,6 @@ class CryptoTask {
 
   private:
     friend async::Task<void> off_loop(async::Loop &loop, std::function<void()> job);
-    friend void when_idle(async::Loop &loop, std::function<void()> job);
     struct Job;
     void add(std::unique_ptr<Job> job);
     std::unique_ptr<Job> take();

@@ -26,7 +26,6 @@ class Tls {
     // For a server whose clients must have certificates of `ca`.
     static Result<std::unique_ptr<Tls>> for_server(const std::string &ca, const Identity &identity);
     // The same, but clients need no certificate. The caller must judge `Stream::peer_certificate`.
-    // It precomputes signature nonces, so the identity's key must be newly generated.
     static Result<std::unique_ptr<Tls>> for_api_server(const std::string &ca, const Identity &identity);
     ~Tls();
 
