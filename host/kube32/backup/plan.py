@@ -94,6 +94,7 @@ def _revoke(backup: Backup, names: tuple[str, ...]) -> list[str]:
         record = secrets[f"{kind}s"].pop(name)
         if kind == "user":
             secrets["removed"].append(name)
+            _remove_bindings(backup, name)
         else:
             backup.objects.pop(resource_of("Node").object_key("", name), None)
             if record["invitation"]:
@@ -102,6 +103,14 @@ def _revoke(backup: Backup, names: tuple[str, ...]) -> list[str]:
                 secrets["tokens"]["join"] = token_urlsafe(SIMULATOR_LIMITS.join_token_bytes)
         notes.append(f"{word} is revoked")
     return notes
+
+
+def _remove_bindings(backup: Backup, user: str) -> None:
+    """As kube32-cli user remove does, so that a later user of this name inherits no role."""
+    for kind in ("ClusterRoleBinding", "RoleBinding"):
+        for key, binding in backup.of_kind(kind).items():
+            if name_of(binding) == NAMES.binding_user_prefix + user:
+                del backup.objects[key]
 
 
 def _valid_credentials(backup: Backup) -> list[str]:
