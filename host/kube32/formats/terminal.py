@@ -12,7 +12,8 @@ from collections.abc import Iterable
 from typing import Any, TextIO
 
 # C0 except tab and line ends, DEL and C1. The surrogates stand for undecodable bytes in the range of C1.
-_CONTROL = re.compile("[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\udc80-\udc9f]|\r(?!\n)")
+# The bidirectional embeddings, overrides and isolates would reorder the text after them.
+_CONTROL = re.compile("[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\udc80-\udc9f]|\r(?!\n)")
 
 
 def escaped(text: str) -> str:

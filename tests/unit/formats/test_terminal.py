@@ -10,6 +10,10 @@ def test_text_is_unchanged() -> None:
     assert escaped("a\tb\r\nñ 日本 👩\u200d💻\n") == "a\tb\r\nñ 日本 👩\u200d💻\n"
 
 
+def test_text_cannot_reorder_its_line() -> None:
+    assert escaped("a\u202eb\u202a\u2066\u2069 שלום") == "a\\u202eb\\u202a\\u2066\\u2069 שלום"
+
+
 def test_json_keeps_its_meaning() -> None:
     text = "".join(map(chr, range(256)))
     shown = escaped(json.dumps(text, ensure_ascii=False))
