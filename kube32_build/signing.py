@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 
 from kube32.formats.disk import write_atomic
-from kube32.formats.text_files import TextError, read_bounded
+from kube32.formats.text_files import TextError, encoding_of, read_bounded
 from kube32_build import firmware_signature
 from kube32_build.boards import Board
 from kube32_build.steps import BuildError
@@ -57,10 +57,13 @@ def load_key(path: Path) -> SigningKey:
     if not path.is_file():
         raise BuildError(f"the signing key {path} is not a file; kube32-build keygen creates one")
     try:
+        pem = read_bounded(path, _MAX_KEY_BYTES)
+        if (encoding := encoding_of(pem)) != "utf-8":
+            raise BuildError(
+                f"{path} is in {encoding.upper()}, which espsecure cannot read; save it as UTF-8"
+            )
         # Validation tests the primes, which is slow. espsecure does it when it signs.
-        key = serialization.load_pem_private_key(
-            read_bounded(path, _MAX_KEY_BYTES), None, unsafe_skip_rsa_key_validation=True
-        )
+        key = serialization.load_pem_private_key(pem, None, unsafe_skip_rsa_key_validation=True)
     except OSError as error:
         raise BuildError(f"{path}: cannot be read: {error.strerror}") from None
     except TypeError:

@@ -19,6 +19,7 @@ from kube32.client.api import ApiError
 from kube32.contract import NAMES
 from kube32.contract.mqtt import BOUNDS, STATUS_PATH, WORDS
 from kube32.formats.objects import Obj, metadata_of, name_of
+from kube32.formats.text_files import encoding_of
 from kube32.mqtt.settings import Settings, data_of
 
 _SECRET = ("Secret", WORDS["secret_name"], WORDS["secret_namespace"])
@@ -93,10 +94,11 @@ def _read_ca(path: Path) -> str:
     """Only the certificates, so that a private key in the same file does not reach the cluster."""
     try:
         with path.open("rb") as file:
-            content = file.read(_CA_BYTES).decode("ascii", errors="replace")
+            content = file.read(_CA_BYTES)
     except OSError as error:
         raise CliError(f"{path}: {error.strerror}") from None
-    found = re.findall(r"-----BEGIN CERTIFICATE-----[\w+/=\s]+-----END CERTIFICATE-----", content, re.ASCII)
+    text = re.sub("\r\n?", "\n", content.decode(encoding_of(content), errors="replace"))
+    found = re.findall(r"-----BEGIN CERTIFICATE-----[\w+/=\s]+-----END CERTIFICATE-----", text, re.ASCII)
     if not found:
         raise CliError(f"{path} contains no PEM certificate")
     return "\n".join(found) + "\n"
@@ -104,10 +106,14 @@ def _read_ca(path: Path) -> str:
 
 def _password(username: str, *, from_stdin: bool) -> str:
     if from_stdin:
+        limit = 8 * BOUNDS["credential_bytes"]
+        line = sys.stdin.buffer.readline(limit)
+        if (encoding := encoding_of(line)) != "utf-8":  # the byte of a line feed can be part of any character
+            line += sys.stdin.buffer.read(limit - len(line))
         try:
-            return sys.stdin.buffer.readline(2 * BOUNDS["credential_bytes"]).rstrip(b"\r\n").decode()
+            return line.decode(encoding).removeprefix("\ufeff").partition("\n")[0].rstrip("\r")
         except UnicodeDecodeError:
-            raise CliError("the password is not UTF-8") from None
+            raise CliError(f"the password is not {encoding.upper()}") from None
     if not sys.stdin.isatty():
         raise CliError("cannot prompt for the password without a terminal; use --password-stdin")
     return _prompt(getpass.getpass, f"Password of {username}: ")

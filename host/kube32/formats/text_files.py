@@ -28,9 +28,14 @@ def read_bounded(path: Path, limit: int) -> bytes:
     return data
 
 
+def encoding_of(data: bytes) -> str:
+    """The encoding that the BOM names, or else UTF-8."""
+    return next((name for marks, name in _ENCODINGS if data.startswith(marks)), "utf-8")
+
+
 def decode(data: bytes) -> str:
     """Returns the text without its BOM. Raises TextError."""
-    encoding = next((name for marks, name in _ENCODINGS if data.startswith(marks)), "utf-8")
+    encoding = encoding_of(data)
     try:
         text = data.decode(encoding)
     except UnicodeDecodeError as error:
