@@ -25,6 +25,7 @@ FORMAT, VERSION = "kube32-backup", 1
 DIGEST = re.compile(r"[0-9a-f]{64}")
 MOST_MODULE_BYTES = SIMULATOR_LIMITS.module_bytes
 _MANIFEST, _CREDENTIALS, _OBJECTS = "backup.json", "credentials.json", "objects.jsonl"
+_LINE = re.compile(rb"\S[^\r\n]*")
 _MAGIC = b"PK\x03\x04"
 _MOST_JSON_BYTES = 4 << 20
 _MOST_OBJECT_BYTES = 4 * SIMULATOR_LIMITS.journal_live_bytes
@@ -151,6 +152,18 @@ def parsed(data: bytes, what: str) -> Obj:
         raise BackupError(f"{what} is not JSON: {error.msg}") from None
 
 
+def _lines(data: bytes) -> Iterator[tuple[int, bytes]]:
+    """Each line that is not blank, with its number. A list of all lines can take many times the size of the data."""
+    number, counted = 1, 0
+    for line in _LINE.finditer(data):
+        gap = counted, line.start()
+        number += data.count(b"\n", *gap) + data.count(b"\r", *gap) - data.count(b"\r\n", *gap)
+        counted = line.end()
+        if line.end() - line.start() > _MOST_JSON_BYTES:
+            raise BackupError(f"line {number} of {_OBJECTS} has more than {_MOST_JSON_BYTES} bytes")
+        yield number, line[0]
+
+
 def _read(archive: zipfile.ZipFile) -> Backup:
     manifest = parsed(_member(archive, _MANIFEST, _MOST_JSON_BYTES), _MANIFEST)
     if manifest.get("format") != FORMAT:
@@ -160,11 +173,10 @@ def _read(archive: zipfile.ZipFile) -> Backup:
     source = source_of(manifest)
     secrets = credentials.normalized(parsed(_member(archive, _CREDENTIALS, _MOST_JSON_BYTES), _CREDENTIALS))
     objects = {}
-    for number, line in enumerate(_member(archive, _OBJECTS, _MOST_OBJECT_BYTES).splitlines(), 1):
-        if line.strip():
-            row = parsed(line, f"line {number} of {_OBJECTS}")
-            key = typed(row.get("key"), str, f"the key in line {number} of {_OBJECTS}")
-            objects[key] = checked_object(key, row.get("object"))
+    for number, line in _lines(_member(archive, _OBJECTS, _MOST_OBJECT_BYTES)):
+        row = parsed(line, f"line {number} of {_OBJECTS}")
+        key = typed(row.get("key"), str, f"the key in line {number} of {_OBJECTS}")
+        objects[key] = checked_object(key, row.get("object"))
     if len(objects) != manifest.get("objects"):
         raise BackupError(
             f"the backup is damaged: {_OBJECTS} has {len(objects)} objects, "

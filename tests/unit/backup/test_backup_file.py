@@ -2,6 +2,7 @@
 
 import random
 import stat
+import tracemalloc
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -66,6 +67,8 @@ def test_damage_is_refused_or_changes_nothing(tmp_path):
         ("objects.jsonl", lambda data: data.partition(b"\n")[2], "objects, but backup.json states"),
         ("objects.jsonl", lambda data: data.replace(b"/registry/", b"/files/"), "not a valid object key"),
         ("objects.jsonl", lambda data: data.replace(b'"spec":{', b'"spec":1,"x":{'), "spec of /registry/"),
+        ("objects.jsonl", lambda data: b"\r\n \n\r{" + data, "line 4 of objects.jsonl is not JSON"),
+        ("objects.jsonl", lambda _: b"[" + b"0," * (3 << 20), "line 1 of objects.jsonl has more than"),
         ("credentials.json", with_fields(ca="x"), "the CA key is invalid"),
         ("credentials.json", with_fields(nodes={"../ca.pem": {}}), "a name in nodes is invalid"),
         ("credentials.json", with_fields(tokens={"admin": ""}), "the admin token is invalid"),
@@ -75,6 +78,18 @@ def test_invalid_content_is_refused_before_anything_is_written(tmp_path, member,
     file, folder = edited(tmp_path / "edited", member, change), tmp_path / "data"
     ended = CliRunner().invoke(app, ["backup", "restore", file, "--data-dir", str(folder), "--offline"])
     assert (ended.exit_code, cause in ended.output, folder.exists()) == (1, True, False), ended.output
+
+
+def test_blank_lines_take_little_memory(tmp_path):
+    size = 2 << 20
+    file = edited(tmp_path / "blank", "objects.jsonl", lambda data: b"\n" * size + data)
+    expected = content(OF_FIRMWARE)
+    tracemalloc.start()
+    try:
+        assert content(file) == expected
+        assert tracemalloc.get_traced_memory()[1] < 5 * size
+    finally:
+        tracemalloc.stop()
 
 
 def stream():
