@@ -18,9 +18,10 @@ from kube32.sdk.rendering import C_HEADER, bindings
 HERE = Path(__file__).resolve().parent
 # One page of memory, 4 KiB of it for the stack.
 LINK = ("--initial-memory=65536", "--max-memory=65536", "-z", "stack-size=4096")
-# Drivers must fit the memory limit in devices.yaml.
-# They are part of the firmware image, so they are optimized for size.
-DRIVER_LINK = (*LINK[:-1], "stack-size=1024", "--compress-relocations")
+# Drivers must fit `built_in_memory` in devices.yaml. tests/unit/contract/test_driver_modules.py checks their stack.
+# They are part of the firmware image, so they are optimized for size. The image stores each as its difference from
+# another, which is smaller if the linker does not reorder strings (-O0).
+DRIVER_LINK = (*LINK[:-1], "stack-size=480", "--compress-relocations", "-O0")
 DRIVERS = {f"driver-{name}": name for name in devices.DRIVERS}
 
 

@@ -3,7 +3,7 @@
 #include "driver.h"
 
 static uint32_t pin, active_level, debounce_ms, report_ms;
-static uint32_t is_pressed, presses, published_ms;
+static uint32_t is_pressed, presses, has_sample, published_ms, is_refused;
 
 static void put_readings(void) {
     put(is_pressed ? "\"pressed\":true" : "\"pressed\":false");
@@ -24,15 +24,20 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     (void)argument;
     uint32_t now_ms = (uint32_t)k32_time_ms();
     int32_t level = esp32_gpio_read(pin);
+    int is_retry_due = is_refused && now_ms - published_ms >= RETRY_MS;
     if (level < 0) {
         static const char unreadable[] = "the pin cannot be read";
-        if (failure != unreadable) {
+        if (failure != unreadable || is_retry_due) {
             failure = unreadable;
-            publish();
+            published_ms = now_ms;
+            is_refused = publish();
         }
         return 0;
     }
-    int is_due = failure || (report_ms && now_ms - published_ms >= report_ms);
+    if (!has_sample) // a contact that is closed at the start is not a press
+        is_pressed = (uint32_t)level == active_level;
+    has_sample = 1;
+    int is_due = failure || is_retry_due || (report_ms && now_ms - published_ms >= report_ms);
     if (((uint32_t)level == active_level) != is_pressed) {
         esp32_delay_ms(debounce_ms);
         if (esp32_gpio_read(pin) == level) {
@@ -44,7 +49,7 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     if (is_due) {
         failure = 0;
         published_ms = now_ms;
-        publish();
+        is_refused = publish();
     }
     return 0;
 }

@@ -2,24 +2,29 @@
 #ifndef DRIVER_H
 #define DRIVER_H
 
-#define ROOM_BYTES 2048
+#define ROOM_BYTES 0
 #include "answer.h"
 #include "request.h"
 
 // A driver defines these, k32_init, and a k32_tick that measures and then calls publish().
 // DESCRIPTION has the members "readings" and "actions" of GET /describe.
 static void put_readings(void);
-// Handles the JSON body of a POST. Returns why it is refused, or 0.
+// Handles the JSON body of a POST. Returns why it is refused, or 0. publish() overwrites the body.
 static const char *act(Text body);
+
+// Gives a variable the same address in all drivers, which keeps their differences small in the firmware
+// image. WebAssembly has no read-only memory.
+#define COMMON __attribute__((used, section(".rodata.common")))
 
 // The failure of a driver that is still starting. It does not make the Device Unhealthy.
 static const char no_reading[] = "no reading yet";
 // Why there is no reading; 0 if there is one.
-static const char *failure = no_reading;
-static uint64_t read_at_ms;
-// Enough for the longest names of a Device, a driver and a node.
-static char out[640];
-static uint32_t out_length;
+COMMON static const char *failure = no_reading;
+COMMON static uint64_t read_at_ms;
+// The memory after the stack and the data holds each request, and then the text that replaces it. Its size is
+// enough for the longest names of a Device, a driver and a node.
+extern char out[640] __asm__("__heap_base");
+COMMON static uint32_t out_length;
 
 #define NOINLINE __attribute__((noinline, unused))
 
@@ -58,7 +63,7 @@ NOINLINE static void put_wiring(const char *before) {
 }
 
 // Whether a setting was invalid. k32_init returns it, which fails the start.
-static int32_t is_misconfigured;
+COMMON static int32_t is_misconfigured;
 
 NOINLINE static uint32_t refuse_setting(void) {
     k32_log(out, out_length);
@@ -128,8 +133,9 @@ static void put_report(const char *error, uint32_t detail) {
     put("}}\n");
 }
 
+COMMON static const char *logged;
+
 static void log_health_change(void) {
-    static const char *logged;
     if (failure == logged || failure == no_reading)
         return;
     logged = failure;
@@ -139,9 +145,12 @@ static void log_health_change(void) {
     k32_log(out, out_length);
 }
 
+// A driver that publishes only changes repeats a refused event after this time.
+enum { RETRY_MS = 50 };
+
 // Sends the current reading, or the failure, on the Device's topic, and logs a change of health. Upstream's
-// subscribers take only small events.
-static void publish(void) {
+// subscribers take only small events. Returns whether the node has refused the event for now.
+static int publish(void) {
     char topic[64];
     log_health_change();
     read_at_ms = k32_unix_time_ms();
@@ -149,7 +158,8 @@ static void publish(void) {
     do
         put_report(failure, detail);
     while (out_length > K32_MAX_EVENT_BYTES && detail-- > BARE);
-    k32_publish(topic, variable("DEVICE_TOPIC", topic, sizeof topic), out, out_length);
+    return k32_publish(topic, variable("DEVICE_TOPIC", topic, sizeof topic), out, out_length) ==
+           K32_ERR_AGAIN;
 }
 
 NOINLINE static void put_text(Text text) {
@@ -183,15 +193,29 @@ static void answer_metrics(void) {
     }
 }
 
+// Without this response, the node would report a failure of the pod.
+K32_EXPORT("k32_alloc") char *k32_alloc(uint32_t size) {
+    uint32_t memory_bytes, limit;
+    k32_mem_stats(&memory_bytes, &limit);
+    if ((uintptr_t)out + size <= memory_bytes)
+        return out;
+    answer_begin(413, "application/json");
+    answer_text("{\"ok\":false,\"error\":\"the request is too large: raise spec.memory\"}\n");
+    return 0;
+}
+
+static const char description[] = "\"," DESCRIPTION "}\n";
+
 K32_EXPORT("k32_handle") int32_t k32_handle(uint32_t block, uint32_t length) {
     Request request = read_request(block, length);
     Text path = request.path;
     int32_t status = 200;
     cut(&path, '/');
     // An Ingress does not remove the path prefix, so the API is also served under /NAME.
-    out[variable("DEVICE_NAME", out, sizeof out - 1)] = 0;
+    char name[64];
+    name[variable("DEVICE_NAME", name, sizeof name - 1)] = 0;
     if (path.length && !text_is(path, "describe") && !text_is(path, "metrics") &&
-        !text_is(cut(&path, '/'), out))
+        !text_is(cut(&path, '/'), name))
         return answer_not_found();
     out_length = 0;
     if (text_is(path, "metrics")) {
@@ -200,7 +224,7 @@ K32_EXPORT("k32_handle") int32_t k32_handle(uint32_t block, uint32_t length) {
     }
     if (text_is(path, "describe")) {
         put_variable("{\"driver\":\"", "DEVICE_DRIVER");
-        put("\"," DESCRIPTION "}\n");
+        put(description);
     } else if (path.length) {
         return answer_not_found();
     } else {

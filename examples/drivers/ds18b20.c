@@ -5,6 +5,7 @@
 // Each begins with Skip ROM. CONFIGURE selects 12 bits, and puts a mark into the volatile alarm limits.
 #define CONFIGURE "\xCC\x4E\x7E\xC5\x7F"
 #define CONVERT "\xCC\x44"
+#define READ_POWER_SUPPLY "\xCC\xB4"
 #define READ_SCRATCHPAD "\xCC\xBE"
 enum { MARK = 0x7EC5, CONVERSION_MS = 750, MARGIN_MS = 50, PER_DEGREE = 16 };
 
@@ -30,11 +31,13 @@ static uint8_t reply_crc(void) {
     return crc;
 }
 
-// The sensor sends zeros while it converts, unless it takes its power from the data line.
+// A sensor with its own supply says so, and sends zeros while it converts. Some clones do only one of these.
 static const char *start(void) {
+    TRY(transfer(READ_POWER_SUPPLY, 2, 1));
+    uint32_t has_supply = reply[0] & 1;
     TRY(transfer(CONFIGURE, 5, 0));
     TRY(transfer(CONVERT, 2, 1));
-    if (reply[0] == 0xFF)
+    if (!has_supply && reply[0] == 0xFF)
         return "the conversion did not start: connect the sensor's VDD to 3.3 V";
     is_converting = 1;
     return resume_in(CONVERSION_MS + MARGIN_MS);
@@ -53,6 +56,10 @@ static const char *measure(void) {
     // A power loss erases the mark, and sets the temperature to 85 degrees.
     int32_t raw = (int16_t)(reply[1] << 8 | reply[0]);
     if ((reply[2] << 8 | reply[3]) != MARK || raw < -55 * PER_DEGREE || raw > 125 * PER_DEGREE)
+        return unfinished;
+    // These are the power-on values, so no conversion has run. Some clones also send them at exactly 85
+    // degrees.
+    if (raw == 85 * PER_DEGREE && reply[6] == 0x0C)
         return unfinished;
     sixteenths = raw;
     return 0;

@@ -15,7 +15,7 @@ enum { POLLS_UNTIL_ABSENT = 3 };
 enum { MOST_READS = 100, RESET_MS = 50 };
 
 static const char silent[] = "the reader does not answer";
-static uint32_t bus, address, polls_left;
+static uint32_t bus, address, polls_left, is_refused;
 // In hex: the last tag, and the one that is being read.
 static char tag[21], found[21];
 // The FIFO's address, and the frame to send. An answer lands behind its first two bytes, where SELECT needs
@@ -130,7 +130,7 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
         has_changed = !polls_left;
     }
     read_at_ms = k32_unix_time_ms();
-    if (has_changed || failure != before)
-        publish();
+    if (has_changed || failure != before || is_refused)
+        is_refused = publish();
     return 0;
 }

@@ -6,15 +6,17 @@
 #include "runtime/k32_app_abi.h"
 
 // Room for the largest request, and for the largest event with its topic. A pod with little memory defines
-// less.
+// less. One that defines k32_alloc itself sets this to 0.
 #ifndef ROOM_BYTES
 #define ROOM_BYTES (K32_MAX_REQUEST_BYTES + 512)
 #endif
+#if ROOM_BYTES
 static char room[ROOM_BYTES];
 
 K32_EXPORT("k32_alloc") uint32_t k32_alloc(uint32_t size) {
     return size <= sizeof room ? (uint32_t)(uintptr_t)room : 0;
 }
+#endif
 
 // Bytes inside of `room`.
 typedef struct {

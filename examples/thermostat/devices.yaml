@@ -17,3 +17,4 @@ spec:
   driver: switch
   nodeName: home
   pins: {pin: 4}
+  config: {max-on-s: 60} # off a minute after the last "on"

@@ -60,7 +60,8 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t now_ms) {
     int wants_heat = temperature != INVALID && temperature < setpoint + (is_on ? HYSTERESIS : -HYSTERESIS);
     const char *action =
         wants_heat ? "{\"action\":\"set\",\"on\":true}" : "{\"action\":\"set\",\"on\":false}";
-    if (wants_heat != is_on && call("http://heater/", action, "\"on\":").length)
+    // "On" is repeated, because the relay's max-on-s turns it off if this pod stops.
+    if ((wants_heat || is_on) && call("http://heater/", action, "\"on\":").length && wants_heat != is_on)
         log_text(wants_heat               ? "heater on"
                  : temperature == INVALID ? "heater off: no temperature"
                                           : "heater off");

@@ -28,20 +28,22 @@ int32_t SavedOutputs::save(uint32_t pin, std::string_view holder, int32_t value)
     if (value < 0) {
         return abi::K32_ERR_INVAL;
     }
-    if (load(pin, holder) == value) {
-        return 0;
-    }
     auto entry = std::ranges::find(pending_, pin, &Pending::pin);
+    if (load(pin, holder) == value) {
+        return has_failed_ && entry != pending_.end() ? int32_t(abi::K32_ERR_IO) : 0;
+    }
     if (entry == pending_.end()) {
         entry = pending_.insert(entry, {pin, {}});
     }
     entry->content.assign(holder).append(" ").append(decimal(value));
-    const bool has_failed = wait_ms() == 0 && !flush();
+    if (wait_ms() == 0) {
+        flush();
+    }
     if (!pending_.empty() && !has_timer_) {
         has_timer_ = true;
         timer_.spawn(flush_later());
     }
-    return has_failed ? int32_t(abi::K32_ERR_IO) : 0;
+    return has_failed_ ? int32_t(abi::K32_ERR_IO) : 0;
 }
 
 uint64_t SavedOutputs::wait_ms() const {
@@ -49,22 +51,20 @@ uint64_t SavedOutputs::wait_ms() const {
     return budget_full_ms_ - std::min(budget_full_ms_, covered_ms);
 }
 
-bool SavedOutputs::flush() {
+void SavedOutputs::flush() {
     budget_full_ms_ = std::max(budget_full_ms_, loop_.now_ms()) + save_interval_ms;
-    while (!pending_.empty()) {
-        if (platform::keep_file(path_of(pending_.back().pin), as_bytes(pending_.back().content))) {
-            return false;
-        }
+    while (!pending_.empty() &&
+           !platform::keep_file(path_of(pending_.back().pin), as_bytes(pending_.back().content))) {
         pending_.pop_back();
     }
-    return true;
+    has_failed_ = !pending_.empty();
 }
 
 async::Task<void> SavedOutputs::flush_later() {
     while (!pending_.empty()) {
         co_await loop_.sleep(wait_ms() != 0 ? uint32_t(wait_ms()) : save_interval_ms);
         if (wait_ms() == 0 && !pending_.empty()) {
-            (void)flush(); // a failed write is repeated
+            flush(); // a failed write is repeated
         }
     }
     has_timer_ = false;

@@ -12,7 +12,7 @@ namespace kube32::hardware {
 class SavedOutputs {
   public:
     explicit SavedOutputs(async::Loop &loop) : loop_(loop), timer_(loop) {}
-    ~SavedOutputs() { (void)flush(); }
+    ~SavedOutputs() { flush(); }
 
     // Both return the result of the host function. `holder` identifies the pod or its controller.
     int32_t save(uint32_t pin, std::string_view holder, int32_t value);
@@ -26,8 +26,8 @@ class SavedOutputs {
         std::string content;
     };
     std::string path_of(uint32_t pin) const;
-    // False if a write has failed. It stays pending then.
-    bool flush();
+    // A write that fails stays pending.
+    void flush();
     uint64_t wait_ms() const;
     async::Task<void> flush_later();
 
@@ -35,6 +35,7 @@ class SavedOutputs {
     std::vector<Pending> pending_;
     uint64_t budget_full_ms_ = 0; // when a whole burst of writes is allowed again
     bool has_timer_ = false;
+    bool has_failed_ = false; // the last flush
     async::Tasks timer_;
 };
 

@@ -10,11 +10,13 @@ from kube32.cli.errors import CliError
 from kube32.cli.output import pairs
 from kube32.client.devices import RemoteDevice
 from kube32.formats.devices import problem_of
+from kube32.formats.duration import duration_ms
 from kube32.formats.objects import Obj, status_of
 
 _PERCENT = re.compile(r"([0-9]{1,9})%")
 _JSON_SCALAR = re.compile(r"true|false|null|-?(0|[1-9][0-9]{0,17})(\.[0-9]+)?")
 _BRIGHTNESS = "brightness_pct"
+_DURATION = "for_s"
 
 
 async def _running(cluster: Cluster, name: str) -> RemoteDevice:
@@ -35,8 +37,9 @@ def usage_of(actions: Obj) -> list[str]:
     """What may follow `devices set NAME`, for each action."""
     members = actions.get("set", {})
     found = ["on", "off"] * ("on" in members) + ["0% to 100%"] * (_BRIGHTNESS in members)
+    found += ["on --for DURATION"] * ({"on", _DURATION} <= members.keys())
     for action, kinds in actions.items():
-        if action != "set" or kinds.keys() - {"on", _BRIGHTNESS}:
+        if action != "set" or kinds.keys() - {"on", _BRIGHTNESS, *[_DURATION] * ("on" in kinds)}:
             found.append(" ".join([action, *(f"{key}=<{kind}>" for key, kind in kinds.items())]))
     return found
 
@@ -62,14 +65,25 @@ def action_of(word: str, members: Sequence[str], actions: Obj) -> Obj | None:
     return action if known is not None and action.keys() <= {"action", *known} else None
 
 
-async def operate(cluster: Cluster, name: str, word: str, members: Sequence[str]) -> Obj:
+def _duration_member(duration: str, members: Sequence[str]) -> str:
+    if not (milliseconds := duration_ms(duration)):
+        raise CliError(f'--for "{duration}": give a duration of at least 1ms, such as 500ms or 5m')
+    if _DURATION in pairs(members, "the argument"):
+        raise CliError(f"--for conflicts with {_DURATION}")
+    return f"{_DURATION}={milliseconds / 1000}"
+
+
+async def operate(
+    cluster: Cluster, name: str, word: str, members: Sequence[str], duration: str | None = None
+) -> Obj:
     """Sends the action and returns the new report. Raises CliError if it is refused or fails."""
+    limit = [] if duration is None else [_duration_member(duration, members)]
     device = await _running(cluster, name)
     actions = (await device.description())["actions"]
     if not actions:
         raise CliError(f"device {name} has no actions")
-    if (action := action_of(word, members, actions)) is None:
-        typed = " ".join([word, *members])
+    if (action := action_of(word, [*members, *limit], actions)) is None:
+        typed = " ".join([word, *members, *[f"--for {duration}"] * len(limit)])
         raise CliError(
             f'device {name} does not support "{typed}"; its actions are: {", ".join(usage_of(actions))}'
         )

@@ -89,9 +89,19 @@ def describe(context: click.Context, name: str, output: str) -> None:
 @click.argument("name")
 @click.argument("action", metavar="on|off|toggle|PERCENT%|ACTION")
 @click.argument("members", nargs=-1, metavar="[KEY=VALUE]...")
+@click.option(
+    "--for", "duration", metavar="DURATION", help="Turn off again after this time, such as 500ms or 5m."
+)
 @output_option
 @click.pass_context
-def set_device(context: click.Context, name: str, action: str, members: tuple[str, ...], output: str) -> None:
+def set_device(
+    context: click.Context,
+    name: str,
+    action: str,
+    members: tuple[str, ...],
+    output: str,
+    duration: str | None = None,
+) -> None:
     """Operate a switch or a light, or send another action.
 
     A percentage such as 40% turns a light on at that brightness. `describe` lists the other actions, such as
@@ -102,7 +112,7 @@ def set_device(context: click.Context, name: str, action: str, members: tuple[st
 
     async def verb(cluster: Cluster) -> int:
         as_json, device = wants_json(output), plain_name("Device", name)
-        report = await operate(cluster, device, action, members)
+        report = await operate(cluster, device, action, members, duration)
         if as_json:
             print_json(report)
         else:

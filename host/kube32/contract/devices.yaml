@@ -2,6 +2,7 @@
 #   address: the default I2C address, if it uses I2C     pins: the names of its pins, all required
 #   pin_resource: what it requests for each pin          resource: what else it requests
 #   pin_range: the pins that it can use; pin_resource numbers them from 0
+#   tick_ms: its longest tick interval, if it keeps `interval_ms` itself and needs ticks in between
 #   settings: the variables that it reads from spec.config
 drivers:
   aht20: {interval_ms: 5000, address: "0x38"}
@@ -15,17 +16,20 @@ drivers:
   chip-temp: {interval_ms: 10000, resource: hardware.kube32.io/chip-temp}
   dht22: {interval_ms: 10000, pins: [pin]}
   ds18b20: {interval_ms: 5000, pins: [pin]}
-  light: {interval_ms: 30000, pins: [pin],
-          settings: [CONFIG_ACTIVE, CONFIG_BRIGHTNESS_PCT, CONFIG_CURVE, CONFIG_FREQUENCY_HZ, CONFIG_INITIAL, CONFIG_RESTORE]}
+  light: {interval_ms: 30000, tick_ms: 100, pins: [pin],
+          settings: [CONFIG_ACTIVE, CONFIG_BRIGHTNESS_PCT, CONFIG_CURVE, CONFIG_FREQUENCY_HZ, CONFIG_INITIAL, CONFIG_MAX_ON_S,
+                     CONFIG_RESTORE]}
   miniscale: {interval_ms: 1000, address: "0x26"}
   rfid: {interval_ms: 200, address: "0x28"}
   scd4x: {interval_ms: 10000, address: "0x62", settings: [CONFIG_ALTITUDE_M, CONFIG_SELF_CALIBRATION]}
   sht3x: {interval_ms: 5000, address: "0x44"}
   sht4x: {interval_ms: 5000, address: "0x44"}
-  switch: {interval_ms: 30000, pins: [pin], settings: [CONFIG_ACTIVE, CONFIG_INITIAL, CONFIG_RESTORE]}
+  switch: {interval_ms: 30000, tick_ms: 100, pins: [pin], settings: [CONFIG_ACTIVE, CONFIG_INITIAL, CONFIG_MAX_ON_S, CONFIG_RESTORE]}
 
 # For what a driver above leaves out, and for drivers that spec.image brings.
 defaults: {interval_ms: 5000, pin_resource: esp32.io/gpio-, memory: 6Ki}
+# The default memory limit instead, if the Module has this release's driver.
+built_in_memory: 3Ki
 
 # The least and the greatest value of fields of the spec.
 ranges:
@@ -41,7 +45,11 @@ retry_max_s: 600
 # The first digits of the SHA-256 of released driver modules that have changed since. The control plane upgrades
 # such a Module when it creates a driver pod. It never overwrites any other.
 released_digests: ["957396bc9b0b56a7", "7ef66a77cc45e6cb", "343c3a4a5031fa0a",
-                   "484f4f5a3bc73c20", "f78699c37383294d", "4e033cac17e2092f"]
+                   "484f4f5a3bc73c20", "f78699c37383294d", "4e033cac17e2092f",
+                   "5ed6bc00beee2834", "283c15474ec2c800", "f6bd48ffacd82459", "2dc3f1fef3465b81", "96b1bfc38e728b0f",
+                   "08adbb9e4d588f11", "a59149c94dfdd964", "d9935c80014f9324", "7365a340508d0cfc", "904646a85fe4c826",
+                   "6c29e7243392e645", "cb984c47ea943800", "d352a18fb8c9e810", "5bcd94162cd91601", "8f74f3a584ca5c96",
+                   "4f2d9e937f22af91", "8050f6deeca661ed"]
 
 # The control plane reads a driver's report (GET /) for the Device's health and for /metrics/devices.
 reports:

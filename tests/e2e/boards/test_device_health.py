@@ -88,10 +88,15 @@ def test_a_released_driver_works_and_is_upgraded_with_the_next_pod(desk):
     def digest():
         return desk.send("GET", f"{MODULES}/driver-miniscale")[1]["status"]["sha256"]
 
+    def memory(name):
+        (container,) = desk.send("GET", f"{CORE}/pods/{name}-driver")[1]["spec"]["containers"]
+        return container["resources"]["limits"]["memory"]
+
     desk.cluster.cli("push", str(RELEASED_SCALE), "--name", "driver-miniscale")
     old = desk.create("old", driver="miniscale", image="wasm://embedded/driver-miniscale", intervalMs=50)
     assert desk.send("GET", f"{old}metrics")[0] == 404
     desk.has_health("old", "Healthy")
+    assert memory("old") == "6Ki"
     assert samples_of(desk.cluster.http("GET", "/metrics/devices")[2])["old", "weight_g"] == 0
     desk.cluster.cli("board", "card", "unplug", "miniscale")
     assert desk.has_health("old", "Unhealthy")["message"] == "the scale does not answer"
@@ -100,6 +105,10 @@ def test_a_released_driver_works_and_is_upgraded_with_the_next_pod(desk):
 
     desk.create("new", driver="miniscale")
     assert digest() == hashlib.sha256(driver_module("miniscale")).hexdigest()
+    assert memory("new") == "3Ki"
+    desk.create("larger", driver="chip-temp", memory="4Ki")
+    assert memory("larger") == "4Ki"
+    desk.send("DELETE", f"{DEVICES}/larger")
     desk.send("DELETE", f"{DEVICES}/new")
     desk.cluster.cli("push", "examples/counter/counter.wasm", "--name", "driver-miniscale")
     own = digest()
@@ -107,7 +116,7 @@ def test_a_released_driver_works_and_is_upgraded_with_the_next_pod(desk):
         "POST", DEVICES, {"metadata": {"name": "own"}, "spec": {"driver": "miniscale", "nodeName": "card"}}
     )
     desk.wait(f"{DEVICES}/own", lambda device: device["status"].get("podName"))
-    assert digest() == own
+    assert (digest(), memory("own")) == (own, "6Ki")
     desk.send("DELETE", f"{DEVICES}/own")
     desk.send("DELETE", f"{MODULES}/driver-miniscale")
 
@@ -187,6 +196,20 @@ def test_a_switch_restores_its_state_after_a_power_cut(desk):
     desk.send("DELETE", f"{DEVICES}/lamp")
     desk.wait(f"{CORE}/pods/lamp-driver", lambda pod: pod["kind"] == "Status")
     desk.reads(desk.create("lamp", driver="switch", pins={"pin": 1}, config={"restore": True}), on=False)
+
+
+def test_a_switch_is_healthy_again_once_its_state_is_saved(desk):
+    lamp = desk.create("lamp", driver="switch", pins={"pin": 1}, config={"restore": True})
+    assert desk.send("POST", lamp, {"action": "set", "on": False})[0] == 200
+    (file,) = desk.cluster.folder.glob("card/**/outputs/1")
+    file.unlink()
+    file.mkdir()
+    for _ in range(2):
+        assert (desk.send("POST", lamp, {"action": "set", "on": True})[0], desk.level(1)) == (503, 1)
+    assert "cannot be saved" in desk.has_health("lamp", "Unhealthy")["message"]
+    file.rmdir()
+    desk.has_health("lamp", "Healthy")
+    assert file.read_text().split()[1] == "1"
 
 
 def test_a_switch_on_the_control_plane_survives_a_power_cut_and_answers_below_its_name(own_cluster):

@@ -150,11 +150,27 @@ def test_a_switch_drives_its_pin(desk):
     ):
         assert (desk.send("POST", lamp, action)[0], desk.level(1)) == (status, level)
     assert desk.send("GET", f"{lamp}describe")[1]["actions"] == [
-        {"action": "set", "on": "bool"},
+        {"action": "set", "on": "bool", "for_s": "s"},
         {"action": "toggle"},
     ]
     desk.create("second", "Pending", driver="switch", pins={"pin": 1})
     desk.wait(f"{DEVICES}/second", lambda device: "GPIO 1" in device["status"].get("message", ""))
+
+
+def test_a_switch_turns_itself_off(desk):
+    def set_valve(*words, code=0):
+        return desk.cluster.cli("devices", "set", "valve", *words, code=code)
+
+    settings = {"intervalMs": 3600000, "config": {"max-on-s": 600.5}}
+    valve = desk.create("valve", driver="switch", pins={"pin": 1}, **settings)
+    assert (set_valve("on"), desk.level(1)) == ("device/valve on=true\n", 1)
+    assert set_valve("on", "--for", "300ms") == "device/valve on=true\n"
+    desk.cluster.until("the valve closes", lambda: desk.level(1) == 0)
+    assert "for_s exceeds max-on-s" in set_valve("on", "--for", "1h", code=1)
+    assert "give a duration" in set_valve("on", "--for", "5", code=2)
+    assert "actions are: on, off, on --for DURATION, toggle" in set_valve("toggle", "--for", "5s", code=2)
+    status, answer = desk.send("POST", valve, b'{"action":"toggle"}'.ljust(2000))
+    assert (status, "raise spec.memory" in answer["error"], desk.level(1)) == (413, True, 0)
 
 
 def test_a_deleted_driver_returns_to_the_node_that_was_chosen(desk):
@@ -197,6 +213,7 @@ def test_a_pod_that_waits_for_discovery_is_told_how_to_enable_it(desk, request, 
 
 def test_an_invalid_setting_fails_the_driver_and_is_logged(desk):
     desk.create("bad", "Failed", driver="button", pins={"pin": 0}, config={"pull": "sideways"})
+    assert "CONFIG_PULL must be" in desk.send("GET", f"{DEVICES}/bad")[1]["status"]["message"]
     log = f"{CORE}/pods/bad-driver/log"
     desk.cluster.until(
         "the log", lambda: b"CONFIG_PULL must be up|down|none" in desk.cluster.http("GET", log)[2]

@@ -2,14 +2,15 @@
 
 import json
 import struct
+from dataclasses import replace
 from functools import cache
 
 import pytest
 import wasmtime
 
 from kube32.contract import ABI
-from kube32.contract.devices import DRIVERS, driver_module
-from kube32.formats import boards
+from kube32.contract.devices import BUILT_IN_MEMORY, DRIVERS, driver_module
+from kube32.formats import boards, quantity
 from kube32.formats.hardware.parts import from_option
 from kube32.formats.hardware.requests import request_of
 from kube32.hardware.board import Board
@@ -39,37 +40,46 @@ def compiled(driver):
 
 
 class Rig:
-    """A driver on a devkit. `replace` edits what it receives, and `on_call` runs before each hardware call."""
+    """A driver on a devkit. `replace` edits what it receives, and `on_call` runs before each hardware call.
 
-    def __init__(self, driver, part=None, **config):
+    `saved` is the node's storage for outputs, and `env` overrides the variables.
+    """
+
+    def __init__(self, driver, part=None, *, saved=None, env=(), **config):
+        self.memory_bytes, self.may_publish, self.status = int(quantity.parse(BUILT_IN_MEMORY)), True, None
         self.now, self.events, self.log, self.reply = 100.0, [], [], b""
         self.replace, self.on_call = lambda data: data, lambda: None
         self.board = Board(boards.board("devkit").hardware[0])
         self.board.parts = Parts(self.board.layout.free, lambda: self.now)
         self.part = part or driver
-        for name, definition in from_option(self.part if self.part in SENSORS else "").items():
+        for name, definition in from_option(self.part if self.part in (*SENSORS, "rfid") else "").items():
             self.board.parts.define(name, definition)
         self.now += 2
         self.variables = {f"CONFIG_{key.upper()}": str(value) for key, value in config.items()}
         self.variables |= {"PIN_PIN": "1", "I2C_ADDR": DRIVERS[driver].get("address", "")}
+        self.variables |= {
+            "DEVICE_INTERVAL_MS": "5000",
+            "DEVICE_TICK_MS": str(DRIVERS[driver].get("tick_ms", "")),
+        }
+        self.variables |= {"DEVICE_WIRING": "GPIO 1" if saved else "", **dict(env)}
         limits = {
             "esp32.io/i2c-bus-0": "1",
             f"esp32.io/{'adc1-channel-0' if driver == 'analog' else 'gpio-1'}": "1",
         }
         claim = self.board.claim(request_of({"spec": {"containers": [{"resources": {"limits": limits}}]}}))
-        self.calls = Calls(self.board, claim, self, self.sleep)
+        self.calls = Calls(self.board, replace(claim, saved=saved), self, self.sleep)
         self.store, module = wasmtime.Store(ENGINE), compiled(driver)
         imports = [
             wasmtime.Func(self.store, each.type, self.host(each.name, each.type)) for each in module.imports
         ]
         self.exports = wasmtime.Instance(self.store, module, imports).exports(self.store)
-        self.has_started = self.exports["k32_init"](self.store) == 0
+        self.has_started = "k32_init" not in self.exports or self.exports["k32_init"](self.store) == 0
 
     def sleep(self, seconds):
         self.now += seconds
 
     def holds(self, pointer, length):
-        return pointer + length <= 6 * 1024  # the drivers' memory limit
+        return pointer + length <= self.memory_bytes
 
     def read(self, pointer, length):
         return bytes(self.exports["memory"].read(self.store, pointer, pointer + length))
@@ -89,6 +99,12 @@ class Rig:
                     value = self.variables.get(self.read(*a[:2]).decode(), "").encode()
                     self.write(a[2], value[: a[3]], as_is=True)
                     return len(value)
+                case "k32_mem_stats":
+                    self.write(a[0], struct.pack("<I", self.memory_bytes), as_is=True)
+                case "k32_resp_begin":
+                    self.status = a[0]
+                case "k32_publish" if not self.may_publish:
+                    return ABI.errors["K32_ERR_AGAIN"]
                 case "k32_publish":
                     self.events.append(json.loads(self.read(*a[2:])))
                 case "k32_log":
@@ -116,9 +132,11 @@ class Rig:
 
     def request(self, line, body=None):
         data, self.reply = f"{line}\n\n{'' if body is None else json.dumps(body)}".encode(), b""
-        pointer = self.exports["k32_alloc"](self.store, len(data))
-        self.write(pointer, data, as_is=True)
-        self.exports["k32_handle"](self.store, pointer, len(data))
+        pointer = self.exports["k32_alloc"](self.store, len(data) + 1)
+        if pointer:
+            assert self.holds(pointer, len(data) + 1)
+            self.write(pointer, data + b"\0", as_is=True)
+            self.exports["k32_handle"](self.store, pointer, len(data))
         return json.loads(self.reply)
 
 
@@ -277,8 +295,24 @@ def test_maxim_table(celsius, register):
     assert replies[-1][:2] == register.to_bytes(2, "little")
 
 
-def test_a_ds18b20_without_a_supply_is_named():
-    assert "VDD" in reading_of("ds18b20", b"\xff")
+@pytest.mark.parametrize(
+    ("supply", "converting", "works"),
+    [(b"\x00", b"\xff", False), (b"\xff", b"\xff", True), (b"\x00", b"\x00", True)],
+)
+def test_a_ds18b20_without_a_supply_is_named(supply, converting, works):
+    """Families F and C of cpetrich/counterfeit_DS18B20 each show their supply in only one of the two replies."""
+    rig, replies = Rig("ds18b20"), [supply, converting]
+    rig.replace = lambda data: replies.pop(0) if replies else data
+    result = rig.tick()
+    assert result == {"temperature_c": 22} if works else "VDD" in result
+
+
+def test_the_power_on_value_of_a_ds18b20_is_no_reading():
+    scratchpad = bytes.fromhex("50057ec57fff0c10")
+    crc = 0
+    for bit in range(64):
+        crc = crc >> 1 ^ (0x8C if (crc ^ scratchpad[bit // 8] >> bit % 8) & 1 else 0)
+    assert reading_of("ds18b20", scratchpad + bytes([crc])) == "the measurement did not finish"
 
 
 @pytest.mark.parametrize(("zero_us", "one_us"), [(22, 68), (30, 75)])
@@ -288,6 +322,7 @@ def test_a_ds18b20_without_a_supply_is_named():
         ("028c015fee", {"humidity_pct": 65.2, "temperature_c": 35.1}),  # the examples of the data sheet
         ("028c806573", {"humidity_pct": 65.2, "temperature_c": -10.1}),
         ("028cff9b28", {"humidity_pct": 65.2, "temperature_c": -10.1}),  # two's complement
+        ("028c0ff895", {"humidity_pct": 65.2, "temperature_c": -0.8}),  # the same in 12 bits
         ("2d00160043", "the reading is out of range: is the part a DHT11?"),
         ("0000000000", "the measurement did not finish"),
     ],
@@ -380,10 +415,26 @@ def test_a_light_follows_its_settings_and_waits_for_a_pwm_output():
         ("analog", "multiplier", "1,5"),
         ("light", "frequency_hz", 9),
         ("light", "brightness_pct", 101),
+        ("light", "max_on_s", "5m"),
         ("scd4x", "altitude_m", 3001),
+        ("switch", "max_on_s", 0),
+        ("switch", "max_on_s", 604801),
     ],
 )
 def test_an_invalid_setting_is_named(driver, key, value):
     rig = Rig(driver, **{key: value})
     assert not rig.has_started
     assert rig.log[0].startswith(f"CONFIG_{key.upper()} must be")
+
+
+@pytest.mark.parametrize("driver", DRIVERS)
+def test_a_request_fits_the_memory_limit_or_is_refused(driver):
+    rig = Rig(driver, env={"DEVICE_NAME": "n" * 57, "DEVICE_DRIVER": driver, "NODE_NAME": "m" * 253})
+    assert "readings" in rig.request("GET /describe\nCookie: ".ljust(1022, "x"))
+    assert rig.request(f"GET /{'n' * 57}")["node"] == "m" * 253
+    large = "GET /describe\nCookie: ".ljust(2046, "x")
+    assert "raise spec.memory" in rig.request(large)["error"]
+    assert rig.status == 413
+    assert rig.read(rig.memory_bytes, 4096) == bytes(4096)
+    rig.memory_bytes = 4096
+    assert "readings" in rig.request(large)

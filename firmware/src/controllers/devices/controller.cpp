@@ -5,6 +5,7 @@
 #include "objects.hpp"
 
 #include "kube32/api/data/module_store.hpp"
+#include "kube32/api/formats/devices.hpp"
 #include "kube32/base/array.hpp"
 #include "kube32/base/delta.hpp"
 #include "kube32/controllers/workloads.hpp"
@@ -88,19 +89,42 @@ class DeviceController final : public Controller {
         return report(owner, pod, phase, message);
     }
 
-    Failure create_pod(std::string_view key, const Value &owner, const Value &pod) {
+    Failure create_pod(std::string_view key, const Value &owner, Value pod) {
         const std::string module = cat("driver-", owner.at("spec.driver"));
+        const std::string digest = cluster.modules->digest_of(module);
         for (const devices::DriverModule &driver : devices::modules) {
-            if (owner.is("spec.driver", driver.name) && !owner.at("spec.image") &&
-                needs_install(cluster.modules->digest_of(module))) {
+            if (!owner.is("spec.driver", driver.name) || owner.at("spec.image")) {
+                continue;
+            }
+            if (needs_install(digest)) {
                 K32_TRY(install(module, driver));
                 add(key);
                 return {};
+            }
+            if (digest.starts_with(driver.digest)) {
+                adapt_to_built_in(owner, pod);
             }
         }
         K32_TRY(cluster.create(Kind::Pod, pod));
         cluster.event(owner, names::event_component_devices, events::SuccessfulCreate, name_of(pod));
         return {};
+    }
+
+    // Only for this release's driver: a module that a user has pushed under its name may rely on the
+    // defaults.
+    static void adapt_to_built_in(const Value &owner, Value &pod) {
+        Value &container = *pod.edit_at("spec.containers").edit_item(0);
+        if (!owner.at("spec.memory")) {
+            container.set_at("resources.limits.memory", devices::built_in_memory);
+        }
+        // A driver that fails to start has logged the invalid setting.
+        container.set("terminationMessagePolicy", "FallbackToLogsOnError");
+        if (const Value longest = devices::driver_of(owner)["tick_ms"]) {
+            const Value &given = owner.at("spec.intervalMs");
+            const Value &tick_ms = given && given.integer() < longest.integer() ? given : longest;
+            pod.edit_at("metadata.annotations").set(names::ann_tick_interval, cat(tick_ms, "ms"));
+            container.edit("env").push(make_json("{name:'DEVICE_TICK_MS',value:$}", cat(tick_ms)));
+        }
     }
 
     // Whether a Module has no data, or the built-in driver of an earlier release.

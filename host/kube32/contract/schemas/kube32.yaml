@@ -102,7 +102,7 @@ types:
       intervalMs: {type: int32, doc: "Milliseconds between readings, 10 to 3600000. The default depends on the driver."}
       config: {type: "{any}", doc: "Settings of the driver: strings, numbers or booleans."}
       image: {type: string, doc: A module to run instead of the built-in driver.}
-      memory: {type: quantity, doc: The driver's memory limit. Defaults to 6Ki.}
+      memory: {type: quantity, doc: "The driver's memory limit. Defaults to 3Ki for a built-in driver, and to 6Ki for your own."}
       activation: {type: string, enum: [Always, OnDemand], idle: drivers always run, idle_unless: Always, doc: Accepted for upstream manifests.}
       idleSeconds: {type: int32, idle: drivers always run, doc: Accepted for upstream manifests.}
   DeviceI2C:

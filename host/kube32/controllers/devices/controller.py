@@ -7,10 +7,18 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
-from kube32.contract import resource_of, text
-from kube32.contract.devices import RELEASED_DIGESTS, RETRY_FIRST_S, RETRY_MAX_S, driver_module
+from kube32.contract import NAMES, resource_of, text
+from kube32.contract.devices import (
+    BUILT_IN_MEMORY,
+    RELEASED_DIGESTS,
+    RETRY_FIRST_S,
+    RETRY_MAX_S,
+    driver_digest,
+    driver_module,
+)
 from kube32.controllers.devices.health import HealthChecks
 from kube32.controllers.devices.objects import GENERATION_LABEL, pod_of, service_of, state_of
+from kube32.formats.devices import driver_of
 from kube32.formats.objects import (
     Key,
     Obj,
@@ -80,8 +88,8 @@ class DeviceController:
         elif service is None:
             await self._client.create("Service", service_of(device))
         elif pod is None:
-            if not spec_of(device).get("image"):
-                await self._install(spec_of(device)["driver"])
+            if not spec_of(device).get("image") and await self._install(spec_of(device)["driver"]):
+                _adapt_to_built_in(device, wanted)
             await self._client.create("Pod", wanted)
             self._events.event(device, "SuccessfulCreate", pod=name_of(wanted))
         else:
@@ -114,8 +122,11 @@ class DeviceController:
             self._queue.add_after(key, due - now)
         return now >= due
 
-    async def _install(self, driver: str) -> None:
-        """Uploads a built-in driver, if its Module has no data or the driver of an earlier release."""
+    async def _install(self, driver: str) -> bool:
+        """Uploads a built-in driver, if its Module has no data or the driver of an earlier release.
+
+        Returns whether the Module now has this release's driver.
+        """
         client, name = self._client, f"driver-{driver}"
         module = await client.find("Module", name) or await client.create(
             "Module", {"metadata": {"name": name}}
@@ -126,6 +137,8 @@ class DeviceController:
             headers = {"Content-Type": "application/wasm", "Content-Length": str(len(data))}
             async with await client.raw("PUT", path, headers=headers, body=data) as response:
                 await client.check(response)
+            return True
+        return bool(stored == driver_digest(driver))
 
     async def _report(self, device: Obj, pod: Obj, phase: str, message: str) -> None:
         node = spec_of(device).get("nodeName") or node_of(pod) or status_of(device).get("nodeName")
@@ -152,6 +165,18 @@ class DeviceController:
             self._events.event(device, "DeviceUnhealthy", cause=cause)
         elif health and status_of(device).get("health") == "Unhealthy":
             self._events.event(device, "DeviceHealthy")
+
+
+def _adapt_to_built_in(device: Obj, pod: Obj) -> None:
+    """Only for this release's driver: a module that a user has pushed under its name may rely on the defaults."""
+    spec, container = spec_of(device), spec_of(pod)["containers"][0]
+    container["resources"]["limits"]["memory"] = spec.get("memory") or BUILT_IN_MEMORY
+    # A driver that fails to start has logged the invalid setting.
+    container["terminationMessagePolicy"] = "FallbackToLogsOnError"
+    if longest := driver_of(device).get("tick_ms"):
+        tick_ms = min(spec.get("intervalMs") or longest, longest)
+        pod["metadata"]["annotations"][NAMES.ann_tick_interval] = f"{tick_ms}ms"
+        container["env"].append({"name": "DEVICE_TICK_MS", "value": str(tick_ms)})
 
 
 def _conflict(device: Obj, kind: str, found: Obj | None) -> str:
