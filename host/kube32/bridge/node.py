@@ -18,9 +18,11 @@ from kube32.contract import NAMES
 from kube32.controllers.resources import allocatable, requests
 from kube32.formats.needs import amounts
 from kube32.formats.objects import (
+    Key,
     Obj,
     is_finished,
     is_true,
+    key_of,
     labels_of,
     name_of,
     node_of,
@@ -178,7 +180,7 @@ class VirtualNode:
             "nodeInfo": (status_of(node).get("nodeInfo") or {}) | {"kubeletVersion": self._version()},
             "conditions": self._conditions(status_of(node).get("conditions") or []),
         }
-        for field, total in self._resources().items():
+        for field, total in self._resources(await orphans.uncounted(self._clusters)).items():
             if amounts(status.get(field)) != total:
                 status[field] = {
                     key: f"{value}m" if key == "cpu" else str(value) for key, value in total.items()
@@ -207,8 +209,8 @@ class VirtualNode:
         suffix = ".".join(["kube32", *re.findall("[0-9A-Za-z-]+", site.removeprefix("v"))])
         return f"{self._server_version}+{suffix}" if self._server_version else site
 
-    def _resources(self) -> dict[str, dict[str, int]]:
-        """Allocatable is what the usable nodes offer, less the requests of the site's own pods."""
+    def _resources(self, orphaned: set[Key]) -> dict[str, dict[str, int]]:
+        """Allocatable is what the usable nodes offer, less the requests of the site's own and `orphaned` pods."""
         capacity, free, usable = Counter[str](), Counter[str](), set()
         for node in self._nodes.items.values():
             capacity.update(_UNLIMITED | amounts(status_of(node).get("capacity")))
@@ -219,7 +221,8 @@ class VirtualNode:
                 free.update(_UNLIMITED | allocatable(node))
                 usable.add(name_of(node))
         for pod in self._clusters.site_pods.items.values():
-            if node_of(pod) in usable and not is_finished(pod) and not self._clusters.site_owner.owns(pod):
+            is_unknown = key_of(pod) in orphaned or not self._clusters.site_owner.owns(pod)
+            if node_of(pod) in usable and not is_finished(pod) and is_unknown:
                 free.subtract(requests(pod))
         return {"capacity": dict(capacity), "allocatable": {key: max(free[key], 0) for key in capacity}}
 

@@ -23,6 +23,8 @@ from kube32.formats.objects import (
     labels_of,
     name_of,
     namespace_of,
+    node_of,
+    status_of,
     uid_of,
 )
 
@@ -31,6 +33,8 @@ _LOG = logging.getLogger(__name__)
 _REPLACEMENT_S = 600.0
 # How long Kubernetes may still be deleting pods after their Node has returned.
 _COLLECTION_S = 120.0
+# How long a pod that the site cannot schedule keeps its capacity from a replacement. It limits the rejection rate.
+_REJECTION_S = 10.0
 
 
 def _is_collected(pod: Obj) -> bool:
@@ -64,6 +68,29 @@ async def _keep(clusters: Clusters, copy: Obj) -> None:
         _LOG.warning("the Node was deleted; pod %s keeps running in the site", "/".join(key_of(copy)))
 
 
+def _without_pod(clusters: Clusters) -> list[Obj]:
+    return [
+        copy
+        for copy in clusters.site_pods.items.values()
+        if names.ORPHAN in labels_of(copy)
+        and clusters.site_owner.owns(copy)
+        and _is_live(copy)
+        and not is_copy_of(copy, clusters.pods.items.get(names.pod_key(copy)))
+    ]
+
+
+async def uncounted(clusters: Clusters) -> set[Key]:
+    """The copies of bare pods whose capacity Kubernetes must not offer, because no replacement needs it."""
+    found = set()
+    for copy in _without_pod(clusters):
+        if not translate.template_of_copy(copy).get("controller"):
+            namespace, name = names.pod_key(copy)
+            pod = await clusters.upstream.find("Pod", name, namespace)
+            if pod is None or not _is_live(pod) or node_of(pod) not in ("", clusters.name):
+                found.add(key_of(copy))
+    return found
+
+
 class Orphans:
     """Decides for the pod controller, whose `queue` it uses for timeouts. Methods raise ApiError, NotYet or OSError."""
 
@@ -72,11 +99,36 @@ class Orphans:
         self._configs = configs
         self._queue = queue
         self._since: dict[Key, float] = {}
+        self._unschedulable_since: dict[Key, float] = {}
         self._choosing = asyncio.Lock()
 
     def forget(self, key: Key) -> None:
         """The pod has no copy any more."""
         self._since.pop(key, None)
+
+    async def displaced_by(self, pod: Obj, copy: Obj) -> str:
+        """Returns the name of a waiting replacement that needs the capacity which Kubernetes has given to this pod.
+
+        Only a pod that has never started, and that the site cannot schedule, is displaced.
+        """
+        key, now = key_of(pod), asyncio.get_running_loop().time()
+        is_stuck = (condition(copy, "PodScheduled") or {}).get("status") == "False" and _is_live(pod)
+        is_new = status_of(pod).get("phase") == "Pending"
+        if not (is_stuck and is_new and (kept := _without_pod(self._clusters))):
+            self._unschedulable_since.pop(key, None)
+            return ""
+        left = self._unschedulable_since.setdefault(key, now) + _REJECTION_S - now
+        self._queue.add_after(key, max(left, 1) if left > 0 else _REJECTION_S)
+        if left > 0:
+            return ""
+        templates = [translate.template_of_copy(one) for one in kept]
+        for namespace in sorted({names.pod_key(one)[0] for one in kept}):
+            unbound = await self._clusters.upstream.list("Pod", namespace, field_selector="spec.nodeName=")
+            for other in unbound.items:
+                if _is_live(other) and translate.template_of(other) in templates:
+                    del self._unschedulable_since[key]
+                    return "/".join(key_of(other))
+        return ""
 
     async def is_obsolete(self, copy: Obj, successor: Obj | None) -> bool:
         """Whether to delete a copy whose pod the watch lacks. `successor` has its name, and may take it over."""

@@ -125,6 +125,13 @@ class Pods:
             self._migrating.pop(key, None)
             self._starting.pop(key, None)
         elif copy is not None:
+            if other := await self._orphans.displaced_by(pod, copy):
+                message = (
+                    "the site is full of pods that kept running when its Node was deleted, "
+                    f"and pod {other} needs this capacity to take one over"
+                )
+                pod = await self._report(pod, status.failed(pod, "OutOfCapacity", message))
+                clusters.record(pod, "OutOfCapacity", message)
             await self._follow(pod, copy)
             await self._orphans.release(copy)
         elif is_deleting(pod):

@@ -104,3 +104,36 @@ async def test_a_finished_copy_is_not_counted_for_the_next_pod_of_its_job(pair):
     await outage(pair, "job-a")
     await pair.run("job-b", "job")
     assert set(pair.copies()) == {"job-b"}
+
+
+LARGE = {"resources": {"requests": {"cpu": "2"}}}
+
+
+async def test_a_pod_that_an_orphan_keeps_out_yields_to_the_waiting_replacement(pair):
+    await pair.start()
+    await pair.run("sts-0", "sts", **LARGE)
+    before = pair.copies()
+    await outage(pair, "sts-0")
+    await pair.create("other", "daemon", **LARGE)
+    await pair.create("ordinary", node="", ports=[{"containerPort": 80, "hostPort": 80}], stdin=True)
+    await asyncio.sleep(60)
+    assert pair.upstream.pod("other")["status"]["phase"] == "Pending", "nothing needs its capacity yet"
+    await pair.create("sts-0", "sts", node="", **LARGE)
+    await asyncio.sleep(30)
+    status = pair.upstream.pod("other")["status"]
+    assert (status["phase"], status["reason"]) == ("Failed", "OutOfCapacity")
+    assert "default/sts-0" in status["message"] and pair.copies() == before
+
+
+async def test_a_bare_orphan_is_not_allocatable_until_its_replacement_needs_the_capacity(pair):
+    async def allocatable():
+        await asyncio.sleep(30)
+        return (await pair.node())["status"]["allocatable"]["cpu"]
+
+    await pair.start()
+    await pair.run("bare", **LARGE)
+    whole = await allocatable()
+    await outage(pair, "bare")
+    assert await allocatable() in ("0", "0m")
+    await pair.create("bare", node="", **LARGE)
+    assert await allocatable() == whole
