@@ -2,6 +2,7 @@
 
 A migration gives a pod a new uid, and a kubelet stops every pod whose uid the API does not have. Only a pod's name,
 uid and node are taken from a worker. Its spec stays that of the backup, so a worker cannot add pods or volumes.
+A running pod whose spec differs is not taken over, so the worker replaces it with the backup's.
 """
 
 from kube32.backup.model import Backup, listed, shown
@@ -12,6 +13,7 @@ from kube32.formats.names import is_dns_subdomain
 from kube32.formats.objects import (
     Key,
     Obj,
+    annotation,
     controller_of,
     is_deleting,
     is_finished,
@@ -27,6 +29,23 @@ from kube32.formats.objects import (
 from kube32.formats.pins import pins
 
 _POD = resource_of("Pod")
+_GENERATION_LABEL = "pod-template-generation"
+# A migration or an update of the running pod can change these fields of its spec.
+_MUTABLE = (
+    "nodeName",
+    "activeDeadlineSeconds",
+    "schedulingGates",
+    "terminationGracePeriodSeconds",
+    "tolerations",
+)
+_HARDWARE = (
+    NAMES.ann_i2c_device,
+    NAMES.ann_i2c_bus_0,
+    NAMES.ann_i2c_bus_1,
+    NAMES.ann_uart_1,
+    NAMES.ann_uart_2,
+    NAMES.ann_rmt_tx,
+)
 
 
 def rebind(backup: Backup, reports: Reports) -> list[str]:
@@ -36,6 +55,7 @@ def rebind(backup: Backup, reports: Reports) -> list[str]:
     # A pod that its own worker still has stays there, whatever others claim.
     stale = {key: pod for key, pod in saved.items() if (node_of(pod), uid_of(pod)) not in reported}
     unmatched, notes = [], []
+    changed: dict[Key, str] = {}
     # Pods that kept their name choose first, and of these the newest.
     for node, pod in sorted(
         _running(reports), key=lambda one: (key_of(one[1]) not in saved, -version_of(one[1]))
@@ -43,9 +63,12 @@ def rebind(backup: Backup, reports: Reports) -> list[str]:
         current = backup.objects.get(_POD.object_key(*key_of(pod)))
         if current is not None and (node_of(current), uid_of(current)) == (node, uid_of(pod)):
             continue
-        before = _predecessor(pod, stale, reports, is_new_name=current is None)
+        before = _predecessor(pod, node, stale, reports, is_new_name=current is None)
         if before is None:
-            unmatched.append(f"{shown(pod)} on {node}")
+            if key_of(pod) in stale and _has_same_modules(stale[key_of(pod)], pod):
+                changed[key_of(pod)] = shown(pod)
+            else:
+                unmatched.append(f"{shown(pod)} on {node}")
             continue
         del stale[key_of(before)]
         _take_over(backup, before, pod, node)
@@ -59,6 +82,11 @@ def rebind(backup: Backup, reports: Reports) -> list[str]:
         )
     if unmatched:
         notes.append(f"warning: these pods are not in the backup and will be stopped: {', '.join(unmatched)}")
+    if restarted := [name for key, name in changed.items() if stale.pop(key, None)]:
+        notes.append(
+            "warning: these pods were created again with another spec, owner or node, and will restart "
+            f"as in the backup, without state: {listed(restarted)}"
+        )
     if gone := [
         shown(p) for p in stale.values() if reports.get(node_of(p)) is not None and not is_finished(p)
     ]:
@@ -72,7 +100,9 @@ def _running(reports: Reports) -> list[tuple[str, Obj]]:
     return [(node, pod) for node, pods in reports.items() for pod in pods or () if not is_deleting(pod)]
 
 
-def _predecessor(pod: Obj, stale: dict[Key, Obj], reports: Reports, *, is_new_name: bool) -> Obj | None:
+def _predecessor(
+    pod: Obj, node: str, stale: dict[Key, Obj], reports: Reports, *, is_new_name: bool
+) -> Obj | None:
     """The backup's pod of the same name, or else one that the same controller has replaced by `pod`."""
     if not is_new_name:
         candidates = [stale[key_of(pod)]] if key_of(pod) in stale else []
@@ -86,9 +116,30 @@ def _predecessor(pod: Obj, stale: dict[Key, Obj], reports: Reports, *, is_new_na
         ]
     else:
         return None
-    same = [other for other in candidates if _modules(other) == _modules(pod) and not is_finished(other)]
+    same = [other for other in candidates if _has_same_modules(other, pod) and _runs_alike(other, pod, node)]
     # One whose worker is silent may still run there.
     return min(same, key=lambda other: reports.get(node_of(other), []) is None, default=None)
+
+
+def _has_same_modules(saved: Obj, pod: Obj) -> bool:
+    return _modules(saved) == _modules(pod) and not is_finished(saved)
+
+
+def _runs_alike(saved: Obj, pod: Obj, node: str) -> bool:
+    """Whether `pod`, which runs on `node`, does what the backup's pod would do."""
+    owner, ignored = controller_of(saved), set(_MUTABLE)
+    # The backup's pod may have lost an owner whose kind the new control plane does not serve.
+    if owner is not None and owner.get("uid") != (controller_of(pod) or {}).get("uid"):
+        return False
+    if owner is not None and owner.get("kind") == "Device":
+        generations = [labels_of(one).get(_GENERATION_LABEL) for one in (saved, pod)]
+        if generations[0] != generations[1] or node_of(saved) not in ("", node):
+            return False
+        ignored.add("nodeSelector")  # only a Device's later pods name the node that its selector chose
+    return all(annotation(saved, name) == annotation(pod, name) for name in _HARDWARE) and all(
+        spec_of(saved).get(field) == spec_of(pod).get(field)
+        for field in {*spec_of(saved), *spec_of(pod)} - ignored
+    )
 
 
 def _modules(pod: Obj) -> dict[str, str]:

@@ -13,6 +13,7 @@ import yaml
 from kube32.contract import BACKUP_PATH, text
 from tests.conftest import BIN, node_program
 from tests.e2e.support.credentials import PODS, Issuer
+from tests.e2e.support.desk import HARDWARE, Desk
 from tests.e2e.support.world import WITNESS
 
 MODULES = "/apis/kube32.io/v1/modules"
@@ -103,6 +104,32 @@ def test_workers_return_with_their_pods(own_cluster, target, tmp_path):
     cluster.worker("fresh")
     api.moved("moves", "fresh")
     assert (requests(api, "stays"), requests(api, "moves")) == (6, 6)
+
+
+@pytest.mark.both_control_planes
+def test_an_edited_device_drives_the_pin_of_the_backup(own_cluster, tmp_path):
+    def outputs():
+        return {
+            pin["pin"]: pin["level"]
+            for pin in desk.send("GET", HARDWARE)[1].get("pins", ())
+            if pin["mode"] == "output"
+        }
+
+    cluster, desk, file = own_cluster, Desk(own_cluster), tmp_path / "cluster.backup"
+    Issuer(cluster)
+    start = cluster.worker if cluster.control_plane_kind == "firmware" else cluster.board
+    start("card", "--hardware", "cardputer")
+    valve = desk.create("valve", driver="switch", pins={"pin": 1})
+    cluster.cli("backup", "create", str(file))
+    cluster.kubectl("patch", "device", "valve", "--type=merge", '--patch={"spec":{"pins":{"pin":2}}}')
+    cluster.until("the driver has the new pin", lambda: outputs() == {2: 0})
+    lose_control_plane(cluster)
+
+    said = restore(cluster, file, cluster.control_plane_kind)
+    assert "as in the backup, without state: default/valve-driver" in said
+    cluster.until("the driver has the old pin", lambda: outputs() == {1: 0})
+    desk.reads(valve, on=False)
+    assert (desk.send("POST", valve, {"action": "toggle"})[0], outputs()) == (200, {1: 1})
 
 
 def test_workers_log_why_they_cannot_reach_a_replaced_control_plane(own_cluster, tmp_path):

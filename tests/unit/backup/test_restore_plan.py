@@ -117,6 +117,24 @@ def test_revoked_credentials_are_left_out():
                 plan.prepare(backup, BOARD, Choices(revoke=(word,), offline=True))
 
 
+@pytest.mark.parametrize("target", [SIMULATOR, BOARD], ids=["simulator", "board"])
+def test_a_revoked_user_loses_its_role_bindings(backup, target):
+    def names():
+        found = (*backup.of_kind("ClusterRoleBinding").values(), *backup.of_kind("RoleBinding").values())
+        return [binding["metadata"]["name"] for binding in found]
+
+    for name in ("viewer", "viewer2"):
+        add(backup, "RoleBinding", f"kube32:user:{name}", "garden")
+    before = names()
+    assert before.count("kube32:user:viewer") == 2
+    planned = plan.prepare(backup, target, Choices(revoke=("user/viewer",), offline=True))
+    assert not any(write.key.endswith(b"/kube32:user:viewer") for write in planned.writes)
+    if target is SIMULATOR:
+        assert names() == [name for name in before if name != "kube32:user:viewer"]
+    else:
+        assert any(note.endswith("left out: RoleBinding (1)") for note in planned.notes)
+
+
 def test_revoking_a_node_that_used_the_join_token_replaces_that(backup):
     old = backup.credentials["tokens"]["join"]
     for node, is_kept in (("tiny", True), ("worker", False)):
@@ -140,13 +158,50 @@ def later(pod, **metadata):
 def test_a_migrated_pod_keeps_the_spec_of_the_backup(backup):
     before = deepcopy(backup.objects[COUNTER])
     claimed = later(before)
-    claimed["spec"]["volumes"] = [{"name": "stolen", "secret": {"secretName": "key"}}]
+    claimed["spec"] |= {"nodeName": "tiny", "tolerations": [{"operator": "Exists"}]}
     add(backup, "Checkpoint", "move", spec={"podName": "counter", "action": "Move"})
     rebind(backup, {"tiny": [claimed], "worker": [before]})
     assert backup.objects[COUNTER] == before, "its own worker still runs it"
     rebind(backup, {"tiny": [claimed], "worker": []})
     assert backup.objects[COUNTER]["metadata"]["uid"] == "later" and not backup.of_kind("Checkpoint")
     assert backup.objects[COUNTER]["spec"] == {**before["spec"], "nodeName": "tiny"}
+
+
+@pytest.mark.parametrize(
+    ("part", "change"),
+    [
+        ("spec", {"volumes": [{"name": "stolen", "secret": {"secretName": "key"}}]}),
+        ("spec", {"nodeSelector": {"kubernetes.io/hostname": "worker"}}),
+        ("container", {"env": [{"name": "PIN_PIN", "value": "7"}]}),
+        ("container", {"resources": {"limits": {"esp32.io/gpio-7": "1"}}}),
+        ("annotations", {"kube32.io/i2c-device": "bus=0,addr=0x45"}),
+        ("metadata", {"ownerReferences": [{"kind": "Deployment", "uid": "other", "controller": True}]}),
+    ],
+)
+def test_a_pod_that_was_created_again_differently_is_restarted(backup, part, change):
+    backup.objects[COUNTER]["metadata"]["ownerReferences"] = [
+        {"kind": "Deployment", "uid": "web", "controller": True}
+    ]
+    before = deepcopy(backup.objects[COUNTER])
+    pod = later(before)
+    parts = {**pod, **pod["metadata"], "container": pod["spec"]["containers"][0]}
+    parts[part] |= change
+    (note,) = rebind(backup, {"worker": [pod]})
+    assert note.startswith("warning: ") and note.endswith("as in the backup, without state: default/counter")
+    assert backup.objects[COUNTER] == before
+
+
+@pytest.mark.parametrize(
+    ("node", "generation", "is_kept"), [("worker", "1", True), ("worker", "2", False), ("tiny", "1", False)]
+)
+def test_a_driver_is_taken_over_only_for_the_same_device_on_the_same_node(backup, node, generation, is_kept):
+    owner = {"kind": "Device", "uid": "valve", "controller": True}
+    saved = backup.objects[COUNTER]
+    saved["metadata"] |= {"ownerReferences": [owner], "labels": {"pod-template-generation": "1"}}
+    pod = later(saved, labels={"pod-template-generation": generation})
+    pod["spec"]["nodeSelector"] = {"kubernetes.io/hostname": node}  # where a selector had placed the first
+    rebind(backup, {"worker": [], node: [pod]})
+    assert (backup.objects[COUNTER]["metadata"]["uid"] == "later") == is_kept
 
 
 def test_a_pod_that_its_deployment_replaced_is_taken_over(backup):
