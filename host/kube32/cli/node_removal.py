@@ -3,6 +3,7 @@
 import asyncio
 import sys
 import time
+from contextlib import suppress
 from http import HTTPStatus
 from urllib.parse import quote
 
@@ -24,6 +25,7 @@ from kube32.formats.objects import (
     controller_of,
     former_uids,
     has_started,
+    is_deleting,
     is_finished,
     key_of,
     node_of,
@@ -37,32 +39,43 @@ _ADVICE = "try again, or accept the loss of state with --no-drain"
 _DRY_RUN = {"dryRun": "All"}
 # Their controllers would create them on the node again.
 _NOT_DRAINED = ("DaemonSet", "Device")
+# Keeps such a pod in the API after it has stopped, so that its controller does not replace it meanwhile.
+_FINALIZER = "cli.kube32.io/node-removal"
 
 
 async def remove(cluster: Cluster, name: str, *, drain: bool, timeout_s: float, dry_run: bool) -> None:
     """Raises CliError or ApiError. Nothing is revoked if the drain fails."""
     planned = await _revoke(cluster, name, dry_run=True)
     node = await presence(cluster, name) if drain else None
-    if planned is None:
-        await cluster.check_node(name)
     removal = _Removal(cluster, name)
+    if planned is None:
+        if not dry_run:
+            await removal.release_pods()
+        await cluster.check_node(name)
     await removal.warn_about_volumes()
-    if node is not None and node.answers:
-        try:
-            await (removal.preview_drain() if dry_run else removal.drain(timeout_s))
-        except ApiError as error:
-            raise CliError(
-                f"node {name} cannot be drained and is not removed: {error}; {_ADVICE}", 1
-            ) from None
-    elif node is not None:
-        _warn(f"node {name} is not responding and cannot be drained")
-    doomed = await removal.warn_about_remaining_pods()
-    if dry_run:
-        print(f"node {name} would be removed (dry run)")
-        return
-    # The credentials go first: with them, the node would register again.
-    join_token = await _revoke(cluster, name, dry_run=False)
-    await removal.delete_objects(doomed)
+    try:
+        if node is not None and node.answers:
+            try:
+                await (removal.preview_drain() if dry_run else removal.drain(timeout_s))
+            except ApiError as error:
+                raise CliError(
+                    f"node {name} cannot be drained and is not removed: {error}; {_ADVICE}", 1
+                ) from None
+        elif node is not None:
+            _warn(f"node {name} is not responding and cannot be drained")
+        doomed = await removal.warn_about_remaining_pods()
+        if dry_run:
+            print(f"node {name} would be removed (dry run)")
+            return
+        # The credentials go first: with them, the node would register again.
+        join_token = await _revoke(cluster, name, dry_run=False)
+        await removal.delete_objects(doomed)
+    except BaseException:
+        if not dry_run:
+            with suppress(ApiError, OSError):
+                await removal.release_pods()
+        raise
+    await removal.release_pods()
     if join_token is None:
         print(f"node {name} removed; it had no join credentials to revoke")
         return
@@ -120,6 +133,9 @@ class _Removal:
             elif key_of(pod) not in self._warned:
                 print(f"pod {_shown(pod)} would be evicted")
             self._warned.add(key_of(pod))
+        for pod in await self._pods_to_stop():
+            print(f"pod {_shown(pod)} would be stopped")
+            self._warned.add(key_of(pod))
 
     async def drain(self, timeout_s: float) -> None:
         """Returns when the pods have left, and the node no longer has the only copy of any."""
@@ -147,15 +163,62 @@ class _Removal:
             await asyncio.sleep(_POLL_S)
         for pod in first.values():
             await self._report(pod)
+        await self._stop_pods(deadline, timeout_s)
+
+    async def _stop_pods(self, deadline: float, timeout_s: float) -> None:
+        """Stops drivers and DaemonSet pods. Without its credentials, the node would not learn of their deletion."""
+        stopped: set[Key] = set()
+        while pods := await self._pods_to_stop():
+            for pod in pods:
+                stopped.add(key_of(pod))
+                if not is_deleting(pod) and await self._set_finalizer(pod, is_held=True):
+                    grace_s = (
+                        spec_of(pod).get("terminationGracePeriodSeconds") or 1
+                    )  # 0 would not wait for the node
+                    await self._delete("Pod", *key_of(pod), uid_of(pod), grace_s)
+            await asyncio.sleep(_POLL_S)
+            if time.monotonic() >= deadline and (pods := await self._pods_to_stop()):
+                raise CliError(
+                    f"node {self._node} is cordoned but not removed: {', '.join(map(_shown, pods))} "
+                    f"did not stop within {timeout_s:g} s; {_ADVICE}",
+                    1,
+                )
+        for key in sorted(stopped):
+            print(f"pod {'/'.join(key)} stopped")
+
+    async def _pods_to_stop(self) -> list[Obj]:
+        return [pod for pod in await self._pods() if not _is_drained(pod) and not _has_stopped(pod)]
+
+    async def release_pods(self) -> None:
+        """Removes the finalizer, also from the pods of an interrupted removal."""
+        while held := [pod for pod in await self._pods() if _FINALIZER in _finalizers(pod)]:
+            for pod in held:
+                await self._set_finalizer(pod, is_held=False)
+
+    async def _set_finalizer(self, pod: Obj, *, is_held: bool) -> bool:
+        """Returns False if the pod has changed meanwhile."""
+        finalizers = [name for name in _finalizers(pod) if name != _FINALIZER] + [_FINALIZER] * is_held
+        metadata = {"finalizers": finalizers, "resourceVersion": pod["metadata"]["resourceVersion"]}
+        namespace, name = key_of(pod)
+        try:
+            await self._client.patch("Pod", name, {"metadata": metadata}, namespace)
+        except ApiError as error:
+            if not error.is_outdated:
+                raise
+            return False
+        return True
 
     async def warn_about_remaining_pods(self) -> list[Obj]:
         """Returns the pods to delete. The control plane restores the others elsewhere."""
         checkpoints = (await self._client.list("Checkpoint")).items
         doomed = []
         for pod in await self._pods():
-            if _is_arriving(pod):
+            if _is_arriving(pod) or (not _is_drained(pod) and _has_stopped(pod)):
                 continue
-            if latest_periodic(checkpoints, key_of(pod)) is None:
+            if not _is_drained(pod):
+                doomed.append(pod)
+                self._warn_about(pod, "will be deleted, but may keep running until the node is turned off")
+            elif latest_periodic(checkpoints, key_of(pod)) is None:
                 doomed.append(pod)
                 self._warn_about(pod, "will be deleted, and its state will be lost")
             else:
@@ -168,9 +231,9 @@ class _Removal:
         for pod in pods:
             await self._delete("Pod", *key_of(pod), uid_of(pod))
 
-    async def _delete(self, kind: str, namespace: str, name: str, uid: str = "") -> None:
+    async def _delete(self, kind: str, namespace: str, name: str, uid: str = "", grace_s: int = 0) -> None:
         try:
-            await self._client.delete(kind, name, namespace, uid=uid, grace_s=0)
+            await self._client.delete(kind, name, namespace, uid=uid, grace_s=grace_s)
         except ApiError as error:
             if not error.is_outdated:
                 raise
@@ -236,6 +299,15 @@ class _Removal:
 
 def _is_drained(pod: Obj) -> bool:
     return (controller_of(pod) or {}).get("kind") not in _NOT_DRAINED
+
+
+def _has_stopped(pod: Obj) -> bool:
+    """A kubelet deletes a terminating pod without a grace period once it has stopped it."""
+    return is_deleting(pod) and not pod["metadata"].get("deletionGracePeriodSeconds")
+
+
+def _finalizers(pod: Obj) -> list[str]:
+    return pod["metadata"].get("finalizers") or []
 
 
 def _is_arriving(pod: Obj) -> bool:

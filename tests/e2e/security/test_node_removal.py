@@ -9,7 +9,10 @@ from dataclasses import replace
 from itertools import count, product
 
 import pytest
+from click.testing import CliRunner
 
+from kube32.cli import node_removal
+from kube32.cli.command import app
 from kube32.contract import JOIN_PATH, NODE_CREDENTIALS_PATH
 from kube32.formats.join_secrets import NO_END, join_secret
 from tests import warm
@@ -25,6 +28,7 @@ from tests.e2e.support.credentials import (
     tls_join_body,
     token_request,
 )
+from tests.e2e.support.desk import HARDWARE, Desk
 from tests.e2e.support.world import WITNESS
 
 SERVICES = "/api/v1/services"
@@ -84,6 +88,56 @@ def test_a_running_board_is_drained_first(own_cluster):
         "the board's console says so",
         lambda: "cannot renew its Lease" in facts(own_cluster, "board", "STATUS")["state"],
     )
+
+
+@pytest.mark.both_control_planes
+def test_drivers_and_daemon_pods_stop_before_the_credentials_end(own_cluster, monkeypatch):
+    def node_state():
+        pins = api.json("GET", HARDWARE)["pins"]
+        pods = api.json("GET", f"{NODES}/card/proxy/pods")["items"]
+        running = [pod for pod in pods if "deletionTimestamp" not in pod["metadata"]]
+        return [pin["pin"] for pin in pins if pin["mode"] == "output"], len(running)
+
+    async def revoke(cluster, name, *, dry_run):
+        if not dry_run:
+            states.append(node_state())
+            if len(states) == 1:
+                raise OSError("the connection was lost")
+        return await real_revoke(cluster, name, dry_run=dry_run)
+
+    def run():
+        arguments = ["--kubeconfig", str(own_cluster.kubeconfig), "node", "remove", "card"]
+        return CliRunner().invoke(app, arguments)
+
+    api, desk, states, real_revoke = Issuer(own_cluster), Desk(own_cluster), [], node_removal._revoke
+    start = own_cluster.worker if own_cluster.control_plane_kind == "firmware" else own_cluster.board
+    start("card", "--hardware", "cardputer")
+    desk.create("valve", driver="switch", pins={"pin": 1}, config={"initial": True})
+    own_cluster.cli("push", "examples/counter/counter.wasm")
+    spec = {
+        "nodeSelector": {"kubernetes.io/hostname": "card"},
+        "tolerations": [{"operator": "Exists"}],
+        "terminationGracePeriodSeconds": 0,
+        "containers": [{"name": "main", "image": "counter"}],
+    }
+    template = {"metadata": {"labels": {"app": "agent"}}, "spec": spec}
+    daemons = {"selector": {"matchLabels": {"app": "agent"}}, "template": template}
+    api.json(
+        "POST",
+        "/apis/apps/v1/namespaces/default/daemonsets",
+        {"metadata": {"name": "agent"}, "spec": daemons},
+    )
+    own_cluster.until("both pods run", lambda: node_state() == ([1], 2))
+    assert "pod default/valve-driver would be stopped\n" in remove(api, "card", "--dry-run")[0]
+
+    monkeypatch.setattr(node_removal, "_revoke", revoke)
+    assert run().exit_code != 0
+    own_cluster.kubectl("uncordon", "card")
+    own_cluster.until("a failed removal lets both return", lambda: node_state() == ([1], 2))
+    done = run()
+    assert (done.exit_code, states) == (0, [([], 0)] * 2), done.output
+    assert "pod default/valve-driver stopped\n" in done.output and "warning" not in done.output
+    assert not any(pod["spec"].get("nodeName") for pod in api.json("GET", PODS)["items"])
 
 
 @pytest.mark.both_control_planes
