@@ -10,12 +10,13 @@ from kairon.kinds.device_claims import allocated_claims
 from kairon.kinds.machine import (
     Impossible,
     backend_of,
-    has_edited_volumes,
     has_own_disk,
     is_sandbox,
     machine_of,
     node_of,
     nodes_of,
+    pending_edits,
+    ready_reason,
     refusal_of,
     wanted,
 )
@@ -56,7 +57,7 @@ class Admission:
     async def admit(self, migration: Obj) -> None:
         """Lets the migration begin, or says why not."""
         view = self._view
-        machine = view.machine(machine_of(migration))
+        machine = view.machine_for(migration)
         name = machine_of(migration)[1]
         if machine is not None and self._is_called_off(migration, machine):
             await view.client.delete(MIGRATION, name_of(migration), namespace_of(migration))
@@ -86,6 +87,7 @@ class Admission:
         status = moved(migration, event, **values)
         if event == "blocked":
             status = {k: v for k, v in status.items() if k not in ("targetNode", "targetCpuSet")}
+            status["machineUID"] = uid_of(self._view.machine_for(migration) or {})
         written = await self._view.written_migrations.change_status(migration, status)
         if status_of(written).get("message") != before.get("message"):
             step = move(MIGRATION.kind, phase_of(migration).name, event).text
@@ -101,6 +103,10 @@ class Admission:
             raise Refused(words("why_target_missing", node=source_name))
         if not self._view.lives(source_name):
             raise Refused(words("agent_silent", node=source_name))
+        if snapshot := self._view.snapshot_of(machine):
+            raise Refused(words("why_snapshot", snapshot=name_of(snapshot)))
+        if ready_reason(machine) == "Stalled" and spec_of(migration).get("strategy") != "cold":
+            raise Refused(words("why_stalled", why=(condition(machine, "Ready") or {}).get("message")))
         live, target, cores = await self._choose(migration, machine, source)
         self._check_node_limit(target)
         await self._start(migration, machine, live, target, cores)
@@ -158,7 +164,7 @@ class Admission:
         if strategy == "live" and obstacle:
             raise Refused(obstacle)
         is_halted = status_of(machine).get("phase") == "Halted"
-        if strategy == "auto" and is_halted and not (has_own_disk(machine) or has_edited_volumes(machine)):
+        if strategy == "auto" and is_halted and not (has_own_disk(machine) or pending_edits(machine)):
             strategy = "cold"  # nothing of it is on its node
         if strategy != "cold" and not obstacle:
             found = await self._target(machine, source, only, live=True)
@@ -168,9 +174,9 @@ class Admission:
                 raise Refused(found)  # no node would take it cold either: what follows would be bad advice
             obstacle = found
         if strategy == "auto" and has_own_disk(machine):
-            raise Refused(words("why_own_disk", why=obstacle))
-        if spec_of(migration).get("strategy") != "cold" and has_edited_volumes(machine):
-            raise Refused(words("why_edited_volumes"))
+            raise Refused(words("why_own_disk", why=obstacle.removesuffix(".")))
+        if spec_of(migration).get("strategy") != "cold" and (edits := pending_edits(machine)):
+            raise Refused(words("why_pending_edits", fields=", ".join(edits)))
         if (condition(machine, "Scheduled") or {}).get("reason") == TEXTS["over_quota"].reason and refusal_of(
             machine
         ):
@@ -222,6 +228,7 @@ class Admission:
         event = "live" if live else "cold"
         status = moved(migration, event, source=source, target=target)
         status |= {
+            "machineUID": uid_of(machine),
             "sourceNode": source,
             "targetNode": target,
             "effectiveStrategy": event,

@@ -6,6 +6,7 @@ from collections.abc import Awaitable, Callable
 from kairon.controller.budgets import Evacuation
 from kairon.controller.claims import Claims
 from kairon.controller.drain import DrainGuards
+from kairon.controller.lost_snapshots import LostSnapshots
 from kairon.controller.metrics import Metrics
 from kairon.controller.migrations import Migrations
 from kairon.controller.network_policies import NetworkPolicies
@@ -40,6 +41,7 @@ class Controller:
         self._tasks = Tasks()
         tallies, placement, reach = Tallies(self.view), Placement(self.view), Reach(self.view)
         self._policies = NetworkPolicies(self.view)
+        lost = LostSnapshots(self.view, self._tasks, lambda key: self._queue.add(("VolumeSnapshot", key)))
         self._work: dict[str, Callable[[Key], Awaitable[float | None]]] = {
             "Machine": placement.reconcile,
             "MachineMigration": Migrations(self.view).reconcile,
@@ -47,6 +49,7 @@ class Controller:
             "MachineQuota": tallies.quota,
             "MachineDisruptionBudget": tallies.budget,
             "MachineSnapshot": Snapshots(self.view).reconcile,
+            "VolumeSnapshot": lost.reconcile,
             "MachineSnapshotRestore": Restores(self.view).reconcile,
             "PersistentVolumeClaim": Claims(self.view).reconcile,
             "MachineNetworkPolicy": self._policies.reconcile,
@@ -71,6 +74,7 @@ class Controller:
                 view.watches[kind].subscribe(
                     lambda kind, obj, old: self._queue.add((obj["kind"], key_of(obj)))
                 )
+            view.watches["MachineSnapshot"].subscribe(self._on_snapshot)
             view.leases.subscribe(self._on_lease, replay=False)
             view.claims.subscribe(lambda kind, obj, old: self._look_at_claim(obj))
             for kind in ("MachineQuota", "MachineDisruptionBudget", "MachineInstanceType", "MigrationPolicy"):
@@ -107,6 +111,12 @@ class Controller:
             self._queue.add(("Machine", machine_of(migration)))
         if kind == "DELETED" or not phase_of(migration).active:
             self._wake_waiting()
+
+    def _on_snapshot(self, kind: str, snapshot: Obj, old: Obj | None) -> None:
+        self._queue.add(("VolumeSnapshot", key_of(snapshot)))
+        for migration in self.view.migrations():
+            if machine_of(migration) == machine_of(snapshot) and phase_of(migration).name == "Blocked":
+                self._queue.add(("MachineMigration", key_of(migration)))
 
     def _update_drain_guards(self) -> None:
         if self.view.settings.evacuate_cordoned:

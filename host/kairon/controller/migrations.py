@@ -50,7 +50,7 @@ class Migrations:
         if is_deleting(migration) and not phase_of(migration).active:
             return None
         phase = phase_of(migration).name
-        machine = self._view.machine(machine_of(migration))
+        machine = self._view.machine_for(migration)
         if machine is not None and _is_taken(migration, machine):
             await self._go(migration, "fenced")
         elif phase in ("Pending", "Blocked"):

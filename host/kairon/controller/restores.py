@@ -1,6 +1,6 @@
 """A MachineSnapshotRestore: a new claim with what a snapshot's volume holds. It never makes a machine."""
 
-from kairon.controller.snapshot_sources import source_of, why_unusable
+from kairon.controller.snapshot_sources import holds, source_of, why_unusable
 from kairon.controller.view import View
 from kairon.kinds.tables import (
     NAMES,
@@ -43,11 +43,22 @@ class Restores:
                 raise
             await self._go(restore, "failed", why=words("why_no_snapshot", snapshot=name))
             return None
+        if status_of(restore).get("snapshotUID") not in (None, uid_of(snapshot)):
+            await self._go(restore, "failed", why=words("why_no_snapshot", snapshot=name))
+            return None
+        if status_of(snapshot).get("lostVolumes"):  # the wanted volume may not be among them
+            await self._make(restore, snapshot)
+            return None
         if phase_of(snapshot).name == "Failed":
             await self._go(restore, "failed", why=status_of(snapshot).get("message"))
             return None
         if not status_of(snapshot).get("readyToUse"):
-            await self._go(restore, "waiting", why=words("why_snapshot_not_ready", snapshot=name))
+            await self._go(
+                restore,
+                "waiting",
+                {"snapshotUID": uid_of(snapshot)},
+                why=words("why_snapshot_not_ready", snapshot=name),
+            )
             return _LOOK_S
         await self._make(restore, snapshot)
         return None
@@ -68,11 +79,8 @@ class Restores:
             await self._go(restore, "failed", why=why)
             return
         space, source = namespace_of(restore), found[0]["volumeSnapshotName"]
-        try:
-            volume = await self._view.client.get(VOLUME_SNAPSHOT, source, space)
-        except ApiError as error:
-            if not error.is_not_found:
-                raise
+        volume = await self._view.client.find(VOLUME_SNAPSHOT, source, space)
+        if volume is None or is_deleting(volume) or not holds(volume, snapshot, found[0]):
             await self._go(restore, "failed", why=words("why_saved_gone", name=source))
             return
         original = source_of(self._view, volume)
@@ -88,7 +96,7 @@ class Restores:
             "metadata": {
                 "name": claim,
                 "namespace": space,
-                "annotations": {NAMES.ann_restore: uid_of(restore)},
+                "annotations": {NAMES.ann_restore: uid_of(restore), NAMES.ann_source_uid: uid_of(volume)},
             },
             "spec": {
                 "accessModes": original.get("accessModes") or ["ReadWriteOnce"],
@@ -118,7 +126,17 @@ class Restores:
                 taken = words("why_claim_exists", claim=claim)
                 await self._go(restore, "failed", why=taken if error.is_conflict else error.message)
                 return
-        await self._go(restore, "made", {"restoredClaimName": claim}, claim=claim)
+        # kairon-storage fills the PVCs of a deleted VolumeSnapshot, but only those that exist by then.
+        if uid_of(await self._view.client.find(VOLUME_SNAPSHOT, source, space) or {}) != uid_of(volume):
+            await self._go(restore, "failed", why=words("why_source_lost", name=source, claim=claim))
+            return
+        made = await self._view.client.get("PersistentVolumeClaim", claim, space)
+        status = {
+            "restoredClaimName": claim,
+            "restoredClaimUID": uid_of(made),
+            "snapshotUID": uid_of(snapshot),
+        }
+        await self._go(restore, "made", status, claim=claim)
 
     async def _is_ours(self, claim: str, restore: Obj) -> bool:
         """One that an earlier restore of the same snapshot made has been written since."""

@@ -5,7 +5,16 @@ from contextlib import suppress
 
 from kairon.controller.view import View
 from kairon.kinds.tables import NAMES, words
-from kube32.client.objects import Obj, annotation, name_of, namespace_of, spec_of, status_of
+from kube32.client.objects import (
+    Obj,
+    annotation,
+    labels_of,
+    name_of,
+    namespace_of,
+    spec_of,
+    status_of,
+    uid_of,
+)
 
 
 def source_of(view: View, snapshot: Obj) -> Obj:
@@ -23,6 +32,15 @@ def source_of(view: View, snapshot: Obj) -> Obj:
         "size": ((spec.get("resources") or {}).get("requests") or {}).get("storage"),
         "fileBacked": annotation(claim, NAMES.ann_disk_made_by) is not None,
     }
+
+
+def holds(volume: Obj | None, snapshot: Obj, row: Obj) -> bool:
+    """Whether this is the VolumeSnapshot of a row in the snapshot's status, and not a later one of its name."""
+    if volume is None:
+        return False
+    if uid := row.get("volumeSnapshotUID"):
+        return bool(uid == uid_of(volume))
+    return labels_of(volume).get(NAMES.label_snapshot_uid) in (None, uid_of(snapshot))
 
 
 def why_unusable(view: View, snapshot: Obj) -> str:

@@ -12,7 +12,7 @@ from collections.abc import AsyncIterator
 
 from kairon.controller.snapshot_sources import source_of, why_unusable
 from kairon.controller.view import View
-from kairon.kinds.machine import attached_volumes, machine_of
+from kairon.kinds.machine import attached_volumes, has_guest, holder_of, machine_of, wants_power
 from kairon.kinds.tables import NAMES, SNAPSHOT, TEXTS, VOLUME_SNAPSHOT, move, moved, phase_of, words
 from kube32.client.api import ApiError
 from kube32.client.finalizers import add_finalizer, remove_finalizer
@@ -30,7 +30,6 @@ from kube32.client.objects import (
     status_of,
     uid_of,
 )
-from kube32.client.status import Written
 
 _LOOK_S = 0.5
 _LONGEST_NAME = 63
@@ -63,7 +62,7 @@ class Snapshots:
 
     def __init__(self, view: View) -> None:
         self._view = view
-        self._written = Written(view.client, SNAPSHOT)
+        self._written = view.written_snapshots
         # When each began to wait for its guest, by our own clock.
         self._asked: dict[str, float] = {}
         self._first_error: dict[str, float] = {}
@@ -74,7 +73,7 @@ class Snapshots:
         if seen is None:
             return None
         snapshot = self._written.newest(seen)
-        machine = self._view.machine(machine_of(snapshot))
+        machine = self._view.machine_for(snapshot)
         if is_deleting(snapshot) or phase_of(snapshot).terminal:
             return await self._release(snapshot, machine)
         try:
@@ -93,11 +92,16 @@ class Snapshots:
         if text.reason:
             self._view.events.record(snapshot, text, **values)
         fresh = {**moved(snapshot, event, **values), **(status or {})}
+        if machine := self._view.machine_for(snapshot):
+            fresh["machineUID"] = uid_of(machine)
         return await self._written.change_status(snapshot, fresh)
 
     async def _wait(self, snapshot: Obj, machine: Obj) -> float | None:
         """Begins, or waits until all volumes are ready to use."""
         if not status_of(snapshot).get("volumeSnapshots"):
+            if note := self._obstacle(machine):
+                await self._go(snapshot, "waiting", ready=0, all=len(attached_volumes(machine)), note=note)
+                return _LOOK_S
             agent = (spec_of(machine).get("guestAgent") or {}).get("enabled")
             if agent and status_of(machine).get("phase") == "Running":
                 return await self._ask(snapshot, machine)
@@ -112,6 +116,12 @@ class Snapshots:
         status = {"volumeSnapshots": [_shown(row) for row in rows], "readyToUse": True}
         await self._go(snapshot, "ready", status, note=_note(snapshot, machine))
         return None
+
+    def _obstacle(self, machine: Obj) -> str:
+        """Why the snapshot cannot begin yet: a guest that migrates or shuts down cannot be frozen."""
+        if migration := self._view.migration_of(machine):
+            return words("note_migrating", migration=name_of(migration))
+        return words("note_shutting_down") if has_guest(machine) and not wants_power(machine) else ""
 
     async def _tell(self, snapshot: Obj, rows: list[Obj], *, quiesced: bool, note: str = "") -> Obj:
         ready = sum(row["readyToUse"] for row in rows)
@@ -208,6 +218,7 @@ class Snapshots:
                 {
                     "volumeName": volume,
                     "volumeSnapshotName": name_of(found),
+                    "volumeSnapshotUID": uid_of(found),
                     "readyToUse": bool(status.get("readyToUse")),
                     "error": self._retried_error(snapshot, found),
                     "taken": bool(status.get("creationTime") or status.get("readyToUse")),
@@ -296,5 +307,6 @@ def _note(snapshot: Obj, machine: Obj) -> str:
     """Returns the consistency warning, if due. Once in status.message it stays, even if the machine halts."""
     warning = words("note_not_frozen")
     warned = warning in (status_of(snapshot).get("message") or "")
-    wrote = status_of(machine).get("phase") == "Running" and not status_of(snapshot).get("quiesced")
+    is_off = status_of(machine).get("phase") == "Halted" or not holder_of(machine)
+    wrote = not is_off and not status_of(snapshot).get("quiesced")
     return warning if warned or wrote else ""

@@ -20,7 +20,7 @@ from kairon.kinds.tables import (
 from kube32.client.api import ApiClient
 from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
-from kube32.client.objects import Key, Obj, annotation, key_of, name_of, spec_of
+from kube32.client.objects import Key, Obj, annotation, key_of, name_of, spec_of, status_of, uid_of
 from kube32.client.status import Written
 
 
@@ -51,6 +51,7 @@ class View:
         self.written_claims = Written(client, "PersistentVolumeClaim")
         self.written_machines = Written(client, MACHINE)
         self.written_migrations = Written(client, MIGRATION)
+        self.written_snapshots = Written(client, SNAPSHOT)
         self._now = now
         # Migrations that we have made and that the watch does not show yet.
         self._made: dict[Key, Obj] = {}
@@ -78,6 +79,11 @@ class View:
         """One Machine, None if there is none."""
         found = self.watches["Machine"].items.get(key)
         return None if found is None else self.written_machines.newest(found)
+
+    def machine_for(self, operation: Obj) -> Obj | None:
+        """The Machine of a migration or snapshot. A later one of the same name does not count."""
+        found = self.machine(machine_of(operation))
+        return found if found and status_of(operation).get("machineUID") in (None, uid_of(found)) else None
 
     def migrations(self) -> Iterator[Obj]:
         """Every MachineMigration."""
@@ -111,6 +117,13 @@ class View:
         """The migration of a machine that is under way."""
         key = key_of(machine)
         return next((m for m in self.migrations() if phase_of(m).active and machine_of(m) == key), None)
+
+    def snapshot_of(self, machine: Obj) -> Obj | None:
+        """The snapshot for which the machine's guest is frozen, or about to be."""
+        for snapshot in map(self.written_snapshots.newest, self.watches["MachineSnapshot"].items.values()):
+            if machine_of(snapshot) == key_of(machine) and phase_of(snapshot).name in ("Freezing", "Thawing"):
+                return snapshot
+        return None
 
     def lives(self, node: str) -> bool:
         """Whether the node's agent has renewed its Lease lately."""

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from kairon.ctl.cluster import Cluster, error_text
 from kairon.ctl.errors import CtlError
-from kairon.kinds.machine import Impossible, cpus, memory_mib, node_of, wanted
+from kairon.kinds.machine import Impossible, cpus, has_guest, memory_mib, node_of, ready_reason, wanted
 from kairon.kinds.tables import (
     BUDGET,
     INSTANCE_TYPE,
@@ -263,6 +263,8 @@ async def until(cluster: Cluster, name: str, power: str, wait_s: float) -> int:
                 current = status.get("observedGeneration") == metadata_of(machine).get("generation")
                 if current and status.get("phase") == power:
                     print(f"machine {name} is {power.lower()} on node {node_of(machine)}")
+                    if ready_reason(machine) == "ForcedOff":
+                        print(f"kaironctl: warning: {_says(machine)}", file=sys.stderr)
                     return 0
                 text = _says(machine)
                 if text and text != told:
@@ -286,7 +288,7 @@ def _says(machine: Obj) -> str:
 async def set_power(cluster: Cluster, name: str, power: str, wait_s: float) -> int:
     """Asks for a power state."""
     machine = await cluster.machine(name)
-    if power == "Paused" and status_of(machine).get("phase") not in ("Running", "Paused"):
+    if power == "Paused" and not has_guest(machine):
         raise CtlError(f"machine {name} is not running: run kaironctl start {name} before you pause it")
     if power == "Halted" and not status_of(machine).get("runtimeID"):
         raise CtlError(

@@ -119,6 +119,18 @@ async def recover(cluster: Cluster, name: str, action: str, diagnosis: str, reas
     return 0
 
 
+def _announce_restarts(migrations: list[Obj], node: str, announced: set[Key]) -> None:
+    for migration in migrations:
+        status = status_of(migration)
+        is_cold = (status.get("sourceNode"), status.get("effectiveStrategy")) == (node, "cold")
+        if is_cold and status.get("powerState") == "Running" and key_of(migration) not in announced:
+            announced.add(key_of(migration))
+            print(
+                f"machine {machine_of(migration)[1]} is cold-migrated: "
+                f"it shuts down and boots on node {status.get('targetNode')}"
+            )
+
+
 async def evacuate(cluster: Cluster, node: str, wait_s: float) -> int:
     """Cordons a node and has its machines moved away, as their budgets allow."""
     patch = {"metadata": {"annotations": {NAMES.ann_evacuate: "true"}}, "spec": {"unschedulable": True}}
@@ -134,6 +146,7 @@ async def evacuate(cluster: Cluster, node: str, wait_s: float) -> int:
     )
     left = -1
     told: set[Key] = set()
+    announced: set[Key] | None = None
     try:
         async with asyncio.timeout(wait_s or None):
             while wait_s:
@@ -142,9 +155,13 @@ async def evacuate(cluster: Cluster, node: str, wait_s: float) -> int:
                 if len(there) != left:
                     left = len(there)
                     print(f"{left} machine{'s' * (left != 1)} remaining on node {node}")
+                migrations = (await cluster.client.list(MIGRATION)).items
+                if announced is None:
+                    announced = {key_of(one) for one in migrations if phase_of(one).terminal}
+                _announce_restarts(migrations, node, announced)
                 if not left:
                     return 0
-                for migration in (await cluster.client.list(MIGRATION)).items:
+                for migration in migrations:
                     machine = machine_of(migration)
                     if phase_of(migration).name == "Blocked" and machine in there - told:
                         told.add(machine)

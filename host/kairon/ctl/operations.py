@@ -12,6 +12,7 @@ from kairon.ctl import tickets
 from kairon.ctl.cluster import Cluster, Target, run
 from kairon.ctl.errors import CtlError
 from kairon.ctl.global_options import Subcommand
+from kairon.ctl.relay import report_end
 from kairon.kinds.relay import NETWORK_VIEWS
 from kube32.client.terminal import ProgramOutput
 from kube32.formats.disk import atomic_file
@@ -53,10 +54,13 @@ def logs(target: Target, name: str, follow: bool, tail: int | None) -> None:
     query = {"lines": str(tail or 0), **({"follow": "1"} if follow else {})}
 
     async def verb(cluster: Cluster) -> None:
+        machine = await cluster.machine(name)
         async with tickets.request(cluster, "GET", "logs", name, params=query) as response:
             output = ProgramOutput(sys.stdout)
             async for piece in response.content.iter_any():
                 output.write(piece)
+        if follow:
+            await report_end(cluster, machine)
 
     run(target, verb)
 

@@ -15,8 +15,10 @@ import aiohttp
 from kairon.ctl import tickets
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
+from kairon.kinds.machine import node_of
+from kairon.kinds.tables import MACHINE
 from kairon.kinds.websockets import until_one_ends
-from kube32.client.objects import Obj, spec_of, status_of
+from kube32.client.objects import Obj, is_deleting, name_of, spec_of, status_of
 from kube32.client.terminal import ProgramOutput
 
 # Ctrl-], as telnet and virsh have it.
@@ -63,7 +65,7 @@ async def _heard(cluster: Cluster, name: str, body: Obj, patience_s: float, rout
     while True:
         order = {**body, "wait_seconds": max(1, min(wait_s, round(end - loop.time())))}
         async with (
-            tickets.session(cluster, name) as (session, url),
+            tickets.session(cluster, name, route=route) as (session, url),
             session.post(f"{url}/{route}", json=order) as response,
         ):
             answer: Obj = await response.json()
@@ -85,14 +87,31 @@ async def _heard(cluster: Cluster, name: str, body: Obj, patience_s: float, rout
 
 async def console(cluster: Cluster, name: str) -> int:
     """Connects the terminal with the machine's serial console, until Ctrl-]."""
-    if status_of(await cluster.machine(name)).get("phase") == "Paused":
+    machine = await cluster.machine(name)
+    if status_of(machine).get("phase") == "Paused":
         print(f"machine {name} is paused: resume it with kaironctl start {name}", file=sys.stderr)
     async with tickets.websocket(cluster, name, "console") as socket:
         print(f"connected to {name}; press Ctrl-] to detach", file=sys.stderr)
         with _raw_terminal():
             await until_one_ends(_show(socket), _type(socket))
+        closed = socket.closed
     print(file=sys.stderr)
+    if closed:
+        await report_end(cluster, machine)
     return 0
+
+
+async def report_end(cluster: Cluster, before: Obj) -> None:
+    """Prints why the node has ended the console or the log of a machine."""
+    name = name_of(before)
+    machine = await cluster.client.find(MACHINE, name, cluster.namespace)
+    if machine is None or is_deleting(machine):
+        why = "was deleted"
+    elif node_of(machine) != node_of(before):
+        why = f"has moved to node {node_of(machine)}: run the command again to reconnect"
+    else:
+        why = "was stopped or restarted, or its node closed the connection"
+    print(f"machine {name} {why}", file=sys.stderr)
 
 
 async def _show(socket: aiohttp.ClientWebSocketResponse) -> None:

@@ -13,14 +13,16 @@ import aiohttp
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.kinds.machine import node_of
-from kairon.kinds.relay import MACHINE_ROUTES
-from kairon.kinds.tables import MACHINE, NAMES
+from kairon.kinds.relay import EXEC_ROUTES, MACHINE_ROUTES
+from kairon.kinds.tables import MACHINE, NAMES, words
 from kube32.client.api import ApiError
 from kube32.client.http import error_line
 from kube32.client.objects import Obj, Resource, annotation, status_of
 
 
-async def _relay_of(cluster: Cluster, node: str, machine: Obj) -> tuple[str, str]:
+async def _relay_of(cluster: Cluster, node: str, machine: Obj) -> tuple[str, str, bool]:
+    """Returns the relay's address, its fingerprint, and whether it is known to restrict exec to admins."""
+    lease: Obj = {}
     try:
         lease = await cluster.client.get("Lease", f"{NAMES.lease_node_prefix}{node}", NAMES.system_namespace)
         relay = annotation(lease, NAMES.ann_relay)
@@ -34,25 +36,32 @@ async def _relay_of(cluster: Cluster, node: str, machine: Obj) -> tuple[str, str
         raise CtlError(
             f"the agent of node {node} is not running, or has not published its relay address: see kaironctl doctor"
         )
-    return place, fingerprint
+    return place, fingerprint, annotation(lease, NAMES.ann_exec) == "admins"
 
 
 @asynccontextmanager
 async def session(
-    cluster: Cluster, name: str = "", *, node: str = "", admin: bool = False
+    cluster: Cluster, name: str = "", *, node: str = "", admin: bool = False, route: str = ""
 ) -> AsyncIterator[tuple[aiohttp.ClientSession, str]]:
     """Yields a session that is good for one request, and the URL of machine `name`, or of `node`, at the relay."""
     machine = {} if node else await cluster.machine(name)
     if not (node := node or node_of(machine)):
         raise CtlError(f"machine {name} is not scheduled to a node: see kaironctl get machines {name}")
-    place, fingerprint = await _relay_of(cluster, node, machine)
+    place, fingerprint, restricted = await _relay_of(cluster, node, machine)
+    restricted = restricted and route in EXEC_ROUTES
+    admin = admin or restricted
     holder: tuple[Resource | str, str] = (MACHINE, name) if machine and not admin else ("Node", node)
     ticket, key = secrets.token_urlsafe(32), f"{NAMES.ann_ticket}-{secrets.token_hex(4)}"
 
     async def write(value: str | None) -> None:
         await cluster.client.patch(*holder, {"metadata": {"annotations": {key: value}}}, cluster.namespace)
 
-    await write(hashlib.sha256(ticket.encode()).hexdigest())
+    try:
+        await write(hashlib.sha256(ticket.encode()).hexdigest())
+    except ApiError as error:
+        if restricted and error.code == HTTPStatus.FORBIDDEN:
+            raise CtlError(words("exec_for_admins", node=node)) from None
+        raise
     try:
         async with aiohttp.ClientSession(
             connector=aiohttp.TCPConnector(ssl=aiohttp.Fingerprint(bytes.fromhex(fingerprint))),
@@ -87,7 +96,7 @@ async def request(
     """Yields the successful response of a route. `options` are aiohttp's. Raises CtlError or ApiError."""
     admin = admin or any(known.admin for known in MACHINE_ROUTES if known.name == route)
     async with (
-        session(cluster, name, node=node, admin=admin) as (opened, url),
+        session(cluster, name, node=node, admin=admin, route=route) as (opened, url),
         opened.request(method, f"{url}/{route}", **options) as response,
     ):
         if not response.ok:

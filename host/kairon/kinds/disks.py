@@ -6,7 +6,8 @@ import os
 from pathlib import Path
 from typing import BinaryIO
 
-from kube32.client.objects import Obj, key_of, spec_of, uid_of
+from kairon.kinds.tables import NAMES, VOLUME_SNAPSHOT
+from kube32.client.objects import Obj, annotation, key_of, metadata_of, name_of, namespace_of, spec_of, uid_of
 from kube32.formats.disk import commit_file
 
 _SNAPSHOTS = "snapshots"
@@ -37,6 +38,26 @@ def source_of(claim: Obj) -> tuple[str, str]:
     """Kind and name of what a new claim is made from, "" for an empty disk."""
     source = spec_of(claim).get("dataSource") or spec_of(claim).get("dataSourceRef") or {}
     return str(source.get("kind") or ""), str(source.get("name") or "")
+
+
+def is_made_from(claim: Obj, snapshot: Obj) -> bool:
+    """Whether the claim's source is this VolumeSnapshot, and not an earlier one of the same name."""
+    if source_of(claim) != (VOLUME_SNAPSHOT.kind, name_of(snapshot)):
+        return False
+    if uid := annotation(claim, NAMES.ann_source_uid):
+        return uid == uid_of(snapshot)
+    # Older releases recorded no UID, but a restore never precedes its snapshot.
+    saved, restored = (str(metadata_of(one).get("creationTimestamp")) for one in (snapshot, claim))
+    return annotation(claim, NAMES.ann_restore) is None or saved <= restored
+
+
+def restored_from(folder: Path, claim: Obj) -> Path | None:
+    """Returns the file of the snapshot that a restore has recorded in the claim. It may outlast its VolumeSnapshot."""
+    uid, name = annotation(claim, NAMES.ann_source_uid), source_of(claim)[1]
+    # Users can write both, and must not reach the files of another namespace.
+    if not uid or "/" in uid + name:
+        return None
+    return snapshot_of(folder, {"metadata": {"namespace": namespace_of(claim), "name": name, "uid": uid}})
 
 
 def make(path: Path, size: int) -> None:

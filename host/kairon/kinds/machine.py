@@ -178,6 +178,29 @@ def has_edited_volumes(machine: Obj) -> bool:
     return [one["claimName"] for one in attached_volumes(machine)] != [name for _, name in claims_of(machine)]
 
 
+def pending_edits(machine: Obj) -> list[str]:
+    """The edited fields that a stop and start would apply.
+
+    The node reports them. Those that decide the placement are also compared here, since its report may be late.
+    """
+    found = set(status_of(machine).get("pendingChanges") or ()) - {"spec.volumes", "spec.runtime.cpuModel"}
+    if has_edited_volumes(machine):
+        found.add("spec.volumes")
+    if cpu_model(machine) and specified_cpu_model(machine) not in ("", cpu_model(machine)):
+        found.add("spec.runtime.cpuModel")
+    return sorted(found)
+
+
+def ready_reason(machine: Obj) -> str:
+    """The reason of the condition Ready, such as Stalled or ForcedOff."""
+    return str((condition(machine, "Ready") or {}).get("reason") or "")
+
+
+def has_guest(machine: Obj) -> bool:
+    """Whether its node last reported a guest with memory, and so perhaps with unsynced writes."""
+    return status_of(machine).get("phase") in ("Running", "Paused") or ready_reason(machine) == "Stalled"
+
+
 def has_disk_of(machine: Obj, claim: Key) -> bool:
     """Whether the machine has the claim's disk, or is just being made with it.
 

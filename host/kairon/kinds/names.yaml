@@ -39,6 +39,8 @@ ann_ticket: kairon.zyvor.dev/ticket
 ann_disk_made_by: kairon.zyvor.dev/disk-made-by
 # There too: the uid of the MachineSnapshotRestore that made the claim.
 ann_restore: kairon.zyvor.dev/restore
+# There too: the UID of the VolumeSnapshot that its dataSource names.
+ann_source_uid: kairon.zyvor.dev/source-uid
 # On a VolumeSnapshot: size, class and access modes of its PVC, as JSON. The PVC may be gone by the time of a restore.
 ann_source_claim: kairon.zyvor.dev/source-claim
 # Starts the errors that kairon-storage reports. Unlike those of a CSI driver, they are not retried.
@@ -48,6 +50,8 @@ ann_evacuate: kairon.zyvor.dev/evacuate
 # On a node agent's Lease: what the node can do, and where kaironctl reaches it.
 ann_capabilities: kairon.zyvor.dev/capabilities
 ann_relay: kairon.zyvor.dev/relay
+# There too: who may run commands and copy files (kairon-node --exec).
+ann_exec: kairon.zyvor.dev/exec
 # There too: which of several computers that call themselves alike has the node.
 ann_instance: kairon.zyvor.dev/instance
 

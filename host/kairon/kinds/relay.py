@@ -21,6 +21,9 @@ class Route:
 
 
 NETWORK_VIEWS = ("effective", "stats", "flows", "drop-reasons")
+# What kairon-node --no-console and --exec govern. Whoever can write a guest's files can run commands in it.
+CONSOLE_ROUTES = ("console", "vnc")
+EXEC_ROUTES = ("exec", "agent", "files")
 # Below /machines/NAMESPACE/NAME/ at the relay, and /v1/vms/ID/ at the runtime.
 MACHINE_ROUTES = (
     Route("WS", "console", "serial"),

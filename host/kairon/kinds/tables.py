@@ -93,6 +93,8 @@ class Names:
     drain_guard: str
     ann_source_claim: str
     storage_error_prefix: str
+    ann_source_uid: str = ""
+    ann_exec: str = ""
 
 
 NAMES = Names(**read("names.yaml"))

@@ -7,6 +7,9 @@ ready_restarted: {reason: Restarted, type: Warning, message: "the machine stoppe
 ready_paused: {reason: Paused, message: the machine is paused}
 ready_halted: {reason: Halted, message: the machine is off; its disk is kept}
 ready_powered_off: {reason: PoweredOff, message: "the machine is off; its local disk, if it had one, was deleted"}
+ready_stalled: {reason: Stalled, type: Warning, message: "the guest has stalled on node {node}: {error}; it resumes by itself once that is resolved"}
+ready_forced_off: {reason: ForcedOff, type: Warning, message: "the machine was forced off, and may have lost unsynced writes: {error}"}
+waits_for_thaw: {message: "the machine will shut down when its snapshot has been taken"}
 ready_no_runtime: {reason: NoRuntime, message: "the machine has no VM to pause or halt: set spec.powerState to Running first"}
 ready_start_first: {reason: StartFirst, message: "the machine is off and cannot be paused: set spec.powerState to Running first"}
 ready_runtime_failed: {reason: RuntimeFailed, type: Warning, message: "the machine stopped unexpectedly: {error}"}
@@ -45,6 +48,7 @@ claim_missing: {message: "PersistentVolumeClaim {name} not found: create it in t
 claim_elsewhere: {message: "node {node} has no storage for unbound PVCs: start kairon-node with --claims"}
 claim_not_here: {message: "the disk of PersistentVolumeClaim {name} was created by node {other} and is not visible on node {node}: either the disk file was deleted, or the nodes do not share its storage (the kairon-node --claims directory, or the PersistentVolume if the disk is on one)"}
 claim_source: {message: "the PVC's data source, {kind} {name}, does not exist or is not a VolumeSnapshot: recreate the PVC from an existing VolumeSnapshot"}
+claim_source_gone: {message: "VolumeSnapshot {name}, from which PersistentVolumeClaim {claim} was restored, was deleted before its data was copied, and a later one of that name holds other data: delete the PVC, and restore another snapshot"}
 claim_bound: {message: "PersistentVolumeClaim {name} is bound to volume {volume} (driver: {driver}), which Kairon cannot attach: {why}"}
 claim_provisioned: {message: "PersistentVolumeClaim {name} is being provisioned by driver {driver}, and is not bound yet"}
 claim_deleting: {message: "PersistentVolumeClaim {name} is being deleted: use another PVC in spec.volumes"}
@@ -67,6 +71,7 @@ devices_missing: {message: "ResourceClaim {name} is not allocated or does not ex
 device_elsewhere: {message: "the devices of ResourceClaim {name} are not on node {node}: run the machine on the node where the claim is allocated"}
 device_no_address: {message: "device {device} of ResourceClaim {name} has no attribute {attribute} in a ResourceSlice: annotate the claim with kairon.zyvor.dev/vfio-bdf=PCI_ADDRESS, such as 0000:3b:00.0"}
 device_refused: {message: "PCI device {address} of ResourceClaim {name} is not allowed on this node: add it to kairon-node --vfio-allow"}
+exec_for_admins: {message: "node {node} restricts exec and file copies to admins (kairon-node --exec), who need the permission to patch that Node and to get Leases in kairon-system"}
 console_named_users: {message: "machine {machine} is restricted by the annotation kairon.zyvor.dev/console-allowed-users, and this node cannot identify the caller: remove the annotation, and restrict access with RBAC"}
 
 # Placement: each reason is counted over the nodes
@@ -126,7 +131,9 @@ why_backend: {message: "backend {backend} supports only cold migration"}
 why_volume: {message: "the machine's {driver} volume supports only cold migration (live migration requires an iscsi volume, or a hostPath or local volume with volumeMode Filesystem)"}
 why_devices: {message: "a machine with passthrough devices supports only cold migration"}
 why_not_sendable: {message: "the machine's phase is {phase}; live migration requires Running, Paused or Halted"}
-why_edited_volumes: {message: "only cold migration is possible, and it would apply the pending edit of spec.volumes: revert the edit, or accept it with strategy cold"}
+why_pending_edits: {message: "only cold migration is possible, and it would apply the pending edit of {fields}: revert the edit, or accept it with strategy cold"}
+why_snapshot: {message: "MachineSnapshot {snapshot} is being taken; the migration waits until it has finished"}
+why_stalled: {message: "{why}; the migration waits for that, unless its strategy is cold, which may lose unsynced writes"}
 why_own_disk: {message: "the machine's local disk cannot be transferred, because live migration is not possible: {why}; to migrate without that disk, which deletes it, use kaironctl migrate --strategy cold --discard-disk"}
 why_paused: {message: "machine {machine} is paused, and a cold migration would lose its memory state: to accept that, resume it first"}
 why_target_missing: {message: "node {node} not found: see kubectl get nodes"}
@@ -140,6 +147,8 @@ snapshot_thawing: {reason: SnapshotThawing, message: "the volume snapshots were 
 snapshot_waiting: {message: "{ready} of {all} volumes are ready{note}"}
 snapshot_ready: {reason: SnapshotReady, message: "all volumes are saved{note}"}
 snapshot_failed: {reason: SnapshotFailed, type: Warning, message: "{why}"}
+note_migrating: {message: "; waiting for migration {migration} to finish"}
+note_shutting_down: {message: "; waiting for the machine to shut down"}
 note_not_frozen: {message: "; the guest was not quiesced throughout, so the snapshot may be inconsistent"}
 why_no_volumes: {message: "machine {machine} has no volumes, and a snapshot does not include the local disk: to save that disk, use kaironctl state save, which stores the state on the same disk"}
 why_saved_before: {message: "VolumeSnapshot {name} already exists from an earlier snapshot: take a new snapshot with another name, or delete that VolumeSnapshot (its data is lost) and this MachineSnapshot to reuse the name"}
@@ -153,6 +162,7 @@ restore_failed: {reason: RestoreFailed, type: Warning, message: "{why}"}
 why_no_snapshot: {message: "MachineSnapshot {snapshot} not found"}
 why_snapshot_not_ready: {message: "MachineSnapshot {snapshot} is not ready"}
 why_saved_gone: {message: "VolumeSnapshot {name}, which held the snapshot's data, was deleted, so this snapshot cannot be restored; use or take another one"}
+why_source_lost: {message: "VolumeSnapshot {name} was deleted while PersistentVolumeClaim {claim} was being created from it, so that PVC may have no data: delete it, and restore another snapshot"}
 why_which_volume: {message: "MachineSnapshot {snapshot} has the volumes {volumes}: delete this MachineSnapshotRestore and create it again with one of them in spec.volumeName (kaironctl restore --volume)"}
 why_claim_exists: {message: "PersistentVolumeClaim {claim} already exists: create a new MachineSnapshotRestore with another spec.targetClaimName (kaironctl restore --target-claim)"}
 

@@ -3,6 +3,7 @@
 import asyncio
 import logging
 from dataclasses import replace
+from http import HTTPStatus
 
 from kairon.kinds import disks, files
 from kairon.kinds.machine import (
@@ -11,9 +12,11 @@ from kairon.kinds.machine import (
     copy_elsewhere,
     cpu_model,
     cpus,
+    has_guest,
     has_own_disk,
     machine_of,
     memory_mib,
+    ready_reason,
     refusal_of,
     runtime_name,
     wanted,
@@ -36,6 +39,7 @@ from kube32.client.finalizers import add_finalizer, remove_finalizer
 from kube32.client.objects import (
     Key,
     Obj,
+    annotation,
     condition,
     is_deleting,
     key_of,
@@ -64,6 +68,7 @@ _VM_FIELDS = (
     "appliedResourceLimits",
     "machineType",
     "accelerator",
+    "pendingChanges",
 )
 _RESTART_FIRST_S = 10.0
 _RESTART_MAX_S = 300.0
@@ -71,15 +76,21 @@ _RESTART_MAX_S = 300.0
 _TRY_AGAIN_S = 15.0
 # PVCs are polled: a watch would send every PVC of the cluster to every node.
 _EXPAND_S = 30.0
-Facts = tuple[str, str, str]
+Facts = tuple[str, str, str, int, int]
 
 
 def _ended(machine: Obj, record: Record) -> Record:
     """A machine that is off, with the reason if it has ended by itself. Whoever turned it off has no reason to tell."""
-    silent = record.status == "stopped" and status_of(machine).get("phase") == "Running"
+    silent = record.status == "stopped" and has_guest(machine)
     if record.error or not (silent or record.status == "failed"):
         return record
     return replace(record, error=words("ended_silently"))
+
+
+def _is_quiesced(machine: Obj) -> bool:
+    """Whether a snapshot holds the guest's file systems frozen. That lasts a minute at most."""
+    request = annotation(machine, NAMES.ann_quiesce_request)
+    return request is not None and request == annotation(machine, NAMES.ann_quiesce_status)
 
 
 class Machines:
@@ -144,7 +155,10 @@ class Machines:
                     _LOG.warning("%s", error)
 
     def _compare(self, records: list[Record]) -> None:
-        seen = {record.name: (record.status, record.guest_ip, record.error) for record in records}
+        seen = {
+            record.name: (record.state, record.guest_ip, record.error, record.vcpus, record.memory_mib)
+            for record in records
+        }
         for key, machine in self._context.machines.items.items():
             name = runtime_name(machine)
             if seen.get(name) != self._seen.get(name):
@@ -167,8 +181,11 @@ class Machines:
         if (migration := self._holder(machine)) is not None:
             if is_deleting(machine):
                 await self._say_held(machine, migration)
-            elif address_of(machine):
+                return
+            if address_of(machine):
                 await network.enforce(context, machine, await context.runtime.find(runtime_name(machine)))
+            if phase_of(migration).cancellable:
+                await self._say_stalled(machine)
             return
         if is_deleting(machine):
             await self._remove(machine)
@@ -181,7 +198,9 @@ class Machines:
             await self._fail(machine, "Error", error)
         except RuntimeFault as error:
             await self._fail(machine, "Error", error)
-            raise NotYet(str(error)) from None
+            if error.status != HTTPStatus.INSUFFICIENT_STORAGE:
+                raise NotYet(str(error)) from None
+            self._queue.add_after(key, _LOOK_S)  # space may be freed at any time, so there is no backoff
         except ApiError as error:
             if error.is_outdated:
                 raise NotYet("the machine was modified concurrently") from None
@@ -203,6 +222,15 @@ class Machines:
         status = {**status_of(machine), "message": words("ready_held", migration=name_of(migration))}
         await self._context.written_machines.change_status(machine, status)
 
+    async def _say_stalled(self, machine: Obj) -> None:
+        """Reports a stall during a migration's transfer, while the status is otherwise left alone."""
+        name = runtime_name(machine)
+        if name not in self._seen or self._seen[name][0] != "stalled":
+            return
+        if (record := await self._context.runtime.find(name)).state == "stalled":
+            text = words("ready_stalled", node=self._context.node, error=record.stall)
+            await self._tell(machine, replace(record, error=record.stall), "Blocked", "Stalled", text)
+
     async def _say_elsewhere(self, machine: Obj, other: str) -> None:
         """Says that the machine waits for the node that had it. Whose the last copy is stays in the status."""
         name = "ready_disk_elsewhere" if has_own_disk(machine) else "ready_elsewhere"
@@ -215,8 +243,8 @@ class Machines:
 
     async def _remove(self, machine: Obj) -> None:
         record = await self._context.runtime.find(runtime_name(machine))
-        if record.id:
-            await self._context.runtime.delete(record)
+        if record.id and (forced := (await self._context.runtime.delete(record)).forced_off):
+            self._context.events.record(machine, TEXTS["ready_forced_off"], error=forced)
         await self._csi.release(runtime_name(machine))
         await remove_finalizer(self._context.written_machines, machine, NAMES.finalizer_runtime)
         self._failures.pop(uid_of(machine), None)
@@ -227,7 +255,11 @@ class Machines:
         if power in _ON:
             record = await network.enforce(self._context, machine, record)
         expansion = await self._expand_volumes(machine, record) if power != "Stopped" else ""
-        while (todo := action(power, record.status)).call:
+        while (todo := action(power, record.state)).call:
+            if todo.call in ("stop", "delete") and record.status == "running" and _is_quiesced(machine):
+                status = {**status_of(machine), "message": words("waits_for_thaw")}
+                await self._context.written_machines.change_status(machine, status)
+                return
             if todo.call == "create" and adopts_only(machine):
                 text = words("ready_incoming_missing", node=self._context.node)
                 await self._tell(machine, record, "Blocked", "IncomingRuntimeMissing", text)
@@ -248,14 +280,25 @@ class Machines:
         status = dict(status_of(machine))
         notes = changed_since(machine, record.request, record.cpu_model) if record.id else []
         failures = [expansion] if expansion else []
-        if record.status == "running":
+        if record.state == "running":
             status |= await self._adjust(machine, record, notes, failures)
+        status["pendingChanges"] = notes or None
         pending = [words("fixed_after_creation", fields=", ".join(notes))] if notes else []
         note = "; ".join(pending + failures)
         if record.request.get("volumes"):
             self._queue.add_after(key_of(machine), _EXPAND_S)
-        text = words(ready_text(todo.reason), node=self._context.node, error=record.error)
-        await self._tell(machine, record, todo.phase, todo.reason, text, status, note)
+        reason, record = todo.reason, replace(record, error=record.stall or record.error)
+        if reason == "StartFirst" and has_guest(machine):
+            self._context.events.record(machine, TEXTS["ready_runtime_failed"], error=words("ended_silently"))
+        if record.forced_off and reason in ("Halted", "PoweredOff"):
+            reason, record = "ForcedOff", replace(record, error=record.forced_off)
+        text = words(ready_text(reason), node=self._context.node, error=record.error)
+        if reason == "PoweredOff" and ready_reason(machine) == "ForcedOff":
+            # The runtime has forgotten a deleted VM, so only the status still has the cause.
+            reason, text = "ForcedOff", (condition(machine, "Ready") or {})["message"]
+        if reason in ("Stalled", "ForcedOff") and note:
+            note = f"{text}; {note}"
+        await self._tell(machine, record, todo.phase, reason, text, status, note)
 
     async def _expand_volumes(self, machine: Obj, record: Record) -> str:
         """Returns the reason if that fails, which must not prevent a change of the power state."""
@@ -363,7 +406,7 @@ class Machines:
 
     async def _say_why(self, machine: Obj, error: Exception) -> None:
         """Else only the node's log would say why a machine does not start. One that runs is not touched by that."""
-        if status_of(machine).get("phase") not in _ON:
+        if not has_guest(machine):
             await self._fail(machine, "Pending", Impossible(files.why(error)))
 
     async def _tell(

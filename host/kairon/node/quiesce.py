@@ -33,7 +33,9 @@ class Quiesce:
         await self._queue.run(self.reconcile)
 
     def _on_change(self, kind: str, machine: Obj, old: Obj | None) -> None:
-        if annotation(machine, NAMES.ann_quiesce_request) or annotation(machine, NAMES.ann_quiesce_status):
+        if kind == "DELETED":  # or migrated away: its deadline must not apply if it returns
+            self._until.pop(key_of(machine), None)
+        elif annotation(machine, NAMES.ann_quiesce_request) or annotation(machine, NAMES.ann_quiesce_status):
             self._queue.add(key_of(machine))
 
     async def reconcile(self, key: Key) -> None:

@@ -50,6 +50,13 @@ class Record:
     accelerator: str = ""
     tap_name: str = ""
     cpu_model: str = ""
+    stall: str = ""
+    forced_off: str = ""
+
+    @property
+    def state(self) -> str:
+        """The key in power.yaml. A stalled guest runs for a moment at each retry."""
+        return "stalled" if self.stall and self.status in ("running", "paused") else self.status
 
     @classmethod
     def of(cls, body: Obj) -> "Record":
@@ -63,6 +70,8 @@ class Record:
         return cls(
             **words,
             request=request,
+            stall=str(body.get("stall") or ""),
+            forced_off=str(body.get("forced_off") or ""),
             tap_name=str(body.get("tap_name") or ""),
             held=bool(body.get("migration")),
             session=str(arrived.get("session") or ""),
@@ -166,8 +175,11 @@ class Runtime:
         query = {"session": session} if session else {}
         if force or session:
             query["timeout_seconds"] = "0"
+        else:
+            query["report"] = "1"
         try:
-            await self._call("DELETE", f"/v1/vms/{record.id}", None, **query)
+            answer = await self._call("DELETE", f"/v1/vms/{record.id}", None, **query) or {}
+            return Record(forced_off=str(answer.get("forced_off") or ""))
         except RuntimeFault as fault:
             if fault.status != HTTPStatus.NOT_FOUND:
                 raise

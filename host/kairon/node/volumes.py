@@ -81,6 +81,9 @@ class Volumes:
         if made_by is None and not (path and path.exists()):
             if spec_of(claim).get("volumeName"):
                 return await self._bound.disk(machine, claim)
+            saved = self._folder and disks.restored_from(self._folder, claim)
+            if annotation(claim, NAMES.ann_restore) and not (saved and saved.exists()):
+                await self._source(claim)  # a CSI driver would find its source by name
             await self._bound.await_provisioning(claim)
             if driver := annotation(claim, _PROVISIONER):
                 raise Impossible(words("claim_provisioned", name=name, driver=driver))
@@ -105,15 +108,23 @@ class Volumes:
             return
         if kind != VOLUME_SNAPSHOT.kind:
             raise Impossible(words("claim_source", kind=kind, name=name))
+        saved = disks.restored_from(self._folder, claim)
+        if saved is None or not saved.exists():
+            snapshot = await self._source(claim)
+            if snapshot is None:
+                raise Impossible(words("claim_source", kind=kind, name=name))
+            if not status_of(snapshot).get("readyToUse"):
+                raise NotYet(f"waiting for VolumeSnapshot {name}, which is not ready")
+            saved = disks.snapshot_of(self._folder, snapshot)
         try:
-            snapshot = await self._client.get(VOLUME_SNAPSHOT, name, namespace_of(claim))
-        except ApiError as error:
-            if error.is_not_found:
-                raise Impossible(words("claim_source", kind=kind, name=name)) from None
-            raise
-        if not status_of(snapshot).get("readyToUse"):
-            raise NotYet(f"waiting for VolumeSnapshot {name}, which is not ready")
-        try:
-            await asyncio.to_thread(disks.copy, disks.snapshot_of(self._folder, snapshot), path)
+            await asyncio.to_thread(disks.copy, saved, path)
         except BlockingIOError:
             raise NotYet(f"the disk of PVC {name_of(claim)} is being copied for another machine") from None
+
+    async def _source(self, claim: Obj) -> Obj | None:
+        """Returns the VolumeSnapshot that a claim names. Raises Impossible if another one has taken its name."""
+        name = disks.source_of(claim)[1]
+        snapshot = await self._client.find(VOLUME_SNAPSHOT, name, namespace_of(claim))
+        if snapshot is not None and not disks.is_made_from(claim, snapshot):
+            raise Impossible(words("claim_source_gone", name=name, claim=name_of(claim)))
+        return snapshot

@@ -32,7 +32,7 @@ class Groups:
 
     def _join(self, identity: str, pid: int) -> Path:
         """The machine's group, with its process in it. Raises NotOffered."""
-        if self.root is None:
+        if self.root is None or not self.root.parent.exists():
             raise NotOffered("this host does not have cgroup v2, which resource limits and freezing require")
         group = self.root / identity
         try:
@@ -42,7 +42,7 @@ class Groups:
         except OSError as error:
             raise NotOffered(
                 f"kairon-runtime cannot use cgroup {group}: {error.strerror}; "
-                "it needs write access, which usually means running it as root"
+                "it needs write access: start it with kairon-runtime.service, or as root"
             ) from None
         return group
 

@@ -12,10 +12,11 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
+from weakref import WeakSet
 
 from kairon.runtime.errors import BadRequest, NoRoom, NotOffered, Unheard, VmmFault
 from kairon.runtime.records import Disk, Machine, Options
-from kairon.runtime.vmm import Changed, Guest, Progress, Template
+from kairon.runtime.vmm import DISK_FULL, Changed, Guest, Progress, Template
 
 _FILE = "fake.json"
 _TICKS_A_SECOND = 100
@@ -29,6 +30,7 @@ FAULTS = {
     "transfer stalls": "a transfer stalls until it is cancelled",
     "not loaded": "a transfer completes on the source, but the target never loads the guest",
     "commit fails": "resuming an incoming guest fails with 502",
+    "stalls": "a guest stalls on a full disk, until this fault is set to 0 times",
     "dies": "a running machine exits at its next state change",
 }
 
@@ -38,12 +40,19 @@ class Faults:
 
     def __init__(self) -> None:
         self._left: Counter[str] = Counter()
+        self.guests: WeakSet[FakeGuest] = WeakSet()
 
     def ask(self, name: str, times: int) -> None:
         """Raises BadRequest for a fault that nobody knows."""
         if name not in FAULTS:
             raise BadRequest(f'unknown fault "{name}"; the faults are {", ".join(sorted(FAULTS))}')
         self._left[name] = times
+        for guest in list(self.guests):
+            guest.check_disk()
+
+    def holds(self, name: str) -> bool:
+        """Whether a lasting fault is set."""
+        return self._left[name] > 0
 
     def now(self, name: str) -> bool:
         """Whether it shall go wrong this time."""
@@ -63,6 +72,17 @@ class FakeGuest:
         self.progress: Progress | None = None
         self.server: asyncio.Server | None = None
         self._transfer: asyncio.Task[None] | None = None
+        faults.guests.add(self)
+
+    @property
+    def stall(self) -> str:
+        """As in the file."""
+        return str(self.state.get("stall", ""))
+
+    def check_disk(self) -> None:
+        """A running guest writes all the time, so it stalls as soon as the disk is full."""
+        if self.status == "running" and self.faults.holds("stalls"):
+            self.become("running")
 
     @property
     def status(self) -> str:
@@ -88,6 +108,10 @@ class FakeGuest:
         """Changes the state, for good, and tells."""
         if status == "running" and self.faults.now("dies"):
             status, self.error = "failed", "the guest crashed (injected fault)"
+        if status == "running" and self.faults.holds("stalls"):
+            status, self.state["stall"] = "paused", DISK_FULL
+        elif status != "paused":
+            self.state["stall"] = ""
         self.state["count"] = self.count
         self.state["since"] = time.time() if status == "running" else 0
         self.state["status"] = status
@@ -101,11 +125,16 @@ class FakeGuest:
     async def resume(self) -> None:
         self.become("running")
 
-    async def stop(self, patience_s: float) -> None:
+    async def retry(self) -> None:
+        self.become("running")
+
+    async def stop(self, patience_s: float) -> str:
+        forced = DISK_FULL if patience_s and self.faults.holds("stalls") else ""
         await self._end_transfer()
         if self.server is not None:
             self.server.close()
         self.become("stopped")
+        return forced
 
     async def save(self, tag: str) -> None:
         self.state["saved"][tag] = self.count
@@ -183,7 +212,7 @@ class FakeGuest:
             reader, writer = await asyncio.open_connection(url.hostname, url.port)
             self.state["sent"] = True
             self.become("paused")
-            kept = {key: self.state[key] for key in ("count", "saved")}
+            kept = {key: self.state[key] for key in ("count", "saved", "frozen") if key in self.state}
             writer.write(json.dumps(kept).encode() + b"\n")
             await reader.readline()
             writer.close()
@@ -231,6 +260,7 @@ class FakeGuest:
         writer.close()
 
     async def disconnect(self) -> None:
+        self.faults.guests.discard(self)
         if self._transfer is not None:
             self._transfer.cancel()
         if self.server is not None:

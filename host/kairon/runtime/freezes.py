@@ -29,12 +29,18 @@ class Freezes:
             if held.record.files_frozen:
                 self._guard(held, LONGEST_S)
 
+    def arrived(self, held: Held) -> None:
+        """Thaws a guest that was migrated here while frozen, as soon as it runs."""
+        if held.record.files_frozen:
+            self._guard(held, 0)
+
     async def freeze(self, held: Held) -> int:
         """Holds back all writes to file systems; how many there are."""
-        guest, before = held.live, held.record.files_frozen
-        self._guard(held, LONGEST_S)
-        held.record.files_frozen = True
-        held.write()
+        async with self._machines.changing(held):
+            guest, before = held.live, held.record.files_frozen
+            self._guard(held, LONGEST_S)
+            held.record.files_frozen = True
+            held.write()
         try:
             return await agent.freeze(guest)
         except Unheard:

@@ -20,10 +20,14 @@ class Held:
     lock: asyncio.Lock = field(default_factory=asyncio.Lock)
     changed: asyncio.Event = field(default_factory=asyncio.Event)
     gone: bool = False
+    # Between the two processes of a state restore, which must not look like a crash.
+    restoring: bool = False
 
     @property
     def status(self) -> str:
         """creating, running, paused, stopped, failed or receiving."""
+        if self.restoring:
+            return "creating"
         if self.guest is not None:
             return self.guest.status
         if self.record.wanted == "creating":
@@ -51,6 +55,9 @@ class Held:
         """The record as the API shows it."""
         record, guest = self.record, self.guest
         own = {disk.kind: disk.path for disk in reversed(record.hardware.disks)}
+        request = records.as_json(record.request)
+        for volume in request["volumes"]:
+            volume.get("chap", {}).pop("password", None)
         return {
             "id": record.id,
             "name": record.request.name,
@@ -65,6 +72,8 @@ class Held:
             "guest_ip": record.guest_ip if guest else None,
             "tap_name": record.tap_name or None,
             "error": (guest.error if guest else "") or record.error or None,
+            "stall": (guest.stall if guest and record.wanted == "running" else "") or None,
+            "forced_off": record.forced_off or None,
             "created_at": record.created_at,
             "network_quiesced": record.network_quiesced,
             "migration": {"session": record.hold.session, "role": record.hold.role} if record.hold else None,
@@ -73,7 +82,7 @@ class Held:
             else None,
             "hardware": records.as_json(record.hardware),
             "request": {
-                **records.as_json(record.request),
+                **request,
                 "network": {**records.as_json(record.request.network), "mac": record.hardware.mac},
             },
         }

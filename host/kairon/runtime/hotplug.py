@@ -2,6 +2,8 @@
 
 import asyncio
 import os
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
 from pathlib import Path
 
 from kairon.runtime.errors import Conflict, NotFound, disk_faults
@@ -39,6 +41,28 @@ async def add_memory(held: Held, more: int) -> int:
     hardware.plugged_memory_mib.append(more)
     held.write()
     return now + more
+
+
+@asynccontextmanager
+async def as_saved(held: Held, tag: str) -> AsyncIterator[None]:
+    """Wraps the start from a saved state, whose guest knows only the hardware that it had then.
+
+    Later additions are left out of the start and hot-plugged again, so that the guest is notified of them.
+    """
+    hardware, saved = held.record.hardware, held.record.saved_hardware.get(tag)
+    vcpus, dimms = hardware.plugged_vcpus, hardware.plugged_memory_mib
+    if saved is not None:
+        hardware.plugged_vcpus, hardware.plugged_memory_mib = saved.vcpus, dimms[: saved.dimms]
+    try:
+        yield
+    except BaseException:
+        if held.guest is None:
+            hardware.plugged_vcpus, hardware.plugged_memory_mib = vcpus, dimms
+        raise
+    if vcpus > hardware.plugged_vcpus:
+        await add_vcpus(held, vcpus - hardware.plugged_vcpus)
+    for mib in dimms[len(hardware.plugged_memory_mib) :]:
+        await add_memory(held, mib)
 
 
 async def expand_volume(held: Held, name: str, size: int) -> None:

@@ -19,6 +19,7 @@ from kairon.runtime.errors import disk_faults as disk_faults
 from kairon.runtime.held import Held as Held
 from kairon.runtime.network.taps import Taps
 from kairon.runtime.request import Limits, VmRequest
+from kairon.runtime.stalls import Stalls
 from kairon.runtime.vmm import Template, Vmm
 
 _LOG = logging.getLogger(__name__)
@@ -46,6 +47,7 @@ class Machines:
         self._making = asyncio.Lock()
         self._timers: dict[str, asyncio.TimerHandle] = {}
         self._tasks: set[asyncio.Task[None]] = set()
+        self._stalls = Stalls(self.changing)
 
     async def open(self) -> None:
         """Finds the machines of a former daemon, with those that still run."""
@@ -74,6 +76,7 @@ class Machines:
             held.record.wanted = "running"
         _LOG.info("machine %s is %s", held.record.request.name, held.status)
         self._know(held)
+        self._stalls.watch(held)
         await self._attach(held)
 
     async def _attach(self, held: Held) -> None:
@@ -86,6 +89,7 @@ class Machines:
     async def close(self) -> None:
         """Lets go of all machines; they run on."""
         await self.taps.close()
+        self._stalls.close()
         for timer in self._timers.values():
             timer.cancel()
         for held in self._held.values():
@@ -211,9 +215,20 @@ class Machines:
                 raise NotFound(
                     f"machine {held.record.request.name} has no saved state {tag}: see kaironctl state list"
                 )
-            await self._start(held, tag)
+            async with hotplug.as_saved(held, tag):
+                await self._start(held, tag)
             if tag:
                 self._spawn(_set_clock, held)
+
+    async def save(self, held: Held, tag: str) -> None:
+        """Saves the VM's state, and records which hot-plugged hardware it contains."""
+        async with self.changing(held):
+            await held.live.save(tag)
+            hardware = held.record.hardware
+            held.record.saved_hardware[tag] = records.Plugged(
+                vcpus=hardware.plugged_vcpus, dimms=len(hardware.plugged_memory_mib)
+            )
+            held.write()
 
     async def restore(self, held: Held, tag: str) -> None:
         """Returns a machine to a saved state. It is one change, so nobody can boot it between stop and start."""
@@ -222,8 +237,14 @@ class Machines:
                 raise NotFound(
                     f"machine {held.record.request.name} has no saved state {tag}: see kaironctl state list"
                 )
-            await self._stop(held, 0)
-            await self._start(held, tag)
+            held.restoring = True
+            try:
+                await self._stop(held, 0)
+                async with hotplug.as_saved(held, tag):
+                    await self._start(held, tag)
+            finally:
+                held.restoring = False
+                self.taps.changed()
             self._spawn(_set_clock, held)
 
     async def _thaw(self, held: Held) -> None:
@@ -239,7 +260,8 @@ class Machines:
         else:
             with disk_faults(held.folder):
                 guest = await self.vmm.clone(held.record, held.folder, lambda: self._changed(held), template)
-        held.guest, held.record.error = guest, ""
+        held.guest, held.record.error, held.record.forced_off = guest, "", ""
+        self._stalls.watch(held)
         held.record.pid, held.record.started, held.record.wanted = guest.pid, guest.started, "running"
         held.write()
         self._restrict(held)
@@ -265,10 +287,16 @@ class Machines:
             await self._stop(held, patience_s)
 
     async def _stop(self, held: Held, patience_s: float) -> None:
-        held.record.wanted = "stopped"
-        held.write()
-        if held.guest is not None:
-            await held.guest.stop(patience_s)
+        before, held.record.wanted = held.record.wanted, "stopped"
+        try:
+            held.write()
+        except RuntimeFault:
+            held.record.wanted = before
+            raise
+        if held.guest is not None and (forced := await held.guest.stop(patience_s)):
+            held.record.forced_off = forced
+            with suppress(RuntimeFault):  # the caller still learns of it
+                held.write()
         held.guest, held.record.error = None, ""
         held.tell()
 
@@ -302,10 +330,11 @@ class Machines:
         async with self.changing(held):
             await hotplug.expand_volume(held, name, size)
 
-    async def delete(self, identity: str, session: str = "", shutdown_s: float = _SHUTDOWN_S) -> None:
+    async def delete(self, identity: str, session: str = "", shutdown_s: float = _SHUTDOWN_S) -> str:
         """Removes process, record and what lies in its folder. `session`: the migration that has it and is done.
 
         Volumes outlive the machine, so a guest that has any gets `shutdown_s` to shut down first.
+        Returns why it had to be forced off, if so.
         """
         held = self.get(identity)
         await self._thaw(held)
@@ -314,10 +343,11 @@ class Machines:
                 self._refuse(held)
             owns_volumes = held.record.hold is None and bool(held.record.request.volumes)
             await self._forget(held, shutdown_s if owns_volumes else 0)
+        return held.record.forced_off if owns_volumes else ""
 
     async def _forget(self, held: Held, shutdown_s: float = 0) -> None:
         if held.guest is not None:
-            await held.guest.stop(shutdown_s)
+            held.record.forced_off = await held.guest.stop(shutdown_s)
         held.guest, held.gone = None, True
         await self.taps.detach(held.record)
         if held.record.hold is not None:
@@ -342,11 +372,13 @@ class Machines:
                 raise NotFound(f"machine {held.record.request.name} was deleted")
             if held.record.hold is not None:
                 self._refuse(held)
-            if held.guest is not None and self._groups.frozen(held.record.id):
-                raise Conflict(
-                    f"machine {held.record.request.name} is frozen; thaw it first with kaironctl thaw"
-                )
+            self.refuse_if_frozen(held)
             yield
+
+    def refuse_if_frozen(self, held: Held) -> None:
+        """Raises Conflict while the cgroup freezer holds the process, which cannot answer then."""
+        if held.guest is not None and self._groups.frozen(held.record.id):
+            raise Conflict(f"machine {held.record.request.name} is frozen; thaw it first with kaironctl thaw")
 
     def _refuse(self, held: Held) -> None:
         hold = held.record.hold
@@ -364,6 +396,7 @@ class Machines:
     def _changed(self, held: Held) -> None:
         """The guest's state is new: perhaps it has ended."""
         self.taps.changed()
+        self._stalls.watch(held)
         guest = held.guest
         if guest is not None and guest.status in ("stopped", "failed") and held.record.hold is None:
             held.guest, held.record.error = None, guest.error

@@ -44,17 +44,18 @@ class Daemon:
     _runners: list[web.AppRunner] | None = None
     _trimmer: asyncio.Task[None] | None = None
     uplink: Uplink | None = None
+    cgroup_parent: Path | None = None
 
     async def start(self) -> None:
         """Listens once all machines are known."""
         self.root.mkdir(parents=True, exist_ok=True, mode=0o700)
-        groups = cgroups.Groups(cgroups.mount())
+        groups = cgroups.Groups(self.cgroup_parent or cgroups.mount())
         self.machines = Machines(self.root.resolve(), self.vmm, groups, Taps(self.uplink))
         await self.machines.open()
         self._trimmer = asyncio.get_running_loop().create_task(self.machines.trim_logs())
         self._freezes = Freezes(self.machines)
         self._freezes.go_on()
-        migrations = Migrations(self.machines)
+        migrations = Migrations(self.machines, self._freezes)
         await migrations.go_on()
         host, _, port = self.listen.rpartition(":")
         runner = await self._serve(routes.application(self.machines, groups, self._freezes, self.token))
@@ -163,6 +164,11 @@ class Daemon:
     "--tap-dns", multiple=True, metavar="ADDRESS", help="DNS server for guests in tap mode; repeatable."
 )
 @click.option(
+    "--cgroup-parent",
+    type=click.Path(path_type=Path),
+    help="cgroup v2 directory below which each machine gets the cgroup kairon/ID.  [default: the root cgroup]",
+)
+@click.option(
     "--ready-file",
     type=click.Path(path_type=Path),
     help="Write the HTTP API's port to this file when the daemon is listening.",
@@ -185,6 +191,7 @@ def main(
     tap_network: str = "",
     tap_uplink: str = "",
     tap_dns: Sequence[str] = (),
+    cgroup_parent: Path | None = None,
 ) -> None:
     """Manage a node's QEMU processes.
 
@@ -209,6 +216,12 @@ def main(
     daemon = Daemon(
         root, Fake() if vmm == "fake" else Qemu(host), listen, adapter_socket, token, uplink=uplink
     )
+    daemon.cgroup_parent = cgroup_parent
+    if cgroup_parent and not (cgroup_parent / "cgroup.controllers").exists():
+        _LOG.warning(
+            "--cgroup-parent %s is not a cgroup v2 directory: limits, pressure and freeze are unavailable",
+            cgroup_parent,
+        )
     try:
         asyncio.run(_run(daemon, ready_file))
     except (RuntimeFault, OSError, ValueError) as error:

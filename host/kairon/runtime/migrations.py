@@ -15,6 +15,7 @@ from kairon.kinds import files
 from kairon.kinds.naming import runtime_name
 from kairon.runtime import records
 from kairon.runtime.errors import BadRequest, Conflict, NotFound, NotOffered, RuntimeFault, Unprocessable
+from kairon.runtime.freezes import Freezes
 from kairon.runtime.machines import Held, Machines
 from kairon.runtime.network import flows as connections
 from kairon.runtime.records import Hold, Options
@@ -44,6 +45,7 @@ class Offer(Strict):
     created_at: str = ""
     proofs: dict[str, Proof] = Field(default_factory=dict)
     flows: list[connections.Flow] = Field(default_factory=list)
+    files_frozen: bool = False
 
 
 class Session(BaseModel):
@@ -87,8 +89,9 @@ class Abort(Strict):
 class Migrations:
     """The adapter. Everything may be asked twice."""
 
-    def __init__(self, machines: Machines) -> None:
+    def __init__(self, machines: Machines, freezes: Freezes | None = None) -> None:
         self._machines = machines
+        self._freezes = freezes or Freezes(machines)
 
     def _held(self, session: str, role: str) -> Held | None:
         for held in self._machines:
@@ -128,6 +131,7 @@ class Migrations:
         await asyncio.to_thread(_check_proofs, offer)
         record = records.new(offer.request, self._machines.vmm.backend)
         record.hardware, record.wanted = offer.hardware, offer.wanted
+        record.files_frozen = offer.files_frozen
         record.created_at = offer.created_at or record.created_at
         record.hold = Hold(
             session=session.id,
@@ -169,6 +173,7 @@ class Migrations:
             except RuntimeFault:
                 held.record.hold, held.record.arrived = before  # so that a retry writes it
                 raise
+            self._freezes.arrived(held)
             held.tell()
 
     def _arrived(self, session: str) -> Held | None:
@@ -225,6 +230,7 @@ class Migrations:
             hardware=record.hardware,
             created_at=record.created_at,
             proofs=proofs,
+            files_frozen=record.files_frozen,
         )
         # Older runtimes refuse unknown fields. The CPU model is part of the hardware.
         unused = {"uuid", "agent", "sandbox"} - record.request.model_dump(exclude_defaults=True).keys()
@@ -232,11 +238,12 @@ class Migrations:
             at: {"claim", "driver"} for at, volume in enumerate(record.request.volumes) if not volume.driver
         }
         excluded: dict[str, Any] = {**dict.fromkeys(unused, True), "cpu_model": True, "volumes": plain}
+        thawed: dict[str, Any] = {} if offer.files_frozen else {"files_frozen": True}
         if tap := record.request.network.tap:
             offer.flows = await connections.tracked(tap.address)
-            return offer.model_dump(mode="json", exclude={"request": excluded})
+            return offer.model_dump(mode="json", exclude={"request": excluded, **thawed})
         return offer.model_dump(
-            mode="json", exclude={"request": excluded | {"network": {"tap"}}, "flows": True}
+            mode="json", exclude={"request": excluded | {"network": {"tap"}}, "flows": True, **thawed}
         )
 
     async def start(self, order: Start) -> dict[str, Any]:
@@ -261,6 +268,12 @@ class Migrations:
                     f"machine {session.name} cannot migrate while it is {held.status}; "
                     "retry when it is running"
                 )
+            self._machines.refuse_if_frozen(held)
+            if record.files_frozen and not (session.hardware and session.hardware.files_frozen):
+                raise Conflict(
+                    f"the file systems of machine {session.name} were frozen after the migration was prepared; "
+                    "retry when the snapshot has finished"
+                )
             record.hold = Hold(
                 session=session.id,
                 role="source",
@@ -269,7 +282,11 @@ class Migrations:
                 endpoint=order.endpoint,
                 options=order.options,
             )
-            held.write()
+            try:
+                held.write()
+            except RuntimeFault:
+                record.hold = None
+                raise
             try:
                 if held.guest is None:
                     await self._machines.lay_open(held)

@@ -87,6 +87,7 @@ class Operations:
                     f"machine {held.record.request.name} has no saved state {tag}: see kaironctl state list"
                 )
             await held.live.delete_snapshot(tag)
+            held.record.saved_hardware.pop(tag, None)
         return web.json_response(held.answer())
 
     async def _pressure(self, request: web.Request) -> web.Response:
@@ -94,7 +95,7 @@ class Operations:
         if not (pressure := self._groups.stats(held.record.id, held.live.pid)["pressure"]):
             raise NotOffered(
                 "pressure statistics require a kernel with PSI and write access to cgroup v2: "
-                "run kairon-runtime as root, then halt and start the machine"
+                "start kairon-runtime with its systemd unit or as root, then halt and start the machine"
             )
         return web.json_response(pressure)
 

@@ -53,6 +53,13 @@ class Hardware(Strict):
     disks: list[Disk] = Field(default_factory=list)
 
 
+class Plugged(Strict):
+    """The hot-plugged hardware that a saved state contains."""
+
+    vcpus: int
+    dimms: int
+
+
 class Options(Strict):
     """How a guest is sent."""
 
@@ -102,6 +109,10 @@ class Machine(BaseModel):
     arrived: Hold | None = None
     # A pool member or the guest of a template build. It does not outlive the daemon.
     unclaimed: bool = False
+    # Why the last stop had to cut the guest's power.
+    forced_off: str = ""
+    # By tag. States that an older release saved have no entry.
+    saved_hardware: dict[str, Plugged] = Field(default_factory=dict)
 
     @property
     def tap_name(self) -> str:

@@ -3,7 +3,16 @@
 from ipaddress import IPv4Address
 from typing import Annotated, Any, Literal, TypeVar
 
-from pydantic import AfterValidator, BaseModel, ConfigDict, Field, ValidationError, model_validator
+from pydantic import (
+    AfterValidator,
+    BaseModel,
+    ConfigDict,
+    Field,
+    SerializerFunctionWrapHandler,
+    ValidationError,
+    model_serializer,
+    model_validator,
+)
 
 from kairon.kinds.network_values import canonical_cidr, canonical_ports
 from kairon.runtime.errors import BadRequest
@@ -99,6 +108,13 @@ class Agent(Strict):
     enabled: bool = False
 
 
+class Chap(Strict):
+    """The login to an iSCSI target."""
+
+    user: Annotated[str, Field(min_length=1)]
+    password: Annotated[str, Field(min_length=1, repr=False)]
+
+
 class Volume(Strict):
     """A disk that lies elsewhere and outlives the machine. Its format is never guessed: a guest can write what looks
     like another one.
@@ -110,6 +126,18 @@ class Volume(Strict):
     # Stored for the agent: the PVC and the driver of a PersistentVolume.
     claim: str = ""
     driver: str = ""
+    chap: Chap | None = None
+
+    @model_validator(mode="after")
+    def _fits(self) -> "Volume":
+        if self.chap is not None and not self.path.startswith("iscsi://"):
+            raise ValueError("chap requires an iscsi:// path")
+        return self
+
+    @model_serializer(mode="wrap")
+    def _without_unused(self, serialize: SerializerFunctionWrapHandler) -> dict[str, Any]:
+        """Older runtimes refuse unknown fields, in a migration and in vm.json."""
+        return {name: value for name, value in serialize(self).items() if value is not None}
 
 
 class Limits(Strict):

@@ -203,10 +203,10 @@ class Routes:
 
     async def delete(self, request: web.Request) -> web.Response:
         session = request.query.get("session", "")
-        await whole(
+        forced = await whole(
             self.machines.delete(request.match_info["id"], session, number(request, "timeout_seconds", 30))
         )
-        return _done()
+        return web.json_response({"forced_off": forced or None}) if "report" in request.query else _done()
 
     def _verb(self, act: Callable[[Held, web.Request], Coroutine[Any, Any, None]]) -> Handler:
         async def handle(request: web.Request) -> web.Response:
@@ -230,8 +230,7 @@ class Routes:
 
     async def snapshot(self, request: web.Request) -> web.Response:
         held, tag = self._held(request), read(Tag, await body(request)).tag
-        async with self.machines.changing(held):
-            await held.live.save(tag)
+        await whole(self.machines.save(held, tag))
         return web.json_response(held.answer())
 
     async def start_from_snapshot(self, request: web.Request) -> web.Response:
@@ -242,6 +241,7 @@ class Routes:
     async def snapshots(self, request: web.Request) -> web.Response:
         held = self._held(request)
         async with held.lock:
+            self.machines.refuse_if_frozen(held)
             if held.guest is not None:
                 tags = await held.guest.snapshots()
             else:

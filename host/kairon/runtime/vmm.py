@@ -10,6 +10,7 @@ from kairon.runtime.records import Disk, Machine, Options
 
 Changed = Callable[[], None]
 ENDED = ("completed", "failed", "cancelled")
+DISK_FULL = "the host's disk is full"
 
 
 @dataclass(slots=True)
@@ -63,6 +64,10 @@ class Guest(Channel, Protocol):
         """Why it failed."""
 
     @property
+    def stall(self) -> str:
+        """Why it stopped although nobody paused it. It stays set until `retry` finds that the guest kept running."""
+
+    @property
     def progress(self) -> Progress | None:
         """Of the transfer away from here."""
 
@@ -77,8 +82,14 @@ class Guest(Channel, Protocol):
 
     async def resume(self) -> None: ...
 
-    async def stop(self, patience_s: float) -> None:
-        """Asks the guest to shut down, ends the process after `patience_s`, returns when it is gone."""
+    async def retry(self) -> None:
+        """Resumes a stalled guest, or clears `stall` if the last attempt succeeded."""
+
+    async def stop(self, patience_s: float) -> str:
+        """Asks the guest to shut down, ends the process after `patience_s`, returns when it is gone.
+
+        Returns why the guest had to be forced off: "" if it shut down, or if `patience_s` is 0.
+        """
 
     async def save(self, tag: str) -> None:
         """Keeps memory, processors, devices and disks under a name. The guest goes on as it was."""

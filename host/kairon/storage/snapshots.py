@@ -15,7 +15,6 @@ from kube32.client.objects import (
     annotation,
     is_deleting,
     key_of,
-    name_of,
     namespace_of,
     now_rfc3339,
     spec_of,
@@ -72,7 +71,7 @@ class Storage:
         try:
             for claim in (await self._client.list("PersistentVolumeClaim", namespace_of(snapshot))).items:
                 is_new = annotation(claim, NAMES.ann_disk_made_by) is None and not is_deleting(claim)
-                if is_new and disks.source_of(claim) == (VOLUME_SNAPSHOT.kind, name_of(snapshot)):
+                if is_new and disks.is_made_from(claim, snapshot):
                     await self._fill(claim, saved)
         except (ApiError, OSError) as error:
             _LOG.error(

@@ -80,3 +80,15 @@ async def test_an_older_runtime_is_not_sent_a_field_that_it_refuses(world):
     await world.reach("web", "Running")
     assert await restart(world) == "qemu64"
     assert "cpu_model" not in world.runtimes["a"].vms[VM]["request"]
+
+
+async def test_an_edited_model_is_applied_only_by_an_explicit_cold_migration(world):
+    await start(world, a=WithModels("x86-64-v3", "x86-64-v2"), b=WithModels("x86-64-v2"))
+    await world.machine("web", image=None, runtime={"cpuModel": "x86-64-v3", "kernel": "disk.img"})
+    await world.reach("web", "Running")
+    await world.migrate("web", "move")
+    await world.reach("move", "Blocked")
+    await world.change("web", runtime={"cpuModel": "x86-64-v2"})
+    await world.until(lambda: "edit of spec.runtime.cpuModel" in world.seen("move")["status"]["message"])
+    assert world.on("web") == ["a"]
+    await world.reach(await world.migrate("web", strategy="cold"), "Succeeded")

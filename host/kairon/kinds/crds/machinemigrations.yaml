@@ -55,6 +55,7 @@ spec:
               description: "Observed state."
               properties:
                 phase: {type: string, description: "Current lifecycle phase."}
+                machineUID: {type: string, description: "UID of the Machine."}
                 phaseSince: {type: string, format: date-time, description: "Time of the last phase change."}
                 message: {type: string, description: "Human-readable detail."}
                 attempt: {type: integer, description: "Number of attempts started."}

@@ -245,6 +245,7 @@ spec:
                     properties:
                       name: {type: string, description: "Name of the volume, unique in the machine."}
                       claimName: {type: string, description: "Name of the PVC."}
+                pendingChanges: {type: array, items: {type: string}, description: "Edited fields that take effect only after the machine is stopped and started."}
                 machineType: {type: string, description: "QEMU machine type, which the target of a live migration must support."}
                 cpuModel: {type: string, description: "Guest CPU model, which the target of a migration must support. It is kept while the machine is stopped."}
                 accelerator: {type: string, description: "QEMU accelerator: kvm or tcg. The target of a live migration must use the same one."}

@@ -39,6 +39,8 @@ spec:
               description: "Observed state."
               properties:
                 phase: {type: string, description: "Current lifecycle phase."}
+                snapshotUID: {type: string, description: "UID of the MachineSnapshot."}
                 phaseSince: {type: string, format: date-time, description: "Time of the last phase change."}
                 message: {type: string, description: "Human-readable detail."}
                 restoredClaimName: {type: string, description: "Name of the PVC that was created."}
+                restoredClaimUID: {type: string, description: "UID of that PVC."}

@@ -36,10 +36,12 @@ spec:
               description: "Observed state."
               properties:
                 phase: {type: string, description: "Current lifecycle phase."}
+                machineUID: {type: string, description: "UID of the Machine."}
                 phaseSince: {type: string, format: date-time, description: "Time of the last phase change."}
                 message: {type: string, description: "Human-readable detail."}
                 readyToUse: {type: boolean, description: "Whether all volumes can be restored."}
                 quiesced: {type: boolean, description: "Whether the guest's file systems stayed frozen for the whole snapshot."}
+                lostVolumes: {type: array, items: {type: string}, description: "Volumes whose VolumeSnapshots were deleted after the snapshot had succeeded. The others can still be restored."}
                 volumeSnapshots:
                   type: array
                   description: "One VolumeSnapshot for each attached volume."
@@ -49,4 +51,5 @@ spec:
                     properties:
                       volumeName: {type: string, description: "Name of the machine's volume."}
                       volumeSnapshotName: {type: string, description: "Name of the VolumeSnapshot."}
+                      volumeSnapshotUID: {type: string, description: "UID of the VolumeSnapshot."}
                       readyToUse: {type: boolean, description: "Whether this volume can be restored."}

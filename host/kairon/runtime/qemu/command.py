@@ -12,6 +12,7 @@ from kairon.runtime.errors import BadRequest
 from kairon.runtime.qemu import cpus
 from kairon.runtime.qemu.host import PROGRAM, Host, emulated_tsc_khz
 from kairon.runtime.records import Disk, Machine
+from kairon.runtime.request import Chap
 
 _TLS_1_3 = "NORMAL:-VERS-ALL:+VERS-TLS1.3"
 # How much code QEMU keeps translated when it emulates, in MiB; its default is a quarter of the memory.
@@ -37,7 +38,13 @@ def command(
     if hardware.machine_type != MICROVM:
         words += ["-vga", "std", "-vnc", f"unix:{_quoted(folder / 'vnc.sock')}"]
     for disk in hardware.disks:
-        words += _disk(disk, _virtio(machine, "blk"))
+        login = {}
+        if chap := logins(machine).get(disk.name):
+            # Every user of the host can read a command line.
+            file = _quoted(password_file(folder, disk.name))
+            words += ["-object", f"secret,id=chap-{disk.name},file={file}"]
+            login = {"user": chap.user, "password-secret": f"chap-{disk.name}"}
+        words += _disk(disk, _virtio(machine, "blk"), login)
     words += _network(machine, host)
     words += _agents(machine, folder)
     words += ["-object", "rng-random,id=rng0,filename=/dev/urandom"]
@@ -53,6 +60,16 @@ def command(
     if incoming:
         words += ["-incoming", "defer"]
     return words
+
+
+def logins(machine: Machine) -> dict[str, Chap]:
+    """The CHAP credentials by disk name."""
+    return {volume.name: volume.chap for volume in machine.request.volumes if volume.chap}
+
+
+def password_file(folder: Path, disk: str) -> Path:
+    """Where QEMU reads a disk's CHAP password when it starts."""
+    return folder / f"chap-{disk}"
 
 
 def _accelerator(machine: Machine) -> str:
@@ -157,10 +174,11 @@ def _protocol(disk: Disk) -> dict[str, object]:
     }
 
 
-def _disk(disk: Disk, driver: str) -> Iterator[str]:
+def _disk(disk: Disk, driver: str, login: dict[str, str]) -> Iterator[str]:
     only_read = disk.kind == "seed"
     file = {
         **_protocol(disk),
+        **login,
         "node-name": f"file-{disk.name}",
         "read-only": only_read,
         "discard": "unmap",

@@ -7,11 +7,13 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from kairon.runtime.errors import NotOffered, VmmFault
+from kairon.kinds import files
+from kairon.runtime.errors import NotOffered, VmmFault, disk_faults
 from kairon.runtime.qemu import command, microvm, process
 from kairon.runtime.qemu.guest import Agent
 from kairon.runtime.qemu.host import Host
 from kairon.runtime.qemu.monitor import Monitor
+from kairon.runtime.qemu.states import RunState, run_state
 from kairon.runtime.qemu.transfer import Transfer
 from kairon.runtime.records import Disk, Machine, Options
 from kairon.runtime.vmm import Changed, Progress
@@ -23,13 +25,7 @@ _KILL_S = 20.0
 # A saved state of many gigabytes is read before QEMU says its first word.
 _START_S = 600.0
 _FOUND_S = 10.0
-# QEMU's names for what a machine does: all others are `paused`.
-_STATES = {
-    "running": "running",
-    "inmigrate": "receiving",
-    "internal-error": "failed",
-    "guest-panicked": "failed",
-}
+_RETRY_S = 1.0
 # What it is after its memory was sent: its disks are the target's then.
 _SENT = ("finish-migrate", "postmigrate")
 
@@ -40,6 +36,7 @@ class QemuGuest:
     def __init__(self, machine: Machine, folder: Path, host: Host, changed: Changed) -> None:
         self.folder, self.host, self.machine = folder, host, machine
         self.status, self.error = "creating", ""
+        self.stall = self._crash = ""
         self.monitor = Monitor(machine.request.name, self._heard)
         self.process: process.Process
         self._changed = changed
@@ -72,6 +69,9 @@ class QemuGuest:
         log.write_bytes(b"")
         for socket in self.folder.glob("*.sock"):
             socket.unlink()
+        with disk_faults(self.folder):
+            for disk, chap in command.logins(self.machine).items():
+                files.write(command.password_file(self.folder, disk), chap.password.encode())
         self.process = process.start(words, log, self.ended)
         await self.connect()
 
@@ -124,7 +124,8 @@ class QemuGuest:
 
     def ended(self) -> None:
         """The process is gone."""
-        words = process.last_words(self.folder / "qemu.log")
+        words = self._crash or process.last_words(self.folder / "qemu.log")
+        self.stall = ""
         self.status = "stopped" if self._stopping or not words else "failed"
         self.error = words if self.status == "failed" else ""
         if self._transfer is not None:
@@ -142,8 +143,6 @@ class QemuGuest:
             self._changed()
         if event == "SHUTDOWN":
             self._stopping = True
-        if event == "BLOCK_IO_ERROR" and data.get("nospace"):
-            self.error = "the host's disk is full; free some space, then resume the machine"
         if event == "JOB_STATUS_CHANGE":
             self._jobs.set()
         self._news.set()
@@ -157,30 +156,49 @@ class QemuGuest:
 
     async def look(self) -> str:
         """Asks QEMU what the machine does."""
-        state = (await self.monitor.ask("query-status"))["status"]
-        status = _STATES.get(state, "paused")
-        if status != self.status:
-            self.status = status
-            if status == "running":
-                self.error = ""
+        await self._run_state()
+        return self.status
+
+    async def _run_state(self) -> RunState:
+        state = run_state((await self.monitor.ask("query-status"))["status"])
+        if self.process.gone.is_set():
+            return state
+        if state.status == "failed":
+            # It holds the locks of its disks, so it counts as failed only once it has exited.
+            self.status, self._crash = "paused", state.cause
+            self.process.kill()
+        else:
+            self.status = state.status
+        self.stall = self.error = state.cause or self.stall
         if self._transfer is not None:
             self._transfer.news.set()
         self._changed()
-        return status
+        return state
 
     async def pause(self) -> None:
         await self.monitor.ask("stop")
         await self.look()
 
     async def resume(self) -> None:
-        await self.monitor.ask("cont")
+        await self.monitor.ask((await self._run_state()).resume)
         await self.look()
 
-    async def stop(self, patience_s: float) -> None:
-        self._stopping = True
+    async def retry(self) -> None:
+        if (await self._run_state()).cause:
+            await self.resume()
+        elif not self.process.gone.is_set():
+            self.stall = self.error = ""
+            self._changed()
+
+    async def stop(self, patience_s: float) -> str:
+        self._stopping, forced = True, ""
         if patience_s > 0:
-            with suppress(VmmFault):
-                await self._shut_down(patience_s)
+            forced = await self._shut_down(patience_s)
+        if forced:
+            _LOG.warning("forcing machine %s off: %s", self.machine.request.name, forced)
+            if self.machine.request.qga.enabled and not self.stall:
+                with suppress(VmmFault):
+                    await self._agent.ask("guest-fsfreeze-freeze", {}, _FLUSH_S)
         if not self.process.gone.is_set():
             with suppress(VmmFault, TimeoutError):
                 # QEMU writes what it holds to its disks; one that hangs is killed.
@@ -196,25 +214,35 @@ class QemuGuest:
                     "check the host for unresponsive storage (dmesg)"
                 ) from None
         await self.disconnect()
+        return forced
 
-    async def _shut_down(self, timeout_s: float) -> None:
-        """Presses the power button, so that the guest writes its caches to its disks."""
-        # A paused guest has dirty pages too. One that was migrated away has another state and is never resumed.
-        if (await self.monitor.ask("query-status"))["status"] == "paused":
-            await self.resume()
-        if self.status != "running":
-            return
-        await self.monitor.ask("system_powerdown")
-        try:
-            await asyncio.wait_for(self.process.gone.wait(), timeout_s)
-        except TimeoutError:
-            _LOG.warning(
-                "machine %s did not shut down within %g s; forcing it off",
-                self.machine.request.name,
-                timeout_s,
-            )
-            if self.machine.request.qga.enabled:
-                await self._agent.ask("guest-fsfreeze-freeze", {}, _FLUSH_S)
+    async def _shut_down(self, timeout_s: float) -> str:
+        """Presses the power button, so that the guest writes its caches to its disks. Returns why that failed."""
+        why, frozen, pressed = "", self.machine.files_frozen, False
+        with suppress(TimeoutError):
+            async with asyncio.timeout(timeout_s):
+                while not self.process.gone.is_set():
+                    try:
+                        state = await self._run_state()
+                        if not state.shuts_down:
+                            return state.cause
+                        why = state.cause
+                        if state.status != "running":  # a paused guest has dirty pages too
+                            await self.monitor.ask(state.resume)
+                        if frozen:
+                            with suppress(VmmFault):
+                                await self._agent.ask("guest-fsfreeze-thaw", {}, _FLUSH_S)
+                                frozen = False
+                        if not pressed:
+                            await self.monitor.ask("system_powerdown")
+                            pressed = True
+                    except VmmFault as error:
+                        why = str(error)
+                    with suppress(TimeoutError):
+                        await asyncio.wait_for(self.process.gone.wait(), _RETRY_S)
+        if self.process.gone.is_set():
+            return ""
+        return f"the guest did not shut down within {timeout_s:g} s" + (f" ({why})" if why else "")
 
     async def disconnect(self) -> None:
         if self._transfer is not None:

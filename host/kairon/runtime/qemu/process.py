@@ -26,6 +26,10 @@ _PLAINLY = (
         r"[^;]*Could not set up host forwarding rule '(\w+):([^']*):(\d+)-[^']*'",
         r"port \3/\1 at \2 is in use, or kairon-runtime is not allowed to bind it",
     ),
+    (
+        r"unable to map backing store for guest RAM: Cannot allocate memory",
+        "the node has too few free huge pages: raise its sysctl vm.nr_hugepages, or unset spec.resources.hugepages",
+    ),
 )
 
 

@@ -24,7 +24,7 @@
   "core persistentvolumeclaims get,list,watch,create,patch"
   "core persistentvolumes get"
   "core events create,patch"
-  "snapshot.storage.k8s.io volumesnapshots get,create"
+  "snapshot.storage.k8s.io volumesnapshots get,list,watch,create"
   "resource.k8s.io resourceclaims get"
 )) }}
 {{- include "kairon.role" (list "controller" "kairon-system" (list "coordination.k8s.io leases get,list,watch,create,update")) }}
