@@ -34,6 +34,9 @@ class Options:
     csi_drivers: dict[str, Path] = field(default_factory=dict)
     csi_secret_namespace: str = ""
     sandbox_proxy: bool = True
+    console: bool = True
+    # users, admins or off.
+    exec_access: str = "users"
 
 
 @dataclass(frozen=True, slots=True)

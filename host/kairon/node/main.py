@@ -80,6 +80,7 @@ class Agent:
         """Begins to work, once what is assigned to this node is known."""
         context, options = self.context, self.context.options
         self._expect_guests()
+        context.told[NAMES.ann_exec] = options.exec_access
         context.told[NAMES.ann_relay] = await self._relay.start()
         if options.health_port:
             await context.health.serve(options.address, options.health_port)
@@ -198,7 +199,7 @@ class Agent:
     "--third-party-csi-secret-namespace",
     default="",
     show_default=False,
-    help="The only namespace from which Secrets are passed to CSI drivers.  [default: none]",
+    help="The only namespace from which Secrets are read, for CSI drivers and iSCSI CHAP.  [default: none]",
 )
 @click.option(
     "--vfio-allow",
@@ -245,6 +246,14 @@ class Agent:
     help="Port of the relay for consoles, exec and diagnostics; 0 picks a free port.",
 )
 @click.option("--vnc", is_flag=True, help="Allow VNC consoles through the relay.")
+@click.option("--no-console", is_flag=True, help="Disable the serial console relay.")
+@click.option(
+    "--exec",
+    "exec_access",
+    type=click.Choice(["users", "admins", "off"]),
+    default="users",
+    help="Who may run commands and copy files in guests: users may patch the Machine, admins the Node.",
+)
 @click.option("--no-sandbox-proxy", is_flag=True, help="Disable the HTTP proxy to sandboxes.")
 @click.option(
     "--health-port",
@@ -292,12 +301,16 @@ def main(
     third_party_csi_driver: Sequence[str] = (),
     third_party_csi_secret_namespace: str = "",
     no_sandbox_proxy: bool = False,
+    no_console: bool = False,
+    exec_access: str = "users",
 ) -> None:
     """Run the Machines assigned to this node through kairon-runtime.
 
     Machines keep running when the agent exits.
     """
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s")
+    if vnc and no_console:
+        raise click.UsageError("--vnc cannot be combined with --no-console")
     given = (migration_ca, migration_cert, migration_key)
     folder = certificates or root / "certificates"
     if kubeconfig is None and (folder / KUBECONFIG).exists():
@@ -324,6 +337,8 @@ def main(
         health_port=health_port,
         vnc=vnc,
         sandbox_proxy=not no_sandbox_proxy,
+        console=not no_console,
+        exec_access=exec_access,
         csi_drivers=drivers,
         csi_secret_namespace=third_party_csi_secret_namespace,
     )

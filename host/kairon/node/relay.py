@@ -24,7 +24,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
 from kairon.kinds.machine import runtime_name
-from kairon.kinds.relay import MACHINE_ROUTES, NODE_ROUTES, Route, stream_body
+from kairon.kinds.relay import CONSOLE_ROUTES, EXEC_ROUTES, MACHINE_ROUTES, NODE_ROUTES, Route, stream_body
 from kairon.kinds.tables import MACHINE, NAMES, words
 from kairon.kinds.websockets import Socket as Socket
 from kairon.kinds.websockets import splice
@@ -81,7 +81,8 @@ class Relay:
     async def _of_machine(self, route: Route, request: web.Request) -> web.StreamResponse:
         context, name = self._context, request.match_info["name"]
         machine = await context.client.find(MACHINE, name, request.match_info["namespace"])
-        await self._authorize(request, None if route.admin else machine)
+        is_admin = await self._authorize(request, None if route.admin else machine)
+        self._check_enabled(route, is_admin)
         if machine is None or spec_of(machine).get("nodeName") != context.node:
             raise _Refused(
                 409,
@@ -114,6 +115,23 @@ class Relay:
         async with context.runtime.serial(record, route.target) as guest:
             return await splice(request, guest)
 
+    def _check_enabled(self, route: Route, is_admin: bool) -> None:
+        options = self._context.options
+        if route.name in CONSOLE_ROUTES and not options.console:
+            raise _Refused(
+                403,
+                f"consoles are disabled on node {options.node}: start kairon-node without --no-console, "
+                "or set relay.console=true in the Helm chart",
+            )
+        if route.name in EXEC_ROUTES and options.exec_access == "off":
+            raise _Refused(
+                403,
+                f"exec and file copies are disabled on node {options.node}: "
+                "change kairon-node --exec, or relay.exec in the Helm chart",
+            )
+        if route.name in EXEC_ROUTES and options.exec_access == "admins" and not is_admin:
+            raise _Refused(403, words("exec_for_admins", node=options.node))
+
     async def _proxy(self, request: web.Request, machine: Obj, record: Record) -> web.StreamResponse:
         context, name, port = self._context, name_of(machine), request.query.get("port", "")
         if not context.options.sandbox_proxy:
@@ -135,16 +153,17 @@ class Relay:
             # Pings would queue behind the data of a slow reader, and time out.
             return await splice(request, guest, heartbeat_s=None)
 
-    async def _authorize(self, request: web.Request, machine: Obj | None) -> None:
-        """Uses up the caller's ticket, which must be on `machine` or on the Node."""
+    async def _authorize(self, request: web.Request, machine: Obj | None) -> bool:
+        """Uses up the caller's ticket, which must be on `machine` or on the Node. Returns True for the Node."""
         ticket = request.headers.get("Authorization", "").removeprefix("Ticket ")
         digest = hashlib.sha256(ticket.encode(errors="replace")).hexdigest()
         if machine is not None and await self._use(MACHINE, machine, digest):
-            return
+            return False
         if not await self._use("Node", await self._context.client.get("Node", self._context.node), digest):
             raise _Refused(
                 403, "the single-use access ticket is invalid or already used; run the command again"
             )
+        return True
 
     async def _use(self, kind: Resource | str, holder: Obj, digest: str) -> bool:
         for key, value in (metadata_of(holder).get("annotations") or {}).items():

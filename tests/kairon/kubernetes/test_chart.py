@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import re
 
 import pytest
 import yaml
@@ -299,3 +300,12 @@ def test_a_csi_volume_is_released_before_it_is_attached_elsewhere(kairon, tmp_pa
     assert [name for name, _ in calls[-4:]] == list(csi_driver.CALLS[1:])
     assert sum(name == "NodeUnstageVolume" for name, _ in calls) == 2
     assert not kairon.api(ATTACHMENTS)["items"] and (tmp_path / "disk.img").exists()
+
+
+def test_the_relay_can_be_restricted(kairon):
+    def flags(values):
+        return re.findall(r"--no-console|--exec=\w+", kairon.helm("template", f"--set=image=x{values}"))
+
+    assert flags("") == []
+    assert flags(",relay.console=false,relay.exec=admins") == ["--no-console", "--exec=admins"]
+    assert flags(",relay.exec=false") == ["--exec=off"]

@@ -5,10 +5,11 @@ import os
 import pytest
 from tests.unit.kairon.world import World
 
-from kairon.ctl import tickets
+from kairon.ctl import relay, tickets
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.kinds.relay import MACHINE_ROUTES, NODE_ROUTES
+from kairon.kinds.tables import MACHINE
 from kairon.runtime.cgroups import Groups
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.transport import TransportError
@@ -21,11 +22,11 @@ INVALID = "the single-use access ticket is invalid or already used; run the comm
 
 
 @pytest.fixture
-async def cluster(tmp_path):
+async def cluster(tmp_path, request):
     world = await World.make(tmp_path)  # with real time, because it uses sockets
     try:
         await world.control()
-        await world.node("a")
+        await world.node("a", **getattr(request, "param", {}))
         for name in ("m", "other"):
             await world.machine(name)
             await world.reach(name, "Running")
@@ -102,3 +103,31 @@ def test_pressure_is_read_from_the_group_of_the_machine(tmp_path):
     (tmp_path / "kairon/id").mkdir(parents=True)
     (tmp_path / "kairon/id/cpu.pressure").write_text("some avg10=1.00\n")
     assert Groups(tmp_path).stats("id", os.getpid())["pressure"] == {"cpu": "some avg10=1.00"}
+
+
+@pytest.mark.parametrize("cluster", [{"console": False, "exec_access": "off"}], indirect=True)
+async def test_consoles_and_exec_can_be_turned_off_for_admins_too(cluster):
+    for route in MACHINE_ROUTES:
+        if route.name in ("console", "vnc", "exec", "agent", "files"):
+            with pytest.raises(CtlError, match=r"are disabled on node a.* --(no-console|exec)"):
+                await tickets.call(cluster, route.method.replace("WS", "GET"), route.name, "m", admin=True)
+
+
+@pytest.mark.parametrize("cluster", [{"exec_access": "admins"}], indirect=True)
+async def test_exec_can_be_restricted_to_admins(cluster):
+    class User(ApiClient):
+        async def patch(self, kind, *arguments):
+            if kind == "Node":
+                raise ApiError(403, "Forbidden", "nodes are forbidden")
+            return await super().patch(kind, *arguments)
+
+    for method, route in (("POST", "exec"), ("POST", "agent"), ("GET", "files"), ("PUT", "files")):
+        async with (
+            tickets.session(cluster, "m") as (session, url),
+            session.request(method, f"{url}/{route}") as response,
+        ):
+            assert (response.status, "to admins" in await response.text()) == (403, True)
+    await cluster.client.patch(MACHINE, "m", {"spec": {"guestAgent": {"enabled": True}}}, "default")
+    with pytest.raises(CtlError, match="to admins"):
+        await relay.execute(Cluster(User(cluster.client.transport), "default"), "m", ["true"], 30)
+    assert await relay.execute(cluster, "m", ["true"], 30) == 0

@@ -20,12 +20,19 @@ node:
   healthPort: 8081
   # Driver name: socket on the host.
   thirdPartyCSIDrivers: {}
+  # The only namespace from which the agents read Secrets, for CSI drivers and iSCSI CHAP.
   thirdPartyCSISecretNamespace: ""
   vfioAllow: []
   resources: {requests: {cpu: 50m, memory: 96Mi}, limits: {cpu: "1", memory: 512Mi}}
 
 # Allows VNC through the agents.
 console: {enabled: false}
+
+relay:
+  # Allows serial consoles.
+  console: true
+  # Who may run commands and copy files in guests: users, admins or "off".
+  exec: users
 
 # Allows the HTTP proxy to the ports in spec.sandbox.httpProxyPorts.
 sandboxes: {httpProxy: true}

@@ -13,6 +13,15 @@
 }}
 {{- with $node.claims }}{{ $args = append $args (print "--claims=" .) }}{{ end }}
 {{- if .Values.console.enabled }}{{ $args = append $args "--vnc" }}{{ end }}
+{{- /* helm upgrade --reuse-values leaves new values unset, and YAML reads an unquoted off as false. */}}
+{{- $relay := .Values.relay | default dict }}
+{{- if not (dig "console" true $relay) }}
+  {{- if .Values.console.enabled }}{{ fail "console.enabled needs relay.console" }}{{ end }}
+  {{- $args = append $args "--no-console" }}
+{{- end }}
+{{- $exec := dig "exec" "users" $relay | toString | replace "false" "off" }}
+{{- if not (has $exec (list "users" "admins" "off")) }}{{ fail "relay.exec must be users, admins or off" }}{{ end }}
+{{- if ne $exec "users" }}{{ $args = append $args (print "--exec=" $exec) }}{{ end }}
 {{- if not .Values.sandboxes.httpProxy }}{{ $args = append $args "--no-sandbox-proxy" }}{{ end }}
 {{- range $node.vfioAllow }}{{ $args = append $args (print "--vfio-allow=" .) }}{{ end }}
 {{- range $driver, $socket := $node.thirdPartyCSIDrivers }}
