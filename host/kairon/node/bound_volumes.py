@@ -9,6 +9,7 @@ from kairon.kinds import disks
 from kairon.kinds.machine import Impossible, runtime_name, wants_power
 from kairon.kinds.tables import MACHINE, NAMES, words
 from kairon.kinds.volumes import HOST_DRIVERS, driver_of, is_block, reaches, volume_of
+from kairon.node import chap
 from kairon.node.context import Options
 from kairon.node.csi.volumes import CsiVolumes
 from kube32.client.api import ApiClient
@@ -63,9 +64,13 @@ class BoundVolumes:
                 "remove spec.claimRef so that Kubernetes can bind the volume again"
             )
         claim = await self._reserve(machine, await add_finalizer(self._written, claim, NAMES.finalizer_disk))
+        login = {}
         if "iscsi" in spec:
             target = spec["iscsi"]
             path = f"iscsi://{target['targetPortal']}/{quote(target['iqn'], safe=':')}/{target['lun']}"
+            if target.get("chapAuthSession"):
+                allowed = self._options.csi_secret_namespace
+                login["chap"] = await chap.credentials(self._client, target, namespace_of(claim), allowed)
         else:
             place = (
                 await self.csi.publish(runtime_name(machine), volume)
@@ -79,7 +84,7 @@ class BoundVolumes:
                     "create it there, or use a PersistentVolume with the correct path and node affinity"
                 )
             path = str(place if is_block(volume) else await self._image(place / _DISK, claim))
-        return {"path": path, "claim": name_of(claim), "driver": driver}
+        return {"path": path, "claim": name_of(claim), "driver": driver, **login}
 
     async def _obstacle(self, volume: Obj) -> str:
         driver, spec = driver_of(volume), spec_of(volume)
@@ -95,7 +100,7 @@ class BoundVolumes:
             return "it is read-only, and machines need writable volumes"
         if "iscsi" in spec and not is_block(volume):
             return "an iSCSI volume needs volumeMode: Block"
-        for field in ("chapAuthSession", "chapAuthDiscovery", "portals", "initiatorName"):
+        for field in ("chapAuthDiscovery", "portals", "initiatorName"):
             if source.get(field):
                 return f"iscsi.{field} is not supported; use a PersistentVolume without it, or a CSI driver"
         node = await self._client.get("Node", self._options.node)
