@@ -16,6 +16,7 @@ from kairon.kinds.relay import NETWORK_VIEWS
 from kairon.kinds.websockets import Socket, splice
 from kairon.ui import libraries
 from kairon.ui.actions import perform
+from kairon.ui.operations import OperationsApi
 from kairon.ui.overview import overview
 from kairon.ui.sandboxes import SandboxApi
 from kube32.client.api import ApiError
@@ -51,6 +52,7 @@ class Dashboard:
                 web.post("/api/{action}", self._act),
                 web.get(_NETWORK_VIEW, self._network),
                 web.get("/socket/{token}", self._socket),
+                *OperationsApi(self._cluster).routes(),
                 *SandboxApi(self._cluster).routes(),
             ]
         )

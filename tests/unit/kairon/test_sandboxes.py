@@ -2,6 +2,9 @@
 
 import asyncio
 import gzip
+import hashlib
+import io
+import os
 import random
 import re
 from contextlib import AsyncExitStack
@@ -19,6 +22,8 @@ from yarl import URL
 from kairon.ctl import machines
 from kairon.ctl.cluster import Cluster
 from kairon.node.runtime import Runtime, RuntimeFault
+from kairon.runtime import guest_files
+from kairon.runtime.cgroups import Groups
 from kairon.runtime.fake import Fake, FakeGuest
 from kairon.runtime.main import Daemon
 from kairon.ui.server import Dashboard
@@ -259,3 +264,53 @@ async def test_the_proxy(site, monkeypatch):
             await site.world.reach(node, "Running")
             assert cause in await site.api("GET", f"machines/default/{node}/sandbox-http/80/", status=400)
     assert len(seen) == 2
+
+
+async def test_the_api_for_diagnostics_and_guest_files(site, monkeypatch):
+    stored, freezes = {}, []
+
+    async def write(channel, path, pieces):
+        stored[path] = b"".join([piece async for piece in pieces])
+
+    async def read(channel, path):
+        yield stored[path]
+
+    async def freeze(groups, identity, pid, frozen):
+        freezes.append(frozen)
+
+    monkeypatch.setattr(guest_files, "write", write)
+    monkeypatch.setattr(guest_files, "read", read)
+    monkeypatch.setattr(Groups, "freeze", freeze)
+    monkeypatch.setattr(Groups, "_pressure", lambda *_: {"cpu": "some avg10=1.00"})
+    await site.world.machine("m")
+    await site.world.reach("m", "Running")
+    for method, route, expected in (
+        ("GET", "cpuset", {"cpus": sorted(os.sched_getaffinity(0))}),
+        ("GET", "pressure", {"cpu": "some avg10=1.00"}),
+        ("GET", "frozen", {"frozen": False}),
+        ("POST", "freeze", {"frozen": True}),
+        ("POST", "thaw", {"frozen": False}),
+    ):
+        async with site.request(method, f"machines/default/m/{route}") as response:
+            assert await response.json() == expected
+    assert freezes == [True, False]
+    file, content = "machines/default/m/files?path=/a%20%26%20b.html", random.Random(0).randbytes(1_100_000)
+    async with site.request("PUT", file, data=io.BytesIO(content)) as response:
+        assert response.status == 200 and stored == {"/a & b.html": content}
+    async with site.request("GET", file) as response:
+        assert (response.content_type, await response.read()) == ("application/octet-stream", content)
+    assert "exactly one parameter" in await site.api("GET", f"{file}&mode=600", status=400)
+    assert "absolute path" in await site.api("GET", "machines/default/m/files?path=a", status=400)
+
+
+async def test_the_api_for_the_catalog(site):
+    async def serve(request):
+        return web.Response(body=b"image")
+
+    async with RawTestServer(serve) as server:
+        digest = f"sha256:{hashlib.sha256(b'image').hexdigest()}"
+        image = {"name": "base", "url": str(server.make_url("/")), "digest": digest}
+        assert "name, url and digest" in await site.api("POST", "nodes/a/catalog", image | {"x": ""}, 400)
+        await site.api("POST", "nodes/a/catalog", image)
+    assert await site.api("GET", "nodes/a/catalog") == [{"name": "base", "digest": digest, "size_bytes": 5}]
+    assert await site.api("DELETE", "nodes/a/catalog/base") == []
