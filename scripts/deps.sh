@@ -55,7 +55,8 @@ done
 servers=${prefix%/*}/servers
 eslint=${prefix%/*}/eslint
 has_servers() {
-    [ -x "$servers/usr/sbin/tgtd" ] && "$servers/usr/sbin/mosquitto" -h 2>/dev/null | grep -q 'mosquitto version'
+    [ -x "$servers/usr/sbin/tgtd" ] && [ -x "$servers/usr/bin/promtool" ] &&
+        "$servers/usr/sbin/mosquitto" -h 2>/dev/null | grep -q 'mosquitto version'
 }
 if [ -z "$missing" ] && has_servers && [ -x "$eslint/node_modules/.bin/eslint" ]; then
     echo "All system packages are installed."
@@ -84,7 +85,7 @@ fi
 if ! has_servers; then
     mkdir -p "$servers"
     cd "$servers"
-    apt-get download -qq -o APT::Sandbox::User="$(id -un)" docker-registry mosquitto tgt
+    apt-get download -qq -o APT::Sandbox::User="$(id -un)" docker-registry mosquitto prometheus tgt
     libraries=$(dpkg-deb --field mosquitto_*.deb Depends)
     $sudo env DEBIAN_FRONTEND=noninteractive apt-get satisfy -y -qq --no-install-recommends "$libraries" >/dev/null
     for package in *.deb; do
