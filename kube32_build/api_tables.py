@@ -62,6 +62,7 @@ def context(board: Board) -> dict[str, Any]:
         "forms": [resource for resource in documents.catalog().resources if resource.form],
         "field_selectors": load("resources.yaml")["field_selectors"],
         "documents": documents.embedded("esp-idf/xtensa" if board.is_esp else None),
+        "document_base": documents.base(),
         "scalars": [_scalar(name) for name in scalars.GO_TYPES],
         "go_types": scalars.GO_TYPES.values(),
         "zeros": [scalars.ZEROS.get(name) for name in scalars.GO_TYPES],

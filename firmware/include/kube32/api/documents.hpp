@@ -1,4 +1,4 @@
-// Discovery, /version and OpenAPI. The documents are rendered from the contract and sent straight from flash.
+// Discovery, /version and OpenAPI. The documents are rendered from the contract, and stored compressed.
 #pragma once
 
 #include "kube32/api/call.hpp"

@@ -1,15 +1,31 @@
 #include "kube32/api/documents.hpp"
 
+#include "kube32/base/array.hpp"
+#include "kube32/base/delta.hpp"
 #include "kube32/generated/messages_admission.hpp"
 #include "kube32/net/server.hpp"
 
 namespace kube32::api {
 namespace {
 
+// The client inflates a gzip document, which is its segments in order. Any other has one segment, a delta
+// from `document_base`, and is inflated here.
 struct Document {
-    std::string_view path, content_type, etag;
-    bool is_gzip;
-    std::string_view body;
+    const char *path, *content_type;
+    uint8_t digest[32];
+    uint16_t plain_bytes; // 0 for gzip
+    uint8_t segment_count;
+    uint8_t segments[5]; // indices into `document_segments`
+
+    bool is_gzip() const { return plain_bytes == 0; }
+    std::string etag() const {
+        std::string text;
+        for (const uint8_t byte : digest) {
+            text += "0123456789ABCDEF"[byte >> 4];
+            text += "0123456789ABCDEF"[byte & 15];
+        }
+        return text;
+    }
 };
 
 #include "kube32/generated/api_served_documents.inc"
@@ -48,40 +64,48 @@ Failure choose_document(const Call &call, const Document *&found) {
         found = found ? found : find_accepted(call.path, clause);
     }
     if (!found) {
-        return find_document(call.path)->path == "/openapi/v2" ? Failure(406, text::admission::openapi_v2)
-                                                               : not_acceptable();
+        return find_document(call.path) == find_document("/openapi/v2")
+                   ? Failure(406, text::admission::openapi_v2)
+                   : not_acceptable();
     }
     K32_TRY(accepted(call.header("Accept-Encoding"), encodings));
-    if (found->is_gzip && !encodings.find("media", "gzip") && !encodings.find("media", "*")) {
+    if (found->is_gzip() && !encodings.find("media", "gzip") && !encodings.find("media", "*")) {
         return Failure(406, text::admission::openapi_gzip);
     }
     return {};
 }
 
-// Writes the head of the answer, and returns its body.
-std::string_view begin_document(const Call &call, const Document &document) {
+// Writes the head of the response, and returns whether a body follows.
+bool begin_document(const Call &call, const Document &document) {
     net::Exchange &exchange = *call.exchange;
-    const std::string_view hash = document.path.starts_with("/openapi/v3/") ? call.q("hash") : "";
-    if (!hash.empty() && hash != document.etag) {
+    const std::string etag = document.etag();
+    const std::string_view hash =
+        std::string_view(document.path).starts_with("/openapi/v3/") ? call.q("hash") : "";
+    if (!hash.empty() && hash != etag) {
         exchange.begin(301);
-        exchange.header("Location", cat(document.path, "?hash=", document.etag));
-        return {};
+        exchange.header("Location", cat(document.path, "?hash=", etag));
+        return false;
     }
     const std::string_view cached = call.header("If-None-Match");
-    const bool is_cached = cached == "*" || contains(cached, document.etag);
+    const bool is_cached = cached == "*" || contains(cached, etag);
     exchange.begin(is_cached ? 304 : 200);
-    exchange.header("ETag", cat("\"", document.etag, "\""));
-    exchange.header("Vary", document.is_gzip ? "Accept, Accept-Encoding" : "Accept");
+    exchange.header("ETag", cat("\"", etag, "\""));
+    exchange.header("Vary", document.is_gzip() ? "Accept, Accept-Encoding" : "Accept");
     exchange.header("Cache-Control",
                     hash.empty() ? "no-cache, private" : "public, immutable, max-age=31536000");
     if (is_cached) {
-        return {};
+        return false;
     }
     exchange.header("Content-Type", document.content_type);
-    if (document.is_gzip) {
+    if (document.is_gzip()) {
         exchange.header("Content-Encoding", "gzip");
     }
-    return document.body;
+    return true;
+}
+
+// The segment at `index`, or the inflated document if there is one.
+Bytes document_part(const Document &document, size_t index, Bytes inflated) {
+    return inflated.empty() ? as_bytes(document_segments[document.segments[index]]) : inflated;
 }
 
 } // namespace
@@ -93,9 +117,21 @@ bool is_document(std::string_view path) {
 async::Task<Answer> serve_document(Call &call) {
     const Document *document = nullptr;
     K32_CO_TRY(choose_document(call, document));
-    const std::string_view body = begin_document(call, *document);
-    call.exchange->body_of(body.size());
-    const bool is_sent = co_await call.exchange->write(as_bytes(body));
+    Array<uint8_t> inflated;
+    if (!inflated.resize(document->plain_bytes)) {
+        co_return out_of_memory();
+    }
+    apply_delta(as_bytes(document_base), document_part(*document, 0, {}), {inflated.data(), inflated.size()});
+    const size_t parts = begin_document(call, *document) ? document->segment_count : 0;
+    size_t length = 0;
+    for (size_t i = 0; i < parts; i++) {
+        length += document_part(*document, i, inflated).size();
+    }
+    call.exchange->body_of(length);
+    bool is_sent = true;
+    for (size_t i = 0; is_sent && i < parts; i++) {
+        is_sent = co_await call.exchange->write(document_part(*document, i, inflated));
+    }
     if (is_sent) {
         co_await call.exchange->end();
     }

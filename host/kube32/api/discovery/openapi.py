@@ -81,11 +81,11 @@ def _v3(catalog: Catalog, group: str, version: str) -> Obj:
     return {
         "openapi": "3.0.0",
         "info": _info(),
-        "paths": openapi_paths.paths(resources, catalog.profile),
         "components": {
-            "schemas": openapi_schemas.components(resources),
             "securitySchemes": {"BearerToken": {"type": "http", "scheme": "bearer"}},
+            "schemas": openapi_schemas.shared_first(openapi_schemas.components(resources)),
         },
+        "paths": openapi_paths.paths(resources, catalog.profile),
     }
 
 

@@ -67,11 +67,27 @@ def components(resources: Iterable[Resource]) -> Obj:
         todo += [s.kind for s in resource.subresources.values() if s.kind]
     todo.append("ListMeta")
     made[PATCH] = {"type": "object", "description": "A JSON, merge, strategic merge or apply patch."}
+    return dict(sorted(_add_shapes(todo, made).items()))
+
+
+def shared_first(made: Obj) -> Obj:
+    """Orders components so that documents begin alike. The firmware stores a common beginning once."""
+    return {name: made[name] for name in _shared_names() if name in made} | made
+
+
+@cache
+def _shared_names() -> tuple[str, ...]:
+    """The components of every group, then those of the groups that describe pods."""
+    return (*components(()), *_add_shapes(["ObjectMeta"], {}), *sorted(_add_shapes(["PodSpec"], {})))
+
+
+def _add_shapes(todo: list[str], made: Obj) -> Obj:
+    """Adds these shapes, and all that they refer to."""
     while todo:
         shape = schemas.shapes().find(todo.pop())
         if shape is not None and shape.full_name not in made:
             made[shape.full_name] = _shape(shape, todo, made)
-    return dict(sorted(made.items()))
+    return made
 
 
 def _list(resource: Resource) -> Obj:
