@@ -1,6 +1,8 @@
 // A hash table whose largest block of memory stays small.
 #include "kube32/formats/k32l_keys.hpp"
 
+#include "kube32/base/sort.hpp"
+
 #include <algorithm>
 
 namespace kube32::k32l {
@@ -53,8 +55,7 @@ std::deque<KeyIndex::Entry> KeyIndex::between(uint64_t start, uint64_t end) cons
             found.push_back(entry);
         }
     });
-    std::sort(found.begin(), found.end(),
-              [](const Entry &a, const Entry &b) { return a.address < b.address; });
+    heap_sort(found, [](const Entry &a, const Entry &b) { return a.address < b.address; });
     return found;
 }
 

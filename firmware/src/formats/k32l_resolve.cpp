@@ -1,6 +1,8 @@
 // Judges all records of a scan, in several passes that keep only what lives.
 #include "kube32/formats/k32l_resolve.hpp"
 
+#include "kube32/base/sort.hpp"
+
 #include <algorithm>
 
 namespace kube32::k32l {
@@ -258,7 +260,7 @@ void Ranges::add(uint64_t start, uint64_t end) {
 }
 
 void Ranges::order() {
-    std::sort(ranges_.begin(), ranges_.end(), [](const Range &a, const Range &b) {
+    heap_sort(ranges_, [](const Range &a, const Range &b) {
         return a.start != b.start ? a.start < b.start : a.end < b.end;
     });
     uint64_t most = 0;

@@ -1,6 +1,8 @@
 // What is asked of a JSON text.
 #include "kube32/json/json.hpp"
 
+#include "kube32/base/sort.hpp"
+
 #include <algorithm>
 
 namespace kube32 {
@@ -66,7 +68,7 @@ bool Json::members_by_name(uint32_t object, Array<uint32_t> &into) const {
             return false;
         }
     }
-    std::sort(into.begin(), into.end(), [this](uint32_t a, uint32_t b) {
+    heap_sort(into, [this](uint32_t a, uint32_t b) {
         const int order = name(a).compare(name(b));
         return order != 0 ? order < 0 : a < b;
     });

@@ -1,6 +1,7 @@
 // Which pod of a Service gets a request, and when.
 #include "kube32/proxy/forwarder.hpp"
 
+#include "kube32/base/sort.hpp"
 #include "kube32/base/words.hpp"
 #include "kube32/formats/crc32.hpp"
 #include "kube32/generated/limits.hpp"
@@ -114,8 +115,7 @@ std::vector<Endpoint> Forwarder::in_turn(const ServicePort &port, const PodReque
             const std::string pair = request.client + " " + endpoint.pod;
             return crc32(as_bytes(pair));
         };
-        std::sort(order.begin(), order.end(),
-                  [&place](const Endpoint &a, const Endpoint &b) { return place(a) < place(b); });
+        heap_sort(order, [&place](const Endpoint &a, const Endpoint &b) { return place(a) < place(b); });
         return order;
     }
     std::string key = port.space + "/" + port.service + ":";

@@ -1,6 +1,7 @@
 // Which pod is meant, and by whom.
 #include "pod_port.hpp"
 
+#include "kube32/base/sort.hpp"
 #include "kube32/base/words.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
@@ -56,7 +57,7 @@ bool is_name(std::string_view text) {
 }
 
 std::string listed(std::vector<std::string> pods) {
-    std::sort(pods.begin(), pods.end());
+    heap_sort(pods);
     pods.resize(std::min(pods.size(), most_listed));
     std::string text;
     for (const std::string &pod : pods) {

@@ -1,6 +1,7 @@
 // What is read of the object store, and who is told of its changes.
 #include "kube32/storage/store.hpp"
 
+#include "kube32/base/sort.hpp"
 #include "kube32/generated/limits.hpp"
 
 #include <algorithm>
@@ -64,8 +65,7 @@ std::vector<EntryPtr> Store::settled_scan(std::string_view prefix, std::string_v
     std::erase_if(found,
                   [&](const EntryPtr &entry) { return deliveries_.before(entry->key, entry) != entry; });
     found.insert(found.end(), before.begin(), before.end());
-    std::sort(found.begin(), found.end(),
-              [](const EntryPtr &a, const EntryPtr &b) { return a->key < b->key; });
+    heap_sort(found, [](const EntryPtr &a, const EntryPtr &b) { return a->key < b->key; });
     if (limit > 0 && found.size() > limit) {
         found.resize(limit);
     }

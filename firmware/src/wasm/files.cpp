@@ -1,6 +1,7 @@
 // Open files of a pod: flags, positions, and where a path leads.
 #include "kube32/wasm/files.hpp"
 
+#include "kube32/base/sort.hpp"
 #include "kube32/generated/abi.hpp"
 #include "kube32/generated/messages.hpp"
 
@@ -239,7 +240,7 @@ int32_t FileTable::list(std::string_view path, std::vector<std::string> &names) 
         return K32_ERR_NOENT;
     }
     const int32_t error = place.mount->volume->list(place.path, names);
-    std::sort(names.begin(), names.end());
+    heap_sort(names);
     return error;
 }
 

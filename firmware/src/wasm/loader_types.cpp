@@ -1,6 +1,8 @@
 // The sections that say what a module has: types, imports, functions, tables, memory, globals, exports.
 #include "loader.hpp"
 
+#include "kube32/base/sort.hpp"
+
 #include <algorithm>
 
 namespace kube32::wasm {
@@ -382,7 +384,7 @@ bool Loader::exports() {
         order[i] = i;
     }
     const auto named = [this](uint32_t i) { return module_.name_of(module_.exports[i]); };
-    std::sort(order.begin(), order.end(), [&](uint32_t a, uint32_t b) { return named(a) < named(b); });
+    heap_sort(order, [&](uint32_t a, uint32_t b) { return named(a) < named(b); });
     for (size_t i = 1; i < order.size(); i++) {
         if (named(order[i - 1]) == named(order[i])) {
             return fail("an export appears twice");
