@@ -149,11 +149,11 @@ Value Cluster::get(Kind kind, std::string_view ns, std::string_view name) const 
     return value_of(store.get(resource_of(kind).key(ns, name)));
 }
 
-Value Cluster::get(Kind kind, std::string_view key) const {
-    return value_of(store.get(cat(resource_of(kind).prefix, key)));
+Value Cluster::get(Kind kind, StringArg key) const {
+    return value_of(store.get(cat(resource_of(kind).prefix, std::string_view(key))));
 }
 
-Objects Cluster::list(Kind kind, std::string_view ns) const {
+Objects Cluster::list(Kind kind, StringArg ns) const {
     return Objects(store.scan(prefix_of(resource_of(kind), ns)));
 }
 

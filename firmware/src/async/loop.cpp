@@ -41,6 +41,10 @@ int loopback() {
 
 } // namespace
 
+Waiter::~Waiter() {
+    leave();
+}
+
 void Waiter::leave() {
     if (next_ != nullptr) {
         previous_->next_ = next_;

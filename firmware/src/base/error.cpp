@@ -58,6 +58,10 @@ Error Error::fixed(ErrorKind kind, std::string_view text) {
     return error;
 }
 
+Error::Error(Error &&other) noexcept {
+    *this = std::move(other);
+}
+
 Error &Error::operator=(Error &&other) noexcept {
     if (this != &other) {
         give_back();

@@ -56,6 +56,14 @@ void JsonWriter::name(const JsonString &name) {
     put(":");
 }
 
+void JsonWriter::name(StringArg text) {
+    name(JsonString(text, false));
+}
+
+void JsonWriter::string(StringArg text) {
+    string(JsonString(text, false));
+}
+
 void JsonWriter::string(const JsonString &text) {
     separate();
     quoted(text);

@@ -7,6 +7,7 @@
 #include "kube32/api/resources.hpp"
 #include "kube32/api/status.hpp"
 #include "kube32/async/tasks.hpp"
+#include "kube32/base/string_arg.hpp"
 #include "kube32/storage/entry.hpp"
 
 #include <memory>
@@ -149,8 +150,8 @@ class Cluster {
 
     Value get(Kind kind, std::string_view ns, std::string_view name) const;
     // By key_of(): the name of a cluster-scoped object, or "namespace/name".
-    Value get(Kind kind, std::string_view key) const;
-    Objects list(Kind kind, std::string_view ns = {}) const;
+    Value get(Kind kind, StringArg key) const;
+    Objects list(Kind kind, StringArg ns = {}) const;
     size_t count(Kind kind, std::string_view ns = {}) const;
 
     // --- writing as a controller, with admission. `stored` receives the result and may be `&object` ---

@@ -20,7 +20,7 @@ namespace kube32::async {
 class Waiter {
   public:
     Waiter() = default;
-    virtual ~Waiter() { leave(); }
+    virtual ~Waiter();
     Waiter(const Waiter &) = delete;
     Waiter &operator=(const Waiter &) = delete;
 
@@ -96,14 +96,13 @@ class Loop {
     };
     void at(uint64_t ms, Timer &timer);
 
+    // The members of awaiters are out of line, because every `co_await` would repeat them.
     class Sleep final : Timer {
       public:
-        Sleep(Loop &loop, uint32_t ms) : loop_(loop), ms_(ms) {}
+        Sleep(Loop &loop, uint32_t ms);
+        ~Sleep() override;
         bool await_ready() const { return false; }
-        void await_suspend(std::coroutine_handle<> who) {
-            who_ = who;
-            loop_.at(loop_.now_ms() + ms_, *this);
-        }
+        void await_suspend(std::coroutine_handle<> who);
         void await_resume() const {}
 
       private:
@@ -116,12 +115,10 @@ class Loop {
 
     class Yield final : Waiter {
       public:
-        Yield(Loop &loop, bool is_due) : loop_(loop), is_due_(is_due) {}
+        Yield(Loop &loop, bool is_due);
+        ~Yield() override;
         bool await_ready() const { return !is_due_; }
-        void await_suspend(std::coroutine_handle<> who) {
-            who_ = who;
-            loop_.soon(*this);
-        }
+        void await_suspend(std::coroutine_handle<> who);
         void await_resume() const {}
 
       private:
@@ -134,16 +131,14 @@ class Loop {
     Yield turn_of_others() { return Yield(*this, true); }
     // The same for who has had its turn for long, and goes on at once otherwise. Who never has to wait, as
     // its peer is quicker than it, would hold everybody up.
-    Yield fair_turn() { return Yield(*this, now_ms() - woken_ms_ > long_turn_ms); }
+    Yield fair_turn();
 
     class Ready final : Waiter {
       public:
-        Ready(Loop &loop, int socket, bool to_write) : loop_(loop), socket_(socket), to_write_(to_write) {}
+        Ready(Loop &loop, int socket, bool to_write);
+        ~Ready() override;
         bool await_ready() const { return false; }
-        void await_suspend(std::coroutine_handle<> who) {
-            who_ = who;
-            loop_.sockets_.add(*this);
-        }
+        void await_suspend(std::coroutine_handle<> who);
         void await_resume() const {}
 
       private:
@@ -179,7 +174,9 @@ class Loop {
 // result.
 template <class T> class [[nodiscard]] Within final : Loop::Timer {
   public:
-    Within(Loop &loop, uint64_t ms, Task<T> task) : loop_(loop), ms_(ms), task_(std::move(task)) {}
+    [[gnu::noinline]] Within(Loop &loop, uint64_t ms, Task<T> task)
+        : loop_(loop), ms_(ms), task_(std::move(task)) {}
+    [[gnu::noinline]] ~Within() override = default;
     bool await_ready() const { return false; }
     bool await_suspend(std::coroutine_handle<> who) {
         who_ = who;

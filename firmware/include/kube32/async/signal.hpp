@@ -21,12 +21,10 @@ class Signal {
 
     class Wait final : Waiter {
       public:
-        explicit Wait(Signal &signal) : signal_(signal) {}
+        explicit Wait(Signal &signal);
+        ~Wait() override;
         bool await_ready() const { return signal_.set_; }
-        void await_suspend(std::coroutine_handle<> who) {
-            who_ = who;
-            signal_.waiting_.add(*this);
-        }
+        void await_suspend(std::coroutine_handle<> who);
         void await_resume() const {}
 
       private:

@@ -49,8 +49,10 @@ class Field {
 
   private:
     enum class Kind : uint8_t { text, number, negative };
-    std::string_view text_;
-    uint64_t number_ = 0;
+    union {
+        std::string_view text_;
+        uint64_t number_;
+    };
     Kind kind_ = Kind::text;
 };
 
@@ -75,7 +77,7 @@ class [[nodiscard]] Error {
     template <size_t Size>
     Error(ErrorKind kind, const char (&text)[Size]) : text_(text), bytes_(Size - 1), kind_(kind) {}
     template <size_t Size> Error(ErrorKind kind, char (&text)[Size]) = delete; // it would not last
-    Error(Error &&other) noexcept { *this = std::move(other); }
+    Error(Error &&other) noexcept;
     Error &operator=(Error &&other) noexcept;
     ~Error() { give_back(); }
 

@@ -11,12 +11,12 @@ class JsonText {
   public:
     JsonText() : sink_(text_), json(sink_) {}
     // A member with a text.
-    void put(std::string_view name, std::string_view value) {
+    void put(StringArg name, StringArg value) {
         json.name(name);
         json.string(value);
     }
     // A member that is an object; `json.end_object()` ends it.
-    void begin(std::string_view name) {
+    void begin(StringArg name) {
         json.name(name);
         json.begin_object();
     }

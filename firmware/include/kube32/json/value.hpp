@@ -18,10 +18,14 @@ namespace kube32 {
 
 class Value;
 class Member;
+namespace detail {
+struct PackedArgs;
+}
 
 // A function argument that is a string, an integer, a bool, null or a Value. It refers to its source, so it
 // is only for parameters of plain functions: never store one or pass one to a coroutine.
-class Arg {
+// It is aligned so that it stays in registers (base/string_arg.hpp).
+class alignas(8) Arg {
   public:
     [[gnu::always_inline]] Arg(std::nullptr_t) : data_(nullptr), tag_(null_tag) {}
     [[gnu::always_inline]] Arg(const char *text) : data_(text), tag_(c_string_tag) {}
@@ -48,6 +52,7 @@ class Arg {
 
   private:
     friend class Value;
+    friend struct detail::PackedArgs;
     enum : intptr_t {
         c_string_tag = -1,
         string_tag = -2,
@@ -58,6 +63,8 @@ class Arg {
         signed_tag = -7,
         unsigned_tag = -8,
         wide_tag = -9,
+        view_tag = -10, // these two only in PackedArgs
+        arg_tag = -11,
     };
     const void *data_;
     intptr_t tag_; // not negative: the length of a string
@@ -116,6 +123,9 @@ class Value {
     explicit operator bool() const;
 
     const Value &operator[](Arg key) const;
+    template <size_t Size> [[gnu::always_inline]] const Value &operator[](const char (&key)[Size]) const {
+        return member(key);
+    }
     const Value &operator[](int) const = delete; // use item()
     const Value &at(const char *path) const;
     const Value &item(size_t index) const;
@@ -209,6 +219,7 @@ class Value {
     friend class Arg;
     friend struct ValueInternals;
     const Member *first() const;
+    const Value &member(const char *key) const;
 
     // Reading splits containers and decodes escapes, which does not change the value.
     mutable const SharedText *owner_ = nullptr;
@@ -256,6 +267,57 @@ namespace detail {
 Value make_json(const char *form, const Arg *args, size_t count);
 std::string cat(const Arg *args, size_t count);
 std::string say(std::string_view text, const Arg *args, size_t count);
+
+// Passes each argument as one word, and all of their types as one constant. Building an array of Args takes
+// twice as much code, so that is done once for each number of arguments, and not at each call.
+struct PackedArgs {
+    static constexpr size_t tag_bits = 4, capacity = 32 / tag_bits;
+    static constexpr bool holds(size_t count) { return count > 0 && count <= capacity; }
+
+    // The Arg for `from`, with a tag that depends only on its type.
+    template <class T> [[gnu::always_inline]] static Arg of(T &&from) {
+        using Plain = std::remove_cvref_t<T>;
+        if constexpr (std::is_same_v<Plain, Text<0>>) {
+            return of(from.text);
+        } else if constexpr (std::is_same_v<Plain, std::string_view> || std::is_same_v<Plain, Arg>) {
+            Arg pointer(nullptr);
+            pointer.data_ = &from;
+            pointer.tag_ = std::is_same_v<Plain, Arg> ? Arg::arg_tag : Arg::view_tag;
+            return pointer;
+        } else {
+            return Arg(std::forward<T>(from));
+        }
+    }
+    template <class T> [[gnu::always_inline]] static const void *word(T &&from) {
+        return of(std::forward<T>(from)).data_;
+    }
+    // The last argument's tag is in the lowest bits.
+    template <class... Args> [[gnu::always_inline]] static uint32_t tags(Args &&...args) {
+        uint32_t all = 0;
+        ((all = all << tag_bits | uint32_t(-of(std::forward<Args>(args)).tag_)), ...);
+        return all;
+    }
+    // Completes Args that hold only their words.
+    static void unpack(uint32_t tags, Arg *args, size_t count);
+
+    template <class... Words>
+    [[gnu::noinline]] static Value make_json(const char *form, uint32_t tags, Words... words) {
+        Arg all[] = {Arg(static_cast<const char *>(words))...};
+        unpack(tags, all, sizeof...(Words));
+        return detail::make_json(form, all, sizeof...(Words));
+    }
+    template <class... Words> [[gnu::noinline]] static std::string cat(uint32_t tags, Words... words) {
+        Arg all[] = {Arg(static_cast<const char *>(words))...};
+        unpack(tags, all, sizeof...(Words));
+        return detail::cat(all, sizeof...(Words));
+    }
+    template <class... Words>
+    [[gnu::noinline]] static std::string say(const char *text, size_t size, uint32_t tags, Words... words) {
+        Arg all[] = {Arg(static_cast<const char *>(words))...};
+        unpack(tags, all, sizeof...(Words));
+        return detail::say({text, size}, all, sizeof...(Words));
+    }
+};
 } // namespace detail
 
 // Builds a value from a literal in which each $ outside of strings is the next argument, as a value or a key.
@@ -265,6 +327,10 @@ std::string say(std::string_view text, const Arg *args, size_t count);
 template <class... Args> [[gnu::always_inline]] inline Value make_json(const char *form, Args &&...args) {
     if constexpr (sizeof...(Args) == 0) {
         return detail::make_json(form, nullptr, 0);
+    } else if constexpr (detail::PackedArgs::holds(sizeof...(Args))) {
+        using Packed = detail::PackedArgs;
+        return Packed::make_json(form, Packed::tags(std::forward<Args>(args)...),
+                                 Packed::word(std::forward<Args>(args))...);
     } else {
         const Arg all[] = {Arg(std::forward<Args>(args))...};
         return detail::make_json(form, all, sizeof...(Args));
@@ -273,8 +339,13 @@ template <class... Args> [[gnu::always_inline]] inline Value make_json(const cha
 
 // Concatenates: cat("spec.containers[", index, "].name").
 template <class... Args> [[gnu::always_inline]] inline std::string cat(const Args &...args) {
-    const Arg all[] = {Arg(args)...};
-    return detail::cat(all, sizeof...(Args));
+    using Packed = detail::PackedArgs;
+    if constexpr (Packed::holds(sizeof...(Args))) {
+        return Packed::cat(Packed::tags(args...), Packed::word(args)...);
+    } else {
+        const Arg all[] = {Arg(args)...};
+        return detail::cat(all, sizeof...(Args));
+    }
 }
 
 // Like words(), but takes Values too and needs less code at the call site. It shortens very long strings.
@@ -283,6 +354,9 @@ template <size_t Fields, class... Args>
     static_assert(sizeof...(Args) == Fields, "each placeholder needs an argument");
     if constexpr (Fields == 0) {
         return detail::say(text.text, nullptr, 0);
+    } else if constexpr (detail::PackedArgs::holds(Fields)) {
+        using Packed = detail::PackedArgs;
+        return Packed::say(text.text.data(), text.text.size(), Packed::tags(args...), Packed::word(args)...);
     } else {
         const Arg all[] = {Arg(args)...};
         return detail::say(text.text, all, Fields);

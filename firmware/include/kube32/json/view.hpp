@@ -1,6 +1,7 @@
 // A value in a JSON text, and the way to what lies in it. What is missing reads as nothing, however deep.
 #pragma once
 
+#include "kube32/base/string_arg.hpp"
 #include "kube32/json/json.hpp"
 #include "kube32/json/writer.hpp"
 
@@ -8,26 +9,25 @@
 
 namespace kube32 {
 
-class JsonView {
+// Aligned so that it stays in registers: see StringArg.
+class alignas(8) JsonView {
   public:
     JsonView() = default;
     JsonView(const Json &json, uint32_t value) : json_(&json), value_(value) {}
 
     // Whether it is there, and not null.
     explicit operator bool() const { return value_ != Json::none && json_->type(value_) != Json::Type::null; }
-    JsonView operator[](std::string_view name) const {
-        return value_ == Json::none ? *this : JsonView(*json_, json_->member(value_, name));
-    }
+    [[gnu::always_inline]] JsonView operator[](StringArg name) const { return member(*this, name); }
     // What a string says, a number as it is written, true or false.
-    std::string text(std::string_view otherwise = {}) const {
+    std::string text(StringArg otherwise = {}) const {
         std::string found;
         if (!*this || json_->is_container(value_)) {
-            return std::string(otherwise);
+            return std::string(std::string_view(otherwise));
         }
         json_->text(value_).append_to(found);
         return found;
     }
-    bool is(std::string_view text) const {
+    bool is(StringArg text) const {
         return *this && !json_->is_container(value_) && json_->text(value_) == text;
     }
     int64_t number(int64_t otherwise = 0) const {
@@ -78,6 +78,11 @@ class JsonView {
     }
 
   private:
+    // By value, so that a chain of lookups stores nothing on the stack.
+    [[gnu::noinline]] static JsonView member(JsonView of, StringArg name) {
+        return of.value_ == Json::none ? of : JsonView(*of.json_, of.json_->member(of.value_, name));
+    }
+
     const Json *json_ = nullptr;
     uint32_t value_ = Json::none;
 };

@@ -1,6 +1,7 @@
 // Writes JSON piece by piece, without building it in memory: compact, with as few escapes as JSON wants.
 #pragma once
 
+#include "kube32/base/string_arg.hpp"
 #include "kube32/json/json.hpp"
 
 #include <cstddef>
@@ -51,10 +52,10 @@ class JsonWriter {
     void begin_array() { begin("["); }
     void end_array() { end("]"); }
     void name(const JsonString &name);
-    void name(std::string_view text) { name(JsonString(text, false)); }
+    void name(StringArg text);
 
     void string(const JsonString &text);
-    void string(std::string_view text) { string(JsonString(text, false)); }
+    void string(StringArg text);
     void number(uint64_t value);
     void number(int64_t value);
     void boolean(bool value) { text(value ? "true" : "false"); }

@@ -320,6 +320,10 @@ Value::operator bool() const {
     }
 }
 
+const Value &Value::member(const char *key) const {
+    return (*this)[Arg(key)];
+}
+
 const Value &Value::operator[](Arg key) const {
     return ValueInternals::member(*this, key.text());
 }

@@ -266,6 +266,18 @@ void Arg::append_to(std::string &out) const {
     }
 }
 
+void detail::PackedArgs::unpack(uint32_t tags, Arg *args, size_t count) {
+    for (; count > 0; tags >>= tag_bits) {
+        Arg *arg = &args[--count];
+        arg->tag_ = -intptr_t(tags % (1U << tag_bits));
+        if (arg->tag_ == Arg::view_tag) {
+            *arg = Arg(*static_cast<const std::string_view *>(arg->data_));
+        } else if (arg->tag_ == Arg::arg_tag) {
+            *arg = *static_cast<const Arg *>(arg->data_);
+        }
+    }
+}
+
 std::string detail::cat(const Arg *args, size_t count) {
     std::string out;
     size_t bytes = 0;

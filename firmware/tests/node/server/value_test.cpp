@@ -19,6 +19,21 @@ Value parsed(std::string_view text) {
 
 } // namespace
 
+TEST_CASE("value: arguments keep their type and order, packed or not") {
+    static constexpr Text<0> fixed{"fixed"};
+    const std::string owned = "owned";
+    const std::string_view view = std::string_view("viewed").substr(0, 4);
+    const Value list = make_json("[1]");
+    const Arg passed_on(view);
+    const int64_t wide = -5'000'000'000;
+    CHECK(cat("c", owned, view, fixed, list, passed_on, wide, true) ==
+          "cownedviewfixed[1]view-5000000000true");
+    CHECK(cat(-1, 2U, 3, 4, 5, 6, 7, 8, view) == "-12345678view");
+    CHECK(say(Text<3>{"\3 \1 \2"}, 4'000'000'000U, view, passed_on) == "view 4000000000 view");
+    CHECK(make_json("[$,$,$,$,?]", nullptr, Value(list), view, passed_on, false).dump() ==
+          R"([null,[1],"view","view"])");
+}
+
 TEST_CASE("a Value keeps integers, escapes and the order of members") {
     Value value = parsed(R"( {"b": 9007199254740993, "a\n": "\u00e9\"\\", "c": 1, "c": [null, {}]} )");
     CHECK(value["b"].integer() == 9007199254740993);
