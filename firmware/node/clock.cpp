@@ -42,6 +42,10 @@ uint64_t read_date(std::string_view text) {
     return seconds < int64_t(limits::wall_clock_min_s) ? 0 : uint64_t(seconds);
 }
 
+uint64_t date_of(const net::Response &response) {
+    return read_date(response.head.headers.find("Date").value_or(""));
+}
+
 async::Task<uint64_t> ask_time(async::Loop &loop, net::Place place, bool is_plain) {
     std::unique_ptr<net::Tls> blind;
     if (!is_plain) {
@@ -56,7 +60,7 @@ async::Task<uint64_t> ask_time(async::Loop &loop, net::Place place, bool is_plai
     net::Client::Request request;
     request.target = names::path_ca;
     const auto answer = co_await client.ask(request);
-    co_return answer ? read_date(answer->head.headers.find("Date").value_or("")) : 0;
+    co_return answer ? date_of(*answer) : 0;
 }
 
 } // namespace kube32::node

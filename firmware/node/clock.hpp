@@ -9,6 +9,7 @@ namespace kube32::node {
 
 // Seconds since 1970 of a header `Date`, "Sun, 20 Dec 2026 09:10:13 GMT"; 0 when it is none.
 uint64_t read_date(std::string_view text);
+uint64_t date_of(const net::Response &response);
 
 // What an answer of this server says; 0 without one. Nobody trusts that time: certificates are not judged by
 // it.

@@ -1,7 +1,8 @@
 // POST /apis/kube32.io/v1/join.
 #include "join.hpp"
 
-#include "kube32/client/api.hpp"
+#include "clock.hpp"
+
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/json/text.hpp"
@@ -15,6 +16,7 @@ namespace {
 
 constexpr size_t most_ca_bytes = 65536;
 constexpr uint64_t ca_timeout_ms = 30000;
+constexpr uint64_t clock_timeout_ms = 30000;
 
 // SHA-256 of a PEM certificate's content, in hex.
 std::string fingerprint(std::string_view pem) {
@@ -32,20 +34,17 @@ std::string fingerprint(std::string_view pem) {
 }
 
 // The cluster's CA, which anybody gets. Error of kind conflict: it is not the one that the token names.
-async::Task<Error> ask_ca(async::Loop &loop, const Options &options, std::string &ca) {
-    const auto blind = net::Tls::for_client("", nullptr);
-    if (!blind) {
-        co_return Error(ErrorKind::io, std::string(blind.error().text()));
-    }
-    net::Place place = options.place;
-    place.tls = blind->get();
-    net::Client client(loop, place);
+async::Task<Error> read_ca(client::Api &api, const Options &options, Machine &machine, std::string &ca) {
     net::Client::Request request;
     request.target = names::path_ca;
-    auto answer = co_await client.ask(request);
+    auto answer = co_await api.pass(request, false);
     if (!answer) {
         co_return answer.take_error();
     }
+    if (const uint64_t now_s = date_of(*answer); now_s != 0 && platform::unix_us() == 0) {
+        machine.set_clock(now_s);
+    }
+    ca.clear();
     const bool whole = co_await answer->read_all(ca, most_ca_bytes);
     const auto &body = answer->head.body;
     if (!whole && body.kind == net::Framing::Kind::length && body.length <= most_ca_bytes) {
@@ -57,6 +56,47 @@ async::Task<Error> ask_ca(async::Loop &loop, const Options &options, std::string
                             " is not the control plane that issued the token; check the URL and token");
     }
     co_return Error();
+}
+
+async::Task<Error> ask_ca(async::Loop &loop, client::Api &api, const Options &options, Machine &machine,
+                          std::string &ca) {
+    auto error = co_await async::within(loop, ca_timeout_ms, read_ca(api, options, machine, ca));
+    co_return error ? std::move(*error) : Error(ErrorKind::io, options.server + " is not responding");
+}
+
+net::Place place_with(const Options &options, net::Tls &tls) {
+    net::Place place = options.place;
+    place.tls = &tls;
+    return place;
+}
+
+Error prepare(async::Loop &loop, const Options &options, const std::string &ca, Uplink &uplink) {
+    Error error = uplink.trust(ca);
+    if (!error) {
+        uplink.join_api.emplace(loop, place_with(options, *uplink.tls), "", names::agent_kubelet);
+    }
+    return error;
+}
+
+// Finds the CA that the token names, and prepares `uplink` with it. The request for it also shows that the
+// server is up, before keys are generated. With a stored CA, it opens the connection that the join then uses.
+async::Task<Error> find_ca(async::Loop &loop, const Options &options, Machine &machine, Uplink &uplink,
+                           std::string &ca) {
+    if (const auto earlier = stored_credentials(options);
+        earlier && !prepare(loop, options, earlier->ca, uplink)) {
+        Error error = co_await ask_ca(loop, *uplink.join_api, options, machine, ca);
+        // If the server is not trusted, its CA tells whether it belongs to another cluster.
+        if (error.text().find(net::certificate_not_trusted) == std::string_view::npos) {
+            co_return error;
+        }
+    }
+    auto blind = net::Tls::for_client("", nullptr);
+    if (!blind) {
+        co_return Error(ErrorKind::io, std::string(blind.error().text()));
+    }
+    client::Api api(loop, place_with(options, **blind), "", names::agent_kubelet);
+    Error error = co_await ask_ca(loop, api, options, machine, ca);
+    co_return error ? std::move(error) : prepare(loop, options, ca, uplink);
 }
 
 // Without TLS there are no certificates to ask for.
@@ -154,28 +194,48 @@ std::optional<Credentials> stored_credentials(const Options &options) {
     return is_same ? std::optional(found) : std::nullopt;
 }
 
-async::Task<Error> join(async::Loop &loop, const Options &options, Credentials &into) {
+Error Uplink::trust(const std::string &ca) {
+    if (tls == nullptr) {
+        auto made = net::Tls::for_client(ca, nullptr);
+        if (!made) {
+            return made.take_error();
+        }
+        tls = std::move(*made);
+    }
+    return {};
+}
+
+async::Task<Error> join(async::Loop &loop, const Options &options, Machine &machine, Uplink &uplink,
+                        Credentials &into) {
+    // Only `find_ca` learns the time in passing.
+    if (platform::unix_us() == 0 && (options.is_plain || !options.ca.empty())) {
+        const auto now_s =
+            co_await async::within(loop, clock_timeout_ms, ask_time(loop, options.place, options.is_plain));
+        if (now_s.value_or(0) != 0) {
+            machine.set_clock(*now_s);
+        }
+    }
+    Error error;
     if (options.is_plain) {
-        Error error = co_await join_plain(loop, options, into);
+        error = co_await join_plain(loop, options, into);
         co_return error;
     }
     into.ca = options.ca;
     if (into.ca.empty()) {
-        auto error = co_await async::within(loop, ca_timeout_ms, ask_ca(loop, options, into.ca));
-        if (!error || *error) {
-            co_return error ? std::move(*error) : Error(ErrorKind::io, options.server + " is not responding");
-        }
+        error = co_await find_ca(loop, options, machine, uplink, into.ca);
+    } else {
+        error = prepare(loop, options, into.ca, uplink);
     }
-    auto tls = net::Tls::for_client(into.ca, nullptr);
+    if (error) {
+        co_return error;
+    }
     std::string user(names::user_node_prefix);
     user += options.name;
     auto own = net::request_certificate(names::group_nodes, user, "");
     auto serving = net::request_certificate(names::group_nodes, user, options.node_ip);
-    if (!tls || !own || !serving) {
-        co_return !tls ? tls.take_error() : !own ? own.take_error() : serving.take_error();
+    if (!own || !serving) {
+        co_return !own ? own.take_error() : serving.take_error();
     }
-    net::Place place = options.place;
-    place.tls = tls->get();
     const std::string file = credentials_file(options);
     const std::string body = body_of(options, &*own, &*serving);
     client::Answer joined;
@@ -184,8 +244,8 @@ async::Task<Error> join(async::Loop &loop, const Options &options, Credentials &
         if (token.empty()) {
             continue;
         }
-        client::Api api(loop, place, token, names::agent_kubelet);
-        joined = co_await api.create(std::string(names::path_join), body);
+        uplink.join_api->use_token(token);
+        joined = co_await uplink.join_api->create(std::string(names::path_join), body);
         if (joined.ok() || is_unavailable(joined)) {
             break;
         }

@@ -1,7 +1,6 @@
 // From the join to the last pod.
 #include "worker.hpp"
 
-#include "clock.hpp"
 #include "join.hpp"
 #include "role.hpp"
 #include "settings.hpp"
@@ -24,7 +23,6 @@ constexpr uint32_t worker_look_ms = 50;
 constexpr uint32_t settings_look_ms = 500;
 constexpr uint32_t first_retry_s = 1;
 constexpr uint32_t last_retry_s = 30;
-constexpr uint64_t clock_timeout_ms = 30000;
 // Most requests end sooner than this, and a chip needs longer for a handshake.
 constexpr uint32_t reuse_wait_ms = 250;
 
@@ -135,15 +133,11 @@ class Agent {
     kubelet::Kubelet *running() { return kubelet_.get(); }
 
     Error start(async::Loop &loop, const Options &options, const Credentials &credentials) {
-        if (!options.is_plain) {
-            auto made = net::Tls::for_client(credentials.ca, nullptr);
-            if (!made) {
-                return made.take_error();
-            }
-            client_ = std::move(*made);
+        if (Error error = options.is_plain ? Error() : uplink_.trust(credentials.ca)) {
+            return error;
         }
         net::Place place = options.place;
-        place.tls = client_.get();
+        place.tls = uplink_.tls.get();
         if (place.tls != nullptr && limits::tls_full_records == 0) {
             place.most_idle = limits::tls_idle_connections;
             place.spare_needs_bytes = limits::memory_reserve_bytes;
@@ -172,9 +166,22 @@ class Agent {
         machine.report(words(text::statuses::resumed_offline, options.name));
     }
 
+    async::Task<Error> try_join(async::Loop &loop, const Options &options, Machine &machine,
+                                Credentials &into) {
+        if (options.kubelet_pipe != nullptr) {
+            into.token = options.secret;
+            co_return Error();
+        }
+        Error error = co_await join(loop, options, machine, uplink_, into);
+        if (error) {
+            uplink_.join_api.reset();
+        }
+        co_return error;
+    }
+
     Error connect(const Options &options, const Credentials &credentials) {
         kubelet_->set_address(options.node_ip);
-        if (client_ != nullptr) {
+        if (uplink_.tls != nullptr) {
             auto made = net::Tls::for_server(credentials.ca, credentials.serving);
             if (!made) {
                 return made.take_error();
@@ -182,31 +189,19 @@ class Agent {
             server_ = std::move(*made);
         }
         api_->use_token(credentials.token);
+        if (uplink_.join_api) {
+            api_->take_connections(*uplink_.join_api);
+            uplink_.join_api.reset();
+        }
         return kubelet_->connect(server_.get());
     }
 
   private:
-    std::unique_ptr<net::Tls> client_;
+    Uplink uplink_;
     std::unique_ptr<net::Tls> server_;
     std::optional<client::Api> api_;
     std::unique_ptr<kubelet::Kubelet> kubelet_;
 };
-
-async::Task<Error> try_join(async::Loop &loop, const Options &options, Machine &machine, Credentials &into) {
-    if (options.kubelet_pipe != nullptr) {
-        into.token = options.secret;
-        co_return Error();
-    }
-    if (platform::unix_us() == 0) {
-        const auto now =
-            co_await async::within(loop, clock_timeout_ms, ask_time(loop, options.place, options.is_plain));
-        if (now.value_or(0) != 0) {
-            machine.set_clock(*now);
-        }
-    }
-    Error error = co_await join(loop, options, into);
-    co_return error;
-}
 
 async::Task<void> resume_later(async::Loop &loop, const Options &options, Machine &machine,
                                Commands &commands, Agent &agent) {
@@ -255,7 +250,7 @@ async::Task<Error> enter_cluster(async::Loop &loop, Options &options, Machine &m
         commands.note_state(words(text::board::joins, options.server));
     }
     Credentials credentials;
-    error = co_await try_join(loop, options, machine, credentials);
+    error = co_await agent.try_join(loop, options, machine, credentials);
     if (!error) {
         commands.note_state(words(text::board::joins, options.server));
     }
@@ -277,7 +272,7 @@ async::Task<Error> enter_cluster(async::Loop &loop, Options &options, Machine &m
         if (is_over(machine, commands)) {
             co_return Error();
         }
-        error = co_await try_join(loop, options, machine, credentials);
+        error = co_await agent.try_join(loop, options, machine, credentials);
     }
     if (!error && !has_resumed) {
         error = agent.start(loop, options, credentials);

@@ -14,7 +14,7 @@ class Object {
   public:
     // Nothing when the text is no JSON object, or memory is short.
     static std::shared_ptr<const Object> read(std::string text);
-    JsonView operator[](std::string_view name) const { return JsonView(json_, 0)[name]; }
+    JsonView operator[](StringArg name) const { return JsonView(json_, 0)[name]; }
     JsonView whole() const { return {json_, 0}; }
     const std::string &text() const { return text_; }
 
@@ -103,6 +103,7 @@ class Api {
     void use_token(const std::string &token) { authorization_ = token.empty() ? "" : "Bearer " + token; }
     // Connections from before are not used again.
     void renew() { client_.renew(); }
+    void take_connections(Api &other) { client_.take_connections(other.client_); }
     // Call it periodically: whether a request of the previous period has been unanswered for all of this one.
     // Requests of `pass` may take long, and do not count.
     bool has_stalled_request();

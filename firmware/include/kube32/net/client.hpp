@@ -74,6 +74,9 @@ class Client {
     async::Task<Result<Response>> ask(Request request);
     // Connections from before are not used again.
     void renew();
+    // Takes over the idle connections of a client with the same server and `tls`, which is about to be
+    // destroyed.
+    void take_connections(Client &other) { idle_.swap(other.idle_); }
 
   private:
     friend class Response;
