@@ -311,6 +311,10 @@ async::Task<void> Endpoints::events(Request request) {
                               static_cast<unsigned long long>(limits::pod_payload_bytes)));
         co_return;
     }
+    if (refuses_as_superseded(request.exchange)) {
+        co_await request.exchange.end();
+        co_return;
+    }
     if (only.empty()) { // other pods may have a channel of this name
         node_.surroundings.channels().feed(request.segments[1], request.segments[2], as_bytes(payload));
     }

@@ -29,6 +29,8 @@ class Endpoints final : public net::Handler {
     };
     async::Task<void> proxy(net::Exchange &exchange, std::string_view rest);
     async::Task<void> answer(net::Exchange &exchange, PodPtr pod, proxy::PodRequest request);
+    // If a later request has overtaken this one, it prepares the refusal, which `exchange.end()` sends.
+    bool refuses_as_superseded(net::Exchange &exchange);
     bool is_api_server(const net::Exchange &exchange) const;
     async::Task<void> routes(Request request);
     async::Task<void> card_files(net::Exchange &exchange, bool is_claim, std::string_view escaped);
@@ -75,6 +77,7 @@ class Endpoints final : public net::Handler {
     const std::string authorization_;
     const std::string update_key_;
     std::string challenge_; // for the next image
+    uint64_t least_generation_ = 0;
 };
 
 } // namespace kube32::kubelet

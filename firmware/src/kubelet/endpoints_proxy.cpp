@@ -6,11 +6,23 @@
 
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/proxy/generation.hpp"
 #include "kube32/proxy/listeners.hpp"
 
 #include <algorithm>
 
 namespace kube32::kubelet {
+
+bool Endpoints::refuses_as_superseded(net::Exchange &exchange) {
+    if (proxy::admits(least_generation_, exchange.request.headers.find(names::header_generation))) {
+        return false;
+    }
+    exchange.begin(503);
+    exchange.header(names::header_not_delivered, "true");
+    exchange.header(names::header_generation, decimal(int64_t(least_generation_)));
+    exchange.body_of(0);
+    return true;
+}
 
 async::Task<void> Endpoints::proxy(net::Exchange &exchange, std::string_view rest) {
     const std::string_view path = rest.substr(0, rest.find('?'));
@@ -28,9 +40,11 @@ async::Task<void> Endpoints::proxy(net::Exchange &exchange, std::string_view res
                         words(text::answers::pod_not_found, space, name, node_.facts.name));
         co_return;
     }
-    if (exchange.request.headers.size() > limits::pod_request_headers) {
+    const size_t header_count =
+        exchange.request.headers.size() - exchange.request.headers.find(names::header_generation).has_value();
+    if (header_count > limits::pod_request_headers) {
         co_await refuse(exchange, "HeadersTooLarge",
-                        words(text::answers::headers_too_many, exchange.request.headers.size(),
+                        words(text::answers::headers_too_many, header_count,
                               static_cast<unsigned long long>(limits::pod_request_headers)));
         co_return;
     }
@@ -41,7 +55,8 @@ async::Task<void> Endpoints::proxy(net::Exchange &exchange, std::string_view res
         request.target.insert(request.target.begin(), '/');
     }
     for (const net::Header &header : exchange.request.headers) {
-        if (!proxy::is_framing(header.name) && !net::same_name(header.name, "authorization")) {
+        if (!proxy::is_framing(header.name) && !net::same_name(header.name, "authorization") &&
+            !net::same_name(header.name, names::header_generation)) {
             request.headers.emplace_back(header.name, header.value);
         }
     }
@@ -57,7 +72,13 @@ async::Task<void> Endpoints::proxy(net::Exchange &exchange, std::string_view res
         co_await refuse_for_memory(exchange);
         co_return;
     }
-    if (got == net::Exchange::Got::whole) {
+    if (got != net::Exchange::Got::whole) {
+        co_return;
+    }
+    // Nothing may suspend between this check and the pod's queue.
+    if (refuses_as_superseded(exchange)) {
+        co_await exchange.end();
+    } else {
         co_await answer(exchange, pod, std::move(request));
     }
 }

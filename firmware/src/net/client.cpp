@@ -23,6 +23,9 @@ Response::Response(Client &client, std::unique_ptr<Connection> connection)
 Response::Response(Response &&) noexcept = default;
 
 Response::~Response() {
+    if (connection_ && head.status == 0) { // the request was abandoned, and must not arrive later
+        connection_->stream->reset_on_close();
+    }
     const bool is_wanted = client_->idle_.size() < client_->place_.most_idle;
     // Bytes after the body would be taken for the next response.
     if (connection_ && is_wanted && head.keep && connection_->reader.body_is_read() &&

@@ -319,19 +319,21 @@ async::Task<void> Server::handle(Exchange &exchange) {
     };
     const auto wait = [](async::Signal &signal) -> async::Task<void> { co_await signal.wait(); };
     work.spawn(answer(handler_, exchange, done));
-    if (budget_ != nullptr && exchange.reader_.body_is_read() && !done.is_set()) {
-        // A watch frees its slot as soon as its client leaves, and costs nothing until then.
+    while (!done.is_set() && !exchange.gone_ && !exchange.reader_.body_is_read()) {
+        co_await async::within(loop_, look_ms, wait(done));
+    }
+    if (!done.is_set()) {
+        // The handler ends as soon as its client leaves. Waiting for that costs nothing.
         const auto departure = [](Exchange &of, async::Signal &signal) -> async::Task<void> {
-            while (of.is_awaited()) {
+            while (!of.gone_ && of.stream_.is_quiet()) {
                 co_await of.stream_.readable();
             }
-            signal.set();
+            if (!of.is_awaited()) { // otherwise the client has sent its next request
+                signal.set();
+            }
         };
         work.spawn(departure(exchange, done));
         co_await done.wait();
-    }
-    while (!done.is_set() && exchange.is_awaited()) {
-        co_await async::within(loop_, look_ms, wait(done));
     }
 }
 

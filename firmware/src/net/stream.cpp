@@ -83,6 +83,17 @@ Socket::~Socket() {
     }
 }
 
+void Socket::reset_on_close() const {
+    const linger none{1, 0};
+    setsockopt(number_, SOL_SOCKET, SO_LINGER, &none, sizeof none);
+}
+
+bool TcpStream::has_peer() {
+    char byte;
+    const ssize_t got = recv(socket_.number(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
+    return got > 0 || (got < 0 && would_block());
+}
+
 async::Task<bool> Stream::until_writable(async::Loop &loop, int socket) const {
     const auto writable = [](async::Loop &on, int number) -> async::Task<void> {
         co_await on.writable(number);

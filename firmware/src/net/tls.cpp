@@ -324,6 +324,7 @@ class Tls::Session final : public Stream {
     }
 
     void hang_up() override { socket_.hang_up(); }
+    void reset_on_close() override { socket_.reset_on_close(); }
     bool is_quiet() override {
         char byte;
         return mbedtls_ssl_get_bytes_avail(&ssl_) == 0 &&

@@ -11,6 +11,8 @@ class Door : public net::Handler {
     Error open(const std::string &host, uint16_t port) { return server_.open(host, port); }
     uint16_t port() const { return server_.port(); }
     async::Task<void> handle(net::Exchange &exchange) override;
+    // A client that has left may send another request, which the first must not follow.
+    bool ends_with_client(const net::RequestHead &) const override { return true; }
 
   protected:
     const RouteTable &table_;

@@ -3,6 +3,7 @@
 
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/proxy/generation.hpp"
 
 namespace kube32::proxy {
 
@@ -31,11 +32,12 @@ void add_cookies(std::string_view cookies, Headers &headers) {
 } // namespace
 
 async::Task<PodAnswer> pass(async::Loop &loop, client::Api &api, const PodRequest &request,
-                            std::string target, bool as_node, uint64_t wait_ms) {
+                            std::string target, bool as_node, uint64_t wait_ms, uint64_t *generation) {
     std::vector<net::Header> headers;
     for (const auto &[name, value] : request.headers) {
         headers.push_back({name, value});
     }
+    Attempt attempt(generation, headers);
     net::Client::Request asked;
     asked.method = request.method;
     asked.target = target;
@@ -54,6 +56,12 @@ async::Task<PodAnswer> pass(async::Loop &loop, client::Api &api, const PodReques
         co_return answer;
     }
     const net::ResponseHead &head = (*response)->head;
+    if (attempt.is_superseded(head.headers)) {
+        std::string unused; // reading it keeps the connection
+        co_await async::within(loop, wait_ms, (*response)->read_all(unused, 1024));
+        answer.fate = Fate::soon;
+        co_return answer;
+    }
     answer.fate = Fate::answered;
     answer.status = head.status;
     for (const net::Header &header : head.headers) {
@@ -70,7 +78,10 @@ async::Task<PodAnswer> pass(async::Loop &loop, client::Api &api, const PodReques
 async::Task<PodAnswer> RemotePods::call(const std::string &space, const std::string &pod,
                                         const PodRequest &request) {
     const std::string target = client::path_of("v1", space, "pods", pod) + "/proxy" + request.target;
-    PodAnswer answer = co_await pass(loop_, api_, request, target, true, limits::kubelet_answer_ms);
+    PodAnswer answer;
+    do {
+        answer = co_await pass(loop_, api_, request, target, true, limits::kubelet_answer_ms, &generation_);
+    } while (answer.fate == Fate::soon); // superseded
     const auto has = [&answer](std::string_view name) {
         for (const auto &header : answer.headers) {
             if (net::same_name(header.first, name)) {

@@ -105,6 +105,9 @@ endpoints:
       version: "of the image, for people"
     refusals: [BadRequest, Forbidden, NotFound, Conflict, RequestEntityTooLarge, InsufficientStorage]
 
+# Requests to `proxy` and `events` may have the header X-Kube32-Generation, a decimal number. The kubelet refuses one whose number is 0 or
+# below the highest that it has seen, with 503 and that number in the same header. See "Request order" in docs/internals/architecture.md.
+
 # What passes between a client and a pod, on every way: the kubelet's /proxy, a node's listeners, k32_http_call.
 headers:
   of_a_connection:                     # each side of a proxy has its own; names in lower case

@@ -326,6 +326,8 @@ class Limits(Constants):
     """130000: a kubelet that sends nothing for this long has failed; more than a queued call and a freeze together"""
     proxy_hold_ms: Final[int]
     """15000: longest hold of a request for a frozen or migrating pod"""
+    proxy_generation_step: Final[int]
+    """16777216: a new sender of requests starts this far above the last generation that the receiver has seen"""
     proxy_hold_retry_ms: Final[int]
     """100: between two looks at a pod that is waited for"""
     proxy_held_requests: Final[int]
@@ -678,6 +680,7 @@ class Limits(Constants):
         kubelet_connect_ms: int = ...,
         kubelet_answer_ms: int = ...,
         proxy_hold_ms: int = ...,
+        proxy_generation_step: int = ...,
         proxy_hold_retry_ms: int = ...,
         proxy_held_requests: int = ...,
         proxy_held_bytes: int = ...,

@@ -173,6 +173,7 @@ limits:
   kubelet_connect_ms:         {value: 5000, note: "TCP and TLS to a kubelet"}
   kubelet_answer_ms:          {value: 130000, note: "a kubelet that sends nothing for this long has failed; more than a queued call and a freeze together"}
   proxy_hold_ms:              {value: 15000, note: "longest hold of a request for a frozen or migrating pod"}
+  proxy_generation_step:      {value: 16777216, note: "a new sender of requests starts this far above the last generation that the receiver has seen"}
   proxy_hold_retry_ms:        {value: 100, note: "between two looks at a pod that is waited for"}
   proxy_held_requests:        {value: {laptop: 2048, sim: 256, board-psram: 8, board: 4}, note: "held requests per Service (503 if exceeded)"}
   proxy_held_bytes:           {value: {laptop: 67108864, sim: 8388608, board-psram: 65536, board: 16384}, note: "bodies of the requests that wait for the pods of one Service; more get 503"}

@@ -376,6 +376,7 @@ answers:
   frozen:            "pod {pod} is frozen; try again in 1 s"
   not_running:       "pod {pod} is not running"
   moving:            "pod {pod} is migrating; try again in 1 s"
+  superseded:        "a later request overtook this one; send it again"
   not_delivered:     "pod {pod} stopped before the request was delivered"
   headers_refused:   "pod {pod} returned status {status}, which is not between 200 and 599"
   previous_not_found: "previous terminated container \"{container}\" in pod \"{pod}\" not found"

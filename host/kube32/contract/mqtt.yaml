@@ -6,6 +6,7 @@ names:
   pod_prefix: mqtt.             # of a pod's topic that is an MQTT topic
   default_cluster: default
   default_discovery_prefix: homeassistant
+  birth_topic: homeassistant/status  # Home Assistant's default, whatever the discovery prefix
   online: online
   offline: offline
   event_component: mqtt-bridge
@@ -22,12 +23,16 @@ limits:
   retry_max_ms: 30000
   stable_ms: 10000              # a connection that lasts this long resets the delay
   resync_ms: 10000              # a driver that could not be reached is asked again
+  sync_ms: 1000                 # between two checks for drivers that are due to be read
+  poll_ms: 3000                 # a driver that has published nothing for this long is read
+  poll_failures: 2              # in a row, after which a Device is offline
   retained_ms: 10000            # a new subscriber gets retained messages for this long
   deliver_ms: 15000             # a command or a message for a pod is dropped after this
   answer_ms: 5000               # for one request to a kubelet
   packet_bytes: 16384           # a larger incoming message is skipped
   outbox_bytes: 16384           # unsent packets beyond which messages of pods are dropped
   lane_messages: 64             # waiting for one pod or Device
+  lane_retained: 256            # the same for the retained messages, which arrive all at once
   lane_bytes: 32768
   report_bytes: 2048            # a reading, a command or a driver's description
   name_bytes: 63                # the cluster, the discovery prefix, a reading or an action

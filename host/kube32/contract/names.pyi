@@ -112,6 +112,7 @@ class Names:
     header_set_cookie: Final = "X-Kube32-Set-Cookie"
     header_not_here: Final = "X-Kube32-Not-Here"
     header_not_delivered: Final = "X-Kube32-Not-Delivered"
+    header_generation: Final = "X-Kube32-Generation"
     service_cidr: Final = "10.96.0.0/16"
     pod_cidr: Final = "10.128.0.0/9"
     egress_protected: Final = "0.0.0.0/8 127.0.0.0/8 169.254.0.0/16 224.0.0.0/3"

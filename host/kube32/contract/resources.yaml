@@ -851,6 +851,7 @@ names:
   header_set_cookie: X-Kube32-Set-Cookie   # a pod's Set-Cookie headers on their way to a node: percent-encoded, with commas between them
   header_not_here: X-Kube32-Not-Here
   header_not_delivered: X-Kube32-Not-Delivered   # an answer of a proxy: no pod saw anything of the request
+  header_generation: X-Kube32-Generation         # keeps an abandoned request from running after a later one: kubelet.yaml
   service_cidr: 10.96.0.0/16                     # clusterIPs: names that nothing routes; the first is default/kubernetes
   pod_cidr: 10.128.0.0/9                         # pods' addresses: numbers that nothing routes either
   egress_protected: "0.0.0.0/8 127.0.0.0/8 169.254.0.0/16 224.0.0.0/3"  # pods call these only if they are allowed explicitly

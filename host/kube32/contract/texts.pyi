@@ -280,6 +280,8 @@ class Devices:
         """the driver pod is being replaced"""
     def starting(self) -> str:
         """the driver pod is starting"""
+    def invalid_report(self) -> str:
+        """the driver's response to GET / is not a JSON object with a boolean \"ok\""""
     def up_help(self) -> str:
         """Whether the driver of the Device has a reading."""
     def reading_help(self) -> str:
@@ -518,6 +520,10 @@ class Mqtt:
         """url must be mqtt://HOST[:PORT] or mqtts://HOST[:PORT], without a user name or a path"""
     def bad_name(self, *, key: object, limit: object) -> str:
         """{key} must be 1 to {limit} letters, digits or hyphens"""
+    def bad_prefix(self, *, limit: object) -> str:
+        """discovery-prefix must be 1 to {limit} letters, digits, hyphens, underscores or slashes"""
+    def no_ipv6(self) -> str:
+        """a board cannot use IPv6; give the broker's name or IPv4 address"""
     def bad_keepalive(self, *, limit: object) -> str:
         """keepalive must be 1 to {limit} seconds"""
     def bad_credentials(self, *, limit: object) -> str:
@@ -534,8 +540,10 @@ class Mqtt:
         """cannot reach the broker: {cause}"""
     def untrusted(self, *, host: object) -> str:
         """the broker's certificate is not trusted for the name {host}; check the name and --ca"""
+    def bad_certificate(self, *, cause: object) -> str:
+        """the broker's certificate is invalid: {cause}"""
     def tls_failed(self) -> str:
-        """the TLS handshake with the broker failed; check that this port uses TLS"""
+        """the TLS handshake with the broker failed; check that this port uses TLS, and allows TLS 1.2 if the control plane is a board"""
     def not_authorized(self) -> str:
         """the broker refused the username or password"""
     def refused(self, *, code: object) -> str:
@@ -554,6 +562,8 @@ class Mqtt:
         """dropped a message on {topic}; a pod's topic is limited to {limit} bytes"""
     def filter_refused(self, *, filter: object) -> str:
         """the broker refused the subscription to {filter}"""
+    def no_echo(self, *, topic: object) -> str:
+        """the broker does not return messages on {topic}; check that its ACL lets this user read and write there"""
     def many_filters(self, *, limit: object) -> str:
         """pods subscribe to more than {limit} topics; extra topics are ignored"""
     def outbox_full(self, *, topic: object) -> str:
@@ -1400,6 +1410,8 @@ class Answers:
         """pod {pod} is not running"""
     def moving(self, *, pod: object) -> str:
         """pod {pod} is migrating; try again in 1 s"""
+    def superseded(self) -> str:
+        """a later request overtook this one; send it again"""
     def not_delivered(self, *, pod: object) -> str:
         """pod {pod} stopped before the request was delivered"""
     def headers_refused(self, *, pod: object, status: object) -> str:

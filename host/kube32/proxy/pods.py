@@ -6,8 +6,9 @@ from http import HTTPStatus
 from typing import Protocol
 from urllib.parse import quote, unquote
 
-from kube32.client.transport import ConnectFailed, Transport
+from kube32.client.transport import ClientResponse, ConnectFailed, Transport
 from kube32.contract import NAMES, resource_of
+from kube32.formats.generation import Attempt, Sender
 from kube32.formats.pod_failures import PodFailure
 
 
@@ -105,6 +106,22 @@ class RemotePods:
     def __init__(self, transport: Transport, answer_s: float) -> None:
         self._transport = transport
         self._answer_s = answer_s
+        self._sender = Sender()
+
+    async def _send(self, path: str, headers: Mapping[str, str], request: PodRequest) -> ClientResponse:
+        while True:
+            with Attempt(self._sender) as attempt:
+                answer = await self._transport.send(
+                    request.method,
+                    path,
+                    headers={**headers, **attempt.headers},
+                    body=request.body or None,
+                    timeout_s=self._answer_s,
+                )
+                if not attempt.is_superseded(answer.headers):
+                    return answer
+            async with answer:
+                await answer.read()  # this keeps the connection
 
     async def call(self, namespace: str, pod: str, request: PodRequest) -> PodAnswer:
         """As Pods.call."""
@@ -113,13 +130,7 @@ class RemotePods:
             {**request.headers, "Content-Length": str(len(request.body))} if request.body else request.headers
         )
         try:
-            answer = await self._transport.send(
-                request.method,
-                base + request.target,
-                headers=headers,
-                body=request.body or None,
-                timeout_s=self._answer_s,
-            )
+            answer = await self._send(base + request.target, headers, request)
         except ConnectFailed as error:
             raise NotDelivered(str(error)) from None
         soon = NAMES.header_frozen in answer.headers

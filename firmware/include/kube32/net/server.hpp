@@ -51,7 +51,7 @@ class Exchange final : public BodySource {
 
     bool has_begun() const { return status_ != 0; }
     // Whether the client still waits for the answer.
-    bool is_awaited() { return !gone_ && (!reader_.body_is_read() || stream_.is_quiet()); }
+    bool is_awaited() { return !gone_ && (!reader_.body_is_read() || stream_.has_peer()); }
     // The connection ends after this answer.
     void close_after() { keeps_ = false; }
     bool keeps() const { return keeps_ && ended_ && !gone_; }

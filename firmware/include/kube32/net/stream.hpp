@@ -29,6 +29,10 @@ class Stream {
     virtual async::Task<bool> write(Bytes data) = 0;
     // Whether the peer has sent nothing and is still there, as far as that shows now.
     virtual bool is_quiet() = 0;
+    // Whether the peer is still there. Unless a stream can tell them apart, unread data counts as its end.
+    virtual bool has_peer() { return is_quiet(); }
+    // Closing will reset the connection, so that TCP does not retransmit what the peer has not received.
+    virtual void reset_on_close() {}
     // Nothing more is read: whoever waits for the peer finds the end.
     virtual void hang_up() {}
     // The common name of the peer's certificate, if its CA was checked.
@@ -62,6 +66,7 @@ class Socket {
     int number() const { return number_; }
     std::string peer_address() const;
     void hang_up() const;
+    void reset_on_close() const;
     explicit operator bool() const { return number_ >= 0; }
 
   private:
@@ -75,6 +80,8 @@ class TcpStream final : public Stream {
     async::Task<int32_t> read(MutableBytes into) override;
     async::Task<bool> write(Bytes data) override;
     bool is_quiet() override;
+    bool has_peer() override;
+    void reset_on_close() override { socket_.reset_on_close(); }
     void hang_up() override { socket_.hang_up(); }
     std::string peer_address() const override { return socket_.peer_address(); }
     // The connection, for another stream over it.

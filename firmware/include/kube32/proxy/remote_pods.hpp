@@ -15,11 +15,13 @@ class RemotePods final : public Pods {
   private:
     async::Loop &loop_;
     client::Api &api_;
+    uint64_t generation_ = 0;
 };
 
 // Sends a request to the API server, `as_node` or with what its headers say. The answer is `late` when
-// nothing comes for `wait_ms`.
+// nothing comes for `wait_ms`. A request for a pod has the sender's `generation`.
 async::Task<PodAnswer> pass(async::Loop &loop, client::Api &api, const PodRequest &request,
-                            std::string target, bool as_node, uint64_t wait_ms);
+                            std::string target, bool as_node, uint64_t wait_ms,
+                            uint64_t *generation = nullptr);
 
 } // namespace kube32::proxy

@@ -6,6 +6,7 @@
 #include "kube32/generated/messages_migration.hpp"
 #include "kube32/generated/messages_workloads.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/proxy/generation.hpp"
 
 namespace kube32::api {
 
@@ -17,6 +18,7 @@ struct KubeletLink {
     std::string node, address;
     std::string proof;
     uint64_t used_ms = 0;
+    uint64_t generation = 0;
     bool is_local = false;
     bool is_unlinked = false;
     bool has_idle = false; // the client may be keeping its one idle socket
@@ -118,6 +120,9 @@ void Kubelets::changed(Kind, const Value &old, const Value &now) {
         unlink(name_of(old));
         silent_until.erase(name_of(old));
     }
+    if (!now) {
+        least_generations_.erase(name_of(old));
+    }
 }
 
 void Kubelets::unlink(std::string_view node) {
@@ -176,6 +181,25 @@ Failure Kubelets::link_to(std::string_view node, std::shared_ptr<KubeletLink> &i
     return {};
 }
 
+// A node's generation rises when it has abandoned a request, which may already be on its way to a kubelet.
+Failure Kubelets::admit(std::string_view origin, std::optional<std::string_view> generation) {
+    if (origin.empty()) {
+        return {};
+    }
+    const auto before = uint64_t(least_generations_[origin].integer());
+    uint64_t least = before;
+    const bool is_admitted = proxy::admits(least, generation);
+    if (least != before) {
+        least_generations_.set(origin, int64_t(least));
+        for (const auto &link : links_) {
+            link->generation += link->generation != 0;
+        }
+    }
+    return is_admitted ? Failure()
+                       : never_sent(Failure(503, text::answers::superseded))
+                             .with_header(names::header_generation, decimal(int64_t(least)));
+}
+
 async::Task<Failure> Kubelets::request(std::string_view node, net::Client::Request request,
                                        KubeletStream &into) {
     into.close();
@@ -193,24 +217,37 @@ async::Task<Failure> Kubelets::request(std::string_view node, net::Client::Reque
     link.has_idle = false; // this request takes it
     close_surplus_idle();
     std::vector<net::Header> headers;
-    std::string bearer;
-    if (!link.proof.empty()) {
-        bearer = cat("Bearer ", link.proof);
-        for (const net::Header &header : request.headers) {
-            if (!net::same_name(header.name, "Authorization")) {
-                headers.push_back(header);
-            }
+    std::optional<std::string_view> origin_generation;
+    for (const net::Header &header : request.headers) {
+        if (net::same_name(header.name, names::header_generation)) {
+            origin_generation = header.value;
+        } else if (!net::same_name(header.name, "Authorization")) {
+            headers.push_back(header);
         }
+    }
+    const std::string bearer = cat("Bearer ", link.proof);
+    if (!link.proof.empty()) {
         headers.push_back({"Authorization", bearer});
+    }
+    const bool is_ordered = request.source == nullptr &&
+                            (request.target.starts_with("/proxy/") || request.target.starts_with("/events/"));
+    for (;; headers.pop_back()) {
+        if (Failure refusal = admit(into.origin, origin_generation)) {
+            into.connection_.release();
+            co_return refusal;
+        }
+        proxy::Attempt attempt(is_ordered ? &link.generation : nullptr, headers);
         request.headers = headers;
+        auto response = co_await async::within(cluster_.loop, into.answer_ms, link.client.ask(request));
+        if (!response || !*response) {
+            into.connection_.release();
+            co_return kubelet_failure(link, response ? &response->error() : nullptr);
+        }
+        if (!attempt.is_superseded((*response)->head.headers)) {
+            into.response_.emplace(std::move(**response));
+            co_return Failure();
+        }
     }
-    auto response = co_await async::within(cluster_.loop, into.answer_ms, link.client.ask(request));
-    if (!response || !*response) {
-        into.connection_.release();
-        co_return kubelet_failure(link, response ? &response->error() : nullptr);
-    }
-    into.response_.emplace(std::move(**response));
-    co_return Failure();
 }
 
 async::Task<KubeletAnswer> Kubelets::ask(std::string_view node, const char *method, std::string_view target,

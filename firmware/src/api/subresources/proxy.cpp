@@ -102,7 +102,7 @@ net::Client::Request ProxiedRequest::outgoing() {
     request.target = target_;
     request.headers = header_list_;
     request.body = call_.body;
-    request.is_sent_once = true;
+    request.is_sent_once = call_.method != "GET" || target_.starts_with("/proxy/");
     return request;
 }
 
@@ -162,6 +162,7 @@ Failure ProxiedRequest::left_node(std::string_view name) const {
 
 async::Task<void> ProxiedRequest::send_to_pod(std::string_view pod) {
     failure = locate(pod);
+    stream_.origin = call_.user.node();
     // A pod's own call must not wait for a slot, which the request that the pod is serving may have.
     stream_.caller = is_from_node_ && call_.exchange->request.headers.find(names::header_chain)
                          ? Caller::pod

@@ -9,8 +9,11 @@ import ipaddress
 import os
 import ssl
 import time
-from collections.abc import AsyncIterator, Callable, Mapping
+import weakref
+from collections import defaultdict
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
 from contextlib import asynccontextmanager
+from contextvars import ContextVar
 from typing import Any
 
 import aiohttp
@@ -21,7 +24,9 @@ from kube32.api.listener.internals import has_unread_response, never_repeat
 from kube32.api.nodes.names import node_server_name
 from kube32.api.nodes.small_records import IdleLimit, offer_small_records
 from kube32.api.status import ApiFailure, not_found
+from kube32.client.http import ResettingResponse
 from kube32.contract import NAMES, Limits, resource_of, text
+from kube32.formats.generation import Attempt, Receiver, Sender
 from kube32.formats.urls import exact_url
 from kube32.store import Store
 
@@ -29,6 +34,9 @@ _CHUNK = 65536
 # Must be less than limits.kubelet_answer_ms: on a reused connection, an old read deadline may still be running.
 _KEEP_ALIVE_S = 60
 _AUTOMATIC_HEADERS = ("Accept", "Accept-Encoding", "Content-Type", "User-Agent")
+_FOR_PODS = ("/proxy/", "/events/")
+# Whether the last request of this task took a connection that had been used before.
+_IS_REUSED = ContextVar("is_reused", default=False)
 
 
 class KubeletStream:
@@ -101,6 +109,8 @@ class KubeletConnector:
         self._sessions: dict[str, aiohttp.ClientSession] = {}
         self._lanes: dict[tuple[str, str], _Lane] = {}
         self._resting: dict[str, float] = {}
+        self._senders: defaultdict[str, Sender] = defaultdict(Sender)
+        self._origins: defaultdict[str, Receiver] = defaultdict(Receiver)
         self.near: dict[str, str] = {}
         self.proof_of: Callable[[str], str] = _no_proof
 
@@ -121,6 +131,7 @@ class KubeletConnector:
         body: bytes | AsyncIterator[bytes] | None = None,
         answer_ms: int | None = None,
         endless: bool = False,
+        origin: str = "",
     ) -> KubeletStream:
         """Sends a request. `path` and `query` must already be percent-encoded; `path` may have its query with it.
 
@@ -128,14 +139,18 @@ class KubeletConnector:
         `endless`, this applies only until the headers arrive. Raises ApiFailure 404 for an unknown node, 502 if
         the peer is not this node's kubelet, 503 if it is unreachable, 504 if it does not answer in time. If
         nothing was sent, the failure has the header "not delivered".
+
+        A request for a pod never runs after a later one once it was abandoned, unless its body is streamed.
+        `origin` is the node on whose behalf it is forwarded.
         """
         address = await self._address(node)
         proof = self.proof_of(node)
         scheme = "http" if proof else "https"
         url = exact_url(f"{scheme}://{address}", f"{path}?{query}" if query else path)
+        outgoing = CIMultiDict(headers or {})
+        origin_generation = outgoing.popall(NAMES.header_generation, [None])[0]
         if proof:
-            headers = CIMultiDict(headers or {})
-            headers["Authorization"] = f"Bearer {proof}"
+            outgoing["Authorization"] = f"Bearer {proof}"
         silence_s = (answer_ms or self._limits.kubelet_answer_ms) / 1000
         timeout = aiohttp.ClientTimeout(
             total=None,
@@ -146,20 +161,51 @@ class KubeletConnector:
         def failure(error: Exception) -> ApiFailure:
             return _failure(node, address, error)
 
+        def send() -> Awaitable[aiohttp.ClientResponse]:
+            return self._session(node).request(
+                method,
+                url,
+                headers=outgoing,
+                data=body,
+                timeout=timeout,
+                allow_redirects=False,
+                server_hostname=node_server_name(node),
+            )
+
+        async def send_in_order() -> aiohttp.ClientResponse:
+            while True:
+                self._admit(origin, origin_generation)
+                with Attempt(self._senders[node]) as attempt:
+                    outgoing.update(attempt.headers)
+                    response = await send()
+                    if not attempt.is_superseded(response.headers):
+                        return response
+                response.release()
+
+        is_for_pod, is_streamed = path.startswith(_FOR_PODS), not isinstance(body, bytes | None)
         try:
             async with asyncio.timeout(silence_s if endless else None):
-                response = await self._session(node).request(
-                    method,
-                    url,
-                    headers=headers,
-                    data=body,
-                    timeout=timeout,
-                    allow_redirects=False,
-                    server_hostname=node_server_name(node),
-                )
+                if is_for_pod or is_streamed or method != "GET":
+                    response = await (send_in_order() if is_for_pod and not is_streamed else send())
+                else:
+                    response = await _past_stale_connections(send)
         except (aiohttp.ClientError, TimeoutError, OSError) as error:
             raise failure(error) from error
         return KubeletStream(response, failure)
+
+    def _admit(self, origin: str, generation: str | None) -> None:
+        """A node's generation rises when it has abandoned a request, which may be on its way to a kubelet."""
+        if not origin:
+            return
+        receiver = self._origins[origin]
+        before, is_admitted = receiver.least, receiver.admits(generation)
+        if receiver.least != before:
+            for sender in self._senders.values():
+                sender.abandon_all()
+        if not is_admitted:
+            refusal = ApiFailure(503, text.answers.superseded())
+            refusal.headers.update(receiver.refusal_headers)
+            raise refusal
 
     def rest(self, node: str) -> None:
         """Records that a node let an event time out. `is_resting` is true for the same time again."""
@@ -194,6 +240,7 @@ class KubeletConnector:
                 auto_decompress=False,
                 skip_auto_headers=_AUTOMATIC_HEADERS,
                 read_bufsize=_CHUNK,
+                response_class=ResettingResponse,
             )
             # By default aiohttp repeats a GET, PUT or DELETE if the connection breaks, but a pod may have seen
             # the first one.
@@ -205,6 +252,8 @@ class KubeletConnector:
         resource = resource_of("Node")
         entry = self._store.get(resource.object_key("", node))
         if entry is None:
+            self._senders.pop(node, None)
+            self._origins.pop(node, None)
             if session := self._sessions.pop(node, None):
                 await session.close()
             raise _never_sent(not_found(resource, node))
@@ -230,12 +279,17 @@ class _CheckedConnector(aiohttp.TCPConnector):
     def __init__(self, **options: Any) -> None:
         super().__init__(**options)
         self._idle_limit = IdleLimit()
+        self._used: weakref.WeakSet[object] = weakref.WeakSet()
 
     async def connect(self, *arguments: Any, **options: Any) -> aiohttp.connector.Connection:
+        _IS_REUSED.set(False)
         while True:
             connection = await super().connect(*arguments, **options)
             if connection.protocol is None or not has_unread_response(connection.protocol):
                 self._idle_limit.watch(connection)
+                if connection.protocol is not None:
+                    _IS_REUSED.set(connection.protocol in self._used)
+                    self._used.add(connection.protocol)
                 return connection
             connection.close()
 
@@ -248,6 +302,18 @@ class _Lane:
     def __init__(self) -> None:
         self.lock = asyncio.Lock()
         self.users = 0
+
+
+async def _past_stale_connections(
+    send: Callable[[], Awaitable[aiohttp.ClientResponse]],
+) -> aiohttp.ClientResponse:
+    """Repeats a safe request while reused connections break, as they do after a node has lost power."""
+    while True:
+        try:
+            return await send()
+        except (aiohttp.ServerDisconnectedError, aiohttp.ClientOSError, ConnectionResetError):
+            if not _IS_REUSED.get():
+                raise
 
 
 def _nothing() -> None:

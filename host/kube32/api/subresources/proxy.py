@@ -1,4 +1,4 @@
-"""Handles nodes/proxy and pods/proxy: forwards requests to kubelets and streams both bodies.
+"""Handles nodes/proxy and pods/proxy: forwards requests to kubelets and streams their responses.
 
 Pods do not receive the client's credentials and cookies, because all pods share the API server's origin. Only nodes
 pass cookies in both directions: their clients ask a Service under its own address.
@@ -124,15 +124,13 @@ async def ask_pod(cluster: Cluster, request: Request, info: RequestInfo) -> Resp
         node = running_on(cluster, info.namespace, name)
     except ApiFailure as failure:
         raise undelivered(failure) from None
-    limited = _Limited(request, cluster.limits)
-    headers, body = _outgoing(request, limited)
+    headers, chunks = _outgoing(request, _Limited(request, cluster.limits))
+    body = None if chunks is None else b"".join([chunk async for chunk in chunks])
+    origin = node_of(request.user) if request.user is not None else None
     path = f"/proxy/{quote(info.namespace, safe='')}/{quote(name, safe='')}/{info.rest}{request.query_part}"
-    try:
-        stream = await cluster.kubelets.request(node, request.method, path, headers=headers, body=body)
-    except ApiFailure:
-        if limited.failure is not None:
-            raise limited.failure from None
-        raise
+    stream = await cluster.kubelets.request(
+        node, request.method, path, headers=headers, body=body, origin=origin or ""
+    )
     if NAMES.header_not_here in stream.headers:
         # The pod moved while the request was under way, or its new node does not know it yet.
         await stream.aclose()
@@ -207,7 +205,6 @@ class _Limited:
     def __init__(self, request: Request, limits: Limits) -> None:
         self._request = request
         self._limit = limits.pod_request_body_bytes
-        self.failure: ApiFailure | None = None
         if request.content_length is not None and request.content_length > self._limit:
             raise self._too_large(request.content_length)
 
@@ -217,8 +214,7 @@ class _Limited:
         async for chunk in self._request.chunks():
             found += len(chunk)
             if found > self._limit:
-                self.failure = self._too_large(found)
-                raise self.failure
+                raise self._too_large(found)
             yield chunk
 
     def _too_large(self, found: int) -> ApiFailure:

@@ -8,6 +8,7 @@ setting: "must be a string, a number or a boolean"
 name_taken: 'the {kind} "{name}" exists and does not belong to this Device'
 replacing: "the driver pod is being replaced"
 starting: "the driver pod is starting"
+invalid_report: "the driver's response to GET / is not a JSON object with a boolean \"ok\""
 # /metrics/devices.
 up_help: "Whether the driver of the Device has a reading."
 reading_help: "The latest reading of the Device. True is 1, and false is 0."

@@ -9,6 +9,7 @@ from urllib.parse import unquote
 from aiohttp import web
 
 from kube32.contract import NAMES, Limits, text
+from kube32.formats.generation import Receiver
 from kube32.formats.headers import FRAMING, NO_BODY
 from kube32.formats.pod_failures import failure_in_words, is_known, pod_failure
 from kube32.kubelet.calls.calls import NotDelivered
@@ -22,12 +23,13 @@ from kube32.kubelet.pods.registry import Registry
 from kube32.kubelet.pods.worker import PodWorker
 from kube32.wasm import HttpCall
 
+_NOT_FOR_PODS = FRAMING | {NAMES.header_generation.lower()}
 _TOKEN = re.compile(r"[!#$%&'*+.^_`|~0-9A-Za-z-]+")
 _VALUE = re.compile(r"[\t\x20-\x7e\x80-\xff]*")
 
 
 async def answer_proxy(
-    request: web.BaseRequest, rest: str, registry: Registry, limits: Limits
+    request: web.BaseRequest, rest: str, registry: Registry, limits: Limits, order: Receiver | None = None
 ) -> web.StreamResponse:
     """Has the pod answer. `rest` is the raw path after /proxy/, with the query."""
     rest, mark, query = rest.partition("?")
@@ -39,8 +41,11 @@ async def answer_proxy(
         # A pod may answer 404 itself; this one has not seen the request.
         refusal.headers[NAMES.header_not_here] = "true"
         raise refusal
-    if len(request.headers) > limits.pod_request_headers:
-        found, limit = len(request.headers), limits.pod_request_headers
+    found, limit = (
+        len(request.headers) - (NAMES.header_generation in request.headers),
+        limits.pod_request_headers,
+    )
+    if found > limit:
         raise Refusal(
             "HeadersTooLarge",
             text.answers.headers_too_many(found=found, limit=limit),
@@ -50,6 +55,8 @@ async def answer_proxy(
         await worker.answered()
         worker.check()
         body = await read_body(request, limits.pod_request_body_bytes, limits)
+        if order is not None and (superseded := refusal_if_superseded(request, order)) is not None:
+            return superseded
         held = hold(worker, held, len(body))
         call = _call(request, f"/{path}{mark}{query}", body)
         running = await answer_of(call, worker.submit, limits.pod_response_ahead_bytes)
@@ -64,6 +71,13 @@ async def answer_proxy(
         hold(worker, held, 0)
 
 
+def refusal_if_superseded(request: web.BaseRequest, order: Receiver) -> web.Response | None:
+    """The response to a request that a later one has overtaken; None for any other."""
+    if order.admits(request.headers.get(NAMES.header_generation)):
+        return None
+    return web.Response(status=HTTPStatus.SERVICE_UNAVAILABLE, headers=order.refusal_headers)
+
+
 def hold(worker: PodWorker, before: int, now: int) -> int:
     """Counts the bytes of a request that is under way, so that many large ones do not fill the node."""
     worker.held_bytes += now - before
@@ -74,7 +88,7 @@ def _call(request: web.BaseRequest, target: str, body: bytes) -> HttpCall:
     return HttpCall(
         method=request.method,
         target=target,
-        headers=[(k, v) for k, v in request.headers.items() if k.lower() not in FRAMING],
+        headers=[(k, v) for k, v in request.headers.items() if k.lower() not in _NOT_FOR_PODS],
         body=body,
     )
 

@@ -14,6 +14,7 @@ from urllib.parse import unquote
 from aiohttp import web
 
 from kube32.contract import KUBELET, NAMES, Limits, text
+from kube32.formats.generation import Receiver
 from kube32.formats.legacy import TOPIC_BYTES, payload_limit
 from kube32.formats.objects import Obj
 from kube32.kubelet.calls.threads import NodeThreads
@@ -29,7 +30,7 @@ from kube32.kubelet.endpoints.checkpoint import CheckpointEndpoint
 from kube32.kubelet.endpoints.hardware import HardwareEndpoint
 from kube32.kubelet.endpoints.log import answer_logs
 from kube32.kubelet.endpoints.node_log import NodeLog
-from kube32.kubelet.endpoints.proxy import answer_proxy, read_body
+from kube32.kubelet.endpoints.proxy import answer_proxy, read_body, refusal_if_superseded
 from kube32.kubelet.endpoints.stats import CountHeld, stats
 from kube32.kubelet.endpoints.storage import StorageEndpoint
 from kube32.kubelet.pods.registry import NotHere, Registry
@@ -132,6 +133,7 @@ class KubeletServer:
         self._checkpoints = checkpoints
         self._limits = limits
         self._context = context
+        self._order = Receiver()
         self._server: _Server | None = None
         self._runner: web.ServerRunner | None = None
         # By the first segment of the path; the contract has methods and further segments (kubelet.yaml).
@@ -205,7 +207,7 @@ class KubeletServer:
             target = request.raw_path.removeprefix("/proxy/")
             assert self._server is not None
             with self._server.call(request):
-                return await answer_proxy(request, target, self._registry, self._limits)
+                return await answer_proxy(request, target, self._registry, self._limits, self._order)
         if first == "storage" and self._storage is not None:
             return await self._storage.answer(request, rest)
         if first == "hardware" and self._hardware is not None:
@@ -274,5 +276,7 @@ class KubeletServer:
                     namespace, topic, pod, text.answers.payload_too_large(limit=limit)
                 )
             raise
+        if (superseded := refusal_if_superseded(request, self._order)) is not None:
+            return superseded
         delivered = self._registry.deliver(namespace, topic, payload, pod)
         return json_answer({"delivered": delivered})

@@ -134,7 +134,8 @@ async def test_a_pod_never_sees_the_credentials_of_who_asks(world: World) -> Non
         "User-Agent": "curl",
     }
     await world.call(pod_proxy, "POST", f"{PODS}/echo/proxy/", body=b"x", headers=headers)
-    assert {"host", "content-length", "accept", "content-type", "user-agent"} == set(kubelet.headers)
+    expected = {"host", "content-length", "accept", "content-type", "user-agent", "x-kube32-generation"}
+    assert expected == set(kubelet.headers)
     assert world.credentials.admin_token not in str(kubelet.headers)
 
 

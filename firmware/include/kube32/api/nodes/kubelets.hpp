@@ -44,6 +44,8 @@ class KubeletStream final : public net::BodySource {
     // Whether the last read failed on that limit.
     bool has_stalled = false;
     Caller caller = Caller::control_plane;
+    // The node on whose behalf the request is forwarded, if any.
+    std::string_view origin;
 
     const net::ResponseHead &head() const { return response_->head; }
     uint32_t status() const { return head().status; }
@@ -75,6 +77,7 @@ class Kubelets final : public Component {
     // not respond in time. If nothing was sent, the failure has the header names::header_not_delivered.
     // It waits for one of the cluster_kubelet_connections, and fails with 503 if none becomes free.
     // The arguments must outlive the task. Set `is_sent_once` in requests for pods.
+    // One for a pod never runs after a later one, once it was abandoned (proxy/generation.hpp).
     async::Task<Failure> request(std::string_view node, net::Client::Request request, KubeletStream &into);
     // A request without a body, whose response is a small JSON document.
     async::Task<KubeletAnswer> ask(std::string_view node, const char *method, std::string_view target,
@@ -89,9 +92,11 @@ class Kubelets final : public Component {
     Failure link_to(std::string_view node, std::shared_ptr<KubeletLink> &into);
     void unlink(std::string_view node);
     void close_surplus_idle();
+    Failure admit(std::string_view origin, std::optional<std::string_view> generation);
 
     Cluster &cluster_;
     size_t busy_connections_ = 0;
+    Value least_generations_; // by the node that sends requests
     std::vector<std::shared_ptr<KubeletLink>> links_;
 };
 
