@@ -18,6 +18,10 @@ hardware::Request hardware_request(const Value &pod) {
 
 } // namespace
 
+bool requests_hardware(const Value &pod) {
+    return !hardware_request(pod).empty();
+}
+
 std::string hardware_refusal(const Cluster &cluster, const Value &node, const Value &pod) {
     const hardware::Request request = hardware_request(pod);
     if (request.empty()) {

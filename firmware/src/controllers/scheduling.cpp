@@ -2,6 +2,7 @@
 
 #include "kube32/api/formats/needs.hpp"
 #include "kube32/api/formats/policies.hpp"
+#include "kube32/api/template_hash.hpp"
 #include "kube32/controllers/hardware_match.hpp"
 #include "kube32/controllers/node_match.hpp"
 #include "kube32/controllers/placer.hpp"
@@ -13,6 +14,15 @@
 namespace kube32::controllers {
 
 using namespace api;
+
+bool is_pinned_by_template(const Cluster &cluster, const Value &pod) {
+    const Value &reference = controller_of(pod);
+    const Value owner = cluster.get(reference.is("kind", "Job") ? Kind::Job : Kind::Deployment,
+                                    namespace_of(pod), reference.str("name"));
+    const Value &revision = owner.at("status.history").find("hash", labels_of(pod)[template_hash_label]);
+    return owner.is("spec.template.spec.nodeName", node_of(pod)) ||
+           revision.is("template.spec.nodeName", node_of(pod));
+}
 
 // Each reason has two texts: one about a single node, and one that follows a count of nodes.
 class Choice::Refusals {

@@ -1,13 +1,17 @@
 // Deletes pods from nodes with NoExecute taints that they do not tolerate, or no longer.
 //
 // On a lost node, a pod with a periodic checkpoint is restored elsewhere instead. A bare pod waits for its
-// node, since nobody would start it again, unless it has its own tolerationSeconds.
+// node, since nobody would start it again, unless it has its own tolerationSeconds. So does a pod that
+// holds hardware and can run nowhere else, because replacing it would only reset its outputs.
 #include "kube32/api/formats/checkpoints.hpp"
+#include "kube32/api/formats/needs.hpp"
 #include "kube32/controllers/checkpoint/whereabouts.hpp"
+#include "kube32/controllers/hardware_match.hpp"
 #include "kube32/controllers/migration.hpp"
 #include "kube32/controllers/node_match.hpp"
 #include "kube32/controllers/placement_controller.hpp"
 #include "kube32/controllers/policies/rescue.hpp"
+#include "kube32/controllers/scheduling.hpp"
 #include "kube32/generated/events.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
@@ -33,6 +37,20 @@ int64_t seconds_tolerated(const Value &pod, const Value &node) {
         }
     }
     return shortest;
+}
+
+// The taint outlasts the outage by a moment, so the node's condition does not tell.
+bool has_outage_taint(const Value &node) {
+    const Value &taints = node.at("spec.taints");
+    return taints.find("key", names::taint_unreachable) || taints.find("key", names::taint_not_ready);
+}
+
+// Whether the pod holds hardware, and no replacement would run on another node.
+bool is_tied_to_hardware(const Cluster &cluster, const Value &pod) {
+    const Value &owner = controller_of(pod);
+    return owner.is("kind", "Device") ||
+           (requests_hardware(pod) && (!owner || volume_claims(pod) || is_pinned_by_template(cluster, pod) ||
+                                       !Choice(cluster, pod).choose()));
 }
 
 class TaintEviction final : public PlacementController {
@@ -74,14 +92,15 @@ class TaintEviction final : public PlacementController {
         if (waits_until(key, since_.set_default(uid_of(pod), now_ms()).integer() + seconds * 1000)) {
             return {};
         }
-        if (is_in_transit(cluster, pod)) {
+        const bool is_default = seconds == int64_t(limits::pod_not_ready_toleration_s);
+        if (is_in_transit(cluster, pod) ||
+            (is_default && has_outage_taint(node) && is_tied_to_hardware(cluster, pod))) {
             return poll(key, recheck_ms);
         }
         if (is_lost(node) && can_rescue(cluster, pod)) {
             return rescue(cluster, pod);
         }
-        if (is_lost(node) && !controller_of(pod) &&
-            (is_marked(node, names::ann_left) || seconds == int64_t(limits::pod_not_ready_toleration_s))) {
+        if (is_lost(node) && !controller_of(pod) && (is_marked(node, names::ann_left) || is_default)) {
             return poll(key, recheck_ms);
         }
         tell(pod, events::DeletingPod);

@@ -143,6 +143,7 @@ class Controllers:
                 rescue,
                 self._recorder(NAMES.event_component_taints),
                 limits.pod_not_ready_toleration_s,
+                {kind: watches[kind] for kind in _WORKLOADS},
             ),
             *self._policies(watches, placer),
             LostPods(client, pods, nodes, self._recorder(NAMES.event_component_node_lifecycle)),

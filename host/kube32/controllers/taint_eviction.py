@@ -4,11 +4,13 @@ A pod of a lost node that has a periodic checkpoint is restored elsewhere instea
 node: that was stopped and has saved it, or only sleeps, and nobody else would start the pod again. If somebody has
 given that pod another time than the default one, it counts.
 
+A pod that holds hardware and can run nowhere else waits likewise, because replacing it would only reset its outputs.
+
 tolerationSeconds count on our own clock, from when we saw the taint ("Clocks" of the decisions).
 """
 
 import asyncio
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.events import EventRecorder
@@ -19,7 +21,11 @@ from kube32.controllers.checkpoint.whereabouts import is_on_its_way
 from kube32.controllers.deadlines import Deadlines
 from kube32.controllers.lost_pods import is_lost
 from kube32.controllers.node_match import toleration_of
+from kube32.controllers.policies.full_nodes import is_pinned_by_template
 from kube32.controllers.policies.rescue import Rescue
+from kube32.controllers.scheduling import choose
+from kube32.formats.hardware.requests import request_of
+from kube32.formats.needs import volume_claims
 from kube32.formats.objects import (
     Key,
     Obj,
@@ -57,6 +63,11 @@ def _no_execute(node: Obj | None) -> list[Obj]:
     return [t for t in taints if t.get("effect") == "NoExecute"]
 
 
+def _has_outage_taint(node: Obj | None) -> bool:
+    """The taint outlasts the outage by a moment, so the node's condition does not tell."""
+    return any(t.get("key") in (NAMES.taint_unreachable, NAMES.taint_not_ready) for t in _no_execute(node))
+
+
 class TaintEviction:
     """Follows pods and nodes. What becomes of a pod on its way is its move's concern."""
 
@@ -69,7 +80,9 @@ class TaintEviction:
         rescue: Rescue,
         events: EventRecorder,
         default_s: float,
+        owners: Mapping[str, Informer] | None = None,
     ) -> None:
+        self._owners = owners or {}
         self._client = client
         self._pods = pods
         self._nodes = nodes
@@ -133,10 +146,12 @@ class TaintEviction:
         if pod is None or uid_of(pod) != uid or is_deleting(pod):
             self._forget(ticket)
             return
-        if is_on_its_way(pod, self._checkpoints):
+        node = self._nodes.get("", node_of(pod))
+        _, given_s = self._since.get(ticket, (0, self._default_s))
+        waits = given_s == self._default_s and _has_outage_taint(node) and self._is_tied_to_hardware(pod)
+        if waits or is_on_its_way(pod, self._checkpoints):
             self._due.set(ticket, _LOOK_AGAIN_S)
             return
-        node = self._nodes.get("", node_of(pod))
         if is_lost(node):
             try:
                 if await self._rescue.rescue(pod):
@@ -144,7 +159,6 @@ class TaintEviction:
             except NotYet:
                 self._due.set(ticket, _LOOK_AGAIN_S)
                 return
-            _, given_s = self._since.get(ticket, (0, self._default_s))
             was_stopped = annotation(node or {}, NAMES.ann_left) == "true"
             if controller_of(pod) is None and (was_stopped or given_s == self._default_s):
                 self._due.set(ticket, _LOOK_AGAIN_S)
@@ -157,6 +171,18 @@ class TaintEviction:
             if not error.is_outdated:
                 raise
         self._forget(ticket)
+
+    def _is_tied_to_hardware(self, pod: Obj) -> bool:
+        """Whether the pod holds hardware, and no replacement would run on another node."""
+        owner = controller_of(pod)
+        if owner is not None and owner.get("kind") == "Device":
+            return True
+        if request_of(pod) is None:
+            return False
+        if owner is None or any(volume_claims(pod)) or is_pinned_by_template(pod, self._owners):
+            return True
+        nodes, pods = list(self._nodes.items.values()), self._pods.items.values()
+        return choose(pod, nodes, pods, exclude=(node_of(pod),), allow_cordoned=False).node is None
 
     async def _explain(self, pod: Obj) -> None:
         """Sets the condition by which Job controllers and people tell an eviction from a failure of the pod."""

@@ -168,6 +168,40 @@ async def test_a_pod_without_an_owner_waits_for_its_worker_that_was_stopped(cell
     assert cell.pods.get("default", "alone") is not None and not is_deleting(cell, "alone")
 
 
+@pytest.mark.long
+async def test_a_pod_with_hardware_leaves_a_lost_node_only_for_another_node_or_its_own_timeout(
+    cell: Cell,
+) -> None:
+    made = await cell.client.create("ConfigMap", {"metadata": {"name": "owner", "namespace": "default"}})
+    owner = {
+        "apiVersion": "v1",
+        "kind": "ConfigMap",
+        "name": "owner",
+        "uid": made["metadata"]["uid"],
+        "controller": True,
+    }
+    led = {"hardware.kube32.io/led": "9"}
+    containers = [
+        {"name": "main", "image": "wasm://m", "resources": {"limits": {"hardware.kube32.io/led": "1"}}}
+    ]
+    own_timeout = [{"operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 60}]
+    await cell.add_node("lost", **led)
+    await cell.add_node("spare", **led)
+    only_here = {"nodeSelector": {"zone": "lost"}}
+    for name, spec in (
+        ("stays", only_here),
+        ("free", {}),
+        ("timed", only_here | {"tolerations": own_timeout}),
+    ):
+        await cell.add_pod(name, "lost", containers=containers, **spec)
+        await cell.client.patch("Pod", name, {"metadata": {"ownerReferences": [owner]}}, "default")
+    await cell.start()
+    await cell.keep_alive("a", "b", "c", "spare")
+    await asyncio.sleep(400)
+    assert [name for name in ("stays", "free", "timed") if cell.pods.get("default", name)] == ["stays"]
+    assert not is_deleting(cell, "stays")
+
+
 async def test_a_pod_on_a_node_that_answers_is_left_to_its_kubelet(cell: Cell) -> None:
     await cell.start()
     await cell.add_pod("p", "a")

@@ -5,6 +5,7 @@
 
 namespace kube32::controllers {
 
+bool requests_hardware(const Value &pod);
 // Why it cannot; "" if it can.
 std::string hardware_refusal(const api::Cluster &cluster, const Value &node, const Value &pod);
 // Whether the node grants this resource by pin, so that its count does not matter.

@@ -6,6 +6,9 @@
 
 namespace kube32::controllers {
 
+// Whether the owner's template, or that of the pod's revision, names the pod's node.
+bool is_pinned_by_template(const api::Cluster &cluster, const Value &pod);
+
 // One choice for one pod, which it refers to. Set the constraints, then call choose() or Placer::pick().
 class Choice {
   public:

@@ -4,7 +4,6 @@
 // whose template names the node waits there.
 #include "kube32/api/formats/checkpoints.hpp"
 #include "kube32/api/formats/needs.hpp"
-#include "kube32/api/template_hash.hpp"
 #include "kube32/controllers/checkpoint/replacement.hpp"
 #include "kube32/controllers/checkpoint/whereabouts.hpp"
 #include "kube32/controllers/migration.hpp"
@@ -20,16 +19,6 @@ namespace {
 bool may_be_rebound(const Value &pod) {
     return memory_missing(pod) && controller_of(pod) && !is_daemon_pod(pod) && !node_of(pod).empty() &&
            restore_from(pod).is_null() && !has_started(pod) && !is_deleting(pod) && !is_finished(pod);
-}
-
-// Whether the owner's template, or that of the pod's revision, names the pod's node.
-bool is_pinned_by_template(const Cluster &cluster, const Value &pod) {
-    const Value &reference = controller_of(pod);
-    const Value owner = cluster.get(reference.is("kind", "Job") ? Kind::Job : Kind::Deployment,
-                                    namespace_of(pod), reference.str("name"));
-    const Value &revision = owner.at("status.history").find("hash", labels_of(pod)[template_hash_label]);
-    return owner.is("spec.template.spec.nodeName", node_of(pod)) ||
-           revision.is("template.spec.nodeName", node_of(pod));
 }
 
 class FullNodes final : public PlacementController {

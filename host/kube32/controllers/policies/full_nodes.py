@@ -73,7 +73,7 @@ class FullNodes:
 
     async def _work(self, key: Key) -> None:
         pod = self._pods.get(*key)
-        if pod is None or not _may_go(pod) or self._is_pinned(pod):
+        if pod is None or not _may_go(pod) or is_pinned_by_template(pod, self._owners):
             return
         node = self._nodes.get("", node_of(pod))
         # The scheduler avoids only nodes under pressure. From any other node the pod is bound to its target directly.
@@ -94,14 +94,15 @@ class FullNodes:
             if error.code != HTTPStatus.CONFLICT and not error.is_not_found:
                 raise
 
-    def _is_pinned(self, pod: Obj) -> bool:
-        """Whether the owner's template, or that of the pod's revision, names the pod's node."""
-        reference = controller_of(pod) or {}
-        informer = self._owners.get(str(reference.get("kind")))
-        owner = (informer.get(key_of(pod)[0], str(reference.get("name"))) if informer else None) or {}
-        hash_ = labels_of(pod).get(HASH_LABEL)
-        revisions = [row for row in status_of(owner).get("history") or () if row.get("hash") == hash_]
-        return any(node_of(row.get("template") or {}) == node_of(pod) for row in (spec_of(owner), *revisions))
+
+def is_pinned_by_template(pod: Obj, owners: Mapping[str, Informer]) -> bool:
+    """Whether the owner's template, or that of the pod's revision, names the pod's node."""
+    reference = controller_of(pod) or {}
+    informer = owners.get(str(reference.get("kind")))
+    owner = (informer.get(key_of(pod)[0], str(reference.get("name"))) if informer else None) or {}
+    hash_ = labels_of(pod).get(HASH_LABEL)
+    revisions = [row for row in status_of(owner).get("history") or () if row.get("hash") == hash_]
+    return any(node_of(row.get("template") or {}) == node_of(pod) for row in (spec_of(owner), *revisions))
 
 
 def _may_go(pod: Obj) -> bool:
