@@ -61,17 +61,20 @@ std::string Settings::read(const Value &data) {
         number_up_to(setting(data, "keepalive", decimal(contract::keepalive_s)), contract::keepalive_max_s);
     base = cat(contract::root, "/", cluster, "/");
     if (!read_url()) {
+        const bool is_ipv6 = contains(url, "://[");
         url.clear(); // it may contain a password
-        return say(text::mqtt::bad_url);
+        return say(is_ipv6 ? text::mqtt::no_ipv6 : text::mqtt::bad_url);
     }
     for (const Member &entry : data) {
         if (!WordList("url username password ca.crt cluster discovery-prefix keepalive").has(entry.key())) {
             return say(text::mqtt::unknown_key, entry.key());
         }
     }
-    if (!is_word(cluster, "-") || !is_word(discovery_prefix, "-")) {
-        return say(text::mqtt::bad_name, is_word(cluster, "-") ? "discovery-prefix" : "cluster",
-                   contract::name_bytes);
+    if (!is_word(cluster, "-")) {
+        return say(text::mqtt::bad_name, "cluster", contract::name_bytes);
+    }
+    if (!is_word(discovery_prefix, "-_/")) {
+        return say(text::mqtt::bad_prefix, contract::name_bytes);
     }
     if (keepalive_s == 0) {
         return say(text::mqtt::bad_keepalive, contract::keepalive_max_s);

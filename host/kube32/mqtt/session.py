@@ -19,6 +19,8 @@ from kube32.mqtt.settings import Settings
 # paho reports the return codes of MQTT 3.1.1 as the reason codes of MQTT 5.
 _RETURN_CODES = {132: 1, 133: 2, 136: 3, 134: 4, 135: 5}
 _KEEPALIVE_TIMEOUT = 141
+# OpenSSL's X509_V_ERR codes for a certificate of another CA (2, 7, 18 to 21) or for another name (62, 64).
+_UNTRUSTED = (2, 7, 18, 19, 20, 21, 62, 64)
 # Failures are shown in the status instead.
 _SILENT = logging.Logger(__name__, logging.CRITICAL + 1)
 
@@ -90,6 +92,8 @@ class Session:
         if isinstance(cause, TimeoutError):
             return Failure("Timeout", text.mqtt.no_answer())
         if isinstance(cause, ssl.SSLCertVerificationError):
+            if cause.verify_code not in _UNTRUSTED:
+                return Failure("TlsFailed", text.mqtt.bad_certificate(cause=cause.verify_message))
             return Failure("TlsFailed", text.mqtt.untrusted(host=settings.host))
         if settings.is_secure and isinstance(cause, ssl.SSLError | ConnectionResetError | BrokenPipeError):
             return Failure("TlsFailed", text.mqtt.tls_failed())

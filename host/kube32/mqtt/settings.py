@@ -12,6 +12,7 @@ from kube32.formats.objects import Obj
 
 _URL = re.compile(r"mqtt(s?)://(?:([\w.-]{1,253})|\[([0-9A-Fa-f:.]{2,45})\])(?::(\d{1,5}))?/?", re.ASCII)
 _NAME = re.compile(rf"[A-Za-z0-9-]{{1,{BOUNDS['name_bytes']}}}")
+_PREFIX = re.compile(rf"[A-Za-z0-9_/-]{{1,{BOUNDS['name_bytes']}}}")
 _KEYS = ("url", "username", "password", "ca.crt", "cluster", "discovery-prefix", "keepalive")
 
 
@@ -68,16 +69,25 @@ class Settings:
 
     def tls_context(self) -> ssl.SSLContext | None:
         """Trusts only `ca`, or without one the system's roots."""
-        return ssl.create_default_context(cadata=self.ca or None) if self.is_secure else None
+        if not self.is_secure:
+            return None
+        context = ssl.create_default_context(cadata=self.ca or None)
+        if self.ca:
+            # As on a board, `ca` need not be a root. Python 3.13 would also demand a key usage extension in it.
+            context.verify_flags = (
+                context.verify_flags & ~ssl.VERIFY_X509_STRICT | ssl.VERIFY_X509_PARTIAL_CHAIN
+            )
+        return context
 
 
 def _fault(data: Mapping[str, str], keepalive_s: int, is_secure: bool) -> str:
     for key in data:
         if key not in _KEYS:
             return text.mqtt.unknown_key(key=key)
-    for key in ("cluster", "discovery-prefix"):
-        if not _NAME.fullmatch(data[key]):
-            return text.mqtt.bad_name(key=key, limit=BOUNDS["name_bytes"])
+    if not _NAME.fullmatch(data["cluster"]):
+        return text.mqtt.bad_name(key="cluster", limit=BOUNDS["name_bytes"])
+    if not _PREFIX.fullmatch(data["discovery-prefix"]):
+        return text.mqtt.bad_prefix(limit=BOUNDS["name_bytes"])
     if not 0 < keepalive_s <= BOUNDS["keepalive_max_s"]:
         return text.mqtt.bad_keepalive(limit=BOUNDS["keepalive_max_s"])
     username, password = (data.get(key, "").encode(errors="replace") for key in ("username", "password"))
