@@ -7,6 +7,7 @@
 #include "kube32/api/call.hpp"
 #include "kube32/async/wait_for.hpp"
 #include "kube32/generated/api_mqtt.hpp"
+#include "kube32/generated/messages_mqtt.hpp"
 #include "kube32/generated/names.hpp"
 
 namespace kube32::mqtt {
@@ -77,9 +78,18 @@ class Bridge final : public api::Component, public api::EventTap, Listener {
             }
             co_await cluster_.ready();
             sync();
-            co_await async::wait_for(cluster_.loop, changed_, contract::resync_ms);
+            for (uint32_t ms = 0; ms < contract::resync_ms && !changed_.is_set(); ms += contract::sync_ms) {
+                devices_.poll();
+                if (link_.is_connected() && cluster_.loop.now_ms() >= echo_due_ms_) {
+                    echo_due_ms_ = UINT64_MAX;
+                    link_.warn("NotPublished", say(text::mqtt::no_echo, status_topic()));
+                }
+                co_await async::wait_for(cluster_.loop, changed_, contract::sync_ms);
+            }
         }
     }
+
+    std::string status_topic() const { return cat(link_.settings.base, "status"); }
 
     // Retained messages stay, unless the bridge is removed or will use other topics.
     async::Task<void> configure(const Value &secret) {
@@ -94,7 +104,7 @@ class Bridge final : public api::Component, public api::EventTap, Listener {
         devices_.clear(withdraws);
         pods_.clear();
         if (link_.is_connected()) {
-            link_.publish(cat(now.base, "status"), withdraws ? "" : contract::offline, true);
+            link_.publish(status_topic(), withdraws ? "" : contract::offline, true);
         }
         co_await link_.finish();
         session_.close();
@@ -126,6 +136,7 @@ class Bridge final : public api::Component, public api::EventTap, Listener {
 
     void connected() override {
         is_online_ = false;
+        echo_due_ms_ = UINT64_MAX;
         if (is_active_) {
             pods_.clear();
             devices_.repeat();
@@ -135,15 +146,31 @@ class Bridge final : public api::Component, public api::EventTap, Listener {
 
     void received(std::string_view topic, std::string_view payload, bool is_retained) override {
         if (is_active_) {
+            if (!is_retained) {
+                check_status(topic, payload == contract::online);
+            }
             devices_.received(topic, payload, is_retained);
             pods_.received(topic, payload, is_retained);
+        }
+    }
+
+    // Publishes everything again when Home Assistant starts, or somebody overwrites the cluster's status.
+    void check_status(std::string_view topic, bool is_online) {
+        const bool is_own = topic == status_topic();
+        if (is_own && is_online) {
+            echo_due_ms_ = UINT64_MAX;
+        } else if (is_own || (is_online && (topic == contract::birth_topic ||
+                                            topic == cat(link_.settings.discovery_prefix, "/status")))) {
+            is_online_ = false;
+            devices_.repeat();
         }
     }
 
     // The cluster goes online last, so that no Device's availability from before counts.
     void writable() override {
         if (!devices_.publish_next() && !is_online_) {
-            is_online_ = link_.publish(cat(link_.settings.base, "status"), contract::online, true);
+            is_online_ = link_.publish(status_topic(), contract::online, true);
+            echo_due_ms_ = cluster_.loop.now_ms() + contract::connect_ms;
         }
     }
 
@@ -153,7 +180,8 @@ class Bridge final : public api::Component, public api::EventTap, Listener {
     Pods pods_;
     Courier courier_; // its tasks use the members above
     async::Signal changed_;
-    uint64_t revision_ = 0; // of the Secret
+    uint64_t revision_ = 0;             // of the Secret
+    uint64_t echo_due_ms_ = UINT64_MAX; // of the status that was published
     bool is_active_ = false, is_online_ = false;
     async::Tasks session_;
 };

@@ -6,7 +6,7 @@
 
 namespace kube32::mqtt {
 
-void Courier::add(std::string_view target, size_t bytes, async::Task<void> work) {
+void Courier::add(std::string_view target, size_t bytes, async::Task<void> work, bool is_retained) {
     auto lane = lanes_.begin();
     while (lane != lanes_.end() && lane->target != target) {
         ++lane;
@@ -17,7 +17,8 @@ void Courier::add(std::string_view target, size_t bytes, async::Task<void> work)
     }
     if (is_new) {
         lane = lanes_.insert(lane, Lane{std::string(target)});
-    } else if (lane->jobs.size() >= contract::lane_messages || lane->bytes + bytes > contract::lane_bytes) {
+    } else if (lane->jobs.size() >= (is_retained ? contract::lane_retained : contract::lane_messages) ||
+               lane->bytes + bytes > contract::lane_bytes) {
         return link_.warn("QueueFull", say(text::mqtt::lane_full, target));
     }
     lane->jobs.push_back({std::move(work), bytes, cluster_.loop.now_ms() + contract::deliver_ms});

@@ -16,7 +16,9 @@ class Courier {
 
     // Runs `work` after the earlier work for `target`, such as "pod default/web". Work that does not fit in
     // the queue, or is not done within deliver_ms, is dropped with a warning.
-    void add(std::string_view target, size_t bytes, async::Task<void> work);
+    void add(std::string_view target, size_t bytes, async::Task<void> work, bool is_retained = false);
+    // Runs `work` outside the queues, until cancel().
+    void spawn(async::Task<void> work) { tasks_.spawn(std::move(work)); }
     void cancel();
 
     // One request to a kubelet, never repeated. A body makes it a POST. The arguments must outlive the task.

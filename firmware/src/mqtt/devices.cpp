@@ -2,8 +2,10 @@
 
 #include "discovery.hpp"
 
+#include "kube32/api/device_reports.hpp"
 #include "kube32/generated/api_mqtt.hpp"
 #include "kube32/generated/limits.hpp"
+#include "kube32/generated/messages_devices.hpp"
 #include "kube32/generated/messages_mqtt.hpp"
 #include "kube32/mqtt/filters.hpp"
 
@@ -14,15 +16,16 @@ using api::Kind;
 namespace {
 
 // The order of Devices::filters().
-enum : size_t { commands, availabilities, configs, births };
+enum : size_t { commands, availabilities, configs };
 
 } // namespace
 
 Value Devices::filters() const {
     const Settings &settings = link_.settings;
-    return make_json("[$,$,$,$]", cat(settings.base, "+/+/set"), cat(settings.base, "+/+/availability"),
+    return make_json("[$,$,$,$,$,$]", cat(settings.base, "+/+/set"), cat(settings.base, "+/+/availability"),
                      cat(settings.discovery_prefix, "/+/", node_id(settings), "/+/config"),
-                     cat(settings.discovery_prefix, "/status"));
+                     cat(settings.discovery_prefix, "/status"), contract::birth_topic,
+                     cat(settings.base, "status"));
 }
 
 Devices::Tracked *Devices::find(std::string_view key) {
@@ -66,7 +69,8 @@ void Devices::follow(Tracked &device, const Value &object) {
     const std::string run = is_running ? cat(api::uid_of(pod), api::container_id(pod)) : "";
     if (std::exchange(device.run, run) != run && is_running) {
         device.state.clear();
-        device.is_ok = device.is_state_due = false;
+        device.is_ok = device.is_state_due = device.is_readable = false;
+        postpone_poll(device);
         device.ask_again_ms = 0;
     }
     if (const uint64_t now_ms = cluster_.loop.now_ms(); is_running && now_ms >= device.ask_again_ms) {
@@ -76,6 +80,7 @@ void Devices::follow(Tracked &device, const Value &object) {
 }
 
 void Devices::clear(bool withdraws) {
+    polled_nodes_ = Value();
     for (; !tracked_.empty(); tracked_.pop_front()) {
         if (withdraws) {
             withdraw(tracked_.front());
@@ -104,13 +109,73 @@ void Devices::report(std::string_view key, std::string_view payload) {
     if (device == nullptr) {
         return;
     }
+    postpone_poll(*device);
+    link_.wake();
     Value reading;
     if (payload.size() > contract::report_bytes || Value::parse(payload, reading) || !reading.is_object()) {
+        device->is_ok = false;
         return link_.warn("InvalidReading", say(text::mqtt::bad_report, key, contract::report_bytes));
     }
     device->state = stripped(payload);
     device->is_ok = !reading.is("ok", false);
     device->is_state_due = true;
+    device->failures = 0;
+}
+
+void Devices::postpone_poll(Tracked &device) const {
+    device.poll_ms = cluster_.loop.now_ms() + contract::poll_ms;
+}
+
+void Devices::poll() {
+    Value due;
+    for (const Tracked &device : tracked_) {
+        if (!device.node.empty() && !polled_nodes_.has(device.node) &&
+            cluster_.loop.now_ms() >= device.poll_ms) {
+            due.edit(device.node).push(device.key);
+        }
+    }
+    for (const Member &keys : due) {
+        polled_nodes_.set(keys.key(), true);
+        courier_.spawn(poll_node(std::string(keys.key()), keys));
+    }
+    link_.wake(); // for what could not be published for lack of memory
+}
+
+async::Task<void> Devices::poll_node(std::string node, Value keys) {
+    for (const Value &key : keys) {
+        if (Tracked *device = find(key.str())) {
+            device->poll_ms = 0;
+        }
+        const Value found = co_await api::read_device_report(cluster_, cluster_.get(Kind::Device, key.str()));
+        // An event or a new container during the request is more recent than the response.
+        if (Tracked *device = find(key.str());
+            device != nullptr && device->poll_ms == 0 && device->node == node) {
+            reconcile(*device, found);
+        }
+    }
+    polled_nodes_.erase(node);
+}
+
+void Devices::reconcile(Tracked &device, const Value &found) {
+    const std::string payload = found.dump();
+    if (found && cluster_.device_listener != nullptr) {
+        cluster_.device_listener->heard(device.key, payload);
+    }
+    if (found && !found.is("error", text::devices::invalid_report)) {
+        Value known;
+        if (Value::parse(device.state, known) || known["ok"] != found["ok"] ||
+            known["readings"] != found["readings"] || known["error"] != found["error"]) {
+            report(device.key, payload);
+        }
+        device.is_ok = bool(found["ok"]);
+        device.is_readable = true;
+        device.failures = 0;
+    } else if (device.is_readable && ++device.failures >= contract::poll_failures) {
+        device.is_ok = false;
+    }
+    if (device.failures == 0 || device.failures >= contract::poll_failures) {
+        postpone_poll(device);
+    }
     link_.wake();
 }
 
@@ -124,6 +189,7 @@ void Devices::repeat() {
 }
 
 bool Devices::publish_next() {
+    bool is_any_due = false;
     for (auto at = tracked_.begin(); at != tracked_.end(); ++at) {
         Tracked &device = *at;
         const std::string_view now = device.is_ready && device.is_ok ? contract::online : contract::offline;
@@ -146,10 +212,13 @@ bool Devices::publish_next() {
             device.is_state_due = !link_.publish(cat(topic, "state"), device.state, true);
         }
         publish_availability();
-        tracked_.splice(tracked_.end(), tracked_, at); // so that a busy Device cannot starve the others
-        return true;
+        if (link_.has_unsent()) {
+            tracked_.splice(tracked_.end(), tracked_, at); // so that a busy Device cannot starve the others
+            return true;
+        }
+        is_any_due |= device.is_config_due || device.is_state_due || device.availability != now;
     }
-    return false;
+    return is_any_due;
 }
 
 void Devices::announce(Tracked &device) {
@@ -177,8 +246,6 @@ void Devices::received(std::string_view topic, std::string_view payload, bool is
     const std::string_view key = parent.substr(std::min(link_.settings.base.size(), parent.size()));
     if (!is_retained && is(commands)) {
         command(key, topic, payload);
-    } else if (!is_retained && is(births) && payload == contract::online) {
-        repeat();
     } else if (is_retained && is(availabilities) && find(key) == nullptr) {
         clear_topics(key);
     } else if (is_retained && is(configs)) {
@@ -257,6 +324,7 @@ async::Task<void> Devices::describe(std::string key, std::string run) {
     device->description = is_valid ? described.body.dump() : "{}";
     device->ask_again_ms = UINT64_MAX;
     device->is_described = device->is_config_due = true;
+    device->is_readable |= current.body["ok"].is_bool();
     if (device->state.empty() && current.body.has("ok")) {
         report(key, current.body.dump());
     }

@@ -2,6 +2,8 @@
 //
 // Nothing is stored. The broker's retained messages record what was announced, and those of a Device that no
 // longer exists are cleared when they arrive after connecting.
+//
+// Events can be lost, so a driver that has been silent for poll_ms is read, and a difference is published.
 #pragma once
 
 #include "courier.hpp"
@@ -24,10 +26,12 @@ class Devices {
     // An event on the topic of the Device with this "NAMESPACE/NAME".
     void report(std::string_view key, std::string_view payload);
     void received(std::string_view topic, std::string_view payload, bool is_retained);
+    // Reads the drivers that are due, one at a time on each node.
+    void poll();
     // Makes everything due again.
     void repeat();
-    // Publishes what is due for one Device; false if nothing is. A reading replaces one that is still
-    // waiting.
+    // Publishes what is due for the first Device that has messages; false if nothing is due. A reading
+    // replaces one that is still waiting.
     bool publish_next();
 
   private:
@@ -40,6 +44,10 @@ class Devices {
         Value topics;                       // discovery topics that the broker retains
         std::string_view availability = {}; // as last published
         uint64_t ask_again_ms = 0;          // for its description
+        uint64_t poll_ms = 0;               // when its driver is read next
+        uint32_t failures = 0;              // reads in a row without a report
+        // Whether its driver has ever responded with a report. One that only publishes is not expected to.
+        bool is_readable = false;
         bool is_ready = false, is_ok = false, is_described = false;
         bool is_state_due = false, is_config_due = false;
     };
@@ -55,11 +63,15 @@ class Devices {
                                     std::optional<std::string_view> body = {});
     async::Task<void> send(std::string key, std::string body);
     async::Task<void> describe(std::string key, std::string run);
+    async::Task<void> poll_node(std::string node, Value keys);
+    void reconcile(Tracked &device, const Value &found);
+    void postpone_poll(Tracked &device) const;
 
     api::Cluster &cluster_;
     Link &link_;
     Courier &courier_;
     std::list<Tracked> tracked_;
+    Value polled_nodes_;
 };
 
 } // namespace kube32::mqtt

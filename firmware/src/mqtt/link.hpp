@@ -36,6 +36,7 @@ class Link {
     void reset();
 
     bool is_connected() const { return is_connected_; }
+    bool has_unsent() const { return !outbox_.empty(); }
     // Makes it call Listener::writable() soon.
     void wake() { wake_.set(); }
     // False if the message is dropped. Retained messages, which are ours, get more of the buffer than pods.

@@ -44,7 +44,8 @@ bool Pods::subscribes(const Value &pod) {
 
 bool Pods::is_reserved(std::string_view filter) const {
     const std::string_view first = before_first(filter, '/');
-    return first == contract::root || first == link_.settings.discovery_prefix || first.starts_with('$');
+    return first == contract::root || first == before_first(link_.settings.discovery_prefix, '/') ||
+           first.starts_with('$');
 }
 
 // A leading wildcard does not reach reserved topics.
@@ -174,7 +175,8 @@ void Pods::received(std::string_view topic, std::string_view payload, bool is_re
         }
         courier_.add(cat("pod ", subscriber.key()), payload.size(),
                      deliver(std::string(subscriber.key()), cat(subscriber["uid"]),
-                             cat(contract::pod_prefix, topic), std::string(payload)));
+                             cat(contract::pod_prefix, topic), std::string(payload)),
+                     is_retained);
     }
 }
 

@@ -2,6 +2,7 @@
 
 import orjson
 
+from kube32.contract import text
 from kube32.contract.devices import DEFAULTS, DRIVERS, REPORTS
 from kube32.formats.objects import Obj, spec_of
 
@@ -36,6 +37,11 @@ def parse_report(data: bytes) -> Obj:
     except orjson.JSONDecodeError:
         return {}
     return report if isinstance(report, dict) and isinstance(report.get("ok"), bool) else {}
+
+
+def invalid_report() -> Obj:
+    """Stands in for a report that cannot be parsed."""
+    return {"ok": False, "error": text.devices.invalid_report()}
 
 
 def report_text(report: Obj, member: str) -> str:

@@ -1,6 +1,7 @@
 """Follows the Secret, and connects Devices and pods to the link."""
 
 import asyncio
+import math
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from functools import partial
@@ -9,7 +10,7 @@ from kube32.api.cluster import Cluster
 from kube32.client.api import ApiClient
 from kube32.client.events import EventRecorder
 from kube32.client.tasks import Tasks
-from kube32.contract import NAMES, resource_of
+from kube32.contract import NAMES, resource_of, text
 from kube32.contract.mqtt import BOUNDS, WORDS
 from kube32.formats.objects import Obj, is_true, metadata_of, name_of, uid_of
 from kube32.mqtt.courier import Courier
@@ -48,6 +49,7 @@ class Bridge:
         self._changed = asyncio.Event()
         self._revision = ""
         self._is_active = self._is_online = False
+        self._echo_due_s = math.inf
 
     async def run(self) -> None:
         async with AsyncExitStack() as stack:
@@ -64,9 +66,21 @@ class Bridge:
                     await self._configure(secret)
                 if self._is_active:
                     self._sync()
-                with suppress(TimeoutError):
-                    async with asyncio.timeout(BOUNDS["resync_ms"] / 1000 if self._is_active else None):
-                        await self._changed.wait()
+                await self._poll_until_changed()
+
+    async def _poll_until_changed(self) -> None:
+        """With a broker, it returns after `resync_ms` at the latest."""
+        if not self._is_active:
+            await self._changed.wait()
+        for _ in range(BOUNDS["resync_ms"] // BOUNDS["sync_ms"]):
+            self._devices.poll()
+            if self._link.is_connected and self._loop.time() >= self._echo_due_s:
+                self._echo_due_s = math.inf
+                self._link.warn("NotPublished", text.mqtt.no_echo(topic=f"{self._link.settings.base}status"))
+            with suppress(TimeoutError):
+                async with asyncio.timeout(BOUNDS["sync_ms"] / 1000):
+                    await self._changed.wait()
+                    return
 
     def _on_change(self, kind: str, change: Change) -> None:
         """Runs in the thread of the writer."""
@@ -122,7 +136,7 @@ class Bridge:
         return found if self._revision else {}
 
     def connected(self) -> None:
-        self._is_online = False
+        self._is_online, self._echo_due_s = False, math.inf
         if self._is_active:
             self._pods.clear()
             self._devices.repeat()
@@ -130,8 +144,22 @@ class Bridge:
 
     def received(self, topic: str, payload: bytes, is_retained: bool) -> None:
         if self._is_active:
+            self._check_status(topic, payload == WORDS["online"].encode(), is_retained)
             self._devices.received(topic, payload, is_retained)
             self._pods.received(topic, payload, is_retained)
+
+    def _check_status(self, topic: str, is_online: bool, is_retained: bool) -> None:
+        """Publishes everything again when Home Assistant starts, or somebody overwrites the cluster's status."""
+        settings = self._link.settings
+        is_own = topic == f"{settings.base}status"
+        is_birth = topic in (WORDS["birth_topic"], f"{settings.discovery_prefix}/status")
+        if is_retained:  # from before this connection
+            return
+        if is_own and is_online:
+            self._echo_due_s = math.inf
+        elif is_own or (is_birth and is_online):
+            self._is_online = False
+            self._devices.repeat()
 
     def writable(self) -> None:
         """The cluster goes online last, so that no Device's availability from before counts."""
@@ -139,6 +167,7 @@ class Bridge:
         if not self._is_online:
             status = f"{self._link.settings.base}status"
             self._is_online = self._link.publish(status, WORDS["online"], is_retained=True)
+            self._echo_due_s = self._loop.time() + BOUNDS["connect_ms"] / 1000
 
 
 def _matters(kind: str, change: Change) -> bool:

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections import deque
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any, NamedTuple
@@ -71,7 +71,9 @@ class Courier:
         """Before a refused request is repeated."""
         await asyncio.sleep(self._cluster.limits.proxy_hold_retry_ms / 1000)
 
-    def add(self, target: str, size: int, work: Callable[[], Awaitable[None]]) -> None:
+    def add(
+        self, target: str, size: int, work: Callable[[], Awaitable[None]], is_retained: bool = False
+    ) -> None:
         """Runs `work` after the earlier work for `target`, such as "pod default/web".
 
         Work that does not fit in the queue, or is not done within `deliver_ms`, is dropped with a warning.
@@ -80,12 +82,21 @@ class Courier:
         if not lane:
             self._tasks.spawn(self._drain, target, lane)
         elif (
-            len(lane) >= BOUNDS["lane_messages"]
+            len(lane) >= BOUNDS["lane_retained" if is_retained else "lane_messages"]
             or sum(job.size for job in lane) + size > BOUNDS["lane_bytes"]
         ):
             self._link.warn("QueueFull", text.mqtt.lane_full(target=target))
             return
         lane.append(_Job(work, size, asyncio.get_running_loop().time() + BOUNDS["deliver_ms"] / 1000))
+
+    def spawn(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        """Runs `work` outside the queues, until `cancel`."""
+        self._tasks.spawn(work)
+
+    def tell_health_checks(self, key: str, report: bytes) -> None:
+        """Passes on a report of the Device "NAMESPACE/NAME", whose event may have been lost."""
+        namespace, _, name = key.partition("/")
+        self._cluster.device_event(namespace, name, report)
 
     async def cancel(self) -> None:
         await self._tasks.close()
@@ -106,20 +117,23 @@ class Courier:
 
     async def ask(self, node: str, path: str, body: bytes | None = None) -> Reply:
         """One request to a kubelet, never repeated. A body makes it a POST."""
-        kubelets = self._cluster.kubelets
-        async with kubelets.lane(WORDS["event_component"], node):
-            try:
-                stream = await kubelets.request(
-                    node,
-                    "GET" if body is None else "POST",
-                    path,
-                    headers=None if body is None else {"Content-Type": "application/json"},
-                    body=body,
-                    answer_ms=BOUNDS["answer_ms"],
-                )
-            except ApiFailure as failure:
-                return Reply(was_refused=NAMES.header_not_delivered in failure.headers)
-            data = b""
-            with suppress(BodyCut, ApiFailure):
-                data = await stream.read(BOUNDS["report_bytes"])
-            return Reply(stream.status, json_object(data), any(name in stream.headers for name in _REFUSALS))
+        async with self._cluster.kubelets.lane(WORDS["event_component"], node):
+            return await self.ask_at_once(node, path, body)
+
+    async def ask_at_once(self, node: str, path: str, body: bytes | None = None) -> Reply:
+        """Like `ask`, but it neither waits for other requests nor delays them."""
+        try:
+            stream = await self._cluster.kubelets.request(
+                node,
+                "GET" if body is None else "POST",
+                path,
+                headers=None if body is None else {"Content-Type": "application/json"},
+                body=body,
+                answer_ms=BOUNDS["answer_ms"],
+            )
+        except ApiFailure as failure:
+            return Reply(was_refused=NAMES.header_not_delivered in failure.headers)
+        data = b""
+        with suppress(BodyCut, ApiFailure):
+            data = await stream.read(BOUNDS["report_bytes"])
+        return Reply(stream.status, json_object(data), any(name in stream.headers for name in _REFUSALS))

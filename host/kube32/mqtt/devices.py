@@ -2,6 +2,8 @@
 
 Nothing is stored. The broker's retained messages record what was announced, and those of a Device that no longer
 exists are cleared when they arrive after connecting.
+
+Events can be lost, so a driver that has been silent for `poll_ms` is read, and a difference is published.
 """
 
 import math
@@ -14,6 +16,7 @@ import orjson
 
 from kube32.contract import text
 from kube32.contract.mqtt import BOUNDS, COMMANDS, WORDS
+from kube32.formats.devices import invalid_report
 from kube32.formats.objects import (
     Obj,
     container_id,
@@ -53,10 +56,25 @@ class _Tracked:
     availability: str = ""
     """As last published."""
     ask_again_s: float = 0
+    poll_s: float = math.inf
+    """When its driver is read next."""
+    failures: int = 0
+    """Reads in a row without a report."""
+    is_readable: bool = False
+    """Whether its driver has ever responded with a report. One that only publishes is not expected to."""
     is_ready: bool = False
     is_ok: bool = False
     is_state_due: bool = False
     is_config_due: bool = False
+
+
+def _postpone_poll(device: _Tracked) -> None:
+    device.poll_s = time.monotonic() + BOUNDS["poll_ms"] / 1000
+
+
+def _outcome(report: Obj | None) -> list[object]:
+    """What a report says apart from its time."""
+    return [(report or {}).get(member) for member in ("ok", "readings", "error")]
 
 
 class Devices:
@@ -64,15 +82,23 @@ class Devices:
         self._link = link
         self._courier = courier
         self._tracked: dict[str, _Tracked] = {}
+        self._polled_nodes: set[str] = set()
 
     def __len__(self) -> int:
         return len(self._tracked)
 
     def filters(self) -> list[str]:
-        """For commands, availability, discovery messages and Home Assistant's birth message."""
+        """For commands, availability, discovery messages, Home Assistant's birth message and the cluster's status."""
         base, prefix = self._link.settings.base, self._link.settings.discovery_prefix
         configs = f"{prefix}/+/{discovery.node_id(self._link.settings)}/+/config"
-        return [f"{base}+/+/set", f"{base}+/+/availability", configs, f"{prefix}/status"]
+        return [
+            f"{base}+/+/set",
+            f"{base}+/+/availability",
+            configs,
+            f"{prefix}/status",
+            WORDS["birth_topic"],
+            f"{base}status",
+        ]
 
     def sync(self) -> None:
         """Compares the known Devices with the cluster's."""
@@ -93,7 +119,8 @@ class Devices:
         before, device.run = device.run, uid_of(pod) + container_id(pod) if is_running else ""
         if is_running and device.run != before:
             device.state, device.ask_again_s = b"", 0
-            device.is_ok = device.is_state_due = False
+            device.is_ok = device.is_state_due = device.is_readable = False
+            _postpone_poll(device)
         if is_running and time.monotonic() >= device.ask_again_s:
             device.ask_again_s = time.monotonic() + BOUNDS["deliver_ms"] / 1000
             self._courier.add(f"Device {device.key}", 0, partial(self._describe, device, device.run))
@@ -103,6 +130,7 @@ class Devices:
         for device in self._tracked.values() if withdraws else ():
             self._withdraw(device)
         self._tracked.clear()
+        self._polled_nodes.clear()
 
     def _retain(self, topic: str, payload: bytes | str = b"") -> None:
         self._link.publish(topic, payload, is_retained=True)
@@ -123,14 +151,50 @@ class Devices:
         """An event on the topic of the Device with this "NAMESPACE/NAME"."""
         if (device := self._tracked.get(key)) is None:
             return
+        _postpone_poll(device)
         if (reading := json_object(payload)) is None:
             self._link.warn("InvalidReading", text.mqtt.bad_report(device=key, limit=BOUNDS["report_bytes"]))
-            return
-        device.state, device.is_ok, device.is_state_due = (
-            payload.strip(),
-            reading.get("ok") is not False,
-            True,
-        )
+            device.is_ok = False
+        else:
+            device.state, device.is_ok = payload.strip(), reading.get("ok") is not False
+            device.is_state_due, device.failures = True, 0
+        self._link.wake()
+
+    def poll(self) -> None:
+        """Reads the drivers that are due, one at a time on each node."""
+        due: dict[str, list[_Tracked]] = {}
+        for device in self._tracked.values():
+            if device.node and device.node not in self._polled_nodes and time.monotonic() >= device.poll_s:
+                due.setdefault(device.node, []).append(device)
+        for node, devices in due.items():
+            self._polled_nodes.add(node)
+            self._courier.spawn(partial(self._poll_node, node, devices))
+
+    async def _poll_node(self, node: str, devices: list[_Tracked]) -> None:
+        try:
+            for device in devices:
+                device.poll_s = 0
+                reply = await self._courier.ask_at_once(node, f"/proxy/{device.key}-driver/")
+                # An event or a new container during the request is more recent than the response.
+                if device.poll_s == 0 and device.node == node:
+                    self._reconcile(device, reply)
+        finally:
+            self._polled_nodes.discard(node)
+
+    def _reconcile(self, device: _Tracked, reply: Reply) -> None:
+        if isinstance(reply.get("ok"), bool):
+            report = orjson.dumps(reply.body)
+            self._courier.tell_health_checks(device.key, report)
+            if _outcome(reply.body) != _outcome(json_object(device.state)):
+                self.report(device.key, report)
+            device.is_ok, device.is_readable, device.failures = reply.get("ok"), True, 0
+        elif device.is_readable:
+            device.failures += 1
+            device.is_ok = device.is_ok and device.failures < BOUNDS["poll_failures"]
+            if reply.status == HTTPStatus.OK:
+                self._courier.tell_health_checks(device.key, orjson.dumps(invalid_report()))
+        if not 0 < device.failures < BOUNDS["poll_failures"]:
+            _postpone_poll(device)
         self._link.wake()
 
     def repeat(self) -> None:
@@ -171,15 +235,13 @@ class Devices:
             self._link.warn("InvalidDescription", words)
 
     def received(self, topic: str, payload: bytes, is_retained: bool) -> None:
-        is_command, is_availability, is_config, is_birth = (
-            bool(payload) and covers(pattern, topic) for pattern in self.filters()
+        is_command, is_availability, is_config = (
+            bool(payload) and covers(pattern, topic) for pattern in self.filters()[:3]
         )
         parent = topic.rpartition("/")[0]
         key = parent.removeprefix(self._link.settings.base)
         if is_command and not is_retained:
             self._command(key, topic, payload)
-        elif is_birth and not is_retained and payload == WORDS["online"].encode():
-            self.repeat()
         elif is_availability and is_retained and key not in self._tracked:
             self._clear_topics(key)
         elif is_config and is_retained:
@@ -232,6 +294,7 @@ class Devices:
             self._link.warn("InvalidDescription", text.mqtt.bad_description(device=device.key))
         device.description = described.body if is_valid else {}
         device.ask_again_s, device.is_config_due = math.inf, True
+        device.is_readable |= isinstance(current.get("ok"), bool)
         if not device.state and "ok" in (current.body or ()):
             self.report(device.key, orjson.dumps(current.body))
         self._link.wake()

@@ -70,7 +70,10 @@ class Pods:
 
     def _is_reserved(self, pattern: str) -> bool:
         first = pattern.partition("/")[0]
-        return first in (WORDS["root"], self._link.settings.discovery_prefix) or first.startswith("$")
+        return first in (
+            WORDS["root"],
+            self._link.settings.discovery_prefix.partition("/")[0],
+        ) or first.startswith("$")
 
     def _reaches(self, pattern: str, other: str) -> bool:
         """A leading wildcard does not reach reserved topics."""
@@ -165,7 +168,7 @@ class Pods:
                 self._link.warn("MessageTooLarge", text.mqtt.long_topic(topic=topic, limit=_TOPIC_BYTES))
                 return
             work = partial(self._deliver, key, subscriber.uid, PREFIX + topic, payload)
-            self._courier.add(f"pod {key}", len(payload), work)
+            self._courier.add(f"pod {key}", len(payload), work, is_retained)
 
     async def _deliver(self, key: str, uid: str, topic: str, payload: bytes) -> None:
         """Addressed to one pod, so that no other pod of its node sees it.

@@ -11,7 +11,9 @@ from contextlib import asynccontextmanager
 import pytest
 
 from kube32.conformance.broker import USERNAME, Broker, find_mosquitto
-from tests.conftest import BIN, SimCluster
+from kube32.contract import NAMES
+from kube32.contract.mqtt import BOUNDS
+from tests.conftest import BIN, SimCluster, own_port
 from tests.patience import PATIENCE_S
 from tests.support.waiting import until
 
@@ -87,6 +89,41 @@ async def test_connect_status_and_disconnect(lab, broker, tmp_path):
         await until(lambda: not client.latest)
     assert lab.http("GET", SECRET)[0] == 404
     assert "no MQTT broker is set" in lab.cli("mqtt", "disconnect")
+
+
+async def test_a_starting_pod_gets_more_retained_messages_than_its_queue_holds(lab, broker):
+    pods, count = "/api/v1/namespaces/default/pods", BOUNDS["lane_messages"] + 36
+    async with broker.client() as client:
+        for number in range(count):
+            await client.publish(f"home/{number}", "1", retain=True)
+        await client.flush()
+    connect(lab, broker)
+    lab.cli("push", "examples/events/events.wasm")
+    annotations = {NAMES.ann_topics: "mqtt.home/#", NAMES.ann_mqtt_subscribe: "home/#"}
+    spec = {"containers": [{"name": "main", "image": "wasm://events"}]}
+    pod = {"metadata": {"name": "ears", "annotations": annotations}, "spec": spec}
+    assert lab.http("POST", pods, json.dumps(pod).encode())[0] == 201
+    lab.until(
+        "all retained messages arrive",
+        lambda: json.loads(lab.http("GET", f"{pods}/ears/proxy/")[2]).get("received", 0) >= count,
+    )
+    lab.kubectl("delete", "pod", "ears")
+
+
+async def test_a_broker_that_drops_the_messages_is_reported(lab, broker, tmp_path):
+    await broker.stop()
+    (tmp_path / "acl").write_text(f"user {USERNAME}\ntopic read #\n")
+    with (tmp_path / "mosquitto.conf").open("a") as config:
+        config.write("acl_file acl\n")
+    await broker.start()
+    connect(lab, broker)
+    warning = lab.until("a warning", lambda: status(lab).get("lastWarning"))
+    assert warning["reason"] == "NotPublished" and "ACL" in warning["message"]
+
+
+def test_a_board_says_that_it_has_no_ipv6(lab, control_plane_kind):
+    shown = lab.cli("mqtt", "connect", f"mqtt://[::1]:{own_port()}", code=1)
+    assert ("cannot use IPv6" if control_plane_kind == "firmware" else "cannot reach the broker") in shown
 
 
 async def test_a_terminal_is_asked_for_the_login(lab, broker):

@@ -15,7 +15,8 @@ class DeviceListener {
     ~DeviceListener() = default;
 };
 
-// Reads the report of a Running Device. Null unless the response is a JSON object with a boolean "ok".
+// Reads the report of a Running Device. Null unless the response is a JSON object with a boolean "ok". For
+// any other body with the status 200, the error is text::devices::invalid_report.
 async::Task<Value> read_device_report(Cluster &cluster, Value device);
 
 } // namespace kube32::api

@@ -25,6 +25,9 @@ async::Task<void> request_report(Cluster &cluster, const Value &device, Value &r
     stream.caller = Caller::user;
     if (const Failure failure = co_await cluster.kubelets->request(node->name, request, stream); !failure) {
         report = co_await stream.read_json(devices::report_max_bytes);
+        if (!report["ok"].is_bool() && stream.status() == 200) {
+            report = make_json("{ok:false,error:$}", text::devices::invalid_report);
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 #include "health.hpp"
 
 #include "kube32/generated/api_devices.hpp"
+#include "kube32/generated/messages_devices.hpp"
 
 namespace kube32::controllers::device {
 
@@ -51,8 +52,14 @@ Value HealthChecks::follow(const Value &device, const Value &pod) {
 void HealthChecks::heard(std::string_view key, std::string_view payload) {
     Value *entry = known_.edit_if(key);
     Value report;
-    if (entry != nullptr && payload.size() <= devices::report_max_bytes && !Value::parse(payload, report) &&
-        report["ok"].is_bool() && !entry->is("seen", outcome_of(report))) {
+    if (entry == nullptr) {
+        return;
+    }
+    if (payload.size() > devices::report_max_bytes || Value::parse(payload, report) ||
+        !report["ok"].is_bool()) {
+        report = make_json("{ok:false,error:$}", text::devices::invalid_report);
+    }
+    if (!entry->is("seen", outcome_of(report))) {
         entry->set("seen", outcome_of(report));
         entry->set("due", (*entry)["last"].integer() + devices::report_recheck_ms);
         controller_.add(key);

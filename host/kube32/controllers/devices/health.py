@@ -2,13 +2,14 @@
 
 import asyncio
 from dataclasses import dataclass
+from http import HTTPStatus
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.queue import WorkQueue
 from kube32.client.tasks import Tasks
 from kube32.contract import resource_of
 from kube32.contract.devices import NO_READING, REPORTS
-from kube32.formats.devices import parse_report, problem_of, report_text
+from kube32.formats.devices import invalid_report, parse_report, problem_of, report_text
 from kube32.formats.objects import Key, Obj, key_of, node_of, status_of, uid_of
 
 
@@ -59,8 +60,8 @@ class HealthChecks:
     def heard(self, key: Key, payload: bytes) -> None:
         """An event only makes a check due, so a lost or forged one cannot leave a wrong status."""
         known = self._known.get(key)
-        if known and (report := parse_report(payload)) and known.seen != _outcome_of(report):
-            known.seen, known.due = _outcome_of(report), known.last + REPORTS["recheck_ms"] / 1000
+        if known and known.seen != (outcome := _outcome_of(parse_report(payload) or invalid_report())):
+            known.seen, known.due = outcome, known.last + REPORTS["recheck_ms"] / 1000
             self._queue.add(key)
 
     async def close(self) -> None:
@@ -91,4 +92,5 @@ class HealthChecks:
             self._turns.setdefault(node_of(pod), asyncio.Lock()),
             await self._client.raw("GET", path) as response,
         ):
-            return parse_report(await response.read())
+            report = parse_report(await response.read())
+            return report or (invalid_report() if response.status == HTTPStatus.OK else {})
