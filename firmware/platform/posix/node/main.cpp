@@ -175,6 +175,11 @@ async::Task<Error> run_worker(async::Loop &loop, const node::CommandLine &line, 
     if (line.has_worker_flash) {
         options.data_dir = platform::flash_folder;
     }
+    // Like the control plane of a loopback cluster, its workers are not exposed to the network.
+    if (options.node_ip.empty() && !line.is_told_on_console &&
+        (options.place.host.starts_with("127.") || options.place.host == "localhost")) {
+        options.listen = own_address(options.place);
+    }
     // After a power failure a node and its control plane come back in any order.
     options.is_patient = platform::exists(options.data_dir + "/credentials.json");
     if (line.is_told_on_console) {
