@@ -1,6 +1,6 @@
 // A wall clock and a boot-time clock that a test can move under a process: preloaded, it adds to what the
-// kernel says the nanoseconds that stand in the file KUBE32_TEST_CLOCKS (two 64-bit numbers: wall, boot).
-// Monotonic clocks stay as they are. No headers, so that any compiler builds it anywhere.
+// kernel says the nanoseconds that stand in the file KUBE32_TEST_CLOCKS (64-bit numbers: wall, boot, and
+// optionally monotonic). No headers, so that any compiler builds it anywhere.
 struct timespec {
     long tv_sec, tv_nsec;
 };
@@ -12,7 +12,7 @@ extern char *getenv(const char *);
 extern int open(const char *, int, ...);
 extern void *mmap(void *, unsigned long, int, int, int, long);
 
-enum { WALL = 0, WALL_COARSE = 5, BOOT = 7, NS = 1000000000, READ = 1, SHARED = 1 };
+enum { WALL = 0, MONOTONIC = 1, WALL_COARSE = 5, BOOT = 7, NS = 1000000000, READ = 1, SHARED = 1 };
 #if defined(__x86_64__)
 enum { SYS_CLOCK_GETTIME = 228 };
 #elif defined(__i386__)
@@ -26,7 +26,7 @@ static const volatile long long *ahead;
 __attribute__((constructor)) static void begin(void) {
     const char *path = getenv("KUBE32_TEST_CLOCKS");
     int file = path ? open(path, 0) : -1;
-    void *map = file < 0 ? (void *)-1 : mmap(0, 16, READ, SHARED, file, 0);
+    void *map = file < 0 ? (void *)-1 : mmap(0, 24, READ, SHARED, file, 0);
     if (map != (void *)-1)
         ahead = map;
 }
@@ -36,7 +36,7 @@ static long long ahead_of(int clock) {
         return 0;
     if (clock == WALL || clock == WALL_COARSE)
         return ahead[0];
-    return clock == BOOT ? ahead[1] : 0;
+    return clock == BOOT ? ahead[1] : clock == MONOTONIC ? ahead[2] : 0;
 }
 
 int clock_gettime(int clock, struct timespec *now) {

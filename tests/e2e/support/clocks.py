@@ -27,13 +27,20 @@ class Clocks:
     file: Path
     wall_ahead_s: float = 0
     boot_ahead_s: float = 0
+    monotonic_ahead_s: float = 0
 
     def set(self, *, wall_ahead_s: float | None = None, boot_ahead_s: float | None = None) -> None:
         """How far the clocks stand ahead of this machine's."""
         self.wall_ahead_s = self.wall_ahead_s if wall_ahead_s is None else wall_ahead_s
         self.boot_ahead_s = self.boot_ahead_s if boot_ahead_s is None else boot_ahead_s
         with self.file.open("r+b" if self.file.exists() else "w+b") as file:
-            file.write(struct.pack("<qq", int(self.wall_ahead_s * 1e9), int(self.boot_ahead_s * 1e9)))
+            ahead_s = self.wall_ahead_s, self.boot_ahead_s, self.monotonic_ahead_s
+            file.write(struct.pack("<qqq", *(int(seconds * 1e9) for seconds in ahead_s)))
+
+    def advance(self, seconds: float) -> None:
+        """Lets time pass for the timers of the process."""
+        self.monotonic_ahead_s += seconds
+        self.set(boot_ahead_s=self.boot_ahead_s + seconds)
 
     def unset(self) -> None:
         """The wall clock of a board that was just switched on: the second minute of 1970."""
@@ -56,19 +63,22 @@ def _compiler() -> tuple[str, ...]:
     return (found,) if found else ()
 
 
-def make_clocks(folder: Path, name: str, bits: int = 64) -> Clocks:
-    """New clocks, which go as this machine's do, for a program of so many `bits`. Skips the test where nothing can be
-    preloaded.
-    """
+def compile_preload(source: Path, library: Path, bits: int = 64) -> None:
+    """Builds a library for LD_PRELOAD, unless it exists. Skips the test where nothing can be preloaded."""
     if sys.platform != "linux" or not _compiler():
         pytest.skip("a process's clocks are set by LD_PRELOAD, on Linux and with a C compiler")
-    library = folder / f"clocks{bits}.so"
     if not library.exists():
         flags = ["-O1", "-shared", "-fPIC", "-nostdlib", "-fno-builtin", "-o", str(library)]
-        command = [*_compiler(), *flags, str(_SOURCE)]
+        command = [*_compiler(), *flags, str(source)]
         if bits == 32:  # the compiler of the 32-bit firmware; libgcc divides 64-bit numbers
-            command = ["gcc", "-m32", *flags, str(_SOURCE), "-lgcc"]
+            command = ["gcc", "-m32", *flags, str(source), "-lgcc"]
         subprocess.run(command, check=True, capture_output=True, timeout=PATIENCE_S)
+
+
+def make_clocks(folder: Path, name: str, bits: int = 64) -> Clocks:
+    """New clocks, which go as this machine's do, for a program of so many `bits`."""
+    library = folder / f"clocks{bits}.so"
+    compile_preload(_SOURCE, library, bits)
     clocks = Clocks(library, folder / f"{name}.clocks")
     clocks.set()
     return clocks

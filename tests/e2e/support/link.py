@@ -8,6 +8,8 @@ from typing import Any
 
 from tests.patience import PATIENCE_S
 
+_TLS_ALERT = 21  # the record type of close_notify in TLS 1.2
+
 
 class Link:
     """Listens on `port` and passes bytes to 127.0.0.1:`target`, on a thread of its own."""
@@ -18,6 +20,12 @@ class Link:
         # How long each piece of data is on its way.
         self.delay_s = 0.0
         self._resets = False
+        self.has_held = threading.Event()
+        self._is_holding = self._was_reset = False
+        self._is_abandoned = threading.Event()
+        self._released = asyncio.Event()
+        self._has_response = threading.Event()
+        self._held_client: asyncio.StreamWriter | None = None
         self._target = target
         self._loop = asyncio.new_event_loop()
         self._open = asyncio.Event()
@@ -69,6 +77,11 @@ class Link:
         me = asyncio.current_task()
         with suppress(OSError):
             while data := await source.read(65536):
+                if self._is_holding and client is not None:
+                    await self._hold(data, source, sink, client)
+                if sink is self._held_client:
+                    self._has_response.set()
+                    return
                 await self._open.wait()
                 if self.delay_s:
                     await asyncio.sleep(self.delay_s)
@@ -78,10 +91,65 @@ class Link:
                     await self._stopped.wait()
                 sink.write(data)
                 await sink.drain()
+        if sink is self._held_client:  # the server has closed the connection, which also ends the request
+            self._has_response.set()
         if me in self._dead:
             await self._stopped.wait()
         sink.close()
         self._writers.discard(sink)
+
+    async def _hold(
+        self,
+        data: bytes,
+        source: asyncio.StreamReader,
+        sink: asyncio.StreamWriter,
+        client: asyncio.StreamWriter,
+    ) -> None:
+        """Collects the rest of the request. The server never learns that its client has left."""
+        self._is_holding, self._held_client = False, client
+        self.has_held.set()
+        pieces = [data]
+
+        async def collect() -> None:
+            try:
+                while piece := await source.read(65536):
+                    if piece[0] != _TLS_ALERT:
+                        pieces.append(piece)
+            except ConnectionResetError:
+                self._was_reset = True
+            self._is_abandoned.set()
+
+        collecting = self._loop.create_task(collect())
+        try:
+            await self._released.wait()
+        finally:
+            collecting.cancel()
+        sink.write(b"".join(pieces))
+        await self._stopped.wait()
+
+    def hold_next(self) -> None:
+        """The next request is delayed until `release`, even if its client resets the connection. Others pass."""
+
+        async def hold_next() -> None:
+            self.has_held.clear()
+            self._is_abandoned.clear()
+            self._has_response.clear()
+            self._released.clear()
+            self._is_holding, self._was_reset = True, False
+
+        self._do(hold_next())
+
+    def await_reset(self) -> None:
+        """Waits until the client of the held request has reset its connection."""
+        assert self._is_abandoned.wait(PATIENCE_S), "the held request was not abandoned"
+        assert self._was_reset, "the connection was closed without a reset"
+
+    def release(self) -> None:
+        """Delivers the held request, and waits for the server's response, which the client does not get."""
+        self._loop.call_soon_threadsafe(self._released.set)
+        assert self._has_response.wait(PATIENCE_S), "the server did not respond to the held request"
+        if self._held_client is not None:
+            self._loop.call_soon_threadsafe(self._held_client.transport.abort)
 
     def _do(self, work: Coroutine[Any, Any, None]) -> None:
         asyncio.run_coroutine_threadsafe(work, self._loop).result(10)
