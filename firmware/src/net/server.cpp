@@ -328,7 +328,7 @@ async::Task<void> Server::handle(Exchange &exchange) {
             while (!of.gone_ && of.stream_.is_quiet()) {
                 co_await of.stream_.readable();
             }
-            if (!of.is_awaited()) { // otherwise the client has sent its next request
+            if (of.ended_ || !of.is_awaited()) { // otherwise the client has pipelined its next request
                 signal.set();
             }
         };
