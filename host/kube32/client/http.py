@@ -3,22 +3,18 @@
 import os
 import socket
 import ssl
-import struct
-import sys
 from collections.abc import AsyncIterator, Callable, Mapping
-from contextlib import suppress
 from urllib.parse import urlencode
 
 import aiohttp
-from aiohttp.connector import Connection
 from multidict import CIMultiDict
 
 from kube32.client.transport import Body, ClientResponse, ConnectFailed, Query, Transport, TransportError
 from kube32.contract import CONSTANTS
+from kube32.formats.abandoned_requests import ResettingResponse
 from kube32.formats.urls import exact_url
 
 _CONNECT_TIMEOUT_S = 10
-_NO_LINGER = struct.pack("HH" if sys.platform == "win32" else "ii", 1, 0)
 
 
 def error_line(error: BaseException) -> str:
@@ -44,23 +40,6 @@ def watch_socket(sock: socket.socket) -> None:
     ):
         if hasattr(socket, name):
             sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)
-
-
-class ResettingResponse(aiohttp.ClientResponse):
-    """Resets the connection of an abandoned request. After an ordinary close, TCP would still deliver it."""
-
-    async def start(self, connection: Connection) -> aiohttp.ClientResponse:
-        """Waits for the headers."""
-        transport = connection.transport
-        try:
-            return await super().start(connection)
-        except BaseException:
-            if transport is not None and not transport.is_closing():
-                with suppress(OSError):
-                    sock = transport.get_extra_info("socket")
-                    sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _NO_LINGER)
-                transport.abort()
-            raise
 
 
 class HttpResponse(ClientResponse):

@@ -6,7 +6,7 @@ firmware/src/proxy/generation.cpp is the same in C++.
 from collections.abc import Mapping
 from types import TracebackType
 
-from kube32.contract import LIMITS, NAMES
+from kube32.contract import NAMES, Limits
 
 
 def _generation_in(header: str) -> int:
@@ -16,15 +16,16 @@ def _generation_in(header: str) -> int:
 class Receiver:
     """The lowest generation that the requests of one sender may have."""
 
-    def __init__(self) -> None:
+    def __init__(self, limits: Limits) -> None:
         self.least = 0
+        self._step = limits.proxy_generation_step
 
     def admits(self, header: str | None) -> bool:
         """Whether a request with this header may run now. Nothing may be awaited until it is queued."""
         if header is None:  # from an earlier release
             return True
         generation = _generation_in(header)
-        self.least = max(self.least, generation or self.least + LIMITS.proxy_generation_step)
+        self.least = max(self.least, generation or self.least + self._step)
         return generation == self.least
 
     @property

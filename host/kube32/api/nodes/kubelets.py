@@ -24,8 +24,8 @@ from kube32.api.listener.internals import has_unread_response, never_repeat
 from kube32.api.nodes.names import node_server_name
 from kube32.api.nodes.small_records import IdleLimit, offer_small_records
 from kube32.api.status import ApiFailure, not_found
-from kube32.client.http import ResettingResponse
 from kube32.contract import NAMES, Limits, resource_of, text
+from kube32.formats.abandoned_requests import ResettingResponse
 from kube32.formats.generation import Attempt, Receiver, Sender
 from kube32.formats.urls import exact_url
 from kube32.store import Store
@@ -110,7 +110,7 @@ class KubeletConnector:
         self._lanes: dict[tuple[str, str], _Lane] = {}
         self._resting: dict[str, float] = {}
         self._senders: defaultdict[str, Sender] = defaultdict(Sender)
-        self._origins: defaultdict[str, Receiver] = defaultdict(Receiver)
+        self._origins: defaultdict[str, Receiver] = defaultdict(lambda: Receiver(limits))
         self.near: dict[str, str] = {}
         self.proof_of: Callable[[str], str] = _no_proof
 

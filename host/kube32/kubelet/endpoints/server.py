@@ -133,7 +133,7 @@ class KubeletServer:
         self._checkpoints = checkpoints
         self._limits = limits
         self._context = context
-        self._order = Receiver()
+        self._order = Receiver(limits)
         self._server: _Server | None = None
         self._runner: web.ServerRunner | None = None
         # By the first segment of the path; the contract has methods and further segments (kubelet.yaml).

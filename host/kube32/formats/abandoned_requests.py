@@ -1,0 +1,28 @@
+"""How the clients of the API server and of kubelets abandon a request."""
+
+import socket
+import struct
+import sys
+from contextlib import suppress
+
+import aiohttp
+from aiohttp.connector import Connection
+
+_NO_LINGER = struct.pack("HH" if sys.platform == "win32" else "ii", 1, 0)
+
+
+class ResettingResponse(aiohttp.ClientResponse):
+    """Resets the connection of an abandoned request. After an ordinary close, TCP would still deliver it."""
+
+    async def start(self, connection: Connection) -> aiohttp.ClientResponse:
+        """Waits for the headers."""
+        transport = connection.transport
+        try:
+            return await super().start(connection)
+        except BaseException:
+            if transport is not None and not transport.is_closing():
+                with suppress(OSError):
+                    sock = transport.get_extra_info("socket")
+                    sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _NO_LINGER)
+                transport.abort()
+            raise
