@@ -87,6 +87,10 @@ def _ended(machine: Obj, record: Record) -> Record:
     return replace(record, error=words("ended_silently"))
 
 
+def _facts(record: Record) -> Facts:
+    return record.state, record.guest_ip, record.error, record.vcpus, record.memory_mib
+
+
 def _is_quiesced(machine: Obj) -> bool:
     """Whether a snapshot holds the guest's file systems frozen. That lasts a minute at most."""
     request = annotation(machine, NAMES.ann_quiesce_request)
@@ -155,10 +159,7 @@ class Machines:
                     _LOG.warning("%s", error)
 
     def _compare(self, records: list[Record]) -> None:
-        seen = {
-            record.name: (record.state, record.guest_ip, record.error, record.vcpus, record.memory_mib)
-            for record in records
-        }
+        seen = {record.name: _facts(record) for record in records}
         for key, machine in self._context.machines.items.items():
             name = runtime_name(machine)
             if seen.get(name) != self._seen.get(name):
@@ -274,6 +275,8 @@ class Machines:
                 return
             record = await self._call(machine, record, todo.call)
         if record.id:
+            # The next poll must differ from what the status says, even if it equals the poll before.
+            self._seen[record.name] = _facts(record)
             self._owners.note(record.id, uid_of(machine))
         else:
             await self._csi.release(runtime_name(machine))

@@ -213,8 +213,6 @@ class Move:
             if machine is None or is_deleting(machine):
                 raise Stays("cancelled")
             raise Stays("failed", words("why_vm_not_sendable", status=record.status))
-        if not entry.runtime and not spec.get("discardSavedStates"):
-            await self._refuse_saved_states(record)
         entry = entry.model_copy(update={"runtime": record.id})
         self._journal.put(entry)
         try:
@@ -235,6 +233,9 @@ class Move:
             migrationNetwork=str(spec.get("migrationNetwork") or ""),
             hardware=await self._offer(record),
         )
+        # After the offer, because the runtime refuses to start if a state is saved from then on.
+        if not spec.get("discardSavedStates"):
+            await self._refuse_saved_states(record)
         answer = await self._target.prepare(session, self._check_cancel)
         if not answer.get("transferSupported"):
             raise Stays("unsupported", str(answer.get("reason")))

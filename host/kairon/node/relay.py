@@ -98,6 +98,10 @@ class Relay:
                 "or set console.enabled=true in the Helm chart",
             )
         record = await context.runtime.find(runtime_name(machine))
+        if route.needs_guest and record.status == "creating":
+            raise _Refused(
+                409, f"machine {name} is starting or restoring a saved state: retry when it is running"
+            )
         if not record.id or (route.needs_guest and record.status not in _ON):
             raise _Refused(409, f"machine {name} is not running: run kaironctl start {name}")
         if route.name == "sandbox-http":

@@ -22,6 +22,8 @@ class Held:
     gone: bool = False
     # Between the two processes of a state restore, which must not look like a crash.
     restoring: bool = False
+    # A state was saved or restored after a migration's target was told about the machine.
+    offer_is_stale: bool = False
 
     @property
     def status(self) -> str:

@@ -224,6 +224,7 @@ class Machines:
         """Saves the VM's state, and records which hot-plugged hardware it contains."""
         async with self.changing(held):
             await held.live.save(tag)
+            held.offer_is_stale = True
             hardware = held.record.hardware
             held.record.saved_hardware[tag] = records.Plugged(
                 vcpus=hardware.plugged_vcpus, dimms=len(hardware.plugged_memory_mib)
@@ -243,7 +244,7 @@ class Machines:
                 async with hotplug.as_saved(held, tag):
                     await self._start(held, tag)
             finally:
-                held.restoring = False
+                held.restoring, held.offer_is_stale = False, True
                 self.taps.changed()
             self._spawn(_set_clock, held)
 

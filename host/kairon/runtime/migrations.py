@@ -212,7 +212,7 @@ class Migrations:
     async def offer(self, runtime: str) -> dict[str, Any]:
         """What a target needs to know of the machine, with a new proof beside each volume."""
         held = self._machines.get(runtime)
-        record = held.record
+        record, held.offer_is_stale = held.record, False
         proofs = {}
         for name, path in record.proofs().items():
             content = secrets.token_hex(16)
@@ -269,6 +269,11 @@ class Migrations:
                     "retry when it is running"
                 )
             self._machines.refuse_if_frozen(held)
+            if held.offer_is_stale:
+                raise Conflict(
+                    f"a state of machine {session.name} was saved or restored while the migration was prepared, "
+                    "and saved VM states are not transferred: start a new migration"
+                )
             if record.files_frozen and not (session.hardware and session.hardware.files_frozen):
                 raise Conflict(
                     f"the file systems of machine {session.name} were frozen after the migration was prepared; "

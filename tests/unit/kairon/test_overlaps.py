@@ -15,6 +15,7 @@ from kairon.ctl import machines, migrations, relay
 from kairon.ctl.cluster import Cluster
 from kairon.kinds.tables import MACHINE, NAMES, SNAPSHOT, VOLUME_SNAPSHOT
 from kairon.runtime.fake import Fake, FakeGuest
+from kairon.runtime.migrations import Migrations
 from kube32.client.objects import condition
 
 SAVED = {"status": {"readyToUse": True, "creationTime": "2026-01-01T00:00:00Z", "restoreSize": "1Mi"}}
@@ -223,3 +224,31 @@ async def test_a_migration_stays_within_its_domains(world, label, text, source, 
         assert f"different kairon.zyvor.dev/{text} label" in message
     else:
         await world.reach("move", "Succeeded")
+
+
+@pytest.mark.parametrize("moment", ["offer", "start"])
+async def test_a_state_that_is_saved_while_a_migration_is_prepared_is_not_lost(live, monkeypatch, moment):
+    runtime, step = live.a.daemon.machines, getattr(Migrations, moment)
+
+    async def save_first(*arguments):
+        await runtime.save(runtime.named(RUNTIME), "late")
+        return await step(*arguments)
+
+    monkeypatch.setattr(Migrations, moment, save_first)
+    await live.world.migrate("web", "move", strategy="live")
+    assert "saved VM states" in (await live.world.reach("move", "Failed"))["status"]["message"]
+    await eventually(lambda: live.b.status == "" and not runtime.named(RUNTIME).record.network_quiesced)
+    assert await live.a.machine.snapshots() == ["late"]
+
+
+async def test_a_halt_during_a_short_state_restore_is_carried_out(world):
+    await with_disk(world)
+    await asyncio.sleep(10)
+    vm = world.runtimes["a"].vms["kairon-default-db"]
+    vm["status"] = "creating"
+    await world.change("db", powerState="Halted")
+    await world.reach("db", "Starting")
+    await asyncio.sleep(0.5)
+    vm["status"] = "running"  # before the agent's next poll
+    await asyncio.sleep(5)
+    assert world.phase("db") == "Halted"

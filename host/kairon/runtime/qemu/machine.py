@@ -288,7 +288,11 @@ class QemuGuest:
         await self.monitor.ask("job-dismiss", id="state")
         await self.look()
         if "error" in job:
-            raise VmmFault(f"{name}: {job['error']}")
+            # QEMU may report a full disk as an I/O error.
+            hint = "; check that the host's disk has space for the guest's memory" * (
+                "writing" in job["error"]
+            )
+            raise VmmFault(f"{name}: {job['error']}{hint}")
 
     async def snapshots(self) -> list[str]:
         names = [f"disk-{disk.name}" for disk in self.machine.hardware.disks if disk.kind != "seed"]
