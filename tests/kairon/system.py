@@ -175,6 +175,9 @@ class System:
     peer_port: int = field(default_factory=own_port)
     api_port: int = field(default_factory=own_port)
     moves: int = 0
+    small: tuple[str, ...] = (SMALL,)
+    small_size: str = "64m"
+    agent_options: tuple[str, ...] = ()
 
     def start(self) -> "System":
         self.cluster = SimCluster(self.folder)
@@ -197,6 +200,12 @@ class System:
         self.programs.append(program)
         return program
 
+    def start_storage(self) -> None:
+        """For snapshots."""
+        self.ctl("install", "--storage")
+        config = ["--kubeconfig", str(self.cluster.kubeconfig)]
+        self._run("storage", ["kairon-storage", *config, "--claims", str(self.folder / "claims")])
+
     def start_api(self) -> None:
         """The control plane, with what it knew."""
         self.cluster.start("control", "--listen", f"127.0.0.1:{self.api_port}", "--no-ingress", keeps=True)
@@ -209,17 +218,19 @@ class System:
 
     def _node(self, name: str, config: list[str]) -> Node:
         root, address = self.folder / name[-1], ADDRESSES[name]
-        if name == SMALL and os.geteuid() == 0:
+        if name in self.small and os.geteuid() == 0:
             root.mkdir()
             # Where that is not allowed, the test that needs it is skipped.
-            self.cluster.run("mount", "-t", "tmpfs", "-o", "size=64m", "none", str(root), code=None)
+            self.cluster.run(
+                "mount", "-t", "tmpfs", "-o", f"size={self.small_size}", "none", str(root), code=None
+            )
         self.ctl("certificate", name, "--address", address, "-o", str(root / "certificates"))
         shared = ["--root", str(root), "--address", address, "--images", str(self.folder / "images")]
         port = own_port()
         runtime = ["kairon-runtime", *shared, "--accelerator=tcg", "--listen", f"{address}:{port}"]
         agent = ["kairon-node", *config, *shared, "--name", name, "--register", "--health-port", "0"]
         agent += ["--runtime", f"http://{address}:{port}", "--peer-port", str(self.peer_port)]
-        agent += ["--claims", str(self.folder / "claims")]
+        agent += ["--claims", str(self.folder / "claims"), *self.agent_options]
         return Node(name, root, runtime=self._run(f"{name}-runtime", runtime), agent=self._run(name, agent))
 
     def close(self) -> None:
@@ -230,8 +241,9 @@ class System:
             with suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
         self.cluster.close()
-        if (small := self.folder / SMALL[-1]).is_mount():
-            self.cluster.run("umount", "--lazy", str(small))
+        for name in ("claims", *(node[-1] for node in self.small)):
+            if (small := self.folder / name).is_mount():
+                self.cluster.run("umount", "--lazy", str(small))
 
     # What a user does.
 
@@ -248,14 +260,20 @@ class System:
         assert status < 300 or status == 404, f"{method} {kind} {name}: {status} {text.decode()}"
         return json.loads(text) if status < 300 else None
 
-    def boot(self, *options: str) -> None:
-        """Makes the machine; its guest answers when this returns."""
+    def boot(self, *options: str, resources: dict[str, str] | None = None) -> None:
+        """Makes the machine; its guest answers when this returns. kaironctl has no flags for `resources`."""
         if self.copied:
             (self.folder / "images" / "empty.img").write_bytes(bytes(_DISK))
             disk = ("--image", "empty.img")
         else:
             self._claim()
             disk = ("--claim", "data")
+        if resources:
+            spec = {"cpu": "1", "memory": "128Mi", **resources}
+            kind = {"apiVersion": MACHINE.api_version, "kind": "MachineInstanceType"}
+            body = {**kind, "metadata": {"name": "web"}, "spec": spec}
+            self.cluster.kubectl("apply", "-f", "-", stdin=json.dumps(body))
+            options += ("--instance-type", "web")
         self.ctl(
             *("create", "web", "--kernel", "vmlinuz", *disk, "--memory", "128Mi"),
             *("--forward", f"{self.port}:80", *options),
