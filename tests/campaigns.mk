@@ -116,6 +116,13 @@ kairon-durability: $(VENV)/.test ## A guest's writes through N live migrations, 
 kairon-cloud-image: $(VENV)/.test ## Debian with cloud-init through snapshots and live migrations (root)
 	KAIRON_DEATHS=1 PYTEST_TIMEOUT=0 $(PYTEST) tests/kairon/network/test_cloud_image.py $(ARGS)
 
+kairon-pairs: $(VENV)/.test ## Every pair of overlapping operations on a VM that writes numbered records (SEED; root)
+	KAIRON_QEMU=require KAIRON_ALL_PAIRS=1 KAIRON_PAIRS_SEED=$(or $(SEED),$(shell date +%s)) \
+		$(PYTEST) -s tests/kairon/test_pairs.py $(ARGS)
+
+kairon-host: $(VENV)/.test ## PCI passthrough, cgroups, huge pages and block devices on an emulated Debian host (root)
+	KAIRON_QEMU=require KAIRON_DEATHS=1 PYTEST_TIMEOUT=0 $(PYTEST) tests/kairon/host $(ARGS)
+
 kairon-sandboxes: $(VENV)/.test ## All sandbox tests on QEMU
 	KAIRON_QEMU=require KAIRON_DEATHS=1 $(PYTEST) tests/kairon/test_sandboxes.py $(ARGS)
 
