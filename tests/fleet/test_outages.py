@@ -69,3 +69,33 @@ def test_replacements_take_over_the_pods_of_a_deleted_node(lab):
     for name in (pod["metadata"]["name"] for pod in pods()):
         lab.until("the Event", lambda name=name: "TookOver" in lab.reasons(name))
         lab.run("kubectl", "logs", name)
+
+
+def test_a_replacement_in_a_full_site_gets_the_capacity_of_its_copy(lab):
+    def workload(plural, name):
+        limits = {"memory": "64Ki", "hardware.kube32.io/ipc": "1", "hardware.kube32.io/led": "2"}
+        template = lab.template(name, container={"resources": {"limits": limits}})
+        spec = {"selector": {"matchLabels": {"app": name}}, "template": template}
+        lab.api(
+            f"/apis/apps/v1/namespaces/default/{plural}", "POST", {"metadata": {"name": name}, "spec": spec}
+        )
+
+    def rivals():
+        return lab.api(f"{CORE}/pods?labelSelector=app=rival")["items"]
+
+    workload("statefulsets", "holder")
+    assert ask(lab.expose("holder")).json()["count"] == 1
+    workload("deployments", "rival")
+    lab.until("the rival waits", rivals)
+    lab.kill("bridge-shed")
+    lab.api("/api/v1/nodes/shed", "DELETE")
+    # Without a replacement at first, the rival always wins the capacity.
+    lab.api(f"{CORE}/pods/holder-0?gracePeriodSeconds=0", "DELETE")
+    lab.run("kubectl", "scale", "statefulset", "holder", "--replicas=0")
+    lab.until("no replacement", lambda: lab.get("holder-0") is None)
+    lab.start_bridge()
+    lab.until("the rival is bound", lambda: rivals()[0]["spec"].get("nodeName"))
+    lab.run("kubectl", "scale", "statefulset", "holder", "--replicas=1")
+    lab.ready("holder-0")
+    assert lab.until("an answer", lambda: ask(lab.endpoint("shed", "holder"))).json()["count"] == 2
+    assert "OutOfCapacity" in [pod["status"].get("reason") for pod in rivals()]

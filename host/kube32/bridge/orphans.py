@@ -24,6 +24,7 @@ from kube32.formats.objects import (
     name_of,
     namespace_of,
     node_of,
+    spec_of,
     status_of,
     uid_of,
 )
@@ -125,7 +126,9 @@ class Orphans:
         for namespace in sorted({names.pod_key(one)[0] for one in kept}):
             unbound = await self._clusters.upstream.list("Pod", namespace, field_selector="spec.nodeName=")
             for other in unbound.items:
-                if _is_live(other) and translate.template_of(other) in templates:
+                # The successor of a pod with a higher priority would win the capacity again each time.
+                can_win = spec_of(other).get("priority", 0) >= spec_of(pod).get("priority", 0)
+                if can_win and _is_live(other) and translate.template_of(other) in templates:
                     del self._unschedulable_since[key]
                     return "/".join(key_of(other))
         return ""

@@ -40,7 +40,7 @@ class Pair:
             self.task.cancel()
             await asyncio.gather(self.task, return_exceptions=True)
 
-    async def create(self, name, controller="", node="shed", **container):
+    async def create(self, name, controller="", node="shed", priority=None, **container):
         owner = {
             "apiVersion": "apps/v1",
             "kind": "ReplicaSet",
@@ -58,6 +58,8 @@ class Pair:
             },
             "spec": {"nodeName": node, "containers": [{"name": "main", "image": "wasm://m", **container}]},
         }
+        if priority is not None:
+            pod["spec"]["priority"] = priority
         await self.upstream.client.create("Pod", pod)
 
     async def run(self, name, *arguments, **container):

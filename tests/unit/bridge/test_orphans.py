@@ -137,3 +137,13 @@ async def test_a_bare_orphan_is_not_allocatable_until_its_replacement_needs_the_
     assert await allocatable() in ("0", "0m")
     await pair.create("bare", node="", **LARGE)
     assert await allocatable() == whole
+
+
+async def test_a_pod_does_not_yield_to_a_replacement_of_lower_priority(pair):
+    await pair.start()
+    await pair.run("sts-0", "sts", **LARGE)
+    await outage(pair, "sts-0")
+    await pair.create("other", "daemon", priority=10, **LARGE)
+    await pair.create("sts-0", "sts", node="", **LARGE)
+    await asyncio.sleep(60)
+    assert pair.upstream.pod("other")["status"]["phase"] == "Pending" and "other" in pair.copies()
