@@ -7,7 +7,7 @@ import sys
 import termios
 import tty
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from http import HTTPStatus
 
 import aiohttp
@@ -15,10 +15,11 @@ import aiohttp
 from kairon.ctl import tickets
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
-from kairon.kinds.machine import node_of
-from kairon.kinds.tables import MACHINE
+from kairon.kinds.machine import machine_of, node_of, nodes_of
+from kairon.kinds.tables import MACHINE, MIGRATION, phase_of
 from kairon.kinds.websockets import until_one_ends
-from kube32.client.objects import Obj, is_deleting, name_of, spec_of, status_of
+from kube32.client.api import ApiError
+from kube32.client.objects import Obj, is_deleting, key_of, name_of, spec_of, status_of
 from kube32.client.terminal import ProgramOutput
 
 # Ctrl-], as telnet and virsh have it.
@@ -101,14 +102,26 @@ async def console(cluster: Cluster, name: str) -> int:
     return 0
 
 
+async def _destination(cluster: Cluster, machine: Obj) -> str:
+    """The machine's node. A source may delete its copy before the controller has reassigned the Machine."""
+    with suppress(ApiError):  # the user may have no access to migrations
+        for migration in (await cluster.client.list(MIGRATION, cluster.namespace)).items:
+            if machine_of(migration) == key_of(machine) and phase_of(migration).name in (
+                "Cutover",
+                "Adopting",
+            ):
+                return nodes_of(migration)[1]
+    return node_of(await cluster.client.find(MACHINE, name_of(machine), cluster.namespace) or machine)
+
+
 async def report_end(cluster: Cluster, before: Obj) -> None:
     """Prints why the node has ended the console or the log of a machine."""
     name = name_of(before)
     machine = await cluster.client.find(MACHINE, name, cluster.namespace)
     if machine is None or is_deleting(machine):
         why = "was deleted"
-    elif node_of(machine) != node_of(before):
-        why = f"has moved to node {node_of(machine)}: run the command again to reconnect"
+    elif (node := await _destination(cluster, machine)) != node_of(before):
+        why = f"has moved to node {node}: run the command again to reconnect"
     else:
         why = "was stopped or restarted, or its node closed the connection"
     print(f"machine {name} {why}", file=sys.stderr)

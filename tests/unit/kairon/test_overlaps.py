@@ -13,7 +13,7 @@ from tests.unit.kairon.live import RUNTIME, LiveWorld
 
 from kairon.ctl import machines, migrations, relay
 from kairon.ctl.cluster import Cluster
-from kairon.kinds.tables import MACHINE, NAMES, SNAPSHOT, VOLUME_SNAPSHOT
+from kairon.kinds.tables import MACHINE, MIGRATION, NAMES, SNAPSHOT, VOLUME_SNAPSHOT
 from kairon.runtime.fake import Fake, FakeGuest
 from kairon.runtime.migrations import Migrations
 from kube32.client.objects import condition
@@ -252,3 +252,11 @@ async def test_a_halt_during_a_short_state_restore_is_carried_out(world):
     vm["status"] = "running"  # before the agent's next poll
     await asyncio.sleep(5)
     assert world.phase("db") == "Halted"
+
+
+async def test_the_end_of_a_console_names_the_target_before_the_machine_is_reassigned(world, capsys):
+    machine = await world.machine("web", nodeName="a")
+    status = {"status": {"phase": "Cutover", "targetNode": "b"}}
+    await world.client.patch(MIGRATION, await world.migrate("web"), status, "default", subresource="status")
+    await relay.report_end(Cluster(world.client, "default"), machine)
+    assert "machine web has moved to node b" in capsys.readouterr().err
