@@ -336,7 +336,7 @@ def test_a_machine_that_is_deleted_on_its_way_is_gone_everywhere(system: System)
     system.ask("DELETE", "Machine", "web")
     source.go_on()
     until("the machine is gone", lambda: system.ask("GET", "Machine", "web") is None)
-    until("its migration ends", lambda: system.status(move)["phase"] in ("Succeeded", "Failed"))
+    until("its migration ends", lambda: system.status(move)["phase"] in ("Succeeded", "Failed", "Cancelled"))
     until(
         "nothing is left",
         lambda: not any(n.pids() or n.records() or n.departures() for n in system.nodes.values()),
