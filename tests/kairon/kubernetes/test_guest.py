@@ -1,4 +1,4 @@
-"""A real guest on an iSCSI volume: its consoles in the dashboard, and its writes through every change."""
+"""A real guest on an iSCSI volume with CHAP: its consoles in the dashboard, and its writes through every change."""
 
 import os
 import subprocess
@@ -10,11 +10,12 @@ from kube32_build.kubernetes import program
 from tests.conftest import own_port
 from tests.kairon.daemons import answers
 from tests.kairon.kubernetes.dashboard import dashboard, press, shows
-from tests.kairon.kubernetes.installation import installed
+from tests.kairon.kubernetes.installation import CORE, KAIRON, installed
 
 pytestmark = pytest.mark.nightly
 
 TARGET = "iqn.2026-01.com.example:disk"
+PASSWORD = "twelve, or more"
 
 
 def serve_iscsi(kairon):
@@ -23,16 +24,26 @@ def serve_iscsi(kairon):
     (kairon.folder / "lun").write_bytes(bytes(32 << 20))
     kairon.start("tgtd", *control, program("tgtd"), "--foreground", "--iscsi", f"portal={portal}")
 
-    def admin(*arguments):
+    def admin(*arguments, target=("--tid=1",)):
         return (
-            subprocess.run([*control, program("tgtadm"), "--lld=iscsi", "--tid=1", *arguments]).returncode
-            == 0
+            subprocess.run([*control, program("tgtadm"), "--lld=iscsi", *target, *arguments]).returncode == 0
         )
 
     kairon.until("tgtd", lambda: admin("--op=new", "--mode=target", "-T", TARGET))
     assert admin("--op=new", "--mode=logicalunit", "--lun=1", "-b", kairon.folder / "lun")
     assert admin("--op=bind", "--mode=target", "-I", "ALL")
+    assert admin("--op=new", "--mode=account", "--user=ada", f"--password={PASSWORD}", target=())
+    assert admin("--op=bind", "--mode=account", "--user=ada")
     return portal
+
+
+def claim_with_chap(kairon, name, password):
+    login = {"node.session.auth.username": "ada", "node.session.auth.password": password}
+    kairon.api(f"{CORE}/secrets", "POST", {"metadata": {"name": name}, "stringData": login})
+    target = {"targetPortal": kairon.portal, "iqn": TARGET, "lun": 1}
+    kairon.claim(
+        name, volumeMode="Block", iscsi=target | {"chapAuthSession": True, "secretRef": {"name": name}}
+    )
 
 
 @pytest.fixture(scope="module")
@@ -41,10 +52,9 @@ def kairon(kernel, tmp_path_factory):
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("XDG_DATA_HOME", str(folder))
         subprocess.run([BIN / "kairon-ui", "--install-consoles"], check=True)
-        with installed(folder, 42, kernel) as found:
-            found.claim(
-                "lun", volumeMode="Block", iscsi={"targetPortal": serve_iscsi(found), "iqn": TARGET, "lun": 1}
-            )
+        with installed(folder, 42, kernel, thirdPartyCSISecretNamespace="default") as found:
+            found.portal = serve_iscsi(found)
+            claim_with_chap(found, "lun", PASSWORD)
             found.guest_port = own_port()
             found.machine(
                 "db", "lun", network={"forwards": [{"hostPort": found.guest_port, "guestPort": 80}]}
@@ -94,3 +104,11 @@ def test_acknowledged_writes_survive(kairon, change):
     assert transfers(kairon) >= before
     said = kairon.ctl("exec", "db", "--", "/bin/sh", "-c", "cat /data/mark; count --check /data/count.db")
     assert mark in said and "consistent after" in said
+
+
+def test_a_wrong_chap_password_is_reported(kairon):
+    claim_with_chap(kairon, "wrong", "not the password")
+    kairon.machine("wrong", "wrong")
+    message = kairon.reach("wrong", "Error")["message"]
+    assert "Authentication failure" in message and "not the password" not in message
+    kairon.api(f"{KAIRON}/machines/wrong", "DELETE")
