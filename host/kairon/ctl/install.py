@@ -11,6 +11,7 @@ from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.kinds import certificates, files
 from kairon.kinds.certificates import Pair
+from kairon.kinds.machine import ready_reason
 from kairon.kinds.tables import MACHINE, NAMES, definitions, read
 from kube32.client.api import ApiError
 from kube32.client.kinds import custom
@@ -21,6 +22,7 @@ from kube32.client.objects import (
     is_true,
     labels_of,
     name_of,
+    namespace_of,
     seconds_since,
     spec_of,
     status_of,
@@ -223,6 +225,12 @@ async def doctor(cluster: Cluster) -> int:
         f"start kairon-node on a node labelled {NAMES.label_capable}=true, "
         "or kairon-node --register on a host without a kubelet",
     )
+    # The exit code covers only Kairon's components, so a stalled guest does not change it.
+    for machine in machines:
+        if ready_reason(machine) == "Stalled":
+            print(
+                f"STALLED  machine {namespace_of(machine)}/{name_of(machine)}: {status_of(machine).get('message')}"
+            )
     return 1 if faults else 0
 
 

@@ -8,7 +8,16 @@ from dataclasses import dataclass
 
 from kairon.ctl.cluster import Cluster, error_text
 from kairon.ctl.errors import CtlError
-from kairon.kinds.machine import Impossible, cpus, has_guest, memory_mib, node_of, ready_reason, wanted
+from kairon.kinds.machine import (
+    Impossible,
+    cpus,
+    has_guest,
+    has_own_disk,
+    memory_mib,
+    node_of,
+    ready_reason,
+    wanted,
+)
 from kairon.kinds.tables import (
     BUDGET,
     INSTANCE_TYPE,
@@ -255,6 +264,7 @@ async def until(cluster: Cluster, name: str, power: str, wait_s: float) -> int:
     before = await cluster.machine(name)
     # That its node is silent is said again: it is why nothing will happen.
     told = "" if is_true(before, "NodeUnreachable") else _says(before)
+    is_printed = False
     try:
         async with asyncio.timeout(wait_s or None):
             while wait_s:
@@ -269,11 +279,13 @@ async def until(cluster: Cluster, name: str, power: str, wait_s: float) -> int:
                 text = _says(machine)
                 if text and text != told:
                     print(f"machine {name}: {text}")
-                    told = text
+                    told, is_printed = text, True
                 await asyncio.sleep(0.2)
     except TimeoutError:
-        why = told or "run kaironctl doctor to find the cause"
-        print(f"machine {name} is not {power.lower()} after {wait_s:g} s: {why}", file=sys.stderr)
+        why = f": {told or 'run kaironctl doctor to find the cause'}"
+        if power == "Halted" and is_printed:
+            why = ""  # the previous line has the cause
+        print(f"machine {name} is not {power.lower()} after {wait_s:g} s{why}", file=sys.stderr)
         return 1
     return 0
 
@@ -296,8 +308,10 @@ async def set_power(cluster: Cluster, name: str, power: str, wait_s: float) -> i
             f"use kaironctl stop {name}"
         )
     if wanted(machine) != power:
-        await cluster.client.patch(MACHINE, name, {"spec": {"powerState": power}}, cluster.namespace)
-        if _KEEPS[power]:
+        machine = await cluster.client.patch(
+            MACHINE, name, {"spec": {"powerState": power}}, cluster.namespace
+        )
+        if _KEEPS[power] and (power != "Halted" or has_own_disk(machine)):
             print(f"machine {name}: {_KEEPS[power]}")
     return await until(cluster, name, power, wait_s)
 

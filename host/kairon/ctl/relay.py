@@ -16,10 +16,10 @@ from kairon.ctl import tickets
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.kinds.machine import machine_of, node_of, nodes_of
-from kairon.kinds.tables import MACHINE, MIGRATION, phase_of
+from kairon.kinds.tables import MACHINE, MIGRATION, NAMES, phase_of, words
 from kairon.kinds.websockets import until_one_ends
 from kube32.client.api import ApiError
-from kube32.client.objects import Obj, is_deleting, key_of, name_of, spec_of, status_of
+from kube32.client.objects import Obj, annotation, is_deleting, key_of, name_of, spec_of, status_of
 from kube32.client.terminal import ProgramOutput
 
 # Ctrl-], as telnet and virsh have it.
@@ -36,14 +36,16 @@ async def execute(
     machine = await cluster.machine(name)
     agents = spec_of(machine).get("guestAgent") or {}
     if channel == "agent" and not agents.get("console"):
+        caveat = await _check_exec_access(cluster, machine)
         raise CtlError(
-            f"machine {name} has no second guest agent channel: omit --channel agent, or set "
+            f"machine {name} has no second guest agent channel{caveat}: omit --channel agent, or set "
             "spec.guestAgent.console, then stop and start the machine (stop deletes its local disk); "
             "a sandbox from a template needs no restart, but the template must be built with --second-agent"
         )
     if channel == "qga" and not agents.get("enabled"):
+        caveat = await _check_exec_access(cluster, machine)
         raise CtlError(
-            f"machine {name} was created without a guest agent: use kaironctl create --guest-agent, "
+            f"machine {name} was created without a guest agent{caveat}: use kaironctl create --guest-agent, "
             "or set spec.guestAgent.enabled, then stop and start the machine (stop deletes its local disk); "
             "for a sandbox from a template, setting the field is enough"
         )
@@ -57,6 +59,22 @@ async def execute(
         if answer.get(f"{field}_truncated"):
             print(f"kaironctl: warning: the guest agent truncated {field}", file=sys.stderr)
     return int(answer.get("exit_code") or 0)
+
+
+async def _check_exec_access(cluster: Cluster, machine: Obj) -> str:
+    """Raises CtlError if the machine's node disables exec. Returns a caveat if it might refuse this user."""
+    node, access = node_of(machine), None
+    if node:
+        with suppress(ApiError):  # the users of one namespace cannot read Leases
+            lease = await cluster.client.get(
+                "Lease", f"{NAMES.lease_node_prefix}{node}", NAMES.system_namespace
+            )
+            access = annotation(lease, NAMES.ann_exec)
+    if access == "off":
+        raise CtlError(words("exec_disabled", node=node))
+    if access and access != "admins":
+        return ""
+    return " (before you change it, ask an admin whether kairon-node --exec allows you to run commands)"
 
 
 async def _heard(cluster: Cluster, name: str, body: Obj, patience_s: float, route: str) -> Obj:

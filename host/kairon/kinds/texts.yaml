@@ -9,6 +9,7 @@ ready_halted: {reason: Halted, message: the machine is off; its disk is kept}
 ready_powered_off: {reason: PoweredOff, message: "the machine is off; its local disk, if it had one, was deleted"}
 ready_stalled: {reason: Stalled, type: Warning, message: "the guest has stalled on node {node}: {error}; it resumes by itself once that is resolved"}
 ready_forced_off: {reason: ForcedOff, type: Warning, message: "the machine was forced off, and may have lost unsynced writes: {error}"}
+halt_waits_for_space: {message: "node {node} cannot halt the machine because the disk of its runtime is full ({error}); the halt stays pending and completes when space is freed"}
 waits_for_thaw: {message: "the machine will shut down when its snapshot has been taken"}
 ready_no_runtime: {reason: NoRuntime, message: "the machine has no VM to pause or halt: set spec.powerState to Running first"}
 ready_start_first: {reason: StartFirst, message: "the machine is off and cannot be paused: set spec.powerState to Running first"}
@@ -71,6 +72,7 @@ devices_missing: {message: "ResourceClaim {name} is not allocated or does not ex
 device_elsewhere: {message: "the devices of ResourceClaim {name} are not on node {node}: run the machine on the node where the claim is allocated"}
 device_no_address: {message: "device {device} of ResourceClaim {name} has no attribute {attribute} in a ResourceSlice: annotate the claim with kairon.zyvor.dev/vfio-bdf=PCI_ADDRESS, such as 0000:3b:00.0"}
 device_refused: {message: "PCI device {address} of ResourceClaim {name} is not allowed on this node: add it to kairon-node --vfio-allow"}
+exec_disabled: {message: "exec and file copies are disabled on node {node}: change kairon-node --exec, or relay.exec in the Helm chart"}
 exec_for_admins: {message: "node {node} restricts exec and file copies to admins (kairon-node --exec), who need the permission to patch that Node and to get Leases in kairon-system"}
 console_named_users: {message: "machine {machine} is restricted by the annotation kairon.zyvor.dev/console-allowed-users, and this node cannot identify the caller: remove the annotation, and restrict access with RBAC"}
 

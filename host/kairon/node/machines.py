@@ -198,9 +198,12 @@ class Machines:
             self._queue.add_after(key, _TRY_AGAIN_S)
             await self._fail(machine, "Error", error)
         except RuntimeFault as error:
-            await self._fail(machine, "Error", error)
-            if error.status != HTTPStatus.INSUFFICIENT_STORAGE:
-                raise NotYet(str(error)) from None
+            is_full, text = error.status == HTTPStatus.INSUFFICIENT_STORAGE, str(error)
+            if is_full and wanted(machine) == "Halted":
+                text = words("halt_waits_for_space", node=context.node, error=error)
+            await self._fail(machine, "Error", RuntimeFault(error.status, text))
+            if not is_full:
+                raise NotYet(text) from None
             self._queue.add_after(key, _LOOK_S)  # space may be freed at any time, so there is no backoff
         except ApiError as error:
             if error.is_outdated:

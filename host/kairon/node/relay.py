@@ -34,7 +34,16 @@ from kairon.node.context import Context
 from kairon.node.images import Images
 from kairon.node.runtime import EXEC, Record, RuntimeFault
 from kube32.client.api import ApiError
-from kube32.client.objects import Obj, Resource, annotation, metadata_of, name_of, namespace_of, spec_of
+from kube32.client.objects import (
+    Obj,
+    Resource,
+    annotation,
+    metadata_of,
+    name_of,
+    namespace_of,
+    spec_of,
+    status_of,
+)
 
 _LARGEST = 1 << 20
 _ON = ("running", "paused")
@@ -103,7 +112,11 @@ class Relay:
                 409, f"machine {name} is starting or restoring a saved state: retry when it is running"
             )
         if not record.id or (route.needs_guest and record.status not in _ON):
-            raise _Refused(409, f"machine {name} is not running: run kaironctl start {name}")
+            why = _failure_of(machine) or f"run kaironctl start {name}"
+            raise _Refused(409, f"machine {name} is not running: {why}")
+        if route.name in EXEC_ROUTES and record.stall and record.status == "paused":
+            why = _failure_of(machine) or words("ready_stalled", node=context.node, error=record.stall)
+            raise _Refused(409, f"machine {name} is not running: {why}")
         if route.name == "sandbox-http":
             return await self._proxy(request, machine, record)
         if route.name == "vnc" and record.request.get("sandbox"):
@@ -128,11 +141,7 @@ class Relay:
                 "or set relay.console=true in the Helm chart",
             )
         if route.name in EXEC_ROUTES and options.exec_access == "off":
-            raise _Refused(
-                403,
-                f"exec and file copies are disabled on node {options.node}: "
-                "change kairon-node --exec, or relay.exec in the Helm chart",
-            )
+            raise _Refused(403, words("exec_disabled", node=options.node))
         if route.name in EXEC_ROUTES and options.exec_access == "admins" and not is_admin:
             raise _Refused(403, words("exec_for_admins", node=options.node))
 
@@ -203,6 +212,12 @@ class _Refused(Exception):
     def __init__(self, status: int, reason: str) -> None:
         super().__init__(reason)
         self.status = status
+
+
+def _failure_of(machine: Obj) -> str:
+    """Returns status.message if the machine has failed or is blocked, and otherwise an empty string."""
+    status = status_of(machine)
+    return str(status.get("message") or "") if status.get("phase") in ("Error", "Blocked") else ""
 
 
 def _is_ticket_gone(error: ApiError | OSError) -> bool:
