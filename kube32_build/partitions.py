@@ -25,6 +25,8 @@ SECTOR, APP_ALIGNMENT = 0x1000, 0x10000
 _FIRST = TABLE_AT + SECTOR
 _FILE_BYTES = 1 << 18
 _NAME_BYTES = 16
+# These partitions stay mapped. After a write, ESP-IDF invalidates the cache for only one mapping of a page.
+_MAPPED, _MMU_PAGE = ("modules", "journal"), 0x10000
 _NVS_MIN_BYTES = 0x3000
 _BOOTLOADER_AT = {"esp32": 0x1000}  # 0 on other chips
 _APP, _DATA, _BOOTLOADER, _TABLE = range(4)
@@ -270,6 +272,13 @@ def _faults(partitions: list[Partition], flash_bytes: int, worker_only: bool) ->
             partitions[-1].line,
             f"{len(partitions)} partitions exceed the partition table's limit of {TABLE_BYTES // _ENTRY.size - 2}",
         )
+    for before, after in pairwise(one for one in placed if one.name in _MAPPED):
+        if after.offset // _MMU_PAGE == (before.end - 1) // _MMU_PAGE:
+            yield (
+                after.line,
+                f"{after.name} shares a 64 KiB flash page with {before.name}, so the firmware would read stale "
+                f"data: move it to a multiple of {_MMU_PAGE:#x}",
+            )
     yield from _missing(partitions, worker_only)
 
 

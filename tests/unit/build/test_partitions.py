@@ -136,3 +136,13 @@ def test_the_flash_size_comes_from_an_option_or_a_board(tmp_path):
 def test_an_oversized_file_is_rejected():
     with pytest.raises(PartitionError, match="exceeds the limit"):
         partitions.read(Path("/dev/zero"))
+
+
+@pytest.mark.parametrize(("journal", "is_shared"), [("0x698000", True), ("0x6A0000", False)])
+def test_the_mapped_partitions_must_not_share_a_flash_page(tmp_path, journal, is_shared):
+    table = LAYOUT.replace("0x200000", "0x1F8000").replace("0x6A0000", journal)
+    if is_shared:
+        with pytest.raises(PartitionError, match=r":7: journal shares a 64 KiB flash page with modules"):
+            partitions.read(saved(tmp_path, table))
+    else:
+        assert partitions.read(saved(tmp_path, table))[-2].end == 0x698000
