@@ -3,6 +3,7 @@
 Read from the ELF file, the linker's map and the call graphs that a build leaves.
 """
 
+import math
 import re
 import shutil
 import subprocess
@@ -23,6 +24,8 @@ from kube32_build.build import BuildError
 LARGEST = 25
 # Of a task's stack, what its worst path may take: interrupts and calls by pointer come on top.
 STACK_SHARE = 0.75
+# The part of an OTA slot that must stay free for later versions, since an update cannot enlarge the slot.
+FREE_SHARE = 0.05
 _TOLD = 40  # of the functions on a path, those that take this part of it or more
 _NOT_LOADED = ".flash.rodata_noload"  # has addresses, but is left out of the image
 _ALLOCATED = 0x2
@@ -98,6 +101,11 @@ class Sizes:
         found = []
         if self.image > self.slot:
             found.append(f"the image exceeds its partition by {self.image - self.slot} bytes")
+        elif (free := self.slot - self.image) < (least := math.ceil(FREE_SHARE * self.slot)):
+            found.append(
+                f"the image leaves {free} bytes of its partition free, less than the {FREE_SHARE:.0%} "
+                f"({least} bytes) that later versions need: remove a component or enlarge the OTA slots"
+            )
         for task, stack in self.stacks.items():
             if stack.is_over:
                 most = int(STACK_SHARE * stack.stack_bytes)

@@ -87,6 +87,17 @@ def test_an_image_beyond_its_partition_is_a_fault(built: Path, tmp_path: Path) -
     assert done.exit_code == 2 and "the image exceeds its partition by 5 bytes" in done.output
 
 
+def test_an_image_must_leave_five_percent_of_its_partition_free(built: Path, tmp_path: Path) -> None:
+    folder = shutil.copytree(built, tmp_path / "large")
+    (folder / "kube32.bin").write_bytes(bytes(0x240000 - 117_965))
+    assert size("--from", folder).exit_code == 0
+    (folder / "kube32.bin").write_bytes(bytes(0x240000 - 117_964))
+    done = size("--from", folder)
+    assert (
+        done.exit_code == 2 and "leaves 117964 bytes of its partition free, less than the 5%" in done.output
+    )
+
+
 def test_what_is_no_program_is_named(tmp_path: Path) -> None:
     assert "has no built firmware; run: kube32-build build devkit" in size("--from", tmp_path).output
     (tmp_path / "kube32.elf").write_bytes(b"\x7fELF")
