@@ -435,7 +435,7 @@ class Hardware:
     def self_test_busy(self, *, pod: object) -> str:
         """pod {pod} holds a built-in device; delete the pod first"""
     def self_test_led(self) -> str:
-        """the LED cycles through red, green and blue for 30 s. Press the button on GPIO 0, then repeat this command for the results."""
+        """the LED cycles through red, green and blue for 30 s. Press the board's button, then repeat this command for the results."""
     def self_test_screen(self) -> str:
         """a white frame on all four edges, four bars in their named colors, a beep, and the LED in red, green, blue for 30 s. Press some keys and G0, then repeat this command for the results."""
     def bad_scan_setting(self, *, label: object) -> str:

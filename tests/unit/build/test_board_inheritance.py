@@ -159,3 +159,10 @@ def test_the_image_for_qemu_keeps_the_flash_layout(name):
     physical, emulated = boards.board(name), boards.board(f"{name}-qemu")
     assert partitions.of_board(emulated) == partitions.of_board(physical)
     assert set(emulated.components) == set(physical.components) - {"pins"}
+
+
+def test_the_self_test_names_no_pin_that_is_wrong_for_a_board():
+    """One text serves all boards without a display, and the button of an AtomS3 Lite is not on GPIO 0."""
+    header = firmware.render(boards.board("atoms3-lite"))["messages_hardware.hpp"]
+    (line,) = [line for line in header.splitlines() if "self_test_led" in line]
+    assert "button" in line and "GPIO" not in line

@@ -49,6 +49,6 @@ no_pods:        "no pods"
 # The console.
 no_board:       "this board's type is not set, so no pin is driven. Send K32_CMD:BOARD:<type> and K32_CMD:REBOOT on its serial console; supported board types: {boards}"
 self_test_busy: "pod {pod} holds a built-in device; delete the pod first"
-self_test_led:  "the LED cycles through red, green and blue for 30 s. Press the button on GPIO 0, then repeat this command for the results."
+self_test_led:  "the LED cycles through red, green and blue for 30 s. Press the board's button, then repeat this command for the results."
 self_test_screen: "a white frame on all four edges, four bars in their named colors, a beep, and the LED in red, green, blue for 30 s. Press some keys and G0, then repeat this command for the results."
 bad_scan_setting: "I2C discovery is off: the label {label} must be true, false, or a multiplexer's address from 0x70 to 0x77"
