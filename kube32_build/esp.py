@@ -4,6 +4,7 @@ one. What is missing is said at once: PlatformIO itself would try for a minute, 
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -22,6 +23,9 @@ from kube32_build.pio import platformio as platformio
 from kube32_build.signing import SigningKey
 
 IDF_VERSION = "5.5.3"
+# Those whose private data structures match what the firmware expects: see platform/esp32s3/versions.cpp.
+IDF_VERSIONS = (IDF_VERSION, "5.5.4", "5.5.5")
+IDF_ADVICE = f"activate ESP-IDF {IDF_VERSION}, or unset IDF_PATH to build with PlatformIO"
 PLATFORM = ("espressif32", "6.13.0")
 REGISTRY = "https://api.registry.platformio.org/"
 ANSWER_S = 3.0
@@ -72,6 +76,8 @@ def _compile(board: Board, folder: Path) -> None:
 def _command(environment: Mapping[str, str], folder: Path) -> list[str]:
     """What builds the project. Raises BuildError, which says what to do, if nothing can."""
     if idf := idf_command(environment):
+        if problem := unsupported_idf(environment):
+            raise BuildError(f"{problem}: {IDF_ADVICE}")
         return [*idf, "build"]
     for path, variable in ((folder, paths.BUILD_VARIABLE), (_core_dir(environment), "PLATFORMIO_CORE_DIR")):
         if " " in str(path.resolve()):
@@ -102,6 +108,19 @@ def idf_command(environment: Mapping[str, str]) -> list[str]:
         return [str(Path(venv, "Scripts", "python.exe")), str(Path(root, "tools", "idf.py"))]
     found = shutil.which("idf.py")
     return [found] if found else []
+
+
+def unsupported_idf(environment: Mapping[str, str]) -> str | None:
+    """Why the ESP-IDF in IDF_PATH cannot be used. If its version cannot be read, the compiler checks it later."""
+    root = Path(environment["IDF_PATH"])
+    try:
+        text = (root / "tools" / "cmake" / "version.cmake").read_text(encoding="utf-8", errors="replace")
+    except OSError:
+        return None
+    version = ".".join(re.findall(r"set\(IDF_VERSION_(?:MAJOR|MINOR|PATCH) (\d+)\)", text))
+    if not version or version in IDF_VERSIONS:
+        return None
+    return f"{root} is ESP-IDF {version}, but the firmware needs {IDF_VERSIONS[0]} to {IDF_VERSIONS[-1]}"
 
 
 def _core_dir(environment: Mapping[str, str]) -> Path:

@@ -89,6 +89,8 @@ def _ports() -> Iterator[Finding]:
 def _builder() -> Finding:
     """The tool that a build would use."""
     if idf := esp.idf_command(os.environ):
+        if problem := esp.unsupported_idf(os.environ):
+            return Finding("ESP-IDF", problem, esp.IDF_ADVICE, is_needed=False)
         return Finding("ESP-IDF", idf[-1])
     if (program := pio.platformio()) is None:
         return Finding(

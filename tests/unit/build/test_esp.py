@@ -7,6 +7,7 @@ import shutil
 import pytest
 from kube32_build import boards, esp, project
 from kube32_build.build import BuildError
+from kube32_build.device import doctor
 from tests.unit.device import images
 
 
@@ -56,3 +57,20 @@ def test_a_record_cannot_name_files_outside_its_project(sources, tmp_path):
     with pytest.raises(BuildError, match="not a kube32-build project"):
         project.write(boards.board("devkit"), sources)
     assert (tmp_path / "thesis").exists()
+
+
+@pytest.mark.parametrize(("version", "is_supported"), [("5.4.1", False), ("5.5.3", True), ("6.0.0", False)])
+def test_an_unsupported_esp_idf_is_named(tmp_path, monkeypatch, version, is_supported):
+    file = tmp_path / "tools/cmake/version.cmake"
+    file.parent.mkdir(parents=True)
+    parts = zip(("MAJOR", "MINOR", "PATCH"), version.split("."), strict=True)
+    file.write_text("".join(f"set(IDF_VERSION_{part} {number})\n" for part, number in parts))
+    monkeypatch.setattr(esp, "idf_command", lambda environment: ["idf.py"])
+    monkeypatch.setenv("IDF_PATH", str(tmp_path))
+    if is_supported:
+        assert esp._command(os.environ, tmp_path) == ["idf.py", "build"]
+        assert not doctor._builder().remedy
+    else:
+        with pytest.raises(BuildError, match=f"is ESP-IDF {version}, but the firmware needs 5.5.3 to "):
+            esp._command(os.environ, tmp_path)
+        assert "activate ESP-IDF 5.5.3" in doctor._builder().remedy

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from kube32_build import boards, firmware
+from kube32_build import boards, esp, firmware, project
 
 pytestmark = pytest.mark.long
 
@@ -79,3 +79,33 @@ def test_no_call_through_a_member_pointer_is_inside_co_await() -> None:
     """Arm's build of GCC 14.2 crashes on one, and Espressif's compiler has the same version."""
     pattern = re.compile(r"co_await [^;\n]*(->\*|\w\.\*)")
     assert [path.name for path in FIRMWARE.rglob("*.[ch]pp") if pattern.search(path.read_text())] == []
+
+
+def compile_with(folders, *arguments):
+    if shutil.which("g++") is None:
+        pytest.skip("there is no g++")
+    command = ["g++", "-std=gnu++20", "-fno-exceptions", *folders, *arguments]
+    return subprocess.run(command, capture_output=True, text=True, check=False)
+
+
+@pytest.mark.parametrize("version", ["5.4.3", "5.5.2", *esp.IDF_VERSIONS, "5.5.6", "6.0.0"])
+def test_only_the_supported_versions_of_esp_idf_compile(version, folders):
+    defined = f"-DESP_IDF_VERSION=ESP_IDF_VERSION_VAL({version.replace('.', ',')})"
+    done = compile_with(folders, "-fsyntax-only", defined, LAYER / "versions.cpp")
+    assert (done.returncode == 0) == (version in esp.IDF_VERSIONS)
+    assert (
+        done.returncode == 0
+        or f"needs ESP-IDF {esp.IDF_VERSIONS[0]} to {esp.IDF_VERSIONS[-1]}" in done.stderr
+    )
+
+
+@pytest.mark.parametrize(("major", "minor", "is_supported"), [(3, 5, False), (3, 6, True), (4, 6, False)])
+def test_dynamic_tls_buffers_compile_only_with_the_known_mbedtls(
+    major, minor, is_supported, folders, tmp_path
+):
+    (tmp_path / "mbedtls").mkdir()
+    (tmp_path / "mbedtls/version.h").write_text(
+        f"#define MBEDTLS_VERSION_MAJOR {major}\n#define MBEDTLS_VERSION_MINOR {minor}\n"
+    )
+    flags = ["-fsyntax-only", "-DCONFIG_MBEDTLS_DYNAMIC_BUFFER", f"-I{tmp_path}"]
+    assert (compile_with(folders, *flags, LAYER / "versions.cpp").returncode == 0) == is_supported

@@ -24,6 +24,25 @@ const char *esp_err_to_name(esp_err_t code);
 // --- sdkconfig.h
 #define CONFIG_SECURE_SIGNED_ON_UPDATE_NO_SECURE_BOOT 1
 #define CONFIG_SECURE_SIGNED_APPS_RSA_SCHEME 1
+#define CONFIG_SPIRAM 1
+
+// --- esp_idf_version.h
+#define ESP_IDF_VERSION_VAL(major, minor, patch) ((major) << 16 | (minor) << 8 | (patch))
+#ifndef ESP_IDF_VERSION
+#define ESP_IDF_VERSION ESP_IDF_VERSION_VAL(5, 5, 3)
+#endif
+
+// --- soc/soc.h
+#define DR_REG_MMU_TABLE 0x600C5000
+uint32_t REG_READ(uint32_t address);
+void REG_WRITE(uint32_t address, uint32_t value);
+
+// --- soc/ext_mem_defs.h
+#define SOC_MMU_INVALID (1U << 14)
+#define SOC_MMU_ACCESS_SPIRAM (1U << 15)
+#define SOC_MMU_VALID_VAL_MASK 0x3FFF
+#define SOC_MMU_VADDR_MASK 0x1FFFFFF
+#define SOC_MMU_ENTRY_NUM 512
 
 // --- esp_app_desc.h
 struct esp_app_desc_t {
