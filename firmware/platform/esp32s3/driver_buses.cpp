@@ -4,7 +4,10 @@
 #include <driver/gpio.h>
 #include <driver/i2c_master.h>
 #include <driver/uart.h>
+#include <driver/uart_select.h>
+#include <esp_attr.h>
 #include <esp_timer.h>
+#include <soc/soc_caps.h>
 
 namespace kube32::board {
 
@@ -87,6 +90,16 @@ class I2cDriver final : public hardware::I2cBus {
     std::array<i2c_master_dev_handle_t, hardware::i2c_buses> devices_{};
 };
 
+// A plain array, because the interrupt also runs while the flash cache is off.
+volatile bool has_fifo_overflowed[SOC_UART_NUM];
+
+// The only error that can occur is an overflow: there is no parity, and framing errors raise no interrupt.
+IRAM_ATTR void on_uart_event(uart_port_t port, uart_select_notif_t event, BaseType_t *) {
+    if (event == UART_SELECT_ERROR_NOTIF) {
+        has_fifo_overflowed[port] = true;
+    }
+}
+
 class UartDriver final : public hardware::Serial {
   public:
     int32_t open(uint32_t port, const hardware::BusSettings &settings) override {
@@ -102,6 +115,8 @@ class UartDriver final : public hardware::Serial {
         error = error != ESP_OK ? error
                                 : uart_set_pin(number, settings.pins[0], settings.pins[1], UART_PIN_NO_CHANGE,
                                                UART_PIN_NO_CHANGE);
+        has_fifo_overflowed[port] = false;
+        uart_set_select_notif_callback(number, on_uart_event);
         if (error != ESP_OK) {
             close(port);
         }
@@ -120,6 +135,10 @@ class UartDriver final : public hardware::Serial {
     // ESP-IDF stops receiving when a load of the FIFO does not fit. Its buffer is larger by one load, so by
     // then it holds more than `buffer_bytes`.
     bool has_overflowed(uint32_t port, uint32_t buffer_bytes) override {
+        if (has_fifo_overflowed[port]) {
+            has_fifo_overflowed[port] = false;
+            return true;
+        }
         size_t waiting = 0;
         return uart_get_buffered_data_len(uart_port_t(port), &waiting) == ESP_OK && waiting > buffer_bytes;
     }

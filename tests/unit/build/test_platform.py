@@ -88,6 +88,18 @@ def compile_with(folders, *arguments):
     return subprocess.run(command, capture_output=True, text=True, check=False)
 
 
+def model(name, folders, tmp_path):
+    """Builds a program of the folder `platform`, which defines only those functions of ESP-IDF that it calls."""
+    source, program = Path(__file__).parent / "platform" / f"{name}.cpp", tmp_path / name
+    done = compile_with(folders, source, "-static", "-Wl,--unresolved-symbols=ignore-all", "-o", program)
+    assert done.returncode == 0, done.stderr
+    return lambda *arguments: subprocess.check_output([program, *map(str, arguments)], text=True).splitlines()
+
+
+def test_an_overflow_of_a_uarts_fifo_is_reported_once(folders, tmp_path):
+    assert model("uart", folders, tmp_path)() == ["data: 0 0", "overflow: 1 0", "again: 0 0", "reopened: 0 0"]
+
+
 @pytest.mark.parametrize("version", ["5.4.3", "5.5.2", *esp.IDF_VERSIONS, "5.5.6", "6.0.0"])
 def test_only_the_supported_versions_of_esp_idf_compile(version, folders):
     defined = f"-DESP_IDF_VERSION=ESP_IDF_VERSION_VAL({version.replace('.', ',')})"

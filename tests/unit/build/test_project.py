@@ -336,3 +336,10 @@ def test_each_wrapper_that_the_linker_is_told_of_is_compiled(name):
 def test_a_chip_hashes_through_mbedtls_which_drives_its_sha_unit():
     component = project.files(boards.board("cardputer"))["components/kube32/CMakeLists.txt"].decode()
     assert re.findall(r"\S+/sha256\.cpp", component) == ["platform/mbedtls/sha256.cpp"]
+
+
+@pytest.mark.parametrize("name", ESP_BOARDS)
+def test_every_image_drains_its_uarts_while_flash_is_written(name):
+    options = _options(name)
+    assert options["CONFIG_UART_ISR_IN_IRAM"] == "y"
+    assert "CONFIG_RINGBUF_PLACE_ISR_FUNCTIONS_INTO_FLASH" not in options  # it would cancel that option

@@ -125,7 +125,13 @@ esp_err_t uart_wait_tx_done(uart_port_t port, TickType_t ticks);
 esp_err_t uart_get_buffered_data_len(uart_port_t port, size_t *size);
 int uart_tx_chars(uart_port_t port, const char *data, uint32_t size);
 
+// --- driver/uart_select.h
+enum uart_select_notif_t { UART_SELECT_READ_NOTIF, UART_SELECT_WRITE_NOTIF, UART_SELECT_ERROR_NOTIF };
+void uart_set_select_notif_callback(uart_port_t port,
+                                    void (*)(uart_port_t, uart_select_notif_t, BaseType_t *));
+
 // --- soc/soc_caps.h
+#define SOC_UART_NUM 3
 #define SOC_TEMP_SENSOR_SUPPORTED 1
 #define SOC_RMT_MEM_WORDS_PER_CHANNEL 48
 

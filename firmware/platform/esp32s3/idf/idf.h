@@ -385,7 +385,7 @@ esp_err_t esp_wifi_disconnect();
 esp_err_t esp_wifi_sta_get_ap_info(wifi_ap_record_t *into);
 
 // --- driver/uart.h
-enum uart_port_t { UART_NUM_0 };
+enum uart_port_t { UART_NUM_0, UART_NUM_1, UART_NUM_2 };
 esp_err_t uart_driver_install(uart_port_t port, int receive_bytes, int send_bytes, int queue_size,
                               void **queue, int flags);
 int uart_read_bytes(uart_port_t port, void *into, uint32_t size, TickType_t ticks);
