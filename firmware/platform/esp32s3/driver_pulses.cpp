@@ -1,11 +1,13 @@
 // RMT. Two of the seam's pulses are one rmt_symbol_word_t.
 #include "drivers.hpp"
+#include "storage.hpp"
 
 #include "kube32/base/array.hpp"
 
 #include <driver/rmt_tx.h>
 #include <soc/soc_caps.h>
 
+#include <algorithm>
 #include <atomic>
 
 namespace kube32::board {
@@ -18,6 +20,7 @@ struct Channel {
     rmt_encoder_handle_t encoder = nullptr;
     Array<uint16_t> frame; // the interrupt reads it until the end
     std::atomic<bool> is_sending{false};
+    std::atomic<bool> is_long{false}; // the frame and its end mark do not fit into the channel's memory
 };
 
 // Polling rmt_tx_wait_all_done would log an error each time.
@@ -85,6 +88,7 @@ class PulseDriver final : public hardware::Pulses {
         }
         rmt_transmit_config_t config{};
         config.flags.queue_nonblocking = true;
+        channel->is_long = pulses.size() / 2 >= SOC_RMT_MEM_WORDS_PER_CHANNEL;
         channel->is_sending = true;
         const esp_err_t error = rmt_transmit(channel->handle, channel->encoder, channel->frame.data(),
                                              pulses.size_bytes(), &config);
@@ -97,6 +101,12 @@ class PulseDriver final : public hardware::Pulses {
     bool is_sending(uint32_t pin) override {
         const Channel *channel = find(int32_t(pin));
         return channel != nullptr && channel->is_sending;
+    }
+
+    // Without the interrupt that refills it, a channel would repeat what it has already sent.
+    bool needs_interrupt() const {
+        return std::any_of(channels_.begin(), channels_.end(),
+                           [](const Channel &channel) { return channel.is_sending && channel.is_long; });
     }
 
   private:
@@ -116,6 +126,7 @@ class PulseDriver final : public hardware::Pulses {
 
 hardware::Pulses &pulse_driver() {
     static PulseDriver driver;
+    postpone_storage_while([] { return driver.needs_interrupt(); });
     return driver;
 }
 

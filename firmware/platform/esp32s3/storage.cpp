@@ -3,6 +3,7 @@
 
 #include "tasks.hpp"
 
+#include "kube32/generated/abi.hpp"
 #include "kube32/generated/board.hpp"
 
 #include <esp_cpu.h>
@@ -21,6 +22,16 @@ SemaphoreHandle_t wanted;
 SemaphoreHandle_t done;
 void (*work_now)(void *);
 void *argument_now;
+bool (*is_driver_busy)();
+
+// Twice the longest infrared frame, so that a lost interrupt cannot stop the node.
+constexpr TickType_t most_postponed_ticks = pdMS_TO_TICKS(2 * abi::K32_RMT_MAX_FRAME_US / 1000);
+
+void wait_for_driver() {
+    for (TickType_t ticks = 0; ticks < most_postponed_ticks && is_driver_busy && is_driver_busy(); ticks++) {
+        vTaskDelay(1);
+    }
+}
 
 void serve(void *) {
     while (true) {
@@ -40,7 +51,12 @@ void start_storage() {
     start_task({"k32_storage", stack_bytes, 10, any_core, false}, serve, nullptr);
 }
 
+void postpone_storage_while(bool (*is_busy)()) {
+    is_driver_busy = is_busy;
+}
+
 void in_storage(void (*work)(void *), void *argument) {
+    wait_for_driver();
     if (!esp_ptr_external_ram(esp_cpu_get_sp())) {
         work(argument);
         return;

@@ -14,6 +14,9 @@ void start_storage();
 
 void in_storage(void (*work)(void *), void *argument);
 
+// Makes `in_storage` wait while a driver needs an interrupt that flash operations disable.
+void postpone_storage_while(bool (*is_busy)());
+
 template <class Work> void in_storage(Work &&work) {
     using Plain = std::remove_reference_t<Work>;
     in_storage([](void *argument) { (*static_cast<Plain *>(argument))(); }, &work);

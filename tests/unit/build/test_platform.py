@@ -100,6 +100,13 @@ def test_an_overflow_of_a_uarts_fifo_is_reported_once(folders, tmp_path):
     assert model("uart", folders, tmp_path)() == ["data: 0 0", "overflow: 1 0", "again: 0 0", "reopened: 0 0"]
 
 
+def test_flash_work_waits_for_an_infrared_frame_that_needs_the_interrupt(folders, tmp_path):
+    started_at = model("infrared", folders, tmp_path)
+    assert started_at(94, 30) == ["0"]  # 47 symbols and the end mark fill the channel's memory
+    assert started_at(96, 30) == started_at(512, 30) == ["30"]
+    assert started_at(512, 10**6) == ["100"]  # a lost interrupt costs a second
+
+
 @pytest.mark.parametrize("version", ["5.4.3", "5.5.2", *esp.IDF_VERSIONS, "5.5.6", "6.0.0"])
 def test_only_the_supported_versions_of_esp_idf_compile(version, folders):
     defined = f"-DESP_IDF_VERSION=ESP_IDF_VERSION_VAL({version.replace('.', ',')})"
