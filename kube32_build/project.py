@@ -62,6 +62,7 @@ COMPONENTS_OF_CHIP = {
     "esp32": ("esp_driver_uart",),
 }
 OTHER_NETWORK = {"wifi": "ethernet.cpp", "ethernet": "wifi.cpp"}
+QEMU_S3_SOURCE = "platform/esp32s3/qemu_flash.cpp"
 COMPILED_ALONE = ("platform/", "src/wasm/interpreter.cpp")
 ALWAYS_INTERNAL_BYTES = 256
 
@@ -143,6 +144,8 @@ def _facts(board: Board) -> dict[str, object]:
         "unity_files": _unity_files(board),
         "components": sorted(components),
         "wrapped": _wrapped(board),
+        "is_emulated_s3": _is_emulated_s3(board),
+        "may_have_psram": _may_have_psram(board),
         "tcp": tcp.receive_limits(board),
         "platformio_board": PLATFORMIO_BOARDS[board.chip],
         "flash_mb": board.flash_bytes >> 20,
@@ -156,6 +159,15 @@ def _facts(board: Board) -> dict[str, object]:
     }
 
 
+def _may_have_psram(board: Board) -> bool:
+    """Whether the image looks for PSRAM at boot. One for a module does, because modules of a kind differ in that."""
+    return board.psram_bytes > 0 or (board.chip == "esp32s3" and not board.flash_in_package)
+
+
+def _is_emulated_s3(board: Board) -> bool:
+    return board.is_emulated and board.chip == "esp32s3"
+
+
 def _wrapped(board: Board) -> list[str]:
     """The functions of ESP-IDF that the linker replaces with wrappers of platform/esp32s3."""
     return [
@@ -163,6 +175,7 @@ def _wrapped(board: Board) -> list[str]:
         "mbedtls_strerror",
         *(("heap_caps_aligned_alloc", "sdmmc_init_spi_crc") if "sd" in board.components else ()),
         *(("lwip_connect",) if board.is_emulated else ()),
+        *(("mmu_hal_unmap_region", "spi_flash_check_and_flush_cache") if _is_emulated_s3(board) else ()),
     ]
 
 
@@ -193,6 +206,8 @@ def _compiled(board: Board) -> Iterator[str]:
     for path in _all_sources():
         name = path.relative_to(SOURCES).as_posix()
         if path.suffix != ".cpp" or name == f"platform/esp32s3/{OTHER_NETWORK[board.network]}":
+            continue
+        if name == QEMU_S3_SOURCE and not _is_emulated_s3(board):
             continue
         if is_selected(name, board.components) and not (
             name.startswith("platform/common/") and path.name in own

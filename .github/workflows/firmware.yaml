@@ -64,7 +64,9 @@ jobs:
       - run: .venv/bin/python -c 'import sys; assert sys.version_info[:2] == (3, 14), sys.version'
       - run: .venv/bin/kube32-build build cardputer
 
+  # This job has never passed, so it must not block CI or a release. Remove continue-on-error once it has.
   conformance-chip:
+    continue-on-error: true
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:

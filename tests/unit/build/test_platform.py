@@ -107,6 +107,12 @@ def test_flash_work_waits_for_an_infrared_frame_that_needs_the_interrupt(folders
     assert started_at(512, 10**6) == ["100"]  # a lost interrupt costs a second
 
 
+def test_mapped_flash_stays_correct_on_qemus_mmu(folders, tmp_path):
+    without, wrapped = model("qemu_flash", folders, tmp_path)()
+    assert without == "image -1 -1, unmapped 1; data 14 15 16"
+    assert wrapped == "image 11 12, unmapped 1; data 24 25 16"
+
+
 @pytest.mark.parametrize("version", ["5.4.3", "5.5.2", *esp.IDF_VERSIONS, "5.5.6", "6.0.0"])
 def test_only_the_supported_versions_of_esp_idf_compile(version, folders):
     defined = f"-DESP_IDF_VERSION=ESP_IDF_VERSION_VAL({version.replace('.', ',')})"

@@ -343,3 +343,13 @@ def test_every_image_drains_its_uarts_while_flash_is_written(name):
     options = _options(name)
     assert options["CONFIG_UART_ISR_IN_IRAM"] == "y"
     assert "CONFIG_RINGBUF_PLACE_ISR_FUNCTIONS_INTO_FLASH" not in options  # it would cancel that option
+
+
+@pytest.mark.parametrize("name", ["devkit-qemu", "cardputer-qemu", "devkit", "esp32-ethernet"])
+def test_only_emulated_s3_images_have_the_workarounds_for_qemu(name):
+    is_needed = name.endswith("-qemu")
+    component = project.files(boards.board(name), with_sources=False)["components/kube32/CMakeLists.txt"]
+    for text in (b"qemu_flash.cpp", b"wrap=mmu_hal_unmap_region", b"wrap=spi_flash_check_and_flush_cache"):
+        assert (text in component) == is_needed
+    for unit in ("SHA", "AES"):
+        assert _options(name).get(f"CONFIG_MBEDTLS_HARDWARE_{unit}") == ("n" if is_needed else None)
