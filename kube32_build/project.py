@@ -172,6 +172,7 @@ def _wrapped(board: Board) -> list[str]:
     """The functions of ESP-IDF that the linker replaces with wrappers of platform/esp32s3."""
     return [
         "memmove",
+        "poll",
         "mbedtls_strerror",
         *(("heap_caps_aligned_alloc", "sdmmc_init_spi_crc") if "sd" in board.components else ()),
         *(("lwip_connect",) if board.is_emulated else ()),

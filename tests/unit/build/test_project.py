@@ -345,6 +345,11 @@ def test_every_image_drains_its_uarts_while_flash_is_written(name):
     assert "CONFIG_RINGBUF_PLACE_ISR_FUNCTIONS_INTO_FLASH" not in options  # it would cancel that option
 
 
+def test_an_image_without_the_vfs_select_polls_lwip():
+    component = project.files(boards.board("devkit"), with_sources=False)["components/kube32/CMakeLists.txt"]
+    assert b'--wrap=poll"' in component and _options("devkit")["CONFIG_VFS_SUPPORT_SELECT"] == "n"
+
+
 @pytest.mark.parametrize("name", ["devkit-qemu", "cardputer-qemu", "devkit", "esp32-ethernet"])
 def test_only_emulated_s3_images_have_the_workarounds_for_qemu(name):
     is_needed = name.endswith("-qemu")

@@ -289,6 +289,9 @@ using ip_addr_t = ip4_addr_t;
 const ip4_addr_t *ip_2_ip4(const ip_addr_t *address);
 const ip4_addr_t *netif_ip4_gw(const netif *interface);
 
+// --- lwip/sockets.h
+int lwip_poll(struct pollfd *sockets, unsigned long count, int timeout_ms);
+
 // --- lwip/dns.h
 #define LWIP_DNS_ADDRTYPE_IPV4 0
 err_t dns_gethostbyname_addrtype(const char *host, ip_addr_t *into,
