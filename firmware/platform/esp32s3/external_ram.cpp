@@ -8,10 +8,10 @@
 namespace kube32::platform {
 
 bool has_external_ram() {
-#if CONFIG_IDF_TARGET_ESP32 && !CONFIG_SPIRAM // an ESP32 without PSRAM is built without its driver
-    return false;
-#else
+#if CONFIG_SPIRAM
     return esp_psram_is_initialized();
+#else // a board that cannot have PSRAM is built without its driver
+    return false;
 #endif
 }
 

@@ -11,7 +11,7 @@
 #include "kube32/platform/system.hpp"
 
 #include <algorithm>
-#include <cstdio>
+#include <charconv>
 
 namespace kube32::kubelet {
 
@@ -26,8 +26,8 @@ constexpr uint64_t similar_ms = 600000;
 
 std::string event_name(const std::string &object, uint64_t suffix) {
     std::array<char, 32> number{};
-    snprintf(number.data(), number.size(), ".%llx", static_cast<unsigned long long>(suffix));
-    return object.substr(0, 230) + number.data();
+    std::to_chars(number.data(), &number.back(), suffix, 16);
+    return object.substr(0, 230) + '.' + number.data();
 }
 
 } // namespace

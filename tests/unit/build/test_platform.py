@@ -134,3 +134,15 @@ def test_dynamic_tls_buffers_compile_only_with_the_known_mbedtls(
     )
     flags = ["-fsyntax-only", "-DCONFIG_MBEDTLS_DYNAMIC_BUFFER", f"-I{tmp_path}"]
     assert (compile_with(folders, *flags, LAYER / "versions.cpp").returncode == 0) == is_supported
+
+
+def test_no_format_needs_the_full_printf():
+    """An image has newlib's small printf, which misreads the arguments of the formats of C99."""
+    unsupported = re.compile(r"%[-+ #0-9.*]*(ll|hh|[zjtaA])")
+    calls = [
+        (path.name, call)
+        for folder in project.FOLDERS
+        for path in (FIRMWARE / folder).rglob("*.[ch]pp")
+        for call in re.findall(r"(?:printf|scanf)\([^;]*;", path.read_text())
+    ]
+    assert calls and [(name, call) for name, call in calls if unsupported.search(call)] == []

@@ -345,6 +345,18 @@ def test_every_image_drains_its_uarts_while_flash_is_written(name):
     assert "CONFIG_RINGBUF_PLACE_ISR_FUNCTIONS_INTO_FLASH" not in options  # it would cancel that option
 
 
+@pytest.mark.parametrize("name", [name for name in ESP_BOARDS if boards.board(name).chip == "esp32s3"])
+def test_the_heap_has_no_rtc_memory_which_dma_cannot_reach(name):
+    assert _options(name)["CONFIG_ESP_SYSTEM_ALLOW_RTC_FAST_MEM_AS_HEAP"] == "n"
+
+
+def test_only_a_chip_that_cannot_have_psram_is_built_without_its_driver():
+    without = {name for name in ESP_BOARDS if "CONFIG_SPIRAM" not in _options(name)}
+    assert without == {"cardputer", "atoms3-lite"}
+    upgraded = replace(boards.board("cardputer"), psram_bytes=2 << 20)
+    assert b"CONFIG_SPIRAM=y" in project.files(upgraded, with_sources=False)["sdkconfig.defaults"]
+
+
 def test_an_image_without_the_vfs_select_polls_lwip():
     component = project.files(boards.board("devkit"), with_sources=False)["components/kube32/CMakeLists.txt"]
     assert b'--wrap=poll"' in component and _options("devkit")["CONFIG_VFS_SUPPORT_SELECT"] == "n"
