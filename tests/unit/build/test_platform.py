@@ -88,27 +88,29 @@ def compile_with(folders, *arguments):
     return subprocess.run(command, capture_output=True, text=True, check=False)
 
 
-def model(name, folders, tmp_path):
+def model(name, tested, folders, tmp_path):
     """Builds a program of the folder `platform`, which defines only those functions of ESP-IDF that it calls."""
     source, program = Path(__file__).parent / "platform" / f"{name}.cpp", tmp_path / name
-    done = compile_with(folders, source, "-static", "-Wl,--unresolved-symbols=ignore-all", "-o", program)
+    sources = [source, *(LAYER / one for one in tested)]
+    done = compile_with(folders, *sources, "-static", "-Wl,--unresolved-symbols=ignore-all", "-o", program)
     assert done.returncode == 0, done.stderr
     return lambda *arguments: subprocess.check_output([program, *map(str, arguments)], text=True).splitlines()
 
 
 def test_an_overflow_of_a_uarts_fifo_is_reported_once(folders, tmp_path):
-    assert model("uart", folders, tmp_path)() == ["data: 0 0", "overflow: 1 0", "again: 0 0", "reopened: 0 0"]
+    reports = model("uart", ["driver_buses.cpp"], folders, tmp_path)()
+    assert reports == ["data: 0 0", "overflow: 1 0", "again: 0 0", "reopened: 0 0"]
 
 
 def test_flash_work_waits_for_an_infrared_frame_that_needs_the_interrupt(folders, tmp_path):
-    started_at = model("infrared", folders, tmp_path)
+    started_at = model("infrared", ["driver_pulses.cpp", "storage.cpp"], folders, tmp_path)
     assert started_at(94, 30) == ["0"]  # 47 symbols and the end mark fill the channel's memory
     assert started_at(96, 30) == started_at(512, 30) == ["30"]
     assert started_at(512, 10**6) == ["100"]  # a lost interrupt costs a second
 
 
 def test_mapped_flash_stays_correct_on_qemus_mmu(folders, tmp_path):
-    without, wrapped = model("qemu_flash", folders, tmp_path)()
+    without, wrapped = model("qemu_flash", ["qemu_flash.cpp"], folders, tmp_path)()
     assert without == "image -1 -1, unmapped 1; data 14 15 16"
     assert wrapped == "image 11 12, unmapped 1; data 24 25 16"
 

@@ -1,7 +1,9 @@
 // The infrared driver and flash work on a model of ESP-IDF. Sends a frame of argv[1] durations that ends
 // after argv[2] ticks, and prints the tick at which flash work runs.
-#include "platform/esp32s3/driver_pulses.cpp"
-#include "platform/esp32s3/storage.cpp"
+#include "platform/esp32s3/drivers.hpp"
+#include "platform/esp32s3/storage.hpp"
+
+#include <idf.h>
 
 #include <cstdio>
 #include <cstdlib>

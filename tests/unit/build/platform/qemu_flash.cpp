@@ -1,6 +1,6 @@
 // The wrappers for QEMU on a model of its esp32s3 MMU, in which a page holds one number. Prints what is read
 // through the mappings, first without the wrappers and then with them.
-#include "platform/esp32s3/qemu_flash.cpp"
+#include <idf.h>
 
 #include <array>
 #include <cstdio>
@@ -57,13 +57,16 @@ void REG_WRITE(uint32_t address, uint32_t value) {
 }
 
 // NOLINTBEGIN(bugprone-reserved-identifier): the linker sets the names
-void __real_mmu_hal_unmap_region(uint32_t, uint32_t address, uint32_t size) {
+extern "C" void __wrap_mmu_hal_unmap_region(uint32_t mmu, uint32_t address, uint32_t size);
+extern "C" bool __wrap_spi_flash_check_and_flush_cache(size_t offset, size_t size);
+
+extern "C" void __real_mmu_hal_unmap_region(uint32_t, uint32_t address, uint32_t size) {
     for (uint32_t at = 0; at < size; at += 65536) {
         map(((address + at) & SOC_MMU_VADDR_MASK) / 65536, SOC_MMU_INVALID);
     }
 }
 
-bool __real_spi_flash_check_and_flush_cache(size_t, size_t) {
+extern "C" bool __real_spi_flash_check_and_flush_cache(size_t, size_t) {
     return true;
 }
 // NOLINTEND(bugprone-reserved-identifier)

@@ -1,5 +1,7 @@
 // The UART driver on a model of ESP-IDF. Prints what `has_overflowed` returns after each step.
-#include "platform/esp32s3/driver_buses.cpp"
+#include "platform/esp32s3/drivers.hpp"
+
+#include <idf.h>
 
 #include <cstdio>
 
