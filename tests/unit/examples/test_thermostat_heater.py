@@ -5,7 +5,7 @@ from pathlib import Path
 
 import wasmtime
 import yaml
-from tests.unit.hardware.test_output_drivers import Running
+from tests.unit.hardware.rig import Running
 
 EXAMPLE = Path(__file__).parents[3] / "examples/thermostat"
 

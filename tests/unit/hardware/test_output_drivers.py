@@ -1,47 +1,12 @@
 """The drivers switch, light, button and rfid on a fake clock: time limits, saved state and refused events."""
 
 import pytest
-from tests.unit.hardware.test_drivers import Rig
+from tests.unit.hardware.rig import Rig, Running
 
-from kube32.contract.devices import DRIVERS
 from kube32.hardware.saved_outputs import SavedOutputs
 
 ON, OFF, TOGGLE = {"action": "set", "on": True}, {"action": "set", "on": False}, {"action": "toggle"}
 outputs = pytest.mark.parametrize("driver", ["switch", "light"])
-
-
-class Running(Rig):
-    """Ticks as a node does."""
-
-    def __init__(self, driver, **options):
-        super().__init__(driver, **options)
-        assert self.has_started, self.log
-        self.tick_s = int(self.variables["DEVICE_TICK_MS"] or DRIVERS[driver]["interval_ms"]) / 1000
-        self.next_tick = self.now
-        self.run(0.001)
-
-    def run(self, seconds):
-        end = self.now + seconds
-        while self.next_tick <= end:
-            self.now = max(self.now, self.next_tick)
-            is_soon = self.exports["k32_tick"](self.store, 0)
-            self.next_tick = self.now + (0.01 if is_soon else self.tick_s)
-        self.now = end
-
-    def send(self, action, **members):
-        return self.request("POST /", action | members)
-
-    @property
-    def is_high(self):
-        pin = self.board.pins[1]
-        return bool(pin.pwm[1] if pin.pwm else pin.level)
-
-    def stays_on_for(self, seconds):
-        self.run(seconds - 0.005)
-        assert self.is_high
-        self.run(0.02)
-        assert not self.is_high
-        assert self.events[-1]["readings"]["on"] is False
 
 
 @pytest.fixture
