@@ -37,8 +37,6 @@ async def run() -> Path:
             await cluster.sim("plaintext", *join, program=program).until_ready()
             await push(client, "pod", pods.stateful(1))
             pod = pod_of("pod", 1, "control")
-            # It fills a board's pool, and the taint outlasts it for a moment.
-            pod["spec"]["tolerations"] = [{"key": "node.kubernetes.io/memory-pressure", "operator": "Exists"}]
             await client.create("Pod", pod, SPACE)
             await until_running(client, "pod")
             for number in range(ROUNDS + 1):

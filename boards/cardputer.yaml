@@ -7,14 +7,14 @@ flash_bytes: 8388608
 flash_in_package: true
 psram_bytes: 0
 # Free internal SRAM at boot, and how much of it is used outside the core and its pods.
-# Measured at boot on an emulated ESP32-S3, with an image from GCC 13.
-heap_bytes: 336800
+# From the boot log of an emulated ESP32-S3, adjusted by this image's link map (GCC 13).
+heap_bytes: 347700
 heap_taken_bytes:
-  margin: 18712       # for silicon and other compilers
+  margin: 8192        # for silicon and other compilers
   log_and_events: 3088  # the log buffer, and the event task's additional stack
-  wifi: 37000         # driver and TCP/IP
-  wifi_buffers: 19200 # 12 received frames of 1,600 bytes
-  task_stacks: 44832
+  wifi: 25596         # driver and TCP/IP, with their tasks
+  wifi_buffers: 19200 # 12 received frames of 1,600 bytes, which only a busy link takes
+  task_stacks: 19712  # node and console; the model counts the others with their drivers
 # Location of the interpreter's loop: flash, or iram, which is faster but uses 42 KiB of heap.
 interpreter: flash
 hardware:

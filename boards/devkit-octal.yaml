@@ -10,13 +10,13 @@ psram_mode: octal
 psram_taken_bytes:
   tls: 55000          # one handshake and four idle sessions
   stacks_and_buffers: 140000
-# Measured at boot on an emulated ESP32-S3, with an image from GCC 13.
+# From the boot log of an emulated ESP32-S3, adjusted by this image's link map (GCC 13).
 # The interpreter below is in IRAM, which takes its size from this heap.
-heap_bytes: 335747
+heap_bytes: 340195
 heap_taken_bytes:
-  margin: 17659       # for silicon and other compilers
+  margin: 8192        # for silicon and other compilers
   log_and_events: 3088  # the log buffer, and the event task's additional stack
-  wifi: 37000
+  wifi: 25596
   wifi_buffers: 51200 # 32 received frames of 1,600 bytes
   task_stacks: 31792  # those that must be internal
   interpreter: 42496

@@ -14,4 +14,6 @@ heap_bytes: 289383
 heap_taken_bytes:
   settings_and_files: 5900
   network: 47100      # with 16 receive buffers
+  task_stacks: 19712  # node and console
+  margin: 8192
 interpreter: flash

@@ -4,6 +4,7 @@ name: any ESP32-S3 board
 untested: true
 download_mode: unplug it, hold BOOT, plug it in, release BOOT
 flash_in_package: false
+heap_bytes: 340076    # less than a Cardputer's, because its image has the PSRAM driver
 hardware:
   pins:
     # GPIO 33 to 37 are left out, because a module with octal flash or PSRAM uses them.

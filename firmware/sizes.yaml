@@ -6,7 +6,7 @@ stacks:
   a write to the store:
     from:
     - kube32::Store::put_extended
-    bytes: 3280
+    bytes: 3216
     path:
     - kube32::Store::put_extended 176
     - kube32::Store::ensure_revisions 80
@@ -19,34 +19,44 @@ stacks:
     - kube32::recover 64
     - kube32::{anonymous}::Recovery::run 736
     - kube32::k32l::resolve 672
-    - kube32::k32l::KeyIndex::between 208
-    - std::__introsort_loop 256
-    - std::__pop_heap 96
-    - std::__adjust_heap 112
-    - std::_Deque_iterator::operator+= 32
+    - kube32::k32l::{anonymous}::Judge::fence 128
+    - kube32::k32l::read_mark 144
+    - kube32::k32l::Body::text 80
+    - std::__cxx11::basic_string::_M_dispose 32
+    - delete 32
+    - '{anonymous}::block_of 32'
+    - kube32::platform::end_with 32
+    - kube32::platform::stop 80
+    - __umoddi3 48
+    - __udivmoddi4 32
   a boot of the journal:
     from:
     - kube32::FlashLog::open
-    bytes: 3232
+    bytes: 3168
     path:
     - kube32::FlashLog::open 784
     - kube32::FlashLog::start 272
     - kube32::recover 64
     - kube32::{anonymous}::Recovery::run 736
     - kube32::k32l::resolve 672
-    - kube32::k32l::KeyIndex::between 208
-    - std::__introsort_loop 256
-    - std::__pop_heap 96
-    - std::__adjust_heap 112
-    - std::_Deque_iterator::operator+= 32
+    - kube32::k32l::{anonymous}::Judge::fence 128
+    - kube32::k32l::read_mark 144
+    - kube32::k32l::Body::text 80
+    - std::__cxx11::basic_string::_M_dispose 32
+    - delete 32
+    - '{anonymous}::block_of 32'
+    - kube32::platform::end_with 32
+    - kube32::platform::stop 80
+    - __umoddi3 48
+    - __udivmoddi4 32
   loading a module:
     from:
     - kube32::wasm::Module::load
-    bytes: 2544
+    bytes: 2512
     path:
     - kube32::wasm::Module::load 832
     - kube32::wasm::Loader::step 32
-    - kube32::wasm::Loader::body 176
+    - kube32::wasm::Loader::body 160
     - kube32::wasm::FunctionTranslator::translate 48
     - kube32::wasm::FunctionTranslator::pass 128
     - kube32::wasm::FunctionTranslator::instruction 160
@@ -56,7 +66,7 @@ stacks:
     - kube32::wasm::FunctionTranslator::pop_all 80
     - kube32::wasm::FunctionTranslator::pop 64
     - kube32::wasm::FunctionTranslator::mismatch 64
-    - kube32::wasm::FunctionTranslator::fail 144
+    - kube32::wasm::FunctionTranslator::fail 128
     - kube32::filled 64
     - kube32::Field::append_to 80
     - std::__cxx11::basic_string::push_back 32
@@ -72,7 +82,7 @@ stacks:
     from:
     - kube32::wasm::Pod::handle
     - kube32::wasm::PodHost::call
-    bytes: 1520
+    bytes: 1504
     path:
     - kube32::wasm::Pod::handle 160
     - kube32::wasm::Pod::call 176
@@ -82,7 +92,7 @@ stacks:
     - kube32::wasm::Pod::request_placed 80
     - kube32::wasm::Instance::call 112
     - kube32::wasm::Instance::ended 80
-    - kube32::wasm::{anonymous}::out_of_memory_trap 112
+    - kube32::wasm::{anonymous}::out_of_memory_trap 96
     - kube32::filled 64
     - kube32::Field::append_to 80
     - std::__cxx11::basic_string::push_back 32
@@ -98,15 +108,15 @@ stacks:
   reading a snapshot:
     from:
     - kube32::SnapshotReader::feed
-    bytes: 1296
+    bytes: 1264
     path:
     - kube32::SnapshotReader::feed 80
     - kube32::SnapshotReader::step 64
     - kube32::SnapshotReader::read_section_header 96
     - kube32::SnapshotReader::end_section 48
-    - kube32::SnapshotReader::read_events 144
+    - kube32::SnapshotReader::read_channels 144
     - kube32::SnapshotReader::take_text 144
-    - kube32::SnapshotReader::too_many 192
+    - kube32::SnapshotReader::too_many 160
     - kube32::filled 64
     - kube32::Field::append_to 80
     - std::__cxx11::basic_string::push_back 32
@@ -129,37 +139,31 @@ stacks:
     - kube32::{anonymous}::compress 320
     - kube32::{anonymous}::rounds 32
 code:
-  base: 5413
-  formats: 45698
-  json: 9280
-  storage: 88427
-  wasm: 129617
+  base: 5765
+  formats: 39454
+  json: 12213
+  storage: 87088
+  wasm: 128771
 static_ram:
-  base: 2098
+  base: 2104
 functions:
-  base/memory kube32::memory::has_room: 262
-  base/memory kube32::memory::has_room_for: 472
+  base/delta kube32::apply_delta: 740
+  base/memory kube32::memory::has_room_for: 448
   base/node_log kube32::node_log::add: 363
   base/node_log kube32::node_log::kept: 2064
   formats/k32l kube32::k32l::Body::text[abi:cxx11]: 269
   formats/k32l kube32::k32l::Geometry::end_of: 272
   formats/k32l kube32::k32l::Placement::extent: 368
   formats/k32l kube32::k32l::read_mark: 282
-  formats/k32l_keys kube32::k32l::KeyIndex::add: 364
-  formats/k32l_keys kube32::k32l::KeyIndex::between: 503
-  formats/k32l_keys std::__adjust_heap: 454
-  formats/k32l_keys std::__insertion_sort: 586
-  formats/k32l_keys std::__introsort_loop: 1319
+  formats/k32l_keys kube32::k32l::KeyIndex::add: 360
+  formats/k32l_keys kube32::k32l::KeyIndex::between: 360
   formats/k32l_keys std::deque::_M_push_back_aux: 283
-  formats/k32l_resolve kube32::k32l::Ranges::add: 318
   formats/k32l_resolve kube32::k32l::Ranges::has: 325
-  formats/k32l_resolve kube32::k32l::Ranges::order: 425
-  formats/k32l_resolve kube32::k32l::resolve: 3032
+  formats/k32l_resolve kube32::k32l::Ranges::order: 322
+  formats/k32l_resolve kube32::k32l::resolve: 3036
   formats/k32l_resolve std::_Deque_base::_Deque_base: 446
   formats/k32l_resolve std::_Deque_base::~_Deque_base: 288
-  formats/k32l_resolve std::__adjust_heap: 458
-  formats/k32l_resolve std::__insertion_sort: 578
-  formats/k32l_resolve std::__introsort_loop: 1251
+  formats/k32l_resolve std::deque::_M_push_back_aux: 271
   formats/k32l_scan _ZN6kube324k32l12_GLOBAL__N_17Scanner6recordEyRNS0_6RecordE$constprop$0: 560
   formats/k32l_scan kube32::k32l::Records::Records: 280
   formats/k32l_scan kube32::k32l::Scan::Scan: 528
@@ -169,16 +173,16 @@ functions:
   formats/k32l_scan std::__cxx11::basic_string::basic_string: 300
   formats/k32l_scan std::deque::_M_push_back_aux: 273
   formats/k32s_reader kube32::SnapshotReader::SnapshotReader: 276
-  formats/k32s_reader kube32::SnapshotReader::begin_section: 380
-  formats/k32s_reader kube32::SnapshotReader::check_header: 436
-  formats/k32s_reader kube32::SnapshotReader::check_length: 323
-  formats/k32s_reader kube32::SnapshotReader::check_missing: 274
-  formats/k32s_reader kube32::SnapshotReader::read_header: 526
-  formats/k32s_sections kube32::SnapshotReader::read_channels: 426
-  formats/k32s_sections kube32::SnapshotReader::read_events: 388
-  formats/k32s_sections kube32::SnapshotReader::read_globals: 675
-  formats/k32s_sections kube32::SnapshotReader::read_table: 680
-  formats/k32s_sections kube32::SnapshotReader::take_text: 314
+  formats/k32s_reader kube32::SnapshotReader::begin_section: 372
+  formats/k32s_reader kube32::SnapshotReader::check_header: 412
+  formats/k32s_reader kube32::SnapshotReader::check_length: 303
+  formats/k32s_reader kube32::SnapshotReader::check_missing: 270
+  formats/k32s_reader kube32::SnapshotReader::read_header: 510
+  formats/k32s_sections kube32::SnapshotReader::read_channels: 422
+  formats/k32s_sections kube32::SnapshotReader::read_events: 380
+  formats/k32s_sections kube32::SnapshotReader::read_globals: 623
+  formats/k32s_sections kube32::SnapshotReader::read_table: 633
+  formats/k32s_sections kube32::SnapshotReader::take_text: 306
   formats/k32s_writer kube32::SnapshotWriter::emit: 1271
   formats/quantity kube32::Quantity::parse: 1212
   formats/quantity kube32::Quantity::text[abi:cxx11]: 528
@@ -192,8 +196,10 @@ functions:
   formats/times kube32::unix_micros: 773
   json/edits _ZN6kube3212_GLOBAL__N_14Copy3runEm$constprop$0: 378
   json/edits kube32::copy_edited: 280
+  json/json kube32::Json::members_by_name: 281
   json/json kube32::Json::same: 719
-  json/json std::__introsort_loop: 308
+  json/packed kube32::PackedJson::parse: 618
+  json/packed kube32::Packer::put_string: 259
   json/parser kube32::Json::Parser::inside: 266
   json/parser kube32::Json::Parser::scalar: 377
   json/writer kube32::JsonWriter::quoted: 478
@@ -210,7 +216,7 @@ functions:
   storage/entry kube32::Entry::same_content: 526
   storage/event_ring kube32::EventRing::append: 273
   storage/event_ring kube32::EventRing::lose: 363
-  storage/flash_files kube32::FlashFiles::FlashFiles: 676
+  storage/flash_files kube32::FlashFiles::FlashFiles: 670
   storage/flash_files kube32::FlashFiles::below: 386
   storage/flash_files kube32::FlashFiles::entries: 479
   storage/flash_files kube32::FlashFiles::flush: 363
@@ -221,7 +227,7 @@ functions:
   storage/flash_files kube32::FlashFiles::move: 280
   storage/flash_files kube32::FlashFiles::note: 299
   storage/flash_files kube32::FlashFiles::read: 287
-  storage/flash_files kube32::FlashFiles::release: 295
+  storage/flash_files kube32::FlashFiles::release: 296
   storage/flash_files std::vector::_M_realloc_insert: 672
   storage/flash_log kube32::FlashLog::Batch::~Batch: 260
   storage/flash_log kube32::FlashLog::FlashLog: 1346
@@ -233,40 +239,40 @@ functions:
   storage/flash_log kube32::FlashLog::new_batch: 267
   storage/flash_log kube32::FlashLog::place: 466
   storage/flash_log kube32::FlashLog::start: 397
-  storage/flash_log kube32::FlashLog::write: 358
+  storage/flash_log kube32::FlashLog::write: 359
   storage/flash_log kube32::FlashLog::write_item: 471
   storage/flash_log std::__merge_adaptive: 547
   storage/flash_log_index kube32::FlashLog::go_on: 539
   storage/flash_log_index kube32::FlashLog::living_in: 772
   storage/flash_log_index kube32::FlashLog::next_recovered: 385
   storage/flash_log_index kube32::FlashLog::note: 605
-  storage/flash_log_index kube32::FlashLog::note_lost: 387
+  storage/flash_log_index kube32::FlashLog::note_lost: 379
   storage/flash_log_index std::deque::_M_insert_aux: 1126
   storage/flash_log_index std::vector::_M_fill_insert: 296
   storage/flash_log_index std::vector::_M_realloc_insert: 371
   storage/flash_log_reclaim kube32::FlashLog::is_changed: 288
-  storage/flash_log_reclaim kube32::FlashLog::make_room: 283
+  storage/flash_log_reclaim kube32::FlashLog::make_room: 279
   storage/flash_log_reclaim kube32::FlashLog::reclaim: 791
   storage/flash_log_reclaim kube32::FlashLog::reclaim_some: 482
-  storage/flash_log_reclaim kube32::FlashLog::work_ahead: 759
+  storage/flash_log_reclaim kube32::FlashLog::work_ahead: 762
   storage/flash_log_reclaim std::__cxx11::basic_string::basic_string: 280
   storage/flash_log_reclaim std::vector::_M_realloc_insert: 383
   storage/flash_memory kube32::MemoryFlash::MemoryFlash: 352
-  storage/flash_memory kube32::MemoryFlash::erase: 667
+  storage/flash_memory kube32::MemoryFlash::erase: 655
   storage/flash_memory kube32::MemoryFlash::keep: 364
   storage/flash_memory kube32::MemoryFlash::load: 585
-  storage/flash_memory kube32::MemoryFlash::program: 651
+  storage/flash_memory kube32::MemoryFlash::program: 643
   storage/flash_memory std::vector::_M_realloc_insert: 411
   storage/flash_memory std::vector::vector: 278
   storage/journal kube32::Journal::Journal: 1354
   storage/journal kube32::Journal::check: 335
-  storage/journal kube32::Journal::commit: 493
-  storage/journal kube32::Journal::commit_file: 380
+  storage/journal kube32::Journal::commit: 485
+  storage/journal kube32::Journal::commit_file: 372
   storage/journal kube32::Journal::flush_due: 296
-  storage/journal kube32::Journal::full_text[abi:cxx11]: 1261
+  storage/journal kube32::Journal::full_text[abi:cxx11]: 1229
   storage/journal kube32::Journal::note: 632
   storage/journal kube32::Journal::take: 450
-  storage/journal kube32::Journal::work_ahead: 274
+  storage/journal kube32::Journal::work_ahead: 262
   storage/journal std::_Deque_base::_Deque_base: 276
   storage/journal std::vector::_M_realloc_insert: 382
   storage/log_writer kube32::LogWriter::open: 289
@@ -275,8 +281,8 @@ functions:
   storage/persist_policy kube32::classify: 1297
   storage/recovery kube32::Recovered::Recovered: 386
   storage/recovery kube32::Recovery::lay_out: 382
-  storage/recovery kube32::Recovery::run: 4649
-  storage/recovery kube32::around: 295
+  storage/recovery kube32::Recovery::run: 4645
+  storage/recovery kube32::around: 287
   storage/recovery kube32::recover: 407
   storage/recovery std::deque::deque: 278
   storage/recovery std::uninitialized_copy: 454
@@ -285,19 +291,18 @@ functions:
   storage/store kube32::RadixTree::walk: 473
   storage/store kube32::Store::Store: 526
   storage/store kube32::Store::check_room: 310
-  storage/store kube32::Store::draft: 338
+  storage/store kube32::Store::draft: 334
   storage/store kube32::Store::load: 678
   storage/store kube32::Store::put_extended: 675
   storage/store kube32::Store::remove: 509
-  storage/store kube32::Store::replace: 748
+  storage/store kube32::Store::replace: 740
   storage/store kube32::Store::rescue: 282
   storage/store kube32::Store::take_out: 425
   storage/store kube32::Store::~Store: 602
   storage/store std::vector::_M_realloc_insert: 314
   storage/store_readers kube32::Store::scan: 503
-  storage/store_readers kube32::Store::settled_scan: 877
+  storage/store_readers kube32::Store::settled_scan: 941
   storage/store_readers kube32::Store::tell_next: 291
-  storage/store_readers std::__introsort_loop: 333
   storage/store_readers std::vector::_M_realloc_insert: 478
   storage/watch_hub kube32::WatchStream::feed: 351
   wasm/abi/calls kube32::wasm::HostCall::k32_http_call: 1250
@@ -310,52 +315,49 @@ functions:
   wasm/abi/http kube32::wasm::HostCall::k32_resp_header: 632
   wasm/abi/pod kube32::wasm::Pod::handle: 382
   wasm/abi/pod kube32::wasm::put_request: 410
-  wasm/abi/table kube32::wasm::AbiImports::find: 847
-  wasm/abi/table kube32::wasm::check_exports: 539
+  wasm/abi/table kube32::wasm::AbiImports::find: 803
+  wasm/abi/table kube32::wasm::check_exports: 511
   wasm/abi/wasi kube32::wasm::HostCall::store_strings: 292
   wasm/abi/wasi kube32::wasm::HostCall::transfer: 583
   wasm/abi/wasi kube32::wasm::HostCall::wasi_poll_oneoff: 342
   wasm/channels _ZNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEE10_M_replaceEjjPKcj$isra$0: 321
   wasm/channels std::vector::_M_realloc_insert: 512
   wasm/far kube32::wasm::far: 2349
-  ? wasm/files _ZSt16__introsort_loopIN9__gnu_cxx17__normal_iteratorIPNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEESt6vectorIS7_SaIS7_EEEEiNS0_5__ops15_Iter_less_iterEEvT_SF_T0_T1_$isra$0
-  : 257
   wasm/files kube32::wasm::FileTable::open: 371
   wasm/files kube32::wasm::FileTable::resolve: 604
-  wasm/instance kube32::wasm::Instance::call: 279
-  wasm/instance kube32::wasm::Instance::ended: 318
-  wasm/instance kube32::wasm::Instance::make: 746
+  wasm/instance kube32::wasm::Instance::call: 302
+  wasm/instance kube32::wasm::Instance::ended: 359
+  wasm/instance kube32::wasm::Instance::make: 776
+  wasm/instance kube32::wasm::plan_memory: 359
   wasm/instance std::__cxx11::basic_string::_M_replace: 323
   wasm/interpreter kube32::wasm::interpret: 48671
   wasm/loader kube32::wasm::Loader::Loader: 322
-  wasm/loader kube32::wasm::Loader::finish: 588
-  wasm/loader kube32::wasm::Loader::next_section: 476
+  wasm/loader kube32::wasm::Loader::finish: 584
+  wasm/loader kube32::wasm::Loader::next_section: 496
   wasm/loader kube32::wasm::Loader::preamble: 705
-  wasm/loader kube32::wasm::Loader::section: 290
+  wasm/loader kube32::wasm::Loader::section: 287
   wasm/loader kube32::wasm::Module::~Module: 294
-  wasm/loader_code kube32::wasm::Loader::body: 667
-  wasm/loader_code kube32::wasm::Loader::data: 587
+  wasm/loader_code kube32::wasm::Loader::body: 655
+  wasm/loader_code kube32::wasm::Loader::data: 583
   wasm/loader_code kube32::wasm::Loader::elements: 615
-  wasm/loader_code kube32::wasm::Loader::pass_on_code: 296
+  wasm/loader_code kube32::wasm::Loader::pass_on_code: 288
   wasm/loader_types kube32::wasm::Loader::constant: 552
-  wasm/loader_types kube32::wasm::Loader::exports: 682
+  wasm/loader_types kube32::wasm::Loader::exports: 724
   wasm/loader_types kube32::wasm::Loader::globals: 290
-  wasm/loader_types kube32::wasm::Loader::imports: 996
-  wasm/loader_types kube32::wasm::Loader::tables: 530
-  wasm/loader_types kube32::wasm::Loader::types: 411
-  wasm/loader_types std::__introsort_loop: 322
+  wasm/loader_types kube32::wasm::Loader::imports: 928
+  wasm/loader_types kube32::wasm::Loader::tables: 514
+  wasm/loader_types kube32::wasm::Loader::types: 407
   wasm/memory_volume kube32::wasm::MemoryVolume::Opened::write: 342
   wasm/memory_volume kube32::wasm::MemoryVolume::list: 302
   wasm/memory_volume kube32::wasm::MemoryVolume::put: 308
   wasm/memory_volume std::vector::_M_realloc_insert: 531
-  wasm/places kube32::wasm::places_of: 1355
+  wasm/places kube32::wasm::places_of: 1343
   wasm/sequences kube32::wasm::Emitter::assign_handlers: 354
-  wasm/state kube32::wasm::Carried::put_section: 269
   wasm/state kube32::wasm::StateExpectation::StateExpectation: 784
   wasm/symbols kube32::wasm::SymbolParser::item: 605
   wasm/symbols kube32::wasm::demangled[abi:cxx11]: 373
   wasm/translator kube32::wasm::FunctionTranslator::instruction: 701
-  wasm/translator kube32::wasm::FunctionTranslator::pass: 413
+  wasm/translator kube32::wasm::FunctionTranslator::pass: 417
   wasm/translator kube32::wasm::FunctionTranslator::read_locals: 337
   wasm/translator kube32::wasm::FunctionTranslator::select: 526
   wasm/translator kube32::wasm::FunctionTranslator::variable: 484
@@ -365,7 +367,7 @@ functions:
   wasm/translator_branches kube32::wasm::FunctionTranslator::write_table: 394
   wasm/translator_bulk kube32::wasm::FunctionTranslator::bulk: 605
   wasm/translator_bulk kube32::wasm::FunctionTranslator::reference: 452
-  wasm/translator_calls kube32::wasm::FunctionTranslator::call_indirect: 270
+  wasm/translator_calls kube32::wasm::FunctionTranslator::call_indirect: 274
   wasm/translator_control kube32::wasm::FunctionTranslator::begin: 280
   wasm/translator_control kube32::wasm::FunctionTranslator::control: 356
   wasm/translator_control kube32::wasm::FunctionTranslator::end: 340
@@ -373,5 +375,5 @@ functions:
   wasm/translator_numeric kube32::wasm::FunctionTranslator::load: 404
   wasm/translator_numeric kube32::wasm::FunctionTranslator::numeric_op: 405
   wasm/translator_numeric kube32::wasm::FunctionTranslator::store: 500
-  wasm/translator_reading kube32::wasm::FunctionTranslator::fail: 274
-  wasm/work kube32::wasm::Work::table: 270
+  wasm/translator_reading kube32::wasm::FunctionTranslator::fail: 258
+  wasm/work kube32::wasm::Work::table: 258

@@ -2,7 +2,7 @@
 # worst path through a built program against them: from the function in which the task begins (`from`, in `file`), and for
 # a task that `runs: coroutines` through any of those, except where the mangled name contains an entry of `never`.
 node:
-  stack_bytes: 20480
+  stack_bytes: 16384
   note: in external RAM if the board has any
   from: kube32::board::{anonymous}::live
   file: board.cpp

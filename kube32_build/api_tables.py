@@ -9,7 +9,7 @@ from kube32.api.schema import protobuf, scalars
 from kube32.api.schema.schemas import Field, Type, shapes
 from kube32.contract import ABI, limits_for
 from kube32.contract.data import load
-from kube32.formats.footprint import ANY_NODE, OLDER_FILES_BYTES, ceilings
+from kube32.formats.footprint import ANY_NODE, OLDER_FILES_BYTES, ceilings, profiles_by_pods
 from kube32.formats.legacy import with_legacy_events
 from kube32.formats.wasm_module import legacy_abi
 from kube32_build import documents
@@ -75,11 +75,11 @@ def context(board: Board) -> dict[str, Any]:
         "any_node": with_legacy_events(ANY_NODE),
         "firmware_profiles": [
             {
-                "pods": limits_for(name).node_pods,
+                "pods": pods,
                 "limits": ceilings(limits_for(name)),
-                "olderFilesBytes": older,
+                "olderFilesBytes": OLDER_FILES_BYTES[name],
             }
-            for name, older in OLDER_FILES_BYTES.items()
+            for pods, name in profiles_by_pods().items()
         ],
         "pool": StringPool(),
         "word_list": word_list,

@@ -61,6 +61,10 @@ tiny: $(VENV)/.test ## Soak test of k32node in a Cardputer's heap (SECONDS, SEED
 	KUBE32_TINY_SECONDS=$(or $(SECONDS),1200) KUBE32_TINY_SEED=$(or $(SEED),$(shell date +%s)) \
 		$(PYTEST) tests/e2e/boards/test_tiny.py -s
 
+full-board: $(VENV)/.test ## Deploys, migrations and power cuts on a full Cardputer (N, SEED)
+	KUBE32_FULL_DEPLOYS=$(or $(N),200) KUBE32_FULL_SEED=$(or $(SEED),$(shell date +%s)) \
+		$(PYTEST) tests/e2e/boards/test_full_board.py --timeout 7200 -rP $(ARGS)
+
 large-modules: $(VENV)/.test ## Deploys of large modules and power cuts, in a Cardputer's heap and flash (N, SEED)
 	KUBE32_LARGE_DEPLOYS=$(or $(N),200) KUBE32_LARGE_SEED=$(or $(SEED),$(shell date +%s)) \
 		$(PYTEST) tests/e2e/boards/test_large_modules.py $(ARGS)

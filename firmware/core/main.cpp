@@ -64,7 +64,7 @@ int run(std::span<const std::string_view> arguments) {
 } // namespace kube32::core
 
 int main(int argc, char **argv) {
-    kube32::memory::hold_back(kube32::limits::memory_reserve_bytes);
+    kube32::memory::set_reserve(kube32::limits::memory_reserve_bytes);
     std::vector<std::string_view> arguments(argv + 1, argv + argc);
     const int code = kube32::core::run(arguments);
     kube32::platform::flush();

@@ -258,7 +258,6 @@ int work(Arguments arguments) {
     const heap::Use after = heap::use();
     platform::print(summary + " heap-peak" + spaced(after.peak) + "\n");
     std::string().swap(summary);
-    memory::recover(); // the last failed allocation may have released the reserve
     const size_t live = heap::use().live;
     if (live != before.live) {
         return fail("the heap has not got everything back:" + spaced(live) + " bytes live," +

@@ -94,11 +94,8 @@ Value certificate_hosts(const Options &options, const ServerOptions &server) {
 
 void size_own_node(Options &options, size_t psram_bytes) {
     const bool is_large = psram_bytes >= limits::cluster_large_psram_bytes;
-    constexpr uint64_t page_bytes = 65536;
     options.pods = is_large ? limits::cluster_large_own_pods : limits::cluster_own_pods;
-    options.memory_bytes =
-        is_large ? psram_bytes * 3 / 8
-                 : options.pods * (page_bytes + limits::pod_stack_bytes + limits::pod_pool_overhead_bytes);
+    options.memory_bytes = is_large ? psram_bytes * 3 / 8 : limits::cluster_own_memory_bytes;
 }
 
 struct ControlPlane::Serving {

@@ -1,7 +1,6 @@
 // The supervisor's decisions.
 #include "supervisor.hpp"
 
-#include "kube32/base/memory.hpp"
 #include "kube32/base/time.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
@@ -38,13 +37,6 @@ void Supervisor::note_address(const std::string &address) {
     } else if (!address.empty() && address != address_) {
         wants_restart_ = true;
     }
-}
-
-void Supervisor::note_driver_memory(bool has_failed) {
-    constexpr uint64_t share_ms = 3000; // covers TCP's retransmission of what was dropped
-    const uint64_t now_ms = system_.uptime_ms();
-    share_until_ms_ = has_failed ? now_ms + share_ms : share_until_ms_;
-    memory::share_reserve(now_ms < share_until_ms_);
 }
 
 void Supervisor::tick() {

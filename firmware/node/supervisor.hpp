@@ -38,8 +38,6 @@ class Supervisor {
     void served(uint64_t ms);
     // Its current address, if any. The cluster knows the first one, so a change needs a restart.
     void note_address(const std::string &address);
-    // Shares the memory reserve with the network driver for a while after an allocation of it has failed.
-    void note_driver_memory(bool has_failed);
 
     // This boot follows repeated crashes: no pods run, and the radio starts late.
     bool is_safe_boot() const { return is_safe_; }
@@ -60,7 +58,6 @@ class Supervisor {
 
     // Of the node's task.
     std::string address_;
-    uint64_t share_until_ms_ = 0;
 
     Link link_;
     uint64_t probed_ms_ = 0;

@@ -161,75 +161,26 @@ std::vector<void *> fragment(size_t gap) {
 
 } // namespace
 
-TEST_CASE("small work is admitted in a heap that has only small gaps") {
+TEST_CASE("small work is admitted in a heap that has only small gaps, and asking changes nothing") {
     if (heap::use().largest_gap == 0) {
         return; // only a board's build places its blocks
     }
-    memory::hold_back(reserve);
+    memory::set_reserve(reserve);
     const std::vector<void *> pins = fragment(2500);
+    const heap::Use before = heap::use();
     const bool admits_small = memory::has_room(memory::Work::grows, 100);
     const bool admits_large = memory::has_room(memory::Work::grows, 4096);
-    const bool admits_too_many = memory::has_room_for_small_blocks(100'000'000);
+    const bool admits_many = memory::has_free(memory::Work::grows, 4096);
+    const bool admits_too_many = memory::has_free(memory::Work::keeps, 100'000'000);
+    const heap::Use after = heap::use();
     for (void *block : pins) {
         give(block);
     }
-    memory::hold_back(0);
+    memory::set_reserve(0);
     CHECK(admits_small);
     CHECK(!admits_large);
+    CHECK(admits_many);
     CHECK(!admits_too_many);
-}
-
-TEST_CASE("the reserve recovers when small blocks have split every gap that could hold it") {
-    if (heap::use().largest_gap == 0) {
-        return;
-    }
-    memory::hold_back(reserve);
-    memory::lend();
-    const std::vector<void *> pins = fragment(10000);
-    const size_t largest = heap::use().largest_gap;
-    const size_t before = heap::use().live;
-    memory::recover();
-    const size_t held = heap::use().live - before;
-    const bool admits = memory::has_room(memory::Work::grows, 2048);
-    const bool admits_too_large = memory::has_room(memory::Work::grows, reserve);
-    for (void *block : pins) {
-        give(block);
-    }
-    const size_t segmented_blocks = heap::use().blocks;
-    memory::has_room(memory::Work::grows, 0);
-    const size_t joined_blocks = heap::use().blocks;
-    memory::hold_back(0);
-    CHECK(largest < reserve);
-    CHECK(held >= reserve);
-    CHECK(admits);
-    CHECK(!admits_too_large);
-    CHECK(joined_blocks < segmented_blocks);
-    CHECK(heap::use().blocks == joined_blocks - 1);
-}
-
-TEST_CASE("the reserve leaves the heap to malloc while the pod pool backs it") {
-    if (heap::use().largest_gap == 0 || limits::tls_full_records != 0) {
-        return;
-    }
-    memory::open_pod_room(2 * reserve);
-    const size_t before = heap::use().live;
-    memory::hold_back(reserve);
-    memory::recover();
-    const size_t held_at_first = heap::use().live - before;
-    const bool admits =
-        memory::has_room(memory::Work::keeps, 0) && memory::has_room(memory::Work::grows, 4096);
-    const size_t held_after_checks = heap::use().live - before;
-    void *pod = memory::take_for_pod(2 * reserve - 1024);
-    memory::recover();
-    const size_t held_beside_pod = heap::use().live - before;
-    memory::give_back(pod);
-    memory::recover();
-    const size_t held_at_last = heap::use().live - before;
-    memory::hold_back(0);
-    memory::open_pod_room(0);
-    CHECK(admits);
-    CHECK(held_at_first < reserve / 3);
-    CHECK(held_after_checks == held_at_first);
-    CHECK(held_beside_pod >= reserve);
-    CHECK(held_at_last == held_at_first);
+    CHECK(after.allocated == before.allocated);
+    CHECK(after.live == before.live);
 }

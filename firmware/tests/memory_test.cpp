@@ -1,6 +1,5 @@
 // A heap that gives no more: what is asked is refused or done, never the program's end, and nothing is half
 // done.
-#include "../platform/common/profile.hpp"
 #include "worlds.hpp"
 
 #include "kube32/base/memory.hpp"
@@ -28,13 +27,13 @@ constexpr std::string_view web = "/registry/pods/default/web";
 constexpr std::string_view settings = "/registry/configmaps/default/settings";
 constexpr std::string_view lease = "/registry/leases/default/web";
 
-// Holds the reserve back as a node does, as long as a test runs.
+// Sets the reserve as a node does, as long as a test runs.
 class Reserve {
   public:
-    Reserve() { memory::hold_back(limits::memory_reserve_bytes); }
+    Reserve() { memory::set_reserve(limits::memory_reserve_bytes); }
     ~Reserve() {
         heap::limit(heap::unlimited);
-        memory::hold_back(0);
+        memory::set_reserve(0);
     }
 };
 
@@ -185,7 +184,7 @@ TEST_CASE("a text that may become large asks before it grows") {
         return;
     }
     const Reserve reserve;
-    const size_t large = 3 * limits::memory_reserve_bytes; // also when the reserve helps
+    const size_t large = 3 * limits::memory_reserve_bytes;
     std::string text;
     CHECK(memory::has_room_for(text, large));
     CHECK(text.capacity() >= large);
@@ -194,78 +193,4 @@ TEST_CASE("a text that may become large asks before it grows") {
     CHECK(memory::has_room_for(text, 1000));
     CHECK(!memory::has_room_for(text, large));
     CHECK(text.capacity() < large);
-}
-
-TEST_CASE("without PSRAM, a watched object may use the pod pool while the reserve is gone") {
-    if (heap::use().allocated == 0) {
-        return;
-    }
-    REQUIRE(platform::choose_profile("board"));
-    memory::open_pod_room(40'000);
-    {
-        const Reserve reserve;
-        memory::lend();
-        heap::limit(heap::use().live + 5'000);
-        std::string text;
-        CHECK(!memory::has_room(memory::Work::keeps, 0));
-        CHECK(memory::has_room_for(text, 3'000));
-        CHECK(!memory::has_room_for(text, 9'000));
-    }
-    memory::open_pod_room(0);
-    REQUIRE(platform::choose_profile("sim"));
-}
-
-TEST_CASE("scratch arrays keep their content between the heap and the pod pool, and give both back") {
-    memory::open_pod_room(8'000);
-    const size_t whole = memory::largest_for_pod();
-    {
-        Array<uint32_t, ScratchAllocator> numbers;
-        for (uint32_t i = 0; i < 5'000; i++) {
-            REQUIRE(numbers.push(i));
-            if (i % 1'000 == 10) { // only the middle size is both large and fits the pool
-                CHECK((memory::largest_for_pod() < whole) == (i == 1'010));
-            }
-        }
-        for (uint32_t i = 0; i < 5'000; i++) {
-            REQUIRE(numbers[i] == i);
-        }
-    }
-    CHECK(memory::largest_for_pod() == whole);
-    memory::open_pod_room(0);
-}
-
-TEST_CASE("pods have their memory in one room, whatever else is allocated, and give it back whole") {
-    memory::open_pod_room(80'000);
-    const size_t whole = memory::largest_for_pod();
-    CHECK(whole > 79'900);
-    tests::Random random(1);
-    std::vector<uint8_t *> pods;
-    for (int round = 0; round < 2000; round++) {
-        if (random.below(2) == 0 || pods.empty()) {
-            const size_t bytes = 1 + random.below(30'000);
-            const size_t largest = memory::largest_for_pod();
-            auto *pod = static_cast<uint8_t *>(random.below(8) == 0 ? memory::take_in_need(bytes)
-                                                                    : memory::take_for_pod(bytes));
-            CHECK((pod != nullptr) == (bytes <= largest));
-            if (pod != nullptr) {
-                std::memset(pod, 0xFF, bytes); // what would harm its neighbours shows at the end
-                pods.push_back(pod);
-            }
-        } else {
-            const size_t which = random.below(pods.size());
-            memory::give_back(pods[which]);
-            pods.erase(pods.begin() + ptrdiff_t(which));
-        }
-    }
-    for (uint8_t *pod : pods) {
-        memory::give_back(pod);
-    }
-    CHECK(memory::largest_for_pod() == whole);
-    auto *pod = static_cast<uint8_t *>(memory::take_for_pod(100));
-    CHECK(std::all_of(pod, pod + 100, [](uint8_t byte) { return byte == 0; }));
-    memory::open_pod_room(0); // somebody is still in it
-    CHECK(memory::largest_for_pod() > 0);
-    memory::give_back(pod);
-    memory::open_pod_room(0);
-    CHECK(memory::largest_for_pod() == 0);
 }

@@ -97,7 +97,7 @@ TEST_CASE("whichever allocation fails, a pod runs or is refused, and nothing is 
         return; // the heap of this build is not counted
     }
     for (const bool mapped : {false, true}) {
-        memory::hold_back(limits::memory_reserve_bytes);
+        memory::set_reserve(limits::memory_reserve_bytes);
         const size_t before = heap::use().live;
         int refused = 0;
         for (uint64_t number = 1;; number++) {
@@ -105,13 +105,12 @@ TEST_CASE("whichever allocation fails, a pod runs or is refused, and nothing is 
             heap::fail_at(number);
             refused += !lives(mapped);
             heap::fail_at(0);
-            memory::hold_back(limits::memory_reserve_bytes);
             CHECK(heap::use().live == before);
             if (heap::use().allocated - allocated < number) {
                 break;
             }
         }
         CHECK(refused > 10);
-        memory::hold_back(0);
+        memory::set_reserve(0);
     }
 }

@@ -193,3 +193,9 @@ def test_fleet():
     for name in ("kube-apiserver", "docker-registry"):
         program(name)
     outcome("fleet").has("growth of time", "growth of memory", "binding to Running", "heartbeats")
+
+
+@pytest.mark.nightly
+def test_memory():
+    cardputer()
+    outcome("memory").has("one Device, median", "free heap when full")

@@ -1,6 +1,6 @@
-// `new` of a node, which does not end the program as long as there is memory anywhere: first the block that
-// is held back, then the pods' room, then the memory of the largest pod.
-#include "kube32/base/memory.hpp"
+// `new` of a node, which does not end the program while there is memory anywhere: in the heap, in a gap of
+// the pod pool, or in the largest pod.
+#include "kube32/base/pod_pool.hpp"
 
 #include <cstdlib>
 #include <new>
@@ -8,14 +8,8 @@
 using namespace kube32;
 
 void *operator new(std::size_t bytes) {
-    void *block = std::malloc(bytes);
-    if (block == nullptr && memory::lend()) {
-        block = std::malloc(bytes);
-    }
+    void *block = operator new(bytes, std::nothrow);
     if (block == nullptr) {
-        block = memory::take_in_need(bytes);
-    }
-    while (block == nullptr && memory::ask_last_resort()) {
         block = memory::take_in_need(bytes);
     }
     if (block == nullptr) {
@@ -29,7 +23,15 @@ void *operator new[](std::size_t bytes) {
 }
 
 void *operator new(std::size_t bytes, const std::nothrow_t &) noexcept {
-    return std::malloc(bytes);
+    // ESP-IDF runs global constructors before any task, and so without thread-local storage.
+    if (memory::pod_pool_bytes() == 0) {
+        return std::malloc(bytes);
+    }
+    return memory::is_making_records ? memory::take_record(bytes) : std::malloc(bytes);
+}
+
+void *operator new[](std::size_t bytes, const std::nothrow_t &) noexcept {
+    return operator new(bytes, std::nothrow);
 }
 
 void operator delete(void *block) noexcept {

@@ -47,8 +47,10 @@ constinit uint64_t fails_before = 0;
 constinit uint64_t fails_each = 0; // one of so many, or of twice as many
 constinit uint64_t fails_next = 0;
 constinit uint64_t fails_seed = 1;
-constinit Region internal;
-constinit Region external;
+// Internal RAM has several regions, of which the first is the largest. The last one here is external RAM.
+constinit Region regions[std::size(board::internal_region_bytes) + 1];
+constexpr Region &internal = regions[0];
+constexpr Region &external = regions[std::size(regions) - 1];
 
 constinit bool begun = false; // what the libraries allocate before main is not the board's
 constinit thread_local int off_board = 0;
@@ -60,13 +62,18 @@ constexpr size_t cost(size_t bytes) {
     return std::max<size_t>(12, (bytes + 3) / 4 * 4) + 4;
 }
 
-// Where ESP-IDF puts it: small blocks into the chip's own RAM, others into external RAM, and where there is
-// none left, into the other.
+// Where ESP-IDF puts it: small blocks into the first internal region that has a gap, others into external
+// RAM, and where there is none left, into the other.
 Piece *place(size_t bytes) {
-    Region &first = bytes <= board::always_internal_bytes ? internal : external;
-    Region &second = &first == &internal ? external : internal;
-    Piece *piece = first.is_open() ? first.take(bytes) : nullptr;
-    return piece != nullptr || !second.is_open() ? piece : second.take(bytes);
+    Piece *piece = bytes > board::always_internal_bytes ? external.take(bytes) : nullptr;
+    for (Region &region : regions) {
+        piece = piece != nullptr ? piece : region.take(bytes);
+    }
+    return piece;
+}
+
+size_t limit_left() {
+    return most == unlimited ? unlimited : most - std::min(most, now.live);
 }
 
 void add(size_t bytes) {
@@ -207,7 +214,9 @@ void *reallocate(void *memory, size_t bytes) {
 Use use() {
     const Lock lock;
     Use result = now;
-    result.largest_gap = std::max(internal.largest_gap(), external.largest_gap());
+    for (const Region &region : regions) {
+        result.largest_gap = std::max(result.largest_gap, region.largest_gap());
+    }
     return result;
 }
 
@@ -264,6 +273,22 @@ uint64_t heap_largest_free() {
     return heap::use().largest_gap;
 }
 
+size_t heap_free_bytes() {
+    const heap::Lock lock;
+    size_t sum = 0;
+    for (const heap::Region &region : heap::regions) {
+        sum += region.gaps_bytes();
+    }
+    return std::min(heap::internal.is_open() ? sum : heap::unlimited, heap::limit_left());
+}
+
+bool heap_has_block(size_t bytes) {
+    const heap::Lock lock;
+    const auto fits = [bytes](const heap::Region &region) { return region.find(bytes) != nullptr; };
+    return bytes <= SIZE_MAX / 2 && heap::cost(bytes) <= heap::limit_left() &&
+           (!heap::internal.is_open() || std::ranges::any_of(heap::regions, fits));
+}
+
 } // namespace kube32::platform
 
 using namespace kube32;
@@ -313,8 +338,8 @@ size_t malloc_usable_size(void *memory) {
 
 // In the place of main: the board begins here.
 int __wrap_main(int argc, char **argv) {
-    if (board::internal_heap_bytes != 0) {
-        internal.open(board::internal_heap_bytes);
+    for (size_t i = 0; i < std::size(board::internal_region_bytes) && board::internal_heap_bytes != 0; i++) {
+        regions[i].open(board::internal_region_bytes[i]);
     }
     if (board::external_heap_bytes != 0) {
         external.open(board::external_heap_bytes);

@@ -44,7 +44,7 @@ Region::Class Region::class_of(size_t bytes) const {
 
 // Not the best gap, but the first of a class in which all are large enough: a request may be refused although
 // one gap would just have held it.
-Piece *Region::take(size_t bytes) {
+Piece *Region::find(size_t bytes) const {
     if (bytes > bytes_) {
         return nullptr;
     }
@@ -56,12 +56,15 @@ Piece *Region::take(size_t bytes) {
     while (parts == 0 && ++from.level < levels) {
         parts = parts_[from.level];
     }
-    if (parts == 0) {
-        return nullptr;
+    return parts == 0 ? nullptr : gaps_[from.level][std::countr_zero(parts)];
+}
+
+Piece *Region::take(size_t bytes) {
+    Piece *piece = find(bytes);
+    if (piece != nullptr) {
+        remove_gap(piece);
+        split(piece, rounded(bytes));
     }
-    Piece *piece = gaps_[from.level][std::countr_zero(parts)];
-    remove_gap(piece);
-    split(piece, size);
     return piece;
 }
 

@@ -26,7 +26,8 @@ class Region {
     void open(size_t bytes);
     bool is_open() const { return bytes_ != 0; }
 
-    Piece *take(size_t bytes); // nullptr: no gap is large enough
+    Piece *find(size_t bytes) const; // the gap that `take` would use
+    Piece *take(size_t bytes);       // nullptr: no gap is large enough
     void give(Piece *piece);
     // Whether it has that size now, in its place.
     bool resize(Piece *piece, size_t bytes);

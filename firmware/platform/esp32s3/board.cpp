@@ -22,6 +22,7 @@
 
 #include "kube32/async/tasks.hpp"
 #include "kube32/base/memory.hpp"
+#include "kube32/base/pod_pool.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/formats/strings.hpp"
 #include "kube32/generated/board.hpp"
@@ -123,7 +124,6 @@ async::Task<void> beat(async::Loop &loop, node::Supervisor &supervisor, node::Co
         if (const node::ControlPlaneStatus *plane = commands.control_plane()) {
             supervisor.served(plane->last_request_ms());
         }
-        supervisor.note_driver_memory(driver_lacked_memory());
         work_ahead();
         write_console(commands.improv().poll(loop.now_ms()));
         if (!commands.improv().is_trying()) { // a restart would lose the new credentials
@@ -180,9 +180,6 @@ void live(void *argument) {
     }
     async::Loop loop;
     Chip &chip = *static_cast<Chip *>(argument);
-    if (!platform::has_external_ram()) {
-        watch_driver_allocations();
-    }
     node::Commands commands(chip);
     commands.note_name(node::name_of(chip, options()));
     platform::print(commands.greeting());
@@ -228,9 +225,9 @@ void run() {
         platform::print_error("cannot open the flash storage: " + std::string(error.text()) + "\n");
     }
     if (!platform::has_external_ram()) {
-        memory::open_pod_room(pod_memory_bytes());
+        memory::open_pod_pool(pod_memory_bytes());
     }
-    memory::hold_back(limits::memory_reserve_bytes);
+    memory::set_reserve(limits::memory_reserve_bytes);
     const bool is_external = platform::has_external_ram();
     start_task(
         {"k32_node", is_control_plane ? control_plane_stack_bytes : node_stack_bytes, 5, 1, is_external},

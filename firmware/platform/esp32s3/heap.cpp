@@ -1,15 +1,16 @@
 // What is free of the chip's memory.
 #include "heap.hpp"
 
+#include "kube32/generated/board.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/platform/files.hpp"
 
-#include <esp_attr.h>
 #include <esp_heap_caps.h>
 #include <freertos/FreeRTOS.h>
 #include <freertos/task.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <vector>
 
 namespace kube32 {
@@ -18,15 +19,6 @@ namespace {
 
 constexpr uint32_t internal = MALLOC_CAP_INTERNAL | MALLOC_CAP_8BIT;
 constexpr uint32_t external = MALLOC_CAP_SPIRAM;
-
-TaskHandle_t node_task;
-volatile bool has_driver_failed; // std::atomic's functions may lie in flash, and the cache may be off
-
-IRAM_ATTR void on_failed_allocation(size_t, uint32_t caps, const char *) {
-    if ((caps & external) == 0 && xTaskGetCurrentTaskHandle() != node_task) {
-        has_driver_failed = true;
-    }
-}
 
 std::string number(size_t value) {
     std::string text;
@@ -49,8 +41,9 @@ size_t psram_bytes() {
 
 size_t pod_memory_bytes() {
     const size_t psram = psram_bytes();
-    const uint64_t most = limits::node_memory_bytes;
-    return size_t(psram == 0 ? most : std::min(most, psram - limits::node_psram_own_bytes));
+    const uint64_t own = limits::node_psram_own_bytes + limits::pod_stack_bytes;
+    return size_t(psram == 0 ? internal_pod_bytes
+                             : std::min<uint64_t>(limits::node_memory_bytes, psram - own));
 }
 
 size_t largest_internal_bytes() {
@@ -81,17 +74,6 @@ kubelet::Facts task_facts() {
     return facts;
 }
 
-void watch_driver_allocations() {
-    node_task = xTaskGetCurrentTaskHandle();
-    heap_caps_register_failed_alloc_callback(on_failed_allocation);
-}
-
-bool driver_lacked_memory() {
-    const bool has_failed = has_driver_failed;
-    has_driver_failed = false;
-    return has_failed;
-}
-
 void tell_heap(std::string_view stage) {
     std::string line("boot: ");
     line += stage;
@@ -112,6 +94,18 @@ uint64_t heap_used() {
 
 uint64_t heap_largest_free() {
     return heap_caps_get_largest_free_block(MALLOC_CAP_DEFAULT);
+}
+
+size_t heap_free_bytes() {
+    return heap_caps_get_free_size(MALLOC_CAP_DEFAULT);
+}
+
+// ESP-IDF finds its largest free block by walking all blocks. An allocation takes constant time.
+bool heap_has_block(size_t bytes) {
+    void *volatile block = std::malloc(bytes); // the compiler must not remove the call
+    const bool is_there = block != nullptr;
+    std::free(block);
+    return is_there;
 }
 
 } // namespace platform

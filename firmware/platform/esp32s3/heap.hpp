@@ -15,9 +15,5 @@ kubelet::Facts heap_facts();
 kubelet::Facts task_facts();
 // Prints what is free at a stage of the boot.
 void tell_heap(std::string_view stage);
-// From now on, notes failed allocations of tasks other than the caller's: the network driver and TCP/IP.
-void watch_driver_allocations();
-// Whether one has failed since the last call.
-bool driver_lacked_memory();
 
 } // namespace kube32::board

@@ -23,4 +23,12 @@ uint64_t heap_largest_free() {
     return 0;
 }
 
+size_t heap_free_bytes() {
+    return SIZE_MAX;
+}
+
+bool heap_has_block(size_t bytes) {
+    return bytes < SIZE_MAX / 2;
+}
+
 } // namespace kube32::platform

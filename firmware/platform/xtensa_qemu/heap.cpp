@@ -244,6 +244,17 @@ uint64_t heap_used() {
     return uint64_t(heap_end - heap_start) - free_bytes;
 }
 
+size_t heap_free_bytes() {
+    return size_t(heap_end - heap_start) - size_t(heap_used());
+}
+
+bool heap_has_block(size_t bytes) {
+    void *volatile block = std::malloc(bytes); // the compiler must not remove the call
+    const bool is_there = block != nullptr;
+    std::free(block);
+    return is_there;
+}
+
 } // namespace kube32::platform
 
 void *operator new(size_t size) {

@@ -111,14 +111,15 @@ Failure check_working_memory(std::string_view body, const Value &stored, size_t 
     const size_t sent_members =
         sent.check() ? 0 : trees * sent.values + defaults_per_container * sent.containers;
     const size_t tree_bytes = (sent_members + trees * JsonExtent(old).values) * member_bytes;
-    // This may release up to three quarters of the reserve, so that a full heap can still be freed.
-    if (memory::has_room(memory::Work::keeps, body_copies * body.size() + 2 * old.size() + tree_bytes)) {
-        return {};
-    }
-    K32_TRY(check_memory(0));
-    TrialAllocation trial;
-    const bool fits = trial.take(body_copies, body.size()) && trial.take(2, old.size()) &&
-                      trial.take(tree_bytes / piece_bytes + 1, piece_bytes);
+    const size_t all_bytes = body_copies * body.size() + 2 * old.size() + tree_bytes;
+    // The trial's blocks are released before a refusal, which needs memory itself.
+    const auto fits_in_pieces = [&] {
+        TrialAllocation trial;
+        return trial.take(body_copies, body.size()) && trial.take(2, old.size()) &&
+               trial.take(tree_bytes / piece_bytes + 1, piece_bytes);
+    };
+    const bool fits = memory::has_room(memory::Work::keeps, all_bytes) ||
+                      (memory::has_free(memory::Work::keeps, all_bytes) && fits_in_pieces());
     return fits ? Failure() : out_of_memory();
 }
 

@@ -1,7 +1,6 @@
 // The loop on BSD sockets, which lwIP has too. A datagram socket to itself wakes it.
 #include "kube32/async/loop.hpp"
 
-#include "kube32/base/memory.hpp"
 #include "kube32/platform/files.hpp"
 
 #include <arpa/inet.h>
@@ -154,7 +153,6 @@ int Loop::wait_ms() const {
 }
 
 void Loop::turn() {
-    memory::recover();
     std::vector<pollfd> &polled = poll_->sockets;
     polled.clear();
     polled.push_back({wakes_, POLLIN, 0});

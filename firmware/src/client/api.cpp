@@ -3,11 +3,13 @@
 
 #include "kube32/async/wait_for.hpp"
 #include "kube32/base/memory.hpp"
+#include "kube32/base/pod_pool.hpp"
 #include "kube32/client/managed_fields.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_backup.hpp"
 #include "kube32/generated/messages_migration.hpp"
+#include "kube32/json/packed.hpp"
 #include "kube32/net/tls.hpp"
 
 #include <array>
@@ -26,26 +28,27 @@ constexpr uint32_t queue_stall_ms = 2000;
 
 } // namespace
 
-namespace {
-
-// The text without room behind it. (std::string::shrink_to_fit does nothing where there are no exceptions.)
-std::string exact(const std::string &text) {
-    return std::string(text.data(), text.size());
+Object::~Object() {
+    memory::give_back(tokens_);
 }
 
-} // namespace
-
-ObjectPtr Object::read(std::string text) {
+ObjectPtr Object::read(std::string text, Owner owner) {
+    PackedJson packed;
+    if (PackedJson::parse(text, packed) || !packed.root().is_object()) {
+        return nullptr;
+    }
+    const size_t text_bytes = text.size();
+    std::string().swap(text);
+    const Bytes tokens = packed.tokens();
     auto made = std::make_shared<Object>();
-    if (text.capacity() > text.size() + text.size() / 8) {
-        text = exact(text); // it may be kept for long
+    made->tokens_ = static_cast<uint8_t *>(owner == Owner::pod ? memory::take_record(tokens.size())
+                                                               : std::malloc(tokens.size()));
+    if (made->tokens_ == nullptr) {
+        return nullptr;
     }
-    made->text_ = std::move(text);
-    Error error = Json::parse(made->text_, made->json_);
-    if (error.kind() == ErrorKind::memory && memory::lend()) {
-        error = Json::parse(made->text_, made->json_);
-    }
-    return error || made->json_.type(0) != Json::Type::object ? nullptr : made;
+    std::memcpy(made->tokens_, tokens.data(), tokens.size());
+    made->text_bytes_ = text_bytes;
+    return made;
 }
 
 uint64_t Object::version() const {

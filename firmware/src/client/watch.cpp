@@ -13,6 +13,8 @@ namespace kube32::client {
 
 namespace {
 
+// A Pod of this size is never refused for memory: that would cost the connection, and a list of all pods.
+constexpr size_t usual_event_bytes = 4608;
 constexpr uint32_t watch_retry_ms = 1000;
 constexpr uint32_t watch_retry_max_ms = 16000;
 // A watch whose bookmark is this late is dead. Other requests may not notice: they can get a new connection.
@@ -127,6 +129,7 @@ async::Task<bool> Watch::next_line(net::Response &response, ManagedFieldsFilter 
         if (got <= 0) {
             co_return false;
         }
+        pending_.reserve(usual_event_bytes);
         if (!memory::has_room_for(pending_, size_t(got))) {
             // Resuming would replay this event even after its object is gone, so the next attempt lists.
             version_.clear();
@@ -161,7 +164,7 @@ bool Watch::unwrap(std::string &line, std::string &type) {
 // Whether the watch goes on.
 bool Watch::take(std::string line) {
     std::string type;
-    const ObjectPtr object = unwrap(line, type) ? Object::read(std::move(line)) : nullptr;
+    const ObjectPtr object = unwrap(line, type) ? Object::read(std::move(line), Object::Owner::pod) : nullptr;
     if (object == nullptr || type == "ERROR") {
         version_.clear();
         return false;

@@ -2,6 +2,7 @@
 
 #include "kube32/generated/names.hpp"
 #include "kube32/hardware/allocation.hpp"
+#include "kube32/json/packed.hpp"
 
 namespace kube32::controllers {
 
@@ -11,9 +12,9 @@ namespace {
 
 hardware::Request hardware_request(const Value &pod) {
     const std::string text = make_json("{metadata:$,spec:$}", pod["metadata"], pod["spec"]).dump();
-    Json json;
-    // Without memory for the index nothing is known. The kubelet checks again.
-    return Json::parse(text, json) ? hardware::Request() : hardware::request_of(JsonView(json, 0));
+    PackedJson json;
+    // Without memory nothing is known. The kubelet checks again.
+    return PackedJson::parse(text, json) ? hardware::Request() : hardware::request_of(json.root());
 }
 
 } // namespace
@@ -36,8 +37,8 @@ std::string hardware_refusal(const Cluster &cluster, const Value &node, const Va
         }
     }
     const std::string text = node.dump();
-    Json json;
-    return Json::parse(text, json) ? std::string() : hardware::refusal(JsonView(json, 0), tenants, request);
+    PackedJson json;
+    return PackedJson::parse(text, json) ? std::string() : hardware::refusal(json.root(), tenants, request);
 }
 
 bool grants_by_pin(const Value &node, std::string_view resource) {

@@ -5,6 +5,7 @@
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/json/packed.hpp"
 #include "kube32/wasm/grants.hpp"
 
 #include <vector>
@@ -262,12 +263,12 @@ const Request *next_tenant(std::span<const Request> tenants, const Request *prev
 
 Error allocate(std::string_view offer, std::span<const Allocation *const> held, const Request &request,
                Allocation &into, Bits preferred) {
-    Json json;
-    Error malformed = Json::parse(offer, json);
+    PackedJson json;
+    Error malformed = PackedJson::parse(offer, json);
     if (malformed.kind() == ErrorKind::memory) {
         return malformed;
     }
-    Allocator allocator{malformed ? JsonView() : JsonView(json, 0), {}, request, into, request.error};
+    Allocator allocator{json.root(), {}, request, into, request.error};
     allocator.run(0);
     if (!allocator.reason.empty()) {
         return Error(ErrorKind::refused, allocator.reason);

@@ -67,8 +67,7 @@ std::string CodeCache::name_of(const std::string &digest) const {
     return digest + "." + options_.firmware.substr(0, firmware_digits);
 }
 
-// In slices, so that pods, the Lease and requests continue. With `displaces_reserve` the module may take the
-// reserve's place, as long as the reserve fits elsewhere after each step.
+// In slices, so that pods, the Lease and requests continue. The module's tables must leave the heap usable.
 async::Task<Error> CodeCache::translate(MappedModule &into, wasm::CodeSink &sink) {
     into.module = wasm::Module();
     const wasm::AbiImports imports;
@@ -79,11 +78,8 @@ async::Task<Error> CodeCache::translate(MappedModule &into, wasm::CodeSink &sink
     wasm::ModuleReader reader(source, options, into.module);
     uint64_t begun_ns = platform::monotonic_ns();
     for (bool has_more = true; has_more;) {
-        if (into.displaces_reserve) {
-            memory::lend();
-        }
         has_more = reader.step();
-        if (into.displaces_reserve && !memory::has_room_for_small_blocks(0)) {
+        if (!memory::has_free(memory::Work::keeps, 0)) {
             co_return Error(ErrorKind::memory, words(text::statuses::no_memory_now));
         }
         if (has_more && platform::monotonic_ns() - begun_ns > slice_ns) {
@@ -96,18 +92,13 @@ async::Task<Error> CodeCache::translate(MappedModule &into, wasm::CodeSink &sink
 
 async::Task<Error> CodeCache::look_up(MappedModule &into, const std::string &digest) {
     platform::KeptFile stored(options_.folder.empty() ? std::string() : file_of(digest));
-    while (true) {
-        ComparingSink sink(stored.content());
-        Error error = co_await translate(into, sink);
-        if (!error && sink.is_equal()) {
-            run_from(into, stored.content().data());
-            into.code_file = std::move(stored);
-            co_return error;
-        }
-        if (error.kind() != ErrorKind::memory || std::exchange(into.displaces_reserve, true)) {
-            co_return error;
-        }
+    ComparingSink sink(stored.content());
+    Error error = co_await translate(into, sink);
+    if (!error && sink.is_equal()) {
+        run_from(into, stored.content().data());
+        into.code_file = std::move(stored);
     }
+    co_return error;
 }
 
 async::Task<Error> CodeCache::produce(MappedModule &into, const std::string &digest) {
@@ -142,6 +133,9 @@ async::Task<Error> CodeCache::store(MappedModule &into, const std::string &diges
             error = Error::of(ErrorKind::io, text::code::differs);
         }
     }
+    if (error.kind() == ErrorKind::memory) { // no fault of the flash; the pod's start has its own back-off
+        co_return error;
+    }
     if (error) { // the first failure is retried at once: it may have met another file that was being written
         next_write_ms_ = loop_.now_ms() + write_pause_ms_;
         write_pause_ms_ = std::clamp(2 * write_pause_ms_, first_write_pause_ms, most_write_pause_ms);
@@ -155,11 +149,7 @@ async::Task<Error> CodeCache::store(MappedModule &into, const std::string &diges
 async::Task<Error> CodeCache::keep_in_ram(MappedModule &into, size_t bytes) {
     RamSink sink;
     const size_t units = bytes / sizeof(wasm::Unit);
-    // The code needs one block, and the reserve does not.
-    if (!sink.code.reserve(units) &&
-        !(memory::lend() && sink.code.reserve(units) && memory::has_room_for_small_blocks(0))) {
-        sink.code = {};
-        memory::recover();
+    if (!memory::has_room(memory::Work::queues, bytes) || !sink.code.reserve(units)) {
         co_return Error::of(ErrorKind::memory, text::statuses::no_memory_piece, platform::heap_largest_free(),
                             uint64_t(bytes));
     }

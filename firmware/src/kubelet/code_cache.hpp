@@ -19,8 +19,7 @@ struct MappedModule {
     platform::KeptFile file;
     platform::KeptFile code_file;
     wasm::Module module;
-    bool has_code = false;          // whether it can run
-    bool displaces_reserve = false; // whether the look-up found no other memory for it
+    bool has_code = false; // whether it can run
 
     size_t code_bytes() const { return module.code_units * sizeof(wasm::Unit); }
 };

@@ -49,8 +49,8 @@ async::Task<const ConfigSource::Keys *> ConfigSource::keys(bool is_secret, std::
             static const Keys none;
             co_return &none;
         }
-        const size_t bytes = copies * (answer.ok() ? answer.object->text().size() : 0);
-        if (!memory::has_room(memory::Work::grows, bytes)) {
+        const size_t bytes = copies * (answer.ok() ? answer.object->text_bytes() : 0);
+        if (!memory::has_room(memory::Work::queues, bytes)) {
             obstacle = short_of(bytes, platform::heap_largest_free());
             found_.erase({is_secret, name});
             static const Keys none;

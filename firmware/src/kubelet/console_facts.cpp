@@ -1,6 +1,7 @@
 // The answers to K32_CMD:STATUS, STORE, HEAP, POOL, TASKS and NET.
 #include "console_facts.hpp"
 
+#include "kube32/base/pod_pool.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/hardware/board.hpp"
@@ -63,6 +64,8 @@ Facts console_facts(std::string_view command, const Options &options, Registry &
         put("usedBytes", number(platform::heap_used()));
         if (const uint64_t largest = platform::heap_largest_free()) {
             put("largestFreeBytes", number(largest));
+            put("freeBytes", number(platform::heap_free_bytes()));
+            put("podPoolOccupiedBytes", number(memory::pod_pool_occupied_bytes()));
         }
     } else if (command == "POOL") {
         put("usedBytes", number(used));

@@ -45,7 +45,7 @@ std::string Container::part() const {
 // --- its life
 
 void Container::start() {
-    tasks_.spawn(live());
+    tasks_.spawn(memory::as_records([this] { return live(); }));
 }
 
 async::Task<bool> Container::run_init() {
@@ -78,15 +78,20 @@ async::Task<void> Container::live() {
             }
         }
         const uint64_t begun = node_.loop.now_ms();
-        Exit exit = co_await run_once();
+        std::optional<Exit> exit = co_await memory::as_records([this] { return start_until_running(); });
+        if (!exit) {
+            async::Task<Exit> life = memory::as_records([this] { return run_->live(); });
+            exit = co_await life;
+            note_short_run();
+        }
         if (pod_.is_stopping() && !run_) {
             break;
         }
         if (node_.loop.now_ms() - begun >= limits::pod_backoff_reset_ms) {
             back_off_ms_ = 0;
         }
-        const bool is_over = exit.restore_failed;
-        on_end(std::move(exit));
+        const bool is_over = exit->restore_failed;
+        on_end(std::move(*exit));
         if (is_over) {
             break;
         }
@@ -258,10 +263,13 @@ void Container::hook_failed(std::string cause) {
 
 // --- changes
 
+size_t Container::module_source() const {
+    return std::hash<std::string>()(spec()["image"].text() + pod_.pod()->annotation(names::ann_wasm_base64));
+}
+
 void Container::nudge() {
     nudged_.set();
-    const bool is_other =
-        started_with_ != spec()["image"].text() + pod_.pod()->annotation(names::ann_wasm_base64);
+    const bool is_other = started_with_ != module_source();
     if (run_ && is_other && !is_renewing_ && !record_.is_init && !run_->is_frozen() && !pod_.is_stopping()) {
         is_renewing_ = true;
         pod_.tell(part(), events::KillingChanged, name());
@@ -308,7 +316,7 @@ size_t Container::saved_config_bytes() const {
 
 // Files are not copied.
 size_t Container::luggage_bytes() const {
-    return size_t(2 * limits::k32s_log_bytes + pod_.pod()->text().size() + saved_config_bytes());
+    return size_t(2 * limits::k32s_log_bytes + pod_.pod()->text_bytes() + saved_config_bytes());
 }
 
 void Container::become() {

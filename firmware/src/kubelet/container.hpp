@@ -30,6 +30,13 @@ class Container final : public Patient {
     std::shared_ptr<Log> previous_log() const { return previous_log_; }
     uint64_t memory_bytes() { return run_ && !run_->has_ended() ? run_->memory_bytes() : 0; }
 
+    // Who gets memory first (container_admission.cpp).
+    enum class Precedence : uint8_t { none, has_hardware, has_run, has_run_with_hardware };
+    Precedence precedence() const;
+    // What it will take from the pod budget, if it has none now and is going to start.
+    uint64_t promised_bytes() const;
+    bool is_translating() const { return is_translating_; }
+
     void start();
     // Runs an init container to its end; whether it ended well.
     async::Task<bool> run_init();
@@ -75,7 +82,8 @@ class Container final : public Patient {
     void hook_failed(std::string cause) override;
 
     JsonView spec() const;
-    std::string part() const; // of the pod's object, as Events name it
+    size_t module_source() const; // a hash of its image and inline module
+    std::string part() const;     // of the pod's object, as Events name it
     std::string mark_file() const;
     std::string reason_file() const;
     std::string config_file() const;
@@ -86,8 +94,11 @@ class Container final : public Patient {
     async::Task<void> live();
     async::Task<bool> wait_before_restart();
     async::Task<void> wait_for_rescue();
-    async::Task<Exit> run_once();
-    async::Task<std::optional<Exit>> start_run();
+    async::Task<std::optional<Exit>> start_until_running();
+    void note_short_run();
+    async::Task<ModulePtr> load_module();
+    async::Task<void> wait_for_translations();
+    async::Task<std::optional<Exit>> start_run(ModulePtr module);
     async::Task<std::optional<Exit>> fill(Run &run, Unpacked &had, Obstacle &obstacle);
     async::Task<std::optional<Exit>> fetch(Run &run, std::string checkpoint, Obstacle &obstacle);
     async::Task<std::optional<Exit>> surround(Run &run, Unpacked &had, Obstacle &obstacle);
@@ -97,7 +108,7 @@ class Container final : public Patient {
     async::Task<void> end_run(uint64_t grace_ms);
     async::Task<void> end_soon(Run &run, uint64_t grace_ms);
     void show(const Obstacle &obstacle);
-    Obstacle room_for(const wasm::Module &module, std::optional<uint64_t> limit) const;
+    Obstacle memory_obstacle(const wasm::Module &module, std::optional<uint64_t> limit);
     void on_end(Exit exit);
     Exit with_last_words(Exit exit);
     void tell_started();
@@ -111,17 +122,21 @@ class Container final : public Patient {
     Config config_; // of the run
     std::unique_ptr<Mounted> mounted_;
     std::shared_ptr<Run> run_; // who waits for it to freeze, or sends its state, keeps it
-    std::string started_with_; // image and module
+    size_t started_with_ = 0;  // its `module_source`
     std::string verdict_;      // why the run is ended for its health
     std::string loss_;         // why the state of the node's last life is gone
     bool is_kept_ = false;     // the state lies on disk since the node stopped
     bool has_run_ = false;     // under the pod's uid: the next run is a restart
     bool has_served_ = false;
-    bool has_config_ = false; // of an earlier run
-    bool is_lost_ = false;    // the last run, with the node's last life
-    bool is_cut_off_ = false; // the connection broke while the state arrived
+    bool has_config_ = false;         // of an earlier run
+    bool is_config_unstored_ = false; // `store_config` lacked memory
+    bool is_lost_ = false;            // the last run, with the node's last life
+    bool is_cut_off_ = false;         // the connection broke while the state arrived
     bool is_renewing_ = false;
-    bool has_stopped_well_ = false; // its preStop hook was begun, which happens once
+    bool has_stopped_well_ = false;          // its preStop hook was begun, which happens once
+    bool is_translating_ = false;            // it has a precedence, and loads its module
+    bool is_charged_ = false;                // a start has taken its memory, and `run_` is not set yet
+    std::optional<uint64_t> reserved_bytes_; // the linear memory that its module starts with, once known
     uint64_t back_off_ms_ = 0;
     async::Signal nudged_;
     async::Signal over_; // no run follows

@@ -60,6 +60,8 @@ async::Task<std::string> Container::save() {
     if (!blockers.empty()) {
         co_return blockers.front();
     }
+    const std::shared_ptr<Run> run = run_;
+    const memory::Pin pin(run->instance().linear_memory());
     const wasm::StateSource source = run_->capture();
     const SnapshotWriter writer(source);
     class Sink final : public ByteSink {
@@ -125,11 +127,9 @@ void Container::store_config() {
         return;
     }
     const size_t bytes = config_bytes(config_);
-    if (bytes > limits::k32s_config_bytes) {
-        platform::remove_file(config_file());
-        return;
-    }
-    if (!memory::has_room(memory::Work::grows, bytes)) {
+    is_config_unstored_ = bytes <= limits::k32s_config_bytes && !memory::has_room(memory::Work::keeps, bytes);
+    if (is_config_unstored_ || bytes > limits::k32s_config_bytes) {
+        platform::remove_file(config_file()); // its values may be out of date
         return;
     }
     const std::string section = config_section(config_);

@@ -8,8 +8,8 @@
 #include "storage/pod_storage.hpp"
 #include "words.hpp"
 
-#include "kube32/base/memory.hpp"
 #include "kube32/base/node_log.hpp"
+#include "kube32/base/pod_pool.hpp"
 #include "kube32/formats/k32s_reader.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/board.hpp"
@@ -17,6 +17,7 @@
 #include "kube32/generated/names.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/system.hpp"
+#include "kube32/wasm/pod_abi.hpp"
 
 #include <algorithm>
 #include <array>
@@ -76,27 +77,34 @@ void Container::show(const Obstacle &obstacle) {
     }
 }
 
-// Starts the container, as often as it takes, and returns how the run ended.
-async::Task<Exit> Container::run_once() {
+// A short entry point returns before `admit` has had its turn.
+void Container::note_short_run() {
+    if (run_->has_begun() && !run_->entry_point().empty() && !record_.is_running()) {
+        record_.run(now_text());
+        tell_started();
+    }
+}
+
+// Starts the container, as often as it takes. Nothing: `run_` is ready to live. Else how the start ended.
+async::Task<std::optional<Exit>> Container::start_until_running() {
     uint32_t memory_retry_ms = retry_first_ms; // a shortage often ends with the request that caused it
     while (true) {
         nudged_.clear();
-        std::optional<Exit> exit = co_await start_run();
+        std::optional<Exit> exit;
+        if (ModulePtr module = co_await load_module()) {
+            const Throttle::Ticket ticket = co_await node_.starts.enter(node_.loop);
+            exit = co_await start_run(std::move(module));
+            is_charged_ = false;
+        }
         if (exit) {
-            co_return std::move(*exit);
+            co_return exit;
         }
         if (run_) {
             if (pod_.is_stopping()) { // since the start began
                 run_->stop();
             }
             run_tasks_.spawn(admit(*run_));
-            Exit ended = co_await run_->live();
-            // A short entry point returns before `admit` has had its turn.
-            if (run_->has_begun() && !run_->entry_point().empty() && !record_.is_running()) {
-                record_.run(now_text());
-                tell_started();
-            }
-            co_return ended;
+            co_return std::nullopt;
         }
         if (pod_.is_stopping()) {
             co_return stopped();
@@ -106,96 +114,90 @@ async::Task<Exit> Container::run_once() {
             pause_ms = retry_first_ms;
         } else if (record_.waiting == text::reasons::no_memory.text) {
             pause_ms = std::exchange(memory_retry_ms, std::min(2 * memory_retry_ms, pause_ms));
-            if (limits::tls_full_records == 0 && node_.server != nullptr) {
-                node_.server->close_spare();
-            }
         }
         co_await async::within(node_.loop, pause_ms, until(nudged_));
     }
 }
 
-// The memory that a module begins with, and what its run takes beside it, have to be there.
-Obstacle Container::room_for(const wasm::Module &module, std::optional<uint64_t> limit) const {
-    const uint64_t wanted = uint64_t(module.memory.minimum) * wasm::page_bytes;
-    const uint64_t needed = std::min(limit.value_or(wanted), wanted);
-    const uint64_t free = node_.free_bytes();
-    if (needed > free) {
-        return {Obstacle::Kind::memory,
-                words(text::statuses::no_memory, static_cast<unsigned long long>(free),
-                      static_cast<unsigned long long>(needed)),
-                false,
-                {}};
-    }
-    const uint64_t largest = memory::largest_for_pod();
-    if (largest == 0 ? !memory::has_room(memory::Work::grows, size_t(needed)) : largest < needed) {
-        return short_of(needed, largest);
-    }
-    // Its objects, tasks and log are on the heap, not in the pod pool.
-    const size_t beside = limits::pod_log_ring_bytes + limits::memory_reserve_bytes / 4;
-    if (!memory::has_room_for_records(beside)) {
-        return {Obstacle::Kind::memory, words(text::statuses::no_heap, uint64_t(beside)), false, {}};
-    }
-    // The pool may stand in for part of the reserve (base/memory.cpp), but not once this pod has filled it.
-    const size_t half = limits::memory_reserve_bytes / 2;
-    const bool fills_pool =
-        limits::tls_full_records == 0 && largest >= half &&
-        memory::largest_beside_pod(limits::pod_stack_bytes, size_t(limit.value_or(needed))) < half;
-    if (fills_pool && !memory::has_room_for_small_blocks(beside + half)) {
-        return {Obstacle::Kind::memory, words(text::statuses::no_heap_full_pool, uint64_t(half)), false, {}};
-    }
-    return {};
-}
-
-// Makes `run_`. Without one the status says what is missing, or the Exit how it failed.
-async::Task<std::optional<Exit>> Container::start_run() {
+// Without a module, the status says what is missing.
+async::Task<ModulePtr> Container::load_module() {
     if (is_kept_ && pod_.hold) { // its saved state is being handed over
-        co_return std::nullopt;
+        co_return nullptr;
     }
     const client::ObjectPtr pod = pod_.pod(); // where `own` lies
     const JsonView own = spec();
     record_.image = own["image"].text();
-    started_with_ = record_.image + pod->annotation(names::ann_wasm_base64);
+    started_with_ = module_source();
     Obstacle obstacle;
-    Run::Settings settings = settings_of(*pod, own, obstacle);
-    const bool is_moved = settings.restored && !has_run_ && !record_.is_init;
-    settings.pod = pod_.name();
-    settings.uid = pod_.uid();
-    settings.board = node_.hardware;
-    settings.claim = pod_.claim();
-    settings.holds_outputs = pod->annotation(names::ann_hold_outputs) == "true";
-    if constexpr (board::has_sd) {
-        if (node_.facts.card != nullptr) {
-            settings.storage = std::make_shared<PodStorage>(node_.loop, *node_.facts.card, record_.image,
-                                                            pod->annotation(names::ann_blobs));
-        }
-    }
-    settings.restored = is_kept_ || is_moved;
-    settings.is_guarded = pod_.is_guarded();
-    const bool is_restored = settings.restored;
+    settings_of(*pod, own, obstacle);
     ModulePtr module;
     if (!obstacle) {
+        is_translating_ = precedence() != Precedence::none;
         module = co_await node_.modules.load(pod, own, obstacle, node_.facts.card);
+        is_translating_ = false;
     }
     if (!obstacle && record_.is_init && wasm::entry_point(*module).empty()) {
         obstacle = config_obstacle(words(text::statuses::init_stays, name()), true);
     }
+    if (obstacle) {
+        show(obstacle);
+        co_return nullptr;
+    }
+    co_await wait_for_translations();
+    co_return module;
+}
+
+// Makes `run_`. Without one the status says what is missing, or the Exit how it failed.
+async::Task<std::optional<Exit>> Container::start_run(ModulePtr module) {
+    if ((is_kept_ && pod_.hold) || pod_.is_stopping()) { // since its module began to load
+        co_return std::nullopt;
+    }
+    const client::ObjectPtr pod = pod_.pod();
+    Obstacle obstacle;
+    Run::Settings settings = settings_of(*pod, spec(), obstacle);
+    const bool is_moved = settings.restored && !has_run_ && !record_.is_init;
+    settings.pod = pod_.name();
+    settings.uid = pod_.uid();
+    settings.stack = node_.stack;
+    settings.board = node_.hardware;
+    settings.claim = pod_.claim();
+    settings.holds_outputs = pod->annotation(names::ann_hold_outputs) == "true";
+    settings.restored = is_kept_ || is_moved;
+    settings.is_guarded = pod_.is_guarded();
+    const bool is_restored = settings.restored;
+    const std::optional<uint64_t> limit = settings.memory_limit;
     if (!obstacle) {
-        obstacle = room_for(*module, settings.memory_limit);
+        obstacle = memory_obstacle(*module, limit);
     }
     if (obstacle) {
         show(obstacle);
         co_return std::nullopt;
     }
     const std::string digest = hex(module->digest);
-    auto log = std::make_shared<Log>(node_.loop, std::string());
-    auto run = std::make_unique<Run>(node_.loop, node_.surroundings, module, *log, std::move(settings));
+    if constexpr (board::has_sd) {
+        if (node_.facts.card != nullptr && wasm::may_use_files(*module)) {
+            settings.storage = std::make_shared<PodStorage>(node_.loop, *node_.facts.card, record_.image,
+                                                            pod->annotation(names::ann_blobs));
+        }
+    }
+    std::shared_ptr<Log> log;
+    std::shared_ptr<Run> run;
+    memory::as_records([&] {
+        log = std::make_shared<Log>(node_.loop, std::string());
+        run = std::make_shared<Run>(node_.loop, node_.surroundings, module, *log, std::move(settings));
+    });
     Unpacked had;
     std::optional<Exit> failed;
     if (!is_restored) {
         failed = co_await surround(*run, had, obstacle);
     }
     if (!obstacle && !failed) {
-        if (const Error error = run->prepare(); error.kind() == ErrorKind::memory) {
+        obstacle = memory_obstacle(*module, limit); // others may have started meanwhile
+    }
+    if (!obstacle && !failed) {
+        is_charged_ = true;
+        const Error error = memory::as_records([&] { return run->prepare(); });
+        if (error.kind() == ErrorKind::memory) {
             obstacle = short_of(run->wanted_bytes(), memory::largest_for_pod());
         } else if (error && is_restored) { // a limit of this node: a restart would lose the state
             obstacle = config_obstacle(std::string(error.text()));
@@ -234,7 +236,7 @@ async::Task<std::optional<Exit>> Container::start_run() {
         }
     }
     if (!is_restored) {
-        record_.name_run(pod_.uid(), digest, count);
+        memory::as_records([&] { record_.name_run(pod_.uid(), digest, count); });
         std::string mark;
         Field(count).append_to(mark);
         if (const Error error = platform::keep_file(mark_file(), as_bytes(mark))) {
@@ -282,7 +284,11 @@ async::Task<std::optional<Exit>> Container::surround(Run &run, Unpacked &had, Ob
             co_await Mounted::make(pod, own, pod_.empty_dirs(), source, node_.facts, environment, obstacle);
     }
     if (!obstacle) {
-        run.surround(environment, arguments_of(own, environment), mounted_->table());
+        if (wasm::may_use_files(run.module())) {
+            mounted_->add_last_words(own);
+        }
+        memory::as_records(
+            [&] { run.surround(environment, arguments_of(own, environment), mounted_->table()); });
         config_ = std::move(source.given);
         has_config_ = true;
         if (source.has_asked()) {
@@ -406,8 +412,7 @@ async::Task<void> Container::admit(Run &run) {
     if (run.has_ended()) {
         co_return;
     }
-    const client::ObjectPtr pod = pod_.pod();
-    health_.begin(pod, record_.is_init ? JsonView() : spec(), run, run.is_starting());
+    health_.begin(pod_.pod(), record_.is_init ? JsonView() : spec(), run, run.is_starting());
     if (run.is_starting()) {
         const bool was_kept = is_kept_;
         record_.name_run(pod_.uid(), hex(run.module().digest), record_.restarts);
@@ -447,6 +452,13 @@ async::Task<void> Container::admit(Run &run) {
     refresh();
     pod_.changed();
     tell_started();
+    if (is_config_unstored_) {
+        node_log::print(words(text::statuses::config_unstored, pod_.space() + "/" + pod_.name()));
+    }
+    while (is_config_unstored_) {
+        co_await node_.loop.sleep(retry_most_ms);
+        store_config();
+    }
     if (mounted_->can_change()) {
         co_await renew_files();
     }

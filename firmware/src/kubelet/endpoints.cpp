@@ -235,6 +235,12 @@ async::Task<void> Endpoints::logs(Request request) {
         co_await refuse(request.exchange, "BadRequest", why);
         co_return;
     }
+    if (query.follow && log_followers_.use_count() > long(limits::node_followed_logs)) {
+        co_await refuse(request.exchange, "ServiceUnavailable",
+                        words(text::statuses::too_many_followers, unsigned(limits::node_followed_logs)));
+        co_return;
+    }
+    const std::shared_ptr<const char> follower = query.follow ? log_followers_ : nullptr;
     request.exchange.begin(200);
     request.exchange.header("Content-Type", "text/plain; charset=utf-8");
     request.exchange.body_in_pieces();
@@ -360,9 +366,9 @@ async::Task<void> Endpoints::pods(Request request) {
     std::string_view before = R"({"kind":"PodList","apiVersion":"v1","metadata":{},"items":[)";
     bool is_read = true;
     for (const PodPtr &pod : registry_.all()) {
-        const client::ObjectPtr object = pod->pod();
+        const std::string object = pod->pod()->text();
         is_read = is_read && co_await request.exchange.write(as_bytes(before));
-        is_read = is_read && co_await request.exchange.write(as_bytes(object->text()));
+        is_read = is_read && co_await request.exchange.write(as_bytes(object));
         before = ",";
     }
     co_await request.exchange.write(as_bytes(before.size() == 1 ? std::string_view() : before));

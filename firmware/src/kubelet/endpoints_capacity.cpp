@@ -5,7 +5,7 @@
 #include "query.hpp"
 #include "storage/layout.hpp"
 
-#include "kube32/base/memory.hpp"
+#include "kube32/base/pod_pool.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/messages_code.hpp"
 #include "kube32/generated/messages_fit.hpp"
@@ -38,15 +38,11 @@ void put_limits(JsonText &text) {
     text.json.end_object();
 }
 
-uint64_t pool_overhead() {
-    return limits::pod_stack_bytes + limits::pod_pool_overhead_bytes;
-}
-
 uint64_t pool_bytes(const PodWorker &pod) {
     uint64_t sum = 0;
     for (const auto &container : pod.containers()) {
         if (Run *run = container->run()) {
-            sum += (run->instance().reserved_bytes() + 7) / 8 * 8 + pool_overhead();
+            sum += memory::charge_of(run->instance().reserved_bytes());
         }
     }
     return sum;
@@ -100,7 +96,7 @@ async::Task<void> Endpoints::capacity(Request request) {
     put(text, "freeBytes", has_pool ? memory::pod_pool_free_bytes() : node_.free_bytes());
     if (has_pool) {
         put(text, "largestBytes", memory::largest_for_pod());
-        put(text, "podOverheadBytes", pool_overhead());
+        put(text, "podOverheadBytes", limits::pod_pool_overhead_bytes);
     }
     text.begin("pods");
     for (const PodPtr &pod : registry_.all()) {

@@ -110,6 +110,7 @@ async::Task<void> Endpoints::refuse_held(net::Exchange &exchange, PodPtr pod, st
 }
 
 async::Task<bool> Endpoints::send_snapshot(net::Exchange &exchange, Run &run) {
+    const memory::Pin pin(run.instance().linear_memory());
     const wasm::StateSource source = run.capture();
     const SnapshotWriter writer(source);
     Pieces pieces(source.memory(), run);
@@ -176,7 +177,7 @@ async::Task<void> Endpoints::checkpoint(Request request) {
         co_await send_from_disk(request.exchange, found, hold);
         co_return;
     }
-    if (!memory::has_room(memory::Work::keeps, container.luggage_bytes())) {
+    if (!memory::has_free(memory::Work::keeps, container.luggage_bytes())) {
         co_await refuse_for_memory(request.exchange);
         co_return;
     }

@@ -4,6 +4,7 @@
 #include "status.hpp"
 #include "words.hpp"
 
+#include "kube32/base/memory.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
@@ -18,6 +19,7 @@ namespace kube32::kubelet {
 namespace {
 
 constexpr size_t most_waiting = 32;
+constexpr size_t most_waiting_if_short = 4; // of heap
 constexpr size_t most_remembered = 32;
 constexpr int tries = 3;
 constexpr uint32_t event_retry_ms = 500;
@@ -59,7 +61,8 @@ client::ObjectPtr Events::own_node() const {
 
 void Events::add(const client::Object &about, std::string part, std::string_view reason,
                  std::string_view type, std::string message) {
-    if (waiting_.size() >= most_waiting) {
+    if (waiting_.size() >=
+        (memory::has_free(memory::Work::grows, 0) ? most_waiting : most_waiting_if_short)) {
         return;
     }
     Event event;

@@ -3,6 +3,8 @@
 
 #include "kube32/generated/limits.hpp"
 
+#include <algorithm>
+
 namespace kube32::kubelet {
 
 namespace {
@@ -31,7 +33,8 @@ template <class Matches> void erase_lines(std::string &lines, Matches matches) {
 } // namespace
 
 ImageNames::ImageNames() {
-    lines_.reserve(size_t(limits::node_images + 1) * usual_image_line_bytes);
+    lines_.reserve(size_t(std::max<uint64_t>(limits::node_images, limits::node_pods) + 1) *
+                   usual_image_line_bytes);
 }
 
 void ImageNames::add(std::string_view digest, JsonView image) {

@@ -11,6 +11,7 @@
 #include "speed.hpp"
 
 #include "kube32/base/memory.hpp"
+#include "kube32/base/pod_pool.hpp"
 #include "kube32/generated/api_mqtt.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
@@ -31,21 +32,22 @@ constexpr uint32_t look_ms = 500;
 constexpr uint32_t retry_ms = 1000;
 constexpr uint64_t halt_grace_ms = 2000;
 
+// Opens the pod pool. The Node reports its size less one container's overhead, which is the largest pod.
 Options within_heap(Options options) {
-    uint64_t room = memory::pod_pool_bytes();
-    if (room < options.memory_bytes) { // else it is a chip's, which has had it since before its network began
-        memory::open_pod_room(0);
+    uint64_t budget = memory::pod_pool_bytes();
+    if (budget <
+        options.memory_bytes) { // else it is a chip's, which has had it since before its network began
+        memory::open_pod_pool(0);
         const uint64_t free = platform::heap_largest_free();
         if (free == 0 && limits::node_memory_virtual != 0) { // this heap has no end
             return options;
         }
-        room = free == 0
-                   ? options.memory_bytes
-                   : std::min(free - std::min<uint64_t>(free, limits::node_own_bytes), options.memory_bytes);
-        memory::open_pod_room(size_t(room));
+        const uint64_t own = limits::node_own_bytes + limits::pod_stack_bytes + limits::pod_pool_slack_bytes;
+        budget =
+            free == 0 ? options.memory_bytes : std::min(free - std::min(free, own), options.memory_bytes);
+        memory::open_pod_pool(size_t(budget));
     }
-    options.memory_bytes =
-        std::min(options.memory_bytes, room - std::min<uint64_t>(room, limits::pod_stack_bytes));
+    options.memory_bytes = budget - std::min<uint64_t>(budget, limits::pod_pool_overhead_bytes);
     return options;
 }
 
@@ -80,6 +82,8 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
               return send_event(std::move(space), std::move(uid), std::move(topic), std::move(payload));
           }) {
         node_.hardware = options_.hardware;
+        node_.stack = &stack_;
+        node_.roster = &roster_;
         memory::set_last_resort(end_largest, this);
         modules_.is_needed = [this](std::string_view digest) {
             return PodWorker::resumes_with(options_.folder, digest);
@@ -118,7 +122,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     void set_address(const std::string &ip) { node_.facts.ip = options_.ip = ip; }
     void set_reset_reason(std::string reason) { node_.reset_reason = std::move(reason); }
     Error connect(net::Tls *tls) {
-        node_.server = &server_.emplace(loop_, endpoints_, tls);
+        server_.emplace(loop_, endpoints_, tls);
         Error error;
         if (options_.pipe != nullptr) {
             server_->open(*options_.pipe);
@@ -208,6 +212,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     bool is_nearly_full() const;
 
     Options options_;
+    wasm::Stack stack_{size_t(limits::pod_stack_bytes)};
     async::Loop &loop_;
     client::Api &api_;
     Modules modules_;
@@ -284,28 +289,20 @@ uint64_t Kubelet::State::used_bytes() const {
     return sum;
 }
 
-// A pool also holds the pods' stacks, and what their limits reserve. One that has exactly a page for each pod
-// slot, as a control plane's own does, is meant to be full while all slots are taken.
 bool Kubelet::State::is_nearly_full() const {
-    const uint64_t slot_bytes = 65536 + limits::pod_stack_bytes + limits::pod_pool_overhead_bytes;
-    if (memory::pod_pool_bytes() == options_.pods * slot_bytes && registry_.unfinished() >= options_.pods) {
-        return registry_.waits_for_memory();
-    }
-    const uint64_t free =
-        memory::pod_pool_bytes() != 0
-            ? std::min<uint64_t>(memory::pod_pool_free_bytes(), node_.free_bytes() + limits::pod_stack_bytes)
-            : node_.free_bytes();
+    const uint64_t free = memory::pod_pool_bytes() != 0 ? memory::pod_pool_free_bytes() : node_.free_bytes();
     return free < limits::node_memory_pressure_bytes || registry_.waits_for_memory();
 }
 
 NodeNow Kubelet::State::now() const {
     return {port(), departure_.has_begun(), modules_.images(), mops_,
-            is_nearly_full() || !memory::has_room(memory::Work::grows, 0)};
+            is_nearly_full() || !memory::has_free(memory::Work::queues, 0)};
 }
 
 // Patches the status if it has changed here, if the Node has changed on the server, or after the idle time.
-// A parsed Node takes about 8 KB, so it is released before the next request.
+// A Node takes about 2 KB, so it is released before the next request.
 async::Task<bool> Kubelet::State::report() {
+    const Throttle::Ticket ticket = co_await node_.status_writes.enter(loop_);
     const std::string path = client::path_of("v1", "", "nodes", options_.name);
     client::Answer answer = co_await api_.get(path);
     const bool is_new = answer.is(404);
@@ -383,6 +380,9 @@ async::Task<void> Kubelet::State::keep_status() {
 async::Task<void> Kubelet::State::changed(bool was_full, bool had_card) {
     while (!has_changed_.is_set() && has_card(options_) == had_card && is_nearly_full() == was_full) {
         co_await loop_.sleep(look_ms);
+        if (!memory::has_free(memory::Work::grows, 0)) { // the reserve is worth more than a saved handshake
+            server_->close_spare();
+        }
     }
 }
 

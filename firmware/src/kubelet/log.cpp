@@ -1,6 +1,8 @@
 // Logs of containers.
 #include "log.hpp"
 
+#include "kube32/base/bytes.hpp"
+#include "kube32/base/memory.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/json/writer.hpp"
@@ -14,11 +16,20 @@ namespace kube32::kubelet {
 namespace {
 
 constexpr size_t line_overhead = 32; // so that empty lines fill the ring too
+constexpr size_t line_head_bytes = sizeof(uint64_t) + sizeof(uint16_t);
+// So much of the buffer may be unused, so that most lines need no allocation.
+constexpr size_t spare_log_bytes = 128;
+
+// A log grows beyond this only while the heap has its reserve.
+constexpr size_t least_log_bytes = 512;
+
+Log *all_logs = nullptr;
+size_t all_logs_bytes = 0;
 
 } // namespace
 
 bool Bucket::take(uint64_t now_ms) {
-    tokens_ = std::min(burst_ * 1000, tokens_ + (now_ms - filled_ms_) * per_second_);
+    tokens_ = std::min(uint64_t(burst_) * 1000, tokens_ + (now_ms - filled_ms_) * per_second_);
     filled_ms_ = now_ms;
     if (tokens_ < 1000) {
         return false;
@@ -28,8 +39,17 @@ bool Bucket::take(uint64_t now_ms) {
 }
 
 Log::Log(async::Loop &loop, std::string id)
-    : news(loop), container_id(std::move(id)), loop_(loop),
+    : news(loop), container_id(std::move(id)), loop_(loop), next_log_(std::exchange(all_logs, this)),
       bucket_(limits::pod_log_lines_per_s, limits::pod_log_burst_lines) {}
+
+Log::~Log() {
+    Log **link = &all_logs;
+    while (*link != this) {
+        link = &(*link)->next_log_;
+    }
+    *link = next_log_;
+    all_logs_bytes -= bytes_;
+}
 
 void Log::write(std::string_view text) {
     while (!text.empty() && text.back() == '\n') {
@@ -64,13 +84,60 @@ void Log::tell_dropped() {
     }
 }
 
+Log::Line Log::read(size_t &at) const {
+    const auto *head = reinterpret_cast<const uint8_t *>(&lines_[at]);
+    const size_t length = load_le<uint16_t>(head + sizeof(uint64_t));
+    at += line_head_bytes + length;
+    return {load_le<uint64_t>(head), {lines_.data() + at - length, length}};
+}
+
+void Log::drop_oldest() {
+    size_t end = 0;
+    const size_t bytes = read(end).text.size() + line_overhead;
+    std::memmove(lines_.data(), lines_.data() + end, lines_.size() - end);
+    lines_.truncate(lines_.size() - end);
+    bytes_ -= bytes;
+    all_logs_bytes -= bytes;
+    first_++;
+}
+
 void Log::add(std::string_view text, uint64_t unix_us) {
-    lines_.push_back({next_++, unix_us, std::string(text.substr(0, limits::pod_log_line_bytes))});
-    bytes_ += lines_.back().text.size() + line_overhead;
-    while (bytes_ > limits::pod_log_ring_bytes && !lines_.empty()) {
-        bytes_ -= lines_.front().text.size() + line_overhead;
-        lines_.pop_front();
+    text = text.substr(0, limits::pod_log_line_bytes);
+    const size_t bytes = text.size() + line_overhead;
+    while (bytes_ + bytes > limits::pod_log_ring_bytes && !lines_.empty()) {
+        drop_oldest();
     }
+    while (all_logs_bytes + bytes > limits::node_log_bytes && all_logs_bytes != 0) {
+        Log *longest = this;
+        for (Log *log = all_logs; log != nullptr; log = log->next_log_) {
+            longest = log->bytes_ > longest->bytes_ ? log : longest;
+        }
+        longest->drop_oldest();
+        longest->lines_.shrink();
+    }
+    const auto needed = [&] { return lines_.size() + line_head_bytes + text.size(); };
+    const auto capacity = [&] {
+        return (needed() + spare_log_bytes - 1) / spare_log_bytes * spare_log_bytes;
+    };
+    while (needed() > std::max(least_log_bytes, lines_.capacity()) && !lines_.empty() &&
+           !memory::has_free(memory::Work::grows, 0)) {
+        drop_oldest();
+    }
+    while (!lines_.reserve(capacity()) && !lines_.reserve(needed())) {
+        if (lines_.empty()) {
+            dropped_++;
+            return;
+        }
+        drop_oldest();
+    }
+    auto *head = reinterpret_cast<uint8_t *>(lines_.end());
+    store_le<uint64_t>(head, unix_us);
+    store_le<uint16_t>(head + sizeof(uint64_t), uint16_t(text.size()));
+    std::copy(text.begin(), text.end(), lines_.end() + line_head_bytes);
+    lines_.truncate(needed());
+    bytes_ += bytes;
+    all_logs_bytes += bytes;
+    next_++;
 }
 
 void Log::close() {
@@ -80,12 +147,17 @@ void Log::close() {
 }
 
 std::vector<LogLine> Log::last(size_t bytes) const {
-    size_t first = lines_.size();
-    while (first > 0 && lines_[first - 1].text.size() + line_overhead <= bytes) {
-        first--;
-        bytes -= lines_[first].text.size() + line_overhead;
+    std::vector<LogLine> found;
+    size_t rest = bytes_;
+    uint64_t number = first_;
+    for (size_t at = 0; at < lines_.size(); number++) {
+        const Line line = read(at);
+        if (rest <= bytes) {
+            found.push_back({number, line.unix_us, std::string(line.text)});
+        }
+        rest -= line.text.size() + line_overhead;
     }
-    return {lines_.begin() + long(first), lines_.end()};
+    return found;
 }
 
 void Log::take_over(const std::vector<LogLine> &lines) {
@@ -97,24 +169,26 @@ void Log::take_over(const std::vector<LogLine> &lines) {
 
 std::string Log::tail(size_t lines, size_t bytes) const {
     std::string text;
-    for (size_t i = lines_.size() - std::min(lines, lines_.size()); i < lines_.size(); i++) {
-        text += text.empty() ? "" : "\n";
-        text += lines_[i].text;
+    uint64_t rest = next_ - first_;
+    for (size_t at = 0; at < lines_.size(); rest--) {
+        if (const Line line = read(at); rest <= lines) {
+            text += text.empty() ? "" : "\n";
+            text += line.text;
+        }
     }
     return text.size() > bytes ? text.substr(text.size() - bytes) : text;
 }
 
 Log::Reader::Reader(const Log &log, const LogQuery &query)
     : log_(log), query_(query), left_(query.limit_bytes.value_or(UINT64_MAX)) {
-    const auto &lines = log.lines_;
-    size_t first = 0;
-    while (query.since_unix_us && first < lines.size() && lines[first].unix_us < *query.since_unix_us) {
-        first++;
+    next_ = log.first_;
+    for (size_t at = 0;
+         query.since_unix_us && at < log.lines_.size() && log.read(at).unix_us < *query.since_unix_us;) {
+        next_++;
     }
-    if (query.tail_lines && lines.size() - first > *query.tail_lines) {
-        first = lines.size() - size_t(*query.tail_lines);
+    if (query.tail_lines && log.next_ - next_ > *query.tail_lines) {
+        next_ = log.next_ - *query.tail_lines;
     }
-    next_ = first < lines.size() ? lines[first].number : log.next_;
     if (query.since_restore) {
         next_ = std::max(next_, log.first_own_);
     }
@@ -125,11 +199,13 @@ bool Log::Reader::next(std::string &text) {
     if (ended_) {
         return false;
     }
-    for (const LogLine &line : log_.lines_) {
-        if (line.number < next_) {
+    uint64_t number = log_.first_;
+    for (size_t at = 0; at < log_.lines_.size(); number++) {
+        const Line line = log_.read(at);
+        if (number < next_) {
             continue;
         }
-        next_ = line.number + 1;
+        next_ = number + 1;
         if (query_.timestamps) {
             text += time_text(line.unix_us, true);
             text += ' ';

@@ -1,9 +1,10 @@
-// The log of one run of a container: a ring with a limit in bytes, and those who follow it.
+// The log of one run of a container, and those who follow it. It has a limit in bytes, and so have all logs
+// of the node together: then the longest loses its oldest lines.
 #pragma once
 
 #include "kube32/async/signal.hpp"
+#include "kube32/base/array.hpp"
 
-#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,12 +16,12 @@ namespace kube32::kubelet {
 class Bucket {
   public:
     Bucket(uint64_t per_second, uint64_t burst)
-        : per_second_(per_second), burst_(burst), tokens_(burst * 1000) {}
+        : per_second_(uint32_t(per_second)), burst_(uint32_t(burst)), tokens_(burst * 1000) {}
     bool take(uint64_t now_ms);
 
   private:
-    const uint64_t per_second_;
-    const uint64_t burst_;
+    const uint32_t per_second_;
+    const uint32_t burst_;
     uint64_t tokens_; // thousandths
     uint64_t filled_ms_ = 0;
 };
@@ -44,6 +45,9 @@ struct LogQuery {
 class Log {
   public:
     Log(async::Loop &loop, std::string container_id);
+    Log(const Log &) = delete;
+    Log &operator=(const Log &) = delete;
+    ~Log();
 
     // What the pod wrote at once; several lines if it has line ends. Too many in a second are dropped and
     // counted.
@@ -79,12 +83,21 @@ class Log {
     std::string tail(size_t lines, size_t bytes) const;
 
   private:
+    struct Line {
+        uint64_t unix_us;
+        std::string_view text;
+    };
+    // The line that begins at `at` in `lines_`. `at` is then at the next.
+    Line read(size_t &at) const;
     void add(std::string_view text, uint64_t unix_us);
+    void drop_oldest();
     void tell_dropped();
 
     async::Loop &loop_;
-    std::deque<LogLine> lines_;
-    size_t bytes_ = 0;
+    Array<char> lines_;  // each has its time, its length and its text
+    size_t bytes_ = 0;   // as the limits count them
+    Log *next_log_;      // of the node
+    uint64_t first_ = 0; // the number of the oldest line
     uint64_t next_ = 0;
     uint64_t first_own_ = 0; // the lines before it came with a snapshot
     uint64_t dropped_ = 0;

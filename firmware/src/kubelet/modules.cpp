@@ -4,6 +4,7 @@
 #include "storage/layout.hpp"
 #include "words.hpp"
 
+#include "kube32/base/pod_pool.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/formats/strings.hpp"
 #include "kube32/generated/board.hpp"
@@ -250,7 +251,7 @@ async::Task<void> Modules::keep_loaded(ModulePtr module) {
 }
 
 async::Task<ModulePtr> Modules::load(std::string name, std::string &digest, Obstacle &obstacle) {
-    auto loaded = std::make_shared<Loaded>();
+    auto loaded = memory::as_records([] { return std::make_shared<Loaded>(); });
     const bool is_digest = digest.find_first_not_of("0123456789abcdef") == digest.npos && !digest.empty();
     loaded->file = platform::KeptFile(is_digest ? file_of(digest) : std::string());
     if (loaded->file.content().empty()) {

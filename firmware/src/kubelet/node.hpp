@@ -5,16 +5,15 @@
 #include "events.hpp"
 #include "modules.hpp"
 #include "run.hpp"
+#include "throttle.hpp"
 
 #include "kube32/kubelet/firmware.hpp"
 
 #include <functional>
 
-namespace kube32::net {
-class Server;
-}
-
 namespace kube32::kubelet {
+
+class Roster;
 
 struct Node {
     async::Loop &loop;
@@ -31,7 +30,10 @@ struct Node {
     uint64_t room_until_ms = 0;   // when a node that stops no longer waits for room on a full disk
     hardware::Board *hardware = nullptr;
     std::string reset_reason = {}; // only a chip has one
-    net::Server *server = nullptr; // of the kubelet's endpoints, once it listens
+    wasm::Stack *stack = nullptr;  // which all pods share
+    Roster *roster = nullptr;
+    Throttle starts = {};
+    Throttle status_writes = {};
 };
 
 } // namespace kube32::kubelet

@@ -95,7 +95,7 @@ bool PodWorker::deliver(const Event &event) {
         }
         if (run->deliver(event)) {
             taken = true;
-        } else if (!memory::has_room(memory::Work::grows, event.payload.size())) {
+        } else if (!memory::has_room(memory::Work::queues, event.payload.size())) {
             report_dropped(event.topic, text::statuses::event_no_memory.text);
         } else {
             report_dropped(event.topic,
@@ -136,6 +136,14 @@ uint64_t PodWorker::memory_bytes() const {
         }
     }
     return sum;
+}
+
+uint64_t PodWorker::promised_bytes(Container::Precedence above) const {
+    uint64_t sum = 0;
+    for (const auto &container : containers_) {
+        sum += container->precedence() > above ? container->promised_bytes() : 0;
+    }
+    return sum == 0 || hold || is_away || is_stopping() || is_finished() ? 0 : sum;
 }
 
 bool PodWorker::is_finished() const {
@@ -325,8 +333,14 @@ async::Task<void> PodWorker::repair_status() {
 async::Task<void> PodWorker::write_status() {
     uint32_t pause_ms = pod_retry_first_ms;
     while (is_changed_ && !is_silent_) {
-        is_changed_ = false;
-        written_ = co_await send_status();
+        {
+            const Throttle::Ticket ticket = co_await node_.status_writes.enter(node_.loop);
+            if (is_silent_) {
+                break;
+            }
+            is_changed_ = false;
+            written_ = co_await send_status();
+        }
         if (written_ == Written::again) {
             is_changed_ = true;
             co_await node_.loop.sleep(pause_ms);

@@ -45,6 +45,8 @@ class PodWorker {
     // A message has come into a channel that a container may wait for.
     void stir();
     uint64_t memory_bytes() const;
+    // What its containers of a higher precedence need of the pod budget to start again.
+    uint64_t promised_bytes(Container::Precedence above) const;
     // Whether a container cannot start because the node lacks memory for it.
     bool waits_for_memory() const;
     bool is_finished() const;

@@ -28,16 +28,21 @@ client::ObjectPtr pod_in(const std::string &path) {
     const platform::KeptFile file(path);
     return file.content().size() > limits::api_body_bytes
                ? nullptr
-               : client::Object::read(std::string(as_text(file.content())));
+               : client::Object::read(std::string(as_text(file.content())), client::Object::Owner::pod);
 }
 
 // Whether the file has all of the pod that a start reads. The file is compared in place, without the heap.
 bool is_stored_in(const std::string &path, const client::Object &pod) {
     const platform::KeptFile file(path);
     const std::string_view stored = as_text(file.content());
-    const JsonView metadata = pod["metadata"];
-    const auto has = [stored](JsonView part) { return stored.find(part.json()) != stored.npos; };
-    return !stored.empty() && has(pod["spec"]) && has(metadata["annotations"]) && has(metadata["labels"]);
+    const auto has = [stored](std::string_view name, JsonView parent) {
+        std::string member = "\"";
+        member.append(name).append("\":");
+        // A missing member must be missing in the file too, as after the removal of the last label.
+        return (stored.find(member + (parent[name] ? parent[name].json() : "{")) != stored.npos) ==
+               bool(parent[name]);
+    };
+    return has("spec", pod.whole()) && has("annotations", pod["metadata"]) && has("labels", pod["metadata"]);
 }
 
 } // namespace

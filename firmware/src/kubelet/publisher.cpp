@@ -19,7 +19,7 @@ int32_t Publisher::publish(std::string_view topic, Bytes payload) {
         return abi::K32_ERR_INVAL;
     }
     if (payload.size() > limits::pod_payload_bytes || events_.size() >= limits::pod_publish_queue ||
-        !memory::has_room(memory::Work::grows, payload.size()) || !bucket_.take(loop_.now_ms())) {
+        !memory::has_room(memory::Work::queues, payload.size()) || !bucket_.take(loop_.now_ms())) {
         return abi::K32_ERR_AGAIN;
     }
     events_.push_back({std::string(topic), std::string(as_text(payload))});

@@ -43,10 +43,6 @@ class Registry {
         }
         return found;
     }
-    size_t unfinished() const {
-        return size_t(std::count_if(pods_.begin(), pods_.end(),
-                                    [](const auto &entry) { return !entry.second->is_finished(); }));
-    }
     bool waits_for_memory() const {
         return std::any_of(pods_.begin(), pods_.end(),
                            [](const auto &entry) { return entry.second->waits_for_memory(); });

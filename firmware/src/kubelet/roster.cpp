@@ -28,9 +28,24 @@ Roster::Roster(Node &node, Registry &registry)
       watch_(node.loop, node.api, selector(node.facts.name), *this), tasks_(node.loop), watching_(node.loop) {
 }
 
+void Roster::expect_containers(size_t more) const {
+    if (memory::pod_pool_bytes() == 0) {
+        return;
+    }
+    for (const PodPtr &pod : registry_.all()) {
+        more += pod->is_finished() || pod->waits_for_memory() ? 0 : pod->containers().size();
+    }
+    memory::expect_containers(more);
+}
+
+PodPtr Roster::make_pod(const client::ObjectPtr &object) const {
+    expect_containers(1);
+    return memory::as_records([&] { return std::make_shared<PodWorker>(node_, object); });
+}
+
 void Roster::resume() {
     for (const client::ObjectPtr &object : PodWorker::resumable_in(node_.folder, node_.facts.name)) {
-        const auto pod = std::make_shared<PodWorker>(node_, object);
+        const PodPtr pod = make_pod(object);
         const bool may_run = pod->is_resumable() || pod->starts_from_spec();
         if (may_run && registry_.find(pod->space(), pod->name()) == nullptr) {
             if (node_.facts.ip.empty()) { // without a network, the pod sees the node's last address
@@ -67,6 +82,20 @@ async::Task<std::string> Roster::keep() {
         }
     }
     co_return lost;
+}
+
+uint64_t Roster::promised_bytes(Container::Precedence above) const {
+    uint64_t sum = 0;
+    for (const PodPtr &pod : registry_.all()) {
+        sum += pod->promised_bytes(above);
+    }
+    return sum;
+}
+
+bool Roster::is_translating() const {
+    return std::ranges::any_of(registry_.all(), [](const PodPtr &pod) {
+        return std::ranges::any_of(pod->containers(), &Container::is_translating);
+    });
 }
 
 // --- pods come and go
@@ -128,7 +157,7 @@ void Roster::sort_leftovers() {
         }
         const client::ObjectPtr held = PodWorker::held_in(folder + entry.name);
         if (held != nullptr && registry_.find(held->namespace_(), held->name()) == nullptr) {
-            const auto pod = std::make_shared<PodWorker>(node_, held);
+            const PodPtr pod = make_pod(held);
             pod->is_away = true;
             registry_.put(pod);
             continue;
@@ -147,13 +176,14 @@ void Roster::adopt(const client::ObjectPtr &object) {
     if (is_keeping_) {
         return;
     }
-    const auto pod = std::make_shared<PodWorker>(node_, object);
-    registry_.put(pod);
+    const PodPtr pod = make_pod(object);
+    memory::as_records([&] { registry_.put(pod); });
     tasks_.spawn(start(pod));
 }
 
-// Never two of one name at once.
+// Never two of one name at once, and none before all are listed: those that have run get their memory first.
 async::Task<void> Roster::start(PodPtr pod) {
+    co_await known.wait();
     while (const PodPtr earlier = leaving(*pod)) {
         co_await earlier->stopped().wait();
     }

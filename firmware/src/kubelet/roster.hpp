@@ -16,6 +16,12 @@ class Roster final : public client::Watcher {
 
     // Starts the pods that need no control plane, before `begin`.
     void resume();
+    // What is held of the pod budget for containers of a higher precedence that have yet to start.
+    uint64_t promised_bytes(Container::Precedence above) const;
+    // Whether such a container is loading its module.
+    bool is_translating() const;
+    // Tells the pod pool how many containers run or are starting, and `more`.
+    void expect_containers(size_t more) const;
     // Follows the cluster from now on.
     void begin();
     // Connections from before may be dead: asks anew.
@@ -37,6 +43,7 @@ class Roster final : public client::Watcher {
 
     void sort_leftovers();
     void tell_discarded(std::string_view pod) const;
+    PodPtr make_pod(const client::ObjectPtr &object) const;
     void adopt(const client::ObjectPtr &pod);
     void adopt_other(const PodWorker &pod);
     void leave(const PodPtr &pod);

@@ -3,6 +3,7 @@
 
 #include "words.hpp"
 
+#include "kube32/async/wait_for.hpp"
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
@@ -27,6 +28,7 @@ Run::Run(async::Loop &loop, Surroundings &node, ModulePtr module, Log &log, Sett
       host_(*this), begun_(loop), stir_(loop), rest_(loop) {
     frozen_time_us_ = 1000; // pods may take 0 for "not set"
     frozen_at_ = 0;
+    std::string().swap(settings_.uid); // only the publisher needs it
     if (settings_.restored) {
         publisher_->hold();
     }
@@ -40,6 +42,7 @@ Run::~Run() {
 Error Run::prepare() {
     Instance::Options options;
     options.memory_limit = settings_.memory_limit;
+    options.stack = settings_.stack;
     options.restore = settings_.restored;
     options.call_timeout_ms = settings_.budget_ms;
     slice_began_us_ = now_us();
@@ -222,7 +225,7 @@ void Run::refuse_waiting(Refused why) {
 bool Run::deliver(Event event) {
     const size_t most = is_frozen() || holders_ != 0 ? limits::pod_held_events : limits::pod_event_queue;
     if (ended_ || stopping_ || !takes_events() || events_.size() >= most ||
-        !memory::has_room(memory::Work::grows, event.payload.size())) {
+        !memory::has_room(memory::Work::queues, event.payload.size())) {
         return false;
     }
     events_.push_back(std::move(event));
@@ -268,8 +271,7 @@ async::Task<void> Run::pause() {
     if (settings_.tick_ms == 0 || is_frozen()) {
         co_await stir_.wait();
     } else if (next_tick_ms_ > now) {
-        const auto wait = [](async::Signal &stir) -> async::Task<void> { co_await stir.wait(); };
-        co_await async::within(loop_, next_tick_ms_ - now, wait(stir_));
+        co_await async::wait_for(loop_, stir_, next_tick_ms_ - now);
     }
 }
 
@@ -308,7 +310,7 @@ async::Task<Run::Progress> Run::finish(Progress progress) {
     }
 }
 
-async::Task<std::optional<Exit>> Run::serve_one() {
+async::Task<void> Run::serve_one(std::optional<Exit> &exit) {
     const Next next = pick();
     Progress progress = Progress::done;
     slice_began_us_ = now_us();
@@ -333,7 +335,7 @@ async::Task<std::optional<Exit>> Run::serve_one() {
         if (served_->is_abandoned()) { // nobody waits for it any more
             served_->finish(Refused::not_delivered);
             served_.reset();
-            co_return std::nullopt;
+            co_return;
         }
         events_turn_ = true;
         running_ = "k32_handle";
@@ -350,27 +352,18 @@ async::Task<std::optional<Exit>> Run::serve_one() {
     }
     running_ = {};
     if (progress == Progress::ended || progress == Progress::failed) {
-        co_return exit_of(progress);
+        exit = exit_of(progress);
     }
-    co_return std::nullopt;
 }
 
-async::Task<Exit> Run::live() {
-    const auto ended = [this](Exit exit) {
-        ended_ = true;
-        release_outputs();
-        running_ = {};
-        refuse_waiting(Refused::not_delivered);
-        rest_.set();
-        return exit;
-    };
-    const Exit stopped{std::string(text::reasons::completed.text)};
+// Up to the first request. An entry point runs to its end here. `exit` is set if the run has ended.
+async::Task<void> Run::begin(std::optional<Exit> &exit) {
     while (!is_allowed() && !stopping_) { // not for the next tick: the pod has none yet
         stir_.clear();
         co_await stir_.wait();
     }
     if (stopping_) {
-        co_return ended(stopped);
+        co_return;
     }
     running_ = settings_.restored ? "k32_restored" : "k32_init";
     leave_freeze();
@@ -384,16 +377,16 @@ async::Task<Exit> Run::live() {
         progress = pod_->begin();
         progress = co_await finish(progress);
     }
-    if (progress != Progress::done) {
-        co_return ended(exit_of(progress));
-    }
-    if (!entry_point().empty()) {
+    if (progress == Progress::done && !entry_point().empty()) {
         running_ = entry_point();
         begun_.set();
         slice_began_us_ = now_us();
         progress = pod_->run();
-        progress = co_await finish(progress);
-        co_return ended(exit_of(progress));
+        progress = co_await finish(progress); // never done
+    }
+    if (progress != Progress::done) {
+        exit = exit_of(progress);
+        co_return;
     }
     running_ = {};
     next_tick_ms_ = loop_.now_ms();
@@ -401,7 +394,26 @@ async::Task<Exit> Run::live() {
     if (settings_.restored) {
         hold(start);
     }
-    while (!stopping_ && !has_lost_memory_) {
+}
+
+Exit Run::end(std::optional<Exit> &exit) {
+    if (!exit) {
+        exit =
+            has_lost_memory_ ? exit_of(Progress::failed) : Exit{std::string(text::reasons::completed.text)};
+    }
+    ended_ = true;
+    release_outputs();
+    running_ = {};
+    refuse_waiting(Refused::not_delivered);
+    rest_.set();
+    return std::move(*exit);
+}
+
+// Its frame stays as long as the pod, so it has few locals.
+async::Task<Exit> Run::live() {
+    std::optional<Exit> exit;
+    co_await begin(exit);
+    while (!exit && !stopping_ && !has_lost_memory_) {
         if (holders_ != 0) {
             enter_freeze();
         }
@@ -409,13 +421,12 @@ async::Task<Exit> Run::live() {
             co_await pause();
             continue;
         }
-        std::optional<Exit> exit = co_await serve_one();
-        if (exit) {
-            co_return ended(std::move(*exit));
+        co_await serve_one(exit);
+        if (!exit) {
+            co_await loop_.turn_of_others();
         }
-        co_await loop_.turn_of_others();
     }
-    co_return ended(has_lost_memory_ ? exit_of(Progress::failed) : stopped);
+    co_return end(exit);
 }
 
 } // namespace kube32::kubelet

@@ -75,6 +75,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
         bool restored = false;
         bool is_guarded = false;    // the pod may be started elsewhere when its node is out of reach
         bool holds_outputs = false; // its pins keep driving after it has ended
+        wasm::Stack *stack = nullptr;
         hardware::Board *board = nullptr;
         std::shared_ptr<hardware::Claim> claim = {};
         std::shared_ptr<PodStorage> storage = {};
@@ -228,7 +229,9 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     async::Task<bool> wait_for(const wasm::Wish &wish, wasm::Outcome &outcome, std::string &body);
     async::Task<bool> wait_for_answer(const wasm::Wish &wish, wasm::Outcome &outcome, std::string &body);
     async::Task<bool> wait_for_device(wasm::Outcome &outcome);
-    async::Task<std::optional<Exit>> serve_one();
+    async::Task<void> begin(std::optional<Exit> &exit);
+    async::Task<void> serve_one(std::optional<Exit> &exit);
+    Exit end(std::optional<Exit> &exit);
     void refuse_waiting(Refused why);
     // `tells_where`: not to clients.
     Exit exit_of(Progress progress, bool tells_where = true) const;

@@ -28,10 +28,11 @@ void Services::resume() {
 }
 
 Error Services::take_routes(std::string table) {
-    const bool is_other = table != table_.text();
+    const auto content = [this] { return std::hash<std::string>()(table_.text()); };
+    const size_t before = content();
     Error error = table_.replace(std::move(table));
     if (!error) {
-        is_saved_ = is_saved_ && !is_other;
+        is_saved_ = is_saved_ && content() == before;
         forwarder_.forget();
         listeners_.follow();
     }

@@ -150,15 +150,17 @@ async::Task<std::unique_ptr<Mounted>> Mounted::make(client::ObjectPtr pod, JsonV
             }
         }
     }
+    co_return made;
+}
+
+void Mounted::add_last_words(JsonView container) {
     const std::string path = container["terminationMessagePath"].text();
     if (!path.empty()) { // a volume at the same path goes before it
         auto file = std::make_unique<wasm::MemoryVolume>(limits::pod_last_words_bytes);
-        made->last_words_ = file.get();
-        made->keep(std::move(file));
-        wasm::Volume *part = made->keep(std::make_unique<Part>(*made->last_words_, std::string(words_file)));
-        made->mounts_.push_back({path, part});
+        last_words_ = file.get();
+        keep(std::move(file));
+        mounts_.push_back({path, keep(std::make_unique<Part>(*last_words_, std::string(words_file)))});
     }
-    co_return made;
 }
 
 async::Task<void> Mounted::mount(client::ObjectPtr pod, JsonView mount, JsonView volume,

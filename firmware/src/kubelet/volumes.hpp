@@ -27,6 +27,9 @@ class Mounted {
                                                       NodeFacts node, const Variables &environment,
                                                       Obstacle &obstacle);
 
+    // Adds the file terminationMessagePath.
+    void add_last_words(JsonView container);
+
     wasm::FileTable table() const { return wasm::FileTable(mounts_); }
     // Whether something of it may change while the container runs.
     bool can_change() const { return !projected_.empty(); }

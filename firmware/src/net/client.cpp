@@ -73,7 +73,7 @@ void Client::renew() {
 // A second idle TLS session only saves a handshake, and its memory may decide whether a pod starts.
 void Client::close_spare_if_short() {
     if (place_.spare_needs_bytes != 0 && idle_.size() > 1 &&
-        !memory::has_room_for_records(place_.spare_needs_bytes)) {
+        !memory::has_free(memory::Work::queues, place_.spare_needs_bytes)) {
         idle_.erase(idle_.begin(), idle_.end() - 1);
     }
 }
@@ -122,7 +122,10 @@ std::unique_ptr<Response::Connection> Client::take_idle() {
 async::Task<Result<std::unique_ptr<Response::Connection>>> Client::reuse_or_connect() {
     const async::Turn::Taken turn = co_await connecting_.take();
     const auto wait = [](async::Signal &signal) -> async::Task<void> { co_await signal.wait(); };
-    const uint64_t until_ms = loop_.now_ms() + place_.reuse_wait_ms;
+    constexpr uint32_t short_heap_factor = 4; // a further connection would take what others need
+    const bool is_short = !memory::has_free(memory::Work::grows, limits::tls_handshake_bytes);
+    const uint64_t until_ms =
+        loop_.now_ms() + uint64_t(place_.reuse_wait_ms) * (is_short ? short_heap_factor : 1);
     for (uint64_t now_ms; idle_.empty() && (now_ms = loop_.now_ms()) < until_ms;) {
         has_idle_.clear();
         co_await async::within(loop_, until_ms - now_ms, wait(has_idle_));

@@ -222,7 +222,7 @@ bool Server::admits() {
     // Where memory is short one client at a time learns that.
     const size_t open = tasks_.size();
     const bool lacks_session_memory = has_small_sessions() && open > limits::tls_idle_connections &&
-                                      !memory::has_room_for_records(open * session_bytes);
+                                      !memory::has_free(memory::Work::queues, open * session_bytes);
     const bool is_full =
         lacks_session_memory || open > (memory::has_room(memory::Work::keeps, 0) ? connections_ : 1);
     if (is_full) {

@@ -6,6 +6,7 @@
 #include "tls_records.hpp"
 
 #include "kube32/async/signal.hpp"
+#include "kube32/base/memory.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/names.hpp"
@@ -38,9 +39,9 @@ constexpr uint64_t greets_ms = 50;
 // A greeting has more bytes, and all of them come at once. One that does not is given up after a while.
 constexpr size_t least_greeting = 64;
 constexpr uint64_t greeting_late_ms = 2000;
+constexpr uint32_t heap_wait_ms = 1000;
+constexpr uint32_t heap_poll_ms = 20;
 constexpr size_t gcm_expansion_bytes = 24; // of a record: nonce and tag
-// The peak of one handshake, with its record buffers.
-constexpr size_t handshake_heap_bytes = 16 * 1024;
 
 static_assert(RecordReader::oversized == MBEDTLS_ERR_SSL_INVALID_RECORD);
 static_assert(limits::tls_record_bytes == 2048, "see MBEDTLS_SSL_MAX_FRAG_LEN_2048");
@@ -248,7 +249,12 @@ class Tls::Session final : public Stream {
                 co_return Error(ErrorKind::io, "TLS: another handshake is in progress");
             }
         }
-        lend_for_handshake();
+        // One that runs out of memory is wasted, and starves the others meanwhile.
+        for (uint32_t waited_ms = 0;
+             waited_ms < heap_wait_ms && !memory::has_free(memory::Work::keeps, limits::tls_handshake_bytes);
+             waited_ms += heap_poll_ms) {
+            co_await loop_.sleep(heap_poll_ms);
+        }
         int code = context_->set_up();
         if (code == 0 && !server_name.empty()) {
             code = mbedtls_ssl_set_hostname(&ssl_, server_name.c_str());
@@ -345,14 +351,7 @@ class Tls::Session final : public Stream {
                                                   : loop_.readable(socket_.number());
     }
     async::Task<void> peer(int code) { co_await turn(code); }
-    // A full board must still be able to reconnect, and mbedTLS's malloc does not fall back on the reserve.
-    static void lend_for_handshake() {
-        if (has_small_records() && !memory::has_room_for_small_blocks(handshake_heap_bytes)) {
-            memory::lend();
-        }
-    }
     async::Task<void> handshake_step() {
-        lend_for_handshake();
         return off_loop(loop_, [context = context_] { context->step_result = context->handshake(); });
     }
     // Where certificates are optional, the handshake succeeds even with one that failed verification.
@@ -377,7 +376,7 @@ Tls::~Tls() = default;
 
 Result<std::unique_ptr<Tls>> Tls::make(const std::string &ca, const Identity *identity, bool server) {
     const heap::RareFailures arithmetic;
-    let_records_borrow();
+    set_tls_allocator();
     std::unique_ptr<Tls> made(new Tls);
     State &state = *made->state_;
     state.is_server = server;

@@ -6,8 +6,7 @@
 // simulated heap excludes; this class allocates ESP-IDF's blocks in their place.
 #pragma once
 
-#include "kube32/base/memory.hpp"
-#include "kube32/generated/limits.hpp"
+#include "kube32/base/pod_pool.hpp"
 
 #include <mbedtls/platform.h>
 #include <mbedtls/ssl.h>
@@ -34,14 +33,19 @@ inline bool overflows_receive_buffer([[maybe_unused]] const mbedtls_ssl_context 
     return false;
 }
 
+// A record that finds no gap in a fragmented heap would cost a response that was already computed. Smaller
+// blocks may belong to a session, which would stay in the pool for long.
+inline void *take_tls_block(size_t bytes) {
+    return bytes >= 1024 ? memory::take_anywhere(bytes) : std::malloc(bytes);
+}
+
 // Has ESP-IDF allocate its record buffers as `RecordBuffer` does.
-inline void let_records_borrow() {
+inline void set_tls_allocator() {
 #ifdef CONFIG_MBEDTLS_DYNAMIC_BUFFER
     if (limits::tls_full_records == 0) {
         const auto take_zeroed = [](size_t count, size_t each) -> void * {
             size_t bytes = 0;
-            void *block =
-                __builtin_mul_overflow(count, each, &bytes) ? nullptr : memory::take_or_borrow(bytes);
+            void *block = __builtin_mul_overflow(count, each, &bytes) ? nullptr : take_tls_block(bytes);
             return block != nullptr ? std::memset(block, 0, bytes) : nullptr;
         };
         mbedtls_platform_set_calloc_free(take_zeroed, memory::give_back);
@@ -58,13 +62,7 @@ class RecordBuffer {
     // Call it before mbedTLS allocates. False if the heap is exhausted.
     bool acquire(size_t content_bytes) {
         const size_t bytes = content_bytes + overhead_bytes;
-        if (bytes == bytes_) {
-            return true;
-        }
-        if (limits::tls_full_records == 0) {
-            memory::lend_unless_free(bytes); // mbedTLS does not fall back on the reserve
-        }
-        return resize(bytes);
+        return bytes == bytes_ || resize(bytes);
     }
     void release() { resize(idle_bytes); }
 
@@ -77,7 +75,7 @@ class RecordBuffer {
 #ifndef CONFIG_MBEDTLS_DYNAMIC_BUFFER
         if (bytes != bytes_) {
             memory::give_back(block_);
-            block_ = memory::take_or_borrow(bytes);
+            block_ = take_tls_block(bytes);
         }
         bytes = block_ != nullptr ? bytes : 0;
 #endif

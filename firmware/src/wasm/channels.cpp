@@ -42,7 +42,7 @@ void ChannelHub::leave(Queue &queue) {
 bool ChannelHub::put(Queue &queue, Bytes message) {
     if (queue.messages.size() >= abi::channel_messages || message.size() > abi::message_bytes ||
         waiting_bytes_ + message.size() > most_bytes_ ||
-        !memory::has_room(memory::Work::grows, message.size())) {
+        !memory::has_room(memory::Work::queues, message.size())) {
         return false;
     }
     waiting_bytes_ += message.size();

@@ -3,7 +3,7 @@
 
 #include "ops.hpp"
 
-#include "kube32/base/memory.hpp"
+#include "kube32/base/pod_pool.hpp"
 #include "kube32/generated/messages.hpp"
 
 #include <algorithm>
@@ -13,9 +13,6 @@
 namespace kube32::wasm {
 
 namespace {
-
-// Loads may read, but not use, some bytes behind the memory's end.
-constexpr size_t room_behind = 8;
 
 Error no_memory() {
     return Error(ErrorKind::memory, "no memory left for the pod");
@@ -76,6 +73,15 @@ Error plan_memory(const Module &module, std::optional<uint64_t> memory_limit, Me
         return Error::of(ErrorKind::refused, refusals::memory_limit, module.memory.minimum, limit, pages);
     }
     plan.limit_bytes = plan.sub_page ? limit : pages * page_bytes;
+    const uint64_t declared_bytes = uint64_t(module.memory.maximum.value_or(65536)) * page_bytes;
+    plan.most_bytes = !module.has_memory ? 0
+                      : plan.sub_page    ? limit
+                                         : std::min(plan.limit_bytes, declared_bytes);
+    // A pool reserves only an explicit limit: the default maximum may be more than the whole pool.
+    const bool grows_on_demand = memory::pod_pool_bytes() != 0 && !memory_limit;
+    plan.reserved_bytes = grows_on_demand
+                              ? std::min(plan.most_bytes, uint64_t(module.memory.minimum) * page_bytes)
+                              : plan.most_bytes;
     for (uint32_t i = 0; i < module.data_segments.size(); i++) {
         const Segment &segment = module.data_segments[i];
         const uint64_t end = uint64_t(segment.offset) + segment.size;
@@ -98,6 +104,7 @@ Error Instance::start(const Module &module, Host &host, const Options &options) 
         error = initialise();
     }
     if (!error && module.start && !options.restore) {
+        claim_stack();
         error = ended(run(*module.start), {});
     }
     return error;
@@ -113,36 +120,30 @@ Error Instance::make(const Module &module, Host &host, const Options &options) {
         return error;
     }
     execution_.reset(new (std::nothrow) Execution());
-    const uint32_t stack_bytes =
-        options.stack_bytes != 0 ? options.stack_bytes : uint32_t(limits::pod_stack_bytes);
-    stack_ = {static_cast<uint32_t *>(memory::take_for_pod(stack_bytes)), stack_bytes / sizeof(uint32_t)};
-    if (!execution_ || stack_.data() == nullptr || !globals_.resize(module.globals.size()) ||
+    if (options.stack == nullptr) {
+        own_stack_.reset(new (std::nothrow) Stack(
+            options.stack_bytes != 0 ? options.stack_bytes : size_t(limits::pod_stack_bytes)));
+    }
+    shared_stack_ = options.stack != nullptr ? options.stack : own_stack_.get();
+    if (shared_stack_ != nullptr) {
+        stack_ = {shared_stack_->slots_.data(), shared_stack_->slots_.size()};
+    }
+    tables_.reset(new (std::nothrow) Array<uint32_t>[module.tables.size()]);
+    if (!execution_ || stack_.empty() || !tables_ || !globals_.resize(module.globals.size()) ||
         !dropped_data_.resize(module.data_segments.size()) ||
         !dropped_elements_.resize(module.element_segments.size())) {
         return no_memory();
     }
-    const uint64_t most_pages = module.memory.maximum.value_or(65536);
     pages_ = module.has_memory ? (plan_.sub_page ? 1 : module.memory.minimum) : 0;
-    most_bytes_ = !module.has_memory ? 0
-                  : plan_.sub_page   ? plan_.limit_bytes
-                                     : std::min(plan_.limit_bytes, most_pages * page_bytes);
-    // A pool reserves only an explicit limit: the default maximum may be more than the whole pool.
-    const bool grows_on_demand = memory::pod_pool_bytes() != 0 && !options.memory_limit;
-    reserved_bytes_ = grows_on_demand ? std::min(most_bytes_, uint64_t(pages_) * page_bytes) : most_bytes_;
-    if (most_bytes_ != 0) {
-        memory_ = static_cast<uint8_t *>(reserved_bytes_ <= SIZE_MAX - room_behind
-                                             ? memory::take_for_pod(size_t(reserved_bytes_) + room_behind)
-                                             : nullptr);
-        if (memory_ == nullptr) {
-            return no_memory();
-        }
+    if (!memory_.reserve(plan_.reserved_bytes)) {
+        return no_memory();
     }
     for (uint32_t i = 0; i < module.globals.size(); i++) {
         globals_[i] = module.globals[i].initial;
     }
     Execution &x = *execution_;
     x.stack = stack_.data();
-    x.memory = memory_;
+    x.memory = memory_.data();
     const uint64_t bytes = plan_.sub_page ? plan_.limit_bytes : uint64_t(pages_) * page_bytes;
     x.memory_bytes = module.has_memory ? uint32_t(std::min<uint64_t>(bytes, 0xFFFFFFFFu)) : 0;
     x.fuel = fuel_per_look;
@@ -203,6 +204,7 @@ Trap Instance::run(uint32_t function) {
     x.pc = entry_;
     x.trap = Trap::none;
     x.is_at_fault = false;
+    x.memory = memory_.data();
     x.frame = stack_.data();
     x.records = first_record();
     return wasm::run(x);
@@ -216,7 +218,7 @@ CallRecord *Instance::first_record() const {
 
 std::vector<Frame> Instance::frames(Trap trap, size_t most) const {
     std::vector<Frame> found;
-    if (execution_ == nullptr || stack_.empty()) {
+    if (execution_ == nullptr || !holds_stack()) {
         return found;
     }
     const Array<const Unit *> &starts = module_->functions;
@@ -249,9 +251,10 @@ Error Instance::call(const Export &entry, std::span<const Value> arguments, std:
         return Error(ErrorKind::argument, "another call is paused");
     }
     if (arguments.size() != params.size() || results.size() < gives.size() ||
-        std::max(type.param_slots, type.result_slots) + 16 > stack_.size()) {
+        std::max(type.param_slots, type.result_slots) + 16U > stack_.size()) {
         return Error(ErrorKind::argument, "call does not match type " + type_text(params, gives));
     }
+    claim_stack();
     uint32_t slot = 0;
     for (size_t i = 0; i < params.size(); i++) {
         if (arguments[i].type != params[i]) {
@@ -270,6 +273,12 @@ Error Instance::resume(uint64_t bits, std::span<Value> results, Trap &trap) {
     if (!paused_ || results.size() < module_->type_of(called_).results) {
         return Error(ErrorKind::argument, "no matching call is paused");
     }
+    set_pinned(false);
+    if (!claim_stack()) {
+        trap = Trap::stack;
+        return ended(trap, results);
+    }
+    execution_->memory = memory_.data();
     execution_->result = bits;
     execution_->trap = Trap::none;
     execution_->is_at_fault = false;
@@ -284,13 +293,15 @@ Error Instance::stop(Trap why) {
 // Why a call came back: its results, an Error, or that it is paused.
 Error Instance::ended(Trap trap, std::span<Value> results) {
     paused_ = trap == Trap::paused;
+    set_pinned(paused_ && host_->pins_memory());
     if (paused_) {
         return {};
     }
+    memory::give_back(std::exchange(saved_stack_, nullptr));
     host_->call_ended();
     if (std::exchange(grow_refused_, false) && explains_oom_ &&
         (trap == Trap::unreachable || trap == Trap::memory_bounds)) {
-        return out_of_memory_trap(trap, reserved_bytes_);
+        return out_of_memory_trap(trap, memory_.size());
     }
     if (trap != Trap::none) {
         const std::string_view function =
@@ -319,14 +330,20 @@ Error Instance::ended(Trap trap, std::span<Value> results) {
     return {};
 }
 
+void Instance::set_pinned(bool is_pinned) {
+    if (std::exchange(is_pinned_, is_pinned) != is_pinned) {
+        is_pinned ? memory_.pin() : memory_.unpin();
+    }
+}
+
 PodMemory Instance::memory() {
-    return {memory_, execution_->memory_bytes, plan_.limit_bytes};
+    return {memory_.data(), execution_->memory_bytes, plan_.limit_bytes};
 }
 
 void Instance::give_memory() {
-    memory::give_back(std::exchange(memory_, nullptr));
-    memory::give_back(std::exchange(stack_, {}).data());
-    reserved_bytes_ = most_bytes_ = 0;
+    memory_.release();
+    leave_stack();
+    plan_.most_bytes = 0;
     if (execution_ != nullptr) {
         execution_->memory = nullptr;
         execution_->memory_bytes = 0;
@@ -366,22 +383,19 @@ bool Instance::resize_memory(uint32_t pages, uint32_t keep) {
     if (!plan_.sub_page) {
         bytes = uint64_t(pages) * page_bytes;
         // 4 GiB less one byte: sizes are numbers of 32 bits.
-        if (bytes > most_bytes_ || bytes > 0xFFFFFFFFu) {
+        if (bytes > plan_.most_bytes || bytes > 0xFFFFFFFFu) {
             return false;
         }
-        if (bytes > reserved_bytes_) {
-            void *grown = memory::grow_for_pod(memory_, size_t(bytes) + room_behind);
-            if (grown == nullptr) {
-                return false;
-            }
-            x.memory = memory_ = static_cast<uint8_t *>(grown);
-            reserved_bytes_ = bytes;
+        const bool fits = bytes <= memory_.size() || memory_.reserve(bytes);
+        x.memory = memory_.data(); // also a failure may have moved it
+        if (!fits) {
+            return false;
         }
         pages_ = pages;
         x.memory_bytes = uint32_t(bytes);
     }
     if (keep < bytes) {
-        std::memset(memory_ + keep, 0, size_t(bytes - keep));
+        std::memset(memory_.data() + keep, 0, size_t(bytes - keep));
     }
     return true;
 }

@@ -44,7 +44,7 @@ class Loader {
     // --- parts
     uint8_t value_type();
     bool checked_type(uint8_t code);
-    bool type_codes(uint32_t &count, uint32_t &slots);
+    bool type_codes(uint16_t &count, uint16_t &slots);
     bool read_limits(uint64_t most, Limits &into);
     bool constant(uint8_t expected, uint64_t &value);
     bool function_index(uint64_t index);

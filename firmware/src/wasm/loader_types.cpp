@@ -59,14 +59,14 @@ uint8_t Loader::value_type() {
     return checked_type(code) ? code : uint8_t(none);
 }
 
-bool Loader::type_codes(uint32_t &found, uint32_t &slots) {
-    found = count(limits::module_params, "too many parameters or results");
+bool Loader::type_codes(uint16_t &found, uint16_t &slots) {
+    found = uint16_t(count(limits::module_params, "too many parameters or results"));
     for (uint32_t i = 0; i < found; i++) {
         const uint8_t code = value_type();
         if (error_ || !keep(module_.type_codes, code)) {
             return false;
         }
-        slots += slots_of(code);
+        slots = uint16_t(slots + slots_of(code));
     }
     return !error_;
 }

@@ -1,7 +1,7 @@
 // Capture and restore.
 #include "kube32/wasm/state.hpp"
 
-#include "kube32/base/memory.hpp"
+#include "kube32/base/pod_pool.hpp"
 #include "kube32/generated/messages.hpp"
 
 #include <algorithm>

@@ -104,7 +104,7 @@ uint64_t Work::init_memory(Instance &instance, uint32_t index, const uint32_t *o
     if (from > there || size > there - from || !instance.memory().holds(to, size)) {
         trap = Trap::memory_bounds;
     } else if (size != 0) {
-        std::memcpy(instance.memory_ + to, instance.module_->content(segment).data() + from, size);
+        std::memcpy(instance.memory_.data() + to, instance.module_->content(segment).data() + from, size);
     }
     return 0;
 }

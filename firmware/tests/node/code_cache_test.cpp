@@ -320,3 +320,21 @@ TEST_CASE("code cache: a preloaded module is not translated again for its pod") 
     CHECK(node.runs_from_flash(program));
     CHECK(node.space.all_erases() == erases);
 }
+
+TEST_CASE("code cache: a lack of memory does not pause the writes of other modules") {
+    FlashNode node;
+    const Program program(9'000, 1, 1);
+    REQUIRE(!node.files->write("/modules/" + program.digest + ".wasm", as_bytes(program.wasm)));
+    const uint64_t before = heap::use().allocated;
+    REQUIRE(node.runs_from_flash(program));
+    const uint64_t allocations = heap::use().allocated - before;
+    // The first ones make the test's pod. Some of the others fail in the second translation.
+    for (uint64_t number = 20; number < allocations; number++) {
+        node.files->remove_folder("/code");
+        heap::fail_at(number);
+        node.load(program);
+        heap::fail_at(0);
+    }
+    node.files->remove_folder("/code");
+    CHECK(node.runs_from_flash(program));
+}

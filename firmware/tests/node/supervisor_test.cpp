@@ -2,8 +2,6 @@
 #include "node/commands.hpp"
 #include "node/supervisor.hpp"
 
-#include "kube32/base/memory.hpp"
-
 #include "../testing.hpp"
 #include "desk.hpp"
 
@@ -279,19 +277,6 @@ TEST_CASE("the DHCP hostname is the node's name as one label") {
     FakeBoard board(node::Reset::power_on, {}, "sensor.in.the.living-room.north.wall");
     board.run(1);
     CHECK(board.hostname == "sensor-in-the-living-room-north");
-}
-
-TEST_CASE("a driver without memory gets a part of the reserve for a while") {
-    FakeBoard board;
-    memory::hold_back(8192);
-    board.supervisor.note_driver_memory(true);
-    memory::recover();
-    CHECK(!memory::has_room(memory::Work::grows, 16));
-    CHECK(memory::has_room(memory::Work::keeps, 16));
-    board.run(5);
-    board.supervisor.note_driver_memory(false);
-    CHECK(memory::has_room(memory::Work::grows, 16));
-    memory::hold_back(0);
 }
 
 TEST_CASE("Improv reports success and stores the credentials only after connecting") {

@@ -282,11 +282,11 @@ TEST_CASE("an update is refused for as long as the heap is too full for it") {
     for (size_t free = quarter; free < 2 * quarter && !machine.is_chosen; free += 1024) {
         last_refusal = answer;
         heap::limit(idle + free);
-        memory::hold_back(4 * quarter);
+        memory::set_reserve(4 * quarter);
         world.loop.run(send());
     }
     heap::limit(heap::unlimited);
-    memory::hold_back(0);
+    memory::set_reserve(0);
     CHECK(last_refusal.find("has too little free memory for an update") != std::string::npos);
     CHECK(answer == R"({"slot":"b"})");
 }

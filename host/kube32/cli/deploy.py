@@ -16,9 +16,9 @@ from kube32.cli.errors import CliError
 from kube32.cli.modules import check_name, needs_of, push, read_module
 from kube32.cli.output import print_json
 from kube32.client.api import ApiError
-from kube32.contract import K32S, NAMES, Resource, resource_of
+from kube32.contract import K32S, NAMES, Resource, limits_for, resource_of
 from kube32.formats import yaml_io
-from kube32.formats.footprint import memory_limit
+from kube32.formats.footprint import memory_limit, pool_overhead
 from kube32.formats.needs import amounts
 from kube32.formats.objects import Obj, node_of, status_of
 from kube32.formats.template_hash import template_hash
@@ -296,7 +296,9 @@ async def _is_node_small(cluster: Cluster, plan: Plan, obj: Obj) -> bool:
         return False
     limit = _limit(plan, obj)
     needed = plan.info.memory_minimum * K32S.page_bytes if limit is None else limit
-    return 2 * needed > amounts(status_of(node).get("allocatable")).get("memory", 2 * needed)
+    # A board's allocatable memory allows for the overhead of one container only.
+    both = 2 * needed + pool_overhead(limits_for("board"))
+    return both > amounts(status_of(node).get("allocatable")).get("memory", both)
 
 
 async def _remember(cluster: Cluster, plan: Plan) -> None:

@@ -68,11 +68,8 @@ async def _with_faults(tested: Side, folder: Path, options: list[str]) -> AsyncI
 
 def _node_options(node: Node) -> list[str]:
     limits, offered = node.limits, status_of(node.obj)["allocatable"]
-    # A node with a fixed pool reports its size less one stack.
-    memory = int(parse_quantity(offered["memory"])) + (
-        0 if limits.node_memory_virtual else limits.pod_stack_bytes
-    )
-    if not limits.node_memory_virtual:  # the Node's figure is rounded down
+    memory = int(parse_quantity(offered["memory"]))
+    if not limits.node_memory_virtual:  # the Node's figure lacks one pod's overhead, and is rounded down
         memory = max(memory, node.capacity["freeBytes"] + sum(node.capacity["pods"].values()))
     options = ["--profile", limits.profile, "--memory", str(memory)]
     options += ["--cpu", offered["cpu"], "--pods", offered["pods"]]

@@ -18,6 +18,7 @@ from kube32.formats.cluster_limits import PROFILE, control_plane_limits
 from kube32.formats.footprint import ceilings
 from kube32.formats.hardware.layout import Layout
 from kube32.formats.objects import Obj, annotation, is_true, labels_of, name_of, spec_of, status_of, uid_of
+from kube32.formats.quantity import parse as parse_quantity
 
 _SMALL_PSRAM_BYTES = 2 << 20
 _layouts = cache(boards.layouts)
@@ -127,7 +128,10 @@ class Side:
             raise CannotRun(f"the {self.label} cluster has no Ready control plane node")
         own = self.nodes[0]
         if own.is_firmware and own.limits.profile == PROFILE:
-            is_large = int(status_of(own.obj)["allocatable"]["pods"]) >= own.limits.cluster_large_own_pods
+            is_large = (
+                parse_quantity(status_of(own.obj)["allocatable"]["memory"])
+                > own.limits.cluster_own_memory_bytes
+            )
             self.psram_bytes = own.limits.cluster_large_psram_bytes if is_large else _SMALL_PSRAM_BYTES
 
     async def _node(self, obj: Obj) -> Node:

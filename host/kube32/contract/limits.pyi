@@ -93,6 +93,8 @@ class Constants(Mapping[str, int]):
     """20000: time without a renewal until the control plane declares a node lost; longer than the time to fence"""
     tls_record_bytes: Final[int]
     """2048: content of a TLS record to or from a board without PSRAM"""
+    tls_handshake_bytes: Final[int]
+    """16384: heap that one handshake takes at its peak on such a board"""
     tls_idle_connections: Final[int]
     """2: idle connections that are kept to such a board, and by it"""
     tls_untrusted_burst: Final[int]
@@ -107,6 +109,10 @@ class Constants(Mapping[str, int]):
     """20000: a worker that is stopped waits so long at most for its pods to leave"""
     save_room_ms: Final[int]
     """60000: a node that stops waits so long for somebody to make room on a full disk: without it its pods lose their state"""
+    board_node_heap_bytes: Final[int]
+    """126976: heap that a board without PSRAM keeps beside its pod budget: the node, the interpreter's stack, logs and the reserve"""
+    board_min_pod_bytes: Final[int]
+    """81920: smallest pod budget of such a board"""
     api_json_depth: Final[int]
     """32: nesting levels of a request body"""
     api_json_values: Final[int]
@@ -116,7 +122,9 @@ class Constants(Mapping[str, int]):
     cluster_pods: Final[int]
     """32: pods"""
     cluster_own_pods: Final[int]
-    """3: pods on the control plane's own node"""
+    """10: pods on the control plane's own node"""
+    cluster_own_memory_bytes: Final[int]
+    """285696: pod budget of that node: four pods of 64 KiB"""
     cluster_objects: Final[int]
     """500: stored objects, without Events and Leases"""
     cluster_events: Final[int]
@@ -148,7 +156,7 @@ class Constants(Mapping[str, int]):
     cluster_large_pods: Final[int]
     """64: pods"""
     cluster_large_own_pods: Final[int]
-    """8: pods on the control plane's own node"""
+    """16: pods on the control plane's own node"""
     cluster_large_objects: Final[int]
     """900: stored objects, without Events and Leases"""
     cluster_large_events: Final[int]
@@ -193,7 +201,7 @@ class Limits(Constants):
     watch_ring_bytes: Final[int]
     """laptop 16777216, others 32768: memory for retained watch events; a larger single event is not retained"""
     memory_reserve_bytes: Final[int]
-    """laptop 1048576, sim 65536, board-psram 65536, board 24576: heap held back so that what is under way comes to its end; new objects are refused while it is not whole"""
+    """laptop 1048576, sim 65536, board-psram 65536, board 24576: heap that stays free for requests in progress; new objects and files are refused when less would be left"""
     node_watch_streams: Final[int]
     """laptop 1000, sim 16, board-psram 8, board 4: concurrent watch streams of nodes: users cannot take their places"""
     watch_streams: Final[int]
@@ -353,7 +361,11 @@ class Limits(Constants):
     topic_delivery_ms: Final[int]
     """3000: one event to one node; later it is lost"""
     node_pods: Final[int]
-    """sim 110, board-psram 8, board 4: pods per node"""
+    """sim 110, board-psram 16, board 8: pods per node"""
+    node_followed_logs: Final[int]
+    """laptop 10000, sim 512, board-psram 12, board 2: logs that are followed at one time on one node (503 if exceeded), so that commands and OTA updates find a connection"""
+    node_log_bytes: Final[int]
+    """sim 67108864, board-psram 131072, board 8192: all container logs of a node with the firmware; the longest loses its oldest lines first"""
     storage_file_bytes: Final[int]
     """laptop 268435456, others 8388608: size of a file uploaded to node storage (413 if exceeded)"""
     node_images: Final[int]
@@ -363,15 +375,17 @@ class Limits(Constants):
     node_cached_modules: Final[int]
     """sim 256, board-psram 8, board 4: modules that a node keeps for pods it may run again; the least used go first"""
     node_memory_bytes: Final[int]
-    """sim 1073741824, board-psram 8192000, board 81920: memory for pods, unless --memory sets it; on a board it includes their stacks, and with PSRAM it is at most the PSRAM that the firmware leaves"""
+    """sim 1073741824, board-psram 8192000, board 137216: memory for pods, unless --memory sets it; on a board it is the pod budget, and at most what the firmware leaves"""
     node_psram_own_bytes: Final[int]
     """196608: PSRAM that a board keeps for TLS, buffers, modules and files"""
     node_memory_virtual: Final[int]
-    """sim 1, board-psram 0, board 0: 0: pods share one fixed pool, from which each takes its stack and reserves its limits.memory"""
+    """sim 1, board-psram 0, board 0: 0: pods share one budget, from which each takes its overhead and reserves its limits.memory"""
     pod_pool_overhead_bytes: Final[int]
-    """24: block headers and padding of one container in that pool"""
+    """5888: what that budget charges each container beside its linear memory, for its Pod object, records and tasks"""
+    pod_pool_slack_bytes: Final[int]
+    """8192: by which the pool exceeds the budget, for a buffer that finds no gap in a fragmented heap"""
     node_own_bytes: Final[int]
-    """90112: what a node takes of a board's heap beside the memory and stacks of its pods"""
+    """90112: what a node takes of a limited heap beside its pod budget and the interpreter's stack"""
     node_cpu_millis: Final[int]
     """sim 2000, board-psram 2000, board 2000: CPU capacity"""
     node_lease_renew_ms: Final[int]
@@ -393,7 +407,7 @@ class Limits(Constants):
     pod_tables: Final[int]
     """16: tables of one module"""
     pod_stack_bytes: Final[int]
-    """sim 524288, board-psram 32768, board 8192: WebAssembly stack size"""
+    """sim 524288, board-psram 32768, board 8192: WebAssembly stack size; the pods of a board share one"""
     pod_call_timeout_ms: Final[int]
     """60000: default time limit per call (kube32.io/execution-budget)"""
     pod_frozen_ready_ms: Final[int]
@@ -568,6 +582,7 @@ class Limits(Constants):
         pod_retry_after_s: int = ...,
         node_lost_ms: int = ...,
         tls_record_bytes: int = ...,
+        tls_handshake_bytes: int = ...,
         tls_idle_connections: int = ...,
         tls_untrusted_burst: int = ...,
         tls_untrusted_interval_ms: int = ...,
@@ -575,11 +590,14 @@ class Limits(Constants):
         node_offline_start_ms: int = ...,
         node_leave_ms: int = ...,
         save_room_ms: int = ...,
+        board_node_heap_bytes: int = ...,
+        board_min_pod_bytes: int = ...,
         api_json_depth: int = ...,
         api_json_values: int = ...,
         cluster_nodes: int = ...,
         cluster_pods: int = ...,
         cluster_own_pods: int = ...,
+        cluster_own_memory_bytes: int = ...,
         cluster_objects: int = ...,
         cluster_events: int = ...,
         cluster_volatile_bytes: int = ...,
@@ -694,6 +712,8 @@ class Limits(Constants):
         routes_push_ms: int = ...,
         topic_delivery_ms: int = ...,
         node_pods: int = ...,
+        node_followed_logs: int = ...,
+        node_log_bytes: int = ...,
         storage_file_bytes: int = ...,
         node_images: int = ...,
         node_image_names: int = ...,
@@ -702,6 +722,7 @@ class Limits(Constants):
         node_psram_own_bytes: int = ...,
         node_memory_virtual: int = ...,
         pod_pool_overhead_bytes: int = ...,
+        pod_pool_slack_bytes: int = ...,
         node_own_bytes: int = ...,
         node_cpu_millis: int = ...,
         node_lease_renew_ms: int = ...,

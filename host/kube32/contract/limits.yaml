@@ -52,6 +52,7 @@ constants:
   pod_retry_after_s:          {value: 1, note: "Retry-After of a frozen pod's 503"}
   node_lost_ms:               {value: 20000, note: "time without a renewal until the control plane declares a node lost; longer than the time to fence"}
   tls_record_bytes:           {value: 2048, note: "content of a TLS record to or from a board without PSRAM"}
+  tls_handshake_bytes:        {value: 16384, note: "heap that one handshake takes at its peak on such a board"}
   tls_idle_connections:       {value: 2, note: "idle connections that are kept to such a board, and by it"}
   tls_untrusted_burst:        {value: 3, note: "connections that such a board accepts at once from other addresses than its control plane's"}
   tls_untrusted_interval_ms:  {value: 3000, note: "and then one in this time"}
@@ -59,12 +60,15 @@ constants:
   node_offline_start_ms:      {value: 10000, note: "a worker that has not joined this long after its start runs the pods that need no control plane"}
   node_leave_ms:              {value: 20000, note: "a worker that is stopped waits so long at most for its pods to leave"}
   save_room_ms:               {value: 60000, note: "a node that stops waits so long for somebody to make room on a full disk: without it its pods lose their state"}
+  board_node_heap_bytes:      {value: 126976, note: "heap that a board without PSRAM keeps beside its pod budget: the node, the interpreter's stack, logs and the reserve"}
+  board_min_pod_bytes:        {value: 81920, note: "smallest pod budget of such a board"}
   # --- The control plane on a board; cluster_large_* apply from cluster_large_psram_bytes on ---
   api_json_depth:             {value: 32, note: "nesting levels of a request body"}
   api_json_values:            {value: 4096, note: "JSON values in a request body or an object"}
   cluster_nodes:              {value: 5, note: "nodes, including the control plane"}
   cluster_pods:               {value: 32, note: "pods"}
-  cluster_own_pods:           {value: 3, note: "pods on the control plane's own node"}
+  cluster_own_pods:           {value: 10, note: "pods on the control plane's own node"}
+  cluster_own_memory_bytes:   {value: 285696, note: "pod budget of that node: four pods of 64 KiB"}
   cluster_objects:            {value: 500, note: "stored objects, without Events and Leases"}
   cluster_events:             {value: 100, note: "Events; the oldest are dropped first"}
   cluster_volatile_bytes:     {value: 98304, note: "total size of Events and Leases"}
@@ -80,7 +84,7 @@ constants:
   cluster_proxy_requests:     {value: 4, note: "concurrent requests that the API server forwards to pods"}
   cluster_large_psram_bytes:  {value: 6291456, note: "PSRAM from which the larger limits apply"}
   cluster_large_pods:         {value: 64, note: "pods"}
-  cluster_large_own_pods:     {value: 8, note: "pods on the control plane's own node"}
+  cluster_large_own_pods:     {value: 16, note: "pods on the control plane's own node"}
   cluster_large_objects:      {value: 900, note: "stored objects, without Events and Leases"}
   cluster_large_events:       {value: 200, note: "Events"}
   cluster_large_volatile_bytes: {value: 262144, note: "total size of Events and Leases"}
@@ -103,7 +107,7 @@ limits:
   store_value_bytes:          {value: {laptop: 1572864, others: 65536}, note: "object size (413 if exceeded)"}
   watch_ring_events:          {value: {laptop: 100000, others: 32}, note: "events retained for resuming a watch"}
   watch_ring_bytes:           {value: {laptop: 16777216, others: 32768}, note: "memory for retained watch events; a larger single event is not retained"}
-  memory_reserve_bytes:       {value: {laptop: 1048576, sim: 65536, board-psram: 65536, board: 24576}, note: "heap held back so that what is under way comes to its end; new objects are refused while it is not whole"}
+  memory_reserve_bytes:       {value: {laptop: 1048576, sim: 65536, board-psram: 65536, board: 24576}, note: "heap that stays free for requests in progress; new objects and files are refused when less would be left"}
   node_watch_streams:         {value: {laptop: 1000, sim: 16, board-psram: 8, board: 4}, note: "concurrent watch streams of nodes: users cannot take their places"}
   watch_streams:              {value: {laptop: 4096, sim: 16, board-psram: 8, board: 4}, note: "concurrent user watches and log streams"}
   watch_stream_buffer_events: {value: {laptop: 1024, others: 16}, note: "events pending for one stream before it is closed as too slow"}
@@ -188,16 +192,19 @@ limits:
   topic_delivery_ms:          {value: 3000, note: "one event to one node; later it is lost"}
 
   # --- nodes ---
-  node_pods:                  {value: {sim: 110, board-psram: 8, board: 4}, note: "pods per node"}
+  node_pods:                  {value: {sim: 110, board-psram: 16, board: 8}, note: "pods per node"}
+  node_followed_logs:         {value: {laptop: 10000, sim: 512, board-psram: 12, board: 2}, note: "logs that are followed at one time on one node (503 if exceeded), so that commands and OTA updates find a connection"}
+  node_log_bytes:             {value: {sim: 67108864, board-psram: 131072, board: 8192}, note: "all container logs of a node with the firmware; the longest loses its oldest lines first"}
   storage_file_bytes:         {value: {laptop: 268435456, others: 8388608}, note: "size of a file uploaded to node storage (413 if exceeded)"}
   node_images:                {value: {sim: 50, board-psram: 8, board: 4}, note: "modules named in a Node's status.images"}
   node_image_names:           {value: 5, note: "names of one of them"}
   node_cached_modules:        {value: {sim: 256, board-psram: 8, board: 4}, note: "modules that a node keeps for pods it may run again; the least used go first"}
-  node_memory_bytes:          {value: {sim: 1073741824, board-psram: 8192000, board: 81920}, note: "memory for pods, unless --memory sets it; on a board it includes their stacks, and with PSRAM it is at most the PSRAM that the firmware leaves"}
+  node_memory_bytes:          {value: {sim: 1073741824, board-psram: 8192000, board: 137216}, note: "memory for pods, unless --memory sets it; on a board it is the pod budget, and at most what the firmware leaves"}
   node_psram_own_bytes:       {value: 196608, note: "PSRAM that a board keeps for TLS, buffers, modules and files"}
-  node_memory_virtual:        {value: {sim: 1, board-psram: 0, board: 0}, note: "0: pods share one fixed pool, from which each takes its stack and reserves its limits.memory"}
-  pod_pool_overhead_bytes:    {value: 24, note: "block headers and padding of one container in that pool"}
-  node_own_bytes:             {value: 90112, note: "what a node takes of a board's heap beside the memory and stacks of its pods"}
+  node_memory_virtual:        {value: {sim: 1, board-psram: 0, board: 0}, note: "0: pods share one budget, from which each takes its overhead and reserves its limits.memory"}
+  pod_pool_overhead_bytes:    {value: 5888, note: "what that budget charges each container beside its linear memory, for its Pod object, records and tasks"}
+  pod_pool_slack_bytes:       {value: 8192, note: "by which the pool exceeds the budget, for a buffer that finds no gap in a fragmented heap"}
+  node_own_bytes:             {value: 90112, note: "what a node takes of a limited heap beside its pod budget and the interpreter's stack"}
   node_cpu_millis:            {value: {sim: 2000, board-psram: 2000, board: 2000}, note: "CPU capacity"}
   node_lease_renew_ms:        {value: 5000, note: "interval between renewals of a node's Lease"}
   node_lease_duration_s:      {value: 20, note: "spec.leaseDurationSeconds"}
@@ -210,7 +217,7 @@ limits:
   pod_memory_default_max_bytes: {value: {sim: 67108864, board-psram: 2097152, board: 65536}, note: "maximum memory of a pod without limits.memory"}
   pod_table_elements:         {value: {sim: 65536, board-psram: 4096, board: 1024}, note: "entries of one table"}
   pod_tables:                 {value: 16, note: "tables of one module"}
-  pod_stack_bytes:            {value: {sim: 524288, board-psram: 32768, board: 8192}, note: "WebAssembly stack size"}
+  pod_stack_bytes:            {value: {sim: 524288, board-psram: 32768, board: 8192}, note: "WebAssembly stack size; the pods of a board share one"}
   pod_call_timeout_ms:        {value: 60000, note: "default time limit per call (kube32.io/execution-budget)"}
   pod_frozen_ready_ms:        {value: 500, note: "leave=running: Ready=False only when frozen for longer"}
   pod_status_repair_ms:       {value: 500, note: "before a kubelet corrects a pod status that differs from what runs; doubles while it differs"}

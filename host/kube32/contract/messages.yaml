@@ -303,8 +303,8 @@ statuses:
   no_memory:         "the node has {free} bytes of memory left for pods and cannot allocate {needed} for this pod"
   no_memory_now:     "the node's memory is in use at the moment"
   no_memory_piece:   "the node's largest free block has {free} bytes, and this pod needs {needed}"
-  no_heap:           "the node's heap is too full for this pod's overhead ({needed} bytes); delete another pod or Device, or stop following logs"
-  no_heap_full_pool: "the node's heap is nearly full, so this pod must leave {needed} contiguous bytes of pod memory free; lower its memory limit, or delete another pod or Device"
+  config_unstored:   "pod {pod} cannot start offline yet: the node lacks memory to store its ConfigMap and Secret values, and will retry"
+  too_many_followers: "this node already streams {most} logs; end a kubectl logs -f, or read this log without -f"
   out_of_memory:     "the node ran out of memory, and this container used the most"
   memory_quantity:   "limits.memory \"{value}\" is not a quantity such as 64Ki"
 

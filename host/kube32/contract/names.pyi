@@ -131,6 +131,7 @@ class Names:
     taint_unschedulable: Final = "node.kubernetes.io/unschedulable"
     taint_not_ready: Final = "node.kubernetes.io/not-ready"
     taint_unreachable: Final = "node.kubernetes.io/unreachable"
+    taint_memory_pressure: Final = "node.kubernetes.io/memory-pressure"
     taint_network_unavailable: Final = "node.kubernetes.io/network-unavailable"
     daemon_tolerations: Final[dict[str, str]]
     """{'node.kubernetes.io/not-ready': 'NoExecute', 'node.kubernetes.io/unreachable': 'NoExecute', 'node.kubernetes.io/disk-pressure': 'NoSchedule', 'node.kubernetes.io/memory-pressure': 'NoSchedule', 'node.kubernetes.io/pid-pressure': 'NoSchedule', 'node.kubernetes.io/unschedulable': 'NoSchedule'}"""

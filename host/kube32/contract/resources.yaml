@@ -869,6 +869,7 @@ names:
   taint_unschedulable: node.kubernetes.io/unschedulable
   taint_not_ready: node.kubernetes.io/not-ready
   taint_unreachable: node.kubernetes.io/unreachable
+  taint_memory_pressure: node.kubernetes.io/memory-pressure
   taint_network_unavailable: node.kubernetes.io/network-unavailable
   daemon_tolerations:                  # every DaemonSet's pods have them: taint and effect
     node.kubernetes.io/not-ready: NoExecute

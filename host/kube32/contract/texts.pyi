@@ -1280,10 +1280,10 @@ class Statuses:
         """the node's memory is in use at the moment"""
     def no_memory_piece(self, *, free: object, needed: object) -> str:
         """the node's largest free block has {free} bytes, and this pod needs {needed}"""
-    def no_heap(self, *, needed: object) -> str:
-        """the node's heap is too full for this pod's overhead ({needed} bytes); delete another pod or Device, or stop following logs"""
-    def no_heap_full_pool(self, *, needed: object) -> str:
-        """the node's heap is nearly full, so this pod must leave {needed} contiguous bytes of pod memory free; lower its memory limit, or delete another pod or Device"""
+    def config_unstored(self, *, pod: object) -> str:
+        """pod {pod} cannot start offline yet: the node lacks memory to store its ConfigMap and Secret values, and will retry"""
+    def too_many_followers(self, *, most: object) -> str:
+        """this node already streams {most} logs; end a kubectl logs -f, or read this log without -f"""
     def out_of_memory(self) -> str:
         """the node ran out of memory, and this container used the most"""
     def memory_quantity(self, *, value: object) -> str:

@@ -15,7 +15,7 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.contract import KUBELET, limits_for, resource_of
 from kube32.controllers.fit import Capacity
 from kube32.controllers.resources import allocatable
-from kube32.formats.footprint import OLDER_FILES_BYTES, Footprint, ceilings
+from kube32.formats.footprint import OLDER_FILES_BYTES, Footprint, ceilings, profiles_by_pods
 from kube32.formats.objects import Obj, key_of, name_of, node_of, status_of
 
 _TIMEOUT_S = 3.0
@@ -99,5 +99,4 @@ def _firmware_profile(node: Obj) -> str:
     """The profile of a node that runs the firmware, recognized by its number of pods. "" for other nodes."""
     if not runs_firmware(node):
         return ""
-    pods = allocatable(node).get("pods")
-    return next((name for name in OLDER_FILES_BYTES if limits_for(name).node_pods == pods), "")
+    return profiles_by_pods().get(allocatable(node).get("pods", 0), "")

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from stat import S_ISREG
 
-from kube32.contract import paths
+from kube32.contract import CONSTANTS, limits_for, paths
 from kube32.formats.board_fields import CHIPS as CHIPS
 from kube32.formats.board_fields import ESP_CHIPS as ESP_CHIPS
 from kube32.formats.board_fields import NETWORKS as NETWORKS
@@ -24,6 +24,8 @@ VARIABLE = "KUBE32_BOARDS"
 QEMU_SUFFIX = "-qemu"
 # A smaller flash cannot hold two images with the control plane.
 FULL_FLASH_BYTES = 8 << 20
+# The regions of internal RAM beside the largest, as ESP-IDF lists them at boot.
+_SMALL_REGIONS = {"esp32s3": (21 << 10, 32 << 10)}
 _ALWAYS = ("name", "chip", "interpreter")
 _OF_ESP_CHIPS = ("flash_bytes", "psram_bytes", "heap_bytes", "network")
 _OF_OTHERS = ("profile",)
@@ -102,6 +104,19 @@ class Board:
     def internal_heap_bytes(self) -> int:
         """What the core and its pods have of the chip's own RAM."""
         return self.heap_bytes - sum(self.heap_taken_bytes.values())
+
+    @property
+    def internal_region_bytes(self) -> tuple[int, ...]:
+        """The regions of `internal_heap_bytes`, the largest first. No block spans two."""
+        small = _SMALL_REGIONS.get(self.chip, ())
+        rest = self.internal_heap_bytes - sum(small)
+        return (rest, *small) if rest > sum(small) else (self.internal_heap_bytes,)
+
+    @property
+    def internal_pod_bytes(self) -> int:
+        """Its pod budget without PSRAM: what the node leaves of the heap, within the contract's bounds."""
+        left = (self.internal_heap_bytes - CONSTANTS.board_node_heap_bytes) // 1024 * 1024
+        return max(CONSTANTS.board_min_pod_bytes, min(left, limits_for("board").node_memory_bytes))
 
     @property
     def external_heap_bytes(self) -> int:

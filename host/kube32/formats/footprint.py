@@ -13,6 +13,8 @@ Footprint = Obj
 ANY_NODE = limits_for("laptop")
 # k32s_files_bytes of firmware that does not serve /capacity, by profile.
 OLDER_FILES_BYTES = {"board": 16384, "board-psram": 65536, "sim": 4194304}
+# The pod limit of released firmware whose profile now has another.
+OLDER_NODE_PODS = {"board": 4, "board-psram": 8}
 
 
 def ceilings(limits: Limits) -> dict[str, int]:
@@ -28,6 +30,12 @@ def ceilings(limits: Limits) -> dict[str, int]:
         "tableElements": limits.pod_table_elements,
         "eventBytes": limits.pod_payload_bytes,
     }
+
+
+def profiles_by_pods() -> dict[int, str]:
+    """The firmware's profiles, by the number of pods that a node with each reports."""
+    older = {pods: name for name, pods in OLDER_NODE_PODS.items()}
+    return older | {limits_for(name).node_pods: name for name in OLDER_FILES_BYTES}
 
 
 def of_snapshot(reader: Reader) -> Footprint:
@@ -59,10 +67,11 @@ def reserved_bytes(limit: int | None, max_pages: int | None) -> int:
 
 
 def pool_overhead(limits: Limits) -> int:
-    """What a container takes from a fixed pool besides its linear memory; 0 on nodes without one."""
-    return 0 if limits.node_memory_virtual else limits.pod_stack_bytes + limits.pod_pool_overhead_bytes
+    """What a container takes from a pod budget besides its linear memory; 0 on nodes without one."""
+    return 0 if limits.node_memory_virtual else limits.pod_pool_overhead_bytes
 
 
 def allocatable_bytes(memory_bytes: int, limits: Limits) -> int:
-    """The memory that a Node reports. A fixed pool also holds at least one stack."""
-    return memory_bytes if limits.node_memory_virtual else max(0, memory_bytes - limits.pod_stack_bytes)
+    """The memory that a Node reports: of a pod budget, the whole KiB left for one container's linear memory."""
+    overhead = pool_overhead(limits)
+    return max(0, memory_bytes - overhead) // 1024 * 1024 if overhead else memory_bytes

@@ -14,9 +14,9 @@ from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.tasks import Tasks
 from kube32.client.transport import Transport
-from kube32.contract import K32S, NAMES, Limits, text
+from kube32.contract import NAMES, Limits, text
 from kube32.formats.footprint import pool_overhead
-from kube32.formats.objects import Obj, is_finished, key_of, spec_of, uid_of
+from kube32.formats.objects import Obj, key_of, spec_of, uid_of
 from kube32.kubelet.calls.threads import NodeThreads
 from kube32.kubelet.endpoints.capacity import CapacityEndpoint
 from kube32.kubelet.endpoints.checkpoint import CheckpointEndpoint
@@ -143,18 +143,8 @@ class Kubelet:
         return self._lease.fresh()
 
     def _memory_used(self) -> int:
-        """What counts for MemoryPressure: all memory if a pod waits for some, so that no others come.
-
-        A pool that has exactly a page for each pod slot, as a board's control plane does, is meant to be full
-        while all slots are taken.
-        """
-        options, overhead = self._options, pool_overhead(self._limits)
-        if self.registry.waits_for_memory:
-            return options.memory_bytes
-        is_exact = overhead > 0 and options.memory_bytes == options.pods * (K32S.page_bytes + overhead)
-        if is_exact and sum(not is_finished(worker.pod) for worker in self.registry.all()) >= options.pods:
-            return 0
-        return self._heap.used
+        """What counts for MemoryPressure: all memory if a pod waits for some, so that no others come."""
+        return self._options.memory_bytes if self.registry.waits_for_memory else self._heap.used
 
     def tell_address(self) -> None:
         """The node's address in `options` has changed: its Node and its pods say so from now on."""

@@ -71,7 +71,8 @@ def room(board: str, folder: str = "") -> Room | None:
         return None
     limits = limits_for("board-psram" if facts.psram_bytes else "board")
     # As the firmware sizes its pool (platform/esp32s3/heap.cpp).
-    free = facts.psram_bytes - limits.node_psram_own_bytes if facts.psram_bytes else limits.node_memory_bytes
+    own = limits.node_psram_own_bytes + limits.pod_stack_bytes
+    free = facts.psram_bytes - own if facts.psram_bytes else facts.internal_pod_bytes
     return Room(limits.profile, min(free, limits.node_memory_bytes))
 
 

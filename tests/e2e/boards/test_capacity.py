@@ -130,13 +130,14 @@ def test_a_pod_does_not_move_away_from_its_assets(board, world) -> None:
         world.moved("site", board.name)
 
 
-def test_a_cardputer_has_80_kib_for_memories_and_stacks(board, world) -> None:
+def test_a_cardputer_has_134_kib_for_memories_and_their_overhead(board, world) -> None:
     board.start()
     assert board.capacity()["limits"] == ceilings(limits_for("board"))
-    assert world.json("GET", f"/api/v1/nodes/{board.name}")["status"]["allocatable"]["memory"] == "72Ki"
-    rest = 80 * 1024 - 32768 - 2 * (8192 + 24)
+    assert world.json("GET", f"/api/v1/nodes/{board.name}")["status"]["allocatable"]["memory"] == "128Ki"
+    rest = 134 * 1024 - 65536 - 32768 - 3 * 5888
     for name, memory, node in (
-        ("first", 32768, board.name),
+        ("first", 65536, board.name),
+        ("second", 32768, board.name),
         ("over", rest + 1, "control"),
         ("exact", rest, "control"),
     ):
@@ -144,7 +145,7 @@ def test_a_cardputer_has_80_kib_for_memories_and_stacks(board, world) -> None:
         world.ready(name)
     assert (
         refusal(world, "over", board.name)
-        == "the pod needs 40944 bytes of memory, but the node has 40936 free"
+        == "the pod needs 27144 bytes of memory, but the node has 27136 free"
     )
     world.moved("exact", board.name)
     assert board.capacity()["freeBytes"] == 0
@@ -157,13 +158,13 @@ def pressure_becomes(board: Board, world: World, wanted: bool) -> None:
     )
 
 
-def test_stacks_and_waiting_pods_count_for_memory_pressure(board, world) -> None:
-    board.start()
+def test_overhead_and_waiting_pods_count_for_memory_pressure(board, world) -> None:
+    board.start(memory="78Ki")
     pressure_becomes(board, world, False)
     for name, memory in (("small", "12Ki"), ("large", "32Ki")):
         create(world, name, board.name, memory=memory)
         world.ready(name)
-    assert board.capacity()["freeBytes"] == 20432
+    assert board.capacity()["freeBytes"] == 23040
     pressure_becomes(board, world, True)
     world.delete("large")
     pressure_becomes(board, world, False)

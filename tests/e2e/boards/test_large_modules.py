@@ -5,73 +5,22 @@ power in every flash operation, with torn pages.
 """
 
 import hashlib
-import http.client
 import os
 import random
 import signal
-from contextlib import closing, contextmanager
 from itertools import count
 
 import pytest
 
 from kube32 import __version__
 from tests.conftest import BIN, SimCluster
-from tests.e2e.support.cardputer import boot, cardputer, provision
+from tests.e2e.support.cardputer import cardputer, provision
 from tests.e2e.support.desk import Desk
+from tests.e2e.support.flash_board import PODS, Board, followed_log
 from tests.e2e.support.large_modules import large
-from tests.e2e.support.world import World
-from tests.patience import PATIENCE_S
 
 DEPLOYS = int(os.environ.get("KUBE32_LARGE_DEPLOYS", "0"))
 SEED = int(os.environ.get("KUBE32_LARGE_SEED", "1"))
-PODS = "/api/v1/namespaces/default/pods"
-
-
-class Board:
-    def __init__(self, cluster, name):
-        self.cluster, self.name, self.world = cluster, name, World(cluster)
-        self.flash = cluster.folder / name / "flash/modules.img"
-
-    def boot(self):
-        hardware = ("--hardware", "cardputer", "--sim-i2c", "bme688")
-        self.process = boot(self.cluster, self.name, "--worker-flash", *hardware, keeps=True)
-
-    def create(self, name, module, memory="8Ki"):
-        self.world.push(name, module.wasm)
-        self.world.pod_of(name, name, self.name, memory=memory)
-
-    def run(self, name, module, memory="8Ki"):
-        self.create(name, module, memory)
-        self.serves(name, module, 1)
-
-    def serves(self, name, module, request):
-        def response():
-            status, _, body = self.cluster.http("GET", f"{PODS}/{name}/proxy/")
-            return status == 200 and body
-
-        self.world.ready(name)
-        assert self.cluster.until(f"{name} responds", response) == module.response(request)
-
-    def delete(self, *names):
-        self.world.delete(*names)
-        for name in names:
-            self.cluster.until(
-                "it is gone", lambda name=name: self.cluster.http("GET", f"{PODS}/{name}")[0] == 404
-            )
-
-    def waiting(self, name):
-        statuses = self.world.pod(name)["status"].get("containerStatuses", [{}])
-        return statuses[0].get("state", {}).get("waiting", {})
-
-    def writes(self):
-        """Changes with every write to the partition, even of the same bytes."""
-        return self.flash.stat().st_mtime_ns
-
-    def pid(self):
-        return self.process.facts["pid"]
-
-    def boot_id(self):
-        return self.world.json("GET", f"/api/v1/nodes/{self.name}/proxy/nodeLog")["boot"]
 
 
 @pytest.fixture(scope="module")
@@ -97,18 +46,6 @@ def board(cluster, monkeypatch, numbers=count()):  # noqa: B008
     assert found.process.stop() == 0, found.process.log
 
 
-@contextmanager
-def followed_log(cluster, pod):
-    host, port, token, context = cluster.access
-    with closing(http.client.HTTPSConnection(host, port, context=context, timeout=PATIENCE_S)) as connection:
-        connection.request(
-            "GET", f"{PODS}/{pod}/log?follow=true", headers={"Authorization": f"Bearer {token}"}
-        )
-        with connection.getresponse() as response:
-            assert response.status == 200, response.read()
-            yield
-
-
 def test_200_kb_of_code_run_and_are_written_once(board):
     module = large(200_000)
     board.run("app", module, "64Ki")
@@ -131,7 +68,7 @@ def test_a_function_that_exceeds_the_heap_is_translated_in_the_pod_pool(board):
 
 
 def test_deploys_of_mixed_sizes_among_devices_and_connections_need_no_reboot(board):
-    """Three Devices fill the heap first, which leaves no large gap. The app then takes the third one's place."""
+    """Three Devices start first. The app then takes the third one's place."""
     cluster, desk, chance = board.cluster, Desk(board.cluster), random.Random(SEED)
     boot_id = board.boot_id()
     place = {"nodeSelector": {"kubernetes.io/hostname": board.name}}
@@ -162,7 +99,6 @@ def test_deploys_of_mixed_sizes_among_devices_and_connections_need_no_reboot(boa
 
 
 def test_an_app_that_started_before_two_devices_is_replaced_in_its_own_gap_of_the_pool(board):
-    """The pool's largest gap lies behind the drivers. It stays free, so it still backs the heap's reserve."""
     desk, place = Desk(board.cluster), {"nodeSelector": {"kubernetes.io/hostname": board.name}}
     board.run("app", large(500), "16Ki")
     for name in ("bme688", "chip-temp"):
@@ -173,18 +109,18 @@ def test_an_app_that_started_before_two_devices_is_replaced_in_its_own_gap_of_th
             board.run("app", large(500, number), "16Ki")
 
 
-def test_a_pod_that_lacks_heap_names_that_cause_and_starts_when_a_device_is_deleted(board):
+def test_a_pod_that_exceeds_the_budget_names_that_cause_and_starts_when_a_device_is_deleted(board):
     desk, place = Desk(board.cluster), {"nodeSelector": {"kubernetes.io/hostname": board.name}}
     for name in ("bme688", "chip-temp"):
         desk.create(name, driver=name, **place)
     module = large(500)
+    board.run("other", module, "64Ki")
     with followed_log(board.cluster, "bme688-driver"):
-        board.create("app", module, "40Ki")
+        board.create("app", module, "44Ki")
         waiting = board.cluster.until(
             "the refusal", lambda: (found := board.waiting("app")).get("reason") == "OutOfmemory" and found
         )
-    assert "heap" in waiting["message"]
-    assert "lower its memory limit" in waiting["message"]
+    assert "bytes of memory left for pods" in waiting["message"]
     board.cluster.kubectl("delete", "device", "chip-temp")
     board.serves("app", module, 1)
 

@@ -4,6 +4,7 @@ import base64
 import http.client
 import json
 import signal
+from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -241,3 +242,21 @@ def test_a_board_without_a_clock_starts_its_app_and_joins_later(own_cluster: Sim
         return datetime.now(UTC) - datetime.fromisoformat(state["running"]["startedAt"])
 
     own_cluster.until("the start time is corrected", lambda: abs(age()) < timedelta(hours=1))
+
+
+@pytest.mark.parametrize("kind", ["simulator", "board"])
+def test_the_stored_spec_loses_a_pods_last_label(own_cluster: SimCluster, kind: str) -> None:
+    site = Site(own_cluster, kind, "--hardware", "devkit")
+    site.deploy(pins={"app": 4}, app={})
+
+    def stored_labels():
+        with suppress(OSError):  # it is replaced while this reads it
+            return [
+                json.loads(file.read_text())["metadata"].get("labels")
+                for file in site.stored_specs().values()
+            ]
+
+    own_cluster.kubectl("label", "pod", "app", "zone=attic")
+    own_cluster.until("the label is stored", lambda: stored_labels() == [{"zone": "attic"}])
+    own_cluster.kubectl("label", "pod", "app", "zone-")
+    own_cluster.until("the label is gone", lambda: stored_labels() in ([None], [{}]))

@@ -5,10 +5,10 @@ from contextlib import closing
 import pytest
 import wasmtime
 
-from kube32.contract import CONSTANTS, K32S, limits_for
-from kube32.formats.footprint import pool_overhead
+from kube32.contract import CONSTANTS
 from kube32.formats.objects import is_true
-from tests.e2e.support.devkit import Devkit
+from tests.e2e.support.devkit import Devkit, devkit_program
+from tests.e2e.support.tiny import SMALL
 from tests.e2e.support.world import WITNESS
 
 NODES = ["control", "simulator"]
@@ -24,9 +24,15 @@ SLEEPER = """(module (import "env" "esp32_delay_ms" (func $delay (param i32))) (
 def start(cluster, node):
     if node == "control":
         return cluster.boot()
-    pool = SLOTS * (K32S.page_bytes + pool_overhead(limits_for("board-psram")))
     access = str(cluster.folder / "control" / "worker.kubeconfig")
-    size = ("--profile", "board-psram", "--memory", str(pool), "--pods", str(SLOTS))
+    size = (
+        "--profile",
+        "board-psram",
+        "--memory",
+        str(CONSTANTS.cluster_own_memory_bytes),
+        "--pods",
+        str(SLOTS),
+    )
     return cluster.start(node, "--worker", "--kubeconfig", access, *size, keeps=True)
 
 
@@ -35,7 +41,12 @@ def cluster(tmp_path_factory):
     with closing(Devkit(tmp_path_factory.mktemp("own"))) as found:
         for node in NODES:
             start(found, node)
-        for name, source in (("witness", WITNESS), ("sleeper", SLEEPER)):
+        for name, source in (
+            ("witness", WITNESS),
+            ("sleeper", SLEEPER),
+            ("two-pages", SLEEPER.replace("(memory 1)", "(memory 2)")),
+            ("small", SMALL),
+        ):
             found.world.push(name, bytes(wasmtime.wat2wasm(source)))
         yield found
 
@@ -54,26 +65,40 @@ def create(world, name, node, limits, image="witness", **spec):
 
 
 @pytest.mark.parametrize("node", NODES)
-def test_a_full_pool_is_memory_pressure_unless_all_pod_slots_are_taken(cluster, world, node):
+def test_a_full_budget_is_memory_pressure(cluster, world, node):
     def pressure_becomes(wanted):
         cluster.until(
             f"MemoryPressure={wanted}",
             lambda: is_true(world.json("GET", f"/api/v1/nodes/{node}"), "MemoryPressure") == wanted,
         )
 
-    # With their stacks, they leave 16 KiB.
-    for name, memory in (("a", "192Ki"), ("b", "16Ki")):
+    # With their overhead, they leave 15.5 KiB.
+    for name, memory in (("a", "192Ki"), ("b", "60Ki")):
         create(world, name, node, {"memory": memory}, "sleeper", terminationGracePeriodSeconds=0)
     pressure_becomes(True)
     world.delete("a", "b")
     pressure_becomes(False)
-    for name in "abcd":
+    for name in "abc":
         create(world, name, node, {"memory": "64Ki"})
-        if name != "d":
-            world.ready(name)
-    pressure_becomes(True)  # the fourth waits for memory
+        world.ready(name)
+    create(world, "d", node, {"memory": "128Ki"}, "two-pages")
+    pressure_becomes(True)  # it waits for memory
     world.delete("d")
     pressure_becomes(False)
+
+
+@pytest.mark.parametrize("node", NODES)
+@pytest.mark.parametrize(("count", "memory"), [(SLOTS, "22Ki"), (4, "64Ki")])
+def test_the_scheduler_fills_the_budget_with_small_or_large_pods(world, node, count, memory):
+    names = [f"pod{number}" for number in range(count)]
+    toleration = {"key": "node.kubernetes.io/memory-pressure", "operator": "Exists"}
+    for name in names:
+        container = {"name": "main", "image": "small", "resources": {"limits": {"memory": memory}}}
+        spec = {"nodeSelector": {"kubernetes.io/hostname": node}, "tolerations": [toleration]}
+        world.json("POST", PODS, {"metadata": {"name": name}, "spec": spec | {"containers": [container]}})
+    for name in names:
+        world.ready(name)
+        assert world.ask(name) == b"\1\0\0\0"
 
 
 @pytest.mark.parametrize("node", NODES)
@@ -105,3 +130,16 @@ def test_a_pod_that_is_never_restarted_fails_after_an_orderly_restart(cluster, w
     cluster.processes[node].stop()
     start(cluster, node)
     cluster.until("it has failed", lambda: world.pod("a")["status"]["phase"] == "Failed")
+
+
+def test_a_worker_with_psram_runs_sixteen_pods(cluster, world):
+    access = str(cluster.folder / "control" / "worker.kubeconfig")
+    cluster.start("devkit", "--worker", "--kubeconfig", access, program=devkit_program())
+    names = [f"pod{number}" for number in range(16)]
+    for name in names:
+        container = {"name": "main", "image": "small", "resources": {"limits": {"memory": "64Ki"}}}
+        spec = {"nodeSelector": {"kubernetes.io/hostname": "devkit"}, "containers": [container]}
+        world.json("POST", PODS, {"metadata": {"name": name}, "spec": spec})
+    for name in names:
+        world.ready(name)
+        assert world.ask(name) == b"\1\0\0\0"

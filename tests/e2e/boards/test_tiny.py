@@ -1,4 +1,4 @@
-"""k32node with a Cardputer's heap: 200,000 bytes for the node and its pods. It joins with TLS, and
+"""k32node with a Cardputer's heap. It joins with TLS, and
 nothing ever ends it: what does not fit waits or is refused, with a sentence.
 
 `make tiny SECONDS=1200` works it for longer, and lets allocations fail.

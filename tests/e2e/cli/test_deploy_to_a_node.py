@@ -40,5 +40,5 @@ def test_each_deploy_replaces_the_pod_on_a_node_that_fits_only_one(own_cluster, 
     assert running() == [("tiny", "3")]
     scheduled = ("deploy", str(tmp_path), "--node", "", "--hardware", "tft-display", "--env", "BUILD=4")
     said = cluster.cli(*scheduled, "--memory", "200Ki", code=1)
-    assert "nothing was changed" in said and "tiny, has 72Ki" in said and "--memory 64Ki" in said
+    assert "nothing was changed" in said and "tiny, has 128Ki" in said and "--memory 64Ki" in said
     assert running() == [("tiny", "3")]

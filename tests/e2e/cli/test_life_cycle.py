@@ -83,7 +83,7 @@ def test_a_cluster_gets_a_board_that_nobody_has_to_own(home: Home) -> None:
     assert json.loads(home.type(*ASK))["count"] == 1
     cardputer()  # skips where there is no 32-bit build
     said = home.sim("up", "desk", "--board", "cardputer")
-    assert "Added node desk-cardputer (cardputer, with 80 KiB of pod memory)" in said
+    assert "Added node desk-cardputer (cardputer, with 134 KiB of pod memory)" in said
     assert "Warning" not in said
     assert "Board" not in home.sim("up", "desk", "--board", "cardputer")
     assert "with 2 nodes" in home.sim("up", "desk", "--board", "cardputer")

@@ -104,9 +104,10 @@ class Soak:
     def fill(self):
         world = self.devkit.world
         world.push("small", bytes(wasmtime.wat2wasm(SMALL)))
-        for name in OWN_PODS:
-            world.pod_of("small", name, "control")
-        world.pod_of("small", "spare", WORKERS[0])
+        for number, name in enumerate(OWN_PODS):
+            world.pod_of("small", name, "control", memory="" if number < 2 else "8Ki")
+        for number in range(CONSTANTS.cluster_pods - len(OWN_PODS) - REPLICAS * len(APPS)):
+            world.pod_of("small", f"spare{number or ''}", WORKERS[0])
         for app in APPS:
             self.apply(app)
             self.ask(

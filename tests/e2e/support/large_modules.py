@@ -27,7 +27,7 @@ class Large:
         return struct.pack("<II", request, value)
 
 
-def large(code_bytes, seed=0, *, function_bytes=0):
+def large(code_bytes, seed=0, *, function_bytes=0, pages=1):
     """At least `code_bytes` of code, in functions of mixed sizes or of `function_bytes`. It runs in 8 KiB."""
     chance = random.Random(seed)
     functions, factors = [], []
@@ -42,7 +42,7 @@ def large(code_bytes, seed=0, *, function_bytes=0):
         functions.append(f"(func $f{len(functions)} (param i32) (result i32) {body} local.get 0)")
         factors += own
     calls = " ".join(f"call $f{index}" for index in range(len(functions)))
-    wat = f"""(module {serves(room=0x1000)} {" ".join(functions)}
+    wat = f"""(module {serves(f"{pages} {pages}", room=0x1000)} {" ".join(functions)}
       (func (export "k32_handle") (param i32 i32)
         (i32.store (i32.const 0) (i32.add (i32.load (i32.const 0)) (i32.const 1)))
         i32.const 4 (i32.load (i32.const 0)) {calls} i32.store

@@ -30,7 +30,7 @@ def run(folder, *words):
 
 def test_fields_are_inherited_and_maps_are_merged_by_key(write):
     attic = write(
-        attic="extends: house\nsdkconfig: {CONFIG_B: 3}\nheap_taken_bytes: {wifi: 38000}",
+        attic="extends: house\nsdkconfig: {CONFIG_B: 3}\nheap_taken_bytes: {wifi: 26596}",
         house="extends: xiao-s3\nname: House\nflash_bytes: 16MB\nsdkconfig: {CONFIG_A: 1, CONFIG_B: 2}",
     )
     parent = boards.board("devkit-octal")

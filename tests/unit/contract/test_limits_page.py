@@ -28,6 +28,7 @@ SHOWN = {
     "Node": (
         "node_pods",
         "node_memory_bytes",
+        "node_followed_logs",
         "node_cpu_millis",
         "storage_file_bytes",
         "ingress_connections",

@@ -16,17 +16,11 @@ struct HeapAllocator {
     static void release(void *block) { std::free(block); }
 };
 
-// For working memory that is released soon. It borrows from the pod pool, so that it needs no gap in the
-// heap. Its blocks only grow.
+// For working memory that is released soon, on the node's thread. Large blocks come from the pod pool unless
+// the heap has plenty, which may move the pods' memories. Its blocks only grow.
 struct ScratchAllocator {
     static void *resize(void *block, size_t old_bytes, size_t bytes);
     static void release(void *block);
-};
-
-// For a block that is sized once and released soon, or with its pod: see `memory::take_or_borrow`.
-struct BorrowingAllocator {
-    static void *resize(void *block, size_t old_bytes, size_t bytes);
-    static void release(void *block) { ScratchAllocator::release(block); }
 };
 
 template <class T, class Allocator = HeapAllocator> class Array {
@@ -114,6 +108,7 @@ template <class T, class Allocator = HeapAllocator> class Array {
     T *data() { return data_; }
     const T *data() const { return data_; }
     size_t size() const { return size_; }
+    size_t capacity() const { return capacity_; }
     bool empty() const { return size_ == 0; }
     T *begin() { return data_; }
     T *end() { return data_ + size_; }

@@ -9,14 +9,22 @@
 
 namespace kube32::client {
 
-// A JSON object as it came, with the way to its fields. It does not change.
+// A JSON object, packed, with the way to its fields. It does not change.
 class Object {
   public:
+    enum class Owner : uint8_t { node, pod }; // a pod's object is one of its records (base/pod_pool.hpp)
+
+    Object() = default;
+    Object(const Object &) = delete;
+    Object &operator=(const Object &) = delete;
+    ~Object();
+
     // Nothing when the text is no JSON object, or memory is short.
-    static std::shared_ptr<const Object> read(std::string text);
-    JsonView operator[](StringArg name) const { return JsonView(json_, 0)[name]; }
-    JsonView whole() const { return {json_, 0}; }
-    const std::string &text() const { return text_; }
+    static std::shared_ptr<const Object> read(std::string text, Owner owner = Owner::node);
+    JsonView operator[](StringArg name) const { return whole()[name]; }
+    JsonView whole() const { return JsonView(tokens_); }
+    std::string text() const { return whole().json(); }
+    size_t text_bytes() const { return text_bytes_; } // as it was read
 
     std::string namespace_() const { return (*this)["metadata"]["namespace"].text(); }
     std::string name() const { return (*this)["metadata"]["name"].text(); }
@@ -31,8 +39,8 @@ class Object {
     }
 
   private:
-    std::string text_;
-    Json json_;
+    uint8_t *tokens_ = nullptr;
+    size_t text_bytes_ = 0;
 };
 using ObjectPtr = std::shared_ptr<const Object>;
 

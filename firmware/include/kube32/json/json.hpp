@@ -123,7 +123,7 @@ class Json {
     bool members_by_name(uint32_t object, Array<uint32_t> &into) const;
 
     std::string_view text_;
-    Array<Node, BorrowingAllocator> nodes_;
+    Array<Node, ScratchAllocator> nodes_;
     bool is_compact_ = false; // no whitespace, duplicate names, or escapes \/ and \u
     bool has_duplicates_ = false;
 };

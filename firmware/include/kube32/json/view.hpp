@@ -1,4 +1,5 @@
-// A value in a JSON text, and the way to what lies in it. What is missing reads as nothing, however deep.
+// A value in packed JSON (packed.hpp), and the way to what lies in it. What is missing reads as nothing,
+// however deep.
 #pragma once
 
 #include "kube32/base/string_arg.hpp"
@@ -9,82 +10,47 @@
 
 namespace kube32 {
 
-// Aligned so that it stays in registers: see StringArg.
-class alignas(8) JsonView {
+class JsonView {
   public:
     JsonView() = default;
-    JsonView(const Json &json, uint32_t value) : json_(&json), value_(value) {}
+    // `token`: a value, or the name before it. The tokens must outlive the view.
+    explicit JsonView(const uint8_t *token) : token_(token) {}
 
     // Whether it is there, and not null.
-    explicit operator bool() const { return value_ != Json::none && json_->type(value_) != Json::Type::null; }
+    explicit operator bool() const;
+    bool is_object() const;
     [[gnu::always_inline]] JsonView operator[](StringArg name) const { return member(*this, name); }
     // What a string says, a number as it is written, true or false.
-    std::string text(StringArg otherwise = {}) const {
-        std::string found;
-        if (!*this || json_->is_container(value_)) {
-            return std::string(std::string_view(otherwise));
-        }
-        json_->text(value_).append_to(found);
-        return found;
-    }
-    bool is(StringArg text) const {
-        return *this && !json_->is_container(value_) && json_->text(value_) == text;
-    }
-    int64_t number(int64_t otherwise = 0) const {
-        return *this && json_->type(value_) == Json::Type::number
-                   ? std::strtoll(std::string(json_->text(value_).written()).c_str(), nullptr, 10)
-                   : otherwise;
-    }
+    std::string text(StringArg otherwise = {}) const;
+    bool is(StringArg text) const;
+    int64_t number(int64_t otherwise = 0) const;
     // The value as JSON; nothing if it is missing.
-    std::string json() const {
-        std::string found;
-        if (value_ != Json::none) {
-            StringSink sink(found);
-            JsonWriter writer(sink);
-            copy_value(*json_, value_, writer);
-        }
-        return found;
-    }
+    std::string json() const;
+    void write(TextSink &sink) const;
 
     // The members of an object, the elements of an array.
     class Iterator {
       public:
-        Iterator(const Json *json, uint32_t value) : json_(json), value_(value) {}
-        JsonView operator*() const { return {*json_, value_}; }
-        Iterator &operator++() {
-            value_ = json_->next(value_);
-            return *this;
-        }
-        bool operator!=(const Iterator &other) const { return value_ != other.value_; }
+        explicit Iterator(const uint8_t *token) : token_(token) {}
+        JsonView operator*() const { return JsonView(token_); }
+        Iterator &operator++();
+        bool operator!=(const Iterator &other) const { return token_ != other.token_; }
 
       private:
-        const Json *json_;
-        uint32_t value_;
+        const uint8_t *token_;
     };
-    Iterator begin() const { return {json_, value_ == Json::none ? Json::none : json_->first(value_)}; }
-    Iterator end() const { return {json_, Json::none}; }
-    size_t size() const {
-        size_t count = 0;
-        for ([[maybe_unused]] const JsonView entry : *this) {
-            count++;
-        }
-        return count;
-    }
+    Iterator begin() const;
+    Iterator end() const { return Iterator(nullptr); }
+    size_t size() const;
     // Of a member of an object.
-    std::string name() const {
-        std::string found;
-        json_->name(value_).append_to(found);
-        return found;
-    }
+    std::string name() const;
 
   private:
     // By value, so that a chain of lookups stores nothing on the stack.
-    [[gnu::noinline]] static JsonView member(JsonView of, StringArg name) {
-        return of.value_ == Json::none ? of : JsonView(*of.json_, of.json_->member(of.value_, name));
-    }
+    static JsonView member(JsonView of, StringArg name);
+    const uint8_t *value() const;
 
-    const Json *json_ = nullptr;
-    uint32_t value_ = Json::none;
+    const uint8_t *token_ = nullptr;
 };
 
 } // namespace kube32

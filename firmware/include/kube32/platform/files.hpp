@@ -33,6 +33,12 @@ uint64_t heap_used();
 // The largest piece of heap that is free; 0 where the machine sets no limit.
 uint64_t heap_largest_free();
 
+// All that is free of the heap, in constant time on a board. SIZE_MAX where the machine sets no limit.
+size_t heap_free_bytes();
+
+// Whether `malloc` would succeed now.
+bool heap_has_block(size_t bytes);
+
 // Nanoseconds of a clock that never goes back. 0 where the machine has none.
 uint64_t monotonic_ns();
 

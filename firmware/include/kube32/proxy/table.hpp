@@ -34,7 +34,7 @@ class RouteTable {
     // Takes a table. Error says why it is none; the one from before stays.
     Error replace(std::string text);
     // As it came; empty before the first one.
-    std::string_view text() const { return table_ == nullptr ? std::string_view() : table_->text(); }
+    std::string text() const { return table_ == nullptr ? std::string() : table_->text(); }
 
     // `port` 0: the first one. A clusterIP may stand for the Service's name, and then `space` is nothing.
     std::optional<ServicePort> find(std::string_view space, std::string_view service, uint16_t port) const;

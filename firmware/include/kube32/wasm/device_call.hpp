@@ -11,10 +11,12 @@ enum class AbiFunctionId : uint16_t {
 #undef K32_ABI_FUNCTION
 };
 
-// Arguments and memory stay valid until the call resumes.
+// The memory stays valid until the call resumes. The arguments are copied, because other pods use the stack
+// meanwhile.
 struct DeviceCall {
+    static constexpr size_t most_arguments = 8;
     AbiFunctionId function;
-    const uint32_t *arguments;
+    uint32_t arguments[most_arguments];
     PodMemory memory;
 };
 

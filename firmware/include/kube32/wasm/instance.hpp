@@ -1,4 +1,4 @@
-// A pod's module at work: memory, globals, tables and stack of its own; calls under a deadline; its state in
+// A pod's module at work: memory, globals and tables of its own; calls under a deadline; its state in
 // and out.
 //
 // All memory comes from a few allocations that are made at the start and given back at the end. After a trap
@@ -6,8 +6,10 @@
 #pragma once
 
 #include "kube32/base/array.hpp"
+#include "kube32/base/pod_pool.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/wasm/module.hpp"
+#include "kube32/wasm/stack.hpp"
 #include "kube32/wasm/trap.hpp"
 
 #include <memory>
@@ -47,12 +49,16 @@ class Host {
     virtual Trap poll() = 0;
     // A call into the module has returned or failed.
     virtual void call_ended() {}
+    // Whether the paused call's host function still points into the memory, which then must not move.
+    virtual bool pins_memory() const { return false; }
 };
 
 // How much memory a pod gets: pages for a limit of a page or more, else bytes.
 struct MemoryPlan {
     bool sub_page = false;
     uint64_t limit_bytes = 0;
+    uint64_t most_bytes = 0;     // by the limit and the module's maximum
+    uint64_t reserved_bytes = 0; // allocated at the start
 };
 Error plan_memory(const Module &module, std::optional<uint64_t> memory_limit, MemoryPlan &plan);
 
@@ -73,7 +79,8 @@ class Instance {
     struct Options {
         std::optional<uint64_t>
             memory_limit;         // in bytes; without: the module's maximum, capped by the contract
-        uint32_t stack_bytes = 0; // 0: the contract's
+        Stack *stack = nullptr;   // must outlive the instance; without one it makes its own
+        uint32_t stack_bytes = 0; // of its own stack; 0: the contract's
         bool restore = false;     // the start function is not run
         uint64_t call_timeout_ms = limits::pod_call_timeout_ms; // the host's, for the text of a deadline
         bool explains_oom = true; // a trap after a refused memory.grow names the limit
@@ -91,6 +98,9 @@ class Instance {
     // Goes on with the paused call. `bits` are the result of the host function that paused it.
     Error resume(uint64_t bits, std::span<Value> results, Trap &trap);
     bool paused() const { return paused_; }
+    // Puts the paused call's frames back on the stack. False: there was no memory to save them, and only
+    // `stop` is left.
+    bool claim_stack();
     // Ends the paused call: deadline or interrupted. The module's state is half-done, as after a trap.
     Error stop(Trap why);
 
@@ -100,6 +110,7 @@ class Instance {
     const Module &module() const { return *module_; }
     const MemoryPlan &plan() const { return plan_; }
     PodMemory memory();
+    memory::LinearMemory &linear_memory() { return memory_; }
     // Gives the memory back before the end. No call is left then but `stop`.
     void give_memory();
     uint32_t memory_pages() const;
@@ -111,8 +122,8 @@ class Instance {
     void set_table_entry(uint32_t index, uint32_t entry, uint32_t function);
     // Gives the memory a size, what is new or past `keep` is zero; false above the limit.
     bool resize_memory(uint32_t pages, uint32_t keep);
-    uint64_t reserved_bytes() const { return reserved_bytes_; } // allocated for linear memory
-    uint64_t most_bytes() const { return most_bytes_; }         // by the limit and the module's maximum
+    uint64_t reserved_bytes() const { return memory_.size(); } // allocated for linear memory
+    uint64_t most_bytes() const { return plan_.most_bytes; }   // by the limit and the module's maximum
     // Calls `found` with the text of each blocker: dropped segments.
     template <class Found> void blockers(Found found) const {
         for (const bool data : {true, false}) {
@@ -137,18 +148,24 @@ class Instance {
     CallRecord *first_record() const;
     Error ended(Trap trap, std::span<Value> results);
     void show_table(uint32_t index);
+    void set_pinned(bool is_pinned);
+    size_t used_slots() const;
+    void save_stack();
+    bool holds_stack() const;
+    void leave_stack();
 
     const Module *module_ = nullptr;
     Host *host_ = nullptr;
     MemoryPlan plan_;
     std::unique_ptr<Execution> execution_;
-    uint8_t *memory_ = nullptr; // reserved as a whole at the start
-    uint64_t reserved_bytes_ = 0;
-    uint64_t most_bytes_ = 0;
+    memory::LinearMemory memory_;
     uint32_t pages_ = 0;
-    std::span<uint32_t> stack_;
+    std::unique_ptr<Stack> own_stack_;
+    Stack *shared_stack_ = nullptr;
+    std::span<uint32_t> stack_;       // its slots
+    uint32_t *saved_stack_ = nullptr; // frames, then records, while another instance has the stack
     Array<uint64_t> globals_;
-    std::array<Array<uint32_t>, limits::pod_tables> tables_;
+    std::unique_ptr<Array<uint32_t>[]> tables_;
     Array<uint8_t> dropped_data_;
     Array<uint8_t> dropped_elements_;
     Unit entry_[4] = {}; // calls a function, then comes back
@@ -158,6 +175,7 @@ class Instance {
     uint32_t called_ = 0;
     uint32_t missing_ = 0; // the import that the module called and the node does not have
     bool paused_ = false;
+    bool is_pinned_ = false;
     bool explains_oom_ = true;
     bool grow_refused_ = false; // the last memory.grow of the running call
 };

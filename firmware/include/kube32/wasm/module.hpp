@@ -30,10 +30,10 @@ inline constexpr uint32_t page_bytes = 65536;
 // structure.
 struct FuncType {
     uint32_t first;
-    uint32_t params;
-    uint32_t results;
-    uint32_t param_slots;
-    uint32_t result_slots;
+    uint16_t params;
+    uint16_t results;
+    uint16_t param_slots;
+    uint16_t result_slots;
     uint32_t same_as;
 };
 

@@ -18,6 +18,9 @@ class PodHost final : public Host {
     uint64_t call(uint16_t number, const uint32_t *arguments, PodMemory memory, Trap &trap) override;
     Trap poll() override;
     void call_ended() override;
+    bool pins_memory() const override {
+        return wish_.kind == Wish::Kind::answer || wish_.kind == Wish::Kind::device;
+    }
     PodServices &services() { return services_; }
 
     // What the paused call waits for.

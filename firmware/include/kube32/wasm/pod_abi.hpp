@@ -33,4 +33,8 @@ std::string_view constructor(const Module &module);
 // Whether the module imports WASI's args_get.
 bool reads_arguments(const Module &module);
 
+// Whether it imports a function for files, blobs or assets, or one that asks for the card. Other pods need no
+// records for those.
+bool may_use_files(const Module &module);
+
 } // namespace kube32::wasm

@@ -102,7 +102,6 @@ constexpr uint32_t MALLOC_CAP_SPIRAM = 1 << 10;
 constexpr uint32_t MALLOC_CAP_INTERNAL = 1 << 11;
 constexpr uint32_t MALLOC_CAP_DEFAULT = 1 << 12;
 void *heap_caps_malloc(size_t size, uint32_t caps);
-esp_err_t heap_caps_register_failed_alloc_callback(void (*callback)(size_t, uint32_t, const char *));
 size_t heap_caps_get_total_size(uint32_t caps);
 size_t heap_caps_get_free_size(uint32_t caps);
 size_t heap_caps_get_minimum_free_size(uint32_t caps);

@@ -3,7 +3,7 @@
 
 #include "kube32/base/bytes.hpp"
 #include "kube32/hardware/requests.hpp"
-#include "kube32/json/view.hpp"
+#include "kube32/json/packed.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/heap.hpp"
 
@@ -123,11 +123,11 @@ Result<const hardware::Layout *> LayoutFile::read(const std::string &path, std::
     if (!content) {
         return content.take_error();
     }
-    Json json;
-    if (Json::parse(as_text(*content), json) || !JsonView(json, 0)["layouts"]) {
+    PackedJson json;
+    if (PackedJson::parse(as_text(*content), json) || !json.root()["layouts"]) {
         return invalid();
     }
-    const JsonView found = JsonView(json, 0)["layouts"][name];
+    const JsonView found = json.root()["layouts"][name];
     if (!found) {
         return static_cast<const hardware::Layout *>(nullptr);
     }

@@ -14,6 +14,7 @@
 
 #include "kube32/async/tasks.hpp"
 #include "kube32/base/memory.hpp"
+#include "kube32/base/pod_pool.hpp"
 #include "kube32/formats/strings.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/board_heap.hpp"
@@ -264,9 +265,10 @@ int main(int count, char **words) {
     prepare_power_cut();
     if (board::internal_heap_bytes != 0 && board::external_heap_bytes == 0) {
         // As on the chip, before a TLS join can fragment the heap.
-        memory::open_pod_room(size_t(std::min<uint64_t>(options.memory_bytes, limits::node_memory_bytes)));
+        options.memory_bytes = std::min<uint64_t>(options.memory_bytes, board::internal_pod_bytes);
+        memory::open_pod_pool(size_t(options.memory_bytes));
     }
-    memory::hold_back(limits::memory_reserve_bytes);
+    memory::set_reserve(limits::memory_reserve_bytes);
     mkdir(options.data_dir.c_str(), 0700);
     mkdir((options.data_dir + "/modules").c_str(), 0700);
     const node::Trial::Times times = trial_times();

@@ -5,6 +5,7 @@
 #include "kube32/formats/times.hpp"
 #include "kube32/generated/abi.hpp"
 #include "kube32/hardware/requests.hpp"
+#include "kube32/json/packed.hpp"
 
 namespace kube32::api {
 namespace {
@@ -110,9 +111,9 @@ void check_bus_settings(const Cursor &pod, const Value &old) {
         return;
     }
     const std::string text = pod->dump();
-    Json json;
+    PackedJson json;
     const std::string error =
-        Json::parse(text, json) ? std::string() : hardware::request_of(JsonView(json, 0)).error;
+        PackedJson::parse(text, json) ? std::string() : hardware::request_of(json.root()).error;
     std::string_view detail = error; // "annotation NAME: DETAIL"
     const Cursor setting = annotations.entry(after_last(consume_until(detail, ':'), ' '));
     if (setting.exists() && !detail.empty()) {

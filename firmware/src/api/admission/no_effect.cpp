@@ -7,6 +7,7 @@
 #include "kube32/generated/messages_egress.hpp"
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/hardware/allocation.hpp"
+#include "kube32/json/packed.hpp"
 
 namespace kube32::api {
 namespace {
@@ -111,8 +112,8 @@ bool waits_for_own_pins(const Value &spec) {
         return false;
     }
     const std::string text = spec["template"].dump();
-    Json json;
-    return !Json::parse(text, json) && hardware::request_of(JsonView(json, 0)).needs_pins();
+    PackedJson json;
+    return !PackedJson::parse(text, json) && hardware::request_of(json.root()).needs_pins();
 }
 
 IdleFinder::IdleFinder(const Resource &resource, const Value &object, const Value &known) : known_(known) {

@@ -83,10 +83,12 @@ Value pod_of(const Value &device, const Value &last_node) {
         selector.set("kubernetes.io/hostname", selector ? name_of(last_node) : spec.str("nodeName"));
     }
     return make_json("{metadata:$,spec:{nodeSelector:$,enableServiceLinks:false,containers:[{name:'driver',"
-                     "image:$,ports:[{name:'http',containerPort:7000}],env:$,resources:{limits:$}}]}}",
+                     "image:$,ports:[{name:'http',containerPort:7000}],env:$,resources:{limits:$}}],"
+                     "tolerations:[{key:$,operator:'Exists',effect:'NoSchedule'}]}}",
                      metadata, selector,
                      spec["image"] ? cat(spec["image"]) : cat("wasm://embedded/driver-", spec["driver"]),
-                     driver_environment(device, i2c, interval_ms), driver_limits(spec, driver));
+                     driver_environment(device, i2c, interval_ms), driver_limits(spec, driver),
+                     names::taint_memory_pressure);
 }
 
 const char *state_of(const Value &pod, std::string_view &message) {

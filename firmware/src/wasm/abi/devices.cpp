@@ -8,6 +8,31 @@ namespace kube32::wasm {
 
 using namespace abi;
 
+namespace {
+
+#define K32_ABI_FUNCTION(name, params, result, group, grant)                                                 \
+    static_assert(std::string_view(#group) == "call" || std::string_view(#group) == "kernel" ||              \
+                  sizeof(params) - 1 <= DeviceCall::most_arguments);
+#include "kube32/generated/abi_table.inc"
+#undef K32_ABI_FUNCTION
+
+DeviceCall device_call(const HostCall &call) {
+    DeviceCall made{AbiFunctionId(call.number), {}, call.memory};
+    std::copy_n(call.a, abi_table[call.number].params.size(), made.arguments);
+    return made;
+}
+
+} // namespace
+
+bool may_use_files(const Module &module) {
+    return std::ranges::any_of(module.imports, [](uint16_t number) {
+        return number < abi_functions &&
+               (abi_table[number].group == "files" || abi_table[number].group == "blobs" ||
+                AbiFunctionId(number) == AbiFunctionId::k32_resp_asset ||
+                AbiFunctionId(number) == AbiFunctionId::k32_need);
+    });
+}
+
 uint64_t HostCall::device() {
     if (denied()) {
         return result(K32_ERR_PERM);
@@ -15,7 +40,7 @@ uint64_t HostCall::device() {
     if (!services().has_device(abi_table[number].grant)) {
         return result(K32_ERR_NODEV);
     }
-    const std::optional<int32_t> done = services().call_device({AbiFunctionId(number), a, memory});
+    const std::optional<int32_t> done = services().call_device(device_call(*this));
     if (done == K32_ERR_PERM) {
         log_denied_unit();
     }
@@ -68,7 +93,7 @@ uint64_t HostCall::k32_need() {
 }
 
 bool HostCall::waits_for_storage(std::string_view place) {
-    const bool waits = services().call_storage({AbiFunctionId(number), a, memory}, place);
+    const bool waits = services().call_storage(device_call(*this), place);
     if (waits) {
         pause({Wish::Kind::device, 0, 0, {}});
     }

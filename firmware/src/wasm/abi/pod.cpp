@@ -169,6 +169,9 @@ Pod::Progress Pod::call(Step step, std::string_view name, std::initializer_list<
 }
 
 Pod::Progress Pod::go_on(const Outcome &outcome) {
+    if (!instance_.claim_stack()) { // the host function reads its arguments there
+        return stop(Trap::stack);
+    }
     Trap trap = Trap::none;
     const uint64_t bits = host_.go_on(outcome, instance_.memory(), trap);
     if (trap == Trap::paused) {

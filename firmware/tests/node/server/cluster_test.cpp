@@ -99,11 +99,11 @@ TEST_CASE("short memory gives 503 and changes nothing") {
             INFO(free_bytes);
             REQUIRE(free_bytes < 4'000'000);
             const uint64_t revision = board.world.store().revision();
-            memory::hold_back(reserve_bytes);
-            heap::limit(heap::use().live + free_bytes);
+            memory::set_reserve(reserve_bytes);
+            heap::limit(heap::use().live + reserve_bytes + free_bytes);
             status = board.server.send(request);
             heap::limit(heap::unlimited);
-            memory::hold_back(0);
+            memory::set_reserve(0);
             CHECK((status < 400 || board.world.store().revision() == revision));
             refusals += status == 503 && contains(board.server.answer, "Retry-After: 1");
         }

@@ -10,7 +10,13 @@ from kube32.conformance.side import Side
 
 
 def _workers(side: Side) -> list[str]:
-    return [node.name for node in side.schedulable if not node.is_control_plane]
+    """Those that stream more logs at a time than the control plane does."""
+    relayed = side.limits.cluster_kubelet_connections // 2
+    return [
+        node.name
+        for node in side.schedulable
+        if not node.is_control_plane and node.limits.node_followed_logs > relayed
+    ]
 
 
 async def _hold(s: Session, count: int, request_line: str, headers: str, admitted: int) -> int:

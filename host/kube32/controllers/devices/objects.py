@@ -63,10 +63,10 @@ def pod_of(device: Obj, last_node: Obj) -> Obj:
         "env": _environment(device, interval_ms),
         "resources": {"limits": _limits(device)},
     }
-    return {
-        "metadata": metadata,
-        "spec": {"nodeSelector": selector, "enableServiceLinks": False, "containers": [container]},
-    }
+    # A driver is smaller than the threshold of memory pressure, and usually can run nowhere else.
+    toleration = {"key": NAMES.taint_memory_pressure, "operator": "Exists", "effect": "NoSchedule"}
+    pod = {"nodeSelector": selector, "enableServiceLinks": False, "containers": [container]}
+    return {"metadata": metadata, "spec": pod | {"tolerations": [toleration]}}
 
 
 def _limits(device: Obj) -> dict[str, str]:

@@ -2,19 +2,40 @@
 
 import asyncio
 import time
-from contextlib import aclosing
+from collections.abc import Iterator
+from contextlib import aclosing, contextmanager
 
 from aiohttp import web
 
 from kube32.contract import Limits, text
 from kube32.formats.times import unix_ns
 from kube32.kubelet.calls.logs import ContainerLog, LogQuery
-from kube32.kubelet.endpoints.answers import bad_request
+from kube32.kubelet.endpoints.answers import Refusal, bad_request
 from kube32.kubelet.pods.container import Container
 from kube32.kubelet.pods.worker import PodWorker
 
 _TRUE = ("true", "1", "True")
 _MAX_DIGITS = 15
+
+
+class Followers:
+    """Counts a node's followed logs. Each holds a connection, of which a small board has few."""
+
+    def __init__(self, most: int) -> None:
+        self._most = most
+        self._count = 0
+
+    @contextmanager
+    def admit(self, request: web.BaseRequest) -> Iterator[None]:
+        """Counts the request meanwhile, if it follows a log. Raises Refusal 503 beyond the limit."""
+        follows = request.query.get("follow", "") in _TRUE
+        if follows and self._count >= self._most:
+            raise Refusal("ServiceUnavailable", text.statuses.too_many_followers(most=self._most))
+        self._count += follows
+        try:
+            yield
+        finally:
+            self._count -= follows
 
 
 async def answer_logs(

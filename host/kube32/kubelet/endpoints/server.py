@@ -28,7 +28,7 @@ from kube32.kubelet.endpoints.answers import (
 from kube32.kubelet.endpoints.capacity import CapacityEndpoint
 from kube32.kubelet.endpoints.checkpoint import CheckpointEndpoint
 from kube32.kubelet.endpoints.hardware import HardwareEndpoint
-from kube32.kubelet.endpoints.log import answer_logs
+from kube32.kubelet.endpoints.log import Followers, answer_logs
 from kube32.kubelet.endpoints.node_log import NodeLog
 from kube32.kubelet.endpoints.proxy import answer_proxy, read_body, refusal_if_superseded
 from kube32.kubelet.endpoints.stats import CountHeld, stats
@@ -132,6 +132,7 @@ class KubeletServer:
         self._threads = threads
         self._checkpoints = checkpoints
         self._limits = limits
+        self._followers = Followers(limits.node_followed_logs)
         self._context = context
         self._order = Receiver(limits)
         self._server: _Server | None = None
@@ -232,7 +233,8 @@ class KubeletServer:
 
     async def _logs(self, request: web.BaseRequest, segments: list[str]) -> web.StreamResponse:
         worker, container = self._registry.container(*segments)
-        return await answer_logs(request, worker, container, self._limits)
+        with self._followers.admit(request):
+            return await answer_logs(request, worker, container, self._limits)
 
     async def _own_log(self, request: web.BaseRequest, segments: list[str]) -> web.StreamResponse:
         return json_answer(self._node_log.describe())

@@ -4,6 +4,7 @@
 #include "kube32/base/words.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/messages_hardware.hpp"
+#include "kube32/json/packed.hpp"
 
 #include <algorithm>
 #include <bit>
@@ -290,11 +291,11 @@ Error Parts::change(Part &part, JsonView changes) {
 }
 
 Error Parts::put(std::string_view name, std::string_view json) {
-    Json parsed;
-    if (Json::parse(json, parsed) || parsed.type(0) != Json::Type::object) {
+    PackedJson parsed;
+    if (PackedJson::parse(json, parsed) || !parsed.root().is_object()) {
         return bad_part("expected a map");
     }
-    const JsonView body(parsed, 0);
+    const JsonView body = parsed.root();
     if (body["address"]) {
         return define(name, body, place_of(body), body["channel"].number(-1));
     }
@@ -319,11 +320,11 @@ Error Parts::add_listed(std::string_view option) {
             known.append(known.empty() ? "" : ", ").append(part.name);
             source = part.name == kind ? part.json : source;
         }
-        Json parsed;
-        if (Json::parse(source, parsed) || (!channel.empty() && parse_number(channel) < 0)) {
+        PackedJson parsed;
+        if (PackedJson::parse(source, parsed) || (!channel.empty() && parse_number(channel) < 0)) {
             return Error::of(ErrorKind::argument, text::hardware::bad_parts, entry, known);
         }
-        const JsonView definition(parsed, 0);
+        const JsonView definition = parsed.root();
         const int count = ++counts[kind];
         if (Error error = define(std::string(kind) + (count == 1 ? "" : "-" + decimal(count)), definition,
                                  address.empty() ? place_of(definition) : parse_number(address),

@@ -1,0 +1,107 @@
+// The pod budget, and the block of the heap that backs it (docs/internals/memory.md).
+//
+// Linear memories lie at the pool's low end, and are moved together when a gap is too small. Records, which
+// cannot move, lie at its high end. Without an open pool, everything comes from the heap.
+#pragma once
+
+#include "kube32/generated/limits.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+namespace kube32::memory {
+
+// What a container with this much linear memory takes from the budget. `pool_overhead` in
+// formats/footprint.py is the same.
+constexpr uint64_t charge_of(uint64_t memory_bytes) {
+    return (memory_bytes + 7) / 8 * 8 + limits::pod_pool_overhead_bytes;
+}
+
+// Whether a container may start. `promised_bytes` are held for containers that have precedence over it.
+constexpr bool admits_pod(uint64_t memory_bytes, uint64_t free_bytes, uint64_t promised_bytes) {
+    return promised_bytes <= free_bytes && memory_bytes <= free_bytes &&
+           charge_of(memory_bytes) <= free_bytes - promised_bytes;
+}
+
+// Takes the budget and `pod_pool_slack_bytes` from the heap. 0 closes the pool. One that is in use stays as
+// it is.
+void open_pod_pool(size_t bytes);
+// Records get the overhead of this many containers, so that they never take the place of a linear memory.
+void expect_containers(size_t count);
+size_t pod_pool_bytes();      // the budget; 0 without a pool
+size_t pod_pool_free_bytes(); // the budget less all charges
+// What its blocks occupy, which the charges cover. The rest of them is in the heap.
+size_t pod_pool_occupied_bytes();
+// The largest linear memory that the records in the pool leave space for.
+size_t largest_for_pod();
+
+// A container's linear memory and its charge. Unless it is pinned, it may move whenever any linear memory is
+// created or enlarged, or scratch space is taken. For the node's thread only.
+class LinearMemory {
+  public:
+    // Loads may read, but not use, this many bytes after the end.
+    static constexpr size_t padding_bytes = 8;
+
+    LinearMemory() = default;
+    LinearMemory(const LinearMemory &) = delete;
+    LinearMemory &operator=(const LinearMemory &) = delete;
+    ~LinearMemory() { release(); }
+
+    // The first call gives zeroed memory. Later ones enlarge it, which needs a pool, and leave the new bytes
+    // undefined. False: nothing has changed.
+    bool reserve(uint64_t bytes);
+    void release();
+    uint8_t *data() const { return data_; }
+    size_t size() const { return size_; }
+
+    void pin() { pins_++; }
+    void unpin();
+
+  private:
+    friend struct Pool;
+    uint8_t *data_ = nullptr;
+    size_t size_ = 0;
+    uint32_t pins_ = 0;
+};
+
+class Pin {
+  public:
+    explicit Pin(LinearMemory &memory) : memory_(memory) { memory_.pin(); }
+    Pin(const Pin &) = delete;
+    Pin &operator=(const Pin &) = delete;
+    ~Pin() { memory_.unpin(); }
+
+  private:
+    LinearMemory &memory_;
+};
+
+// A block that lives as long as its pod: from the heap while that has plenty, else from the pool. nullptr
+// without memory.
+void *take_record(size_t bytes);
+// Releases a block of `malloc`, or of any function here.
+void give_back(void *block);
+
+// Whether `new` on this thread makes records.
+inline thread_local bool is_making_records = false;
+
+// Calls `make`. What it allocates with `new`, including the frame of a task that it creates, are records.
+template <class Make> auto as_records(Make make) {
+    struct Scope {
+        bool before = std::exchange(is_making_records, true);
+        ~Scope() { is_making_records = before; }
+    };
+    const Scope scope;
+    return make();
+}
+
+// For a large buffer that is released soon: from the heap, or else from any gap of the pool. nullptr if there
+// is none.
+void *take_anywhere(size_t bytes);
+// The same for `new`, which then takes the memory of a pod. nullptr if no pod is left.
+void *take_in_need(size_t bytes);
+// Takes a pod's memory away, without allocating; false if no pod is left.
+using LastResort = bool (*)(void *context);
+void set_last_resort(LastResort give, void *context);
+
+} // namespace kube32::memory

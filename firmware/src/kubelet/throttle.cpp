@@ -1,0 +1,31 @@
+// When the next pod may take its turn.
+#include "throttle.hpp"
+
+#include "kube32/base/memory.hpp"
+#include "kube32/generated/limits.hpp"
+
+namespace kube32::kubelet {
+
+namespace {
+
+constexpr uint32_t throttle_poll_ms = 10;
+// A step that takes this long waits for the network, and must not hold up the others.
+constexpr uint32_t throttle_stall_ms = 2000;
+
+} // namespace
+
+async::Task<Throttle::Ticket> Throttle::enter(async::Loop &loop) {
+    while (!memory::has_free(memory::Work::grows, limits::tls_handshake_bytes)) {
+        const bool is_idle = inside_ == 0;
+        const bool is_stalled = loop.now_ms() - entered_ms_ >= throttle_stall_ms;
+        const bool fits = memory::has_free(memory::Work::keeps, limits::tls_handshake_bytes);
+        if (int(is_idle) + int(is_stalled) + int(fits) >= 2) { // none of them is awaited for ever
+            break;
+        }
+        co_await loop.sleep(throttle_poll_ms);
+    }
+    entered_ms_ = loop.now_ms();
+    co_return Ticket(*this);
+}
+
+} // namespace kube32::kubelet
