@@ -66,7 +66,9 @@ bool Departure::is_to_leave(const PodWorker &pod) const {
     const client::Object &object = *pod.pod();
     const JsonView phase = object["status"]["phase"];
     const JsonView owner = *object["metadata"]["ownerReferences"].begin();
-    return !owner["kind"].is("DaemonSet") && !phase.is("Succeeded") && !phase.is("Failed");
+    // A Device's driver would be created again for this node, and could lose its memory to another pod.
+    return !owner["kind"].is("DaemonSet") && !owner["kind"].is("Device") && !phase.is("Succeeded") &&
+           !phase.is("Failed");
 }
 
 async::Task<client::Answer> Departure::evict(const PodWorker &pod) {

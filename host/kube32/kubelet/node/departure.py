@@ -34,8 +34,9 @@ class Departure:
     def _is_to_leave(self, worker: PodWorker) -> bool:
         if worker.hold is not None:
             return True
-        daemon = (controller_of(worker.pod) or {}).get("kind") == "DaemonSet"
-        return not daemon and not worker.terminal and worker.uid not in self.stay
+        # A Device's driver would be created again for this node, and could lose its memory to another pod.
+        belongs_here = (controller_of(worker.pod) or {}).get("kind") in ("DaemonSet", "Device")
+        return not belongs_here and not worker.terminal and worker.uid not in self.stay
 
     async def announce(self) -> None:
         """Cordons the Node and marks it. Raises ApiError or OSError."""
