@@ -72,7 +72,7 @@ def test_a_stack_that_may_not_do_is_a_fault(built: Path, tmp_path: Path) -> None
     graph(folder, names, frames, [("board.cpp:live", "_Z4work"), (body, "inner")])
     done = size("--from", folder)
     assert done.exit_code == 2
-    assert "1300  worst-case stack use of task node (of 20480 bytes): " in done.output
+    assert "1300  worst-case stack use of task node (of 16384 bytes): " in done.output
     assert "live 100 > work's body 500 > inner 700" in done.output
     assert (
         "the task storage may need 4000 bytes of stack, more than the budget of 3072 for its 4096-byte stack"
