@@ -23,11 +23,8 @@ void *operator new[](std::size_t bytes) {
 }
 
 void *operator new(std::size_t bytes, const std::nothrow_t &) noexcept {
-    // ESP-IDF runs global constructors before any task, and so without thread-local storage.
-    if (memory::pod_pool_bytes() == 0) {
-        return std::malloc(bytes);
-    }
-    return memory::is_making_records ? memory::take_record(bytes) : std::malloc(bytes);
+    const void *maker = memory::record_maker;
+    return maker != nullptr && maker == current_thread() ? memory::take_record(bytes) : std::malloc(bytes);
 }
 
 void *operator new[](std::size_t bytes, const std::nothrow_t &) noexcept {

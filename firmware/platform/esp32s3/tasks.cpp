@@ -35,6 +35,10 @@ Mutex::~Mutex() {
     vSemaphoreDelete(static_cast<SemaphoreHandle_t>(handle_));
 }
 
+const void *current_thread() {
+    return xTaskGetCurrentTaskHandle();
+}
+
 void Mutex::lock() {
     xSemaphoreTakeRecursive(static_cast<SemaphoreHandle_t>(handle_), portMAX_DELAY);
 }

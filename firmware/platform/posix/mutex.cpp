@@ -21,6 +21,11 @@ Mutex::~Mutex() {
     delete mutex;
 }
 
+const void *current_thread() {
+    static constinit thread_local char marker = 0;
+    return &marker;
+}
+
 void Mutex::lock() {
     pthread_mutex_lock(static_cast<pthread_mutex_t *>(handle_));
 }

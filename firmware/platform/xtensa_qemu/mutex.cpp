@@ -3,6 +3,10 @@
 
 namespace kube32 {
 
+const void *current_thread() {
+    return "main";
+}
+
 Mutex::Mutex() = default;
 Mutex::~Mutex() = default;
 void Mutex::lock() {}

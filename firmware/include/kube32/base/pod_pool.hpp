@@ -5,7 +5,9 @@
 #pragma once
 
 #include "kube32/generated/limits.hpp"
+#include "kube32/platform/mutex.hpp"
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
@@ -82,14 +84,16 @@ void *take_record(size_t bytes);
 // Releases a block of `malloc`, or of any function here.
 void give_back(void *block);
 
-// Whether `new` on this thread makes records.
-inline thread_local bool is_making_records = false;
+// The thread on which `new` makes records, if any. A `thread_local` flag would not do: ESP-IDF runs global
+// constructors before any task exists.
+inline std::atomic<const void *> record_maker = nullptr;
 
 // Calls `make`. What it allocates with `new`, including the frame of a task that it creates, are records.
 template <class Make> auto as_records(Make make) {
     struct Scope {
-        bool before = std::exchange(is_making_records, true);
-        ~Scope() { is_making_records = before; }
+        const void *before = record_maker;
+        Scope() { record_maker = current_thread(); }
+        ~Scope() { record_maker = before; }
     };
     const Scope scope;
     return make();

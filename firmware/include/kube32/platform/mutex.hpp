@@ -3,6 +3,9 @@
 
 namespace kube32 {
 
+// Identifies the calling thread or task.
+const void *current_thread();
+
 class Mutex {
   public:
     Mutex();
