@@ -129,8 +129,8 @@ async def unplug(remote: RemoteBoard, part: str) -> None:
 
 def check_condition(kind: str, value: str) -> None:
     """Checks the form of a text, pin or led condition."""
-    if kind == "text" and not (value.strip() and re.fullmatch("[ -~]+", value)):
-        raise CliError(f"the screen cannot show {value!r}: give printable ASCII")
+    if kind == "text" and not (value.strip() and re.fullmatch("[ -~\xa0-\xff]+", value)):
+        raise CliError(f"the screen cannot show {value!r}: give printable Latin-1 text")
     if kind == "led" and not re.fullmatch("#?[0-9a-fA-F]{6}", value):
         raise CliError(f"{value!r} is not a color; give six hex digits, such as ff0000")
     if kind == "pin" and not re.fullmatch(f"[0-9]+=({'|'.join(LEVELS)})", value):

@@ -14,6 +14,10 @@ KEYBOARD = SimpleNamespace(**_DATA["keyboard"])
 SETTINGS: dict[str, dict[str, list[int]]] = _DATA["settings"]
 PARTS: dict[str, dict[str, Any]] = _DATA["parts"]
 FONT: dict[int, bytes] = {code: bytes.fromhex(rows) for code, rows in enumerate(_DATA["font"].split(), 32)}
+LATIN1_FONT: dict[int, bytes] = FONT | {
+    code: bytes.fromhex(rows) for code, rows in enumerate(_DATA["font_latin1"].split(), 160)
+}
+"""FONT and the upper half of Latin-1, for modules that draw their own text."""
 KEY_CODES: frozenset[int] = frozenset(
     "".join([KEYBOARD.plain, KEYBOARD.shifted, *KEYBOARD.with_fn.values()]).encode()
 ) - {0}

@@ -5,7 +5,7 @@ import zlib
 from functools import lru_cache
 from itertools import pairwise
 
-from kube32.contract.hardware import FONT, HARDWARE_LIMITS
+from kube32.contract.hardware import FONT, HARDWARE_LIMITS, LATIN1_FONT
 
 _WIDTH, _HEIGHT = HARDWARE_LIMITS.cell_width, HARDWARE_LIMITS.cell_height
 
@@ -15,17 +15,17 @@ def _color(value: int) -> bytes:
 
 
 @lru_cache(maxsize=1024)
-def _cell(code: int, foreground: bytes, background: bytes) -> tuple[bytes, ...]:
-    rows = FONT.get(code, b"").ljust(_HEIGHT, b"\0")
+def _cell(glyph: bytes, foreground: bytes, background: bytes) -> tuple[bytes, ...]:
+    rows = glyph.ljust(_HEIGHT, b"\0")
     return tuple(
         b"".join(foreground if row << x & 0x10 else background for x in range(_WIDTH)) for row in rows
     )
 
 
-def _text_rows(text: bytes, foreground: bytes, background: bytes) -> list[bytes]:
-    return [
-        b"".join(row) for row in zip(*(_cell(code, foreground, background) for code in text), strict=True)
-    ]
+def _text_rows(text: bytes, foreground: bytes, background: bytes, *, latin1: bool = False) -> list[bytes]:
+    font = LATIN1_FONT if latin1 else FONT
+    cells = (_cell(font.get(code, b""), foreground, background) for code in text)
+    return [b"".join(row) for row in zip(*cells, strict=True)]
 
 
 class Screen:
@@ -69,24 +69,34 @@ class Screen:
         )
 
     def shows(self, text: str) -> bool:
-        """Whether the text is anywhere on one line, in the built-in font and any two colors."""
-        wanted = _text_rows(text.encode(), b"1", b"0")
-        top = next((y for y, row in enumerate(wanted) if b"1" in row), None)
-        if top is None or any(code not in FONT for code in text.encode()):
+        """Whether the Latin-1 text is anywhere on one line, in the built-in font, at any scale, in any two colors."""
+        if any(ord(character) not in LATIN1_FONT for character in text):
             return False
         # Where a row changes color does not depend on the colors, so that finds the candidates.
-        colors = memoryview(self.pixels).cast("H")
-        edges = bytes(a != b for a, b in pairwise(colors))
+        edges = bytes(a != b for a, b in pairwise(memoryview(self.pixels).cast("H")))
+        scales = range(1, min(self.width // (len(text) * _WIDTH or 1), self.height // (_HEIGHT - 1)) + 1)
+        return any(self._shows_at_scale(text.encode("latin-1"), scale, edges) for scale in scales)
+
+    def _shows_at_scale(self, text: bytes, scale: int, edges: bytes) -> bool:
+        def rows_of(ink: bytes, paper: bytes) -> list[bytes]:
+            """Without the cells' last row, which is blank and may be off the screen."""
+            rows = _text_rows(text, ink * scale, paper * scale, latin1=True)[:-1]
+            return [row for row in rows for _ in range(scale)]
+
+        wanted = rows_of(b"1", b"0")
+        top = next((y for y, row in enumerate(wanted) if b"1" in row), None)
+        if top is None:
+            return False
         pattern = bytes(a != b for a, b in pairwise(wanted[top]))
         at = -1
         while (at := edges.find(pattern, at + 1)) >= 0:
             x, y = at % self.width, at // self.width
-            if x + len(wanted[0]) > self.width or not top <= y <= self.height - _HEIGHT + 1 + top:
+            if x + len(wanted[0]) > self.width or not top <= y <= self.height - len(wanted) + top:
                 continue
             inks = [_color(self.pixel(x + wanted[top].index(mark), y)) for mark in (b"1", b"0")]
-            rows = _text_rows(text.encode(), *inks)[:-1]  # the last row is blank, and may be off the screen
             if all(
-                self.pixels.startswith(row, 2 * (at + (n - top) * self.width)) for n, row in enumerate(rows)
+                self.pixels.startswith(row, 2 * (at + (n - top) * self.width))
+                for n, row in enumerate(rows_of(*inks))
             ):
                 return True
         return False
