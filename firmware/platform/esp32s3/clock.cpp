@@ -1,6 +1,7 @@
 // Clocks and random numbers of the chip.
 #include "kube32/generated/limits.hpp"
 #include "kube32/platform/files.hpp"
+#include "kube32/platform/pod_clock.hpp"
 #include "kube32/platform/system.hpp"
 
 #include <esp_random.h>
@@ -26,6 +27,10 @@ uint64_t unix_us() {
     return uint64_t(now.tv_sec) >= limits::wall_clock_min_s
                ? uint64_t(now.tv_sec) * 1000000 + uint64_t(now.tv_usec)
                : 0;
+}
+
+uint64_t pod_unix_ms() {
+    return unix_us() / 1000;
 }
 
 void random(MutableBytes into) {

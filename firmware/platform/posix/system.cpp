@@ -5,6 +5,7 @@
 
 #include "kube32/generated/limits.hpp"
 #include "kube32/platform/heap.hpp"
+#include "kube32/platform/pod_clock.hpp"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -15,6 +16,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <ctime>
 #ifdef __APPLE__
@@ -204,6 +206,17 @@ uint64_t unix_us() {
         return now;
     }
     return booted_unix_us == 0 ? 0 : booted_unix_us + boot_ms() * 1000;
+}
+
+uint64_t pod_unix_ms() {
+    static const char *const offset_path = std::getenv("KUBE32_POD_CLOCK");
+    auto now_ms = int64_t(unix_us() / 1000);
+    if (const int file = offset_path == nullptr ? -1 : open(offset_path, O_RDONLY | O_CLOEXEC); file >= 0) {
+        char digits[18] = {};
+        now_ms += read(file, digits, sizeof digits - 1) > 0 ? std::strtoll(digits, nullptr, 10) : 0;
+        close(file);
+    }
+    return now_ms >= int64_t(limits::wall_clock_min_s) * 1000 ? uint64_t(now_ms) : 0;
 }
 
 void set_clock(uint64_t unix_s) {

@@ -8,6 +8,7 @@
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/platform/files.hpp"
+#include "kube32/platform/pod_clock.hpp"
 #include "kube32/platform/system.hpp"
 
 #include <algorithm>
@@ -65,7 +66,7 @@ uint64_t Run::time_us() {
 }
 
 uint64_t Run::unix_ms() {
-    return platform::unix_us() / 1000;
+    return platform::pod_unix_ms();
 }
 
 uint32_t Run::random() {
