@@ -87,7 +87,7 @@ def render_firmware(output: Path, board: Board) -> None:
 @render.command("types")
 @click.option("--check", is_flag=True, help="Write nothing; fail if a stub is out of date.")
 def render_types(check: bool) -> None:
-    """Write the type stubs (*.pyi) of host/kube32/contract, for editors and mypy."""
+    """Write the type stubs (*.pyi) of host/kube32/contract."""
     if not check:
         _need_checkout("render types")
         types.write()

@@ -48,8 +48,9 @@ def keygen(file: Path) -> None:
 @click.option("-o", "--output", type=_PATH, metavar="FILE", help="Output file (default: replace IMAGE).")
 @option
 def sign(image: Path, output: Path | None, signing_key: SigningKey | None) -> None:
-    """Sign a k32node program, or a kube32.bin that was built for signed updates.
+    """Sign a k32node program or a kube32.bin.
 
+    The image must have been built for signed updates.
     The signature replaces that of any other key.
     """
     if signing_key is None:

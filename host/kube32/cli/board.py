@@ -80,7 +80,7 @@ async def press(remote: RemoteBoard, keys: Sequence[str]) -> None:
 @click.argument("level", type=click.Choice([*actions.LEVELS, "open"]), metavar="low|high|open")
 @_on_board
 async def pin(remote: RemoteBoard, number: int, level: str) -> None:
-    """Drive a GPIO low or high from outside the board, or leave it unconnected (open)."""
+    """Drive a GPIO low or high from outside, or leave it open."""
     await actions.drive_pin(remote, number, level)
 
 

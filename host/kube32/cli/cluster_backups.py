@@ -123,8 +123,9 @@ def inspect(file: str, output: str) -> None:
 def restore(
     file: str, data_dir: Path, board: str, name: str, replace: bool, revoke: tuple[str, ...], offline: bool
 ) -> None:
-    """Restore a backup into a data directory, and print the command that starts it.
+    """Restore a backup into a data directory.
 
+    Prints the command that starts it.
     For a background cluster use kube32-sim up --restore FILE, and for a board kube32-build restore FILE.
     """
     from kube32.backup import archive, folder, plan, startup

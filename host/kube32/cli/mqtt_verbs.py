@@ -59,7 +59,7 @@ def connect(
     keepalive: int,
     no_wait: bool,
 ) -> None:
-    """Set the broker, and wait until the control plane has connected.
+    """Set the broker, and wait for the connection.
 
     The settings replace the previous ones, in the Secret kube-system/kube32-mqtt. If the connection fails, the
     command exits with 1. The control plane then returns to the previous settings if it was connected, and
@@ -87,7 +87,7 @@ def status(context: click.Context, output: str) -> None:
 @mqtt.command()
 @click.pass_context
 def disconnect(context: click.Context) -> None:
-    """Remove the Devices from Home Assistant, and delete the broker's settings."""
+    """Remove the Devices from Home Assistant, and forget the broker."""
     from kube32.cli.mqtt import remove_broker
 
     run_in_cluster(context.obj, remove_broker)

@@ -262,6 +262,8 @@ def _write(path: Path, content: str) -> None:
 
 
 def _rights(flags: UserFlags) -> str:
+    if not flags.role and flags.groups:
+        return f"it has the roles that are bound to its groups: {', '.join(flags.groups)}"
     if not flags.role:
         return "no role was granted (to grant one, repeat the command with --role)"
     where = f"namespace {flags.namespace}" if flags.namespace else "the whole cluster"

@@ -51,7 +51,23 @@ def of_another(words: list[str]) -> str:
         return ""
     if words[at] in _OF_SIM:
         return f"{words[at]} is a command of kube32-sim; run: kube32-sim {shlex.join(words[at:])}"
-    return f"{words[at]} is a command of kubectl; run: kubectl {shlex.join(words)}"
+    instead = f"{words[at]} is a command of kubectl; run: kubectl {shlex.join(words)}"
+    verb, *arguments = words[at:]
+    names = [word for word in arguments if not word.startswith("-")]
+    if verb not in ("logs", "delete") or len(names) != 1 or "/" in names[0] or _is_kind(names[0]):
+        return instead
+    # A deployed project is a Deployment, and a deployed module a bare pod.
+    project, pod = (
+        shlex.join(["kubectl", *words[:at], verb, *(f"{kind}/{w}" if w in names else w for w in arguments)])
+        for kind in ("deployment", "pod")
+    )
+    if verb == "delete" and {"-f", "--filename", "-l", "--all"} & set(arguments):
+        return instead
+    return f"{verb} is a command of kubectl; for a project, run: {project}; for a single pod: {pod}"
+
+
+def _is_kind(word: str) -> bool:
+    return any(word.lower() in names_of(kind) for kind in ("Pod", "Deployment", "Service", "Device", "Node"))
 
 
 def names_of(kind: str) -> tuple[str, ...]:

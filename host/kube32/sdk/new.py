@@ -11,13 +11,30 @@ from kube32.sdk.rendering import C_HELPERS, bindings, project_file
 _NAME = re.compile(r"[a-z]([a-z0-9-]{0,61}[a-z0-9])?")
 # A Device's name is part of its topic and of its pod's name.
 _DEVICE_NAME_LENGTH = min(ABI.limits["topic_bytes"] - len(NAMES.device_topic_prefix), 63 - len("-driver"))
+_NEAREST = {
+    (
+        "js",
+        "javascript",
+        "node",
+        "ts",
+        "typescript",
+    ): "The nearest is assemblyscript, which has TypeScript's syntax",
+    ("python", "py", "micropython"): "Python does not run in a pod. Devices and rules need no code: see the "
+    "templates in kube32-cli new --help. A Python program on a computer can use them through MQTT or the API",
+    ("go", "golang"): "A Go module built with GOOS=wasip1 GOARCH=wasm -buildmode=c-shared can be deployed as "
+    "FILE.wasm, but is too large for a board",
+    ("c++", "cpp"): "The nearest is c, whose header k32_app_abi.h also works in C++",
+}
 
 
 def new_project(folder: Path, language: str, template: str = "http") -> None:
     """Writes a small pod into `folder`, which is made if it is missing. Raises SdkError."""
     kind = LANGUAGES.get(language)
     if kind is None:
-        raise SdkError(f'--lang "{language}" is not supported; the languages are {", ".join(LANGUAGES)}')
+        nearest = next((f". {hint}" for names, hint in _NEAREST.items() if language.lower() in names), "")
+        raise SdkError(
+            f'--lang "{language}" is not supported; the languages are {", ".join(LANGUAGES)}{nearest}'
+        )
     if template not in TEMPLATES:
         raise SdkError(f'--template "{template}": the templates are {", ".join(TEMPLATES)}')
     name = folder.resolve().name

@@ -82,6 +82,11 @@ class InOrder(click.Group):
         """As click.Group.list_commands."""
         return list(self.commands)
 
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """Lists the subcommands first, because most users need none of the options."""
+        self.format_commands(ctx, formatter)
+        click.Command.format_options(self, ctx, formatter)
+
 
 @click.group(
     cls=InOrder,

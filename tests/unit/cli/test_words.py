@@ -58,3 +58,23 @@ def test_each_program_knows_the_commands_of_the_other(
 def test_users_are_listed_and_removed_in_the_words_of_kube32_sim() -> None:
     for verb in ("ls", "rm"):
         assert CliRunner().invoke(app, ["user", verb, "--help"]).exit_code == 0
+
+
+@pytest.mark.parametrize(
+    ("typed", "hint"),
+    [
+        ("logs todo -f", "run: kubectl logs deployment/todo -f; for a single pod: kubectl logs pod/todo -f"),
+        ("-n shop delete todo", "run: kubectl -n shop delete deployment/todo;"),
+        ("delete pod todo", "run: kubectl delete pod todo"),
+        ("delete -f pod.yaml", "run: kubectl delete -f pod.yaml"),
+        ("logs pod/todo", "run: kubectl logs pod/todo"),
+    ],
+)
+def test_a_bare_name_gets_the_kind_that_kubectl_needs(typed, hint):
+    assert hint in of_another(typed.split())
+
+
+def test_no_summary_of_a_command_is_cut_off():
+    for words in ([], ["backup"], ["board", "desk"], ["mqtt"], ["devices"], ["node"], ["user"]):
+        shown = CliRunner().invoke(app, [*words, "--help"]).output
+        assert not [line for line in shown.partition("Commands:")[2].splitlines() if line.endswith("...")]
