@@ -1,13 +1,36 @@
-// A debounced button on an input pin. It publishes each change.
-#define DESCRIPTION "\"readings\":{\"pressed\":\"bool\",\"presses\":\"count\"},\"actions\":[]"
+// A debounced button or contact on an input pin. It publishes each change.
+#define NO_CALIBRATION
 #include "driver.h"
 
-static uint32_t pin, active_level, debounce_ms, report_ms;
+// Home Assistant's device classes. Those up to LAST_OPENING are open while the contact is released.
+#define CLASSES                                                                                              \
+    "none|door|garage_door|window|opening|motion|occupancy|moisture|smoke|gas|vibration|tamper|problem"
+enum { LAST_OPENING = 4 };
+
+static uint32_t pin, active_level, debounce_ms, report_ms, class_index;
 static uint32_t is_pressed, presses, has_sample, published_ms, is_refused;
 
+NOINLINE static void put_state_key(const char *before) {
+    put(before);
+    put(!class_index ? "\"pressed\":" : class_index <= LAST_OPENING ? "\"open\":" : "\"detected\":");
+}
+
 static void put_readings(void) {
-    put(is_pressed ? "\"pressed\":true" : "\"pressed\":false");
-    put_number(",\"presses\":", presses);
+    put_state_key("");
+    put(is_pressed != (class_index && class_index <= LAST_OPENING) ? "true" : "false");
+    if (!class_index)
+        put_number(",\"presses\":", presses);
+}
+
+static void put_description(void) {
+    put_state_key("\"readings\":{");
+    put(class_index ? "\"bool\"" : "\"bool\",\"presses\":\"count\"");
+    put("},\"actions\":[]");
+    if (class_index) {
+        put_state_key(",\"classes\":{");
+        put_variable("\"", "CONFIG_CLASS");
+        put("\"}");
+    }
 }
 
 K32_EXPORT("k32_init") int32_t k32_init(void) {
@@ -16,8 +39,9 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
     active_level = choice_setting("CONFIG_ACTIVE", "low|high");
     debounce_ms = number_setting("CONFIG_DEBOUNCE_MS", 30, 500);
     report_ms = number_setting("CONFIG_REPORT_MS", 60000, 86400000);
+    class_index = choice_setting("CONFIG_CLASS", CLASSES);
     int32_t mode = modes[choice_setting("CONFIG_PULL", "up|down|none")];
-    return is_misconfigured ? 1 : esp32_gpio_set_mode(pin, mode);
+    return is_misconfigured ? 1 : set_pin_mode(pin, mode);
 }
 
 K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {

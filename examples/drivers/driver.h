@@ -7,8 +7,9 @@
 #include "request.h"
 
 // A driver defines these, k32_init, and a k32_tick that measures and then calls publish().
-// DESCRIPTION has the members "readings" and "actions" of GET /describe.
 static void put_readings(void);
+// Writes the members of GET /describe, "readings" first. If they are constant, define DESCRIPTION instead.
+static void put_description(void);
 // Handles the JSON body of a POST. Returns why it is refused, or 0. publish() overwrites the body.
 static const char *act(Text body);
 
@@ -22,8 +23,8 @@ static const char no_reading[] = "no reading yet";
 COMMON static const char *failure = no_reading;
 COMMON static uint64_t read_at_ms;
 // The memory after the stack and the data holds each request, and then the text that replaces it. Its size is
-// enough for the longest names of a Device, a driver and a node.
-extern char out[640] __asm__("__heap_base");
+// enough for the longest names of a Device, a driver and a node, with four calibrated readings.
+extern char out[1024] __asm__("__heap_base");
 COMMON static uint32_t out_length;
 
 #define NOINLINE __attribute__((noinline, unused))
@@ -31,6 +32,11 @@ COMMON static uint32_t out_length;
 NOINLINE static void put(const char *text) {
     while (*text && out_length < sizeof out)
         out[out_length++] = *text++;
+}
+
+NOINLINE static void put_text(Text text) {
+    while (text.length-- && out_length < sizeof out)
+        out[out_length++] = *text.at++;
 }
 
 NOINLINE static void put_number(const char *before, uint64_t value) {
@@ -46,6 +52,49 @@ NOINLINE static void put_decimal(const char *before, float value) {
     put(before);
     put_number(value < 0 ? "-" : "", hundredths / 100);
     put_number(hundredths % 100 < 10 ? ".0" : ".", hundredths % 100);
+}
+
+// A number of thousandths as a decimal without trailing zeros.
+NOINLINE static void put_thousandths(const char *before, int64_t value) {
+    uint64_t amount = value < 0 ? -value : value;
+    put(before);
+    put_number(value < 0 ? "-" : "", amount / 1000);
+    const char *point = ".";
+    for (uint32_t rest = amount % 1000; rest; rest = rest % 100 * 10, point = "")
+        put_number(point, rest / 100);
+}
+
+// Rounds a value within +-1e15.
+NOINLINE static int64_t thousandths(double value) {
+    return (int64_t)__builtin_floor(value * 1000 + 0.5);
+}
+
+// The value of a JSON number, or NaN.
+NOINLINE static double real_of(Text text) {
+    double value = 0, scale = 1;
+    uint32_t exponent = 0, has_digit = 0, is_shrinking = 0;
+    enum { WHOLE, FRACTION, EXPONENT } part = WHOLE;
+    for (uint32_t i = 0; i < text.length; i++) {
+        const uint32_t character = text.at[i], digit = character - '0';
+        if (digit <= 9 && part == EXPONENT)
+            exponent = exponent < 1000 ? exponent * 10 + digit : exponent;
+        else if (digit <= 9)
+            value = value * 10 + digit, scale *= part == FRACTION ? 10 : 1;
+        else if (character == '-' && !i)
+            scale = -1;
+        else if (character == '.' && has_digit && part == WHOLE)
+            part = FRACTION;
+        else if ((character | 32) == 'e' && has_digit && part != EXPONENT)
+            part = EXPONENT;
+        else if ((character == '-' || character == '+') && i && (text.at[i - 1] | 32) == 'e')
+            is_shrinking = character == '-';
+        else
+            return __builtin_nan("");
+        has_digit = digit <= 9;
+    }
+    while (exponent--)
+        value = is_shrinking ? value / 10 : value * 10;
+    return has_digit ? value / scale : __builtin_nan("");
 }
 
 // The variables hold DNS names, which need no escapes.
@@ -104,6 +153,30 @@ NOINLINE static uint32_t number_setting(const char *name, uint32_t fallback, uin
     return length ? value : fallback;
 }
 
+// For k32_init: returns the result of esp32_gpio_set_mode, and logs a failure for the Device's status.
+NOINLINE static int32_t set_pin_mode(uint32_t pin, uint32_t mode) {
+    int32_t error = esp32_gpio_set_mode(pin, mode);
+    if (error) {
+        out_length = 0;
+        put_number("the node has no usable GPIO ", pin);
+        refuse_setting();
+    }
+    return error;
+}
+
+#ifdef DESCRIPTION
+static void put_description(void) {
+    put(DESCRIPTION);
+}
+#endif
+
+#ifdef NO_CALIBRATION
+#define put_calibrated_readings put_readings
+#define put_calibrated_description put_description
+#else
+#include "calibration.h"
+#endif
+
 // Which members a report has, beside "ok" and its reading or error. Each level includes those before it.
 enum { BARE, WITH_NAMES, WITH_NODE, WITH_UPTIME, WITH_WIRING };
 
@@ -129,7 +202,7 @@ static void put_report(const char *error, uint32_t detail) {
     if (detail >= WITH_UPTIME)
         put_number(",\"uptime_ms\":", k32_time_ms());
     put(",\"readings\":{");
-    put_readings();
+    put_calibrated_readings();
     put("}}\n");
 }
 
@@ -148,29 +221,34 @@ static void log_health_change(void) {
 // A driver that publishes only changes repeats a refused event after this time.
 enum { RETRY_MS = 50 };
 
+// These two are functions of their own, so that their buffers are not on the stack while a report is written.
+NOINLINE static int32_t send_event(void) {
+    char topic[64];
+    return k32_publish(topic, variable("DEVICE_TOPIC", topic, sizeof topic), out, out_length);
+}
+
+NOINLINE static int is_own_name(Text text) {
+    char name[64];
+    name[variable("DEVICE_NAME", name, sizeof name - 1)] = 0;
+    return text_is(text, name);
+}
+
 // Sends the current reading, or the failure, on the Device's topic, and logs a change of health. Upstream's
 // subscribers take only small events. Returns whether the node has refused the event for now.
 static int publish(void) {
-    char topic[64];
     log_health_change();
     read_at_ms = k32_unix_time_ms();
     uint32_t detail = WITH_UPTIME;
     do
         put_report(failure, detail);
     while (out_length > K32_MAX_EVENT_BYTES && detail-- > BARE);
-    return k32_publish(topic, variable("DEVICE_TOPIC", topic, sizeof topic), out, out_length) ==
-           K32_ERR_AGAIN;
-}
-
-NOINLINE static void put_text(Text text) {
-    while (text.length-- && out_length < sizeof out)
-        out[out_length++] = *text.at++;
+    return send_event() == K32_ERR_AGAIN;
 }
 
 // Prometheus' text format. The readings stay at the start of `out`, and each line is built after them.
 static void answer_metrics(void) {
     if (!failure)
-        put_readings();
+        put_calibrated_readings();
     Text rest = {out, out_length};
     const uint32_t start = out_length;
     answer_begin(200, "text/plain; version=0.0.4");
@@ -204,18 +282,14 @@ K32_EXPORT("k32_alloc") char *k32_alloc(uint32_t size) {
     return 0;
 }
 
-static const char description[] = "\"," DESCRIPTION "}\n";
-
 K32_EXPORT("k32_handle") int32_t k32_handle(uint32_t block, uint32_t length) {
     Request request = read_request(block, length);
     Text path = request.path;
     int32_t status = 200;
     cut(&path, '/');
     // An Ingress does not remove the path prefix, so the API is also served under /NAME.
-    char name[64];
-    name[variable("DEVICE_NAME", name, sizeof name - 1)] = 0;
     if (path.length && !text_is(path, "describe") && !text_is(path, "metrics") &&
-        !text_is(cut(&path, '/'), name))
+        !is_own_name(cut(&path, '/')))
         return answer_not_found();
     out_length = 0;
     if (text_is(path, "metrics")) {
@@ -224,7 +298,9 @@ K32_EXPORT("k32_handle") int32_t k32_handle(uint32_t block, uint32_t length) {
     }
     if (text_is(path, "describe")) {
         put_variable("{\"driver\":\"", "DEVICE_DRIVER");
-        put(description);
+        put("\",");
+        put_calibrated_description();
+        put("}\n");
     } else if (path.length) {
         return answer_not_found();
     } else {

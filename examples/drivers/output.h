@@ -3,6 +3,7 @@
 #define OUTPUT_H
 
 #define HAS_ACTIONS
+#define NO_CALIBRATION
 #include "decimal.h"
 
 // A driver defines IS_DIMMABLE, its USAGE, and this function, which sets the pin and `failure`.

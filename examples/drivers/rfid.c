@@ -1,6 +1,7 @@
 // The UID of an ISO 14443-A tag, through an MFRC522 or a compatible reader on I2C, such as the M5Stack
 // RFID 2. Registers: NXP's data sheet. It publishes each change.
 #define DESCRIPTION "\"readings\":{\"tag\":\"uid\",\"present\":\"bool\"},\"actions\":[]"
+#define NO_CALIBRATION
 #include "driver.h"
 
 enum { COMMAND = 0x01, COM_IRQ = 0x04, ERROR = 0x06, FIFO_DATA = 0x09, FIFO_LEVEL = 0x0A };

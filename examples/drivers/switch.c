@@ -15,5 +15,5 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
     if (is_misconfigured)
         return 1;
     drive(); // before the pin becomes an output, so that an active-low relay does not click
-    return esp32_gpio_set_mode(pin, K32_GPIO_OUTPUT);
+    return set_pin_mode(pin, K32_GPIO_OUTPUT);
 }

@@ -4,26 +4,30 @@
 #   pin_range: the pins that it can use; pin_resource numbers them from 0
 #   tick_ms: its longest tick interval, if it keeps `interval_ms` itself and needs ticks in between
 #   settings: the variables that it reads from spec.config
+#   calibrates: the readings that spec.calibration may name
 drivers:
-  aht20: {interval_ms: 5000, address: "0x38"}
-  analog: {interval_ms: 1000, pins: [pin], pin_resource: esp32.io/adc1-channel-, pin_range: [1, 10], settings: [CONFIG_MULTIPLIER]}
-  bh1750: {interval_ms: 5000, address: "0x23"}
-  bme280: {interval_ms: 5000, address: "0x76"}
-  bme688: {interval_ms: 5000, address: "0x77", settings: [CONFIG_GAS, CONFIG_HEATER_C, CONFIG_HEATER_MS]}
-  bmp280: {interval_ms: 5000, address: "0x76"}
+  aht20: {interval_ms: 5000, address: "0x38", calibrates: [temperature_c, humidity_pct]}
+  analog: {interval_ms: 1000, pins: [pin], pin_resource: esp32.io/adc1-channel-, pin_range: [1, 10], settings: [CONFIG_MULTIPLIER],
+           calibrates: [voltage_v]}
+  bh1750: {interval_ms: 5000, address: "0x23", calibrates: [illuminance_lx]}
+  bme280: {interval_ms: 5000, address: "0x76", calibrates: [temperature_c, pressure_hpa, humidity_pct]}
+  bme688: {interval_ms: 5000, address: "0x77", settings: [CONFIG_GAS, CONFIG_HEATER_C, CONFIG_HEATER_MS],
+           calibrates: [temperature_c, pressure_hpa, humidity_pct, gas_ohms]}
+  bmp280: {interval_ms: 5000, address: "0x76", calibrates: [temperature_c, pressure_hpa]}
   button: {interval_ms: 10, pins: [pin], pin_resource: esp32.io/gpio-input-,
-           settings: [CONFIG_ACTIVE, CONFIG_DEBOUNCE_MS, CONFIG_PULL, CONFIG_REPORT_MS]}
-  chip-temp: {interval_ms: 10000, resource: hardware.kube32.io/chip-temp}
-  dht22: {interval_ms: 10000, pins: [pin]}
-  ds18b20: {interval_ms: 5000, pins: [pin]}
+           settings: [CONFIG_ACTIVE, CONFIG_CLASS, CONFIG_DEBOUNCE_MS, CONFIG_PULL, CONFIG_REPORT_MS]}
+  chip-temp: {interval_ms: 10000, resource: hardware.kube32.io/chip-temp, calibrates: [temperature_c]}
+  dht22: {interval_ms: 10000, pins: [pin], calibrates: [temperature_c, humidity_pct]}
+  ds18b20: {interval_ms: 5000, pins: [pin], calibrates: [temperature_c]}
   light: {interval_ms: 30000, tick_ms: 100, pins: [pin],
           settings: [CONFIG_ACTIVE, CONFIG_BRIGHTNESS_PCT, CONFIG_CURVE, CONFIG_FREQUENCY_HZ, CONFIG_INITIAL, CONFIG_MAX_ON_S,
                      CONFIG_RESTORE]}
-  miniscale: {interval_ms: 1000, address: "0x26"}
+  miniscale: {interval_ms: 1000, address: "0x26", calibrates: [weight_g, raw]}
   rfid: {interval_ms: 200, address: "0x28"}
-  scd4x: {interval_ms: 10000, address: "0x62", settings: [CONFIG_ALTITUDE_M, CONFIG_SELF_CALIBRATION]}
-  sht3x: {interval_ms: 5000, address: "0x44"}
-  sht4x: {interval_ms: 5000, address: "0x44"}
+  scd4x: {interval_ms: 10000, address: "0x62", settings: [CONFIG_ALTITUDE_M, CONFIG_SELF_CALIBRATION],
+          calibrates: [co2_ppm, temperature_c, humidity_pct]}
+  sht3x: {interval_ms: 5000, address: "0x44", calibrates: [temperature_c, humidity_pct]}
+  sht4x: {interval_ms: 5000, address: "0x44", calibrates: [temperature_c, humidity_pct]}
   switch: {interval_ms: 30000, tick_ms: 100, pins: [pin], settings: [CONFIG_ACTIVE, CONFIG_INITIAL, CONFIG_MAX_ON_S, CONFIG_RESTORE]}
 
 # For what a driver above leaves out, and for drivers that spec.image brings.
@@ -36,7 +40,12 @@ ranges:
   intervalMs: [10, 3600000]
   idleSeconds: [10, 86400]
   i2c.bus: [0, 1]
+  i2c.sda: [0, 48]
+  i2c.scl: [0, 48]
   i2c.mux.channel: [0, 7]
+
+# The longest name of a calibrated reading, and the longest unit.
+calibration: {name_bytes: 24, unit_bytes: 15}
 
 # A failed driver pod is replaced after this time, which doubles with each failure.
 retry_first_s: 60
