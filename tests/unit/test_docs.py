@@ -14,6 +14,7 @@ NOT_FOR_PEOPLE = {
     NAMES.ann_wasm_sha256,
     NAMES.ann_wasm_stack,
     NAMES.ann_former_uids,
+    NAMES.ann_pinned_to,
     NAMES.ann_interp_mops,
     NAMES.ann_firmware_board,
     NAMES.ann_firmware_kind,

@@ -110,6 +110,9 @@ Error NewFile::keep(const std::string &path) {
 }
 
 Error keep_file(const std::string &path, Bytes content) {
+    if (const auto inner = on_flash(path)) {
+        return mounted()->write(*inner, content);
+    }
     NewFile file(path + ".part", content.size());
     Error error = file.write(content);
     return error ? std::move(error) : file.keep(path);

@@ -2,7 +2,7 @@
 //
 // On a lost node, a pod with a periodic checkpoint is restored elsewhere instead. A bare pod waits for its
 // node, since nobody would start it again, unless it has its own tolerationSeconds. So does a pod that
-// holds hardware and can run nowhere else, because replacing it would only reset its outputs.
+// is pinned, or holds hardware and can run nowhere else, because replacing it would only reset it.
 #include "kube32/api/formats/checkpoints.hpp"
 #include "kube32/api/formats/needs.hpp"
 #include "kube32/controllers/checkpoint/whereabouts.hpp"
@@ -45,10 +45,10 @@ bool has_outage_taint(const Value &node) {
     return taints.find("key", names::taint_unreachable) || taints.find("key", names::taint_not_ready);
 }
 
-// Whether the pod holds hardware, and no replacement would run on another node.
-bool is_tied_to_hardware(const Cluster &cluster, const Value &pod) {
+// Whether the pod is pinned or holds hardware, and no replacement would run on another node.
+bool can_run_nowhere_else(const Cluster &cluster, const Value &pod) {
     const Value &owner = controller_of(pod);
-    return owner.is("kind", "Device") ||
+    return owner.is("kind", "Device") || annotation(pod, names::ann_pinned_to) == node_of(pod) ||
            (requests_hardware(pod) && (!owner || volume_claims(pod) || is_pinned_by_template(cluster, pod) ||
                                        !Choice(cluster, pod).choose()));
 }
@@ -94,7 +94,7 @@ class TaintEviction final : public PlacementController {
         }
         const bool is_default = seconds == int64_t(limits::pod_not_ready_toleration_s);
         if (is_in_transit(cluster, pod) ||
-            (is_default && has_outage_taint(node) && is_tied_to_hardware(cluster, pod))) {
+            (is_default && has_outage_taint(node) && can_run_nowhere_else(cluster, pod))) {
             return poll(key, recheck_ms);
         }
         if (is_lost(node) && can_rescue(cluster, pod)) {

@@ -8,6 +8,7 @@
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/platform/system.hpp"
 
 #include <mbedtls/base64.h>
 
@@ -74,15 +75,26 @@ async::Task<const ConfigSource::Keys *> ConfigSource::keys(bool is_secret, std::
 }
 
 async::Task<std::string> ConfigSource::volume_of(const std::string &claim, Obstacle &obstacle) {
-    const client::Answer answer =
-        co_await api_.get(client::path_of("v1", space_, "persistentvolumeclaims", claim));
+    const std::string file = claims_folder + claim;
+    const std::string stored(as_text(platform::KeptFile(file).content()));
+    client::Answer answer;
+    if (stored.empty() || !is_offline) {
+        answer = co_await api_.get(client::path_of("v1", space_, "persistentvolumeclaims", claim));
+    }
+    if (!stored.empty() && answer.status == 0) {
+        co_return stored;
+    }
     if (!answer.ok() || answer.object == nullptr) {
         obstacle = config_obstacle(answer.is(404) ? words(text::statuses::claim_missing, claim) : answer.why);
         is_unanswered = answer.status == 0 && !is_saved_;
     } else if (!(*answer.object)["status"]["phase"].is("Bound")) {
         obstacle = config_obstacle(words(text::statuses::claim_unbound, claim));
     }
-    co_return obstacle ? std::string() : (*answer.object)["spec"]["volumeName"].text();
+    const std::string volume = obstacle ? std::string() : (*answer.object)["spec"]["volumeName"].text();
+    if (!obstacle && volume != stored && platform::keep_file(file, as_bytes(volume))) {
+        platform::remove_file(file); // the pod will wait for the control plane
+    }
+    co_return volume;
 }
 
 async::Task<Variables> ConfigSource::env_from(JsonView entry, Obstacle &obstacle) {

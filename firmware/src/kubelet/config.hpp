@@ -34,6 +34,9 @@ class ConfigSource {
 
     Config given;
     bool is_unanswered = false; // the API server could not be reached
+    // Where the names of bound volumes are stored, and whether they are used without asking the API server.
+    std::string claims_folder;
+    bool is_offline = false;
     // Whether it has read a ConfigMap or Secret from the API server, or found one missing.
     bool has_asked() const { return !found_.empty(); }
 

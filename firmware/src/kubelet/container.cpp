@@ -300,7 +300,21 @@ std::vector<std::string> Container::pack() {
     }
     std::string left;
     const client::ObjectPtr pod = pod_.pod();
-    const Luggage luggage{*pod, record_, pod_.empty_dirs(), config_, log_.get(), previous_log_.get()};
+    const SavedStates *states = node_.surroundings.saved_states();
+    CarriedState state;
+    const int32_t error = states == nullptr ? int32_t(abi::K32_ERR_NOENT) : states->load(*pod, state);
+    if (error == abi::K32_ERR_IO) {
+        blockers.emplace_back(text::blockers::state_unreadable.text);
+        return blockers;
+    }
+    state.node = node_.facts.name;
+    const Luggage luggage{*pod,
+                          record_,
+                          pod_.empty_dirs(),
+                          config_,
+                          log_.get(),
+                          previous_log_.get(),
+                          error == 0 ? &state : nullptr};
     const std::vector<std::string> more = luggage.pack(*run_, left);
     blockers.insert(blockers.end(), more.begin(), more.end());
     if (!left.empty()) {
@@ -316,7 +330,9 @@ size_t Container::saved_config_bytes() const {
 
 // Files are not copied.
 size_t Container::luggage_bytes() const {
-    return size_t(2 * limits::k32s_log_bytes + pod_.pod()->text_bytes() + saved_config_bytes());
+    const SavedStates *states = node_.surroundings.saved_states();
+    const size_t state_bytes = states == nullptr || states->is_empty() ? 0 : 2 * abi::state_bytes;
+    return size_t(2 * limits::k32s_log_bytes + pod_.pod()->text_bytes() + saved_config_bytes() + state_bytes);
 }
 
 void Container::become() {

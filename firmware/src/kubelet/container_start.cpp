@@ -158,6 +158,7 @@ async::Task<std::optional<Exit>> Container::start_run(ModulePtr module) {
     const bool is_moved = settings.restored && !has_run_ && !record_.is_init;
     settings.pod = pod_.name();
     settings.uid = pod_.uid();
+    settings.object = &pod_.pod();
     settings.stack = node_.stack;
     settings.board = node_.hardware;
     settings.claim = pod_.claim();
@@ -227,7 +228,7 @@ async::Task<std::optional<Exit>> Container::start_run(ModulePtr module) {
     // A pod that goes on has restarted as often as it had where it comes from.
     record_.restarts = std::max(record_.restarts, had.restarts);
     const uint32_t count = record_.restarts + uint32_t(has_run_);
-    // A pod that holds hardware has no snapshot that its new containerID must invalidate first.
+    // A pod with a stored spec has no snapshot that its new containerID must invalidate first.
     is_lost_ = is_lost_ && !(pod_.is_resumed_offline && pod_.starts_from_spec());
     if (is_lost_ && !failed) {
         const bool is_ours = co_await announce(digest, count);
@@ -274,6 +275,8 @@ async::Task<std::optional<Exit>> Container::surround(Run &run, Unpacked &had, Ob
     ConfigSource source = had.config
                               ? ConfigSource(node_.api, node_.tokens, pod_.space(), std::move(*had.config))
                               : ConfigSource(node_.api, node_.tokens, pod_.space());
+    source.claims_folder = pod_.folder() + "/claims/";
+    source.is_offline = !node_.surroundings.lease_is_fresh();
     const bool wants_services = !(*pod)["spec"]["enableServiceLinks"].is("false");
     Variables services = wants_services ? node_.surroundings.service_variables(pod_.space()) : Variables();
     Variables environment =
@@ -348,6 +351,12 @@ async::Task<std::optional<Exit>> Container::fill(Run &run, Unpacked &had, Obstac
         if (const Error error = unpack(run, had)) {
             failed = not_restored(error.text());
         }
+    }
+    SavedStates *states = node_.surroundings.saved_states();
+    if (!failed && had.state && states != nullptr &&
+        states->restore(*pod_.pod(), *had.state, node_.facts.name) != 0) {
+        obstacle =
+            config_obstacle(words(text::statuses::state_unstored, unsigned(limits::node_saved_states)));
     }
     co_return failed;
 }

@@ -215,6 +215,11 @@ async::Task<void> Endpoints::checkpoint(Request request) {
     }
     if (!name.empty()) {
         pod->hold_for(hold);
+        if (!pod->remove_spec()) {
+            co_await refuse(request.exchange, "ServiceUnavailable",
+                            std::string(text::blockers::spec_stays.text));
+            co_return;
+        }
     }
     if (stays) {
         pod->refresh();

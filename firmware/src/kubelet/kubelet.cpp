@@ -8,10 +8,13 @@
 #include "lease.hpp"
 #include "node_object.hpp"
 #include "roster.hpp"
+#include "saved_states.hpp"
 #include "speed.hpp"
 
+#include "kube32/async/wait_for.hpp"
 #include "kube32/base/memory.hpp"
 #include "kube32/base/pod_pool.hpp"
+#include "kube32/formats/strings.hpp"
 #include "kube32/generated/api_mqtt.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
@@ -77,10 +80,16 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
           lease_(loop, api, options_.name, *this), roster_(node_, registry_),
           fence_(loop, registry_, [this](const PodPtr &pod) { roster_.disown(pod); }),
           departure_(loop, api, registry_, options_.name), registered_(loop), has_changed_(loop),
-          tasks_(loop), publishers_(loop, [this](std::string space, std::string uid, std::string topic,
-                                                 std::string payload) {
-              return send_event(std::move(space), std::move(uid), std::move(topic), std::move(payload));
-          }) {
+          states_(loop, options_.folder + std::string(state_folder), has_changed_), tasks_(loop),
+          publishers_(loop, {[this](std::string space, std::string uid, std::string topic,
+                                    std::string payload, std::string local) {
+                                 return send_event(std::move(space), std::move(uid), std::move(topic),
+                                                   std::move(payload), std::move(local));
+                             },
+                             [this](const std::string &space, const std::string &topic,
+                                    const std::string &payload, std::string_view only) {
+                                 return deliver_locally(space, topic, payload, only);
+                             }}) {
         node_.hardware = options_.hardware;
         node_.stack = &stack_;
         node_.roster = &roster_;
@@ -136,6 +145,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
             tasks_.spawn(keep_status());
             roster_.begin();
             tasks_.spawn(become_ready());
+            tasks_.spawn(collect_states());
         }
         return error;
     }
@@ -183,6 +193,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     }
     bool lease_is_fresh() override { return lease_.is_fresh(); }
     wasm::ChannelHub &channels() override { return channels_; }
+    SavedStates *saved_states() override { return &states_; }
     std::string unsavable() { return endpoints_.unsavable(); }
 
   private:
@@ -200,7 +211,11 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
         return run != nullptr;
     }
 
-    async::Task<void> send_event(std::string space, std::string uid, std::string topic, std::string payload);
+    async::Task<void> send_event(std::string space, std::string uid, std::string topic, std::string payload,
+                                 std::string local);
+    std::string deliver_locally(const std::string &space, const std::string &topic,
+                                const std::string &payload, std::string_view only);
+    async::Task<void> collect_states();
     async::Task<void> become_ready();
 
     async::Task<void> keep_status();
@@ -239,6 +254,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     } reported_;
     async::Signal registered_;
     async::Signal has_changed_; // what the Node says
+    SavedStates states_;
     async::Tasks tasks_;
     Publishers publishers_;
 };
@@ -253,13 +269,34 @@ int32_t Kubelet::State::subscribers(std::string_view space, std::string_view top
     return here;
 }
 
+// A control plane of an earlier release would deliver the event here a second time.
+std::string Kubelet::State::deliver_locally(const std::string &space, const std::string &topic,
+                                            const std::string &payload, std::string_view only) {
+    if (!services_.table().has_local_events() || topic.starts_with(mqtt::contract::pod_prefix)) {
+        return {};
+    }
+    channels_.feed(space, topic, as_bytes(payload));
+    std::string served(",");
+    for (const PodPtr &pod : registry_.all()) {
+        pod->stir();
+        if (pod->space() == space && !pod->is_away && pod->is_subscribed(topic) &&
+            (only == all_pods || contains(only, "," + pod->name() + ","))) {
+            pod->deliver({topic, payload});
+            served.append(pod->name()).append(",");
+        }
+    }
+    return served.size() <= limits::pod_publish_names_bytes ? served : std::string(all_pods);
+}
+
 // A node that may have been declared lost sends nothing.
 async::Task<void> Kubelet::State::send_event(std::string space, std::string uid, std::string topic,
-                                             std::string payload) {
+                                             std::string payload, std::string local) {
     if (lease_is_fresh()) {
         std::string path = client::path_of("kube32.io/v1", space, "topics", topic);
         if (topic.starts_with(mqtt::contract::pod_prefix)) { // the control plane checks the pod's grant
             path += "?publisher=" + net::escaped(uid);
+        } else if (!local.empty()) {
+            path += "?local=" + local;
         }
         co_await api_.tell("POST", std::move(path), "application/octet-stream", std::move(payload));
     }
@@ -295,8 +332,12 @@ bool Kubelet::State::is_nearly_full() const {
 }
 
 NodeNow Kubelet::State::now() const {
-    return {port(), departure_.has_begun(), modules_.images(), mops_,
-            is_nearly_full() || !memory::has_free(memory::Work::queues, 0)};
+    return {port(),
+            departure_.has_begun(),
+            modules_.images(),
+            mops_,
+            is_nearly_full() || !memory::has_free(memory::Work::queues, 0),
+            states_.listing()};
 }
 
 // Patches the status if it has changed here, if the Node has changed on the server, or after the idle time.
@@ -400,6 +441,17 @@ void Kubelet::State::tell_news() {
         events_.tell_of_node(events::FirmwareRolledBack, state.failed.version, state.cause);
     }
     options_.firmware->was_told();
+}
+
+async::Task<void> Kubelet::State::collect_states() {
+    co_await ready.wait();
+    while (true) {
+        roster_.has_left.clear();
+        if (lease_is_fresh()) {
+            co_await states_.collect(api_, registry_);
+        }
+        co_await async::wait_for(loop_, roster_.has_left, limits::state_collect_ms);
+    }
 }
 
 async::Task<void> Kubelet::State::become_ready() {

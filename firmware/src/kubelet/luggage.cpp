@@ -1,4 +1,4 @@
-// The sections FILES, LOG, CONFIG and POD.
+// The sections FILES, LOG, CONFIG, POD and STATE.
 #include "luggage.hpp"
 
 #include "files_reader.hpp"
@@ -202,6 +202,20 @@ void unpack_log(Entries entries, Unpacked &into) {
     }
 }
 
+Error unpack_state(Entries &entries, Unpacked &into) {
+    while (entries.more()) {
+        const uint64_t kind = entries.number(1);
+        const auto generation = uint32_t(entries.number(4));
+        const std::string_view node = entries.take(entries.number(2));
+        const std::string_view value = entries.take(entries.number(4));
+        if (kind != names::k32s_state_value || !entries.is_whole() || value.size() > abi::state_bytes) {
+            return Error(ErrorKind::refused, "the snapshot's STATE section is damaged");
+        }
+        into.state = CarriedState{generation, std::string(node), std::string(value)};
+    }
+    return {};
+}
+
 } // namespace
 
 std::map<std::string, const wasm::MemoryVolume *> volumes_to_save(const EmptyDirs &empty_dirs,
@@ -272,6 +286,16 @@ std::vector<std::string> Luggage::pack(Run &into, std::string &left) const {
         put(k32s::Own::CONFIG, {shared(config_section(config))});
     }
     put(k32s::Own::POD, {shared(pod_section(pod, record.container))});
+    if (state != nullptr) {
+        std::string content;
+        append(content, names::k32s_state_value);
+        append(content, state->generation);
+        append(content, uint16_t(state->node.size()));
+        content += state->node;
+        append(content, uint32_t(state->value.size()));
+        content += state->value;
+        put(k32s::Own::STATE, {shared(std::move(content))});
+    }
     if (!blockers.empty()) {
         into.packed.clear();
     }
@@ -287,6 +311,8 @@ Error unpack(const wasm::Carried &from, Unpacked &into) {
             error = unpack_config(entries, into.config.emplace());
         } else if (type == k32s::Own::LOG) {
             unpack_log(entries, into);
+        } else if (type == k32s::Own::STATE) {
+            error = unpack_state(entries, into);
         }
         if (error) {
             return error;

@@ -1,10 +1,11 @@
 // What a container takes along beside its state when it is saved or moved, and takes up again where it goes
-// on: its files, its log, what it got from ConfigMaps and Secrets, and the pod that it is of. Each is a
-// section of the snapshot (docs/internals/formats.md).
+// on: its files, its log, what it got from ConfigMaps and Secrets, its saved state, and the pod that it is
+// of. Each is a section of the snapshot (docs/internals/formats.md).
 #pragma once
 
 #include "log.hpp"
 #include "run.hpp"
+#include "saved_states.hpp"
 #include "status.hpp"
 #include "volumes.hpp"
 
@@ -19,6 +20,7 @@ struct Luggage {
     const Config &config;
     const Log *log;
     const Log *previous_log;
+    const CarriedState *state = nullptr;
 
     // Puts it beside the state. Returns why it cannot move with all of it; `left` is what it goes without.
     std::vector<std::string> pack(Run &into, std::string &left) const;
@@ -39,9 +41,10 @@ struct Unpacked {
     std::vector<LogLine> previous_log;
     std::string previous_end; // JSON: lastState.terminated; empty without a run before
     uint32_t restarts = 0;
+    std::optional<CarriedState> state;
 };
 
-// Reads CONFIG and LOG. Error of kind refused.
+// Reads CONFIG, LOG and STATE. Error of kind refused.
 Error unpack(const wasm::Carried &from, Unpacked &into);
 
 } // namespace kube32::kubelet

@@ -107,6 +107,10 @@ void write_status(JsonText &text, const client::ObjectPtr &before, const Options
     text.json.end_object();
     text.json.name("images");
     text.json.text(now.images);
+    if (!now.saved_states.empty() || (before != nullptr && (*before)["status"]["volumesInUse"])) {
+        text.json.name("volumesInUse");
+        text.json.text(now.saved_states.empty() ? "null" : now.saved_states);
+    }
     text.begin("nodeInfo");
     for (const auto &[name, value] : std::array<std::pair<std::string_view, std::string_view>, 10>{
              {{"machineID", options.name},

@@ -9,11 +9,12 @@
 namespace kube32::kubelet {
 
 struct NodeNow {
-    uint16_t port = 0;       // of the kubelet
-    bool is_leaving = false; // then the Node stays marked as such
-    std::string images;      // JSON
-    double mops = 0;         // of the interpreter
-    bool is_short = false;   // MemoryPressure
+    uint16_t port = 0;             // of the kubelet
+    bool is_leaving = false;       // then the Node stays marked as such
+    std::string images;            // JSON
+    double mops = 0;               // of the interpreter
+    bool is_short = false;         // MemoryPressure
+    std::string saved_states = {}; // JSON; empty if there are none
 };
 
 bool has_card(const Options &options);

@@ -157,7 +157,8 @@ bool PodWorker::waits_for_memory() const {
 }
 
 bool PodWorker::is_subscribed(std::string_view topic) const {
-    const std::string topics = "," + pod_->annotation(names::ann_topics) + ",";
+    std::string topics = "," + pod_->annotation(names::ann_topics) + ",";
+    std::ranges::replace_if(topics, [](char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }, ',');
     return topics.find("," + std::string(topic) + ",") != topics.npos;
 }
 

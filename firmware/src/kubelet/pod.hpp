@@ -112,8 +112,12 @@ class PodWorker {
     // Whether such a pod has this module, which the node could not download again.
     static bool resumes_with(const std::string &node_folder, std::string_view digest);
     bool is_resumed_offline = false; // its containers serve without asking the API server
-    // Whether it holds hardware and so starts from its stored spec, also after a power cut.
+    bool was_saved = false;          // it was resumed from a snapshot
+    // Whether it holds hardware or is tied to this node, and so starts from its stored spec after a power
+    // cut.
     bool starts_from_spec() const;
+    // Call it before the pod's state leaves the node. False if the spec is still there.
+    bool remove_spec();
 
     // --- for its containers ---
     const std::string &folder() const { return folder_; }

@@ -79,6 +79,7 @@ bool PodWorker::thaw(Run::Holder holder) {
 
 void PodWorker::guard() {
     has_checkpoint_ = true;
+    store_spec();
     tell_guarded();
 }
 

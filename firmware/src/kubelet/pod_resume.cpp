@@ -2,7 +2,7 @@
 //
 // Those that keep running when the node is cut off, because nobody restores their state elsewhere. For each
 // saved one, a node that stops stores the Pod object beside the snapshots. That file is valid for one start.
-// A pod that holds hardware has no saved state. Its Pod object is stored for as long as it should run.
+// The Pod object of one that holds hardware or is tied to the node is stored for as long as it should run.
 #include "pod.hpp"
 
 #include "kube32/base/node_log.hpp"
@@ -45,12 +45,28 @@ bool is_stored_in(const std::string &path, const client::Object &pod) {
     return has("spec", pod.whole()) && has("annotations", pod["metadata"]) && has("labels", pod["metadata"]);
 }
 
+// Whether no controller would start a replacement of the pod on another node.
+bool is_tied_to_node(const client::Object &pod) {
+    for (const JsonView owner : pod["metadata"]["ownerReferences"]) {
+        if (owner["controller"].is("true")) {
+            return owner["kind"].is("Device") || owner["kind"].is("DaemonSet") ||
+                   pod["spec"]["nodeName"].is(pod.annotation(names::ann_pinned_to));
+        }
+    }
+    return true;
+}
+
 } // namespace
 
 bool PodWorker::starts_from_spec() const {
-    return node_.hardware != nullptr && node_.hardware->has_layout() && !hold && !is_guarded() &&
-           !(*pod_)["metadata"]["deletionTimestamp"] && !(*pod_)["spec"]["restartPolicy"].is("Never") &&
-           !hardware::request_of(pod_->whole()).empty();
+    return !hold && !is_guarded() && !(*pod_)["metadata"]["deletionTimestamp"] &&
+           !(*pod_)["spec"]["restartPolicy"].is("Never") &&
+           (is_tied_to_node(*pod_) || (node_.hardware != nullptr && node_.hardware->has_layout() &&
+                                       !hardware::request_of(pod_->whole()).empty()));
+}
+
+bool PodWorker::remove_spec() {
+    return !platform::exists(spec_file(folder_)) || platform::remove_file(spec_file(folder_));
 }
 
 void PodWorker::store_spec() {
@@ -59,9 +75,7 @@ void PodWorker::store_spec() {
         return;
     }
     if (!starts_from_spec() || is_finished() || is_stopping() || is_away) {
-        if (platform::exists(file)) {
-            platform::remove_file(file);
-        }
+        remove_spec();
     } else if ((*pod_)["status"]["phase"].is("Running") && !is_stored_in(file, *pod_)) {
         if (const Error error = platform::keep_file(file, as_bytes(pod_->text()))) {
             node_log::print(error.text());

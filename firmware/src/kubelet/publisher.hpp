@@ -1,4 +1,5 @@
-// What pods publish: events go to the API server in the order of their pod, each at most once.
+// What pods publish. The node delivers an event to its own subscribers at once, and the control plane to the
+// others. Each subscriber gets an event at most once, in the order of its publisher.
 #pragma once
 
 #include "log.hpp"
@@ -13,15 +14,27 @@
 
 namespace kube32::kubelet {
 
-// How the node sends an event of the pod with this uid.
-using SendEvent = std::function<async::Task<void>(std::string space, std::string uid, std::string topic,
-                                                  std::string payload)>;
+// Lists of pods are written ",A,B,", or like this.
+inline constexpr std::string_view all_pods = "*";
+
+// How the node handles the events of its pods.
+struct EventRoutes {
+    // Sends an event of the pod with this uid to the control plane. `local` is the result of `deliver`.
+    std::function<async::Task<void>(std::string space, std::string uid, std::string topic,
+                                    std::string payload, std::string local)>
+        send;
+    // Delivers it to the node's subscribers that `only` lists, and returns their list. Returns nothing if the
+    // control plane delivers to them.
+    std::function<std::string(const std::string &space, const std::string &topic, const std::string &payload,
+                              std::string_view only)>
+        deliver = {};
+};
 
 // The events of one pod that wait. It lives until they are sent, also when the pod has ended.
 class Publisher final : public async::Waiter, public std::enable_shared_from_this<Publisher> {
   public:
     // `sending`: the node's tasks that send.
-    Publisher(async::Loop &loop, async::Tasks &sending, const SendEvent &send, std::string space,
+    Publisher(async::Loop &loop, async::Tasks &sending, const EventRoutes &routes, std::string space,
               std::string uid);
     const std::string &uid() const { return uid_; }
     // The pod came back from a migration under another uid.
@@ -40,18 +53,23 @@ class Publisher final : public async::Waiter, public std::enable_shared_from_thi
     struct Event {
         std::string topic;
         std::string payload;
+        std::string local = {}; // the result of `deliver`
+        bool is_routed = false;
     };
+    bool is_stalled() const;
+    void route();
     static async::Task<void> send_all(std::shared_ptr<Publisher> self);
     void wake();
 
     async::Loop &loop_;
     async::Tasks &sending_;
-    const SendEvent &send_;
+    const EventRoutes &routes_;
     const std::string space_;
     std::string uid_;
     Bucket bucket_;
-    std::list<Event> events_;
+    std::list<Event> events_; // the first one is being sent, unless the publisher is idle
     async::Signal idle_;
+    uint32_t posted_ms_ = 0; // when the first event was sent; it may wrap
     bool is_held_ = false;
 };
 using PublisherPtr = std::shared_ptr<Publisher>;
@@ -59,12 +77,13 @@ using PublisherPtr = std::shared_ptr<Publisher>;
 // Those of a node, by the uid of their pods: a run that follows another goes on with its queue.
 class Publishers {
   public:
-    Publishers(async::Loop &loop, SendEvent send) : loop_(loop), send_(std::move(send)), sending_(loop) {}
+    Publishers(async::Loop &loop, EventRoutes routes)
+        : loop_(loop), routes_(std::move(routes)), sending_(loop) {}
     PublisherPtr of(const std::string &space, const std::string &uid);
 
   private:
     async::Loop &loop_;
-    const SendEvent send_;
+    const EventRoutes routes_;
     async::Tasks sending_;
     async::Waiters all_; // each leaves when it is destroyed
 };

@@ -24,7 +24,7 @@ std::string selector(std::string_view node) {
 } // namespace
 
 Roster::Roster(Node &node, Registry &registry)
-    : known(node.loop), node_(node), registry_(registry),
+    : known(node.loop), has_left(node.loop), node_(node), registry_(registry),
       watch_(node.loop, node.api, selector(node.facts.name), *this), tasks_(node.loop), watching_(node.loop) {
 }
 
@@ -46,8 +46,9 @@ PodPtr Roster::make_pod(const client::ObjectPtr &object) const {
 void Roster::resume() {
     for (const client::ObjectPtr &object : PodWorker::resumable_in(node_.folder, node_.facts.name)) {
         const PodPtr pod = make_pod(object);
-        const bool may_run = pod->is_resumable() || pod->starts_from_spec();
-        if (may_run && registry_.find(pod->space(), pod->name()) == nullptr) {
+        pod->was_saved = pod->is_resumable();
+        if ((pod->was_saved || pod->starts_from_spec()) &&
+            registry_.find(pod->space(), pod->name()) == nullptr) {
             if (node_.facts.ip.empty()) { // without a network, the pod sees the node's last address
                 node_.facts.ip = (*object)["status"]["hostIP"].text();
             }
@@ -104,7 +105,7 @@ void Roster::changed(const client::ObjectPtr &before, const client::ObjectPtr &n
     const client::ObjectPtr &any = now != nullptr ? now : before;
     const PodPtr pod = registry_.find(any->namespace_(), any->name());
     if (pod != nullptr && (now == nullptr || now->uid() != pod->uid())) {
-        if (pod->is_resumed_offline && !known.is_set() && !pod->starts_from_spec()) {
+        if (pod->was_saved && !known.is_set()) {
             tell_discarded(pod->space() + "/" + pod->name());
         }
         leave(pod);
@@ -145,7 +146,7 @@ void Roster::sort_leftovers() {
     for (const PodPtr &pod : registry_.all()) {
         uids.insert(pod->uid());
         if (pod->is_resumed_offline && watch_.find(pod->space(), pod->name()) == nullptr) {
-            if (!pod->starts_from_spec()) {
+            if (pod->was_saved) {
                 tell_discarded(pod->space() + "/" + pod->name());
             }
             leave(pod);
@@ -261,6 +262,7 @@ async::Task<void> Roster::retire(PodPtr pod) {
     co_await node_.loop.turn_of_others(); // its own tasks end first
     node_.tokens.forget(pod->uid());
     leaving_.erase(pod);
+    has_left.set();
 }
 
 async::Task<void> Roster::look_once(PodPtr pod) {

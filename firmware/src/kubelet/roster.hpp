@@ -34,7 +34,8 @@ class Roster final : public client::Watcher {
     // a line for each container.
     async::Task<std::string> keep();
 
-    async::Signal known; // the pods of this node are
+    async::Signal known;    // the pods of this node are
+    async::Signal has_left; // a pod, since this was cleared
 
   private:
     // --- client::Watcher ---

@@ -1,6 +1,7 @@
 // Calls into a pod, and what happens between them.
 #include "run.hpp"
 
+#include "saved_states.hpp"
 #include "words.hpp"
 
 #include "kube32/async/wait_for.hpp"
@@ -90,6 +91,24 @@ std::optional<JoinedString> Run::variable(uint32_t index) {
     return JoinedString{{environment_.name(index), "=", environment_.value(index)}};
 }
 
+int32_t Run::save_state(Bytes value) {
+    SavedStates *states = node_.saved_states();
+    if (states == nullptr) {
+        return abi::K32_ERR_NODEV;
+    }
+    return memory::has_room(memory::Work::keeps, 2 * value.size()) ? states->save(**settings_.object, value)
+                                                                   : int32_t(abi::K32_ERR_AGAIN);
+}
+
+int32_t Run::load_state(std::string &value) {
+    const SavedStates *states = node_.saved_states();
+    CarriedState found;
+    const int32_t error =
+        states == nullptr ? int32_t(abi::K32_ERR_NODEV) : states->load(**settings_.object, found);
+    value = std::move(found.value);
+    return error;
+}
+
 void Run::set_times(uint64_t pod_ms, uint64_t unix_ms) {
     saved_at_ms_ = unix_ms;
     frozen_time_us_ = 1000 * pod_ms;
@@ -131,7 +150,7 @@ void Run::leave_freeze() {
         clock_offset_us_ = int64_t(frozen_time_us_) - int64_t(now_us());
         frozen_at_.reset();
         for (const k32s::Own section :
-             {k32s::Own::FILES, k32s::Own::LOG, k32s::Own::CONFIG, k32s::Own::POD}) {
+             {k32s::Own::FILES, k32s::Own::LOG, k32s::Own::CONFIG, k32s::Own::POD, k32s::Own::STATE}) {
             drop_section(uint16_t(section)); // the next snapshot has them anew
         }
         packed.clear();

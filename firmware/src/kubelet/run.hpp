@@ -11,6 +11,7 @@
 #include "publisher.hpp"
 
 #include "kube32/async/tasks.hpp"
+#include "kube32/client/api.hpp"
 #include "kube32/formats/k32s.hpp"
 #include "kube32/hardware/fwd.hpp"
 #include "kube32/wasm/pod.hpp"
@@ -25,6 +26,7 @@
 namespace kube32::kubelet {
 
 class PodStorage;
+class SavedStates;
 
 struct Event {
     std::string topic;
@@ -57,6 +59,7 @@ class Surroundings {
     // Whether the node cannot have been declared lost.
     virtual bool lease_is_fresh() = 0;
     virtual wasm::ChannelHub &channels() = 0;
+    virtual SavedStates *saved_states() { return nullptr; }
 };
 
 using ModulePtr = std::shared_ptr<const wasm::Module>;
@@ -75,6 +78,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
         bool restored = false;
         bool is_guarded = false;    // the pod may be started elsewhere when its node is out of reach
         bool holds_outputs = false; // its pins keep driving after it has ended
+        const std::shared_ptr<const client::Object> *object = nullptr; // the pod's newest, kept by its worker
         wasm::Stack *stack = nullptr;
         hardware::Board *board = nullptr;
         std::shared_ptr<hardware::Claim> claim = {};
@@ -141,7 +145,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     const PublisherPtr &publisher() const { return publisher_; }
     // What keeps the frozen pod from moving.
     std::vector<std::string> blockers() const;
-    // The sections FILES, LOG, CONFIG and POD of this freeze, by type; empty until they are packed.
+    // The sections FILES, LOG, CONFIG, POD and STATE of this freeze, by type; empty until they are packed.
     std::map<uint16_t, std::vector<wasm::SharedText>> packed;
     // The frozen pod's state. It must be read before the pod goes on.
     wasm::StateSource capture() {
@@ -183,6 +187,8 @@ class Run final : public wasm::PodServices, public wasm::Carried {
         const int32_t error = publisher_->publish(topic, payload);
         return error != 0 ? error : node_.subscribers(settings_.space, topic);
     }
+    int32_t save_state(Bytes value) override;
+    int32_t load_state(std::string &value) override;
     wasm::ChannelTable &channels() override { return channels_; }
     wasm::FileTable &files() override { return files_; }
     uint32_t request_bytes() override { return settings_.request_bytes; }

@@ -46,6 +46,7 @@ Error RouteTable::replace(std::string text) {
     if (!(*table)["services"]) {
         return Error::of(ErrorKind::argument, text::routes::table, "it has no services");
     }
+    has_local_events_ = (*table)["localEvents"].is("true");
     table_ = std::move(table);
     return {};
 }

@@ -342,6 +342,9 @@ void FlashFiles::drop(size_t number) {
 }
 
 Error FlashFiles::write(std::string_view path, Bytes content) {
+    if (path.starts_with(state_folder) && path.substr(state_folder.size()).starts_with('/')) {
+        return note(path, std::string(1, is_content).append(as_text(content)));
+    }
     const size_t draft = begin(content.size());
     if (Error error = append(draft, content)) {
         drop(draft);

@@ -105,9 +105,8 @@ struct World {
 class LoneNode final : public Surroundings {
   public:
     explicit LoneNode(World &shared)
-        : world(shared), publishers_(shared.loop,
-                                     [](std::string, std::string, std::string,
-                                        std::string) -> async::Task<void> { co_return; }) {}
+        : world(shared), publishers_(shared.loop, {[](std::string, std::string, std::string, std::string,
+                                                      std::string) -> async::Task<void> { co_return; }}) {}
 
     // Starts the pod; the result is true once it takes calls.
     PodPtr start(const client::ObjectPtr &object) {

@@ -77,8 +77,9 @@ class Alone final : public Surroundings {
   private:
     wasm::ChannelHub channels_;
     async::Loop loop_;
-    Publishers publishers_{
-        loop_, [](std::string, std::string, std::string, std::string) -> async::Task<void> { co_return; }};
+    Publishers publishers_{loop_,
+                           {[](std::string, std::string, std::string, std::string,
+                               std::string) -> async::Task<void> { co_return; }}};
 };
 
 // A pod that runs until it is dropped.

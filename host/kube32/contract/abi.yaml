@@ -37,6 +37,7 @@ limits:
   event_bytes: 200         # k32_event_emit
   message_bytes: 16384     # k32_publish
   topic_bytes: 64
+  state_bytes: 1024        # k32_state_save
   channels: 16             # that one pod has open
   channel_messages: 16     # waiting in one channel; more is -11
   key_bytes: 64            # the name of a variable
@@ -219,6 +220,10 @@ functions:
     doc: "Sleeps."}
   k32_exit: {type: v(i), extension: true, group: node, params: "code:i",
     doc: "Terminates the container with an exit code, from any call."}
+  k32_state_save: {type: i(ii), extension: true, group: node, params: "data:b len:u",
+    doc: "Replaces the workload's saved state, up to 1 KiB, atomically and durably. K32_ERR_AGAIN if the write limit is reached: nothing is stored, so call it again later."}
+  k32_state_load: {type: i(ii), extension: true, group: node, params: "out:o cap:u",
+    doc: "Copies the workload's saved state, truncated to cap. Returns its full length, or K32_ERR_NOENT if there is none."}
   k32_http_call: {type: i(iiiiiiiiiiii), waits: true, group: call, grant: call, params: "method:s method_len:u url:s url_len:u headers:s headers_len:u body:b body_len:u answer:o cap:u answer_len:w timeout_ms:u",
     doc: "Sends a blocking request to a Service, the API server or an outside host, and returns the HTTP status. Header lines end with CRLF. timeout_ms is 5 s if 0, and at most 60 s."}
   k32_http_status: {type: i(), group: call,

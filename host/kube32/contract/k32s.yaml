@@ -79,6 +79,14 @@ own_sections:
       - {name: value, type: "data:u32"}
   POD:                    # JSON: the pod that was saved, and its container. A restore makes the pod anew from it
     type: 0x4604
+  STATE:                  # the workload's saved state (k32_state_save), its generation, and the node that stored it
+    type: 0x4605
+    kinds: {value: 1}
+    fields:
+      - {name: kind, type: u8}
+      - {name: generation, type: u32}
+      - {name: node, type: "text:u16"}
+      - {name: value, type: "data:u32"}
 
 value_types: {i32: 0x7F, i64: 0x7E, f32: 0x7D, f64: 0x7C, funcref: 0x70}
 null_funcref: 0xFFFFFFFF

@@ -103,6 +103,18 @@ class Constants(Mapping[str, int]):
     """3000: and then one in this time"""
     pod_held_look_ms: Final[int]
     """5000: a kubelet looks this often whether a pod that it holds for a Checkpoint is still to be held"""
+    state_bytes_per_s: Final[int]
+    """40: average rate at which one workload may write saved state (-11 if exceeded)"""
+    state_burst_bytes: Final[int]
+    """16384: saved state that one workload may write at once"""
+    state_overhead_bytes: Final[int]
+    """160: counted for each write of saved state, in addition to its length"""
+    state_collect_ms: Final[int]
+    """30000: between a node's checks for saved state whose workload was deleted"""
+    pod_publish_stall_ms: Final[int]
+    """1000: if the control plane has not taken an event in this time, a full queue drops its oldest event, so that local subscribers still get new ones"""
+    pod_publish_names_bytes: Final[int]
+    """512: of the list of local subscribers that a node sends to the control plane with an event"""
     node_offline_start_ms: Final[int]
     """10000: a worker that has not joined this long after its start runs the pods that need no control plane"""
     node_leave_ms: Final[int]
@@ -482,6 +494,8 @@ class Limits(Constants):
     """sim 64, board-psram 16, board 8: headers a pod may set"""
     pod_sleep_max_ms: Final[int]
     """86400000: one esp32_delay_ms call"""
+    node_saved_states: Final[int]
+    """sim 128, board-psram 32, board 16: workloads with saved state on one node (-28 if exceeded)"""
     pod_publish_queue: Final[int]
     """sim 400, board-psram 40, board 20: events of one pod waiting for the control plane; more is -11"""
     claim_wait_ms: Final[int]
@@ -587,6 +601,12 @@ class Limits(Constants):
         tls_untrusted_burst: int = ...,
         tls_untrusted_interval_ms: int = ...,
         pod_held_look_ms: int = ...,
+        state_bytes_per_s: int = ...,
+        state_burst_bytes: int = ...,
+        state_overhead_bytes: int = ...,
+        state_collect_ms: int = ...,
+        pod_publish_stall_ms: int = ...,
+        pod_publish_names_bytes: int = ...,
         node_offline_start_ms: int = ...,
         node_leave_ms: int = ...,
         save_room_ms: int = ...,
@@ -772,6 +792,7 @@ class Limits(Constants):
         pod_response_ahead_bytes: int = ...,
         pod_response_headers: int = ...,
         pod_sleep_max_ms: int = ...,
+        node_saved_states: int = ...,
         pod_publish_queue: int = ...,
         claim_wait_ms: int = ...,
         workload_waiting_pods: int = ...,

@@ -57,6 +57,12 @@ constants:
   tls_untrusted_burst:        {value: 3, note: "connections that such a board accepts at once from other addresses than its control plane's"}
   tls_untrusted_interval_ms:  {value: 3000, note: "and then one in this time"}
   pod_held_look_ms:           {value: 5000, note: "a kubelet looks this often whether a pod that it holds for a Checkpoint is still to be held"}
+  state_bytes_per_s:          {value: 40, note: "average rate at which one workload may write saved state (-11 if exceeded)"}
+  state_burst_bytes:          {value: 16384, note: "saved state that one workload may write at once"}
+  state_overhead_bytes:       {value: 160, note: "counted for each write of saved state, in addition to its length"}
+  state_collect_ms:           {value: 30000, note: "between a node's checks for saved state whose workload was deleted"}
+  pod_publish_stall_ms:       {value: 1000, note: "if the control plane has not taken an event in this time, a full queue drops its oldest event, so that local subscribers still get new ones"}
+  pod_publish_names_bytes:    {value: 512, note: "of the list of local subscribers that a node sends to the control plane with an event"}
   node_offline_start_ms:      {value: 10000, note: "a worker that has not joined this long after its start runs the pods that need no control plane"}
   node_leave_ms:              {value: 20000, note: "a worker that is stopped waits so long at most for its pods to leave"}
   save_room_ms:               {value: 60000, note: "a node that stops waits so long for somebody to make room on a full disk: without it its pods lose their state"}
@@ -256,6 +262,7 @@ limits:
   pod_response_headers:       {value: {sim: 64, board-psram: 16, board: 8}, note: "headers a pod may set"}
   pod_sleep_max_ms:           {value: 86400000, note: "one esp32_delay_ms call"}
 
+  node_saved_states:          {value: {sim: 128, board-psram: 32, board: 16}, note: "workloads with saved state on one node (-28 if exceeded)"}
   pod_publish_queue:          {value: {sim: 400, board-psram: 40, board: 20}, note: "events of one pod waiting for the control plane; more is -11"}
 
   # --- workloads ---

@@ -27,6 +27,8 @@ class Names:
     ann_mqtt_publish: Final = "kube32.io/mqtt-publish"
     ann_mqtt_subscribe: Final = "kube32.io/mqtt-subscribe"
     ann_former_uids: Final = "kube32.io/former-uids"
+    ann_pinned_to: Final = "kube32.io/pinned-to"
+    saved_state_prefix: Final = "kube32.io/state/"
     ann_blobs: Final = "kube32.io/blobs"
     ann_tick_interval: Final = "kube32.io/tick-interval"
     ann_execution_budget: Final = "kube32.io/execution-budget"

@@ -763,6 +763,8 @@ names:
   ann_mqtt_publish: kube32.io/mqtt-publish       # topic filters that a pod is granted; of a Namespace, the most that its pods get
   ann_mqtt_subscribe: kube32.io/mqtt-subscribe
   ann_former_uids: kube32.io/former-uids         # of a pod that moved, the latest first: objects that it owns may still name them
+  ann_pinned_to: kube32.io/pinned-to             # of a Deployment's pod: the node that its template names
+  saved_state_prefix: kube32.io/state/           # in a Node's volumesInUse, before NAMESPACE/PLURAL/NAME/GENERATION
   ann_blobs: kube32.io/blobs                     # names of the node's blobs that a pod may open
   ann_tick_interval: kube32.io/tick-interval
   ann_execution_budget: kube32.io/execution-budget

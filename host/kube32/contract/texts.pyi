@@ -910,6 +910,10 @@ class Blockers:
         """container {container} is not running"""
     def foreign_function(self, *, table: object, index: object) -> str:
         """table {table} entry {index} holds a function of another module"""
+    def state_unreadable(self) -> str:
+        """the node cannot read the workload's saved state"""
+    def spec_stays(self) -> str:
+        """the node cannot delete the pod's stored spec, so the pod could start again here after a power cut"""
     def digest_differs(self, *, running: object, named: object) -> str:
         """the pod runs module {running}, but its spec names {named}"""
     def digest_missing(self, *, digest: object) -> str:
@@ -1280,6 +1284,8 @@ class Statuses:
         """the node's memory is in use at the moment"""
     def no_memory_piece(self, *, free: object, needed: object) -> str:
         """the node's largest free block has {free} bytes, and this pod needs {needed}"""
+    def state_unstored(self, *, limit: object) -> str:
+        """cannot store the workload's saved state: the node's storage is full or failing, or {limit} workloads already have state there"""
     def config_unstored(self, *, pod: object) -> str:
         """pod {pod} cannot start offline yet: the node lacks memory to store its ConfigMap and Secret values, and will retry"""
     def too_many_followers(self, *, most: object) -> str:

@@ -28,6 +28,7 @@ from kube32.formats.legacy import lacks_abi
 from kube32.formats.needs import Amounts
 from kube32.formats.objects import Obj, is_true, name_of, spec_of
 from kube32.formats.policies import mops_of, wants_fastest
+from kube32.formats.workloads import state_generation, workload_of
 
 # A text of the contract, and its fields but the count.
 Refusal = tuple[Callable[..., str], tuple[tuple[str, str], ...]]
@@ -36,6 +37,8 @@ Unfit = Mapping[str, Sequence[str]]
 # The contract's words for all nodes count them, those for one do not. Both have the same names.
 _NAMES = {words: name for name, words in vars(text.scheduling).items()}
 _SCORED = ("cpu", "memory", "pods")
+# More than free capacity and spreading together, and less than a PreferNoSchedule taint.
+_STATE_SCORE = 2.5
 # Only checked on nodes that report them.
 _OPTIONAL_RESOURCES = ("ephemeral-storage",)
 
@@ -218,10 +221,15 @@ def is_cordoned(node: Obj) -> bool:
 
 
 def _best(pod: Obj, fitting: list[Obj], load: Load, wanted: Amounts, near: Neighbours | None) -> Obj:
-    """Returns the node with the most room and the fewest siblings; of equal ones the first by name."""
+    """Returns the node with the most free capacity and the fewest siblings; of equal ones the first by name.
+
+    A single replica prefers the node with its newest saved state. During a rollout it has one sibling.
+    """
     siblings = load.siblings(pod)
     most = max(siblings.values(), default=0)
     heaviest = max((preferred_weight(n, pod) for n in fitting), default=0)
+    workload = workload_of(pod)
+    newest = max(state_generation(n, workload) for n in fitting) if siblings.total() <= 1 else -1
 
     def score(node: Obj) -> tuple[float, str]:
         name = name_of(node)
@@ -229,7 +237,8 @@ def _best(pod: Obj, fitting: list[Obj], load: Load, wanted: Amounts, near: Neigh
         spread = 1 - siblings[name] / most if most else 1.0
         liked = preferred_weight(node, pod) / heaviest if heaviest else 0.0
         company = 2 * near.liking(node) if near is not None else 0.0
-        return -(room + spread + 2 * liked + company - 3 * soft_taints(node, pod)), name
+        state = _STATE_SCORE if 0 <= newest == state_generation(node, workload) else 0.0
+        return -(room + spread + 2 * liked + company - 3 * soft_taints(node, pod) + state), name
 
     return min(fitting, key=score)
 

@@ -4,7 +4,7 @@ A pod of a lost node that has a periodic checkpoint is restored elsewhere instea
 node: that was stopped and has saved it, or only sleeps, and nobody else would start the pod again. If somebody has
 given that pod another time than the default one, it counts.
 
-A pod that holds hardware and can run nowhere else waits likewise, because replacing it would only reset its outputs.
+A pod that is pinned, or holds hardware and can run nowhere else, waits likewise: replacing it would only reset it.
 
 tolerationSeconds count on our own clock, from when we saw the taint ("Clocks" of the decisions).
 """
@@ -148,7 +148,7 @@ class TaintEviction:
             return
         node = self._nodes.get("", node_of(pod))
         _, given_s = self._since.get(ticket, (0, self._default_s))
-        waits = given_s == self._default_s and _has_outage_taint(node) and self._is_tied_to_hardware(pod)
+        waits = given_s == self._default_s and _has_outage_taint(node) and self._can_run_nowhere_else(pod)
         if waits or is_on_its_way(pod, self._checkpoints):
             self._due.set(ticket, _LOOK_AGAIN_S)
             return
@@ -172,10 +172,12 @@ class TaintEviction:
                 raise
         self._forget(ticket)
 
-    def _is_tied_to_hardware(self, pod: Obj) -> bool:
-        """Whether the pod holds hardware, and no replacement would run on another node."""
+    def _can_run_nowhere_else(self, pod: Obj) -> bool:
+        """Whether the pod is pinned or holds hardware, and no replacement would run on another node."""
         owner = controller_of(pod)
         if owner is not None and owner.get("kind") == "Device":
+            return True
+        if annotation(pod, NAMES.ann_pinned_to) == node_of(pod):
             return True
         if request_of(pod) is None:
             return False

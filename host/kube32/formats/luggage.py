@@ -15,7 +15,7 @@ from kube32.formats.times import unix_seconds
 
 _CONFIG, _LOG = K32S.own_entries["CONFIG"].kinds, K32S.own_entries["LOG"].kinds
 _RESTARTS = "restartCount"
-SECTIONS = ("FILES", "LOG", "CONFIG")
+SECTIONS = ("FILES", "LOG", "CONFIG", "STATE")
 """What a restore reads of Kube32's own sections."""
 Files = dict[PurePosixPath, bytes]
 """Paths below a volume, with their contents."""

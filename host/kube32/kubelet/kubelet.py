@@ -7,6 +7,8 @@ A pure API client. One watch of pods with spec.nodeName is all that it needs ("d
 import asyncio
 import logging
 from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 from kube32.client.api import ApiClient, ApiError
@@ -49,6 +51,7 @@ from kube32.kubelet.pods.registry import Registry
 from kube32.kubelet.pods.stored import starts_from_spec
 from kube32.kubelet.pods.worker import PodWorker
 from kube32.kubelet.state.node_services import CallService, NodeServices
+from kube32.kubelet.state.saved_states import SavedStates
 from kube32.wasm import ChannelHub, Engine, Heap, interp_mops
 
 __all__ = ["Credentials", "Kubelet", "NodeOptions"]
@@ -63,7 +66,8 @@ class Kubelet:
     These are set before `start`: `take_routes` takes the route tables for the node's listeners, `call_service` answers
     what pods ask Services, `service_links` returns the variables that name the Services of a namespace, `called_from`
     takes the address that the API server calls from. `count_held` tells how many requests of the listeners wait for
-    pods, and have waited.
+    pods, and have waited. `has_local_events` tells whether the control plane leaves it to the node to deliver its own
+    pods' events to each other.
     """
 
     def __init__(
@@ -88,6 +92,7 @@ class Kubelet:
         self.called_from: Callable[[str], None] | None = None
         self.service_links: Callable[[str], dict[str, str]] = lambda _namespace: {}
         self.count_held: Callable[[], tuple[int, int]] = lambda: (0, 0)
+        self.has_local_events: Callable[[], bool] = lambda: False
         self._client = client
         self._engine = engine
         self._limits = limits
@@ -124,12 +129,15 @@ class Kubelet:
             is_stopping=lambda: self.keeper.is_saving,
         )
         self._storage = None if options.storage is None else NodeStorage(options.storage)
+        self._states = SavedStates(data_dir / "state", name, limits)
+        self._pod_left = asyncio.Event()
         self._server: KubeletServer | None = None
         self._node_status: NodeStatus | None = None
         self._services: NodeServices | None = None
         self._leaving: dict[tuple[str, str], PodWorker] = {}
         # Resumed without the control plane, which has not listed the node's pods since.
-        self._unconfirmed: list[PodWorker] = []
+        # The value tells whether it had a snapshot.
+        self._unconfirmed: dict[PodWorker, bool] = {}
         self._tasks = Tasks()
 
     @property
@@ -159,10 +167,10 @@ class Kubelet:
             assert self._services is not None
             worker = PodWorker(pod, self._services)
             worker.context.is_started_offline = starts_from_spec(worker.context)
-            may_run = worker.context.is_started_offline or resumable.is_resumable(worker)
-            if may_run and self.registry.worker(*worker.key) is None:
+            is_saved = resumable.is_resumable(worker)
+            if (worker.context.is_started_offline or is_saved) and self.registry.worker(*worker.key) is None:
                 self.registry.add(worker)
-                self._unconfirmed.append(worker)
+                self._unconfirmed[worker] = is_saved
                 worker.start()
 
     async def _open(self) -> list[Obj]:
@@ -191,13 +199,16 @@ class Kubelet:
             interp_mops=mops,
             memory_used=self._memory_used,
             images=self._services.images.listed,
+            saved_states=self._states.listing,
         )
+        self._states.on_listing = partial(self._fence.post, self._node_status.send_again)
         self._informer.subscribe(self._on_pod)
         self._informer.on_list = self._on_list
         self._lease.start()
         self._tasks.spawn(self._node_status.run)
         self._tasks.spawn(self._informer.run)
         self._tasks.spawn(self._held.run)
+        self._tasks.spawn(self._collect_states)
         self._tasks.spawn(self._become_ready, {uid_of(pod): "/".join(key_of(pod)) for pod in marked})
 
     def departure(self) -> Departure:
@@ -251,7 +262,24 @@ class Kubelet:
             storage=self._storage,
             hardware=self._options.hardware,
             is_stopping=lambda: self.keeper.is_saving,
+            saved_states=self._states,
+            deliver_locally=self._deliver_locally,
         )
+
+    def _deliver_locally(
+        self, namespace: str, topic: str, payload: bytes, only: list[str] | None
+    ) -> list[str] | None:
+        return self.registry.deliver_own(namespace, topic, payload, only) if self.has_local_events() else None
+
+    async def _collect_states(self) -> None:
+        await self.ready.wait()
+        while True:
+            self._pod_left.clear()
+            if self._lease.fresh():
+                await self._states.collect(self._client, lambda: [w.pod for w in self.registry.all()])
+            with suppress(TimeoutError):
+                async with asyncio.timeout(self._limits.state_collect_ms / 1000):
+                    await self._pod_left.wait()
 
     async def _listen(self) -> None:
         context = server_ssl_context(self.credentials, self._data_dir)
@@ -339,7 +367,7 @@ class Kubelet:
                 worker.relisted(pod)
             is_from_disk = worker.hold is not None or worker in self._unconfirmed
             if is_from_disk and (pod is None or uid_of(pod) != worker.uid):
-                if worker.hold is None and not worker.context.is_started_offline:
+                if worker.hold is None and self._unconfirmed[worker]:
                     self._tell_discarded("/".join(worker.key))
                 self._left(worker.uid)
         self._unconfirmed.clear()
@@ -398,6 +426,7 @@ class Kubelet:
         finally:
             if self._leaving.get(worker.key) is worker:
                 del self._leaving[worker.key]
+        self._pod_left.set()
         self._services.images.keep({d for w in self.registry.all() for d in w.digests})
         await self._hand_over(worker)
 

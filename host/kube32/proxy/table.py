@@ -72,6 +72,8 @@ class RouteTable:
     rules: tuple[PathRule, ...] = ()
     # The namespaces that have a NetworkPolicy for egress.
     restricted: tuple[str, ...] = ()
+    # Whether the control plane skips the subscribers that a node has served itself.
+    local_events: bool = False
 
     def find(self, namespace: str, service: str, port: int) -> ServicePort | None:
         """Returns a port of a Service, None if there is none."""
@@ -96,6 +98,7 @@ def parse(data: bytes) -> RouteTable:
             tuple(p for s in services for p in _ports(s)),
             tuple(r for i in ingresses for r in _rules(i)),
             tuple(map(_text, found.get("restricted", ()))),
+            found.get("localEvents") is True,
         )
     except orjson.JSONDecodeError as error:
         raise TableError(f"the route table is not JSON: {error}") from None

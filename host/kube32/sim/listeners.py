@@ -86,6 +86,7 @@ def make_listeners(
     )
     room = listeners.forwarder.room
     kubelet.take_routes = listeners.replace
+    kubelet.has_local_events = lambda: listeners.table.local_events
     kubelet.count_held = lambda: (room.waiting, room.total)
     egress = Egress(transport, Dialer(options.egress_allow, options.egress_roots))
     kubelet.call_service = ServiceCalls(listeners.forwarder, for_pods, limits, egress)

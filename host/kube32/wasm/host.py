@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Literal, Protocol
 
-from kube32.contract import CONSTANTS, text
+from kube32.contract import ABI, CONSTANTS, text
 from kube32.formats.service_call import ServiceCall
 from kube32.hardware.board import Board, Claim
 from kube32.wasm.channels import ChannelTable
@@ -177,6 +177,7 @@ class HostServices:
     answer, or an error of the ABI, and the body. `bundle` is the folder with the files of the image, there or not;
     `blobs` the one with the node's blobs, None if it keeps none, of which the pod may open `blob_names`. `heap` is the
     node's memory for pods. `args` is the argv of a WASI program. `outputs` collects the pins that the pod sets.
+    `save_state` and `load_state` use the workload's saved state, and may return an error of the ABI.
     """
 
     log: Callable[[str], None]
@@ -196,3 +197,5 @@ class HostServices:
     board: Board | None = None
     claim: Claim | None = None
     outputs: set[int] = field(default_factory=set)
+    save_state: Callable[[bytes], int] = lambda _value: ABI.errors["K32_ERR_NODEV"]
+    load_state: Callable[[], bytes | int] = lambda: ABI.errors["K32_ERR_NODEV"]

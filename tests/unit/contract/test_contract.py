@@ -160,6 +160,8 @@ def test_the_abi_is_the_public_one_and_the_extensions() -> None:
         "k32_onewire_transfer",
         "k32_pulse_capture",
         "k32_pwm_set",
+        "k32_state_load",
+        "k32_state_save",
     }
     assert len(ABI.functions) == 84 + len(extensions)
     assert {f.name for f in ABI.functions.values() if f.grant} >= {

@@ -50,6 +50,7 @@ SHOWN = {
         "pod_channels",
         "pod_empty_dir_bytes",
         "pod_empty_dir_files",
+        "node_saved_states",
         "k32s_files_bytes",
         "pod_backoff_max_ms",
     ),

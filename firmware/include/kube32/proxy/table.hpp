@@ -42,6 +42,8 @@ class RouteTable {
     std::vector<uint16_t> node_ports() const;
     // Whether the namespace has a NetworkPolicy for egress.
     bool is_restricted(std::string_view space) const;
+    // Whether the control plane skips the subscribers that a node has served itself.
+    bool has_local_events() const { return has_local_events_; }
     // The Ingresses that are ours, with their rules.
     JsonView ingresses() const { return table_ == nullptr ? JsonView() : (*table_)["ingresses"]; }
     // The variables that name a namespace's Services, as Kubernetes gives them to each container.
@@ -50,6 +52,7 @@ class RouteTable {
   private:
     template <class Fits> std::optional<ServicePort> first(Fits fits) const;
     client::ObjectPtr table_;
+    bool has_local_events_ = false;
 };
 
 } // namespace kube32::proxy

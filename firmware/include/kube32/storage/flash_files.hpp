@@ -21,6 +21,8 @@ inline constexpr std::string_view file_key_prefix = "/files/";
 
 // For files that can be made again: translated code.
 inline constexpr std::string_view cache_folder = "/code";
+// For small files that change often. They stay in the log, which spreads the wear over its sectors.
+inline constexpr std::string_view state_folder = "/state";
 
 // The owner of a log that files share with objects.
 class SharedLog {

@@ -111,6 +111,9 @@ class PodServices {
     virtual int32_t publish(std::string_view topic, Bytes payload) = 0;
     virtual ChannelTable &channels() = 0;
     virtual FileTable &files() = 0;
+    // The workload's saved state. 0, or an error of the ABI.
+    virtual int32_t save_state(Bytes) { return abi::K32_ERR_NODEV; }
+    virtual int32_t load_state(std::string &) { return abi::K32_ERR_NODEV; }
     // The largest block of a request.
     virtual uint32_t request_bytes() { return abi::request_bytes; }
     // Nothing if the sensor fails.

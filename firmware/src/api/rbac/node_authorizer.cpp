@@ -141,6 +141,12 @@ struct NodeAccess {
         case Kind::Ingress:
         case Kind::IngressClass:
             return asks("get list watch");
+        case Kind::Deployment:
+        case Kind::DaemonSet:
+        case Kind::Job:
+        case Kind::Device:
+            // A node learns only that a workload is gone, and then deletes its saved state.
+            return asks("get") && !call.cluster.get(call.resource->id, call.ns, call.name);
         case Kind::Checkpoint:
             // The source of a move may see whether it is over, when the pod is already another node's.
             if (asks("get") &&

@@ -31,7 +31,7 @@ bool may_open_channels(const Value &container) {
     return false;
 }
 
-bool hears_topic(const Value &pod, std::string_view topic) {
+bool subscribes_to(const Value &pod, std::string_view topic) {
     // In the deprecated annotation, a topic may contain spaces.
     const Value &current = annotation(pod, names::ann_topics);
     std::string_view rest = (current.is_null() ? annotation(pod, "kube32.io/topics") : current).str();
@@ -42,6 +42,13 @@ bool hears_topic(const Value &pod, std::string_view topic) {
             return true;
         }
         rest.remove_prefix(std::min(part.size() + 1, rest.size()));
+    }
+    return false;
+}
+
+bool hears_topic(const Value &pod, std::string_view topic) {
+    if (subscribes_to(pod, topic)) {
+        return true;
     }
     for (const Value &container : pod.at("spec.containers")) {
         // A built-in driver only publishes. Otherwise each reading would go to each node with a Device.
@@ -56,20 +63,27 @@ bool hears_topic(const Value &pod, std::string_view topic) {
 
 class Publication {
   public:
-    explicit Publication(Call &call)
-        : call_(call), only_(call.q("pod")), target_(cat("/events/", call.ns, "/", net::escaped(call.name),
-                                                         only_.empty() ? "" : "?pod=", net::escaped(only_))) {
-    }
+    explicit Publication(Call &call) : call_(call), only_(call.q("pod")) {}
 
     // `body_failure` is that of reading the payload.
     Failure start(Failure body_failure, TaskGroup &deliveries) {
         Cluster &cluster = call_.cluster;
         size_t topic_bytes = limits::pod_topic_bytes;
-        Value nodes;
+        // With ?local=,A,B, a node says that it has served its channels and the pods A and B; with * all its
+        // pods.
+        const std::string_view local = only_.empty() ? call_.q("local") : "", origin = call_.user.node();
+        // A pod may have migrated since. On the nodes `by_pod`, the remaining subscribers get the event one
+        // by one.
+        Value pods, by_pod = local.empty() ? Value() : make_json("[$]", origin);
         for (const Value &pod : cluster.list(Kind::Pod, call_.ns)) {
             topic_bytes = annotation(pod, "kube32.io/legacy-abi") ? legacy_topic_bytes : topic_bytes;
-            if ((only_.empty() ? hears_topic(pod, call_.name) : name_of(pod) == only_) && !is_finished(pod)) {
-                push_unique(nodes, node_of(pod));
+            if (!(only_.empty() ? hears_topic(pod, call_.name) : name_of(pod) == only_) || is_finished(pod)) {
+                continue;
+            }
+            if (local == "*" ? node_of(pod) == origin : contains(local, cat(",", name_of(pod), ","))) {
+                push_unique(by_pod, node_of(pod));
+            } else {
+                pods.push(make_json("[$,$,$]", node_of(pod), name_of(pod), subscribes_to(pod, call_.name)));
             }
         }
         if (call_.name.empty() || call_.name.size() > topic_bytes || WordList(". ..").has(call_.name)) {
@@ -92,10 +106,18 @@ class Publication {
         if (only_.empty() && cluster.event_tap != nullptr && cluster.event_tap->takes(call_)) {
             return {};
         }
-        for (const Value &name : nodes) {
-            const Value node = cluster.get(Kind::Node, name.str());
-            if (node && (!only_.empty() || !condition(node, "Ready") || is_true(node, "Ready"))) {
-                deliveries.spawn(deliver(cluster.forwarding->traffic_of(name.str())));
+        Value nodes;
+        for (const Value &pod : pods) {
+            const std::string_view name = pod.item(0).str();
+            const Value node = cluster.get(Kind::Node, name);
+            const bool is_single = by_pod.contains(name);
+            if (node && (!only_.empty() || !condition(node, "Ready") || is_true(node, "Ready")) &&
+                (is_single ? bool(pod.item(2)) : !nodes.contains(name))) {
+                nodes.push(name);
+                const std::string_view to = is_single ? pod.item(1).str() : only_;
+                deliveries.spawn(deliver(cluster.forwarding->traffic_of(name),
+                                         cat("/events/", call_.ns, "/", net::escaped(call_.name),
+                                             to.empty() ? "" : "?pod=", net::escaped(to))));
             }
         }
         return {};
@@ -111,10 +133,11 @@ class Publication {
 
   private:
     // The time limit includes waiting for earlier events, so all events for a dead node time out together.
-    async::Task<void> deliver(std::shared_ptr<NodeTraffic> node) {
+    async::Task<void> deliver(std::shared_ptr<NodeTraffic> node, std::string target) {
         async::Loop &loop = call_.cluster.loop;
         if (node->skipped_until_ms <= loop.now_ms()) {
-            const bool is_in_time = co_await async::within(loop, limits::topic_delivery_ms, send(*node));
+            const bool is_in_time =
+                co_await async::within(loop, limits::topic_delivery_ms, send(*node, target));
             if (!is_in_time) {
                 node->skipped_until_ms = loop.now_ms() + limits::topic_delivery_ms;
                 is_uncertain_ = true;
@@ -122,11 +145,11 @@ class Publication {
         }
     }
 
-    async::Task<void> send(NodeTraffic &node) {
+    async::Task<void> send(NodeTraffic &node, const std::string &target) {
         const async::Turn::Taken turn = co_await node.events.take();
         net::Client::Request request;
         request.method = "POST";
-        request.target = target_;
+        request.target = target;
         request.type = names::k32s_content_type;
         request.body = call_.body;
         KubeletStream stream;
@@ -142,7 +165,6 @@ class Publication {
 
     Call &call_;
     const std::string_view only_; // the one pod that is meant
-    const std::string target_;
     uint32_t delivered_ = 0;
     bool is_uncertain_ = false;
 };

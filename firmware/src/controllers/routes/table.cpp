@@ -153,7 +153,8 @@ Failure make_route_table(Cluster &cluster, std::string &into) {
             restricted.push(namespace_of(policy));
         }
     }
-    into += cat(restricted ? "],\"restricted\":" : "]", restricted, ",\"services\":[");
+    into +=
+        cat("],\"localEvents\":true", restricted ? ",\"restricted\":" : "", restricted, ",\"services\":[");
     writer.write_all(Kind::Service);
     into += "]}";
     return writer.lacks_memory ? out_of_memory() : Failure();

@@ -155,6 +155,9 @@ class DeploymentController final : public WorkloadController {
                 !is_backing_off(backoffs[revision->hash()])) {
                 Value pod = new_pod(revision->row["template"], cat(replica_set_name(*revision), "-"));
                 pod.edit_at("metadata.labels").set(template_hash_label, revision->hash());
+                if (const Value node = pod.at("spec.nodeName")) {
+                    pod.edit_at("metadata.annotations").set(names::ann_pinned_to, node);
+                }
                 return create_pod(std::move(pod));
             }
         }

@@ -49,6 +49,25 @@ uint64_t HostCall::k32_env_get() {
     return result(int32_t(value->size()));
 }
 
+uint64_t HostCall::k32_state_save() {
+    if (!memory.holds(a[0], a[1])) {
+        return result(K32_ERR_FAULT);
+    }
+    return result(a[1] > state_bytes ? int32_t(K32_ERR_INVAL) : services().save_state(bytes(a[0], a[1])));
+}
+
+uint64_t HostCall::k32_state_load() {
+    if (!memory.holds(a[0], a[1])) {
+        return result(K32_ERR_FAULT);
+    }
+    std::string value;
+    if (const int32_t error = services().load_state(value)) {
+        return result(error);
+    }
+    write(a[0], as_bytes(std::string_view(value).substr(0, a[1])));
+    return result(int32_t(value.size()));
+}
+
 uint64_t HostCall::k32_mem_stats() {
     if (!memory.holds(a[0], 4) || !memory.holds(a[1], 4)) {
         return result(K32_ERR_FAULT);

@@ -148,6 +148,14 @@ class NodeAccess:
             case "Service" | "Endpoints" | "EndpointSlice" | "Ingress" | "IngressClass":
                 # The node implements Services and Ingresses, like kube-proxy and an Ingress controller.
                 return None if not info.subresource and info.verb in ("get", *_LISTS) else ""
+            case "Deployment" | "DaemonSet" | "Job" | "Device":
+                # A node learns only that a workload is gone, and then deletes its saved state.
+                key = info.resource.object_key(info.namespace, info.name)
+                return (
+                    None
+                    if info.verb == "get" and not info.subresource and self._store.get(key) is None
+                    else ""
+                )
             case "Checkpoint":
                 return self._checkpoint(info) if info.subresource in ("", "data") else ""
         return ""

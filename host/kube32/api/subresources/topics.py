@@ -19,7 +19,7 @@ from kube32.api.status import ApiFailure, bad_request, not_found, timeout, too_l
 from kube32.contract import K32S, NAMES, Limits, resource_of, text
 from kube32.formats.grants import grants_of
 from kube32.formats.legacy import ABI_MARK, with_legacy_events
-from kube32.formats.objects import annotation, controller_of
+from kube32.formats.objects import annotation, controller_of, name_of
 from kube32.formats.topics import topics_of
 from kube32.store import Store
 
@@ -30,7 +30,8 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
     """Returns {"delivered": n}, the number of pods that got the event.
 
     With ?pod=NAME the event goes to that pod only. A 504 then means that the pod may or may not have got it. A
-    publisher that retries only after 0 delivers the event at most once.
+    publisher that retries only after 0 delivers the event at most once. With ?local=,A,B, a node says that it has
+    served its channels and the pods A and B itself; with ?local=* all its pods.
     """
     limits = _limits_in(cluster, info.namespace)
     topic = check_topic(info.name, limits)
@@ -44,17 +45,19 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
         origin = node_of(user) or "", request.q("publisher")
         if cluster.mqtt.takes(info.namespace, topic, payload, *origin):
             return Response(200, orjson.dumps({"delivered": 0}))
-    nodes = (
-        [_node_of_pod(cluster.store, info.namespace, only)]
-        if only
-        else subscribed_nodes(cluster.store, info.namespace, topic)
-    )
+    if only:
+        targets = [(_node_of_pod(cluster.store, info.namespace, only), only)]
+    else:
+        targets = _targets(cluster.store, info.namespace, topic, node_of(user) or "", request.q("local"))
     if topic.startswith(NAMES.device_topic_prefix):
         cluster.device_event(info.namespace, topic.removeprefix(NAMES.device_topic_prefix), payload)
     path = f"/events/{quote(info.namespace, safe='')}/{quote(topic, safe='')}"
-    query = urlencode({"pod": only}) if only else ""
     counts = await asyncio.gather(
-        *(deliver(cluster, user.name, node, path, query, payload) for node in nodes if node)
+        *(
+            deliver(cluster, user.name, node, path, urlencode({"pod": pod}) if pod else "", payload)
+            for node, pod in targets
+            if node
+        )
     )
     if only and None in counts:
         raise timeout(text.answers.topic_unknown(pod=only))
@@ -87,12 +90,26 @@ async def _payload(request: Request, limits: Limits) -> bytes:
 
 def subscribed_nodes(store: Store, namespace: str, topic: str) -> list[str]:
     """Returns the ready nodes that run pods of this namespace which may hear the topic."""
-    pods, _ = store.scan(resource_of("Pod").object_key(namespace, ""))
-    nodes: dict[str, None] = {}
-    for entry in pods:
-        if _hears(entry.obj, topic) and (node := _live_node(entry.obj)):
-            nodes[node] = None
-    return [node for node in nodes if is_ready(store, node)]
+    return [node for node, _ in _targets(store, namespace, topic, "", "")]
+
+
+def _targets(store: Store, namespace: str, topic: str, origin: str, local: str) -> list[tuple[str, str]]:
+    """Returns ready nodes, each with "" for all its pods or with the name of one.
+
+    A pod may have migrated to or from the node `origin` since that served the pods in `local`. On the nodes
+    that this concerns, the remaining subscribers get the event one by one.
+    """
+    entries, _ = store.scan(resource_of("Pod").object_key(namespace, ""))
+    pods = [(node, e.obj) for e in entries if _hears(e.obj, topic) and (node := _live_node(e.obj))]
+    served = {name_of(pod) for node, pod in pods if node == origin} if local == "*" else set(local.split(","))
+    by_pod = {origin, *(node for node, pod in pods if name_of(pod) in served)} if local else set()
+    targets: dict[tuple[str, str], None] = {}
+    for node, pod in pods:
+        if node not in by_pod:
+            targets[node, ""] = None
+        elif name_of(pod) not in served and topic in topics_of(pod["metadata"].get("annotations") or {}):
+            targets[node, name_of(pod)] = None
+    return [target for target in targets if is_ready(store, target[0])]
 
 
 def _hears(pod: dict[str, Any], topic: str) -> bool:

@@ -36,7 +36,7 @@ types:
       phase: {type: string, doc: Deprecated.}
       runtimeHandlers: {type: "[NodeRuntimeHandler]", doc: Not used.}
       volumesAttached: {type: "[AttachedVolume]", doc: Not used.}
-      volumesInUse: {type: "[string]", doc: Not used.}
+      volumesInUse: {type: "[string]", doc: "Workloads with saved state here. The scheduler prefers this node for their pods."}
   NodeConfigSource:
     fields:
       configMap: {type: ConfigMapNodeConfigSource, doc: Not used.}

@@ -49,6 +49,7 @@ def make(cluster: Cluster) -> bytes:
     late = _Late(list(cluster.held_up), list(cluster.unlisted))
     known = {key_of(s): s for s in services}
     found: Obj = {
+        "localEvents": True,
         "services": [_service(s, slices.get(key_of(s), []), late) for s in services if _has_ports(s)],
         "ingresses": [
             {"namespace": namespace_of(i), "name": name_of(i), "rules": list(_rules(i, known))}

@@ -32,6 +32,7 @@ from kube32.kubelet.pods.freezer import (
 )
 from kube32.kubelet.pods.luggage import Luggage
 from kube32.kubelet.pods.registry import Registry
+from kube32.kubelet.pods.stored import remove_spec
 from kube32.kubelet.pods.worker import Hold, PodWorker
 
 _LOG = logging.getLogger(__name__)
@@ -76,6 +77,9 @@ class CheckpointEndpoint:
                 await self._hold_at_rest(worker, hold)
             state = await self._take(worker, container, leave, timeout_ms)
             worker.hold = hold or worker.hold
+            if hold is not None and not remove_spec(worker.context):
+                state.release()
+                raise Refusal("ServiceUnavailable", text.blockers.spec_stays())
             is_last = self._held.is_stopping() and container.holds_for_good
             if hold is not None and self._held.is_stopping():
                 # The pod may be saved already. The next life of the node must not let it go on unasked.

@@ -2,7 +2,7 @@
 
 Those that keep running when the node is cut off, because nobody restores their state elsewhere. For each saved one, a
 node that stops stores the Pod object beside the snapshots. That file is valid for one start. A pod that holds hardware
-has no saved state, and starts from its stored spec (pods/stored.py).
+or is tied to the node also starts from its stored spec (pods/stored.py).
 """
 
 import logging

@@ -65,6 +65,7 @@ class NodeStatus:
         interp_mops: float,
         memory_used: Callable[[], int],
         images: Callable[[], Awaitable[list[Obj]]],
+        saved_states: Callable[[], list[str]] = list,
     ) -> None:
         self._client = client
         self._name = name
@@ -75,6 +76,7 @@ class NodeStatus:
         self._interp_mops = interp_mops
         self._memory_used = memory_used
         self._list_images = images
+        self._saved_states = saved_states
         self._images: list[Obj] = []
         self._info = node_info(name)
         self._sent: Obj | None = None
@@ -242,7 +244,9 @@ class NodeStatus:
         options = replace(
             self._options, memory_bytes=allocatable_bytes(self._options.memory_bytes, self._limits)
         )
+        states = self._saved_states()
         return {
+            **({"volumesInUse": states or None} if states or before.get("volumesInUse") else {}),
             "capacity": options.capacity(),
             "allocatable": options.capacity(),
             "addresses": [

@@ -1,13 +1,14 @@
 """What a container takes along beside its state when it is saved or moved, and takes up again where it goes on.
 
-Its files (emptyDir volumes), its log, what it got from ConfigMaps and Secrets, and the pod that it is of: each is a
-section of the snapshot (docs/internals/formats.md).
+Its files (emptyDir volumes), its log, what it got from ConfigMaps and Secrets, its workload's saved state, and the pod
+that it is of: each is a section of the snapshot (docs/internals/formats.md).
 """
 
 import asyncio
 from dataclasses import dataclass, field
 from typing import Protocol
 
+from kube32.contract import text
 from kube32.formats import saved_pod
 from kube32.formats.footprint import Footprint
 from kube32.formats.k32s import Snapshot, SnapshotRefused
@@ -74,6 +75,12 @@ class Luggage:
     async def for_elsewhere(self) -> tuple[dict[str, bytes], list[str]]:
         """What only another node needs, and the blockers. The container must be frozen, or not run."""
         sections, blockers = {"POD": saved_pod.write(self._context.pod, self._container.name)}, list[str]()
+        if (states := self._context.node.saved_states) is not None:
+            try:
+                if (state := await asyncio.to_thread(states.section, self._context.pod)) is not None:
+                    sections["STATE"] = state
+            except OSError:
+                blockers.append(text.blockers.state_unreadable())
         if files := self._files():
             packed = await asyncio.to_thread(files.pack)
             sections["FILES"] = packed.content
@@ -112,7 +119,7 @@ class Unpacked:
 
 
 async def unpack(snapshot: Snapshot, pod: Obj, context: PodContext) -> Unpacked:
-    """Puts the files in place and returns the rest. Raises RestoreFailed, and leaves no files then."""
+    """Puts the files and the saved state in place, and returns the rest. Raises RestoreFailed or OSError."""
     own = snapshot.own
     try:
         found = Unpacked(
@@ -122,6 +129,8 @@ async def unpack(snapshot: Snapshot, pod: Obj, context: PodContext) -> Unpacked:
         if "FILES" in own:
             files = EmptyDirs(pod, context.directory, context.node.limits)
             await asyncio.to_thread(files.unpack, own["FILES"])
+        if "STATE" in own and context.node.saved_states is not None:
+            await asyncio.to_thread(context.node.saved_states.restore, pod, own["STATE"])
     except SnapshotRefused as refused:
         raise RestoreFailed(str(refused)) from None
     return found

@@ -1,6 +1,6 @@
 """The pods of this node by name and uid, who takes which topic, and events for them."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 
 from kube32.contract import text
 from kube32.formats.k32s import HeldEvent
@@ -90,6 +90,26 @@ class Registry:
         self.feed(namespace, topic, payload)
         takers = [w for w in self._by_key.values() if w.key[0] == namespace and topic in w.topics]
         return sum([worker.deliver(event) for worker in takers])
+
+    def deliver_own(
+        self, namespace: str, topic: str, payload: bytes, only: Collection[str] | None
+    ) -> list[str]:
+        """Delivers an event of one of this node's pods to the subscribers, or to those of them that `only` names.
+
+        Returns their names, also of those that could not take it.
+        """
+        self.feed(namespace, topic, payload)
+        names = []
+        for (space, name), worker in self._by_key.items():
+            if (
+                space == namespace
+                and topic in worker.topics
+                and not worker.away
+                and (only is None or name in only)
+            ):
+                worker.deliver(HeldEvent(topic, payload))
+                names.append(name)
+        return names
 
     def report_dropped(self, namespace: str, topic: str, pod: str, cause: str) -> None:
         """The node could not take an event: tells the pods that would have got it."""

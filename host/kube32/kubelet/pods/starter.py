@@ -25,7 +25,7 @@ from kube32.kubelet.inputs.volumes import MountFailed
 from kube32.kubelet.pods.luggage import Unpacked, unpack
 from kube32.kubelet.pods.refresher import Refresher
 from kube32.kubelet.pods.restore import StateSource
-from kube32.kubelet.pods.stored import load_config, store_config
+from kube32.kubelet.pods.stored import load_claims, load_config, store_claims, store_config
 from kube32.kubelet.state.context import PodContext
 from kube32.kubelet.state.node_services import NodeServices
 from kube32.wasm import FileTable, HostServices, Instance, LoadedModule, Mount, PodClock
@@ -103,7 +103,7 @@ class Starter:
         clock = PodClock()
         clock.freeze()
         holds_outputs = annotation(pod, NAMES.ann_hold_outputs) == "true"
-        return HostServices(
+        services = HostServices(
             log=log.write,
             clock=clock,
             unix_ms=node.unix_ms,
@@ -121,6 +121,10 @@ class Starter:
             claim=context.claim,
             outputs=set() if holds_outputs else context.outputs.setdefault(str(container.get("name")), set()),
         )
+        if (states := node.saved_states) is not None:
+            services.save_state = lambda value: states.save(context.pod, value)
+            services.load_state = lambda: states.load(context.pod)
+        return services
 
     async def _surround_fresh(
         self, module: LoadedModule, services: HostServices
@@ -155,6 +159,8 @@ class Starter:
         )
         if had is not None and self._last is not None:
             source.claims = self._last.claims
+        if not node.lease_fresh():
+            source.claims = load_claims(context) | source.claims
         services.env = await environment(pod, container, source, node.facts, node.service_links(namespace))
         if context.claim is not None:
             services.env = context.claim.allocation.variables() | services.env
@@ -169,6 +175,7 @@ class Starter:
         services.files.mount(mounts if words is None else [words, *mounts])
         context.sandbox_ready()
         self._last = source
+        store_claims(context, source.claims)
         store = partial(store_config, context, container["name"], source.given)
         if source.has_asked:
             store()

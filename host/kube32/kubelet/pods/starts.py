@@ -113,7 +113,7 @@ class Starts:
         # A pod that goes on has restarted as often as it had where it comes from.
         count = max(self._record.restart_count, prepared.saved_log.restarts) + int(self.ran)
         try:
-            # A pod that holds hardware has no snapshot that its new containerID must invalidate first.
+            # A pod with a stored spec has no snapshot that its new containerID must invalidate first.
             if self._lost and not self._context.is_started_offline:
                 await self._announce(prepared.module.digest, count)
             if source_of_state is None:

@@ -1,6 +1,6 @@
-"""What a node stores of a pod that holds hardware, so that it starts without the control plane after a power cut.
+"""What a node stores of a pod that cannot be running elsewhere, so that it starts offline after a power cut.
 
-Such a pod cannot be running elsewhere. Its Pod object is stored for as long as it should run, and so are each
+Its Pod object is stored for as long as it should run, and so are each
 container's ConfigMap and Secret values, as a snapshot's CONFIG section. A file is written only if it has changed.
 """
 
@@ -16,6 +16,7 @@ from kube32.formats.k32s import SnapshotRefused
 from kube32.formats.luggage import Config, read_config, write_config
 from kube32.formats.objects import Obj, metadata_of, spec_of, status_of
 from kube32.formats.text_files import read_bounded
+from kube32.formats.workloads import is_tied_to_node
 from kube32.kubelet.state.context import PodContext
 
 SPEC_FILE = "spec.json"
@@ -24,22 +25,43 @@ _LOG = logging.getLogger(__name__)
 
 
 def starts_from_spec(context: PodContext) -> bool:
-    """Whether the pod holds hardware, and should start again after a power cut."""
+    """Whether the pod holds hardware or is tied to this node, and should start again after a power cut."""
     pod = context.pod
-    if context.node.hardware is None or context.guarded or metadata_of(pod).get("deletionTimestamp"):
+    if (
+        context.guarded
+        or metadata_of(pod).get("deletionTimestamp")
+        or spec_of(pod).get("restartPolicy") == "Never"
+    ):
         return False
-    return spec_of(pod).get("restartPolicy") != "Never" and request_of(pod) is not None
+    return is_tied_to_node(pod) or (context.node.hardware is not None and request_of(pod) is not None)
 
 
 def store_spec(context: PodContext) -> None:
     """Stores the spec of a running pod that `starts_from_spec`, and removes any other."""
-    if context.node.hardware is None:
-        return
     file, phase = context.directory / SPEC_FILE, status_of(context.pod).get("phase")
     if not starts_from_spec(context) or context.has_ended or phase in ("Succeeded", "Failed"):
         _remove(file)
     elif phase == "Running" and not _has_spec(file, context.pod):
         _write(file, orjson.dumps(context.pod))
+
+
+def remove_spec(context: PodContext) -> bool:
+    """Call it before the pod's state leaves the node. False if the spec is still there."""
+    _remove(context.directory / SPEC_FILE)
+    return not (context.directory / SPEC_FILE).exists()
+
+
+def store_claims(context: PodContext, volumes: dict[str, str]) -> None:
+    """Stores the names of the volumes that the pod's PVCs are bound to."""
+    for claim, volume in volumes.items():
+        if _read(file := context.directory / "claims" / claim) != volume.encode():
+            _write(file, volume.encode())
+
+
+def load_claims(context: PodContext) -> dict[str, str]:
+    """The stored volume names, by PVC."""
+    files = {file.name: _read(file) for file in context.directory.glob("claims/*")}
+    return {claim: volume.decode(errors="replace") for claim, volume in files.items() if volume}
 
 
 def store_config(context: PodContext, container: str, config: Config) -> None:

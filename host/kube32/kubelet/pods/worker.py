@@ -267,7 +267,7 @@ class PodWorker:
         self._reconcile()
 
     def _store_spec(self) -> None:
-        if self._stopping is None and not self._node.is_stopping():
+        if self._stopping is None and self.hold is None and not self._node.is_stopping():
             store_spec(self.context)
 
     @property
@@ -439,6 +439,7 @@ class PodWorker:
     def guard(self) -> None:
         """The pod comes back elsewhere if this node is lost, also if its object here does not say so yet."""
         self.context.comes_back = True
+        self._store_spec()
         for container in self.containers:
             if container.thread is not None:
                 container.thread.may_call = self.context.may_call

@@ -96,6 +96,7 @@ class PodContext:
             receivers=node.receivers,
             allowed=lambda: self.may_call is None or self.may_call(),
             uid=self.uid,
+            deliver_locally=node.deliver_locally,
         )
         self.tokens = AccountTokens(node.client)
         self._tasks = Tasks()

@@ -14,6 +14,8 @@ from kube32.kubelet.inputs.downward import NodeFacts
 from kube32.kubelet.inputs.images import Images
 from kube32.kubelet.inputs.storage import NodeStorage
 from kube32.kubelet.inputs.volumes import Volumes
+from kube32.kubelet.state.publisher import DeliverLocally
+from kube32.kubelet.state.saved_states import SavedStates
 from kube32.wasm import ChannelHub, Heap
 
 CallService = Callable[[Caller, ServiceCall], Coroutine[Any, Any, tuple[int, bytes]]]
@@ -49,3 +51,5 @@ class NodeServices:
     storage: NodeStorage | None = None
     is_stopping: Callable[[], bool] = lambda: False
     hardware: Board | None = None
+    saved_states: SavedStates | None = None
+    deliver_locally: DeliverLocally | None = None

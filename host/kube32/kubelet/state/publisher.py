@@ -1,18 +1,23 @@
-"""What pods publish: events go to the control plane in the order of their publisher, each at most once."""
+"""What pods publish. The node delivers an event to its own subscribers at once, and the control plane to the others.
+
+Each subscriber gets an event at most once, in the order of its publisher.
+"""
 
 import asyncio
 import contextlib
 import logging
 import threading
+import time
 from collections import deque
 from collections.abc import Callable
+from dataclasses import dataclass
 from urllib.parse import quote
 
 import orjson
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.tasks import Tasks
-from kube32.contract import ABI, Limits
+from kube32.contract import ABI, CONSTANTS, Limits
 from kube32.contract.mqtt import WORDS as MQTT
 from kube32.formats.legacy import TOPIC_BYTES, payload_limit
 from kube32.kubelet.calls.buckets import TokenBucket
@@ -22,18 +27,41 @@ _OCTETS = {"Content-Type": "application/octet-stream"}
 _NO_ROOM = ABI.errors["K32_ERR_AGAIN"]
 _INVALID = ABI.errors["K32_ERR_INVAL"]
 
+DeliverLocally = Callable[[str, str, bytes, list[str] | None], list[str] | None]
+"""Takes namespace, topic, payload and the only pods that may get it. Returns the subscribers on this node, or None if
+the control plane delivers to them.
+"""
+
+
+@dataclass(slots=True, eq=False)
+class _Event:
+    topic: str
+    payload: bytes
+    is_routed: bool = False
+    local: list[str] | None = None
+
 
 async def post_event(
-    client: ApiClient, namespace: str, topic: str, payload: bytes, pod: str = "", publisher: str = ""
+    client: ApiClient,
+    namespace: str,
+    topic: str,
+    payload: bytes,
+    pod: str = "",
+    publisher: str = "",
+    local: list[str] | None = None,
 ) -> int:
     """Posts one event to the control plane, for all subscribers or one pod; returns how many pods took it.
 
-    `publisher` is the uid of the pod whose grant the control plane checks for an MQTT topic.
+    `publisher` is the uid of the pod whose grant the control plane checks for an MQTT topic. `local` names the
+    subscribers that the node has served itself.
     """
     path = f"/apis/kube32.io/v1/namespaces/{quote(namespace, safe='')}/topics/{quote(topic, safe='')}"
     query = {"pod": pod} if pod else None
     if publisher and topic.startswith(MQTT["pod_prefix"]):
         query = {"publisher": publisher}
+    elif local is not None:
+        names = ",".join(["", *local, ""])
+        query = {"local": names if len(names) <= CONSTANTS.pod_publish_names_bytes else "*"}
     response = await client.raw("POST", path, query=query, headers=_OCTETS, body=payload)
     async with response:
         await client.check(response)
@@ -61,6 +89,7 @@ class PodPublisher:
         receivers: Callable[[str, str], int],
         allowed: Callable[[], bool],
         uid: str = "",
+        deliver_locally: DeliverLocally | None = None,
     ) -> None:
         self.uid = uid
         self._client = client
@@ -70,7 +99,10 @@ class PodPublisher:
         self._receivers = receivers
         self._allowed = allowed
         self._bucket = TokenBucket(limits.pod_publish_per_s, limits.pod_publish_burst)
-        self._queue: deque[tuple[str, bytes]] = deque()
+        self._deliver_locally = deliver_locally
+        self._queue: deque[_Event] = deque()
+        # When the first event of the queue was posted, while there is no response.
+        self._posted_at: float | None = None
         self._lock = threading.Lock()
         self._tasks = Tasks()
         self._sending: asyncio.Task[None] | None = None
@@ -86,10 +118,13 @@ class PodPublisher:
             return _NO_ROOM
         with self._lock:
             if len(self._queue) >= self._limits.pod_publish_queue:
-                return _NO_ROOM
-            self._queue.append((topic, payload))
-            first = len(self._queue) == 1
-        if first:
+                if not self._can_drop():
+                    return _NO_ROOM
+                del self._queue[1]
+                self.lost += 1
+            is_awake = bool(self._queue) and not self._queue[-1].is_routed
+            self._queue.append(_Event(topic, payload))
+        if not is_awake:
             with contextlib.suppress(RuntimeError):  # the node stops
                 self._loop.call_soon_threadsafe(self._wake)
         return self._receivers(self._namespace, topic)
@@ -107,9 +142,44 @@ class PodPublisher:
         elif self._queue:
             self._wake()
 
+    def _is_stalled(self) -> bool:
+        posted_at = self._posted_at
+        return (
+            posted_at is not None and time.monotonic() - posted_at > self._limits.pod_publish_stall_ms / 1000
+        )
+
+    def _can_drop(self) -> bool:
+        """Whether the oldest waiting event may go, so that a silent control plane does not block local delivery."""
+        return self._is_stalled() and len(self._queue) > 1 and self._queue[1].local is not None
+
     def _wake(self) -> None:
-        if not self._held and (self._sending is None or self._sending.done()):
+        if self._held:
+            return
+        self._route()
+        if self._sending is None or self._sending.done():
             self._sending = self._tasks.spawn(self._send_all)
+
+    def _route(self) -> None:
+        """Delivers the new events on this node."""
+        with self._lock:
+            earlier: dict[str, _Event] = {}
+            for event in self._queue:
+                if not event.is_routed:
+                    event.is_routed = True
+                    event.local = self._deliver(
+                        event, None if self._is_stalled() else earlier.get(event.topic)
+                    )
+                earlier[event.topic] = event
+
+    def _deliver(self, event: _Event, earlier: _Event | None) -> list[str] | None:
+        """A subscriber that gets an `earlier` event from the control plane gets this one that way too, in order."""
+        if self._deliver_locally is None or event.topic.startswith(MQTT["pod_prefix"]) or not self._allowed():
+            return None
+        if earlier is not None and earlier.local is None:
+            return None
+        return self._deliver_locally(
+            self._namespace, event.topic, event.payload, earlier.local if earlier else None
+        )
 
     async def drain(self, within_s: float) -> None:
         """Waits until all that was published is sent or lost. After `within_s` the rest is lost: what a replacement of
@@ -127,20 +197,35 @@ class PodPublisher:
 
     async def _send_all(self) -> None:
         while self._queue:
-            topic, payload = self._queue[0]
+            if not self._queue[0].is_routed:
+                self._route()
+            event = self._queue[0]
             # Looked at before each event: a node that may have been declared lost publishes nothing.
             if not self._allowed():
                 self.lost += 1
             else:
-                try:
-                    await post_event(self._client, self._namespace, topic, payload, publisher=self.uid)
-                except (ApiError, OSError) as error:
-                    self.lost += 1
-                    _LOG.info(
-                        "cannot publish an event on topic %s in namespace %s, so it is lost: %s",
-                        topic,
-                        self._namespace,
-                        error,
-                    )
+                await self._post(event)
             with self._lock:
                 self._queue.popleft()
+
+    async def _post(self, event: _Event) -> None:
+        self._posted_at = time.monotonic()
+        try:
+            await post_event(
+                self._client,
+                self._namespace,
+                event.topic,
+                event.payload,
+                publisher=self.uid,
+                local=event.local,
+            )
+        except (ApiError, OSError) as error:
+            self.lost += 1
+            _LOG.info(
+                "cannot publish an event on topic %s in namespace %s, so it is lost: %s",
+                event.topic,
+                self._namespace,
+                error,
+            )
+        finally:
+            self._posted_at = None

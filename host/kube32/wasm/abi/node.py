@@ -16,7 +16,7 @@ _U32_BYTES = 4
 
 
 class NodeFunctions:
-    """k32_log to k32_exit. `sleep` takes seconds and returns whether the pod was interrupted."""
+    """k32_log to k32_state_load. `sleep` takes seconds and returns whether the pod was interrupted."""
 
     def __init__(
         self,
@@ -49,6 +49,8 @@ class NodeFunctions:
             "esp32_get_time_us": self._services.clock.now_us,
             "esp32_delay_ms": self._delay,
             "k32_exit": _exit,
+            "k32_state_save": self._save_state,
+            "k32_state_load": self._load_state,
         }
 
     def _log(self, pointer: int, length: int) -> None:
@@ -66,6 +68,22 @@ class NodeFunctions:
         if value is None:
             return _UNSET
         self._memory.write(out, (value + b"\0")[:capacity])
+        return len(value)
+
+    def _save_state(self, data: int, length: int) -> int:
+        if not self._memory.holds(data, length):
+            return _FAULT
+        if length > ABI.limits["state_bytes"]:
+            return ABI.errors["K32_ERR_INVAL"]
+        return self._services.save_state(self._memory.read(data, length))
+
+    def _load_state(self, out: int, capacity: int) -> int:
+        if not self._memory.holds(out, capacity):
+            return _FAULT
+        value = self._services.load_state()
+        if isinstance(value, int):
+            return value
+        self._memory.write(out, value[:capacity])
         return len(value)
 
     def _memory_figures(self, used: int, limit: int) -> int:

@@ -13,7 +13,7 @@ from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
 from kube32.client.status import Written
-from kube32.contract import Limits, text
+from kube32.contract import NAMES, Limits, text
 from kube32.controllers.resources import allocatable
 from kube32.controllers.workloads.delays import Delays
 from kube32.controllers.workloads.deployments import history, rollout
@@ -327,6 +327,8 @@ class DeploymentController:
     async def _create(self, deployment: Obj, revision: Revision, template: Obj) -> None:
         prefix = f"{name_of(deployment)}-{revision.hash}-"
         pod = self._control.pod_of(deployment, template, prefix, {HASH_LABEL: revision.hash})
+        if node := pod["spec"].get("nodeName"):
+            pod["metadata"].setdefault("annotations", {})[NAMES.ann_pinned_to] = node
         await self._control.create(deployment, pod)
 
 

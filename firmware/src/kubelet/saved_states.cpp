@@ -1,0 +1,233 @@
+// Each value has one file, named after a hash of the workload's path: the line "PATH UID GENERATION", then
+// the value. PATH is NAMESPACE/PLURAL/NAME. kubelet/state/saved_states.py uses the same format.
+#include "saved_states.hpp"
+
+#include "registry.hpp"
+
+#include "kube32/formats/sha256.hpp"
+#include "kube32/formats/strings.hpp"
+#include "kube32/generated/abi.hpp"
+#include "kube32/generated/limits.hpp"
+#include "kube32/generated/names.hpp"
+#include "kube32/platform/files.hpp"
+#include "kube32/platform/system.hpp"
+
+#include <algorithm>
+
+namespace kube32::kubelet {
+
+namespace {
+
+constexpr size_t state_name_chars = 32;
+
+// Users can write owner references, and these texts go into files and URLs.
+bool is_plain_name(std::string_view text) {
+    return !text.empty() && text[0] != '.' && text[0] != '-' &&
+           text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-") == std::string_view::npos;
+}
+
+// "PATH UID" of the pod's controller if that is a built-in kind. Otherwise of the pod, with "-" as its uid.
+std::string workload_of(const client::Object &pod) {
+    std::string text = pod.namespace_();
+    for (const JsonView owner : pod["metadata"]["ownerReferences"]) {
+        const std::string kind = owner["kind"].text();
+        const std::string name = owner["name"].text();
+        const std::string uid = owner["uid"].text();
+        if (owner["controller"].is("true") && WordList("Deployment DaemonSet Job Device").has(kind) &&
+            is_plain_name(name) && is_plain_name(uid)) {
+            return text.append("/")
+                .append(ascii_lower(kind))
+                .append("s/")
+                .append(name)
+                .append(" ")
+                .append(uid);
+        }
+    }
+    return text.append("/pods/").append(pod.name()).append(" -");
+}
+
+// Reads a file. Returns its "PATH UID", or nothing if it is missing or damaged.
+std::string read_state(const platform::KeptFile &kept, CarriedState &into) {
+    std::string_view rest = as_text(kept.content());
+    const bool has_header = contains(rest, "\n");
+    const std::string_view header = consume_until(rest, '\n');
+    const std::string_view number = after_last(header, ' ');
+    const int64_t generation = parse_integer(number).value_or(-1);
+    if (!has_header || number == header || generation < 0 || generation > UINT32_MAX) {
+        return {};
+    }
+    into.generation = uint32_t(generation);
+    into.value = rest;
+    return std::string(header.substr(0, header.size() - number.size() - 1));
+}
+
+// Whether a pod of this node belongs to a workload that starts with this text.
+bool has_pod_of(const Registry &pods, std::string_view workload) {
+    return std::ranges::any_of(pods.all(), [workload](const PodPtr &pod) {
+        return workload_of(*pod->pod()).append(" ").starts_with(std::string(workload) + " ");
+    });
+}
+
+std::string api_path_of(std::string_view path) {
+    const std::string_view space = consume_until(path, '/');
+    const std::string_view plural = consume_until(path, '/');
+    const char *group = "apps/v1";
+    group = plural == "pods" ? "v1" : group;
+    group = plural == "jobs" ? "batch/v1" : group;
+    group = plural == "devices" ? "kube32.io/v1" : group;
+    return client::path_of(group, space, plural, path);
+}
+
+} // namespace
+
+SavedStates::SavedStates(async::Loop &loop, std::string folder, async::Signal &on_listing)
+    : loop_(loop), folder_(std::move(folder)), on_listing_(on_listing) {
+    list();
+}
+
+std::string SavedStates::file_of(std::string_view path) const {
+    Sha256 hash;
+    hash.update(as_bytes(path));
+    const std::optional<Digest> digest = hash.finish();
+    return digest ? folder_ + "/" + hex(*digest).substr(0, state_name_chars) : std::string();
+}
+
+SavedStates::Timers &SavedStates::timers_of(std::string_view path) {
+    const size_t hash = std::hash<std::string_view>()(path);
+    const auto found = std::ranges::find(timers_, hash, &Timers::path_hash);
+    return found != timers_.end() ? *found : timers_.emplace_back(Timers{hash});
+}
+
+int32_t SavedStates::load(const client::Object &pod, CarriedState &into) const {
+    if (is_empty()) {
+        return abi::K32_ERR_NOENT;
+    }
+    const std::string workload = workload_of(pod);
+    const std::string file = file_of(before_first(workload, ' '));
+    const platform::KeptFile kept(file);
+    if (read_state(kept, into) == workload) {
+        return 0;
+    }
+    into = {};
+    // A file that reads as empty lacked memory. "Not found" would make the pod overwrite it.
+    const bool has_failed = file.empty() || (kept.content().empty() && platform::exists(file));
+    return has_failed ? abi::K32_ERR_IO : abi::K32_ERR_NOENT;
+}
+
+int32_t SavedStates::save(const client::Object &pod, Bytes value) {
+    CarriedState before;
+    const bool exists = load(pod, before) == 0;
+    if (exists && before.value == as_text(value)) {
+        return 0;
+    }
+    std::string().swap(before.value);
+    const auto ms_for = [](uint64_t bytes) { return bytes * 1000 / limits::state_bytes_per_s; };
+    Timers &timers = timers_of(before_first(workload_of(pod), ' '));
+    const uint64_t now_ms = loop_.now_ms();
+    const uint64_t full_ms =
+        std::max(timers.budget_full_ms, now_ms) + ms_for(value.size() + limits::state_overhead_bytes);
+    if (full_ms - now_ms > ms_for(limits::state_burst_bytes)) {
+        return abi::K32_ERR_AGAIN;
+    }
+    timers.budget_full_ms = full_ms;
+    const int32_t error = write(pod, before.generation, value);
+    if (!exists) {
+        list();
+    }
+    return error;
+}
+
+int32_t SavedStates::restore(const client::Object &pod, const CarriedState &state, std::string_view here) {
+    CarriedState before;
+    const int32_t found = load(pod, before);
+    if (found != abi::K32_ERR_NOENT && state.node == here) {
+        return 0; // the snapshot was taken here, so the file is at least as new
+    }
+    const uint32_t newest = std::max(state.generation, before.generation);
+    const int32_t error = write(pod, newest == UINT32_MAX ? newest : newest + 1, as_bytes(state.value));
+    list();
+    return error;
+}
+
+int32_t SavedStates::write(const client::Object &pod, uint32_t generation, Bytes value) {
+    std::string content = workload_of(pod);
+    const std::string file = file_of(before_first(content, ' '));
+    if (file.empty()) {
+        return abi::K32_ERR_IO;
+    }
+    if (count_ >= limits::node_saved_states && !platform::exists(file)) {
+        return abi::K32_ERR_NOSPC;
+    }
+    content.append(" ").append(decimal(generation)).append("\n").append(as_text(value));
+    const Error error = platform::keep_file(file, as_bytes(content));
+    if (!error) {
+        return 0;
+    }
+    return error.kind() == ErrorKind::full ? abi::K32_ERR_NOSPC : abi::K32_ERR_IO;
+}
+
+void SavedStates::list() {
+    std::string text;
+    count_ = 0;
+    for (const platform::FolderEntry &entry : platform::folder_entries(folder_)) {
+        if (entry.name.size() != state_name_chars) { // a write that a power cut interrupted
+            continue;
+        }
+        count_++;
+        CarriedState state;
+        const std::string workload = read_state(platform::KeptFile(folder_ + "/" + entry.name), state);
+        std::string_view rest = workload;
+        consume_until(rest, '/');
+        // The scheduler does not place the pods of Devices and DaemonSets freely.
+        if (WordList("pods deployments jobs").has(before_first(rest, '/'))) {
+            text.append(text.empty() ? "[\"" : ",\"").append(names::saved_state_prefix);
+            text.append(before_first(workload, ' '))
+                .append("/")
+                .append(decimal(state.generation))
+                .append("\"");
+        }
+    }
+    text += text.empty() ? "" : "]";
+    if (text != listing_) {
+        listing_ = std::move(text);
+        on_listing_.set();
+    }
+}
+
+// A node may not read a workload, but it gets 404 instead of 403 for one that does not exist.
+async::Task<void> SavedStates::collect(client::Api &api, const Registry &pods) {
+    std::erase_if(timers_, [now_ms = loop_.now_ms()](const Timers &timers) {
+        return timers.budget_full_ms < now_ms && timers.missing_until_ms == 0;
+    });
+    if (is_empty()) {
+        co_return;
+    }
+    const std::vector<platform::FolderEntry> entries = platform::folder_entries(folder_);
+    for (const platform::FolderEntry &entry : entries) {
+        const std::string file = folder_ + "/" + entry.name;
+        CarriedState state;
+        const std::string workload = read_state(platform::KeptFile(file), state);
+        const std::string_view path = before_first(workload, ' ');
+        bool is_gone = !workload.empty() && !has_pod_of(pods, workload);
+        if (is_gone && !has_pod_of(pods, path)) { // otherwise a new workload has its name
+            const client::Answer answer = co_await api.get(api_path_of(path));
+            is_gone = answer.is(404) && !has_pod_of(pods, workload) &&
+                      read_state(platform::KeptFile(file), state) == workload;
+        }
+        uint64_t &until_ms = timers_of(path).missing_until_ms;
+        if (is_gone && workload.ends_with(" -")) {
+            // A pod without an owner is redeployed by deleting it and creating it again.
+            until_ms = until_ms != 0 ? until_ms : loop_.now_ms() + limits::state_collect_ms;
+            if (loop_.now_ms() < until_ms) {
+                continue;
+            }
+        }
+        until_ms = 0;
+        if (is_gone) {
+            platform::remove_file(file);
+            list();
+        }
+    }
+}
+
+} // namespace kube32::kubelet

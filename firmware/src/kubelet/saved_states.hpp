@@ -1,0 +1,58 @@
+// The values that workloads keep on this node with k32_state_save (docs/guide/saved-state.md).
+#pragma once
+
+#include "kube32/async/signal.hpp"
+#include "kube32/client/api.hpp"
+
+#include <string>
+#include <vector>
+
+namespace kube32::kubelet {
+
+class Registry;
+
+// The content of a STATE section.
+struct CarriedState {
+    uint32_t generation = 0;
+    std::string node;
+    std::string value;
+};
+
+class SavedStates {
+  public:
+    // `on_listing` is set when `listing` changes.
+    SavedStates(async::Loop &loop, std::string folder, async::Signal &on_listing);
+
+    // These return 0 or an error of the pod ABI.
+    int32_t load(const client::Object &pod, CarriedState &into) const;
+    int32_t save(const client::Object &pod, Bytes value);
+    // Stores the state that came with a snapshot, on the node named `here`.
+    int32_t restore(const client::Object &pod, const CarriedState &state, std::string_view here);
+
+    bool is_empty() const { return count_ == 0; }
+    // The Node's volumesInUse as JSON; empty if it has no entries.
+    const std::string &listing() const { return listing_; }
+    // Deletes the state of workloads that no longer exist.
+    async::Task<void> collect(client::Api &api, const Registry &pods);
+
+  private:
+    // What is kept in RAM of a workload, and only while one of the times matters.
+    struct Timers {
+        size_t path_hash = 0;
+        uint64_t budget_full_ms = 0;   // when a whole burst may be written again
+        uint64_t missing_until_ms = 0; // a pod's name is unused, and its state is kept until then
+    };
+    Timers &timers_of(std::string_view path);
+    std::string file_of(std::string_view path) const;
+    int32_t write(const client::Object &pod, uint32_t generation, Bytes value);
+    void list();
+
+    async::Loop &loop_;
+    const std::string folder_;
+    async::Signal &on_listing_;
+    std::string listing_;
+    std::vector<Timers> timers_;
+    size_t count_ = 0;
+};
+
+} // namespace kube32::kubelet

@@ -1,0 +1,194 @@
+"""The values that workloads keep on this node with k32_state_save (docs/guide/saved-state.md).
+
+Each has one file, named after a hash of the workload's path: the line "PATH UID GENERATION", then the value.
+The firmware's kubelet/saved_states.cpp uses the same format.
+"""
+
+import asyncio
+import errno
+import hashlib
+import logging
+import threading
+import time
+from collections.abc import Callable, Iterable
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+from kube32.client.api import ApiClient, ApiError
+from kube32.contract import ABI, K32S, NAMES, Limits, text
+from kube32.formats.disk import sync_directory, write_atomic
+from kube32.formats.k32s import SnapshotRefused
+from kube32.formats.k32s.own_sections import pack, unpack
+from kube32.formats.k32s.records import Buffer
+from kube32.formats.objects import Obj
+from kube32.formats.text_files import read_bounded
+from kube32.formats.workloads import KINDS, NO_UID, Workload, workload_of
+
+_LOG = logging.getLogger(__name__)
+_ERRORS = ABI.errors
+_MAX_VALUE_BYTES = ABI.limits["state_bytes"]
+_MAX_GENERATION = 2**32 - 1
+# The scheduler does not place the pods of Devices and DaemonSets freely.
+_SCHEDULED = ("pods", "deployments", "jobs")
+
+
+@dataclass(frozen=True, slots=True)
+class _Record:
+    workload: Workload
+    generation: int
+    value: bytes
+
+
+class SavedStates:
+    """Pods call `save` and `load` on their own threads. A change of `listing` calls `on_listing`, on any thread."""
+
+    def __init__(self, folder: Path, node: str, limits: Limits) -> None:
+        self.on_listing: Callable[[], None] = lambda: None
+        self._folder = folder
+        self._node = node
+        self._limits = limits
+        self._lock = threading.Lock()
+        self._generations = {record.workload: record.generation for record in self._read_all()}
+        # When a workload's write budget is full again, and since when a pod's name has been unused.
+        self._budget_full_at: dict[str, float] = {}
+        self._missing_since: dict[Workload, float] = {}
+
+    def listing(self) -> list[str]:
+        """The entries of the Node's volumesInUse."""
+        return sorted(
+            f"{NAMES.saved_state_prefix}{workload.path}/{generation}"
+            for workload, generation in self._generations.copy().items()
+            if workload.path.split("/")[1] in _SCHEDULED
+        )
+
+    def load(self, pod: Obj) -> bytes | int:
+        """The value, or an error of the pod ABI."""
+        try:
+            record = self._read(workload_of(pod))
+        except OSError:
+            return _ERRORS["K32_ERR_IO"]
+        return _ERRORS["K32_ERR_NOENT"] if record is None else record.value
+
+    def save(self, pod: Obj, value: bytes) -> int:
+        """Returns 0 once the value is durable, or an error of the pod ABI."""
+        workload = workload_of(pod)
+        with self._lock:
+            if self.load(pod) == value:
+                return 0
+            if not self._take_budget(workload, len(value)):
+                return _ERRORS["K32_ERR_AGAIN"]
+            return self._write(_Record(workload, self._generations.get(workload, 0), value))
+
+    def section(self, pod: Obj) -> bytes | None:
+        """The STATE section of the pod's snapshot, or None if it has no state. Raises OSError."""
+        record = self._read(workload_of(pod))
+        if record is None:
+            return None
+        kind = K32S.own_entries["STATE"].kinds["value"]
+        return pack("STATE", [(kind, record.generation, self._node, record.value)])
+
+    def restore(self, pod: Obj, section: Buffer) -> None:
+        """Stores the state that came with a snapshot. Raises SnapshotRefused, or OSError if it may work later."""
+        workload = workload_of(pod)
+        for _, generation, node, value in unpack("STATE", section):
+            if len(value) > _MAX_VALUE_BYTES:
+                raise SnapshotRefused(
+                    text.refusals.section_limit(
+                        name="STATE", found=len(value), unit="bytes", limit=_MAX_VALUE_BYTES
+                    )
+                )
+            with self._lock:
+                if node == self._node and self._read(workload) is not None:
+                    continue  # the snapshot was taken here, so the file is at least as new
+                newest = min(max(generation, self._generations.get(workload, 0)) + 1, _MAX_GENERATION)
+                if self._write(_Record(workload, newest, bytes(value))):
+                    raise OSError(text.statuses.state_unstored(limit=self._limits.node_saved_states))
+
+    async def collect(self, client: ApiClient, pods: Callable[[], Iterable[Obj]]) -> None:
+        """Deletes the state of workloads that no longer exist. `pods` returns those of this node."""
+        for workload in self._generations.copy():
+            here = {workload_of(pod) for pod in pods()}
+            is_replaced = any(other.path == workload.path for other in here)
+            if workload in here or not (is_replaced or await _is_deleted(client, workload)):
+                self._missing_since.pop(workload, None)
+                continue
+            # A pod without an owner is redeployed by deleting it and creating it again.
+            missing_s = time.monotonic() - self._missing_since.setdefault(workload, time.monotonic())
+            is_due = workload.uid != NO_UID or missing_s >= self._limits.state_collect_ms / 1000
+            if is_due and workload not in {workload_of(pod) for pod in pods()}:
+                await asyncio.to_thread(self._remove, workload)
+
+    def _take_budget(self, workload: Workload, length: int) -> bool:
+        now, rate = time.monotonic(), self._limits.state_bytes_per_s
+        self._budget_full_at = {path: at for path, at in self._budget_full_at.items() if at > now}
+        full_at = (
+            self._budget_full_at.get(workload.path, now) + (length + self._limits.state_overhead_bytes) / rate
+        )
+        if full_at - now > self._limits.state_burst_bytes / rate:
+            return False
+        self._budget_full_at[workload.path] = full_at
+        return True
+
+    def _file(self, workload: Workload) -> Path:
+        return self._folder / hashlib.sha256(workload.path.encode()).hexdigest()[:32]
+
+    def _read(self, workload: Workload) -> _Record | None:
+        record = _parse(self._file(workload))
+        return record if record is not None and record.workload == workload else None
+
+    def _read_all(self) -> Iterable[_Record]:
+        for file in self._folder.glob("*"):
+            with suppress(OSError):
+                if (record := _parse(file)) is not None and file == self._file(record.workload):
+                    yield record
+
+    def _write(self, record: _Record) -> int:
+        workload = record.workload
+        others = {w: generation for w, generation in self._generations.items() if w.path != workload.path}
+        if len(others) >= self._limits.node_saved_states:
+            return _ERRORS["K32_ERR_NOSPC"]
+        try:
+            if not self._folder.exists():
+                self._folder.mkdir(parents=True, mode=0o700)
+                sync_directory(self._folder.parent)
+            header = f"{workload.path} {workload.uid} {record.generation}\n"
+            write_atomic(self._file(workload), header.encode() + record.value)
+        except OSError as error:
+            _LOG.warning("cannot store the saved state of %s: %s", workload.path, error)
+            return _ERRORS["K32_ERR_NOSPC" if error.errno == errno.ENOSPC else "K32_ERR_IO"]
+        if self._generations.get(workload) != record.generation:
+            self._generations = others | {workload: record.generation}
+            self.on_listing()
+        return 0
+
+    def _remove(self, workload: Workload) -> None:
+        with self._lock:
+            self._missing_since.pop(workload, None)
+            if workload not in self._generations:
+                return  # a new workload of the same name has overwritten it
+            with suppress(OSError):
+                self._file(workload).unlink(missing_ok=True)
+                del self._generations[workload]
+                self.on_listing()
+
+
+def _parse(file: Path) -> _Record | None:
+    """None if the file is missing or damaged. Raises OSError."""
+    try:
+        header, end, value = read_bounded(file, 2 * _MAX_VALUE_BYTES).partition(b"\n")
+        path, uid, generation = header.decode().split(" ")
+        _, plural, _ = path.split("/")
+        is_valid = end and plural in KINDS and 0 <= int(generation) <= _MAX_GENERATION
+        return _Record(Workload(path, uid), int(generation), value) if is_valid else None
+    except (FileNotFoundError, ValueError):
+        return None
+
+
+async def _is_deleted(client: ApiClient, workload: Workload) -> bool:
+    """A node may not read a workload, but it gets 404 instead of 403 for one that does not exist."""
+    namespace, plural, name = workload.path.split("/")
+    try:
+        return await client.find(KINDS[plural], name, namespace) is None
+    except (ApiError, OSError):
+        return False
