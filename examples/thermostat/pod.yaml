@@ -7,8 +7,8 @@ metadata:
     app: thermostat
   annotations:
     kube32.io/tick-interval: 1s
-    kube32.io/checkpoint-interval: 10s
 spec:
+  nodeName: home # with its Devices, so that it needs no network
   containers:
     - name: thermostat
       image: wasm://thermostat

@@ -7,7 +7,6 @@
 
 enum { HYSTERESIS = 50, LEAST_SETPOINT = 500, MOST_SETPOINT = 3500, INVALID = INT32_MIN };
 
-// A checkpoint saves the pod's memory, so this is all it takes to keep the setpoint.
 static int32_t setpoint = 2000;
 static char response[640];
 
@@ -48,6 +47,13 @@ static Text call(const char *url, const char *action, const char *key) {
     return (Text){response, 0};
 }
 
+// Without saved state, the default stays. After a read error the pod restarts, rather than heat to the
+// default.
+K32_EXPORT("k32_init") int32_t k32_init(void) {
+    int32_t length = k32_state_load(&setpoint, sizeof setpoint);
+    return length < 0 && length != K32_ERR_NOENT;
+}
+
 K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t now_ms) {
     (void)now_ms;
     Text reading = call("http://air/", "", "\"temperature_c\":");
@@ -77,7 +83,13 @@ K32_EXPORT("k32_handle") int32_t k32_handle(uint32_t block, uint32_t length) {
             answer_text("send a setpoint from 5 to 35, such as 21.5\n");
             return 400;
         }
-        setpoint = (wanted + 5) / 10 * 10;
+        wanted = (wanted + 5) / 10 * 10;
+        if (k32_state_save(&wanted, sizeof wanted) < 0) {
+            answer_begin(503, "text/plain");
+            answer_text("the setpoint cannot be saved now; try again in a few seconds\n");
+            return 503;
+        }
+        setpoint = wanted;
     }
     answer_begin(200, "application/json");
     answer_text("{\"setpoint_c\":");

@@ -1,11 +1,9 @@
 """docs/guide/thermostat.md as a newcomer types it, without hardware."""
 
-import json
 import os
 import re
 import subprocess
 import time
-from datetime import datetime
 
 import pytest
 
@@ -51,19 +49,6 @@ class Shell:
             assert time.monotonic() < deadline, f"{command}\n{done.stdout}{done.stderr}"
             time.sleep(1)
 
-    def wait_for_checkpoint(self):
-        def is_saved(listed):
-            saved = [
-                item["status"] for item in json.loads(listed)["items"] if item["spec"]["action"] != "Move"
-            ]
-            return any(
-                s["phase"] == "Saved" and datetime.fromisoformat(s["takenAt"]).timestamp() > now
-                for s in saved
-            )
-
-        now = time.time()
-        self.until("kubectl get checkpoints -o json", is_saved)
-
 
 @pytest.fixture
 def shell(tmp_path):
@@ -82,8 +67,6 @@ def test_the_tutorial_as_it_is(shell, control_plane_kind):
             done = shell.run(f"{command} --listen 127.0.0.1:{own_port()}{board}")
             assert done.returncode == 0, done.stderr
             shell.environment["HOME_URL"] = re.search(r"Ingresses are at (\S+)\.", done.stdout)[1]
-        elif command.startswith("sleep"):
-            shell.wait_for_checkpoint()
         elif command.startswith("curl"):
             shell.until(command, lambda printed, shown=shown: printed.splitlines() == shown)
         elif REPEATED.match(command):
