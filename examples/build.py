@@ -3,14 +3,17 @@
     python examples/build.py [NAME ...] [--out DIR]
 
 Each examples/NAME/NAME.c becomes NAME.wasm beside it, or in DIR. runtime/k32_app_abi.h comes from the contract.
-The name driver-X stands for drivers/X.c, whose module belongs to the contract.
+The name driver-X stands for drivers/X.c, whose module belongs to the contract. The name rules-engine stands for
+the module of kube32.rules.
 """
 
 import argparse
+import json
 import tempfile
 from pathlib import Path
 
 from kube32.contract import devices
+from kube32.rules import format as rules_format
 from kube32.sdk.compilers import c_compiler
 from kube32.sdk.errors import SdkError
 from kube32.sdk.rendering import C_HEADER, bindings
@@ -23,6 +26,14 @@ LINK = ("--initial-memory=65536", "--max-memory=65536", "-z", "stack-size=4096")
 # another, which is smaller if the linker does not reorder strings (-O0).
 DRIVER_LINK = (*LINK[:-1], "stack-size=480", "--compress-relocations", "-O0")
 DRIVERS = {f"driver-{name}": name for name in devices.DRIVERS}
+RULES = "rules-engine"
+# tests/unit/rules/test_module.py checks that the stack is enough, and that the data fits the pod's limit.
+RULES_LINK = (*LINK[:-1], "stack-size=896", "--compress-relocations", "--export=__heap_base")
+
+
+def rules_macros() -> list[str]:
+    """The compiler's options that define the constants of the compiled form of rules."""
+    return [f"-D{name}={json.dumps(value)}" for name, value in vars(rules_format).items() if name.isupper()]
 
 
 def names() -> list[str]:
@@ -39,16 +50,20 @@ def build(wanted: list[str], out: Path | None = None) -> dict[str, Path]:
         header.write_text(bindings(C_HEADER))
         for name in wanted:
             source, home, link = HERE / name / f"{name}.c", HERE / name, LINK
+            options = ["-Oz"] if name in DRIVERS else []
             if name in DRIVERS:
                 source, link = HERE / "drivers" / f"{DRIVERS[name]}.c", DRIVER_LINK
                 home = Path(devices.__file__).with_name("drivers")
             made[name] = (out or home) / f"{source.stem}.wasm"
+            if name == RULES:
+                source, link, options = HERE / RULES / "main.c", RULES_LINK, ["-Oz", *rules_macros()]
+                made[name] = (out or Path(rules_format.__file__).parent) / "rules.wasm"
             try:
                 c_compiler().build(
                     [source],
                     made[name],
                     [Path(folder), HERE / "include"],
-                    ["-Werror", *(["-Oz"] if name in DRIVERS else [])],
+                    ["-Werror", *options],
                     link,
                 )
             except SdkError as error:
@@ -69,7 +84,7 @@ def main() -> None:
         help="output directory (default: the example's folder, or kube32/contract/drivers for a driver)",
     )
     arguments = parser.parse_args()
-    known = [*names(), *DRIVERS]
+    known = [*names(), *DRIVERS, RULES]
     unknown = sorted(set(arguments.names) - set(known))
     if unknown:
         parser.error(f"no such example: {', '.join(unknown)}; choose from {', '.join(known)}")

@@ -1,0 +1,113 @@
+// Evaluates conditions, which are alternatives of conjunctions, and describes them for the log.
+#ifndef CONDITIONS_H
+#define CONDITIONS_H
+
+#include "clock.h"
+#include "devices.h"
+
+// In this order, "and" is the minimum and "or" the maximum.
+typedef enum { NO, UNKNOWN, YES } Truth;
+
+static Truth truth_of_term(const Term *term) {
+    uint32_t op = term->op & TERM_OP;
+    int holds;
+    if (op >= OP_BETWEEN) {
+        if (!minute)
+            return UNKNOWN;
+        holds = started_within(term, op == OP_AT ? minute - previous_minute : (uint32_t)term->value & 0xffff);
+    } else {
+        int64_t left = values[term->left], right = term->right == NONE ? 0 : values[term->right];
+        if (left == NO_VALUE || right == NO_VALUE)
+            return UNKNOWN;
+        right += term->value;
+        holds = op == OP_LESS   ? left < right
+                : op == OP_MORE ? left > right
+                                : (left == right) == (op == OP_EQUAL);
+    }
+    return holds != !!(term->op & TERM_NOT) ? YES : NO;
+}
+
+// A missing condition holds.
+static Truth truth_of(uint32_t first) {
+    if (first == NONE)
+        return YES;
+    Truth any = NO, all = YES;
+    for (const Term *term = &program.terms[first];; term++) {
+        Truth truth = truth_of_term(term);
+        all = truth < all ? truth : all;
+        if (term->op & (TERM_OR | TERM_LAST))
+            any = all > any ? all : any, all = YES;
+        if (term->op & TERM_LAST)
+            return any;
+    }
+}
+
+static void put_reading(uint32_t index) {
+    const Reading *reading = &program.readings[index];
+    put(device_name(reading->device));
+    put(".");
+    put(text(reading->name));
+}
+
+static void put_value(uint32_t index) {
+    put_reading(index);
+    put_thousandths(" (", values[index]);
+    put(")");
+}
+
+static void put_time(const char *before, uint32_t minutes) {
+    put(before);
+    put_number(minutes / 60 % 24 < 10 ? "0" : "", minutes / 60 % 24);
+    put_number(minutes % 60 < 10 ? ":0" : ":", minutes % 60);
+}
+
+// States what is the case: a term that does not hold is negated.
+static void put_term(const Term *term, Truth truth) {
+    static const char signs[][2][5] = {{" < ", " >= "}, {" > ", " <= "}, {" == ", " != "}};
+    uint32_t op = term->op & TERM_OP, is_negated = !!(term->op & TERM_NOT) != (truth == NO);
+    if (op >= OP_BETWEEN) {
+        if (truth == UNKNOWN)
+            put("the clock is not set");
+        else
+            put_time(op == OP_AT ? "at " : "it is ", op == OP_AT ? (uint32_t)term->value >> 16 : minute);
+    } else if (truth == UNKNOWN) {
+        put_reading(values[term->left] == NO_VALUE ? term->left : term->right);
+        put(" is unknown");
+    } else if (op == OP_TRUE) {
+        put(is_negated ? "not " : "");
+        put_reading(term->left);
+    } else if (program.readings[term->left].kind == READING_TEXT) {
+        put_reading(term->left);
+        put(signs[op][is_negated]);
+        put(text(term->value));
+    } else {
+        put_value(term->left);
+        put(signs[op][is_negated]);
+        if (term->right == NONE) {
+            put_thousandths("", term->value);
+            return;
+        }
+        put_value(term->right);
+        if (term->value)
+            put_thousandths(term->value < 0 ? " - " : " + ", __builtin_llabs(term->value));
+    }
+}
+
+// The terms that give a condition its present truth.
+NOINLINE static void put_cause(uint32_t first) {
+    if (first == NONE)
+        return;
+    Truth truth = truth_of(first);
+    const char *separator = "";
+    for (const Term *term = &program.terms[first];; term++) {
+        if (truth_of_term(term) == truth) {
+            put(separator);
+            put_term(term, truth);
+            separator = ", ";
+        }
+        if (term->op & TERM_LAST)
+            return;
+    }
+}
+
+#endif

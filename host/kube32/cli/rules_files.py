@@ -1,0 +1,61 @@
+"""Compiles a rules file with the Devices of a cluster or of manifests. The functions raise CliError."""
+
+import re
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from pathlib import Path
+
+from kube32.cli.cluster import Cluster
+from kube32.cli.errors import CliError
+from kube32.client.api import ApiError
+from kube32.client.devices import RemoteDevice
+from kube32.contract.devices import DRIVERS
+from kube32.formats.objects import Obj, name_of, spec_of, status_of
+from kube32.rules import Compiled, RulesError, compile_text, read_file
+from kube32.sdk import manifests
+from kube32.sdk.errors import SdkError
+
+
+def read(file: Path) -> str:
+    """The file's text."""
+    try:
+        return read_file(file)
+    except RulesError as error:
+        raise CliError(str(error)) from None
+
+
+def _compile(text: str, file: Path, devices: list[Obj], descriptions: Mapping[str, Obj]) -> Compiled:
+    try:
+        return compile_text(text, file, devices, descriptions)
+    except RulesError as error:
+        raise CliError(str(error)) from None
+
+
+def with_manifests(text: str, file: Path, sources: Sequence[Path]) -> Compiled:
+    """Needs no cluster."""
+    devices = []
+    for source in sources:
+        try:
+            found = [obj for obj in manifests.read(source) if obj["kind"] == "Device"]
+        except SdkError as error:
+            raise CliError(str(error)) from None
+        if not found:
+            raise CliError(
+                f"{source}: {'it has no Device' if source.exists() else 'No such file or directory'}"
+            )
+        devices += found
+    return _compile(text, file, devices, {})
+
+
+async def with_cluster(text: str, file: Path, cluster: Cluster) -> Compiled:
+    """Asks the running drivers what they can do, if their manifests do not tell."""
+    devices = (await cluster.client.list("Device", cluster.namespace)).items
+    words, descriptions = set(re.findall(r"[\w-]+", text)), {}
+    for device in devices:
+        spec = spec_of(device)
+        # The switch and light of an earlier release have no time limit.
+        is_certain = not spec.get("image") and spec["driver"] in DRIVERS.keys() - {"switch", "light"}
+        if name_of(device) in words and not is_certain and status_of(device).get("phase") == "Running":
+            with suppress(ApiError, OSError):
+                descriptions[name_of(device)] = await RemoteDevice(cluster.client, device).description()
+    return _compile(text, file, devices, descriptions)

@@ -1,0 +1,123 @@
+"""The command `kube32-cli rules` and its options."""
+
+import asyncio
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from kube32.cli.cluster import Cluster, Target, connected, run_in_cluster, run_verb
+from kube32.cli.output import PATH, InOrder, output_option, print_json, wants_json
+
+if TYPE_CHECKING:
+    from kube32.rules import Compiled
+
+_devices_option = click.option(
+    "--devices",
+    type=PATH,
+    multiple=True,
+    metavar="FILE",
+    help="Take the Devices from this manifest instead of the cluster; repeatable.",
+)
+
+
+def _compiled(target: Target, file: Path, devices: tuple[Path, ...]) -> "Compiled":
+    from kube32.cli import rules_files
+
+    text = rules_files.read(file)
+    if devices:
+        return rules_files.with_manifests(text, file, devices)
+    return asyncio.run(connected(target, lambda cluster: rules_files.with_cluster(text, file, cluster)))
+
+
+@click.group(cls=InOrder)
+def rules() -> None:
+    """Automate Devices with rules, without a compiler.
+
+    A rules file is a YAML list of entries such as `{when: button.pressed, then: relay toggle}`.
+    """
+
+
+@rules.command("apply")
+@click.argument("file", type=PATH)
+@click.pass_context
+def apply(context: click.Context, file: Path) -> None:
+    """Check a rules file and run it.
+
+    If its rules already run, they are updated without a restart. A file with a mistake changes nothing.
+    """
+    from kube32.cli import rules as rule_sets
+
+    async def verb(cluster: Cluster) -> int:
+        await rule_sets.apply(cluster, file)
+        return 0
+
+    run_in_cluster(context.obj, verb)
+
+
+@rules.command("check")
+@click.argument("file", type=PATH)
+@_devices_option
+@click.pass_context
+def check(context: click.Context, file: Path, devices: tuple[Path, ...]) -> None:
+    """Check a rules file against the Devices, and change nothing."""
+    from kube32.cli.rules import overview
+
+    def verb() -> int:
+        print(f"{file} is valid: {overview(_compiled(context.obj, file, devices))}")
+        return 0
+
+    run_verb(verb)
+
+
+@rules.command("list")
+@output_option
+@click.pass_context
+def list_rules(context: click.Context, output: str) -> None:
+    """List the rules with their state, and how often each has fired."""
+    from kube32.cli import rules_list
+
+    async def verb(cluster: Cluster) -> int:
+        await rules_list.show(cluster, as_json=wants_json(output))
+        return 0
+
+    run_in_cluster(context.obj, verb)
+
+
+@rules.command("delete")
+@click.argument("name", metavar="NAME|FILE")
+@click.pass_context
+def delete(context: click.Context, name: str) -> None:
+    """Stop the rules of a file, and delete its numbers.
+
+    Outputs that a rule holds on are turned off.
+    """
+    from kube32.cli import rules as rule_sets
+
+    async def verb(cluster: Cluster) -> int:
+        await rule_sets.delete(cluster, name)
+        return 0
+
+    run_in_cluster(context.obj, verb)
+
+
+@rules.command("render")
+@click.argument("file", type=PATH)
+@_devices_option
+@output_option
+@click.pass_context
+def render(context: click.Context, file: Path, devices: tuple[Path, ...], output: str) -> None:
+    """Print the manifests of a rules file, for kubectl apply."""
+    from kube32.formats import yaml_io
+
+    def verb() -> int:
+        as_json, objects = wants_json(output), _compiled(context.obj, file, devices).objects
+        for obj in objects if context.obj.namespace else ():
+            obj["metadata"]["namespace"] = context.obj.namespace
+        if as_json:
+            print_json({"apiVersion": "v1", "kind": "List", "items": objects})
+        else:
+            print(yaml_io.dump(*objects), end="")
+        return 0
+
+    run_verb(verb)

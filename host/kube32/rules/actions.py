@@ -1,0 +1,113 @@
+"""Parses actions, and checks them against their Devices (docs/guide/rules.md). The functions raise RulesError."""
+
+import json
+import math
+import re
+
+from kube32.formats.objects import Obj
+from kube32.rules import format as fmt
+from kube32.rules.catalog import Known
+from kube32.rules.model import Action, Reading, RulesError, quoted, unknown
+from kube32.rules.words import Words, is_number
+
+_PERCENT = re.compile(r"([0-9]{1,9})%")
+_JSON_SCALAR = re.compile(r"true|false|null|-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,9})?")
+_SWITCHING = {"on": fmt.DO_ON, "off": fmt.DO_OFF, "toggle": fmt.DO_TOGGLE}
+# The module builds a request after the log line, in one buffer.
+_MAX_BODY_BYTES = 128
+
+
+def parse_actions(words: Words) -> list[Action]:
+    """Reads all the words. Commas separate the actions."""
+    actions = [_action(words)]
+    while words.accept(","):
+        actions.append(_action(words))
+    if words.next == "and":
+        raise RulesError("separate actions with commas")
+    if words.next:
+        raise words.surplus()
+    return actions
+
+
+def _action(words: Words) -> Action:
+    name = words.take("an action such as 'lamp on'")
+    if name == "wait" and (name not in words.devices or words.next[:1].isdigit()):
+        return Action(fmt.DO_WAIT, "", f"wait {words.next}", value=words.duration())
+    device = words.device(name, "wait")
+    verbs = _verbs(device)
+    if not verbs:
+        raise RulesError(f"{name} has no actions")
+    is_settable = device.takes("set", "value")
+    if is_settable and (is_number(words.next) or words.next == "-"):
+        return _number_action(words, device, "set")
+    verb = words.take(f"an action ({', '.join(verbs)})")
+    if (verb in _SWITCHING and verb in verbs and device.takes("set", "on")) or _PERCENT.fullmatch(verb):
+        return _switch_action(words, device, verb)
+    if verb in ("set", "add") and is_settable and "=" not in words.next:
+        return _number_action(words, device, verb)
+    if verb not in verbs and device.actions is not None:
+        raise unknown("action", verb, verbs, name)
+    return _other_action(words, device, verb)
+
+
+def _verbs(device: Known) -> list[str]:
+    verbs = [*_SWITCHING] * device.takes("set", "on") + ["set", "add"] * device.takes("set", "value")
+    # A raw "set" of an output would bypass the interlocks.
+    others = [verb for verb in device.actions or () if verb != "set" or not device.takes("set", "on")]
+    return list(dict.fromkeys(verbs + others))
+
+
+def _switch_action(words: Words, device: Known, verb: str) -> Action:
+    kind, brightness = _SWITCHING.get(verb, fmt.DO_ON), 0
+    if percent := _PERCENT.fullmatch(verb):
+        if not device.takes("set", "on", "brightness_pct"):
+            raise RulesError(f"{device.name} has no brightness")
+        if (brightness := int(percent[1])) > 100:
+            raise RulesError(f"{verb}: the brightness must be from 0% to 100%")
+        kind = fmt.DO_ON if brightness else fmt.DO_OFF
+    if not words.accept("for"):
+        if words.next not in ("", ",", "and"):
+            words.end("for")
+        return Action(kind, device.name, verb, brightness)
+    typed, limit_ms = words.next, words.duration()
+    if kind == fmt.DO_OFF:
+        raise RulesError(
+            f"'off' has no time limit; write '{device.name} off, wait {typed}, {device.name} on'"
+        )
+    if not device.takes("set", "for_s"):
+        raise RulesError(f"the driver of {device.name} has no time limit; use 'wait', or upgrade the driver")
+    if limit_ms / 1000 > (longest_s := device.setting("max-on-s", math.inf)):
+        raise RulesError(f"{typed} exceeds the max-on-s of {device.name}, which is {longest_s:g}")
+    return Action(kind, device.name, f"{verb} for {typed}", brightness, limit_ms)
+
+
+def _number_action(words: Words, device: Known, verb: str) -> Action:
+    thousandths = words.number()
+    value = thousandths / 1000 if thousandths % 1000 else thousandths // 1000
+    if verb == "add":
+        return Action(fmt.DO_ADD, device.name, f"add {value}", Reading(device.name, "value"), thousandths)
+    least, most = device.setting("min", -math.inf), device.setting("max", math.inf)
+    if not least <= value <= most:
+        raise RulesError(f"{value} is outside the range of {device.name}, {least:g} to {most:g}")
+    return Action(fmt.DO_SEND, device.name, f"set {value}", _body({"action": "set", "value": value}))
+
+
+def _other_action(words: Words, device: Known, verb: str) -> Action:
+    body: Obj = {"action": verb}
+    while words.next not in ("", ","):
+        key, equals, value = words.take("").partition("=")
+        if not equals:
+            raise RulesError(f"{quoted(key)}: write the members of an action as KEY=VALUE")
+        if device.actions is not None and key not in device.actions[verb]:
+            raise unknown("member", key, device.actions[verb], f"the action {verb}")
+        if key in body:
+            raise RulesError(f"{quoted(key)} is given twice")
+        body[key] = json.loads(value) if _JSON_SCALAR.fullmatch(value) else value.strip('"')
+    return Action(fmt.DO_SEND, device.name, verb, _body(body))
+
+
+def _body(action: Obj) -> str:
+    body = json.dumps(action, separators=(",", ":"), ensure_ascii=False)
+    if len(body.encode()) > _MAX_BODY_BYTES:
+        raise RulesError(f"the action exceeds {_MAX_BODY_BYTES} bytes as JSON")
+    return body

@@ -1,0 +1,23 @@
+"""The constants of the compiled form. examples/build.py passes each to the module's source as a macro."""
+
+from typing import Final
+
+MAGIC: Final = int.from_bytes(b"K3R1", "little")
+PROGRAM_PATH: Final = "/rules/program"
+MAX_PROGRAM_BYTES: Final = 2048
+MAX_RULES: Final = 48
+MAX_DEVICES: Final = 16
+MAX_READINGS: Final = 32
+NONE: Final = 255
+ZONE_START_MINUTE: Final = 28_401_120  # 2024-01-01T00:00Z
+
+RULE_HOLDS, RULE_REPEATS, RULE_FIRES_AT_START, RULE_FAILSAFE_ON, RULE_FAILSAFE_KEEP = 1, 2, 4, 8, 16
+
+OP_LESS, OP_MORE, OP_EQUAL, OP_TRUE, OP_BETWEEN, OP_AT = range(6)
+# TERM_OR ends a conjunction, and TERM_LAST the condition.
+TERM_OP, TERM_NOT, TERM_OR, TERM_LAST = 7, 8, 16, 32
+
+DO_OFF, DO_ON, DO_TOGGLE, DO_SEND, DO_ADD, DO_WAIT = range(6)
+ACTION_KIND, ACTION_LAST = 7, 8
+
+READING_NUMBER, READING_PRESS, READING_TEXT, READING_HEALTH = range(4)

@@ -1,0 +1,124 @@
+"""A rules file after it has been read and checked."""
+
+import difflib
+import reprlib
+from collections.abc import Collection
+from dataclasses import dataclass, field
+from zoneinfo import ZoneInfo
+
+from kube32.formats.objects import Obj
+from kube32.rules import format as fmt
+
+ALL_DAYS = 0x7F
+_SHORT = reprlib.Repr()
+_SHORT.maxstring = 70
+
+
+class RulesError(ValueError):
+    """A mistake in a rules file, as one line."""
+
+
+def quoted(word: str) -> str:
+    """A user's word for a message: shortened, and with control characters escaped."""
+    return _SHORT.repr(word)
+
+
+def unknown(what: str, word: str, known: Collection[str], owner: str = "") -> RulesError:
+    """The error for a word that is not among `known`, with the nearest one."""
+    problem = f"{owner} has no {what} {quoted(word)}" if owner else f"unknown {what} {quoted(word)}"
+    by_lower = {each.lower(): each for each in known}
+    typed = word.lower()[:100]
+    nearest = difflib.get_close_matches(typed, by_lower, 1) or [
+        each for each in by_lower if len(typed) > 2 and (each.startswith(typed) or each.endswith(f"/{typed}"))
+    ]
+    if nearest:
+        return RulesError(f"{problem}; did you mean {quoted(by_lower[nearest[0]])}?")
+    if not known:
+        return RulesError(f"{problem}; there are none")
+    return RulesError(f"{problem}; choose from {', '.join(known)}" if len(known) <= 20 else problem)
+
+
+@dataclass(frozen=True, slots=True)
+class Reading:
+    """A reading of a Device."""
+
+    device: str
+    name: str
+    kind: int = fmt.READING_NUMBER
+
+
+@dataclass(frozen=True, slots=True)
+class Term:
+    """`left OP right + value`, or a time. examples/rules-engine/program.h has the units."""
+
+    op: int
+    left: Reading | None = None
+    right: Reading | None = None
+    value: int | str = 0
+    days: int = 0
+    is_negated: bool = False
+
+
+Condition = tuple[tuple[Term, ...], ...]
+"""Alternatives, each of terms that must all hold. It is empty if the rule has no such field."""
+
+
+@dataclass(frozen=True, slots=True)
+class Action:
+    """`argument` is a brightness, a request body or a reading. `text` is for the log, without the Device."""
+
+    kind: int
+    device: str
+    text: str = field(compare=False, repr=False)
+    argument: int | str | Reading = 0
+    value: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class Rule:
+    """`source` has the line and the fields as they were written. The repr identifies the rule's behavior."""
+
+    name: str = field(repr=False)
+    source: Obj = field(repr=False)
+    flags: int
+    when: Condition
+    until: Condition
+    condition: Condition
+    for_ms: int
+    actions: tuple[Action, ...]
+
+    @property
+    def terms(self) -> list[Term]:
+        """The terms of all its conditions."""
+        return [term for terms in (*self.when, *self.until, *self.condition) for term in terms]
+
+    @property
+    def readings(self) -> list[Reading]:
+        """What it needs to read."""
+        found = [each for term in self.terms for each in (term.left, term.right)]
+        return [each for each in (*found, *(a.argument for a in self.actions)) if isinstance(each, Reading)]
+
+
+@dataclass(frozen=True, slots=True)
+class RuleSet:
+    """`numbers` has the spec of each Device that the file creates, with a nodeName only if the file gives one."""
+
+    name: str
+    zone: ZoneInfo | None = None
+    numbers: dict[str, Obj] = field(default_factory=dict)
+    interlocks: tuple[tuple[str, ...], ...] = ()
+    rules: tuple[Rule, ...] = ()
+
+    @property
+    def uses_clock(self) -> bool:
+        """Whether a rule has times or days."""
+        return any(term.op >= fmt.OP_BETWEEN for rule in self.rules for term in rule.terms)
+
+    @property
+    def devices(self) -> list[str]:
+        """The Devices that it uses. Those that it reads come first, led by the buttons."""
+        readings = [reading for rule in self.rules for reading in rule.readings]
+        names = [reading.device for reading in sorted(readings, key=lambda r: r.kind != fmt.READING_PRESS)]
+        names += [name for group in self.interlocks for name in group]
+        names += [action.device for rule in self.rules for action in rule.actions if action.device]
+        return list(dict.fromkeys(names))

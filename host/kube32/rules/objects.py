@@ -1,0 +1,172 @@
+"""The objects that run a rules file: its numbers, a summary for `rules list`, and the pod."""
+
+import base64
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass
+from hashlib import sha256
+from importlib.resources import files
+from pathlib import Path, PurePosixPath
+
+from kube32.contract import NAMES, limits_for
+from kube32.formats.objects import Obj, labels_of, name_of, spec_of
+from kube32.formats.text_files import TextError, read_text
+from kube32.rules import reader
+from kube32.rules.catalog import known
+from kube32.rules.format import PROGRAM_PATH
+from kube32.rules.model import RulesError, RuleSet
+from kube32.rules.program import encode, id_of
+
+FILE_BYTES = 32 << 10
+MEMORY = "8Ki"
+LABEL = "kube32.io/rules"
+PROGRAM_ANNOTATION = "kube32.io/rules-program"
+SPEC_ANNOTATION = "kube32.io/rules-spec"
+"""A hash of what cannot change in a running pod."""
+SUMMARY_KEY = "rules.json"
+_DEFAULT_NAME = "rules"
+
+
+@dataclass(frozen=True, slots=True)
+class Compiled:
+    """A rules file that is ready to run. `node` is "" if its Devices are on several."""
+
+    rule_set: RuleSet
+    program: bytes
+    node: str
+    numbers: list[Obj]
+    summary: Obj
+    pod: Obj
+
+    @property
+    def objects(self) -> list[Obj]:
+        """In the order in which to create them."""
+        return [*self.numbers, self.summary, self.pod]
+
+
+def module() -> bytes:
+    """The WebAssembly module, compiled from examples/rules-engine."""
+    return files("kube32.rules").joinpath("rules.wasm").read_bytes()
+
+
+def pod_name(name: str) -> str:
+    """The name of a rule set's pod and ConfigMap."""
+    return name if name == _DEFAULT_NAME else f"{name}-rules"
+
+
+def _default_name(path: Path) -> str:
+    """The name of a file's rules, unless it sets one."""
+    return "".join(c if c.isascii() and c.isalnum() else "-" for c in path.stem.lower()).strip("-")
+
+
+def name_in(path: Path) -> str:
+    """The name of a file's rules, whatever their Devices. Raises RulesError."""
+    try:
+        return reader.name_of(read_file(path), _default_name(path))
+    except TextError as error:
+        raise _located(path, error) from None
+
+
+def read_file(path: Path) -> str:
+    """Raises RulesError."""
+    try:
+        return read_text(path, FILE_BYTES)
+    except TextError as error:
+        raise _located(path, error) from None
+    except OSError as error:
+        raise RulesError(f"{path}: {error.strerror}") from None
+
+
+def _located(path: Path, error: TextError) -> RulesError:
+    return RulesError(f"{path}{f': line {error.line}' if error.line else ''}: {error.problem}")
+
+
+def compile_text(
+    text: str, path: Path, devices: list[Obj], descriptions: Mapping[str, Obj] | None = None
+) -> Compiled:
+    """`descriptions` are those of running drivers, by the Device's name. Raises RulesError."""
+    by_name = {name_of(device): device for device in devices}
+    catalog = {name: known(device, (descriptions or {}).get(name)) for name, device in by_name.items()}
+    try:
+        rule_set, catalog = reader.read(text, _default_name(path), catalog)
+        program = encode(rule_set, catalog)
+        nodes = {name: catalog[name].node for name in rule_set.devices if name not in rule_set.numbers}
+        for name in nodes:
+            if labels_of(by_name[name]).get(LABEL) == rule_set.name:
+                raise TextError(f"the rules use {name}, which is no longer in 'numbers' and would be deleted")
+        home = next(filter(None, nodes.values()), "")
+        numbers = [_number(rule_set, name, by_name.get(name), home) for name in rule_set.numbers]
+    except TextError as error:
+        raise _located(path, error) from None
+    nodes |= {name_of(number): spec_of(number).get("nodeName", "") for number in numbers}
+    used = {nodes[name] for name in rule_set.devices}
+    node = used.pop() if len(used) == 1 else ""
+    return Compiled(
+        rule_set, program, node, numbers, _summary(rule_set, program), _pod(rule_set, program, node)
+    )
+
+
+def render(path: Path, devices: list[Obj]) -> list[Obj]:
+    """The objects for a rules file and the manifests of its Devices. Needs no cluster. Raises RulesError."""
+    return compile_text(read_file(path), path, devices).objects
+
+
+def _metadata(rule_set: RuleSet, name: str) -> Obj:
+    return {"name": name, "labels": {LABEL: rule_set.name}}
+
+
+def _number(rule_set: RuleSet, name: str, current: Obj | None, home: str) -> Obj:
+    """An existing number stays on its node, which stores its value."""
+    if current is not None and labels_of(current).get(LABEL) != rule_set.name:
+        raise TextError(f"the Device {name} already exists; remove it from 'numbers', or choose another name")
+    spec = rule_set.numbers[name]
+    node = spec.get("nodeName") or spec_of(current or {}).get("nodeName") or home
+    spec = spec | ({"nodeName": node} if node else {})
+    return {
+        "apiVersion": "kube32.io/v1",
+        "kind": "Device",
+        "metadata": _metadata(rule_set, name),
+        "spec": spec,
+    }
+
+
+def _summary(rule_set: RuleSet, program: bytes) -> Obj:
+    rules = [{"name": f"rule {number}"} | rule.source for number, rule in enumerate(rule_set.rules, 1)]
+    metadata = _metadata(rule_set, pod_name(rule_set.name))
+    data = {SUMMARY_KEY: json.dumps(rules, ensure_ascii=False), "devices": ",".join(rule_set.devices)}
+    data["id"] = str(id_of(program))
+    if rule_set.uses_clock:
+        data["timezone"] = str(rule_set.zone)
+    return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}
+
+
+def _pod(rule_set: RuleSet, program: bytes, node: str) -> Obj:
+    """A bare pod, because only its annotations can change without a restart, and are stored for an offline start."""
+    path = PurePosixPath(PROGRAM_PATH)
+    container = {
+        "name": "rules",
+        "image": f"{NAMES.image_inline}rules",
+        "env": [{"name": "POD_UID", "valueFrom": {"fieldRef": {"fieldPath": "metadata.uid"}}}],
+        "resources": {"limits": {"memory": MEMORY}},
+        "securityContext": {"capabilities": {"add": ["SERVICE_CALL"]}},
+        "volumeMounts": [{"name": "rules", "mountPath": str(path.parent)}],
+    }
+    item = {"path": path.name, "fieldRef": {"fieldPath": f"metadata.annotations['{PROGRAM_ANNOTATION}']"}}
+    spec = {
+        **({"nodeName": node} if node else {}),
+        "enableServiceLinks": False,
+        "containers": [container],
+        "volumes": [{"name": "rules", "downwardAPI": {"items": [item]}}],
+    }
+    # The module polls the Devices beyond the smallest board's limit of topics.
+    subscribed = rule_set.devices[: limits_for("board").pod_topics]
+    annotations = {
+        NAMES.ann_tick_interval: "100ms",
+        NAMES.ann_topics: ",".join(NAMES.device_topic_prefix + name for name in subscribed),
+        **({NAMES.ann_migration: "Never"} if node else {NAMES.ann_checkpoint_interval: "10s"}),
+        SPEC_ANNOTATION: sha256(json.dumps(spec).encode() + module()).hexdigest()[:12],
+        PROGRAM_ANNOTATION: base64.b64encode(program).decode(),
+        NAMES.ann_wasm_base64: base64.b64encode(module()).decode(),
+    }
+    metadata = _metadata(rule_set, pod_name(rule_set.name)) | {"annotations": annotations}
+    return {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}

@@ -1,0 +1,141 @@
+"""Compiles rules to the tables that the module runs. examples/rules-engine/program.h describes them."""
+
+import struct
+from collections.abc import Hashable, Mapping, Sequence
+from dataclasses import replace
+from hashlib import sha256
+from typing import Generic, TypeVar
+
+from kube32.formats.text_files import TextError
+from kube32.rules import format as fmt
+from kube32.rules.catalog import Known
+from kube32.rules.model import Action, Condition, Reading, Rule, RuleSet, Term
+from kube32.rules.zones import table_of
+
+T = TypeVar("T", bound=Hashable)
+_HEADER = struct.Struct("<II6BbB")
+_RULE = struct.Struct("<IIH6B")
+_RECORD = struct.Struct("<4Bi")
+
+
+class _FullError(Exception):
+    pass
+
+
+class _Table(Generic[T]):
+    """Stores equal runs of entries once."""
+
+    def __init__(self, what: str, most: int = fmt.NONE) -> None:
+        self.entries: list[T] = []
+        self._starts: dict[tuple[T, ...], int] = {}
+        self._what, self._most = what, most
+
+    def index(self, *run: T) -> int:
+        if run not in self._starts:
+            self._starts[run] = len(self.entries)
+            self.entries += run
+            if len(self.entries) > self._most:
+                raise _FullError(f"{self._most} {self._what}")
+        return self._starts[run]
+
+
+def _key(value: object, size: int) -> int:
+    return int.from_bytes(sha256(repr(value).encode()).digest()[:size], "little")
+
+
+class _Encoder:
+    def __init__(self) -> None:
+        self.texts = _Table[str]("names and texts")
+        self.devices = _Table[str]("Devices", fmt.MAX_DEVICES)
+        self.readings = _Table[Reading]("readings", fmt.MAX_READINGS)
+        self.terms = _Table[bytes]("comparisons")
+        self.actions = _Table[bytes]("actions")
+
+    def rule(self, rule: Rule) -> bytes:
+        last = len(rule.actions) - 1
+        actions = [self._action(action, is_last=at == last) for at, action in enumerate(rule.actions)]
+        # The phase of a held rule depends on its failsafe too.
+        actions_key = _key((rule.actions, rule.flags & (fmt.RULE_HOLDS | fmt.RULE_FAILSAFE_ON)), 2)
+        conditions = map(self._condition, (rule.when, rule.until, rule.condition))
+        name, first_action = self.texts.index(rule.name), self.actions.index(*actions)
+        return _RULE.pack(
+            _key(rule, 4), rule.for_ms, actions_key, name, rule.flags, *conditions, first_action
+        )
+
+    def _reading(self, reading: Reading | None) -> int:
+        return fmt.NONE if reading is None else self.readings.index(reading)
+
+    def _condition(self, condition: Condition) -> int:
+        records = []
+        for number, terms in enumerate(condition, 1):
+            end = fmt.TERM_LAST if number == len(condition) else fmt.TERM_OR
+            records += [self._term(term, end * (at == len(terms))) for at, term in enumerate(terms, 1)]
+        return self.terms.index(*records) if records else fmt.NONE
+
+    def _term(self, term: Term, end: int) -> bytes:
+        value = self.texts.index(term.value) if isinstance(term.value, str) else term.value
+        op = term.op | fmt.TERM_NOT * term.is_negated | end
+        return _RECORD.pack(op, self._reading(term.left), self._reading(term.right), term.days, value)
+
+    def _action(self, action: Action, *, is_last: bool) -> bytes:
+        argument = action.argument
+        if not isinstance(argument, int):
+            argument = self.texts.index(argument) if isinstance(argument, str) else self._reading(argument)
+        device = self.devices.index(action.device) if action.device else fmt.NONE
+        kind = action.kind | fmt.ACTION_LAST * is_last
+        return _RECORD.pack(kind, device, argument, self.texts.index(action.text), action.value)
+
+
+def _encode(rule_set: RuleSet, devices: Mapping[str, Known]) -> bytes:
+    tables = _Encoder()
+    tables.texts.index("")
+    for name in rule_set.devices:
+        tables.devices.index(name)
+    rules = [tables.rule(rule) for rule in rule_set.rules]
+    uses_clock = rule_set.uses_clock
+    offset, changes = table_of(rule_set.zone) if rule_set.zone and uses_clock else (0, [])
+    sections: Sequence[Sequence[bytes]] = (
+        rules,
+        tables.terms.entries,
+        tables.actions.entries,
+        [
+            bytes([tables.texts.index(name), _groups(rule_set, name), devices[name].lease_s])
+            for name in tables.devices.entries
+        ],
+        [
+            bytes([tables.texts.index(each.name), tables.devices.index(each.device), each.kind])
+            for each in tables.readings.entries
+        ],
+        [struct.pack("<Hb", *change) for change in changes],
+    )
+    body = b"".join(record for section in sections for record in section)
+    body += b"".join(text.encode() + b"\0" for text in tables.texts.entries)
+    if _HEADER.size + len(body) > fmt.MAX_PROGRAM_BYTES:
+        raise _FullError(f"{fmt.MAX_PROGRAM_BYTES} bytes when compiled")
+    counts = [len(section) for section in sections]
+    return _HEADER.pack(fmt.MAGIC, _key((counts, offset, body), 4), *counts, offset, uses_clock) + body
+
+
+def _groups(rule_set: RuleSet, name: str) -> int:
+    return sum(1 << number for number, group in enumerate(rule_set.interlocks) if name in group)
+
+
+def encode(rule_set: RuleSet, devices: Mapping[str, Known]) -> bytes:
+    """Raises TextError, with the line of the first rule that exceeds a limit."""
+    try:
+        return _encode(rule_set, devices)
+    except _FullError as error:
+        limit, line = error, 0
+    for count in reversed(range(len(rule_set.rules))):
+        line = rule_set.rules[count].source["line"]
+        try:
+            _encode(replace(rule_set, rules=rule_set.rules[:count]), devices)
+            break
+        except _FullError as error:
+            limit = error
+    raise TextError(f"the rules exceed {limit}; move some to another file", line)
+
+
+def id_of(program: bytes) -> int:
+    """What the module reports while it runs this program."""
+    return int(_HEADER.unpack_from(program)[1])

@@ -1,0 +1,307 @@
+"""Reads a rules file and checks it against the Devices. Every error has a line."""
+
+import re
+import zoneinfo
+from collections.abc import Collection, Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import replace
+
+import yaml
+
+from kube32.formats import yaml_io
+from kube32.formats.names import is_dns_label
+from kube32.formats.objects import Obj
+from kube32.formats.text_files import TextError
+from kube32.formats.yaml_io.nodes import error_at
+from kube32.formats.yaml_io.scalars import NULL, PREFIX
+from kube32.rules import format as fmt
+from kube32.rules.actions import parse_actions
+from kube32.rules.catalog import Known, known
+from kube32.rules.conditions import parse_condition
+from kube32.rules.model import Action, Condition, Rule, RulesError, RuleSet, quoted, unknown
+from kube32.rules.words import Words, duration
+
+_FILE_FIELDS = ("name", "timezone", "numbers", "interlocks", "rules")
+_RULE_FIELDS = ("name", "when", "while", "for", "until", "if", "then", "failsafe")
+_NUMBER_FIELDS = ("min", "max", "step", "initial", "unit", "node")
+_FAILSAFES = {"off": 0, "on": fmt.RULE_FAILSAFE_ON, "keep": fmt.RULE_FAILSAFE_KEEP}
+_MAX_NAME, _MAX_TEXT, _MAX_ITEMS, _MAX_INTERLOCKS, _MAX_NUMBER = 40, 400, 32, 8, 1_000_000
+_LEAST_LEASE_S, _LEAST_PERIOD_MS = 3, 200
+_UNIT = re.compile(r'[^"\\\s$]{1,8}')
+
+
+@contextmanager
+def _at(node: yaml.Node) -> Iterator[None]:
+    try:
+        yield
+    except RulesError as error:
+        raise error_at(node, str(error)) from None
+
+
+def _text(node: yaml.Node, what: str) -> str:
+    """A scalar as it is written, so that `on` and `06:00` stay text."""
+    if not isinstance(node, yaml.ScalarNode) or not node.tag.startswith(PREFIX):
+        raise error_at(node, f"{what} must be text")
+    if not node.value.strip():
+        raise error_at(node, f"{what} is empty")
+    if len(node.value) > _MAX_TEXT:
+        raise error_at(node, f"{what} exceeds {_MAX_TEXT} characters")
+    return str(node.value).strip()
+
+
+def _mapping(node: yaml.Node, what: str, fields: Collection[str] | None = None) -> dict[str, yaml.Node]:
+    if not isinstance(node, yaml.MappingNode):
+        listed = f" with the fields {', '.join(fields)}" if fields else ""
+        raise error_at(node, f"{what} must be a mapping{listed}")
+    found: dict[str, yaml.Node] = {}
+    for key, value in node.value:
+        name = _text(key, "a field name")
+        if fields is not None and name not in fields:
+            if node.flow_style and value.tag == NULL:
+                raise error_at(key, f"unexpected {quoted(name)}; inside braces, quote a text that has commas")
+            raise error_at(key, str(unknown("field", name, fields)))
+        if name in found:
+            raise error_at(key, f"{quoted(name)} is given twice in {what}")
+        found[name] = value
+    return found
+
+
+def _list(node: yaml.Node, what: str, most: int) -> list[yaml.Node]:
+    if not isinstance(node, yaml.SequenceNode):
+        raise error_at(node, f"{what} must be a list")
+    if len(node.value) > most:
+        raise error_at(node.value[most], f"{what} has more than {most} entries")
+    return list(node.value)
+
+
+def _items(node: yaml.Node, what: str) -> list[yaml.Node]:
+    """One text, or a list of them."""
+    return _list(node, what, _MAX_ITEMS) if isinstance(node, yaml.SequenceNode) and node.value else [node]
+
+
+def _zone(node: yaml.Node) -> zoneinfo.ZoneInfo:
+    name = _text(node, "timezone")
+    try:
+        if name not in ("localtime", "posixrules"):
+            return zoneinfo.ZoneInfo(name)
+    except (KeyError, ValueError, OSError):
+        pass
+    zones = sorted(zoneinfo.available_timezones() - {"localtime"})
+    raise error_at(node, str(unknown("time zone", name, zones)))
+
+
+def _number(name: str, node: yaml.Node) -> Obj:
+    """The spec of its Device."""
+    if not is_dns_label(name) or not name[0].isalpha():
+        raise error_at(node, f"{quoted(name)} is not a valid name: use lowercase letters, digits and '-'")
+    fields = _mapping(node, f"the number {name}", _NUMBER_FIELDS)
+    config: Obj = {"min": 0, "max": 100}
+    for key in [key for key in _NUMBER_FIELDS[:4] if key in fields]:
+        with _at(fields[key]):
+            words = Words(_text(fields[key], key), {})
+            value = words.number()
+            words.end()
+            if abs(value) > _MAX_NUMBER * 1000:
+                raise RulesError(f"{key} must be from -{_MAX_NUMBER} to {_MAX_NUMBER}")
+        config[key] = value / 1000 if value % 1000 else value // 1000
+    least, most = config["min"], config["max"]
+    if least >= most:
+        raise error_at(node, f"min ({least}) must be less than max ({most})")
+    if not 0 < config.get("step", 1) <= round(most - least, 3):
+        raise error_at(fields.get("step", node), "step must be above 0, and at most max minus min")
+    if not least <= config.get("initial", least) <= most:
+        raise error_at(fields["initial"], f"initial must be from {least} to {most}")
+    if "unit" in fields:
+        config["unit"] = _text(fields["unit"], "unit")
+        if not _UNIT.fullmatch(config["unit"]) or not config["unit"].isprintable():
+            raise error_at(fields["unit"], "a unit has up to 8 characters, without spaces, quotes, \\ or $")
+    placement = {"nodeName": _text(fields["node"], "node")} if "node" in fields else {}
+    return {"driver": "number", **placement, "config": config}
+
+
+def _interlock(node: yaml.Node, devices: Mapping[str, Known]) -> tuple[str, ...]:
+    names: list[str] = []
+    for item in _list(node, "an interlock, such as [lawn, beds],", fmt.MAX_DEVICES):
+        with _at(item):
+            device = Words("", devices).device(_text(item, "a Device's name"))
+            if not device.takes("set", "on"):
+                raise RulesError(f"{device.name} is not a switch or light")
+            if device.name in names:
+                raise RulesError(f"{device.name} is listed twice")
+        names.append(device.name)
+    if len(names) < 2:
+        raise error_at(node, "an interlock needs at least two Devices")
+    return tuple(names)
+
+
+class _RuleReader:
+    def __init__(self, node: yaml.Node, devices: Mapping[str, Known], rule_set: RuleSet) -> None:
+        self._node, self._devices, self._set = node, devices, rule_set
+        self._fields = _mapping(node, "a rule", _RULE_FIELDS)
+        self._holds = "until" in self._fields or "while" in self._fields
+
+    def read(self) -> Rule:
+        fields = self._fields
+        self._check_fields()
+        trigger = "when" if "when" in fields else "while"
+        period_ms = self._period()
+        when = () if period_ms else self._condition(trigger)
+        actions = self._actions()
+        flags = self._failsafe() | fmt.RULE_HOLDS * self._holds | fmt.RULE_REPEATS * bool(period_ms)
+        if period_ms or self._holds or all(map(self._is_repeatable, actions)):
+            flags |= fmt.RULE_FIRES_AT_START
+        source: Obj = {"line": self._node.start_mark.line + 1}
+        for key, node in fields.items():
+            joint = ", " if key == "then" else " and "
+            source[key] = " ".join(joint.join(_text(item, key) for item in _items(node, key)).split())
+        until, condition = self._condition("until"), self._condition("if")
+        return Rule(
+            self._name(), source, flags, when, until, condition, period_ms or self._delay(when), actions
+        )
+
+    def _check_fields(self) -> None:
+        fields = self._fields
+        if "then" not in fields or not fields.keys() & {"when", "while"}:
+            raise error_at(self._node, "a rule needs 'when' or 'while', and 'then'")
+        if "while" in fields and (other := fields.get("when") or fields.get("until")):
+            raise error_at(other, "'while' replaces both 'when' and 'until'")
+
+    def _name(self) -> str:
+        if (node := self._fields.get("name")) is None:
+            return ""
+        name = _text(node, "name")
+        if len(name) > _MAX_NAME or not name.isprintable():
+            raise error_at(node, f"a rule's name has up to {_MAX_NAME} printable characters")
+        return name
+
+    def _period(self) -> int:
+        """That of `when: every ...`, or 0."""
+        if (node := self._fields.get("when")) is None:
+            return 0
+        with _at(node):
+            words = Words(_text(node, "when"), self._devices)
+            if not words.accept("every"):
+                return 0
+            period_ms = words.duration()
+            if words.next or self._holds or "for" in self._fields:
+                raise RulesError(
+                    "'every' takes only a duration, and no 'for' or 'until'; put conditions in 'if'"
+                )
+            if period_ms < _LEAST_PERIOD_MS:
+                raise RulesError(f"the period must be at least {_LEAST_PERIOD_MS}ms")
+            return period_ms
+
+    def _condition(self, key: str) -> Condition:
+        if (node := self._fields.get(key)) is None:
+            return ()
+        with _at(node):
+            condition = parse_condition(Words(_text(node, f"'{key}'"), self._devices))
+            ops = {term.op for terms in condition for term in terms}
+            if fmt.OP_AT in ops and key in ("if", "while"):
+                raise RulesError(f"'at' is only a moment; in '{key}', write 'between 06:00 and 07:00'")
+            if ops & {fmt.OP_AT, fmt.OP_BETWEEN} and self._set.zone is None:
+                raise RulesError(
+                    "times and days need a time zone: add a line such as 'timezone: Europe/Berlin'"
+                )
+            if any(sum(term.op == fmt.OP_AT for term in terms) > 1 for terms in condition):
+                raise RulesError("two times are never reached at once; join them with 'or'")
+            return condition
+
+    def _delay(self, when: Condition) -> int:
+        if (node := self._fields.get("for")) is None:
+            return 0
+        with _at(node):
+            if any(term.op == fmt.OP_AT for terms in when for term in terms):
+                raise RulesError(
+                    "'for' is how long 'when' must hold; to limit an action, write 'valve on for 5m'"
+                )
+            return duration(_text(node, "'for'"))
+
+    def _failsafe(self) -> int:
+        if (node := self._fields.get("failsafe")) is None:
+            return 0
+        word = _text(node, "failsafe")
+        word = {"true": "on", "false": "off"}.get(word, word)  # as other YAML tools write them
+        if word not in _FAILSAFES:
+            raise error_at(node, str(unknown("failsafe", word, _FAILSAFES)))
+        if not self._holds:
+            raise error_at(node, "'failsafe' needs 'until' or 'while'")
+        return _FAILSAFES[word]
+
+    def _actions(self) -> tuple[Action, ...]:
+        actions: list[Action] = []
+        for item in _items(self._fields["then"], "'then'"):
+            with _at(item):
+                for action in parse_actions(Words(_text(item, "'then'"), self._devices)):
+                    if self._holds:
+                        self._check_held(action)
+                    self._check_interlocks(action, actions)
+                    actions.append(action)
+        if actions[-1].kind == fmt.DO_WAIT:
+            raise error_at(item, "no action follows the last 'wait'")
+        return tuple(actions)
+
+    def _check_held(self, action: Action) -> None:
+        if action.kind not in (fmt.DO_ON, fmt.DO_OFF):
+            text = quoted(f"{action.device} {action.text}".strip())
+            raise RulesError(f"{text} cannot be undone; with 'until' or 'while', use on, off or a brightness")
+        if not action.value and self._devices[action.device].setting("max-on-s", 60) < _LEAST_LEASE_S:
+            raise RulesError(f"{action.device} cannot be held on: its max-on-s is below {_LEAST_LEASE_S}")
+
+    def _check_interlocks(self, action: Action, earlier: list[Action]) -> None:
+        for other in reversed(earlier):
+            if other.kind == fmt.DO_WAIT or action.kind != fmt.DO_ON:
+                return
+            pair = {action.device, other.device}
+            if other.kind == fmt.DO_ON and len(pair) == 2 and any(pair <= {*g} for g in self._set.interlocks):
+                raise RulesError(
+                    f"{other.device} and {action.device} are interlocked; put a 'wait' between them"
+                )
+
+    def _is_repeatable(self, action: Action) -> bool:
+        """Whether it only sets a state, so that repeating it after a restart does no harm."""
+        if action.kind == fmt.DO_ON:
+            return not action.value and "max-on-s" not in self._devices[action.device].config
+        return action.kind == fmt.DO_OFF or (action.kind == fmt.DO_SEND and action.text.startswith("set "))
+
+
+def _fields_and_name(text: str, name: str) -> tuple[dict[str, yaml.Node], str]:
+    if (root := yaml_io.compose(text)) is None:
+        raise TextError("the file is empty; it needs a list 'rules'")
+    fields = _mapping(root, "the file", _FILE_FIELDS)
+    if not fields.keys() & {"rules", "interlocks", "numbers"}:
+        raise error_at(root, "the file needs a list 'rules'")
+    if "name" in fields:
+        name = _text(fields["name"], "name")
+    if not is_dns_label(name) or len(name) > _MAX_NAME:
+        raise error_at(
+            fields.get("name", root),
+            f"{quoted(name)} is not a valid name: set 'name' to at most {_MAX_NAME} lowercase letters, digits and '-'",
+        )
+    return fields, name
+
+
+def name_of(text: str, default: str) -> str:
+    """The name of a file's rules. Raises TextError."""
+    return _fields_and_name(text, default)[1]
+
+
+def read(text: str, name: str, devices: Mapping[str, Known]) -> tuple[RuleSet, dict[str, Known]]:
+    """Returns the rules, and the Devices with the file's numbers. `name` is the default. Raises TextError."""
+    fields, name = _fields_and_name(text, name)
+    rule_set, devices = (
+        RuleSet(name, _zone(fields["timezone"]) if "timezone" in fields else None),
+        dict(devices),
+    )
+    if "numbers" in fields:
+        for key, node in _mapping(fields["numbers"], "'numbers'").items():
+            spec = rule_set.numbers[key] = _number(key, node)
+            devices[key] = known({"metadata": {"name": key}, "spec": spec})
+            if len(rule_set.numbers) > fmt.MAX_DEVICES:
+                raise error_at(node, f"there are more than {fmt.MAX_DEVICES} numbers")
+    if "interlocks" in fields:
+        groups = _list(fields["interlocks"], "'interlocks'", _MAX_INTERLOCKS)
+        rule_set = replace(rule_set, interlocks=tuple(_interlock(group, devices) for group in groups))
+    nodes = _list(fields["rules"], "'rules'", fmt.MAX_RULES) if "rules" in fields else []
+    rules = tuple(_RuleReader(node, devices, rule_set).read() for node in nodes)
+    return replace(rule_set, rules=rules), devices

@@ -1,0 +1,98 @@
+"""Splits a condition or an action into words, and reads the numbers, durations and names among them."""
+
+import re
+from collections.abc import Mapping
+from decimal import Decimal
+
+from kube32.formats.duration import duration_ms
+from kube32.rules.catalog import Known
+from kube32.rules.model import RulesError, quoted, unknown
+
+# A hyphen inside a word belongs to it, as in `back-door`, so a minus sign needs a space before it.
+_WORD = re.compile(
+    r"""(?:"[^"]*"|[\w.:%][\w.:%-]*)(?:=(?:"[^"]*"|[^\s,="]+)(?=[\s,]|$))?|'[^']*'|[<>=!]=|\S"""
+)
+_NUMBER = re.compile(r"[0-9]+(\.[0-9]+)?|\.[0-9]+")
+_LARGEST = 2_000_000
+_WEEK_MS = 7 * 86_400_000
+
+
+class Words:
+    """A cursor over the words of a text. Its methods raise RulesError."""
+
+    def __init__(self, text: str, devices: Mapping[str, Known]) -> None:
+        self._words: list[str] = _WORD.findall(text)[::-1]
+        self._last = ""
+        self.devices = devices
+
+    @property
+    def next(self) -> str:
+        """The next word, or "" at the end."""
+        return self._words[-1] if self._words else ""
+
+    def take(self, what: str) -> str:
+        """The next word, which `what` describes."""
+        if not self._words:
+            raise RulesError(f"expected {what}" + (f" after {quoted(self._last)}" if self._last else ""))
+        self._last = self._words.pop()
+        return self._last
+
+    def accept(self, *choices: str) -> str:
+        """Takes the next word if it is one of these. Otherwise returns ""."""
+        return self.take("") if self.next in choices else ""
+
+    def end(self, *alternatives: str) -> None:
+        """Checks that no word is left. `alternatives` could have come here."""
+        if self.next:
+            raise unknown("word", self.next, alternatives) if alternatives else self.surplus()
+
+    def surplus(self) -> RulesError:
+        """The error for a word that cannot come here."""
+        return RulesError(f"unexpected {quoted(self.next)} after {quoted(self._last)}")
+
+    def device(self, name: str, *keywords: str) -> Known:
+        """The Device with this name. `keywords` could have come here instead."""
+        if name not in self.devices:
+            if not self.devices:
+                raise RulesError(f"unknown Device {quoted(name)}; there are no Devices: apply them first")
+            error = unknown("Device", name, [*self.devices, *keywords])
+            raise error if "did you mean" in str(error) else unknown("Device", name, self.devices)
+        return self.devices[name]
+
+    def number(self) -> int:
+        """A signed number, in thousandths."""
+        sign = -1 if self.accept("-", "+") == "-" else 1
+        return sign * thousandths(self.take("a number"))
+
+    def duration(self) -> int:
+        """Milliseconds."""
+        return duration(self.take("a duration such as 5m"))
+
+
+def is_number(word: str) -> bool:
+    """Whether a word is a number without a sign."""
+    return bool(_NUMBER.fullmatch(word))
+
+
+def thousandths(word: str) -> int:
+    """Reads a number without a sign. Raises RulesError."""
+    if not is_number(word):
+        raise RulesError(f"{quoted(word)} is not a number such as 21.5")
+    if len(word.partition(".")[2].rstrip("0")) > 3:
+        raise RulesError(f"{quoted(word)} has more than three decimals")
+    return in_range(int(min(Decimal(word), Decimal(_LARGEST + 1)) * 1000))
+
+
+def in_range(value: int) -> int:
+    """Returns thousandths that the compiled form can hold. Raises RulesError."""
+    if abs(value) > _LARGEST * 1000:
+        raise RulesError(f"a number must be from -{_LARGEST} to {_LARGEST}")
+    return value
+
+
+def duration(word: str) -> int:
+    """Reads a duration, in milliseconds. Raises RulesError."""
+    milliseconds = duration_ms(word)
+    if not milliseconds or milliseconds > _WEEK_MS:
+        raise RulesError(f"{quoted(word)} is not a duration from 1ms to 168h, such as 500ms, 5m or 1h30m")
+    return milliseconds

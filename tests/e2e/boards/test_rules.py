@@ -1,0 +1,129 @@
+"""`kube32-cli rules` with real drivers. Each control plane gets the other kind of node."""
+
+import json
+
+import pytest
+
+from tests.conftest import SimCluster
+from tests.e2e.support.desk import CORE, DEVICES, HARDWARE, Desk
+from tests.unit.rules.rig import EXAMPLE
+
+pytestmark = pytest.mark.both_control_planes
+RELAY, FAN = 4, 5
+
+
+@pytest.fixture(scope="module")
+def desk(tmp_path_factory, control_plane_kind):
+    cluster = SimCluster(tmp_path_factory.mktemp("rules"), control_plane_kind=control_plane_kind)
+    try:
+        cluster.control_plane()
+        start = cluster.worker if control_plane_kind == "firmware" else cluster.board
+        start("card", "--hardware", "devkit", "--sim-i2c", "sht4x")
+        desk = Desk(cluster)
+        desk.create("button", driver="button", pins={"pin": 0})
+        for name, pin in (("relay", RELAY), ("fan", FAN), ("valve", 6)):
+            desk.create(name, driver="switch", pins={"pin": pin})
+        desk.reads(desk.create("air", driver="sht4x", intervalMs=200), temperature_c=22, humidity_pct=45)
+        yield desk
+    finally:
+        cluster.close()
+
+
+@pytest.fixture
+def rules(desk, tmp_path):
+    def run(verb, text=None, *words, **options):
+        if text is not None:
+            (tmp_path / "rules.yaml").write_text(text)
+        file = [] if verb == "list" else [str(tmp_path / "rules.yaml")]
+        return desk.cluster.cli("rules", verb, *file, *words, **options)
+
+    yield run
+    run("delete", code=None)
+    desk.cluster.cli("devices", "set", "relay", "off")
+    warm(desk, 22)
+
+
+def warm(desk, temperature):
+    desk.send("PUT", f"{HARDWARE}/parts/sht4x", {"temperature_c": temperature})
+
+
+def click(desk):
+    for level, pressed in ((b"low", True), (b"open", False)):
+        desk.send("PUT", f"{HARDWARE}/pins/0", level)
+        desk.wait(
+            f"{CORE}/services/button/proxy/", lambda report, p=pressed: report["readings"]["pressed"] == p
+        )
+
+
+def becomes(desk, pin, level):
+    desk.cluster.until(f"GPIO {pin} is {level}", lambda: desk.level(pin) == level)
+
+
+def test_rules_are_applied_edited_listed_and_deleted(desk, rules):
+    assert rules("check", EXAMPLE).endswith("is valid: 3 rules, on node card, also offline\n")
+    assert "No rules found" in rules("list", code=None)
+    assert rules("apply") == "rules/rules created: 3 rules, on node card, also offline\n"
+    pod = desk.send("GET", f"{CORE}/pods/rules")[1]
+    click(desk)
+    becomes(desk, RELAY, 1)
+    warm(desk, 29)
+    becomes(desk, FAN, 1)
+    assert "unchanged" in rules("apply")
+
+    mistake = rules("apply", EXAMPLE.replace("fan on", "fun on").replace("relay", "valve"), code=2)
+    assert mistake.endswith("rules.yaml: line 7: unknown Device 'fun'; did you mean 'fan'?\n")
+    assert (
+        desk.send("GET", f"{CORE}/pods/rules")[1]["metadata"]["annotations"] == pod["metadata"]["annotations"]
+    )
+
+    assert "configured" in rules(
+        "apply", EXAMPLE.replace("> 28", "> 35").replace("relay toggle", "relay off")
+    )
+    assert (desk.level(RELAY), desk.level(FAN)) == (1, 1)
+    click(desk)
+    becomes(desk, RELAY, 0)
+    assert desk.send("GET", f"{CORE}/pods/rules")[1]["metadata"]["uid"] == pod["metadata"]["uid"]
+    listed = " ".join(rules("list").splitlines()[2].split())
+    assert (
+        listed
+        == "rules card rule 2 active 1 when air.temperature_c > 35 until air.temperature_c < 27 then fan on"
+    )
+    log = desk.cluster.kubectl("logs", "rules")
+    assert "rule 1: button.pressed: relay toggle\n" in log
+    assert ") > 28: fan on\n" in log
+    assert "fan off" not in log.partition("fan on")[2]
+
+    assert rules("delete") == "rules/rules deleted\n"
+    assert desk.level(FAN) == 0
+    assert json.loads(rules("list", None, "-o", "json")) == {"items": []}
+    assert "has no rules 'rules'" in rules("delete", code=1)
+
+
+def test_rendered_manifests_run_with_kubectl(desk, rules):
+    for text in (EXAMPLE, EXAMPLE.replace("06:00", "07:00")):
+        desk.cluster.kubectl("apply", "-f", "-", stdin=rules("render", text))
+    desk.wait(f"{CORE}/pods/rules/proxy/", lambda status: status.get("ready"))
+    click(desk)
+    becomes(desk, RELAY, 1)
+    assert "unchanged" in rules("apply")
+
+
+def test_rules_for_two_nodes_migrate_with_their_timers(desk, rules, request):
+    spec = {"driver": "chip-temp", "nodeName": "other"}
+    desk.cluster.worker("other", "--hardware", "devkit")
+    desk.send("POST", DEVICES, {"metadata": {"name": "chip"}, "spec": spec})
+    request.addfinalizer(lambda: desk.send("DELETE", f"{DEVICES}/chip"))
+    desk.reads(f"{CORE}/services/chip/proxy/", temperature_c=40)
+    text = "rules:\n- when: button.pressed\n  then: relay on, wait 5s, relay off\n"
+    rules("apply", text)
+    text += "- {while: chip.temperature_c > 30, then: fan on}\n"
+    assert rules("apply", text) == "rules/rules restarted: 2 rules, on any node, with failover\n"
+    assert desk.level(FAN) == 1
+    node = desk.send("GET", f"{CORE}/pods/rules")[1]["spec"]["nodeName"]
+    click(desk)
+    becomes(desk, RELAY, 1)
+    desk.cluster.cli("move", "rules", "--to", "other" if node == "card" else "card")
+    becomes(desk, RELAY, 0)
+    assert "fan off" not in desk.cluster.kubectl("logs", "rules")
+    assert "configured" in rules("apply", text.replace("> 30", "> 50"))
+    assert desk.level(FAN) == 0
