@@ -5,12 +5,12 @@ import runpy
 from pathlib import Path
 
 import pytest
+from tests.unit.rules.rig import EVERYTHING, EXAMPLE, MEMORY_BYTES, Rig, compiled
 
 from kube32.contract import ABI, LIMITS
 from kube32.formats.wasm_module import parse_module
 from kube32.rules import objects
 from kube32.wasm.code import bodies, instructions, leb, locals_of
-from tests.unit.rules.rig import EVERYTHING, EXAMPLE, MEMORY_BYTES, Rig, compiled
 
 TIMEOUT = ABI.errors["K32_ERR_TIMEOUT"]
 THERMOSTAT = """
