@@ -126,6 +126,22 @@ TEST_CASE("a file that gets another path is whole there, also after a power cut"
     }
 }
 
+TEST_CASE("saved state stays in the log, and a power cut leaves its old value or the new one") {
+    for (uint64_t cut = 0; cut < 12; cut++) {
+        Board board;
+        const uint64_t free_bytes = board.files->free_bytes();
+        REQUIRE(!board.files->write("/state/a", content(1400, 1)));
+        CHECK(board.files->free_bytes() == free_bytes);
+        board.journal.cut_after(cut);
+        const bool is_written = !board.files->write("/state/a", content(1400, 2));
+        board.journal.cut_after(0);
+        board.start();
+        const auto found = board.files->read("/state/a");
+        CHECK((cut != 0 || is_written));
+        CHECK_MESSAGE((found == content(1400, 2) || (!is_written && found == content(1400, 1))), cut);
+    }
+}
+
 TEST_CASE("a power cut leaves the old file or the new one") {
     for (const bool in_space : {true, false}) {
         for (uint64_t cut = 1; cut < 60; cut++) {

@@ -231,3 +231,30 @@ async def test_a_node_may_publish(world: World) -> None:
     subscribe(world, "p1", "a")
     token = world.credentials.local_node_credentials("z", ["127.0.0.1"]).token
     assert await publish(world, token=token) == 1
+
+
+@pytest.mark.parametrize(
+    ("local", "wanted"),
+    [
+        (",stays,left,arrived,", {"a": [], "b": ["?pod=other"], "c": [""]}),
+        (",stays,left,", {"a": ["?pod=arrived"], "b": ["?pod=other"], "c": [""]}),
+        (",stays,", {"a": ["?pod=arrived"], "b": [""], "c": [""]}),
+        ("*", {"a": [], "b": [""], "c": [""]}),
+        ("", {"a": [""], "b": [""], "c": [""]}),
+    ],
+)
+async def test_pods_that_the_publishers_node_has_served_are_skipped_wherever_they_are(
+    world: World, local, wanted
+):
+    nodes = {name: Subscriber() for name in "abc"}
+    credentials = world.credentials.local_node_credentials("a", ["127.0.0.1"])
+    for name, kubelet in nodes.items():
+        await world.kubelet(name, kubelet, credentials=credentials if name == "a" else None)
+    for pod, node in {"stays": "a", "arrived": "a", "left": "b", "other": "b", "far": "c"}.items():
+        subscribe(world, pod, node)
+    await publish(world, target=f"{TOPIC}?local={local}", token=credentials.token)
+    got = {
+        name: [path.removeprefix("/events/default/alarm") for path, _ in node.events]
+        for name, node in nodes.items()
+    }
+    assert got == wanted

@@ -165,3 +165,16 @@ async def test_a_current_pod_is_not_given_an_event_that_only_legacy_pods_take(be
     await bench.running("a", annotations=TOPICS)
     reply = await node.request("POST", f"/events/default/{topic}?pod=a", data=b"x" * size)
     assert reply.json == {"delivered": 0}
+
+
+@pytest.mark.parametrize("is_new_control_plane", [True, False])
+async def test_the_node_delivers_an_event_only_if_the_control_plane_will_not(
+    bench: Bench, is_new_control_plane
+):
+    node = await bench.node()
+    node.kubelet.has_local_events = lambda: is_new_control_plane
+    await bench.running("teller", PUBLISHES)
+    await bench.running("a", annotations=TOPICS)
+    assert (await node.ask("teller")).status == 304
+    await tools.until(lambda: bench.cluster.published)
+    await digits(bench, node, "a", int(is_new_control_plane))

@@ -1,0 +1,102 @@
+"""The node's store behind k32_state_save."""
+
+import errno
+from types import SimpleNamespace
+
+import pytest
+
+from kube32.contract import ABI, LIMITS
+from kube32.formats.k32s import SnapshotRefused
+from kube32.formats.k32s.own_sections import pack
+from kube32.kubelet.state import saved_states
+from kube32.kubelet.state.saved_states import SavedStates
+
+NOENT, NOSPC = ABI.errors["K32_ERR_NOENT"], ABI.errors["K32_ERR_NOSPC"]
+
+
+def pod(name, namespace="default", /, **owner):
+    owners = [{"kind": "Deployment", "name": "app", "uid": "u1", "controller": True} | owner] if owner else []
+    return {"metadata": {"name": name, "namespace": namespace, "ownerReferences": owners}}
+
+
+def store(folder, node="a", **limits):
+    return SavedStates(folder / node, node, LIMITS.replace(**limits))
+
+
+class Api:
+    def __init__(self, error=None):
+        self.error = error
+
+    async def find(self, *_):
+        if self.error:
+            raise self.error
+
+
+@pytest.mark.parametrize(
+    "other",
+    [
+        pod("app"),
+        pod("p", "elsewhere", uid="u1"),
+        pod("p", uid="u2"),
+        pod("p", kind="Job"),
+        pod("p", controller=False),
+        pod("p", name="app u1 0\n"),
+        pod("p", name="../deployments/app"),
+    ],
+)
+def test_no_other_workload_reads_the_value(tmp_path, other):
+    assert store(tmp_path).save(pod("first", uid="u1"), b"a\nb") == 0
+    assert store(tmp_path).load(pod("second", uid="u1")) == b"a\nb"
+    assert store(tmp_path).load(other) == NOENT
+
+
+def test_a_full_node_refuses_only_new_workloads(tmp_path):
+    states = store(tmp_path, node_saved_states=2)
+    assert [states.save(pod(name), b"1") for name in "abc"] == [0, 0, NOSPC]
+    assert states.save(pod("a"), b"") == 0
+    assert states.load(pod("a")) == b""
+    with pytest.raises(OSError, match="2 workloads already have state"):
+        states.restore(pod("c"), pack("STATE", [(1, 0, "b", b"1")]))
+
+
+def test_a_failed_write_keeps_the_old_value(tmp_path, monkeypatch):
+    def fail(*_):
+        raise OSError(errno.ENOSPC, "full")
+
+    states = store(tmp_path)
+    states.save(pod("a"), b"old")
+    monkeypatch.setattr(saved_states, "write_atomic", fail)
+    assert (states.save(pod("a"), b"new"), states.load(pod("a"))) == (NOSPC, b"old")
+
+
+@pytest.mark.parametrize(
+    "content", [b"", b"\xff\xfe", b"default/pods/a - x\n1", b"default/pods/a - 0", b"x" * 9000]
+)
+def test_a_damaged_file_counts_as_missing_and_is_replaced(tmp_path, content):
+    store(tmp_path).save(pod("a"), b"old")
+    next((tmp_path / "a").iterdir()).write_bytes(content)
+    states = store(tmp_path)
+    assert (states.load(pod("a")), states.listing()) == (NOENT, [])
+    assert (states.save(pod("a"), b"new"), states.load(pod("a"))) == (0, b"new")
+
+
+def test_an_oversized_section_is_refused(tmp_path):
+    with pytest.raises(SnapshotRefused, match="STATE"):
+        store(tmp_path).restore(pod("a"), pack("STATE", [(1, 0, "b", bytes(1025))]))
+
+
+async def test_only_the_state_of_deleted_workloads_is_collected(tmp_path, monkeypatch):
+    states, running = store(tmp_path), pod("running")
+    for each in (running, pod("bare"), pod("owned", uid="u1")):
+        states.save(each, b"1")
+    await states.collect(Api(ConnectionError()), lambda: [running])
+    assert len(states.listing()) == 3
+    await states.collect(Api(), lambda: [running])
+    assert states.listing() == [
+        "kube32.io/state/default/pods/bare/0",
+        "kube32.io/state/default/pods/running/0",
+    ]
+    later = saved_states.time.monotonic() + LIMITS.state_collect_ms / 1000
+    monkeypatch.setattr(saved_states, "time", SimpleNamespace(monotonic=lambda: later))
+    await states.collect(Api(), lambda: [running])
+    assert store(tmp_path).listing() == ["kube32.io/state/default/pods/running/0"]
