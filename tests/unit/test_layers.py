@@ -11,6 +11,7 @@ ROOT = Path(__file__).resolve().parents[2]
 HOST = ROOT / "host" / "kube32"
 KAIRON = ROOT / "host" / "kairon"
 MAY_KNOW = {
+    "_compat": {"contract", "formats", "store", "wasm"},
     "contract": set(),
     "formats": {"contract"},
     "egress": {"contract", "formats"},
@@ -146,7 +147,7 @@ def test_kube32_build_knows_the_contract_its_bindings_and_the_formats_alone() ->
             "documents.py",
         ):  # they embed its schemas and documents
             allowed += ["api"]
-        if path.match("device/kubeconfig.py"):
+        if path.match("device/kubeconfig.py") or path.match("device/report*.py"):
             allowed += ["cli", "client"]
         if path.match("device/restor*.py"):
             allowed += ["backup", "client"]

@@ -7,4 +7,9 @@ from types import SimpleNamespace
 
 from kube32.contract.data import load
 
-NAMES = SimpleNamespace(**load("resources.yaml")["names"])
+
+class Names(SimpleNamespace):
+    """The names, as attributes."""
+
+
+NAMES = Names(**load("resources.yaml")["names"])

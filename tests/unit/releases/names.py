@@ -15,8 +15,10 @@ import lzma
 import subprocess
 import sys
 import tempfile
+import warnings
 from contextlib import suppress
 from pathlib import Path
+from types import ModuleType
 
 LISTINGS = Path(__file__).with_name("names.json.xz")
 _P = inspect.Parameter
@@ -24,7 +26,7 @@ _PACKAGES = ("host/kube32", "host/kairon", "kube32_build")
 
 
 def read():
-    """The listings by release."""
+    """The listings by release. "__all__" maps each release to the [module, name] pairs that it exported."""
     return json.loads(lzma.decompress(LISTINGS.read_bytes()))
 
 
@@ -85,7 +87,8 @@ def _member(owner, name):
         return getattr(owner, name)
     if any(name in vars(base).get("__annotations__", ()) for base in owner.__mro__):
         return None
-    return inspect.getattr_static(owner, name)
+    member = inspect.getattr_static(owner, name)
+    return member.load() if type(member).__module__ == "kube32._compat" else member
 
 
 def _listing(root):
@@ -151,28 +154,46 @@ def incompatibilities(old, new):
             yield f"has {name}={default} instead of {before}"
 
 
+def _faults(module, name, old):
+    value = module
+    try:
+        for part in name.split("."):
+            value = _member(value, part)
+    except AttributeError:
+        return ["is missing"]
+    if old is None or (new := signature(value)) is None:
+        return [] if old is None or callable(value) else ["is no longer callable"]
+    faults = list(incompatibilities(old, new))
+    adapter = getattr(value.__init__ if inspect.isclass(value) else value, "adapter", None)
+    if faults and adapter:
+        adapted = signature(adapter.load())
+        return list(incompatibilities(old, adapted[1:] if inspect.isclass(value) else adapted))
+    return faults
+
+
+def _imported(module):
+    try:
+        return importlib.import_module(module)
+    except ModuleNotFoundError as error:
+        if not f"{module}.".startswith(f"{error.name}."):
+            raise  # a dependency is missing
+        return ModuleType(module)
+
+
 def differences(listing):
-    """Yields one line for each way in which the installed code breaks a program written against `listing`."""
-    for module, names in listing.items():
-        try:
-            imported = importlib.import_module(module)
-        except ModuleNotFoundError as error:
-            if not f"{module}.".startswith(f"{error.name}."):
-                raise  # a dependency is missing
-            yield f"{module} is missing"
-            continue
-        for name, old in names.items():
-            value = imported
-            try:
-                for part in name.split("."):
-                    value = _member(value, part)
-            except AttributeError:
-                yield f"{module}.{name} is missing"
-                continue
-            if old is not None and (new := signature(value)) is not None:
-                yield from (f"{module}.{name} {fault}" for fault in incompatibilities(old, new))
-            elif old is not None and not callable(value):
-                yield f"{module}.{name} is no longer callable"
+    """One line for each name of `listing` that is missing or takes other calls. A missing class hides its members."""
+    lines = []
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore", DeprecationWarning)
+        for module, names in listing.items():
+            imported = _imported(module)
+            faults = {name: _faults(imported, name, old) for name, old in names.items()}
+            lines += [
+                f"{module}.{name} {'; '.join(found)}"
+                for name, found in faults.items()
+                if found and faults.get(name.rpartition(".")[0]) != ["is missing"]
+            ]
+    return lines
 
 
 def _add(commit):
@@ -180,7 +201,12 @@ def _add(commit):
         archive = subprocess.run(["git", "archive", commit], check=True, capture_output=True).stdout
         subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
         sys.path[:0] = [f"{folder}/host", folder]
-        listings = (read() if LISTINGS.exists() else {}) | {commit: _listing(Path(folder))}
+        listings = read() | {commit: _listing(Path(folder))}
+        listings["__all__"][commit] = [
+            [module, name]
+            for module in listings[commit]
+            for name in getattr(sys.modules[module], "__all__", ())
+        ]
     LISTINGS.write_bytes(lzma.compress(json.dumps(listings, separators=(",", ":")).encode()))
 
 

@@ -26,7 +26,7 @@ class BroadcastChannels(ChannelTable):
             "kube32_channel_open": ("b", self._open_once),
             "kube32_channel_send": ("ib", self._broadcast),
             "kube32_channel_recv": ("ib", self._receive),
-            "kube32_channel_close": ("i", self._close),
+            "kube32_channel_close": ("i", self.close),
         }
 
     def _open_once(self, buffer: memoryview) -> int:
@@ -65,9 +65,10 @@ class BroadcastChannels(ChannelTable):
                 self._queued_bytes -= len(queue.popleft())
         return length
 
-    def _close(self, handle: int) -> int:
+    def close(self, handle: int) -> int:
+        """Closes a channel and drops its messages."""
         name = self._open.get(handle, "")
-        result = self.close(handle)
+        result = super().close(handle)
         with self._hub.lock:
             self._queued_bytes -= sum(map(len, self._queues.pop(name, ())))
         return result

@@ -104,7 +104,8 @@ def host_functions(
             state.exit_code = signed(code)
             raise Interrupted
 
-    services.channels = channels = BroadcastChannels(services.channels)
+    table = services.channels
+    services.channels = channels = table if isinstance(table, BroadcastChannels) else BroadcastChannels(table)
     functions: Functions = {
         "k32_log": ("b", log),
         "k32_time_ms": ("", services.clock.now_ms),
