@@ -1,7 +1,7 @@
 """Data folders and snapshots of released commits open whole, and their pods run.
 
-Each archive in releases/ was written by that commit's `kube32-sim --enable-flash --name control`: push and apply its
-examples, create a ConfigMap and a Deployment `web` with an embedded counter, count to 3, save counter.k32s, stop.
+Each COMMIT.tar.gz in releases/ was written by that commit's `kube32-sim --enable-flash --name control`: push and apply
+its examples, create a ConfigMap and a Deployment `web` with an embedded counter, count to 3, save counter.k32s, stop.
 uids.json lists the objects. Keys, kubeconfigs and compiled code are left out. Never regenerate an archive.
 """
 
@@ -65,8 +65,9 @@ def web_pod(cluster):
     return pod["metadata"]["name"]
 
 
-def test_saved_pods_and_checkpoints_of_15019590_resume(tmp_path):
-    with upgraded("15019590", tmp_path) as cluster:
+@pytest.mark.parametrize("commit", ["15019590", "9676abcf", "be556544"])
+def test_saved_pods_and_checkpoints_resume(commit, tmp_path):
+    with upgraded(commit, tmp_path) as cluster:
         (checkpoint,) = cluster.kubectl("get", "checkpoints", "-o", "name").split()
         cluster.cli("restore", checkpoint, "--name", "twin")
         cluster.cli("restore", str(tmp_path / "counter.k32s"), "--name", "copy")
