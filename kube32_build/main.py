@@ -32,6 +32,7 @@ from kube32_build import (
 )
 from kube32_build.boards import FULL_FLASH_BYTES, Board, default_table
 from kube32_build.device import verbs as device_verbs
+from kube32_build.device.report_verb import report
 from kube32_build.device.restore_verb import restore
 from kube32_build.installer.command import installer
 from kube32_build.setup.command import setup
@@ -316,6 +317,7 @@ for verb in (
     installer,
     *device_verbs.VERBS,
     restore,
+    report,
     updating.update_node,
     *signing_commands.COMMANDS,
 ):

@@ -67,9 +67,16 @@ def test_a_new_board_joins_by_one_command_and_then_another_cluster(
     }
     assert kept == {"settings/token"}
     report = own_cluster.folder / "report.json"
-    own_cluster.run(sys.executable, str(ROOT / "scripts" / "board-report"), "--port", ours, str(report))
+    own_cluster.run(build_command, "report", "--port", ours, str(report))
     told = json.loads(report.read_text())
     assert told["board"]["STATUS"]["version"] == f"v{__version__}"
     assert {"there, seconds", "back, seconds", "last answer at home"} <= set(told["move"]), told["move"]
     for secret in (token, place["server"], "safe", "127.0.0.1"):
         assert secret not in report.read_text()
+    assert told["move"]["last answer at home"].startswith('{"count":7,') and "incomplete" not in told
+    own_cluster.until("the test pod is gone", lambda: not own_cluster.get("pods")["items"])
+    # Under its earlier name, and without a cluster.
+    script = str(ROOT / "scripts" / "board-report")
+    own_cluster.run(sys.executable, script, "--port", ours, "--context", "safe-house", str(report))
+    told = json.loads(report.read_text())
+    assert told["incomplete"] and told["board"]["HEAP"] and "safe" not in report.read_text()
