@@ -89,8 +89,6 @@ class Link:
             raise group.exceptions[0] from None
 
     async def _write(self, session: "Session") -> None:
-        import aiomqtt
-
         from kube32.mqtt.session import failure_of
 
         while True:
@@ -104,7 +102,7 @@ class Link:
             self._outbox_bytes -= size
             try:
                 await packet(session)
-            except aiomqtt.MqttError as error:
+            except OSError as error:
                 raise failure_of(error) from None
 
     def _receive(self, topic: str, payload: bytes, is_retained: bool) -> None:
