@@ -62,6 +62,20 @@ def say(text: str) -> None:
     print(f"\n\033[1m{text}\033[0m" if sys.stdout.isatty() else f"\n== {text}", flush=True)
 
 
+class Progress:
+    """Shows the compiler's progress: in place on a terminal, otherwise as a line for every ten percent."""
+
+    def __init__(self) -> None:
+        self._shown = -1
+
+    def __call__(self, percent: int) -> None:
+        in_place = sys.stdout.isatty()
+        percent -= 0 if in_place else percent % 10
+        if percent > self._shown:
+            self._shown = percent
+            print(f"  {percent:3}%", end="\r" if in_place and percent < 100 else "\n", flush=True)
+
+
 def compile_firmware() -> Path | None:
     """The firmware as a Linux program, or None if this computer cannot compile it."""
     if sys.platform != "linux":
@@ -70,7 +84,8 @@ def compile_firmware() -> Path | None:
     try:
         need_native()
         print("Compiling the firmware. The first time takes a minute or two.", flush=True)
-        return build("native", "release" if BOARD.exists() else "unoptimized", "k32node") / "k32node"
+        variant = "release" if BOARD.exists() else "unoptimized"
+        return build("native", variant, "k32node", Progress()) / "k32node"
     except MissingPackages as missing:
         print(f"Skipped: {missing}")
         return None

@@ -2,10 +2,11 @@
 
 import os
 import platform
+import re
 import shutil
 import subprocess
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from kube32.contract import paths
@@ -75,9 +76,15 @@ def folder(board: str, variant: str = "release") -> Path:
     return paths.build_dir() / (board if variant == "release" else f"{board}-{variant}")
 
 
-def build(board: boards.Board | str, variant: str = "release", target: str = "all") -> Path:
+def build(
+    board: boards.Board | str,
+    variant: str = "release",
+    target: str = "all",
+    progress: Callable[[int], None] | None = None,
+) -> Path:
     """Builds, and returns the folder with the result. For a chip it is what this machine can run of it: the core in 32
-    bits, with the heap that the board has. Raises BuildError, which names what is missing.
+    bits, with the heap that the board has. `progress` gets the percentage done. Raises BuildError, which names what is
+    missing.
     """
     facts = described(board)
     if variant not in VARIANTS:
@@ -103,7 +110,7 @@ def build(board: boards.Board | str, variant: str = "release", target: str = "al
         if variant == "zig":
             definitions += pypi_tools.zig_definitions(place / "zig")
         configure(facts, place, definitions)
-        compile_all(place, target)
+        compile_all(place, target, progress)
     return place
 
 
@@ -131,10 +138,18 @@ def described(board: boards.Board | str) -> boards.Board:
         raise BuildError(str(error)) from None
 
 
-def compile_all(place: Path, target: str = "all") -> None:
+def compile_all(place: Path, target: str = "all", progress: Callable[[int], None] | None = None) -> None:
     """Compiles what has changed, with all cores or as many as CMAKE_BUILD_PARALLEL_LEVEL says."""
+
+    def follow(line: str) -> None:
+        if progress is not None and (found := re.match(r"\[ *(\d+)%\]", line)):
+            progress(int(found[1]))
+
     jobs = os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL") or str(os.cpu_count() or 1)
-    run([pypi_tools.cmake() or "cmake", "--build", str(place), "--parallel", jobs, "--target", target])
+    run(
+        [pypi_tools.cmake() or "cmake", "--build", str(place), "--parallel", jobs, "--target", target],
+        on_line=follow,
+    )
 
 
 def need_native(variant: str = "release") -> None:

@@ -1,7 +1,7 @@
 """What every build step uses: its error, a lock on its folder, and a way to run a tool."""
 
 import subprocess
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -21,17 +21,23 @@ def alone(folder: Path) -> Iterator[None]:
 
 
 def run(
-    command: Sequence[str], environment: dict[str, str] | None = None, folder: Path | None = None
+    command: Sequence[str],
+    environment: dict[str, str] | None = None,
+    folder: Path | None = None,
+    on_line: Callable[[str], None] | None = None,
 ) -> None:
-    """Runs a command quietly in `folder`. Raises BuildError with its output if it fails."""
-    done = subprocess.run(
-        command,
-        env=environment,
-        cwd=folder,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        text=True,
-        check=False,
-    )
-    if done.returncode != 0:
-        raise BuildError(f"{command[0]} failed:\n{done.stdout.rstrip()}")
+    """Runs a command quietly in `folder`, passing its output to `on_line`. Raises BuildError with it if it fails."""
+    lines = []
+    with subprocess.Popen(
+        command, env=environment, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+    ) as process:
+        try:
+            for line in process.stdout or ():
+                lines.append(line)
+                if on_line is not None:
+                    on_line(line)
+        except BaseException:
+            process.kill()
+            raise
+    if process.returncode != 0:
+        raise BuildError(f"{command[0]} failed:\n{''.join(lines).rstrip()}")

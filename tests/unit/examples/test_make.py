@@ -8,7 +8,9 @@ import subprocess
 import sys
 from pathlib import Path
 
-from examples.demo import free_folder
+import pytest
+from examples.demo import Progress, free_folder
+from kube32_build import build, pypi_tools
 from tests.conftest import ROOT
 
 
@@ -70,3 +72,14 @@ def test_make_alone_prints_help_and_installs_nothing(tmp_path: Path) -> None:
     assert {"demo", "test", "deps"} <= set(targets)
     rules = re.findall(r"^([\w-]+):", (ROOT / "Makefile").read_text(), re.MULTILINE)
     assert set(targets) <= set(rules)
+
+
+@pytest.mark.long
+def test_the_demo_shows_the_progress_of_a_build(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    steps = [f"add_custom_command(OUTPUT {n} COMMAND touch {n})" for n in range(25)]
+    target = f"add_custom_target(steps DEPENDS {' '.join(map(str, range(25)))})"
+    lines = ["cmake_minimum_required(VERSION 3.20)", "project(steps NONE)", *steps, target]
+    (tmp_path / "CMakeLists.txt").write_text("\n".join(lines))
+    build.run([pypi_tools.cmake() or "cmake", "-S", str(tmp_path), "-B", str(tmp_path / "build")])
+    build.compile_all(tmp_path / "build", "steps", Progress())
+    assert capsys.readouterr().out.split() == [f"{percent}%" for percent in range(0, 101, 10)]
