@@ -111,27 +111,27 @@ kairon-chaos: $(VENV)/.test ## Migrations of simulated VMs with random crashes (
 		$(PYTEST) -n auto tests/unit/kairon/test_live_chaos.py
 
 kairon-deaths: $(VENV)/.test ## VM migrations on QEMU, with a crash at each commit point
-	KAIRON_QEMU=require KAIRON_DEATHS=1 $(PYTEST) tests/kairon/test_deaths.py $(ARGS)
+	KAIRON_QEMU=require $(PYTEST) tests/kairon/test_deaths.py $(ARGS)
 
 kairon-durability: $(VENV)/.test ## A guest's writes through N live migrations, stop, halt and cold migration
-	KAIRON_QEMU=require KAIRON_DEATHS=1 KAIRON_MIGRATIONS=$(or $(N),200) PYTEST_TIMEOUT=0 \
+	KAIRON_QEMU=require KAIRON_MIGRATIONS=$(or $(N),200) PYTEST_TIMEOUT=0 \
 		$(PYTEST) -s tests/kairon/test_durability.py $(ARGS)
 
 kairon-cloud-image: $(VENV)/.test ## Debian with cloud-init through snapshots and live migrations (root)
-	KAIRON_DEATHS=1 PYTEST_TIMEOUT=0 $(PYTEST) tests/kairon/network/test_cloud_image.py $(ARGS)
+	$(PYTEST) tests/kairon/network/test_cloud_image.py $(ARGS)
 
 kairon-pairs: $(VENV)/.test ## Every pair of overlapping operations on a VM that writes numbered records (SEED; root)
 	KAIRON_QEMU=require KAIRON_ALL_PAIRS=1 KAIRON_PAIRS_SEED=$(or $(SEED),$(shell date +%s)) \
 		$(PYTEST) -s tests/kairon/test_pairs.py $(ARGS)
 
 kairon-host: $(VENV)/.test ## PCI passthrough, cgroups, huge pages and block devices on an emulated Debian host (root)
-	KAIRON_QEMU=require KAIRON_DEATHS=1 PYTEST_TIMEOUT=0 $(PYTEST) tests/kairon/host $(ARGS)
+	KAIRON_QEMU=require $(PYTEST) tests/kairon/host $(ARGS)
 
 kairon-sandboxes: $(VENV)/.test ## All sandbox tests on QEMU
-	KAIRON_QEMU=require KAIRON_DEATHS=1 $(PYTEST) tests/kairon/test_sandboxes.py $(ARGS)
+	KAIRON_QEMU=require $(PYTEST) tests/kairon/test_sandboxes.py $(ARGS)
 
 kairon-kubernetes: $(VENV)/.test ## All tests of Kairon's Helm chart on upstream Kubernetes
-	KAIRON_QEMU=require KAIRON_DEATHS=1 $(PYTEST) tests/kairon/kubernetes $(ARGS)
+	KAIRON_QEMU=require $(PYTEST) tests/kairon/kubernetes $(ARGS)
 
 coverage: $(VENV)/.test ## Python line coverage of the unit tests; ARGS selects other tests
 	$(BIN)/python -m pip install --quiet pytest-cov

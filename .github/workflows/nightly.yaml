@@ -12,7 +12,7 @@ jobs:
   campaign:
     name: make ${{ matrix.target }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 360
     container:
       image: debian:12
       options: --privileged --init
@@ -33,7 +33,7 @@ jobs:
           - admission differential
           - fuzz
           - sanitize includes
-          - kairon-chaos kairon-deaths
+          - kairon-chaos
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v5

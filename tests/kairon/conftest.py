@@ -130,11 +130,3 @@ def pair(nodes: Pair) -> Iterator[Pair]:
         for record in daemon.ask("GET", "/vms")["items"]:
             held = (record["migration"] or {}).get("session", "")
             daemon.ask("DELETE", f"/vms/{record['id']}?session={held}&timeout_seconds=0", expected=204)
-
-
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Only `make kairon-deaths` has all deaths."""
-    if not os.environ.get("KAIRON_DEATHS"):
-        rare = [item for item in items if item.get_closest_marker("rare")]
-        config.hook.pytest_deselected(items=rare)
-        items[:] = [item for item in items if item not in rare]

@@ -4,8 +4,8 @@ forgets nothing, nothing is left over, and the migration tells the truth.
 
 import signal
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -17,31 +17,49 @@ from tests.kairon.system import SMALL, Node, System
 
 pytestmark = pytest.mark.nightly
 
-# `make kairon-deaths` has these too.
-RARE = pytest.mark.rare
-# Moments in which most was found, or most is at stake: `make test-nightly` has these alone.
-OFTEN = {
-    "source": ("after Released", "after Returning"),
-    "target": ("after Committing",),
-    "controller": ("after given away",),
-    "source runtime": ("after own",),
-    "target runtime": ("before own",),
-}
 # In Mbit/s: a guest needs half a minute, so that there is time for whatever happens meanwhile.
 SLOWLY = {"bandwidthMbps": 8}
 
 
-@pytest.fixture(scope="module", params=["shared", pytest.param("copied", marks=RARE)])
-def system(
+class SharedSystem:
+    """Keeps one system with a booted guest for many tests, because a boot takes long."""
+
+    def __init__(self, make: Callable[[], System]) -> None:
+        self._make = make
+        self._system: System | None = None
+
+    def get(self) -> System:
+        if self._system is None:
+            self._system = self._make()
+            try:
+                self._system.start().boot()
+            except BaseException:
+                self.close()
+                raise
+        return self._system
+
+    def close(self) -> None:
+        system, self._system = self._system, None
+        if system is not None:
+            system.close()
+
+
+@pytest.fixture(scope="module", params=["shared", "copied"])
+def shared_system(
     request: pytest.FixtureRequest, kernel: Path, tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[System]:
-    """A guest that all tests of this file send back and forth, so each one also shows that the last left nothing."""
-    found = System(tmp_path_factory.mktemp("d"), kernel, copied=request.param == "copied")
-    try:
-        found.start().boot()
-        yield found
-    finally:
-        found.close()
+) -> Iterator[SharedSystem]:
+    copied = request.param == "copied"
+    with closing(SharedSystem(lambda: System(tmp_path_factory.mktemp("d"), kernel, copied=copied))) as shared:
+        yield shared
+
+
+@pytest.fixture
+def system(request: pytest.FixtureRequest, shared_system: SharedSystem) -> Iterator[System]:
+    """A running guest. A test that fails may leave it in any state, so the next test gets a new one."""
+    failures = request.session.testsfailed
+    yield shared_system.get()
+    if request.session.testsfailed > failures:
+        shared_system.close()
 
 
 @contextmanager
@@ -59,7 +77,7 @@ def judged(system: System, boots: bool = False) -> Iterator[Judge]:
 def deaths(who: str, *names: str) -> list[Any]:
     """Just before and just after each of these is written."""
     moments = [f"{when} {name}" for name in names for when in ("before", "after")]
-    return [pytest.param(who, moment, marks=() if moment in OFTEN[who] else RARE) for moment in moments]
+    return [(who, moment) for moment in moments]
 
 
 def dies(system: System, who: str, moment: str, **spec: object) -> str:
@@ -100,7 +118,7 @@ def test_a_machine_arrives_although_somebody_dies(system: System, who: str, mome
     ("who", "moment"),
     deaths("controller", "MachineMigration Stopping", "given away", "MachineMigration Restarting"),
 )
-@pytest.mark.parametrize("system", ["shared"], indirect=True)
+@pytest.mark.parametrize("shared_system", ["shared"], indirect=True)
 def test_a_machine_that_is_off_on_its_way_arrives_as_well(system: System, who: str, moment: str) -> None:
     with judged(system, boots=True):
         target = system.there
@@ -110,7 +128,6 @@ def test_a_machine_that_is_off_on_its_way_arrives_as_well(system: System, who: s
 # The way back.
 
 
-@RARE
 def test_a_machine_stays_if_its_runtime_dies_before_anything_was_sent(system: System) -> None:
     with judged(system):
         here = system.here
@@ -146,12 +163,7 @@ def test_a_machine_stays_although_somebody_dies_on_the_way_back(
 
 @pytest.mark.parametrize(
     "moment",
-    [
-        pytest.param("after Started", marks=RARE),
-        pytest.param("after Runtime", marks=RARE),
-        "after Transfer",
-        "before Released",
-    ],
+    ["after Started", "after Runtime", "after Transfer", "before Released"],
 )
 def test_a_machine_stays_when_its_move_is_cancelled(system: System, moment: str) -> None:
     with judged(system):
@@ -246,7 +258,6 @@ def test_a_guest_starts_from_its_disk_if_nobody_knows_whether_it_ran(system: Sys
         system.settles(move, here)
 
 
-@RARE
 def test_a_guest_that_dies_as_soon_as_it_has_arrived_starts_from_its_disk(system: System) -> None:
     with judged(system, boots=True):
         there, target = system.there, system.program("target")
@@ -287,7 +298,6 @@ def test_a_guest_moves_while_the_api_server_is_gone_and_the_agent_there_dies(sys
         arrives(system, move, there)
 
 
-@RARE
 def test_a_lost_answer_to_the_commit_is_asked_for_by_a_person(system: System) -> None:
     with judged(system):
         there, target = system.there, system.program("target")
@@ -313,7 +323,6 @@ def test_a_guest_is_sent_on_once_the_one_that_waits_for_it_does_not_hang_any_mor
         arrives(system, move, there)
 
 
-@RARE
 def test_a_guest_that_hangs_there_is_given_up(system: System) -> None:
     """That takes a minute."""
     with judged(system):
@@ -327,7 +336,6 @@ def test_a_guest_that_hangs_there_is_given_up(system: System) -> None:
         system.settles(move, here)
 
 
-@RARE
 def test_a_machine_that_is_deleted_on_its_way_is_gone_everywhere(system: System) -> None:
     source = system.program("source")
     source.wish("after Transfer")
@@ -356,7 +364,6 @@ def test_a_guest_is_not_sent_to_a_node_with_a_wrong_certificate(system: System) 
     runtime.restart()
 
 
-@RARE
 def test_a_machine_waits_for_a_node_that_has_its_kernel(system: System) -> None:
     with judged(system):
         there, runtime = system.there, system.program("target runtime")

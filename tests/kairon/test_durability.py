@@ -88,7 +88,7 @@ def test_live_migrations_with_a_copied_disk(local_disk):
         print(f"{number + 1} of {MIGRATIONS} migrations verified", flush=True)
 
 
-@pytest.mark.rare
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("disk", "changes"),
     [

@@ -17,7 +17,8 @@ from tests.conftest import own_port
 from tests.kairon.host.emulated import DEVICE, SLOW_S, Host, boot_sector
 from tests.kairon.kubernetes.installation import KAIRON, Installation
 
-pytestmark = pytest.mark.rare
+# The first test also builds a Debian image.
+pytestmark = [pytest.mark.nightly, pytest.mark.timeout(7200)]
 
 ADDRESS = "127.0.43.1"
 UNIT = Path(package.__file__).parent / "deploy" / "kairon-runtime.service"

@@ -97,7 +97,7 @@ async def test_the_dashboard_migrates_cancels_recovers_and_restores(kairon, tmp_
     kairon.reach("reader", "Running")
 
 
-@pytest.mark.rare
+@pytest.mark.nightly
 async def test_the_dashboard_changes_power_states_and_drains(kairon, tmp_path):
     kairon.machine("power", nodeName="a")
     kairon.reach("power", "Running")

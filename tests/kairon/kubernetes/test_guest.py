@@ -91,7 +91,8 @@ async def test_both_consoles(kairon, tmp_path):
     [
         "migrate --strategy=live",
         "migrate --strategy=cold",
-        *(pytest.param(v, marks=pytest.mark.rare) for v in ("halt", "stop")),
+        "halt",
+        "stop",
     ],
 )
 def test_acknowledged_writes_survive(kairon, change):
