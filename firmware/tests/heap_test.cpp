@@ -20,10 +20,6 @@ void *(*volatile take)(size_t) = std::malloc;
 void *(*volatile resize)(void *, size_t) = std::realloc;
 void (*volatile give)(void *) = std::free;
 
-bool counts() {
-    return heap::use().allocated != 0;
-}
-
 size_t cost(size_t bytes) {
     const size_t before = heap::use().live;
     void *block = take(bytes);
@@ -34,10 +30,8 @@ size_t cost(size_t bytes) {
 
 } // namespace
 
-TEST_CASE("a block takes what it takes on a board: 4 bytes more, 12 at least, in steps of 4") {
-    if (!counts()) {
-        return;
-    }
+TEST_CASE("a block takes what it takes on a board: 4 bytes more, 12 at least, in steps of 4" *
+          doctest::test_suite(kube32::tests::needs_counted_heap)) {
     const heap::Use before = heap::use();
     const std::array<size_t, 5> costs = {cost(0), cost(1), cost(12), cost(13), cost(1000)};
     const heap::Use after = heap::use();
@@ -47,10 +41,8 @@ TEST_CASE("a block takes what it takes on a board: 4 bytes more, 12 at least, in
     CHECK(after.allocated == before.allocated + 5);
 }
 
-TEST_CASE("the peak counts old and new while a block moves, and keeps its content") {
-    if (!counts()) {
-        return;
-    }
+TEST_CASE("the peak counts old and new while a block moves, and keeps its content" *
+          doctest::test_suite(kube32::tests::needs_counted_heap)) {
     auto *block = static_cast<uint8_t *>(take(1000));
     void *behind = take(1000); // where the block would grow
     for (int i = 0; i < 1000; i++) {
@@ -72,10 +64,8 @@ TEST_CASE("the peak counts old and new while a block moves, and keeps its conten
     CHECK(after.largest == 3000);
 }
 
-TEST_CASE("allocations fail when they are told to, and others do not") {
-    if (!counts()) {
-        return;
-    }
+TEST_CASE("allocations fail when they are told to, and others do not" *
+          doctest::test_suite(kube32::tests::needs_counted_heap)) {
     heap::fail_at(2, 2);
     std::array<void *, 5> blocks{};
     for (void *&block : blocks) {
@@ -90,10 +80,8 @@ TEST_CASE("allocations fail when they are told to, and others do not") {
     CHECK(there == std::array<bool, 5>{true, false, false, true, true});
 }
 
-TEST_CASE("what is not the board's neither counts nor fails") {
-    if (!counts()) {
-        return;
-    }
+TEST_CASE("what is not the board's neither counts nor fails" *
+          doctest::test_suite(kube32::tests::needs_counted_heap)) {
     const size_t before = heap::use().live;
     heap::limit(before);
     void *refused = take(10);
@@ -111,10 +99,8 @@ TEST_CASE("what is not the board's neither counts nor fails") {
     CHECK(heap::use().live == before);
 }
 
-TEST_CASE("a board's heap in pieces refuses what would fit it in one") {
-    if (!counts() || heap::use().largest_gap == 0) {
-        return; // no board's build
-    }
+TEST_CASE("a board's heap in pieces refuses what would fit it in one" *
+          doctest::test_suite(kube32::tests::needs_board_heap)) {
     const heap::Use before = heap::use();
     constexpr size_t size = 4096; // the least of its class: others would not find their own gap again
     static std::array<void *, 4096> blocks;
@@ -161,10 +147,8 @@ std::vector<void *> fragment(size_t gap) {
 
 } // namespace
 
-TEST_CASE("small work is admitted in a heap that has only small gaps, and asking changes nothing") {
-    if (heap::use().largest_gap == 0) {
-        return; // only a board's build places its blocks
-    }
+TEST_CASE("small work is admitted in a heap that has only small gaps, and asking changes nothing" *
+          doctest::test_suite(kube32::tests::needs_board_heap)) {
     memory::set_reserve(reserve);
     const std::vector<void *> pins = fragment(2500);
     const heap::Use before = heap::use();

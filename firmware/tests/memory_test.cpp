@@ -118,10 +118,8 @@ void work(Starved &starved) {
 
 } // namespace
 
-TEST_CASE("whichever allocation fails, a write is done or changes nothing, and a restart agrees") {
-    if (heap::use().allocated == 0) {
-        return; // the heap of this build is not counted
-    }
+TEST_CASE("whichever allocation fails, a write is done or changes nothing, and a restart agrees" *
+          doctest::test_suite(kube32::tests::needs_counted_heap)) {
     const Reserve reserve;
     bool failed = true;
     for (uint64_t number = 1; failed; number++) {
@@ -144,10 +142,8 @@ TEST_CASE("whichever allocation fails, a write is done or changes nothing, and a
     }
 }
 
-TEST_CASE("a full heap refuses what is new, takes updates and deletions, and is then as it was") {
-    if (heap::use().allocated == 0) {
-        return;
-    }
+TEST_CASE("a full heap refuses what is new, takes updates and deletions, and is then as it was" *
+          doctest::test_suite(kube32::tests::needs_counted_heap)) {
     const Reserve reserve;
     const size_t before = heap::use().live;
     {
@@ -158,7 +154,8 @@ TEST_CASE("a full heap refuses what is new, takes updates and deletions, and is 
                 const auto result = world.store().put(name(n), object(1000));
                 if (!result) {
                     CHECK(result.error().kind() == ErrorKind::memory);
-                    CHECK(result.error().text() == "no memory left for the object");
+                    CHECK(result.error().text() ==
+                          "not enough memory to store the object; delete unused objects and retry");
                     return n;
                 }
             }
@@ -179,10 +176,8 @@ TEST_CASE("a full heap refuses what is new, takes updates and deletions, and is 
     CHECK(heap::use().live == before);
 }
 
-TEST_CASE("a text that may become large asks before it grows") {
-    if (heap::use().allocated == 0) {
-        return;
-    }
+TEST_CASE("a text that may become large asks before it grows" *
+          doctest::test_suite(kube32::tests::needs_counted_heap)) {
     const Reserve reserve;
     const size_t large = 3 * limits::memory_reserve_bytes;
     std::string text;

@@ -92,10 +92,8 @@ bool lives(bool mapped) {
 
 } // namespace
 
-TEST_CASE("whichever allocation fails, a pod runs or is refused, and nothing is left") {
-    if (heap::use().allocated == 0) {
-        return; // the heap of this build is not counted
-    }
+TEST_CASE("whichever allocation fails, a pod runs or is refused, and nothing is left" *
+          doctest::test_suite(kube32::tests::needs_counted_heap)) {
     for (const bool mapped : {false, true}) {
         memory::set_reserve(limits::memory_reserve_bytes);
         const size_t before = heap::use().live;

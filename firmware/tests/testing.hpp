@@ -9,6 +9,10 @@
 
 namespace kube32::tests {
 
+// Test suites that main.cpp skips in a build where they could check nothing. Each name is the reason.
+inline constexpr const char *needs_counted_heap = "needs the counted heap which sanitizers replace";
+inline constexpr const char *needs_board_heap = "needs the heap of a board's build";
+
 // Numbers that follow from a seed (splitmix64).
 class Random {
   public:

@@ -30,10 +30,21 @@ def cardputer() -> Path:
     return build("cardputer")
 
 
+def test_the_unit_tests_that_need_a_boards_heap() -> None:
+    """The native build skips them."""
+    done = subprocess.run(
+        [cardputer() / "k32tests", "--source-file=*heap_test.cpp"],
+        capture_output=True,
+        text=True,
+        timeout=300,
+    )
+    assert done.returncode == 0 and "Skipped" not in done.stdout, done.stdout[-8000:] + done.stderr[-2000:]
+
+
 @pytest.mark.nightly
 def test_the_journal_holds_within_a_cardputers_heap() -> None:
-    """And the heap does what it promises. Other unit tests store more than a board without PSRAM could."""
-    files = ",".join(f"*{name}_test.cpp" for name in ("heap", "flash_log", "persist_policy"))
+    """Other unit tests store more than a board without PSRAM could."""
+    files = ",".join(f"*{name}_test.cpp" for name in ("flash_log", "persist_policy"))
     done = subprocess.run(
         [cardputer() / "k32tests", f"--source-file={files}"],
         capture_output=True,

@@ -12,3 +12,4 @@ def test_the_firmwares_unit_tests_hold() -> None:
     done = subprocess.run([program], capture_output=True, text=True, check=False, timeout=300)
     if done.returncode != 0:
         pytest.fail(done.stdout[-8000:] + done.stderr[-2000:], pytrace=False)
+    assert "Skipped: needs the counted heap" not in done.stdout

@@ -45,10 +45,8 @@ TEST_CASE("status.images has the latest names of a module, each once") {
     CHECK(world.modules.images().find(R"(","c","x\"\n/e","d","b"],)") != std::string::npos);
 }
 
-TEST_CASE("a module loads if its code and the reserve fit, though the code's usual growth does not") {
-    if (heap::use().allocated == 0) { // under a sanitizer the heap has no limit
-        return;
-    }
+TEST_CASE("a module loads if its code and the reserve fit, though the code's usual growth does not" *
+          doctest::test_suite(kube32::tests::needs_counted_heap)) {
     constexpr size_t reserve_bytes = 16384, code_bytes = 21000;
     const auto sized = [](const std::string &bytes) {
         return std::string{char(0x80 | (bytes.size() & 0x7F)), char(0x80 | (bytes.size() >> 7 & 0x7F)),

@@ -258,10 +258,8 @@ TEST_CASE("firmware is not taken while a pod moves away") {
     world.loop.run(test());
 }
 
-TEST_CASE("an update is refused for as long as the heap is too full for it") {
-    if (heap::use().allocated == 0) { // under a sanitizer the heap has no limit
-        return;
-    }
+TEST_CASE("an update is refused for as long as the heap is too full for it" *
+          doctest::test_suite(kube32::tests::needs_counted_heap)) {
     UpdateDesk desk;
     Machine machine;
     Life life(desk, machine);

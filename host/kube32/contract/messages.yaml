@@ -893,7 +893,7 @@ store:
   exists:        "already exists, with revision {revision}"
   too_large:     "the object has {size} bytes; the limit is {limit}"
   not_json:      "the object cannot be stored as JSON: {cause}"
-  memory:        "no memory left for the object"
+  memory:        "not enough memory to store the object; delete unused objects and retry"
   partial:       "the journal's objects do not fit in memory; the store is read-only until it restarts with more memory"
 
 # Sent with an answer when an object was accepted that asks for more than it gets; kubectl prints them.
