@@ -29,7 +29,7 @@ def _row(board: Board) -> tuple[str, ...]:
     if not board.is_esp:
         return board.id, board.chip, "-", "-", "-", "-", board.name
     psram = f"{board.psram_bytes >> 20} MB" if board.psram_bytes else "none"
-    heap = f"{board.internal_heap_bytes >> 10} KB"
+    heap = f"{board.internal_heap_bytes >> 10} KiB"
     if not board.heap_taken_bytes:  # Wi-Fi and the stacks are not subtracted
         heap += " at boot"
     name = f"{board.name} (untested)" if board.untested else board.name

@@ -27,6 +27,7 @@ _ESCAPE = b"\x1d"
 # A guest's agent that does not listen so soon is told of.
 _FIRST_WAIT_S = 3
 _PAUSE_S = 0.3
+_RESTART = "then stop and start the machine (stop deletes its local disk)"
 
 
 async def execute(
@@ -35,20 +36,21 @@ async def execute(
     """Runs a program in the guest, prints what it prints, and returns its exit code."""
     machine = await cluster.machine(name)
     agents = spec_of(machine).get("guestAgent") or {}
+    has_template = bool((spec_of(machine).get("sandbox") or {}).get("templateName"))
     if channel == "agent" and not agents.get("console"):
         caveat = await _check_exec_access(cluster, machine)
+        remedy = (
+            "use a template that was built with --second-agent, and set spec.guestAgent.console"
+            if has_template
+            else f"set spec.guestAgent.console, {_RESTART}"
+        )
         raise CtlError(
-            f"machine {name} has no second guest agent channel{caveat}: omit --channel agent, or set "
-            "spec.guestAgent.console, then stop and start the machine (stop deletes its local disk); "
-            "a sandbox from a template needs no restart, but the template must be built with --second-agent"
+            f"machine {name} has no second guest agent channel{caveat}: omit --channel agent, or {remedy}"
         )
     if channel == "qga" and not agents.get("enabled"):
         caveat = await _check_exec_access(cluster, machine)
-        raise CtlError(
-            f"machine {name} was created without a guest agent{caveat}: use kaironctl create --guest-agent, "
-            "or set spec.guestAgent.enabled, then stop and start the machine (stop deletes its local disk); "
-            "for a sandbox from a template, setting the field is enough"
-        )
+        remedy = "set spec.guestAgent.enabled" + ("" if has_template else f", {_RESTART}")
+        raise CtlError(f"machine {name} was created without a guest agent{caveat}: {remedy}")
     body = {"path": command[0], "args": list(command[1:]), "timeout_seconds": timeout_s}
     answer = await _heard(cluster, name, body, timeout_s, "agent" if channel == "agent" else "exec")
     for field, stream in (("stdout", sys.stdout), ("stderr", sys.stderr)):

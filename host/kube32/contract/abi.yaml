@@ -231,7 +231,7 @@ functions:
   k32_event_emit: {type: i(iiii), group: events, grant: ipc, params: "topic:s topic_len:u data:b len:u",
     doc: "Publishes up to 200 bytes on a topic. Returns len, even without subscribers."}
   k32_publish: {type: i(iiii), group: events, grant: ipc, params: "topic:s topic_len:u data:b len:u",
-    doc: "Publishes up to 16 KiB on a topic. Returns len, even without subscribers."}
+    doc: "Publishes on a topic, up to the node's event payload size (1 to 16 KiB). Returns len, even without subscribers."}
   kube32_channel_open: {type: i(ii), group: events, grant: ipc, params: "name:s flags:u",
     doc: "Opens a channel and returns a new handle. The name is NUL-terminated; flags are ignored."}
   kube32_channel_send: {type: i(iii), group: events, grant: ipc, params: "channel:i data:b len:u",

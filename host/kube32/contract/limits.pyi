@@ -483,7 +483,7 @@ class Limits(Constants):
     pod_empty_dir_files: Final[int]
     """sim 4096, board-psram 64, board 32: files per emptyDir (-28 if exceeded)"""
     pod_request_body_bytes: Final[int]
-    """sim 1048576, board-psram 16384, board 16384: HTTP request body size (413 if exceeded)"""
+    """sim 1048576, board-psram 16384, board 16384: HTTP request body size (413 if exceeded); above 16 KiB, the pod must set kube32.io/request-bytes"""
     pod_request_headers: Final[int]
     """sim 100, board-psram 32, board 16: headers per request (431 if exceeded)"""
     pod_response_body_bytes: Final[int]

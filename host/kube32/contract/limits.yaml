@@ -255,7 +255,7 @@ limits:
   node_channel_bytes:         {value: {sim: 16777216, board-psram: 65536, board: 16384}, note: "messages that wait in all channels of a node together; more is -11"}
   pod_empty_dir_bytes:        {value: {sim: 16777216, board-psram: 262144, board: 65536}, note: "files in one emptyDir together; more is -28"}
   pod_empty_dir_files:        {value: {sim: 4096, board-psram: 64, board: 32}, note: "files per emptyDir (-28 if exceeded)"}
-  pod_request_body_bytes:     {value: {sim: 1048576, board-psram: 16384, board: 16384}, note: "HTTP request body size (413 if exceeded)"}
+  pod_request_body_bytes:     {value: {sim: 1048576, board-psram: 16384, board: 16384}, note: "HTTP request body size (413 if exceeded); above 16 KiB, the pod must set kube32.io/request-bytes"}
   pod_request_headers:        {value: {sim: 100, board-psram: 32, board: 16}, note: "headers per request (431 if exceeded)"}
   pod_response_body_bytes:    {value: {sim: 4194304, board-psram: 65536, board: 16384}, note: "HTTP response body; more is -12"}
   pod_response_ahead_bytes:   {value: {sim: 262144, board-psram: 8192, board: 4096}, note: "of a streamed response: what a pod writes before its client has taken it"}

@@ -753,7 +753,7 @@ class Requests:
     def pointer_syntax(self, *, step: object, name: object, pointer: object) -> str:
         """{step}: {name} \"{pointer}\" does not start with /"""
     def pointer_missing(self, *, token: object) -> str:
-        """there is no \"{token}\""""
+        """the path has no member or index \"{token}\""""
     def pointer_scalar(self, *, token: object) -> str:
         """\"{token}\" points into a value that is neither an object nor an array"""
     def pointer_index(self, *, token: object) -> str:
@@ -2317,7 +2317,7 @@ class Store:
     def not_json(self, *, cause: object) -> str:
         """the object cannot be stored as JSON: {cause}"""
     def memory(self) -> str:
-        """no memory left for the object"""
+        """not enough memory to store the object; delete unused objects and retry"""
     def partial(self) -> str:
         """the journal's objects do not fit in memory; the store is read-only until it restarts with more memory"""
 

@@ -56,6 +56,8 @@ def reference() -> Iterator[str]:
         for function in ABI.functions.values():
             if function.group == group:
                 more = " *Extension: traps on upstream Kube32.*" if function.extension else ""
+                if function.grant and ABI.grants[function.grant].absent:
+                    more += " *No node has this hardware.*"
                 yield f"| {declared(function)} | {function.doc}{more} |\n"
     yield "\n### WASI functions\n\n| Function | Description |\n|---|---|\n"
     for name, row in load("wasi.yaml")["functions"].items():
