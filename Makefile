@@ -96,6 +96,13 @@ firmware-boards: $(VENV)/.test ## Build the firmware for this machine with the h
 	$(BIN)/kube32-build build --board devkit --target k32node
 	$(BIN)/kube32-build build --board cardputer --target k32node
 
+docs: $(VENV)/.docs ## Build the manual as a searchable site in build/site, or in SITE
+	$(BIN)/python scripts/docs_site.py $(if $(SITE),"$(SITE)")
+
+$(VENV)/.docs: pyproject.toml constraints.txt scripts/venv.sh
+	@scripts/venv.sh docs
+	@touch $@
+
 release: $(VENV)/.demo ## Build the wheel, container image and checksums in build/release
 	$(BIN)/kube32-build release
 

@@ -29,6 +29,14 @@ jobs:
       - run: make demo
       - run: make test
 
+  docs:
+    name: The manual's site
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v5
+      - run: make docs
+
   all:
     name: Lint, all tests, sanitizers
     runs-on: ubuntu-24.04

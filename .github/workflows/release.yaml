@@ -69,6 +69,8 @@ jobs:
           name: release
           path: dist
           if-no-files-found: error
+      - name: Add the manual to the site
+        run: make docs SITE=installer-page/manual
       - uses: actions/upload-pages-artifact@v4
         with:
           path: installer-page

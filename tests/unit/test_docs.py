@@ -1,6 +1,7 @@
 """Links between the pages lead somewhere, and every page can be found."""
 
 import re
+import runpy
 from pathlib import Path
 
 import pytest
@@ -77,8 +78,7 @@ def test_pages_and_sections_named_in_the_sources_exist() -> None:
 
 
 def test_every_page_is_listed() -> None:
-    in_readme = {link.removeprefix("docs/") for link in _LINK.findall(prose(ROOT / "README.md"))}
-    listed = in_readme.intersection(_LINK.findall(prose(ROOT / "docs" / "README.md")))
+    listed = set(_LINK.findall(prose(ROOT / "docs" / "README.md")))
     pages = {f"{page.parent.name}/{page.name}" for page in PAGES if page.parent.parent == ROOT / "docs"}
     assert pages - listed == set()
 
@@ -89,3 +89,22 @@ def test_every_annotation_that_people_write_is_explained() -> None:
     names = {name for name in annotations if name.startswith("kube32.io/")}
     section = prose(ROOT / "docs" / "guide" / "pods.md").partition("## Annotations")[2].partition("\n## ")[0]
     assert {name for name in names - NOT_FOR_PEOPLE if f"`{name}" not in section} == set()
+
+
+def test_the_site_has_every_page_in_its_navigation_and_no_link_that_leaves_it(tmp_path: Path) -> None:
+    site = runpy.run_path(str(ROOT / "scripts" / "docs_site.py"))
+    site["stage"]("README.md", tmp_path)
+    listed = {
+        path
+        for section in site["navigation"]()[1:]
+        for [pages] in [section.values()]
+        for page in pages
+        for path in page.values()
+    }
+    assert {site["site_path"](page.relative_to(ROOT).as_posix()) for page in PAGES} - listed == {
+        "index.md",
+        "contents.md",
+    }
+    for page in (tmp_path / path for path in (*listed, "index.md")):
+        links = [link for link in _LINK.findall(prose(page)) if "://" not in link]
+        assert [link for link in links if leads_nowhere(page, link)] == [], page
