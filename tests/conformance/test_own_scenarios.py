@@ -11,7 +11,7 @@ from kube32.conformance.errors import CannotRun
 from tests.conftest import ROOT, SimCluster
 
 EXAMPLE = ROOT / "examples/conformance"
-GUIDE = (ROOT / "docs/guide/conformance.md").read_text(encoding="utf-8")
+GUIDE = (ROOT / "docs/guide/own-scenarios.md").read_text(encoding="utf-8")
 IMPORTS = "from kube32.conformance.helpers import *\n"
 VALID = IMPORTS + "@scenario()\nasync def one(s): pass\n"
 

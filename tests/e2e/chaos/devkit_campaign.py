@@ -1,4 +1,4 @@
-"""`make chaos CONTROL_PLANE=firmware` (docs/internals/testing.md). pytest collects this file only by its path."""
+"""`make chaos CONTROL_PLANE=firmware` (docs/internals/campaigns.md). pytest collects this file only by its path."""
 
 import time
 

@@ -55,7 +55,7 @@ def options() -> list[tuple[str, str, str]]:
 
 def blocks() -> Iterator[str]:
     yield "# Environment variables"
-    yield "For the variables of the test suite, see [Testing](../internals/testing.md)."
+    yield "The test suite's variables are internal: use the options of its [campaigns](../internals/campaigns.md)."
     yield "## Option defaults"
     yield "An option on the command line overrides its variable."
     rows = ((f"`{name}`", f"`{option}`", prose(text)) for name, option, text in options())
