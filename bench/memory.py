@@ -41,14 +41,14 @@ async def run() -> Path:
         await cluster.join(NODE, program, *HARDWARE, "--console", str(console)).until_ready()
         client = cluster.client()
         try:
-            heaps = [await _heap(console)]
+            heaps = [await heap_of(console)]
             await push(client, "app", pods.stateful(1))
             await client.create("Pod", pod_of("app", 1, NODE), SPACE)
             await until_running(client, "app")
-            heaps.append(await _heap(console))
+            heaps.append(await heap_of(console))
             for driver, wiring in WIRING.items():
                 await _add_device(client, driver, wiring)
-                heaps.append(await _heap(console))
+                heaps.append(await heap_of(console))
         finally:
             await client.transport.close()
     used = [heap["usedBytes"] + heap["podPoolOccupiedBytes"] for heap in heaps[1:]]
@@ -70,7 +70,7 @@ async def _add_device(client: ApiClient, driver: str, wiring: Obj) -> None:
     raise BenchFailed(f"the Device {driver} did not start")
 
 
-async def _heap(console: Path) -> dict[str, int]:
+async def heap_of(console: Path) -> dict[str, int]:
     """The console's report, once the requests in progress have ended."""
     await asyncio.sleep(SETTLE_S)
     reader, writer = await asyncio.open_unix_connection(console)

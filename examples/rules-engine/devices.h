@@ -190,6 +190,25 @@ static void log_availability(uint32_t device, int32_t status) {
     log_line();
 }
 
+// The "readings" of the report in `inbox`, or the empty text if it has none.
+static Text readings_in(int32_t status, uint32_t length) {
+    Text body = {inbox, status == 200 ? length : 0}, report = cut_json(&body, 0);
+    return text_is(member_of(report, "ok"), "true") ? member_of(report, "readings") : (Text){"", 0};
+}
+
+// Reads the present state first, so that a lost event cannot reverse it.
+static void toggle(uint32_t device, uint32_t limit_ms) {
+    uint32_t length = 0;
+    int32_t status = call(device, begin_command(), &length);
+    Text on = member_of(readings_in(status, length), "on");
+    if (text_is(on, "true"))
+        turn_off(device);
+    else if (text_is(on, "false"))
+        turn_on(device, 0, limit_ms, 0);
+    else
+        put(" (skipped: it is unavailable)");
+}
+
 NOINLINE static void poll(uint32_t device) {
     DeviceState *state = &devices[device];
     uint32_t was_reached = state->is_available && !state->was_silent;
@@ -202,8 +221,7 @@ NOINLINE static void poll(uint32_t device) {
     state->poll_at_ms = now_ms + (state->was_silent ? RETRY_MS / 4 : RETRY_MS);
     if (state->was_silent)
         return;
-    Text body = {inbox, status == 200 ? length : 0}, report = cut_json(&body, 0);
-    Text readings = text_is(member_of(report, "ok"), "true") ? member_of(report, "readings") : (Text){"", 0};
+    Text readings = readings_in(status, length);
     store_readings(device, readings);
     if (!was_reached) // its driver may have restarted
         state->renew_at_ms = now_ms;

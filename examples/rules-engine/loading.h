@@ -49,6 +49,8 @@ NOINLINE static void carry_rules(const Program *next) {
                 carried[i] = rules[old];
                 if (!is_exact)
                     carried[i].edge = FRESH;
+                if (!is_exact && carried[i].phase == FAILED) // its failsafe may have changed
+                    carried[i].phase = UNSURE;
             }
     __builtin_memcpy(rules, carried, sizeof rules);
 }

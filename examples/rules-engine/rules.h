@@ -38,6 +38,10 @@ static void put_action(const char *before, const Action *action) {
 
 static void add_to_number(const Action *action) {
     int64_t *value = &values[action->argument];
+    if (*value == NO_VALUE) {
+        put(" (skipped: it is unavailable)");
+        return;
+    }
     uint32_t body_at = begin_command();
     put_thousandths("{\"action\":\"set\",\"value\":", *value + action->value);
     put("}");
@@ -47,10 +51,9 @@ static void add_to_number(const Action *action) {
 
 static void perform(const Action *action) {
     uint32_t kind = action->kind & ACTION_KIND, device = action->device;
-    if (kind == DO_TOGGLE ? !devices[device].is_available
-                          : kind == DO_ADD && values[action->argument] == NO_VALUE) {
-        put(" (skipped: it is unavailable)");
-    } else if (kind == DO_OFF || (kind == DO_TOGGLE && devices[device].is_on)) {
+    if (kind == DO_TOGGLE) {
+        toggle(device, action->value);
+    } else if (kind == DO_OFF) {
         turn_off(device);
     } else if (kind == DO_ADD) {
         add_to_number(action);

@@ -108,6 +108,12 @@ def test_mqtt() -> None:
 
 
 @pytest.mark.nightly
+def test_rules():
+    cardputer()
+    outcome("rules").has("32 rules, of the pod budget", "edit in effect", "outputs and timers disturbed")
+
+
+@pytest.mark.nightly
 def test_hardware() -> None:
     outcome("hardware").has("key to pixel, kube32-sim", "key to pixel, k32node")
 

@@ -65,4 +65,4 @@ def test_no_input_harms_the_rules_module(tmp_path):
     command = [fuzzer, f"-max_total_time={SECONDS}", "-max_len=6000", "-timeout=60", corpus]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, errors="replace")
     assert done.returncode == 0, done.stderr[-4000:]
-    print(done.stderr.splitlines()[-2])
+    print(done.stderr.splitlines()[-1])

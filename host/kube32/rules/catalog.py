@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import cache
 
 from kube32.contract.devices import DRIVERS, driver_module
-from kube32.formats.objects import Obj, spec_of, status_of
+from kube32.formats.objects import Obj
 
 _LEASE_S = 60
 # A driver's description is a string in its module, unless it depends on the settings.
@@ -53,18 +53,23 @@ class Known:
 
 def known(device: Obj, description: Obj | None = None) -> Known:
     """`description` is that of the running driver, as RemoteDevice.description returns it."""
-    spec = spec_of(device)
+    spec = _mapping(device.get("spec"))  # no server has validated a manifest
+    spec = spec | {"config": _mapping(spec.get("config")), "driver": str(spec.get("driver"))}
     readings = actions = None
     if description and (description["readings"] or description["actions"]):
         readings, actions = description["readings"], description["actions"]
-    elif not spec.get("image") and (spec.get("driver") in DRIVERS or spec.get("driver") == "number"):
+    elif not spec.get("image") and spec["driver"] in (*DRIVERS, "number"):
         readings, actions = _built_in(spec)
-    node = spec.get("nodeName") or status_of(device).get("nodeName") or ""
-    return Known(device["metadata"]["name"], node, spec.get("config") or {}, readings, actions)
+    node = str(spec.get("nodeName") or _mapping(device.get("status")).get("nodeName") or "")
+    return Known(device["metadata"]["name"], node, spec["config"], readings, actions)
+
+
+def _mapping(value: object) -> Obj:
+    return value if isinstance(value, dict) else {}
 
 
 def _built_in(spec: Obj) -> tuple[Obj, Obj]:
-    driver, config = spec["driver"], spec.get("config") or {}
+    driver, config = spec["driver"], spec["config"]
     if driver == "number":
         return {"value": ""}, {"set": {"value": "number"}}
     readings, actions = _in_module(driver)
@@ -74,7 +79,7 @@ def _built_in(spec: Obj) -> tuple[Obj, Obj]:
         readings = {"pressed": "bool", "presses": "count"}
     elif driver == "pulse-meter":
         readings = dict.fromkeys(_METERS.get(str(config.get("unit", "kWh")), ()), "")
-    added = [each.get("name") for each in (spec.get("calibration") or {}).values()]
+    added = [str(_mapping(each).get("name") or "") for each in _mapping(spec.get("calibration")).values()]
     return readings | dict.fromkeys(filter(None, added), ""), actions
 
 

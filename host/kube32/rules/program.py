@@ -54,8 +54,7 @@ class _Encoder:
     def rule(self, rule: Rule) -> bytes:
         last = len(rule.actions) - 1
         actions = [self._action(action, is_last=at == last) for at, action in enumerate(rule.actions)]
-        # The phase of a held rule depends on its failsafe too.
-        actions_key = _key((rule.actions, rule.flags & (fmt.RULE_HOLDS | fmt.RULE_FAILSAFE_ON)), 2)
+        actions_key = _key((rule.actions, rule.flags & fmt.RULE_HOLDS), 2)
         conditions = map(self._condition, (rule.when, rule.until, rule.condition))
         name, first_action = self.texts.index(rule.name), self.actions.index(*actions)
         return _RULE.pack(

@@ -1,10 +1,14 @@
 """`kube32-cli rules` with real drivers. Each control plane gets the other kind of node."""
 
 import json
+import signal
+import time
+from contextlib import suppress
+from urllib.request import urlopen
 
 import pytest
 
-from tests.conftest import SimCluster
+from tests.conftest import BIN, SimCluster, node_program, own_port
 from tests.e2e.support.desk import CORE, DEVICES, HARDWARE, Desk
 from tests.unit.rules.rig import EXAMPLE
 
@@ -127,3 +131,51 @@ def test_rules_for_two_nodes_migrate_with_their_timers(desk, rules, request):
     assert "fan off" not in desk.cluster.kubectl("logs", "rules")
     assert "configured" in rules("apply", text.replace("> 30", "> 50"))
     assert desk.level(FAN) == 0
+
+
+def test_a_thermostat_keeps_its_setpoint_and_its_edit_through_a_power_cut_without_the_control_plane(
+    own_cluster, tmp_path
+):
+    cluster, desk, file = own_cluster, Desk(own_cluster), tmp_path / "heating.yaml"
+    cluster.control_plane(keeps=True)
+    port = own_port()
+    board = ("--hardware", "devkit", "--sim-i2c", "sht4x", "--pod-port", str(port))
+
+    def start(wait):
+        arguments = (
+            "--worker",
+            "--kubeconfig",
+            str(cluster.kubeconfig.with_name("worker.kubeconfig")),
+            *board,
+        )
+        program = BIN / "kube32-sim" if cluster.control_plane_kind == "firmware" else node_program()
+        return cluster.start("card", *arguments, program=program, keeps=True, wait=wait)
+
+    def offline(pod, body=None):
+        with suppress(OSError), urlopen(f"http://127.0.0.1:{port}/pods/default/{pod}/", body, 10) as response:
+            return json.load(response)
+        return {}
+
+    def heater_is(is_on):
+        cluster.until("the heater", lambda: offline("heater-driver").get("readings") == {"on": is_on})
+
+    node = start(wait=True)
+    desk.create("heater", driver="switch", pins={"pin": RELAY})
+    desk.reads(desk.create("air", driver="sht4x"), temperature_c=22, humidity_pct=45)
+    text = "numbers: {setpoint: {min: 5, max: 30, initial: 20}}\nrules:\n- {while: %s, then: heater on}\n"
+    file.write_text(text % "air.temperature_c < setpoint - 10")
+    assert cluster.cli("rules", "apply", str(file)).startswith(
+        "device/setpoint created\nrules/heating created"
+    )
+    cluster.cli("devices", "set", "setpoint", "25")
+    file.write_text(text % "air.temperature_c < setpoint")
+    assert cluster.cli("rules", "apply", str(file)).startswith("rules/heating configured")
+    assert desk.level(RELAY) == 1
+    time.sleep(6)  # a node stores its routes every few seconds
+
+    node.stop(signal.SIGKILL)
+    cluster.processes["control"].stop(signal.SIGKILL)
+    start(wait=False)
+    heater_is(True)
+    assert offline("setpoint-driver", b'{"action":"set","value":20}')["ok"]
+    heater_is(False)

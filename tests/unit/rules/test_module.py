@@ -330,6 +330,13 @@ def test_without_events_each_press_still_counts_once():
     ]
 
 
+def test_a_toggle_starts_from_the_present_state_even_if_its_event_was_lost():
+    rig = Rig(EXAMPLE)
+    rig.fakes["relay"].readings["on"] = True
+    rig.click()
+    assert rig.changes == [(0, "relay", False)]
+
+
 def test_a_long_press_counts_once_and_a_restart_of_the_driver_not_at_all():
     rig = Rig(EXAMPLE)
     rig.set("button", pressed=True, presses=1)
@@ -463,6 +470,16 @@ def test_removing_a_rule_turns_off_what_it_holds(remaining):
     rig = Rig(THERMOSTAT, air=COLD)
     rig.apply(remaining)
     assert (rig.is_on("heater"), "its rule was removed: heater off" in rig.log) == (False, True)
+
+
+def test_a_new_failsafe_applies_at_once_during_a_fault_and_otherwise_changes_nothing():
+    rig = Rig(THERMOSTAT, air=COLD)
+    rig.set("air", temperature_c=21)
+    rig.apply(THERMOSTAT + "  failsafe: on")
+    rig.set("air", 503)
+    assert rig.changes == [(0, "heater", True)]
+    rig.apply(THERMOSTAT)
+    assert not rig.is_on("heater")
 
 
 def test_a_new_time_zone_does_not_fire_the_times_in_between():

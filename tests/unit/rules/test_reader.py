@@ -1,0 +1,249 @@
+"""What a rules file compiles to, and how its mistakes are reported."""
+
+import json
+import random
+import re
+import runpy
+from datetime import datetime, timedelta
+from pathlib import Path
+from zoneinfo import ZoneInfo
+
+import pytest
+from click.testing import CliRunner
+from tests.unit.rules.rig import DEVICES, EVERYTHING, EXAMPLE, Rig, compiled, device
+
+from kube32.cli.command import app
+from kube32.contract import NAMES
+from kube32.contract.devices import DRIVERS
+from kube32.formats import yaml_io
+from kube32.rules import LABEL, RulesError, render
+from kube32.rules import format as fmt
+from kube32.rules.catalog import known
+from kube32.rules.objects import FILE_BYTES
+from kube32.rules.zones import table_of
+
+ROOT = Path(__file__).parents[3]
+
+
+def refusal(text, devices=DEVICES):
+    with pytest.raises(RulesError) as caught:
+        compiled(text, devices)
+    assert "\n" not in str(caught.value)
+    return str(caught.value).removeprefix("rules.yaml: ")
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong", "message"),
+    [
+        ("timezone", "time_zone", "line 1: unknown field 'time_zone'; did you mean 'timezone'?"),
+        ("Europe/Berlin", "Berlin", "line 1: unknown time zone 'Berlin'; did you mean 'Europe/Berlin'?"),
+        ("Europe/Berlin", "../../etc/passwd", "line 1: unknown time zone"),
+        ("timezone: Europe/Berlin", "", "line 8: times and days need a time zone"),
+        ("button.", "buton.", "line 3: unknown Device 'buton'; did you mean 'button'?"),
+        (".pressed", ".presed", "line 3: button has no reading 'presed'; did you mean 'pressed'?"),
+        (".pressed", "", "line 3: name a reading of button, as in 'button.pressed'"),
+        (".pressed", ".pressed adn door.open", "line 3: unknown word 'adn'; did you mean 'and'?"),
+        (".pressed", ".pressed > 0", "line 3: button.pressed is not a number"),
+        (".pressed", ".pressed for 2s", "line 3: write the duration as a field"),
+        ("button.pressed", "(button.pressed)", "line 3: parentheses are not supported"),
+        ("toggle", "togle", "line 4: relay has no action 'togle'; did you mean 'toggle'?"),
+        ("toggle", "40%", "line 4: relay has no brightness"),
+        ("toggle", "set on=true", "line 4: relay has no action 'set'"),
+        ("relay toggle", "air on", "line 4: air has no actions"),
+        ("relay toggle", "scale led red=1", "line 4: the action led has no member 'red'"),
+        ("relay toggle", "relay on and fan on", "line 4: separate actions with commas"),
+        ("relay toggle", "relay on, wait 1s", "line 4: no action follows the last 'wait'"),
+        ("  then: relay toggle\n", "", "line 3: a rule needs 'when' or 'while', and 'then'"),
+        ("relay toggle", "relay on\n  then: fan on", "line 5: 'then' is given twice"),
+        ("relay toggle", "relay on\n  failsafe: on", "line 5: 'failsafe' needs 'until' or 'while'"),
+        (
+            "temperature_c > 28",
+            "temp > 28",
+            "line 5: air has no reading 'temp'; did you mean 'temperature_c'?",
+        ),
+        (" > 28", "", "line 5: expected a comparison"),
+        ("> 28", "= 28", "line 5: unknown comparison '='; did you mean"),
+        ("> 28", "> 28,5", "line 5: unexpected ','"),
+        ("> 28", "> 28C", "line 5: '28C' is not a number"),
+        ("> 28", "> 28.0001", "line 5: '28.0001' has more than three decimals"),
+        ("> 28", "> " + "9" * 300, "line 5: a number must be from"),
+        ("> 28", ">", "line 5: expected a reading such as air.temperature_c after '>'"),
+        ("until", "untill", "line 6: unknown field 'untill'; did you mean 'until'?"),
+        ("until", "while", "line 5: 'while' replaces both"),
+        ("fan on", "fan toggle", "line 7: 'fan toggle' cannot be undone"),
+        ("06:00", "25:00", "line 8: '25:00' is not a time"),
+        ("06:00", "06:00 on mon-fir", "line 8: unknown day 'fir'; did you mean 'fri'?"),
+        ("06:00", "06:00\n  for: 5m", "line 9: 'for' is how long 'when' must hold"),
+        ("when: at", "while: at", "line 8: 'at' is only a moment"),
+        ("at 06:00", "evry 5m", "line 8: unknown Device 'evry'; did you mean 'every'?"),
+        ("for 5m", "for 5", "line 9: '5' is not a duration"),
+        ("for 5m", "fro 5m", "line 9: unknown word 'fro'; did you mean 'for'?"),
+        ("valve on", "pump on", "line 9: 5m exceeds the max-on-s of pump, which is 30"),
+        ("valve on", "valve off", "line 9: 'off' has no time limit"),
+        ("  then: valve", "\tthen: valve", "line 9: found a tab"),
+        ("valve on for 5m", '"\\e[2J on"', "line 9: unknown Device '\\x1b'"),
+    ],
+)
+def test_a_mistake_names_its_line_and_the_nearest_word(right, wrong, message):
+    assert refusal(EXAMPLE.replace(right, wrong, 1)).startswith(message)
+
+
+@pytest.mark.parametrize(
+    ("right", "wrong", "message"),
+    [
+        ("initial: 21", "initial: 31", "line 3: initial must be from 5 to 30"),
+        ("max: 30", "max: 5", "line 3: min (5) must be less than max (5)"),
+        ("step: 0.5", "step: 0", "line 3: step must be above 0"),
+        ("[valve, pump]", "[valve, air]", "line 5: air is not a switch or light"),
+        ("[valve, pump]", "[valve]", "line 5: an interlock needs at least two"),
+        ("setpoint - 0.5", "setpoint-0.5", "line 8: put spaces around the minus sign"),
+        ("wait 5s, ", "", "line 14: valve and pump are interlocked"),
+        ("set 18", "set 4", "line 16: 4 is outside the range of setpoint, 5 to 30"),
+        ("numbers:", "numbers:\n  attic: {}", "the Device attic already exists"),
+    ],
+)
+def test_mistakes_with_numbers_and_interlocks(right, wrong, message):
+    assert refusal(EVERYTHING.replace(right, wrong, 1)).startswith(message)
+
+
+def test_any_damaged_file_is_compiled_or_refused():
+    dice, pieces, accepted = random.Random(1), re.findall(r"\w+|\W", EVERYTHING), 0
+    for _ in range(600):
+        damaged = list(pieces)
+        damaged[dice.randrange(4, len(pieces))] = dice.choice(
+            [*pieces, "", "²", "٣", "'", "=", "!x ", "*a", "~"]
+        )
+        try:
+            Rig("".join(damaged), start=False)
+            accepted += 1
+        except RulesError:
+            pass
+    assert 0 < accepted < 300
+
+
+def test_limits_name_the_first_rule_that_exceeds_them():
+    def file(count, then="relay on"):
+        return "rules:\n" + "".join(
+            f"- {{when: air.temperature_c > {n}, then: {then.format(n=n + 1)}}}\n" for n in range(count)
+        )
+
+    assert len(Rig(file(fmt.MAX_RULES)).states()) == fmt.MAX_RULES
+    assert refusal(file(fmt.MAX_RULES + 1)) == "line 50: 'rules' has more than 48 entries"
+    fits = (
+        int(re.match(r"line (\d+): the rules exceed 2048 bytes", refusal(file(48, "fan on for {n}s")))[1]) - 2
+    )
+    assert len(Rig(file(fits, "fan on for {n}s")).states()) == fits
+    many = [*DEVICES, *(device(f"s{n}", "switch") for n in range(1, 20))]
+    assert refusal(file(19, "s{n} on"), many).startswith("line 17: the rules exceed 16 Devices")
+
+
+BOMB = "".join(
+    f"{b}: &{b} [{f'*{a},' * 9 if a else 'x'}]\n" for a, b in zip(["", *"abcdefgh"], "abcdefghi", strict=True)
+)
+
+
+@pytest.mark.parametrize(
+    ("content", "message"),
+    [
+        (b"#" * (FILE_BYTES + 1), "exceeds the limit of 32768 bytes"),
+        (BOMB.encode(), "more than 50000 keys and values"),
+        (b"rules: " + b"[" * 10_000, "nesting depth"),
+        (b"rules: &a [*a]", "recursive alias"),
+        (b"\xff\x00", "invalid UTF-8"),
+        (b"", "the file is empty"),
+        (b"rules: []\n---\nrules: []", "line 3: expected one document"),
+    ],
+    ids=lambda value: "" if isinstance(value, bytes) else value,
+)
+def test_files_that_are_refused_unread(tmp_path, content, message):
+    (tmp_path / "rules.yaml").write_bytes(content)
+    with pytest.raises(RulesError, match=message):
+        render(tmp_path / "rules.yaml", DEVICES)
+
+
+def test_rules_run_on_the_node_of_all_their_devices_or_fail_over():
+    pinned, free = compiled(EVERYTHING), compiled(EVERYTHING.replace("not air.", "not attic."))
+    assert [pod["spec"].get("nodeName") for pod in (pinned.pod, free.pod)] == ["home", None]
+    intervals = [
+        pod["metadata"]["annotations"].get(NAMES.ann_checkpoint_interval) for pod in (pinned.pod, free.pod)
+    ]
+    assert intervals == [None, "10s"]
+    config = {"min": 5, "max": 30, "step": 0.5, "initial": 21, "unit": "C"}
+    assert free.numbers[0]["spec"] == {"driver": "number", "nodeName": "home", "config": config}
+
+
+def test_a_number_stays_on_the_node_that_has_its_value():
+    number = device("setpoint", "number", "roof")
+    number["metadata"]["labels"] = {LABEL: "rules"}
+    found = compiled(EVERYTHING, [*DEVICES, number])
+    assert (found.numbers[0]["spec"]["nodeName"], found.node) == ("roof", "")
+    assert "no longer in 'numbers'" in refusal(
+        "rules: [{when: setpoint > 1, then: fan on}]", [*DEVICES, number]
+    )
+
+
+@pytest.mark.parametrize("driver", DRIVERS)
+def test_each_built_in_driver_is_known_without_a_cluster(driver):
+    found = known(device("a", driver))
+    assert found.readings
+    assert bool(found.actions) == (
+        b'"action":"' in (ROOT / f"host/kube32/contract/drivers/{driver}.wasm").read_bytes()
+    )
+
+
+def test_calibrated_readings_and_own_drivers():
+    soil, own = device("soil", "analog"), device("own", "x")
+    soil["spec"]["calibration"] = {"voltage_v": {"name": "moisture_pct"}}
+    own["spec"]["image"] = "wasm://x"
+    text = "rules: [{when: soil.moisture_pct < 30 and own.level > 1, then: own beep hz=440}]"
+    assert b'{"action":"beep","hz":440}' in compiled(text, [soil, own]).program
+
+
+@pytest.mark.parametrize(
+    "name", ["Europe/Dublin", "Africa/Casablanca", "America/Santiago", "Pacific/Chatham"]
+)
+def test_the_table_of_a_zone_agrees_with_the_database(name):
+    zone, minute = ZoneInfo(name), fmt.ZONE_START_MINUTE
+    offset, changes = table_of(zone)
+    assert changes
+    for after, new_offset in changes:
+        minute += 15 * after
+        found = [datetime.fromtimestamp(60 * minute + step, zone).utcoffset() for step in (-1, 0)]
+        assert found == [timedelta(minutes=15 * each) for each in (offset, new_offset)]
+        offset = new_offset
+    assert datetime(2059, 12, 31, tzinfo=zone).utcoffset() == timedelta(minutes=15 * offset)
+
+
+def test_check_and_render_need_no_cluster(tmp_path):
+    file, devices = tmp_path / "My Garden.yaml", tmp_path / "devices.yaml"
+    file.write_text(EVERYTHING)
+    devices.write_text(yaml_io.dump(*DEVICES))
+
+    def run(*words):
+        done = CliRunner().invoke(app, ["--kubeconfig", str(tmp_path / "none"), *map(str, words)])
+        return done.exit_code, done.output
+
+    assert run("rules", "check", file, "--devices", devices) == (
+        0,
+        f"{file} is valid: 7 rules, on node home, also offline\n",
+    )
+    objects = yaml_io.load_all(run("-n", "shed", "rules", "render", file, "--devices", devices)[1])
+    assert [(obj["kind"], obj["metadata"]["name"], obj["metadata"]["namespace"]) for obj in objects] == [
+        ("Device", "setpoint", "shed"),
+        ("ConfigMap", "my-garden-rules", "shed"),
+        ("Pod", "my-garden-rules", "shed"),
+    ]
+    assert json.loads(objects[1]["data"]["rules.json"])[0]["name"] == "light"
+    assert run("rules", "check", file, "--devices", tmp_path / "typo.yaml")[0] == 2
+
+
+def test_the_examples_of_the_manual_compile():
+    blocks = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/guide/rules.md").read_text(), re.DOTALL)
+    devices = [*DEVICES, *(device(name, "switch") for name in ("lawn", "beds", "opener"))]
+    assert len([compiled(block, devices) for block in blocks]) >= 3
+
+
+def test_the_benchmark_has_32_rules_that_fit():
+    bench = runpy.run_path(str(ROOT / "bench/rules.py"))
+    devices = [device(name, spec["driver"]) for name, spec in bench["DEVICES"].items()]
+    assert len(compiled(bench["rules_text"](0), devices).rule_set.rules) == 32
