@@ -110,7 +110,9 @@ async def _measure(report: Report, bench: BenchCluster, cluster: Cluster, consol
         times = [await edit_ms(edit, is_command=is_command) for edit in range(1, 2 * ((EDITS + 1) // 2) + 1)]
         report.add(what, statistics.median(times), "ms", aim=EDIT_AIM_MS, samples=times)
     was_running = not await level(TIMED)
-    while not await level(TIMED) and time.monotonic() - pressed < 3 * TIMER_S:
+    while time.monotonic() - pressed < 3 * TIMER_S:
+        if await level(TIMED):
+            break
         await asyncio.sleep(0.02)
     late_s = time.monotonic() - pressed - TIMER_S
     log = await cluster.client.raw("GET", f"/api/v1/namespaces/{SPACE}/pods/rules/log")

@@ -4,7 +4,7 @@ import json
 import signal
 import time
 from contextlib import suppress
-from urllib.request import urlopen
+from urllib.request import Request, urlopen
 
 import pytest
 
@@ -152,7 +152,8 @@ def test_a_thermostat_keeps_its_setpoint_and_its_edit_through_a_power_cut_withou
         return cluster.start("card", *arguments, program=program, keeps=True, wait=wait)
 
     def offline(pod, body=None):
-        with suppress(OSError), urlopen(f"http://127.0.0.1:{port}/pods/default/{pod}/", body, 10) as response:
+        request = Request(f"http://127.0.0.1:{port}/", body, {"X-Kube32-Pod": f"default/{pod}"})
+        with suppress(OSError), urlopen(request, timeout=10) as response:
             return json.load(response)
         return {}
 
@@ -179,3 +180,36 @@ def test_a_thermostat_keeps_its_setpoint_and_its_edit_through_a_power_cut_withou
     heater_is(True)
     assert offline("setpoint-driver", b'{"action":"set","value":20}')["ok"]
     heater_is(False)
+
+
+@pytest.mark.nightly
+def test_rules_fail_over_with_a_running_timer(own_cluster, tmp_path):
+    cluster, desk, file = own_cluster, Desk(own_cluster), tmp_path / "rules.yaml"
+    cluster.long_leases = False
+    cluster.control_plane()
+    cluster.board("card", "--hardware", "devkit")
+    for name in ("other", "doomed"):
+        cluster.worker(name, "--hardware", "devkit")
+    desk.create("button", driver="button", pins={"pin": 0})
+    for name, pin in (("relay", RELAY), ("fan", FAN)):
+        desk.create(name, driver="switch", pins={"pin": pin})
+    desk.send(
+        "POST", DEVICES, {"metadata": {"name": "chip"}, "spec": {"driver": "chip-temp", "nodeName": "other"}}
+    )
+    desk.reads(f"{CORE}/services/chip/proxy/", temperature_c=40)
+    file.write_text(
+        "rules:\n- {when: button.pressed, then: [relay toggle, wait 25s, relay off]}\n"
+        "- {while: chip.temperature_c > 30, then: fan on}\n"
+    )
+    cluster.cli("rules", "apply", str(file))
+    if desk.send("GET", f"{CORE}/pods/rules")[1]["spec"]["nodeName"] != "doomed":
+        cluster.cli("move", "rules", "--to", "doomed")
+    click(desk)
+    becomes(desk, RELAY, 1)
+    time.sleep(15)  # until a checkpoint has the timer
+    cluster.processes["doomed"].stop(signal.SIGKILL)
+    assert desk.level(RELAY) == 1
+    becomes(desk, RELAY, 0)
+    status = desk.send("GET", f"{CORE}/pods/rules/proxy/")[1]
+    assert status["rules"] == [{"state": "idle", "fired": 1}, {"state": "active", "fired": 1}]
+    assert desk.level(FAN) == 1

@@ -148,7 +148,8 @@ def play(seed):
             rig.run(1)
             model.now += 1
             model.step()
-            model.step()  # a time of day is over at once
+            rig.tick()  # a time of day lasts for one step
+            model.step()
     return len(rig.changes)
 
 
