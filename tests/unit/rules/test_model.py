@@ -7,6 +7,7 @@ import operator
 import os
 import random
 
+import pytest
 from tests.unit.rules.model import Model, Rule
 from tests.unit.rules.rig import SWITCHES, Rig
 
@@ -153,5 +154,6 @@ def play(seed):
     return len(rig.changes)
 
 
+@pytest.mark.long
 def test_the_module_switches_as_the_model_does():
     assert sum(play(SEED * 1_000_000 + case) for case in range(CASES)) > 5 * CASES

@@ -107,6 +107,16 @@ def test_for_needs_an_uninterrupted_condition_and_if_is_checked_at_its_end():
     assert rig.log[1:] == ["close: door.open for 10s: relay on for 1s", "close: skipped, because fan.on"]
 
 
+def test_for_starts_again_after_an_unknown_reading():
+    rig = Rig(rules("when: door.open, for: 10s, then: relay toggle"))
+    rig.set("door", open=True)
+    rig.run(5)
+    rig.set("door", 503)
+    rig.set("door")
+    rig.run(20)
+    assert rig.changes == [(15, "relay", True)]
+
+
 def test_every_does_not_drift():
     rig = Rig(rules("when: every 10s, then: relay toggle"), tick_ms=700)
     rig.run(101)

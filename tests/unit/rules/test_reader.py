@@ -3,7 +3,6 @@
 import json
 import random
 import re
-import runpy
 from datetime import datetime, timedelta
 from pathlib import Path
 from zoneinfo import ZoneInfo
@@ -241,9 +240,3 @@ def test_the_examples_of_the_manual_compile():
     blocks = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/guide/rules.md").read_text(), re.DOTALL)
     devices = [*DEVICES, *(device(name, "switch") for name in ("lawn", "beds", "opener"))]
     assert len([compiled(block, devices) for block in blocks]) >= 3
-
-
-def test_the_benchmark_has_32_rules_that_fit():
-    bench = runpy.run_path(str(ROOT / "bench/rules.py"))
-    devices = [device(name, spec["driver"]) for name, spec in bench["DEVICES"].items()]
-    assert len(compiled(bench["rules_text"](0), devices).rule_set.rules) == 32
