@@ -1,12 +1,17 @@
-// GPIO, LEDC and ADC1.
+// GPIO with its edge interrupts, LEDC and ADC1.
 #include "drivers.hpp"
 
 #include <driver/gpio.h>
 #include <driver/ledc.h>
 #include <esp_adc/adc_cali_scheme.h>
 #include <esp_adc/adc_oneshot.h>
+#include <esp_attr.h>
+#include <esp_intr_alloc.h>
 #include <esp_private/esp_gpio_reserve.h>
 #include <esp_rom_sys.h>
+#include <esp_timer.h>
+#include <freertos/FreeRTOS.h>
+#include <hal/gpio_ll.h>
 
 #include <algorithm>
 
@@ -18,6 +23,24 @@ using hardware::PinMode;
 
 constexpr uint32_t apb_hz = 80000000;
 constexpr uint32_t most_duty_bits = 13; // with all 14, a duty of 100 % overflows the counter
+
+// Pulses are counted in an interrupt, because PCNT records no times and filters only up to 13 us. The handler
+// is in IRAM and its data are static, so that it also runs while flash is written or erased.
+struct CountedPin {
+    hardware::PulseCounter counter;
+    uint32_t pin = 0;
+};
+std::array<CountedPin, hardware::pulse_counters> counted_pins;
+portMUX_TYPE counter_lock = portMUX_INITIALIZER_UNLOCKED;
+
+IRAM_ATTR void on_edge(void *argument) {
+    auto &counted = *static_cast<CountedPin *>(argument);
+    portENTER_CRITICAL_ISR(&counter_lock);
+    if (!counted.counter.see(gpio_ll_get_level(&GPIO, counted.pin) != 0, uint64_t(esp_timer_get_time()))) {
+        gpio_ll_intr_disable(&GPIO, counted.pin);
+    }
+    portEXIT_CRITICAL_ISR(&counter_lock);
+}
 
 class PinDriver final : public hardware::Pins {
   public:
@@ -67,6 +90,29 @@ class PinDriver final : public hardware::Pins {
         pwm_hz_[output] = 0;
     }
 
+    int32_t open_counter(uint32_t unit, uint32_t pin, bool active, uint32_t min_us) override {
+        has_isr_service_ = has_isr_service_ || gpio_install_isr_service(ESP_INTR_FLAG_IRAM) == ESP_OK;
+        if (!has_isr_service_) {
+            return abi::K32_ERR_NOMEM;
+        }
+        portENTER_CRITICAL(&counter_lock);
+        counted_pins[unit] = {{active, min_us, gpio_ll_get_level(&GPIO, pin) != 0}, pin};
+        portEXIT_CRITICAL(&counter_lock);
+        gpio_set_intr_type(gpio_num_t(pin), GPIO_INTR_ANYEDGE);
+        return abi_error(gpio_isr_handler_add(gpio_num_t(pin), on_edge, &counted_pins[unit]));
+    }
+    void close_counter(uint32_t pin) override { gpio_isr_handler_remove(gpio_num_t(pin)); }
+    hardware::PulseCount poll_counter(uint32_t unit, uint32_t pin) override {
+        portENTER_CRITICAL(&counter_lock);
+        const hardware::PulseCount found = counted_pins[unit].counter.poll(gpio_ll_get_level(&GPIO, pin) != 0,
+                                                                           uint64_t(esp_timer_get_time()));
+        portEXIT_CRITICAL(&counter_lock);
+        if (found.count < 0) { // only then, because this also clears a pending edge
+            gpio_intr_enable(gpio_num_t(pin));
+        }
+        return found;
+    }
+
     int32_t open_adc(uint32_t channel) override {
         adc_oneshot_unit_init_cfg_t unit{};
         unit.unit_id = ADC_UNIT_1;
@@ -102,7 +148,7 @@ class PinDriver final : public hardware::Pins {
     std::array<uint32_t, hardware::pwm_outputs> pwm_hz_{};
     adc_oneshot_unit_handle_t adc_ = nullptr;
     adc_cali_handle_t calibration_ = nullptr;
-    bool has_tried_calibration_ = false;
+    bool has_tried_calibration_ = false, has_isr_service_ = false;
 };
 
 } // namespace

@@ -37,6 +37,7 @@ struct Call {
     CallResult i2c(uint32_t out, uint32_t out_bytes, uint32_t in, uint32_t in_bytes);
     CallResult one_wire();
     CallResult capture();
+    int32_t count_pulses();
     CallResult uart();
     CallResult infrared();
     int32_t display_info();
@@ -133,6 +134,20 @@ CallResult Call::capture() {
     }
     return output(
         drivers.single_wire.capture(a[0], uint16_t(start_us), idle_us, timeout_ms, at(a[4], 2 * most)));
+}
+
+int32_t Call::count_pulses() {
+    if (!contains(held.outputs | held.inputs, a[0])) {
+        return denied;
+    }
+    if (!memory.holds(a[3], sizeof(PulseCount::times))) {
+        return bad_pointer;
+    }
+    const PulseCount found = drivers.gpio.count_pulses(a[0], a[1], a[2]);
+    for (size_t i = 0; i < found.times.size() && found.count >= 0; i++) {
+        store_le<uint64_t>(memory.bytes + a[3] + 8 * i, found.times[i]);
+    }
+    return found.count;
 }
 
 CallResult Call::uart() {
@@ -274,6 +289,8 @@ std::optional<int32_t> Claim::call(const wasm::DeviceCall &call, async::Task<int
         return on.one_wire();
     case Id::k32_pulse_capture:
         return on.capture();
+    case Id::k32_pulse_count:
+        return on.count_pulses();
     case Id::esp32_i2c_write:
         return on.i2c(a[2], a[3], 0, 0);
     case Id::esp32_i2c_read:

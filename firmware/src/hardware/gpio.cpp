@@ -1,4 +1,4 @@
-// Modes and PWM outputs.
+// Modes, PWM outputs and pulse counters.
 #include "gpio.hpp"
 
 namespace kube32::hardware {
@@ -19,6 +19,7 @@ void Gpio::reset(Bits pins) {
 }
 
 void Gpio::set_mode(uint32_t pin, PinMode mode) {
+    stop_counting(pin);
     if (Pwm *output = pwm(int32_t(pin))) {
         pins_->stop_pwm(uint32_t(output - pwm_.data()), pin);
         *output = {};
@@ -46,8 +47,46 @@ int32_t Gpio::set_pwm(uint32_t pin, uint32_t hz, uint32_t duty) {
     const int32_t error = pins_->set_pwm(uint32_t(output - pwm_.data()), pin, hz, duty);
     if (error == 0) {
         *output = {int32_t(pin), hz, duty};
+        stop_counting(pin);
     }
     return error;
+}
+
+Gpio::Counter *Gpio::counter(int32_t pin) {
+    for (Counter &each : counters_) {
+        if (each.pin == pin) {
+            return &each;
+        }
+    }
+    return nullptr;
+}
+
+void Gpio::stop_counting(uint32_t pin) {
+    if (Counter *used = counter(int32_t(pin))) {
+        pins_->close_counter(pin);
+        *used = {};
+    }
+}
+
+PulseCount Gpio::count_pulses(uint32_t pin, uint32_t level, uint32_t min_us) {
+    if (level > 1 || min_us > uint32_t(abi::K32_PULSE_MAX_FILTER_US) || modes_[pin] == PinMode::output ||
+        pwm(int32_t(pin)) != nullptr) {
+        return {abi::K32_ERR_INVAL, {}};
+    }
+    const bool active = level != 0;
+    Counter *used = counter(int32_t(pin));
+    if (used == nullptr || used->active != active || used->min_us != min_us) {
+        stop_counting(pin);
+        used = counter(-1);
+        const int32_t error =
+            used == nullptr ? int32_t(abi::K32_ERR_BUSY)
+                            : pins_->open_counter(uint32_t(used - counters_.data()), pin, active, min_us);
+        if (error != 0) {
+            return {error, {}};
+        }
+        *used = {int8_t(pin), active, min_us};
+    }
+    return pins_->poll_counter(uint32_t(used - counters_.data()), pin);
 }
 
 } // namespace kube32::hardware

@@ -15,8 +15,9 @@ from kube32.cli.cluster import Cluster, run_in_cluster
 from kube32.cli.errors import CliError
 from kube32.cli.output import PATH, InOrder, output_option, pairs, print_json, wants_json
 from kube32.cli.words import plain_name
-from kube32.client.board import RemoteBoard
+from kube32.client.board import RemoteBoard, part_screens
 from kube32.formats.disk import write_atomic
+from kube32.formats.duration import duration_ms
 
 
 @click.group(cls=InOrder)
@@ -84,6 +85,54 @@ async def pin(remote: RemoteBoard, number: int, level: str) -> None:
     await actions.drive_pin(remote, number, level)
 
 
+def _seconds(_context: click.Context, _option: click.Parameter, value: str) -> float:
+    if not (milliseconds := duration_ms(value)):
+        raise click.BadParameter(f"{value!r} is not a duration of at least 1ms, such as 5ms or 2s")
+    return milliseconds / 1000
+
+
+@board.command()
+@click.argument("number", type=click.IntRange(0))
+@click.option(
+    "--count", type=int, default=1, show_default=True, metavar="N", help="Number of pulses; 0 stops a train."
+)
+@click.option(
+    "--width",
+    default="5ms",
+    show_default=True,
+    metavar="DURATION",
+    callback=_seconds,
+    help="Length of each pulse.",
+)
+@click.option(
+    "--every",
+    default="100ms",
+    show_default=True,
+    metavar="DURATION",
+    callback=_seconds,
+    help="Time from the start of one pulse to the next.",
+)
+@click.option(
+    "--level",
+    type=click.Choice(["low", "high"]),
+    default="low",
+    show_default=True,
+    help="Level during a pulse.",
+)
+@click.option("--no-wait", is_flag=True, help="Return at once, while the pulses continue.")
+@_on_board
+async def pulse(
+    remote: RemoteBoard, number: int, *, count: int, width: float, every: float, level: str, no_wait: bool
+) -> None:
+    """Send a train of pulses to a GPIO, as a meter does.
+
+    Between pulses, the pin is unconnected or has the level that the subcommand pin has set.
+    """
+    await actions.send_pulses(
+        remote, number, count=count, width_s=width, period_s=every, level=level, wait=not no_wait
+    )
+
+
 @board.command("set")
 @click.argument("target", metavar="PART|adc|uart|chip")
 @click.argument("values", nargs=-1, required=True, metavar="NAME=VALUE...")
@@ -132,7 +181,8 @@ async def unplug(remote: RemoteBoard, part: str) -> None:
 async def wait(remote: RemoteBoard, kind: str, value: str, timeout: float) -> None:
     """Wait for text on the screen, a pin level or an LED color.
 
-    Examples: "text Hello", "pin 2=1", "led ff0000". Text must be on one line, in the built-in font.
+    Examples: "text Hello", "pin 2=1", "led ff0000". Text must be on one line of any display, in the built-in
+    font at any size.
     """
     try:
         async with asyncio.timeout(timeout), aclosing(remote.states()) as states:
@@ -148,10 +198,17 @@ async def wait(remote: RemoteBoard, kind: str, value: str, timeout: float) -> No
 @click.option(
     "--scale", type=click.IntRange(1, 8), default=1, show_default=True, help="Scale the image by this factor."
 )
+@click.option("--part", metavar="NAME", help="Save this attached display, if the board has several.")
 @_on_board
-async def screenshot(remote: RemoteBoard, file: Path, scale: int) -> None:
+async def screenshot(remote: RemoteBoard, file: Path, scale: int, part: str | None = None) -> None:
     """Save the screen as a PNG."""
-    screen = await remote.screen(await remote.state())
+    state = await remote.state()
+    attached = part_screens(state)
+    if part is not None and part not in attached:
+        raise CliError(
+            f"no display {part!r} is attached; the attached displays are: {', '.join(attached) or 'none'}"
+        )
+    screen = await remote.screen(state) if part is None else attached[part]
     try:
         write_atomic(file, screen.png(scale), mode=0o644)
     except OSError as error:

@@ -10,7 +10,7 @@ import orjson
 
 from kube32.cli.errors import CliError
 from kube32.client.board import RemoteBoard
-from kube32.contract.hardware import ARROW_CODES, KEY_CODES, KEYBOARD, MODIFIER_BITS, PARTS
+from kube32.contract.hardware import ARROW_CODES, HARDWARE_LIMITS, KEY_CODES, KEYBOARD, MODIFIER_BITS, PARTS
 from kube32.formats.hardware.parts import from_option, normalized
 from kube32.formats.objects import Obj
 
@@ -60,6 +60,31 @@ async def press(remote: RemoteBoard, strokes: Sequence[bytes]) -> None:
 async def drive_pin(remote: RemoteBoard, number: int, level: str) -> None:
     """`level` is one of LEVELS, or "open"."""
     await remote.request("PUT", "pins", str(number), body=LEVELS.get(level, level).encode())
+
+
+async def send_pulses(
+    remote: RemoteBoard,
+    number: int,
+    *,
+    count: int = 1,
+    width_s: float = 0.005,
+    period_s: float = 0.1,
+    level: str = "low",
+    wait: bool = True,
+) -> None:
+    """Starts a train of pulses of one of LEVELS on a pin. With `wait`, returns when its last period has ended."""
+    width_us, period_us = round(1e6 * width_s), round(1e6 * period_s)
+    if not 0 <= count <= HARDWARE_LIMITS.train_pulses:
+        raise CliError(f"the number of pulses must be 0 to {HARDWARE_LIMITS.train_pulses}")
+    if not 0 < width_us < period_us <= HARDWARE_LIMITS.train_period_us:
+        raise CliError(
+            f"the width of a pulse ({width_us / 1000:g}ms) must be above 0 and less than the period "
+            f"({period_us / 1000:g}ms), which is at most {HARDWARE_LIMITS.train_period_us // 10**6}s"
+        )
+    train = f"{LEVELS.get(level, level)} {count} {width_us} {period_us}"
+    await remote.request("PUT", "pulses", str(number), body=train.encode())
+    if wait:
+        await asyncio.sleep(count * period_s)
 
 
 async def set_values(remote: RemoteBoard, target: str, values: Mapping[str, str]) -> None:
@@ -149,7 +174,7 @@ async def holds(remote: RemoteBoard, state: Obj, kind: str, value: str) -> bool:
         return bool(levels[number] == (LEVELS[level] == "high"))
     check_condition(kind, value)
     if kind == "text":
-        return (await remote.screen(state)).shows(value)
+        return any(screen.shows(value) for screen in (await remote.screens(state)).values())
     if "led" not in state:
         raise CliError("the board has no LED", 1)
     return bool(state["led"]["color"][1:] == value[-6:].lower())

@@ -9,8 +9,18 @@ import orjson
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import KUBELET, resource_of
 from kube32.contract.hardware import ARROW_LETTERS, HARDWARE_LIMITS
-from kube32.formats.hardware.screen import Screen
+from kube32.formats.hardware.screen import Screen, monochrome
 from kube32.formats.objects import Obj
+
+
+def part_screens(state: Obj) -> dict[str, Screen]:
+    """What the displays among a simulated board's parts show, by part name. Connected ones come first."""
+    parts = sorted(state.get("parts", {}).items(), key=lambda entry: entry[1]["state"] == "absent")
+    return {
+        name: monochrome(shown["width"], shown["height"], bytes.fromhex(shown["pixels"]))
+        for name, part in parts
+        if (shown := part.get("screen"))
+    }
 
 
 class RemoteBoard:
@@ -43,9 +53,17 @@ class RemoteBoard:
             after = state["change"]
 
     async def screen(self, state: Obj) -> Screen:
-        """The pixels now. `state` gives their number."""
+        """The pixels now: of the board's own display, or else of its first display part. `state` says which."""
+        if "display" not in state and (attached := part_screens(state)):
+            name = next(iter(attached))
+            return part_screens(await self.state()).get(name, attached[name])
         pixels = await self.request("GET", "screen")
         return Screen(state["display"]["width"], state["display"]["height"], pixels)
+
+    async def screens(self, state: Obj) -> dict[str, Screen]:
+        """The display parts as in `state`, and the board's own display under the empty name."""
+        attached = part_screens(state)
+        return attached if attached and "display" not in state else {"": await self.screen(state), **attached}
 
     async def type(self, codes: bytes) -> None:
         """Returns when the last key is in the node's queue."""

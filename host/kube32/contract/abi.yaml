@@ -81,6 +81,7 @@ constants:
   K32_PULSE_MAX_DURATIONS: 256
   K32_PULSE_MAX_IDLE_US: 30000
   K32_PULSE_MAX_TIMEOUT_MS: 1000
+  K32_PULSE_MAX_FILTER_US: 1000000
   K32_SPEAKER_MAX_PCT: 25
   K32_BLOB_MAX_OPEN: 4
   K32_BLOB_NAME_MAX: 47
@@ -382,5 +383,7 @@ functions:
     doc: "Reads a sample in millivolts, with the chip's calibration. The range ends at about 3,100."}
   k32_onewire_transfer: {type: i(iiiiii), extension: true, waits: true, group: device, grant: gpio, params: "pin:i flags:u data:b len:u out:o out_len:u",
     doc: "Writes, then reads, up to 64 bytes each on a 1-Wire bus. K32_ONEWIRE_RESET sends a reset first, and gives K32_ERR_NODEV if no part answers. With K32_ONEWIRE_BITS the lengths count bits. Returns out_len, or len if that is 0."}
+  k32_pulse_count: {type: i(iiii), extension: true, group: device, grant: gpio, params: "pin:i level:u min_us:u times:o",
+    doc: "Returns the number of pulses of a level (0 or 1) on an input since the first call, modulo 2^31. Pulses and gaps under min_us are ignored. Stores three 64-bit microsecond times: the starts of the last pulse and of the one before it (or 0), and now. esp32_gpio_set_mode or other arguments reset it. K32_ERR_BUSY beyond 4 pins; K32_ERR_IO if pulses were missed because of over 5,000 edges in 100 ms."}
   k32_pulse_capture: {type: i(iiiiii), extension: true, waits: true, group: device, grant: gpio, params: "pin:i start_us:u idle_us:u timeout_ms:u out:o cap:u",
     doc: "Pulls a pin low for start_us, if that is not 0, and records the times between its edges until none comes for idle_us. Stores up to cap 16-bit microsecond values, the start pulse first, and returns their count."}

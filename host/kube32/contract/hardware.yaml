@@ -21,6 +21,9 @@ limits:
   pwm_min_hz: 10
   pwm_max_hz: 100000
   pwm_max_duty: 65535
+  pulse_counters: 4          # pins that k32_pulse_count watches at once
+  pulse_flood_edges: 5000    # more edges than this within pulse_flood_us stop a counter until it is read
+  pulse_flood_us: 100000
   i2c_buses: 2
   i2c_bytes: 2048            # in each direction of one transfer
   i2c_timeout_ms: 100
@@ -50,6 +53,9 @@ limits:
   key_wait_ms: 10000         # for a pod to make space in the key queue
   input_bytes: 2048          # of a request's body
   part_count: 16
+  train_pulses: 100000       # of a train on a simulated pin
+  train_period_us: 600000000
+  oled_width: 128
   simulated_battery: 2642    # ADC reading of a battery at 4 V
 
 # The fields of annotations such as `kube32.io/uart-1: tx=17,rx=18`: [minimum, maximum, default]. -1: no default, or the board's.
@@ -128,14 +134,17 @@ parts:
     address: 0x76
     registers: {0xD0: [0x58], 0x88: *calibration}
     values: {temperature_c: *temperature, pressure_hpa: *pressure}
+  dht11: {model: dht11, pin: 1, values: {temperature_c: {min: -20, max: 60, value: 22}, humidity_pct: {min: 5, max: 95, value: 45}, corrupt: *corrupt}}
   dht22: {model: dht22, pin: 1, values: {temperature_c: {min: -40, max: 80, value: 22}, humidity_pct: *humidity, corrupt: *corrupt}}
   ds18b20: {model: ds18b20, pin: 1, values: {temperature_c: {min: -55, max: 125, value: 22}, corrupt: *corrupt}}
   scd4x:
     model: scd4x
     address: 0x62
     values: {co2_ppm: {min: 0, max: 40000, value: 600}, temperature_c: {min: -10, max: 60, value: 22}, humidity_pct: *humidity, corrupt: *corrupt}
+  sh1106: {model: sh1106, address: 0x3C, values: &panel {height: {min: 32, max: 64, value: 64}}}   # above 32 means 64
   sht3x: {model: sht3x, address: 0x44, values: &sht {temperature_c: {min: -40, max: 125, value: 22}, humidity_pct: *humidity, corrupt: *corrupt}}
   sht4x: {model: sht4x, address: 0x44, values: *sht}
+  ssd1306: {model: ssd1306, address: 0x3C, values: *panel}
 
 # Glyphs of 5 by 7 pixels for the codes 32 to 126: seven rows in hex, from the top. Bit 4 is the left pixel.
 font: >-

@@ -402,6 +402,8 @@ class Hardware:
         """the part has no value named {name}"""
     def tag_rule(self) -> str:
         """a UID of 8, 14 or 20 hex digits, or none"""
+    def train_rule(self, *, count: object, period: object) -> str:
+        """low or high, a count of up to {count}, and a width and a longer period of up to {period} microseconds"""
     def bad_part(self, *, field: object) -> str:
         """invalid part: {field}"""
     def address_taken(self, *, part: object) -> str:

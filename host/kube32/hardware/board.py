@@ -1,6 +1,7 @@
 """The state of a simulated board, and which pod holds what."""
 
 import threading
+import time
 from collections import deque
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, field
@@ -14,6 +15,7 @@ from kube32.formats.hardware.screen import Screen
 from kube32.formats.objects import Obj
 from kube32.hardware.errors import NODEV, TIMEOUT
 from kube32.hardware.parts import Parts
+from kube32.hardware.pulses import PulseCounter, PulseTrain
 from kube32.hardware.saved_outputs import SavedOutputs
 
 MODES = ("input", "output", "pull-up", "pull-down")
@@ -29,15 +31,34 @@ class Pin:
     outside: bool | None = None
     pwm: tuple[int, int] | None = None
     reads: int = 0
+    train: PulseTrain = field(default_factory=PulseTrain)
+    counter: PulseCounter | None = None
 
     @property
     def level(self) -> bool | None:
         """None if it floats."""
         if self.mode == "output":
             return self.latch
+        if self.train.edges % 2:
+            return self.train.level
         if self.outside is not None:
             return self.outside
         return self.has_resistor or {"pull-up": True, "pull-down": False}.get(self.mode)
+
+    def advance(self, now_us: int) -> None:
+        """Applies the edges of the pulse train until now, each with its exact time."""
+        while (at_us := self.train.take_edge(now_us)) is not None:
+            self._note_edge(at_us)
+
+    def drive(self, outside: bool | None, train: PulseTrain, now_us: int) -> None:
+        """Changes what the user applies."""
+        self.advance(now_us)
+        self.outside, self.train = outside, train
+        self._note_edge(now_us)
+
+    def _note_edge(self, at_us: int) -> None:
+        if self.counter:
+            self.counter.see(bool(self.level), at_us)
 
 
 @dataclass(slots=True)
@@ -82,6 +103,7 @@ class Board:
     def __init__(self, layout: Layout) -> None:
         self.layout = layout
         self.lock = threading.Lock()
+        self.clock: Callable[[], float] = time.monotonic
         self.claims: list[Claim] = []
         self.pins = {number: Pin(number in layout.input) for number in sorted(layout.free + layout.input)}
         self.adc = {pin - 1: 0 for pin in layout.free if 1 <= pin <= HARDWARE_LIMITS.adc_channels}
@@ -109,6 +131,11 @@ class Board:
         while self.listeners:
             self.listeners.pop()()
 
+    @property
+    def now_us(self) -> int:
+        """The time for pulses."""
+        return int(1e6 * self.clock())
+
     def owners(self, device: str) -> list[str]:
         """The pods that share a device."""
         return [claim.allocation.owner for claim in self.claims if device in claim.devices]
@@ -135,14 +162,16 @@ class Board:
         )
 
     def set_mode(self, number: int, mode: str) -> None:
-        """Also ends PWM."""
+        """Also ends PWM and the counting of pulses."""
         pin = self.pins[number]
-        pin.mode, pin.pwm, pin.reads = mode, None, 0
+        pin.mode, pin.pwm, pin.counter, pin.reads = mode, None, None, 0
         self.check_contention(number)
 
     def check_contention(self, number: int) -> None:
         """Records a warning if two outputs meet."""
-        if self.pins[number].mode == "output" and self.pins[number].outside is not None:
+        pin = self.pins[number]
+        pin.advance(self.now_us)
+        if pin.mode == "output" and (pin.outside is not None or pin.train.edges < 2 * pin.train.count):
             self.warnings.add(text.hardware.contention(pin=number))
 
     def transfer(self, device: dict[str, int], data: bytes, count: int) -> bytes | int:

@@ -10,8 +10,9 @@ from kube32.contract import ABI, text
 from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.hardware.screen import Screen
 from kube32.hardware.board import MODES, Board, Claim
-from kube32.hardware.errors import AGAIN, BUSY, DENIED, FAULT, INVALID, NODEV, TIMEOUT
+from kube32.hardware.errors import AGAIN, BUSY, DENIED, FAULT, INVALID, IO, NODEV, TIMEOUT
 from kube32.hardware.keys import ascii_of
+from kube32.hardware.pulses import PulseCounter
 from kube32.hardware.sensors.single_wire import WireSensor, bits_of, bytes_of
 
 _RGB565 = 1
@@ -19,6 +20,7 @@ _PALETTE_BYTES = 2 * 256
 _QUEUED_SAMPLES = 1536  # a board's DMA buffers
 _UART_POLL_S = 0.005
 _ONEWIRE_RESET, _ONEWIRE_BITS = ABI.constants["K32_ONEWIRE_RESET"], ABI.constants["K32_ONEWIRE_BITS"]
+_PULSE_TIMES = struct.Struct("<3Q")
 _RESET_US, _SLOT_US, _ONEWIRE_TIMEOUT_S = 500, 72, 0.1
 
 
@@ -113,11 +115,42 @@ class Calls:
     def _esp32_gpio_read(self, pin: int) -> int:
         if pin not in self._held.outputs and pin not in self._held.inputs:
             return DENIED
+        self._board.pins[pin].reads += 1
+        return self._level(pin, self._board.now_us)
+
+    def _level(self, pin: int, now_us: int) -> bool:
         state = self._board.pins[pin]
-        state.reads += 1
+        state.advance(now_us)
         if state.level is None:
             self._board.warnings.add(text.hardware.floating(pin=pin))
         return bool(state.level)
+
+    def _k32_pulse_count(self, pin: int, active: int, min_us: int, times: int) -> int:
+        if pin not in self._held.outputs and pin not in self._held.inputs:
+            return DENIED
+        if not self._memory.holds(times, _PULSE_TIMES.size):
+            return FAULT
+        state, now_us = self._board.pins[pin], self._board.now_us
+        if (
+            active > 1
+            or min_us > ABI.constants["K32_PULSE_MAX_FILTER_US"]
+            or state.mode == "output"
+            or state.pwm
+        ):
+            return INVALID
+        counter = state.counter
+        if (
+            not counter
+            and sum(bool(p.counter) for p in self._board.pins.values()) >= HARDWARE_LIMITS.pulse_counters
+        ):
+            return BUSY
+        level = self._level(pin, now_us)
+        if not counter or (counter.active, counter.min_us) != (active, min_us):
+            counter = state.counter = PulseCounter(bool(active), min_us, level)
+        if not counter.poll(level, now_us):
+            return IO
+        self._memory.write(times, _PULSE_TIMES.pack(counter.latest_us, counter.previous_us, now_us))
+        return counter.count % 2**31
 
     def _k32_pwm_set(self, pin: int, hz: int, duty: int) -> int:
         if pin not in self._held.outputs:
@@ -133,6 +166,7 @@ class Calls:
         ):
             return BUSY
         self._board.pins[pin].pwm = hz, duty
+        self._board.pins[pin].counter = None
         return self._pin_changed(pin)
 
     def _k32_gpio_save(self, pin: int, value: int) -> int:

@@ -13,9 +13,11 @@ from kube32.formats.hardware.parts import normalized
 from kube32.hardware.board import Board
 from kube32.hardware.errors import InputError, bad_input, no_input
 from kube32.hardware.keys import events_of
+from kube32.hardware.pulses import PulseTrain
 
 _POLL_MS = 2
 _LEVELS = {b"low": False, b"high": True, b"open": None}
+_TRAIN = re.compile(rb"(low|high) ([0-9]{1,9}) ([0-9]{1,9}) ([0-9]{1,9})")
 
 
 async def _soon(condition: Callable[[], bool], most_ms: int) -> bool:
@@ -51,7 +53,12 @@ async def set_input(board: Board, path: str, body: bytes) -> None:
         if kind == "pins" and number in board.pins:
             if body.strip() not in _LEVELS:
                 raise bad_input(path, "low, high or open")
-            board.pins[number].outside, reads = _LEVELS[body.strip()], board.pins[number].reads
+            reads = board.pins[number].reads
+            board.pins[number].drive(_LEVELS[body.strip()], board.pins[number].train, board.now_us)
+            board.check_contention(number)
+        elif kind == "pulses" and number in board.pins:
+            train = _train(path, body, board.now_us)
+            board.pins[number].drive(board.pins[number].outside, train, train.start_us)
             board.check_contention(number)
         elif kind == "adc" and number in board.adc:
             board.adc[number] = _number(path, body, 0, HARDWARE_LIMITS.adc_max)
@@ -84,6 +91,15 @@ def _number(path: str, body: bytes, least: int, most: int) -> int:
     if not re.fullmatch(rb"-?[0-9]{1,9}", body.strip()) or not least <= int(body) <= most:
         raise bad_input(path, f"{least} to {most}")
     return int(body)
+
+
+def _train(path: str, body: bytes, now_us: int) -> PulseTrain:
+    most, longest_us = HARDWARE_LIMITS.train_pulses, HARDWARE_LIMITS.train_period_us
+    if match := _TRAIN.fullmatch(body.strip()):
+        count, width_us, period_us = map(int, match.groups()[1:])
+        if count <= most and 0 < width_us < period_us <= longest_us:
+            return PulseTrain(match[1] == b"high", count, width_us, period_us, now_us)
+    raise bad_input(path, text.hardware.train_rule(count=most, period=longest_us))
 
 
 def _put_part(board: Board, name: str, body: bytes) -> None:

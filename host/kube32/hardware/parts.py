@@ -15,9 +15,10 @@ from kube32.hardware.mfrc522 import Mfrc522, Tag
 from kube32.hardware.sensors.aht20 import Aht20
 from kube32.hardware.sensors.bh1750 import Bh1750
 from kube32.hardware.sensors.bosch import Bmx280
+from kube32.hardware.sensors.oled import Sh1106, Ssd1306
 from kube32.hardware.sensors.sensirion import Scd4x, Sht3x, Sht4x
 from kube32.hardware.sensors.sensor import I2cSensor, Sensor
-from kube32.hardware.sensors.single_wire import Dht22, Ds18b20, WireSensor
+from kube32.hardware.sensors.single_wire import Dht11, Dht22, Ds18b20, WireSensor
 
 _STATUS, _GAS, _CTRL_GAS, _CTRL_MEAS, _RESET = 0x1D, 0x2C, 0x71, 0x74, 0xE0
 _RAW, _GRAMS, _LED, _GAP, _TARE, _CENTIGRAMS, _OWN_ADDRESS = 0x00, 0x10, 0x30, 0x40, 0x50, 0x60, 0xFF
@@ -168,11 +169,14 @@ _SENSORS: dict[str, type[Sensor]] = {
     "bh1750": Bh1750,
     "bme280": Bmx280,
     "bmp280": Bmx280,
+    "dht11": Dht11,
     "dht22": Dht22,
     "ds18b20": Ds18b20,
     "scd4x": Scd4x,
+    "sh1106": Sh1106,
     "sht3x": Sht3x,
     "sht4x": Sht4x,
+    "ssd1306": Ssd1306,
 }
 _MODELS = {
     "registers": _Table,
@@ -271,6 +275,11 @@ class Parts:
                 **part.place,
                 "state": part.state,
                 **({"tag": part.chip.tag.uid.hex() or "none"} if isinstance(part, _Reader) else {}),
+                **(
+                    {"screen": part.sensor.screen(is_powered=part.state != "absent")}
+                    if isinstance(part, _SensorPart) and isinstance(part.sensor, Ssd1306)
+                    else {}
+                ),
                 "values": {
                     key: {field: value[field] for field in ("value", "min", "max")}
                     for key, value in sorted(part.values.items())

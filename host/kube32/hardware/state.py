@@ -48,6 +48,7 @@ def describe(board: Board, *, ready: bool) -> Obj:
 
 def _pin(board: Board, number: int) -> Obj:
     pin = board.pins[number]
+    pin.advance(board.now_us)
     holders = [claim.allocation for claim in board.claims if number in claim.allocation.pins]
     found: Obj = {"pin": number, "owners": [holder.owner for holder in holders]}
     if pin.pwm:

@@ -278,7 +278,7 @@ class InOrder(click.Group):
     default="",
     metavar="PARTS",
     help="Simulated parts on I2C bus 0 of the --hardware board, each as PART[:ADDRESS][@CHANNEL], such as "
-    "pahub,bme688@2. Give a ds18b20 or dht22 as PART:PIN.",
+    "pahub,bme688@2. Give a ds18b20, dht11 or dht22 as PART:PIN.",
 )
 @click.option(
     "--storage",

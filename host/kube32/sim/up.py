@@ -87,7 +87,7 @@ _PATHS = ("--storage", "--console", "--egress-ca", "--snapshot-dir")
     "--sim-i2c",
     metavar="PARTS",
     help="Simulated parts on I2C bus 0 of the --hardware board, each as PART[:ADDRESS][@CHANNEL], such as "
-    "pahub,bme688@2. Give a ds18b20 or dht22 as PART:PIN.",
+    "pahub,bme688@2. Give a ds18b20, dht11 or dht22 as PART:PIN.",
 )
 @click.option(
     "--control-plane",

@@ -8,7 +8,7 @@ import orjson
 from aiohttp import web
 
 from kube32.client.api import ApiError
-from kube32.client.board import RemoteBoard
+from kube32.client.board import RemoteBoard, part_screens
 from kube32.contract.hardware import ARROW_CODES, KEYBOARD
 
 _FRAME_S = 1 / 60
@@ -18,11 +18,16 @@ _PHYSICAL_FRAME_S = 0.25  # each request takes CPU time from the board's pods
 async def frames(board: RemoteBoard) -> AsyncGenerator[bytes, None]:
     """JSON lines: the key layout, then each state, with the pixels if they have changed. An error ends them."""
     yield orjson.dumps({"layout": vars(KEYBOARD) | {"arrow_codes": ARROW_CODES}}) + b"\n"
-    shown = None
+    shown = shown_part = None
     try:
         async for state in board.states():
             line: dict[str, object] = {"state": state}
-            if state["simulated"] and state.get("display", {}).get("version") != shown:
+            if "display" not in state and (attached := next(iter(part_screens(state).values()), None)):
+                line["state"] = state | {"display": {"width": attached.width, "height": attached.height}}
+                if attached.pixels != shown_part:
+                    shown_part = attached.pixels
+                    line["pixels"] = base64.b64encode(attached.pixels).decode()
+            elif state["simulated"] and state.get("display", {}).get("version") != shown:
                 shown = state["display"]["version"]
                 line["pixels"] = base64.b64encode(await board.request("GET", "screen")).decode()
             yield orjson.dumps(line) + b"\n"

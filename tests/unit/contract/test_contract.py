@@ -159,6 +159,7 @@ def test_the_abi_is_the_public_one_and_the_extensions() -> None:
         "k32_key_event",
         "k32_onewire_transfer",
         "k32_pulse_capture",
+        "k32_pulse_count",
         "k32_pwm_set",
         "k32_state_load",
         "k32_state_save",

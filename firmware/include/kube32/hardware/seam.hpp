@@ -4,6 +4,7 @@
 #pragma once
 
 #include "kube32/base/bytes.hpp"
+#include "kube32/hardware/pulse_counter.hpp"
 #include "kube32/hardware/requests.hpp"
 
 namespace kube32::hardware {
@@ -22,6 +23,10 @@ class Pins {
     virtual void delay_us(uint32_t us) = 0;
     virtual int32_t set_pwm(uint32_t output, uint32_t pin, uint32_t hz, uint32_t duty) = 0;
     virtual void stop_pwm(uint32_t output, uint32_t pin) = 0;
+    // Passes every edge of an input to a new PulseCounter. `unit` is less than `pulse_counters`.
+    virtual int32_t open_counter(uint32_t unit, uint32_t pin, bool active, uint32_t min_us) = 0;
+    virtual void close_counter(uint32_t pin) = 0;
+    virtual PulseCount poll_counter(uint32_t unit, uint32_t pin) = 0;
     virtual int32_t open_adc(uint32_t channel) = 0;
     virtual int32_t read_adc(uint32_t channel) = 0;
     // A calibrated reading.

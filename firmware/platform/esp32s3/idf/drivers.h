@@ -19,6 +19,20 @@ esp_err_t gpio_config(const gpio_config_t *config);
 esp_err_t gpio_set_level(gpio_num_t pin, uint32_t level);
 esp_err_t gpio_pullup_en(gpio_num_t pin);
 int gpio_get_level(gpio_num_t pin);
+enum gpio_int_type_t { GPIO_INTR_ANYEDGE };
+esp_err_t gpio_set_intr_type(gpio_num_t pin, gpio_int_type_t type);
+esp_err_t gpio_intr_enable(gpio_num_t pin);
+esp_err_t gpio_install_isr_service(int flags);
+esp_err_t gpio_isr_handler_add(gpio_num_t pin, void (*handler)(void *), void *argument);
+esp_err_t gpio_isr_handler_remove(gpio_num_t pin);
+
+// --- esp_intr_alloc.h
+constexpr int ESP_INTR_FLAG_IRAM = 1 << 10;
+
+// --- hal/gpio_ll.h
+extern struct gpio_dev_t GPIO;
+int gpio_ll_get_level(gpio_dev_t *registers, uint32_t pin);
+void gpio_ll_intr_disable(gpio_dev_t *registers, uint32_t pin);
 
 // --- esp_private/esp_gpio_reserve.h
 uint64_t esp_gpio_revoke(uint64_t pins);

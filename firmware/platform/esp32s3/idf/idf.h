@@ -122,6 +122,12 @@ constexpr BaseType_t pdFALSE = 0;
 constexpr TickType_t pdMS_TO_TICKS(uint32_t ms) {
     return ms / 10;
 }
+using portMUX_TYPE = uint32_t;
+constexpr portMUX_TYPE portMUX_INITIALIZER_UNLOCKED = 0;
+void portENTER_CRITICAL(portMUX_TYPE *lock);
+void portEXIT_CRITICAL(portMUX_TYPE *lock);
+void portENTER_CRITICAL_ISR(portMUX_TYPE *lock);
+void portEXIT_CRITICAL_ISR(portMUX_TYPE *lock);
 
 // --- freertos/task.h
 using TaskHandle_t = struct tskTaskControlBlock *;

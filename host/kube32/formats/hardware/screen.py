@@ -28,6 +28,14 @@ def _text_rows(text: bytes, foreground: bytes, background: bytes, *, latin1: boo
     return [b"".join(row) for row in zip(*cells, strict=True)]
 
 
+def monochrome(width: int, height: int, bits: bytes) -> "Screen":
+    """White on black, from rows of bits with the left pixel in the highest one."""
+    lit, dark = _color(0xFFFF), _color(0)
+    return Screen(
+        width, height, b"".join(lit if byte << x & 0x80 else dark for byte in bits for x in range(8))
+    )
+
+
 class Screen:
     """Everything is clipped at the edges."""
 

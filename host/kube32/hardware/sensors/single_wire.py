@@ -1,4 +1,4 @@
-"""DS18B20 and DHT22, each alone on a pin with a pull-up resistor."""
+"""DS18B20, DHT22 and DHT11, each alone on a pin with a pull-up resistor."""
 
 import math
 from collections import deque
@@ -119,15 +119,28 @@ class Dht22(WireSensor):
 
     STARTUP_MS = 1000
     _SPACING_MS = 2000
+    _START_US = (800, 20000)
     _data = bytes(4)
 
     def respond(self, start_us: int) -> list[int]:
-        if not self._begin_access() or not 800 <= start_us <= 20000:
+        if not self._begin_access() or not self._START_US[0] <= start_us <= self._START_US[1]:
             return []
         self._deaf_until = self._now + self._SPACING_MS
         frame = self._as_received(self._data + bytes([sum(self._data) % 256]))
-        celsius = self._value("temperature_c")
-        tenths = counts(10 * abs(celsius), 0x7FFF) | (0x8000 if celsius < 0 else 0)
-        self._data = (counts(10 * self._value("humidity_pct"), 0xFFFF) << 16 | tenths).to_bytes(4, "big")
+        self._data = self._encode(self._value("temperature_c"), self._value("humidity_pct"))
         highs = (70 if byte << bit & 0x80 else 26 for byte in frame for bit in range(8))
         return [30, 80, 80, *(duration for high in highs for duration in (50, high)), 50]
+
+    def _encode(self, celsius: float, humidity: float) -> bytes:
+        tenths = counts(10 * abs(celsius), 0x7FFF) | (0x8000 if celsius < 0 else 0)
+        return (counts(10 * humidity, 0xFFFF) << 16 | tenths).to_bytes(4, "big")
+
+
+class Dht11(Dht22):
+    """It needs a longer start pulse. Each value has a whole byte and a decimal one, whose top bit is the sign."""
+
+    _START_US = (18000, 30000)
+
+    def _encode(self, celsius: float, humidity: float) -> bytes:
+        degrees, tenths = divmod(counts(10 * abs(celsius), 2559), 10)
+        return bytes([counts(humidity, 255), 0, degrees, tenths | (0x80 if celsius < 0 else 0)])

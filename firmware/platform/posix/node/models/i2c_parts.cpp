@@ -208,12 +208,12 @@ bool Parts::holds_low(uint32_t pin) const {
 Error Parts::define(std::string_view name, JsonView definition, int64_t place, int64_t channel) {
     Part part;
     part.model = definition["model"].text();
-    const bool has_pin = WordList("dht22 ds18b20").has(part.model);
+    const bool has_pin = WordList("dht11 dht22 ds18b20").has(part.model);
     (has_pin ? part.pin : part.address) = place;
     part.channel = channel;
     const std::optional<std::vector<uint8_t>> table = from_hex(definition["registers"].text("?"));
-    constexpr WordList known =
-        "registers pca9548a bme688 miniscale mfrc522 aht20 bh1750 bme280 bmp280 scd4x sht3x sht4x";
+    constexpr WordList known = "registers pca9548a bme688 miniscale mfrc522 aht20 bh1750 bme280 bmp280 scd4x "
+                               "sh1106 sht3x sht4x ssd1306";
     const char *fault = !is_part_name(name)                            ? "name"
                         : !has_pin && !known.has(part.model)           ? "model"
                         : has_pin && (place < 0 || place >= pin_count) ? "pin"
@@ -354,6 +354,9 @@ void Parts::describe(JsonText &state) const {
         state.put("state", part.state);
         if (part.model == "mfrc522") {
             state.put("tag", part.reader.tag.uid().empty() ? "none" : hex(part.reader.tag.uid()));
+        }
+        if (part.sensor) {
+            part.sensor->describe(part.values, part.state != "absent", state);
         }
         state.begin("values");
         for (const auto &[key, value] : part.values) {

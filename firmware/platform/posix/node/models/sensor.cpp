@@ -185,6 +185,9 @@ std::shared_ptr<I2cSensor> make_i2c_sensor(std::string_view model, const Registe
     if (model == "bh1750") {
         return std::make_shared<Bh1750>();
     }
+    if (model == "ssd1306" || model == "sh1106") {
+        return make_oled(model);
+    }
     return model == "bme280" || model == "bmp280" ? make_bmx280(registers) : make_sensirion(model);
 }
 

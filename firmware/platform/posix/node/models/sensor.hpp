@@ -3,6 +3,7 @@
 
 #include "kube32/base/bytes.hpp"
 #include "kube32/hardware/seam.hpp"
+#include "kube32/json/text.hpp"
 
 #include <map>
 #include <memory>
@@ -44,6 +45,8 @@ class I2cSensor : public Sensor {
   public:
     using Sensor::Sensor;
     int32_t transfer(const PartValues &values, Bytes out, MutableBytes in);
+    // Adds what the part shows to the board's state.
+    virtual void describe(const PartValues &, bool /*is_powered*/, JsonText &) const {}
 
   protected:
     // Copies as much of a reply as is read.
@@ -73,6 +76,7 @@ uint8_t crc8(Bytes data);
 std::shared_ptr<I2cSensor> make_i2c_sensor(std::string_view model, const Registers &registers);
 std::shared_ptr<WireSensor> make_wire_sensor(std::string_view model);
 std::shared_ptr<I2cSensor> make_sensirion(std::string_view model);
+std::shared_ptr<I2cSensor> make_oled(std::string_view model);
 std::shared_ptr<I2cSensor> make_bmx280(const Registers &registers);
 
 } // namespace kube32::hardware::models

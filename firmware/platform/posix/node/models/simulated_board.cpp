@@ -22,6 +22,19 @@ Error set_number(int32_t &into, std::string_view path, std::string_view body, in
     return {};
 }
 
+// "low COUNT WIDTH_US PERIOD_US"
+std::optional<Wires::Train> train_of(std::string_view body) {
+    const std::string_view level = consume_until(body, ' ');
+    const int64_t count = parse_integer(consume_until(body, ' ')).value_or(-1);
+    const int64_t width_us = parse_integer(consume_until(body, ' ')).value_or(0);
+    const int64_t period_us = parse_integer(body).value_or(0);
+    if (!WordList("low high").has(level) || count < 0 || count > train_pulses || width_us < 1 ||
+        period_us <= width_us || period_us > train_period_us) {
+        return std::nullopt;
+    }
+    return Wires::Train{level == "high", uint64_t(count), uint64_t(width_us), uint64_t(period_us)};
+}
+
 Bits analog_pins(const Layout &layout) {
     return (layout.free | bit(uint32_t(layout.battery.pin))) & (bit(adc_channels) - 1) << 1;
 }
@@ -72,8 +85,16 @@ Error SimulatedBoard::input(std::string_view path, std::string_view body) {
         if (!WordList("low high open").has(level)) {
             return Error::of(ErrorKind::argument, text::hardware::bad_input, path, "low, high or open");
         }
-        wires.pins[number].outside = level == "open" ? std::nullopt : std::optional(level == "high");
-        wires.check_contention(number);
+        wires.drive(number, level == "open" ? std::nullopt : std::optional(level == "high"));
+        return {};
+    }
+    if (kind == "pulses" && contains(wires.layout.free | wires.layout.input, number)) {
+        const std::optional<Wires::Train> train = train_of(stripped(body));
+        if (!train) {
+            return Error::of(ErrorKind::argument, text::hardware::bad_input, path,
+                             words(text::hardware::train_rule, train_pulses, train_period_us));
+        }
+        wires.drive(number, wires.pins[number].outside, train);
         return {};
     }
     if (kind == "adc" && contains(analog_pins(wires.layout), number + 1)) {

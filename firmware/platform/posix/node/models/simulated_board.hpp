@@ -18,7 +18,10 @@ class SimulatedBoard final : public Simulation, I2cBus, SlowCalls {
     static std::unique_ptr<SimulatedBoard> make(async::Loop &loop, const Layout &layout);
     Seam seam() { return {&wires, &wires, this, &serial, &pulses, &panel, &audio, this, &line}; }
 
-    bool level(uint32_t pin) override { return wires.level(pin).value_or(false); }
+    bool level(uint32_t pin) override {
+        wires.advance(pin);
+        return wires.level(pin).value_or(false);
+    }
     uint32_t led_color() override { return pulses.led_color(); }
     std::string_view default_scan() override { return parts.default_scan; }
     void describe(JsonText &state) override;

@@ -1,4 +1,4 @@
-// DS18B20 and DHT22.
+// DS18B20, DHT22 and DHT11.
 #include "sensor.hpp"
 
 #include <algorithm>
@@ -123,12 +123,12 @@ class Ds18b20 final : public WireSensor {
     std::vector<uint8_t> reply_;
 };
 
-class Dht22 final : public WireSensor {
+class Dht final : public WireSensor {
   public:
-    Dht22() : WireSensor(1000) {}
+    explicit Dht(bool is_dht11) : WireSensor(1000), is_dht11_(is_dht11) {}
 
     std::vector<uint16_t> respond(uint32_t start_us) override {
-        if (start_us < 800 || start_us > 20000) {
+        if (start_us < (is_dht11_ ? 18000 : 800) || start_us > (is_dht11_ ? 30000 : 20000)) {
             return {};
         }
         deaf_until_ms_ = now_ms_ + 2000;
@@ -138,9 +138,7 @@ class Dht22 final : public WireSensor {
             frame[4] += frame[i];
         }
         corrupt(frame);
-        const double celsius = value("temperature_c");
-        data_ = counts(10 * value("humidity_pct"), 0xFFFF) << 16 | counts(10 * std::abs(celsius), 0x7FFF) |
-                (celsius < 0 ? 0x8000 : 0);
+        data_ = encode(value("temperature_c"), value("humidity_pct"));
         std::vector<uint16_t> durations{30, 80, 80, 50};
         for (size_t i = 0; i < 8 * frame.size(); i++) {
             durations.push_back(bit_at(frame, i ^ 7) ? 70 : 26);
@@ -150,6 +148,14 @@ class Dht22 final : public WireSensor {
     }
 
   private:
+    uint32_t encode(double celsius, double humidity) const {
+        const uint32_t tenths = counts(10 * std::abs(celsius), is_dht11_ ? 2559 : 0x7FFF);
+        return is_dht11_
+                   ? counts(humidity, 255) << 24 | tenths / 10 << 8 | tenths % 10 | (celsius < 0 ? 0x80 : 0)
+                   : counts(10 * humidity, 0xFFFF) << 16 | tenths | (celsius < 0 ? 0x8000 : 0);
+    }
+
+    const bool is_dht11_;
     uint32_t data_ = 0;
 };
 
@@ -159,7 +165,7 @@ std::shared_ptr<WireSensor> make_wire_sensor(std::string_view model) {
     if (model == "ds18b20") {
         return std::make_shared<Ds18b20>();
     }
-    return model == "dht22" ? std::make_shared<Dht22>() : nullptr;
+    return model == "dht11" || model == "dht22" ? std::make_shared<Dht>(model == "dht11") : nullptr;
 }
 
 } // namespace kube32::hardware::models

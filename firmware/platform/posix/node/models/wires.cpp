@@ -5,6 +5,7 @@
 
 #include "kube32/base/words.hpp"
 #include "kube32/generated/messages_hardware.hpp"
+#include "kube32/platform/files.hpp"
 #include "kube32/platform/heap.hpp"
 #include "kube32/platform/system.hpp"
 
@@ -49,6 +50,9 @@ std::optional<bool> Wires::level(uint32_t pin) const {
     if (state.mode == PinMode::output) {
         return state.latch;
     }
+    if (state.train.edges % 2 != 0) {
+        return state.train.level;
+    }
     if (state.outside) {
         return state.outside;
     }
@@ -68,9 +72,42 @@ std::optional<bool> Wires::level(uint32_t pin) const {
 }
 
 void Wires::check_contention(uint32_t pin) {
-    if (pins[pin].mode == PinMode::output && pins[pin].outside) {
+    advance(pin);
+    const Pin &state = pins[pin];
+    if (state.mode == PinMode::output && (state.outside || state.train.edges < 2 * state.train.count)) {
         warn(words(text::hardware::contention, pin));
     }
+}
+
+void Wires::note_edge(uint32_t pin, uint64_t at_us) {
+    if (std::optional<PulseCounter> &counter = pins[pin].counter) {
+        counter->see(level(pin).value_or(false), at_us);
+    }
+}
+
+uint64_t Wires::advance(uint32_t pin) {
+    const uint64_t now_us = platform::monotonic_ns() / 1000;
+    for (Train &train = pins.at(pin).train; train.edges < 2 * train.count;) {
+        const uint64_t at_us =
+            train.start_us + train.edges / 2 * train.period_us + train.edges % 2 * train.width_us;
+        if (at_us > now_us) {
+            break;
+        }
+        train.edges++;
+        note_edge(pin, at_us);
+    }
+    return now_us;
+}
+
+void Wires::drive(uint32_t pin, std::optional<bool> outside, const std::optional<Train> &train) {
+    const uint64_t now_us = advance(pin);
+    pins[pin].outside = outside;
+    if (train) {
+        pins[pin].train = *train;
+        pins[pin].train.start_us = now_us;
+    }
+    note_edge(pin, now_us);
+    check_contention(pin);
 }
 
 void Wires::check_drivable(uint32_t pin) {
@@ -100,16 +137,22 @@ void Wires::write(uint32_t pin, bool level) {
     }
 }
 
-bool Wires::read(uint32_t pin) {
+bool Wires::sense(uint32_t pin) {
     const std::optional<bool> found = level(pin);
     if (!found) {
         warn(words(text::hardware::floating, pin));
     }
+    return found.value_or(false);
+}
+
+bool Wires::read(uint32_t pin) {
+    advance(pin);
+    const bool found = sense(pin);
     pins[pin].reads++;
     if (keys != nullptr) {
         keys->note_read(pin);
     }
-    return found.value_or(false);
+    return found;
 }
 
 int32_t Wires::set_pwm(uint32_t output, uint32_t pin, uint32_t, uint32_t) {
@@ -126,6 +169,21 @@ int32_t Wires::set_pwm(uint32_t output, uint32_t pin, uint32_t, uint32_t) {
 void Wires::stop_pwm(uint32_t output, uint32_t pin) {
     pwm_timers_.at(output).reset();
     attach(int32_t(pin), nullptr);
+}
+
+int32_t Wires::open_counter(uint32_t, uint32_t pin, bool active, uint32_t min_us) {
+    if (!interrupt_memory_ && !(interrupt_memory_ = driver_memory(450))) {
+        return abi::K32_ERR_NOMEM;
+    }
+    advance(pin);
+    pins[pin].counter.emplace(active, min_us, sense(pin));
+    return 0;
+}
+
+PulseCount Wires::poll_counter(uint32_t, uint32_t pin) {
+    const uint64_t now_us = advance(pin);
+    std::optional<PulseCounter> &counter = pins[pin].counter;
+    return counter ? counter->poll(sense(pin), now_us) : PulseCount{abi::K32_ERR_IO, {}};
 }
 
 int32_t Wires::open_adc(uint32_t channel) {

@@ -19,6 +19,11 @@ DriverMemory driver_memory(size_t bytes = 0);
 
 class Wires final : public Pins, public Thermometer {
   public:
+    // Pulses that the user sends. `edges` counts those that the pin has seen, so it is odd during a pulse.
+    struct Train {
+        bool level = false;
+        uint64_t count = 0, width_us = 0, period_us = 0, start_us = 0, edges = 0;
+    };
     struct Pin {
         PinMode mode = PinMode::input;
         bool latch = false;
@@ -26,6 +31,8 @@ class Wires final : public Pins, public Thermometer {
         std::optional<bool> outside; // the level that the user applies
         uint32_t reads = 0;          // since its mode was set
         uint64_t rose_ms = 0;        // when the chip last drove it from low to high
+        Train train;
+        std::optional<PulseCounter> counter;
     };
 
     explicit Wires(const Layout &wiring);
@@ -36,6 +43,10 @@ class Wires final : public Pins, public Thermometer {
     // Nothing if it floats.
     std::optional<bool> level(uint32_t pin) const;
     void check_contention(uint32_t pin);
+    // Applies the edges of the pin's train until now, each with its exact time. Returns the present time.
+    uint64_t advance(uint32_t pin);
+    // Changes the level that the user applies between pulses, or starts a train.
+    void drive(uint32_t pin, std::optional<bool> outside, const std::optional<Train> &train = {});
 
     void set_mode(uint32_t pin, PinMode mode) override;
     void write(uint32_t pin, bool level) override;
@@ -43,6 +54,9 @@ class Wires final : public Pins, public Thermometer {
     void delay_us(uint32_t us) override { settled_us += us; }
     int32_t set_pwm(uint32_t output, uint32_t pin, uint32_t hz, uint32_t duty) override;
     void stop_pwm(uint32_t output, uint32_t pin) override;
+    int32_t open_counter(uint32_t unit, uint32_t pin, bool active, uint32_t min_us) override;
+    void close_counter(uint32_t pin) override { pins.at(pin).counter.reset(); }
+    PulseCount poll_counter(uint32_t unit, uint32_t pin) override;
     int32_t open_adc(uint32_t channel) override;
     int32_t read_adc(uint32_t channel) override;
     int32_t read_millivolts(uint32_t channel) override;
@@ -58,10 +72,12 @@ class Wires final : public Pins, public Thermometer {
 
   private:
     void check_drivable(uint32_t pin);
+    void note_edge(uint32_t pin, uint64_t at_us);
+    bool sense(uint32_t pin);
 
     Bits drivable_ = 0, analog_ = 0;
     std::array<std::optional<uint32_t>, 4> pwm_timers_;
-    DriverMemory adc_memory_ = driver_memory();
+    DriverMemory adc_memory_ = driver_memory(), interrupt_memory_ = driver_memory();
 };
 
 } // namespace kube32::hardware::models

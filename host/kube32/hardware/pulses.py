@@ -1,0 +1,70 @@
+"""Pulses on a simulated pin: the train that a user sends, and the counter of k32_pulse_count.
+
+Times are microseconds. The counter gives the same results as firmware/include/kube32/hardware/pulse_counter.hpp.
+"""
+
+from dataclasses import dataclass
+
+from kube32.contract.hardware import HARDWARE_LIMITS
+
+
+@dataclass(slots=True)
+class PulseTrain:
+    """`edges` counts those that the pin has seen, so it is odd during a pulse."""
+
+    level: bool = False
+    count: int = 0
+    width_us: int = 0
+    period_us: int = 0
+    start_us: int = 0
+    edges: int = 0
+
+    def take_edge(self, now_us: int) -> int | None:
+        """Passes the next edge and returns its time, if it is due."""
+        pulse, is_end = divmod(self.edges, 2)
+        at_us = self.start_us + pulse * self.period_us + is_end * self.width_us
+        if pulse >= self.count or at_us > now_us:
+            return None
+        self.edges += 1
+        return at_us
+
+
+class PulseCounter:
+    """A level is accepted once it has lasted `min_us`, and each accepted change to `active` is a pulse."""
+
+    def __init__(self, active: bool, min_us: int, level: bool) -> None:
+        self.active, self.min_us = active, min_us
+        self.count = self.latest_us = self.previous_us = 0
+        self._level = self._accepted = level
+        self._edge_us = self._window_us = self._window_edges = 0
+
+    def see(self, level: bool, now_us: int) -> None:
+        """Takes the pin's level after an edge."""
+        if self._is_flooded:
+            return
+        if now_us - self._window_us >= HARDWARE_LIMITS.pulse_flood_us:
+            self._window_us, self._window_edges = now_us, 0
+        self._window_edges += 1
+        self._settle(level, now_us)
+
+    def _settle(self, level: bool, now_us: int) -> None:
+        if self._level != self._accepted and now_us - self._edge_us >= self.min_us:
+            self._accepted = self._level
+            if self._accepted == self.active:
+                self.count += 1
+                self.previous_us, self.latest_us = self.latest_us, self._edge_us
+        if level != self._level:
+            self._level, self._edge_us = level, now_us
+
+    @property
+    def _is_flooded(self) -> bool:
+        return bool(self._window_edges > HARDWARE_LIMITS.pulse_flood_edges)
+
+    def poll(self, level: bool, now_us: int) -> bool:
+        """Brings the count up to date. False if a flood of edges had stopped the counter, which now resumes."""
+        if not self._is_flooded:
+            self._settle(level, now_us)
+            return True
+        self._level = self._accepted = level
+        self._window_edges = 0
+        return False
