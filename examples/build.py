@@ -2,7 +2,7 @@
 
     python examples/build.py [NAME ...] [--out DIR]
 
-Each examples/NAME/NAME.c becomes NAME.wasm beside it, or in DIR. runtime/k32_app_abi.h comes from the contract.
+Each examples/NAME/NAME.c becomes NAME.wasm beside it, or in DIR. The headers in runtime/ come from the contract.
 The name driver-X stands for drivers/X.c, whose module belongs to the contract. The name rules-engine stands for
 the module of kube32.rules.
 """
@@ -13,6 +13,7 @@ import tempfile
 from pathlib import Path
 
 from kube32.contract import devices
+from kube32.contract.hardware import LATIN1_FONT
 from kube32.rules import format as rules_format
 from kube32.sdk.compilers import c_compiler
 from kube32.sdk.errors import SdkError
@@ -41,6 +42,16 @@ def names() -> list[str]:
     return sorted(p.parent.name for p in HERE.glob("*/*.c") if p.stem == p.parent.name)
 
 
+def font_header() -> str:
+    """The contract's font for drivers: the five columns of each glyph, with the top pixel in bit 0."""
+    columns = (
+        sum((row >> 4 - x & 1) << y for y, row in enumerate(rows))
+        for rows in LATIN1_FONT.values()
+        for x in range(5)
+    )
+    return f"static const unsigned char font[] = {{{', '.join(map(str, columns))}}};\n"
+
+
 def build(wanted: list[str], out: Path | None = None) -> dict[str, Path]:
     """Compiles the named examples; gives the modules' paths. SystemExit with one line when it cannot."""
     made: dict[str, Path] = {}
@@ -48,6 +59,7 @@ def build(wanted: list[str], out: Path | None = None) -> dict[str, Path]:
         header = Path(folder, "runtime", C_HEADER)
         header.parent.mkdir()
         header.write_text(bindings(C_HEADER))
+        header.with_name("font.h").write_text(font_header())
         for name in wanted:
             source, home, link = HERE / name / f"{name}.c", HERE / name, LINK
             options = ["-Oz"] if name in DRIVERS else []

@@ -1,45 +1,8 @@
-// A DHT22 (AM2302) on one pin. Timing and format: Aosong's data sheet.
-#include "climate.h"
+// A DHT22 (AM2302) on one pin. Format: Aosong's data sheet.
+#define START_US 1100
+#include "dht.h"
 
-// A frame has the start pulse, a pause, the response's low and high, 40 bits of a low and a high, and a low.
-enum { START_US = 1100, IDLE_US = 1500, TIMEOUT_MS = 100, BITS = 40, FIRST_BIT = 5, FRAME = 85 };
-enum { ONE_US = 48, LONGEST_US = 110 }; // a 0 is high for 22 to 30 us, and a 1 for 68 to 75
-enum { SPACING_MS = 2050, FRESH_MS = 3000 };
-
-static uint32_t pin;
-static uint64_t asked_at_ms;
-static enum { FAILED, REPORTED, DISCARDED } last_reply;
-static uint8_t data[5];
-
-static const char *request(void) {
-    uint16_t durations[FRAME];
-    int32_t count = k32_pulse_capture(pin, START_US, IDLE_US, TIMEOUT_MS, durations, FRAME);
-    TRY(wire_failure(count));
-    if (count < FRAME)
-        return count < FIRST_BIT ? silent : corrupt;
-    for (uint32_t bit = 0; bit < BITS; bit++) {
-        uint32_t high_us = durations[FIRST_BIT + 2 * bit];
-        if (high_us > LONGEST_US)
-            return corrupt;
-        data[bit / 8] = data[bit / 8] << 1 | (high_us > ONE_US);
-    }
-    return (uint8_t)(data[0] + data[1] + data[2] + data[3]) == data[4] ? 0 : corrupt;
-}
-
-// Each request returns the measurement that the previous one started, so an old one is discarded.
-static const char *measure(void) {
-    uint64_t age_ms = k32_time_ms() - asked_at_ms;
-    if (asked_at_ms && age_ms < SPACING_MS)
-        return resume_in(SPACING_MS - age_ms);
-    uint32_t is_fresh = last_reply == DISCARDED || (last_reply == REPORTED && age_ms < FRESH_MS);
-    const char *problem = request();
-    asked_at_ms = k32_time_ms();
-    last_reply = problem ? FAILED : is_fresh ? REPORTED : DISCARDED;
-    if (problem)
-        return problem;
-    if (!is_fresh)
-        return resume_in(SPACING_MS);
-
+static const char *convert(void) {
     int32_t per_mille = data[0] << 8 | data[1], tenths = (int16_t)(data[2] << 8 | data[3]);
     // The data sheet has a sign bit. Some sensors send two's complement instead, in 16 or in 12 bits.
     if ((data[2] & 0xC0) == 0x80)
@@ -53,9 +16,4 @@ static const char *measure(void) {
     celsius = tenths / 10.0f;
     humidity = per_mille / 10.0f;
     return 0;
-}
-
-K32_EXPORT("k32_init") int32_t k32_init(void) {
-    pin = number_setting("PIN_PIN", 0, 255);
-    return is_misconfigured;
 }

@@ -325,7 +325,7 @@ NOINLINE static void trim(Text *text) {
 
 // Stores the values of a JSON object in the order of `keys`, which are quoted and end with 0. Returns 0 if it
 // has any other member. No action takes a nested value, so a flat split is enough.
-static int read_members(Text body, const char *const *keys, Text *values) {
+__attribute__((unused)) static int read_members(Text body, const char *const *keys, Text *values) {
     trim(&body);
     if (body.length < 2 || body.at[0] != '{' || body.at[body.length - 1] != '}')
         return 0;

@@ -5,6 +5,8 @@
 #   tick_ms: its longest tick interval, if it keeps `interval_ms` itself and needs ticks in between
 #   settings: the variables that it reads from spec.config
 #   calibrates: the readings that spec.calibration may name
+#   built_in_memory: its own, if it needs more
+#   topics: it calls the Devices that its settings name as {NAME.READING}, and subscribes to at most this many of them
 drivers:
   aht20: {interval_ms: 5000, address: "0x38", calibrates: [temperature_c, humidity_pct]}
   analog: {interval_ms: 1000, pins: [pin], pin_resource: esp32.io/adc1-channel-, pin_range: [1, 10], settings: [CONFIG_MULTIPLIER],
@@ -17,17 +19,26 @@ drivers:
   button: {interval_ms: 10, pins: [pin], pin_resource: esp32.io/gpio-input-,
            settings: [CONFIG_ACTIVE, CONFIG_CLASS, CONFIG_DEBOUNCE_MS, CONFIG_PULL, CONFIG_REPORT_MS]}
   chip-temp: {interval_ms: 10000, resource: hardware.kube32.io/chip-temp, calibrates: [temperature_c]}
+  dht11: {interval_ms: 10000, pins: [pin], calibrates: [temperature_c, humidity_pct]}
   dht22: {interval_ms: 10000, pins: [pin], calibrates: [temperature_c, humidity_pct]}
   ds18b20: {interval_ms: 5000, pins: [pin], calibrates: [temperature_c]}
   light: {interval_ms: 30000, tick_ms: 100, pins: [pin],
           settings: [CONFIG_ACTIVE, CONFIG_BRIGHTNESS_PCT, CONFIG_CURVE, CONFIG_FREQUENCY_HZ, CONFIG_INITIAL, CONFIG_MAX_ON_S,
                      CONFIG_RESTORE]}
   miniscale: {interval_ms: 1000, address: "0x26", calibrates: [weight_g, raw]}
+  pulse-meter: {interval_ms: 5000, pins: [pin], pin_resource: esp32.io/gpio-input-,
+                settings: [CONFIG_ACTIVE, CONFIG_DEBOUNCE_MS, CONFIG_PULL, CONFIG_PULSES_PER_UNIT, CONFIG_SAVE_S, CONFIG_TIMEOUT_S,
+                           CONFIG_UNIT]}
   rfid: {interval_ms: 200, address: "0x28"}
   scd4x: {interval_ms: 10000, address: "0x62", settings: [CONFIG_ALTITUDE_M, CONFIG_SELF_CALIBRATION],
           calibrates: [co2_ppm, temperature_c, humidity_pct]}
+  sh1106: &oled {interval_ms: 10000, tick_ms: 250, address: "0x3c", built_in_memory: 6Ki, topics: 8,
+                 settings: [CONFIG_CONTRAST, CONFIG_FLIP, CONFIG_HEIGHT,
+                            CONFIG_LINE1, CONFIG_LINE2, CONFIG_LINE3, CONFIG_LINE4, CONFIG_LINE5, CONFIG_LINE6, CONFIG_LINE7, CONFIG_LINE8,
+                            CONFIG_SIZE1, CONFIG_SIZE2, CONFIG_SIZE3, CONFIG_SIZE4, CONFIG_SIZE5, CONFIG_SIZE6, CONFIG_SIZE7, CONFIG_SIZE8]}
   sht3x: {interval_ms: 5000, address: "0x44", calibrates: [temperature_c, humidity_pct]}
   sht4x: {interval_ms: 5000, address: "0x44", calibrates: [temperature_c, humidity_pct]}
+  ssd1306: *oled
   switch: {interval_ms: 30000, tick_ms: 100, pins: [pin], settings: [CONFIG_ACTIVE, CONFIG_INITIAL, CONFIG_MAX_ON_S, CONFIG_RESTORE]}
 
 # For what a driver above leaves out, and for drivers that spec.image brings.

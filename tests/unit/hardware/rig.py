@@ -43,13 +43,16 @@ class Rig:
     """
 
     def __init__(self, driver, part=None, *, saved=None, env=(), **config):
-        self.memory_bytes, self.may_publish, self.status = int(quantity.parse(BUILT_IN_MEMORY)), True, None
+        self.memory_bytes = int(quantity.parse(DRIVERS[driver].get("built_in_memory", BUILT_IN_MEMORY)))
+        self.may_publish, self.status = True, None
         self.now, self.events, self.log, self.reply = 100.0, [], [], b""
         self.replace, self.on_call = lambda data: data, lambda: None
         self.board = Board(boards.board("devkit").hardware[0])
         self.board.parts = Parts(self.board.layout.free, lambda: self.now)
         self.part = part or driver
-        for name, definition in from_option(self.part if self.part in (*SENSORS, "rfid") else "").items():
+        for name, definition in from_option(
+            self.part if self.part in (*SENSORS, "dht11", "rfid", "sh1106", "ssd1306") else ""
+        ).items():
             self.board.parts.define(name, definition)
         self.now += 2
         self.variables = {f"CONFIG_{key.upper()}": str(value) for key, value in config.items()}

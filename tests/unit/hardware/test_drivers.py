@@ -207,12 +207,41 @@ def test_dht22_frames(frame, expected, zero_us, one_us):
 
 
 @pytest.mark.parametrize(
+    ("frame", "expected"),
+    [
+        ("350018004d", {"humidity_pct": 53, "temperature_c": 24}),  # the examples of the data sheet
+        ("3500180049", "the checksum is wrong: check the wires and pull-up resistors"),
+        ("3500180451", {"humidity_pct": 53, "temperature_c": 24.4}),
+        ("35000a81c0", {"humidity_pct": 53, "temperature_c": -10.1}),
+        ("0000000000", "the measurement did not finish"),
+    ],
+)
+def test_dht11_frames(frame, expected):
+    bits = [duration for bit in f"{int(frame, 16):040b}" for duration in (70 if bit == "1" else 28, 50)]
+    assert reading_of("dht11", struct.pack("<85H", 20000, 30, 83, 87, 50, *bits)) == expected
+
+
+def test_a_dht11_over_its_range_and_after_faults():
+    rig = Rig("dht11")
+    for celsius, humidity in ((-20, 5), (-0.3, 95), (0, 5), (60, 50)):
+        rig.set(temperature_c=celsius, humidity_pct=humidity)
+        assert rig.tick() == {"temperature_c": celsius, "humidity_pct": humidity}
+    for state, error in (("absent", SILENT), ("stuck", "the data line is held low")):
+        rig.set(state=state)
+        assert rig.tick() == error
+        rig.set(state="ok")
+        assert rig.tick() == {"temperature_c": 60, "humidity_pct": 50}
+
+
+@pytest.mark.parametrize(
     ("driver", "part", "error"),
     [
         ("bme280", "bmp280", "use the driver bmp280"),
         ("sht3x", "sht4x", "another model"),
         ("sht4x", "sht3x", "another model"),
         ("dht22", "ds18b20", SILENT),
+        ("dht22", "dht11", SILENT),
+        ("dht11", "dht22", "is the part a DHT22?"),
         ("ds18b20", "dht22", SILENT),
     ],
 )
@@ -304,9 +333,9 @@ def test_a_request_fits_the_memory_limit_or_is_refused(driver):
     rig = Rig(driver, env={"DEVICE_NAME": "n" * 57, "DEVICE_DRIVER": driver, "NODE_NAME": "m" * 253})
     assert "readings" in rig.request("GET /describe\nCookie: ".ljust(1022, "x"))
     assert rig.request(f"GET /{'n' * 57}")["node"] == "m" * 253
-    large = "GET /describe\nCookie: ".ljust(2046, "x")
+    large = "GET /describe\nCookie: ".ljust(rig.memory_bytes - 1026, "x")
     assert "raise spec.memory" in rig.request(large)["error"]
     assert rig.status == 413
     assert rig.read(rig.memory_bytes, 4096) == bytes(4096)
-    rig.memory_bytes = 4096
+    rig.memory_bytes += len(large) - 1022  # what it has beyond the 1 KiB that fits
     assert "readings" in rig.request(large)

@@ -103,6 +103,7 @@ class DeviceController final : public Controller {
             }
             if (digest.starts_with(driver.digest)) {
                 adapt_to_built_in(owner, pod);
+                connect_to_named_devices(owner, pod);
             }
         }
         K32_TRY(cluster.create(Kind::Pod, pod));
@@ -110,12 +111,42 @@ class DeviceController final : public Controller {
         return {};
     }
 
+    // Lets a display call the Devices that its lines name, and subscribes it to their topics.
+    static void connect_to_named_devices(const Value &owner, Value &pod) {
+        constexpr size_t longest_name = 57;
+        Value named;
+        for (const Member &setting : owner.at("spec.config")) {
+            std::string_view rest = setting.str();
+            for (consume_until(rest, '{'); !rest.empty(); consume_until(rest, '{')) {
+                const size_t end = rest.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-");
+                if (end - 1 < longest_name && rest[end] == '.') {
+                    named.set(rest.substr(0, end), true);
+                }
+            }
+        }
+        named.sort();
+        std::string topics;
+        int64_t left = devices::driver_of(owner)["topics"].integer();
+        for (const Member &name : named) {
+            if (left-- > 0) {
+                topics += cat(topics.empty() ? "" : ",", names::device_topic_prefix, name.key());
+            }
+        }
+        if (!topics.empty()) {
+            pod.edit_at("metadata.annotations").set(names::ann_topics, topics);
+            pod.edit_at("spec.containers")
+                .edit_item(0)
+                ->set("securityContext", make_json("{capabilities:{add:['SERVICE_CALL']}}"));
+        }
+    }
+
     // Only for this release's driver: a module that a user has pushed under its name may rely on the
     // defaults.
     static void adapt_to_built_in(const Value &owner, Value &pod) {
         Value &container = *pod.edit_at("spec.containers").edit_item(0);
         if (!owner.at("spec.memory")) {
-            container.set_at("resources.limits.memory", devices::built_in_memory);
+            const Value own = devices::driver_of(owner)["built_in_memory"];
+            container.set_at("resources.limits.memory", own ? own.str() : devices::built_in_memory);
         }
         // A driver that fails to start has logged the invalid setting.
         container.set("terminationMessagePolicy", "FallbackToLogsOnError");

@@ -1,6 +1,7 @@
 """Keeps each Device's Service, driver pod and status. Garbage collection removes them with the Device."""
 
 import asyncio
+import re
 from collections.abc import Mapping
 
 from kube32.client.api import ApiClient, ApiError
@@ -35,6 +36,8 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
+
+_NAMED_DEVICE = re.compile(r"\{([a-z0-9-]{1,57})\.")
 
 
 class DeviceController:
@@ -90,6 +93,7 @@ class DeviceController:
         elif pod is None:
             if not spec_of(device).get("image") and await self._install(spec_of(device)["driver"]):
                 _adapt_to_built_in(device, wanted)
+                _connect_to_named_devices(device, wanted)
             await self._client.create("Pod", wanted)
             self._events.event(device, "SuccessfulCreate", pod=name_of(wanted))
         else:
@@ -170,13 +174,23 @@ class DeviceController:
 def _adapt_to_built_in(device: Obj, pod: Obj) -> None:
     """Only for this release's driver: a module that a user has pushed under its name may rely on the defaults."""
     spec, container = spec_of(device), spec_of(pod)["containers"][0]
-    container["resources"]["limits"]["memory"] = spec.get("memory") or BUILT_IN_MEMORY
+    memory = driver_of(device).get("built_in_memory", BUILT_IN_MEMORY)
+    container["resources"]["limits"]["memory"] = spec.get("memory") or memory
     # A driver that fails to start has logged the invalid setting.
     container["terminationMessagePolicy"] = "FallbackToLogsOnError"
     if longest := driver_of(device).get("tick_ms"):
         tick_ms = min(spec.get("intervalMs") or longest, longest)
         pod["metadata"]["annotations"][NAMES.ann_tick_interval] = f"{tick_ms}ms"
         container["env"].append({"name": "DEVICE_TICK_MS", "value": str(tick_ms)})
+
+
+def _connect_to_named_devices(device: Obj, pod: Obj) -> None:
+    """Lets a display call the Devices that its lines name, and subscribes it to their topics."""
+    settings = spec_of(device).get("config", {}).values()
+    names = sorted({name for setting in settings for name in _NAMED_DEVICE.findall(setting)})
+    if topics := [NAMES.device_topic_prefix + name for name in names[: driver_of(device).get("topics", 0)]]:
+        pod["metadata"]["annotations"][NAMES.ann_topics] = ",".join(topics)
+        spec_of(pod)["containers"][0]["securityContext"] = {"capabilities": {"add": ["SERVICE_CALL"]}}
 
 
 def _conflict(device: Obj, kind: str, found: Obj | None) -> str:
