@@ -243,6 +243,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     Exit exit_of(Progress progress, bool tells_where = true) const;
     void add_places(Exit &exit) const;
     void release_outputs();
+    void log_failed_call(std::string_view url, int32_t error, std::string_view cause);
     uint64_t now_us() const;
 
     async::Loop &loop_;
@@ -251,6 +252,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     Log &log_;
     Settings settings_;
     const PublisherPtr publisher_;
+    uint64_t logged_calls_ = 0; // 16-bit checksums of the last four lines of log_failed_call()
     wasm::ChannelTable channels_;
     PackedVariables environment_;
     std::vector<std::string> arguments_;

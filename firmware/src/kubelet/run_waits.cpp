@@ -5,9 +5,12 @@
 #include "words.hpp"
 
 #include "kube32/base/time.hpp"
+#include "kube32/formats/crc32.hpp"
 #include "kube32/generated/board.hpp"
+#include "kube32/generated/messages_egress.hpp"
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/hardware/board.hpp"
+#include "kube32/proxy/url.hpp"
 
 #include <algorithm>
 
@@ -18,6 +21,25 @@ using namespace wasm;
 namespace {
 
 constexpr uint32_t look_for_room_ms = 5;
+
+std::string_view cause_of(int32_t error) {
+    switch (error) {
+    case abi::K32_ERR_NOENT:
+        return text::egress::unresolved.text;
+    case abi::K32_ERR_CERT:
+        return text::egress::untrusted.text;
+    case abi::K32_ERR_TLS:
+        return text::egress::no_tls.text;
+    case abi::K32_ERR_CONNREFUSED:
+        return text::egress::refused.text;
+    case abi::K32_ERR_HOSTUNREACH:
+        return text::egress::unreachable.text;
+    case abi::K32_ERR_TIMEOUT:
+        return text::egress::timeout.text;
+    default:
+        return text::egress::other_cause.text;
+    }
+}
 
 } // namespace
 
@@ -78,8 +100,29 @@ async::Task<bool> Run::wait_for_answer(const Wish &wish, Outcome &outcome, std::
         const auto wait = [](async::Signal &stir) -> async::Task<void> { co_await stir.wait(); };
         co_await async::within(loop_, time_between(loop_.now_ms(), until), wait(stir_));
     }
+    if (const int32_t error = status.value_or(abi::K32_ERR_TIMEOUT); error < 0 && !interrupted_) {
+        log_failed_call(wish.call.url, error, status ? std::string_view(body) : "");
+        body.clear();
+    }
     outcome = {!status, status.value_or(0), as_bytes(body)};
     co_return !interrupted_;
+}
+
+// Only for HTTPS, or if the cause is known. It omits the path, which may hold a secret.
+void Run::log_failed_call(std::string_view url, int32_t error, std::string_view cause) {
+    if (cause.empty() && !url.starts_with("https:")) {
+        return;
+    }
+    const std::string line = words(text::egress::failed, proxy::Url(url).authority, error,
+                                   cause.empty() ? cause_of(error) : cause);
+    const auto checksum = uint16_t(crc32(as_bytes(line)) | 1);
+    for (uint64_t rest = logged_calls_; rest != 0; rest >>= 16) {
+        if (uint16_t(rest) == checksum) {
+            return;
+        }
+    }
+    logged_calls_ = logged_calls_ << 16 | checksum;
+    log(line);
 }
 
 std::optional<int32_t> Run::chip_milli_degrees() {

@@ -60,6 +60,10 @@ async::Task<int32_t> call_outside(client::Api &api, const PodRequest &request, u
     if (!result) {
         co_return gateway_error(response->head.status);
     }
+    if (*result < 0) {
+        body = response->head.headers.find(names::header_egress_cause).value_or("");
+        co_return int32_t(*result);
+    }
     const bool is_whole = co_await response->read_all(body, size_t(capacity) + 1);
     if (is_whole) {
         co_return int32_t(*result);

@@ -204,6 +204,7 @@ async::Task<int32_t> ServiceCalls::read(PodAnswer answer, uint32_t capacity, std
         const size_t room = std::min<size_t>(piece.size(), size_t(capacity) + 1 - body.size());
         const int32_t got = co_await answer.body->read(std::span(piece).first(room));
         if (got < 0) {
+            body.clear();
             co_return abi::K32_ERR_IO;
         }
         if (got == 0) {

@@ -119,6 +119,7 @@ class Names:
     pod_cidr: Final = "10.128.0.0/9"
     egress_protected: Final = "0.0.0.0/8 127.0.0.0/8 169.254.0.0/16 224.0.0.0/3"
     path_egress: Final = "/apis/kube32.io/v1/egress"
+    header_egress_cause: Final = "X-Kube32-Egress-Cause"
     header_egress_result: Final = "X-Kube32-Egress-Result"
     service_domains: Final[list[str]]
     """['.svc', '.svc.cluster.local']"""

@@ -858,6 +858,7 @@ names:
   pod_cidr: 10.128.0.0/9                         # pods' addresses: numbers that nothing routes either
   egress_protected: "0.0.0.0/8 127.0.0.0/8 169.254.0.0/16 224.0.0.0/3"  # pods call these only if they are allowed explicitly
   path_egress: /apis/kube32.io/v1/egress
+  header_egress_cause: X-Kube32-Egress-Cause     # of an error, for the pod's log
   header_egress_result: X-Kube32-Egress-Result   # the outside host's status, or an error of the pod ABI
   service_domains: [".svc", ".svc.cluster.local"]
   ingress_class: kube32                          # the default IngressClass and its controller

@@ -274,6 +274,16 @@ class Devices:
         """must differ from the multiplexer's address"""
     def setting(self) -> str:
         """must be a string, a number or a boolean"""
+    def readings(self, *, readings: object) -> str:
+        """the driver can calibrate {readings}"""
+    def reading_name(self, *, limit: object) -> str:
+        """must have 1 to {limit} letters, digits or underscores"""
+    def unit(self, *, limit: object) -> str:
+        """must have at most {limit} bytes, and no quote, backslash or control character"""
+    def points(self) -> str:
+        """must be two different numbers"""
+    def no_node(self, *, name: object) -> str:
+        """there is no node \"{name}\": see kubectl get nodes"""
     def name_taken(self, *, kind: object, name: object) -> str:
         """the {kind} \"{name}\" exists and does not belong to this Device"""
     def replacing(self) -> str:
@@ -300,6 +310,28 @@ class Egress:
         """the address is loopback, link-local, reserved or a node's; allow it with {setting}"""
     def no_roots(self) -> str:
         """HTTPS needs the server's root certificate in ca.crt of the ConfigMap kube-system/kube32-egress"""
+    def failed(self, *, host: object, error: object, cause: object) -> str:
+        """[kube32] the call to {host} failed with error {error}: {cause}"""
+    def policy(self) -> str:
+        """a NetworkPolicy denies it"""
+    def bad_cert(self, *, detail: object) -> str:
+        """the certificate is not trusted: {detail}"""
+    def by_address(self) -> str:
+        """check its root, or use a DNS name instead of the IP address"""
+    def unresolved(self) -> str:
+        """the name does not resolve"""
+    def untrusted(self) -> str:
+        """the certificate has expired, is for another name, or has no trusted root"""
+    def no_tls(self) -> str:
+        """the TLS handshake failed"""
+    def refused(self) -> str:
+        """the connection was refused"""
+    def unreachable(self) -> str:
+        """the host or the control plane is unreachable"""
+    def timeout(self) -> str:
+        """no response came in time"""
+    def other_cause(self) -> str:
+        """see the errors of k32_http_call"""
     def ingress(self) -> str:
         """ingress rules have no effect: Kube32 enforces only egress rules"""
     def peer_missing(self) -> str:
@@ -376,6 +408,10 @@ class Hardware:
         """annotation {annotation}: {field} is missing"""
     def bus_twice(self, *, bus: object) -> str:
         """I2C bus {bus} is requested both whole and by address"""
+    def bus_pins(self, *, pod: object, bus: object, pins: object) -> str:
+        """pod {pod} uses I2C bus {bus} with {pins}: name the same pins, or another bus"""
+    def no_bus_pins(self, *, bus: object) -> str:
+        """the node has no default pins for I2C bus {bus}: name sda and scl"""
     def driver_failed(self, *, driver: object, error: object) -> str:
         """the {driver} driver did not start (error {error})"""
     def uart_overflow(self, *, port: object, bytes: object) -> str:

@@ -64,7 +64,10 @@ class Dialer:
         self._last_denial = ""
 
     async def call(self, pod: str, call: ServiceCall, review: Review) -> tuple[int, bytes]:
-        """Returns the status or an error of the pod ABI, and at most one byte more than the pod takes."""
+        """Returns the status and at most one byte more than the pod takes, or an error of the pod ABI.
+
+        With an error, the bytes are empty or tell its cause.
+        """
         url = urlsplit(call.url)
         port = url.port or (443 if url.scheme == "https" else 80)
         try:
@@ -76,14 +79,18 @@ class Dialer:
         address = str(found[0][4][0])
         verdict = await review(address, port)
         if not verdict["allowed"]:
-            return _ERRORS["K32_ERR_PERM"], b""
+            return _ERRORS["K32_ERR_PERM"], text.egress.policy().encode()
         if is_protected(address, self._allowed, is_node=verdict["node"] or _is_own(address)):
-            self.log_denial(pod, f"{address}:{port}", text.egress.guarded(setting="--egress-allow"))
-            return _ERRORS["K32_ERR_PERM"], b""
+            cause = text.egress.guarded(setting="--egress-allow")
+            self.log_denial(pod, f"{address}:{port}", cause)
+            return _ERRORS["K32_ERR_PERM"], cause.encode()
         try:
             return await self._send(call, f"{url.scheme}://{address}:{port}")
         except (aiohttp.ClientError, OSError, ValueError) as error:
-            return _ERRORS[_error_name(error)], b""
+            detail = getattr(getattr(error, "certificate_error", None), "verify_message", "")
+            return _ERRORS[_error_name(error)], text.egress.bad_cert(
+                detail=detail
+            ).encode() if detail else b""
 
     def log_denial(self, pod: str, target: str, reason: str) -> None:
         """Repeats are dropped, so that a pod that retries does not flood the log."""

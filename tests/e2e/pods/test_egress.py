@@ -135,6 +135,25 @@ def test_failures_have_their_documented_results(pods, hosts):
     assert f"[NETPOL] default/board -> {GUARDED}" in pods.cluster.processes["control"].log
 
 
+@pytest.mark.parametrize("node", PODS)
+def test_the_cause_of_a_failed_call_is_logged_once(pods, hosts, node):
+    name = f"logger-{node}"
+    pods.apply(pod_with_service(name, "wasm://asker", node)[0])
+    causes = {
+        hosts.guarded.url: "error -1: the address is loopback",
+        hosts.untrusted.url: "error -129: the certificate is not trusted: ",
+        f"https://{OPEN}:{hosts.plain.port}": "error -71: the TLS handshake failed",
+    }
+    for url in [*causes, hosts.secure.url, "http://missing.default"] * 2:
+        got = pods.ask(name, f"{url}/secret")
+        assert got.result == 200 or got.body == b""
+    lines = pods.cluster.kubectl("logs", name).splitlines()
+    pods.cluster.world.delete(name)
+    assert len(lines) == len(causes), lines
+    for line, (url, cause) in zip(lines, causes.items(), strict=True):
+        assert line.startswith(f"[kube32] the call to {url.partition('//')[2]} failed with {cause}")
+
+
 def test_responses_in_other_forms_give_the_same_result_everywhere(pods, hosts):
     found = {
         path: {(got.result, got.body) for got in (pods.ask(pod, hosts.plain.url + path) for pod in PODS)}

@@ -112,6 +112,8 @@ class Outbound {
     }
     ~Outbound() { call_.cluster.gateway->calls--; }
     bool is_valid() const { return url_.is_valid; }
+    // Of an error, if its number does not tell.
+    const std::string &cause() const { return cause_; }
 
     // Streams at most `left` bytes of the response to the node.
     async::Task<int32_t> run(std::string_view body, uint64_t left) {
@@ -126,7 +128,11 @@ class Outbound {
         net::Client client(call_.cluster.loop, place_);
         auto response = co_await client.ask(request(body));
         if (!response) {
-            co_return result_of(response.error());
+            const int32_t error = result_of(response.error());
+            if (error == abi::K32_ERR_CERT && url_.host == place_.host) { // mbedTLS 2 matches only DNS names
+                cause_ = say(text::egress::bad_cert, text::egress::by_address);
+            }
+            co_return error;
         }
         net::Exchange &node = *call_.exchange;
         node.begin(200);
@@ -155,12 +161,13 @@ class Outbound {
         place_.port = url_.port != 0 ? url_.port : url_.is_secure ? 443 : 80;
         const Value verdict = review_address(call_, caller_, place_.host, place_.port);
         if (!verdict["allowed"]) {
+            cause_ = text::egress::policy.text;
             return abi::K32_ERR_PERM;
         }
         const Value settings = call_.cluster.get(Kind::ConfigMap, "kube-system/kube32-egress")["data"];
         if (is_protected(place_.host, settings["allow"].str(), bool(verdict["node"]))) {
-            log_denial(call_, place_.host, place_.port,
-                       say(text::egress::guarded, "data.allow in ConfigMap kube-system/kube32-egress"));
+            cause_ = say(text::egress::guarded, "data.allow in ConfigMap kube-system/kube32-egress");
+            log_denial(call_, place_.host, place_.port, cause_);
             return abi::K32_ERR_PERM;
         }
         return url_.is_secure ? trust(settings["ca.crt"].str()) : 0;
@@ -172,7 +179,8 @@ class Outbound {
         }
         auto made = net::Tls::for_client(std::string(roots), nullptr);
         if (roots.empty() || !made) { // without roots it would accept any server
-            log_denial(call_, url_.host, place_.port, text::egress::no_roots);
+            cause_ = text::egress::no_roots.text;
+            log_denial(call_, url_.host, place_.port, cause_);
             return abi::K32_ERR_CERT;
         }
         tls_ = std::move(*made);
@@ -218,6 +226,7 @@ class Outbound {
     std::unique_ptr<net::Tls> tls_;
     net::Place place_;
     std::vector<net::Header> headers_;
+    std::string cause_;
 };
 
 async::Task<Answer> handle(Call &call) {
@@ -244,6 +253,7 @@ async::Task<Answer> handle(Call &call) {
     }
     Answer failed(200, "application/octet-stream", "");
     failed.headers.set(names::header_egress_result, decimal(result.value_or(abi::K32_ERR_TIMEOUT)));
+    failed.headers.set_or_erase(names::header_egress_cause, outbound.cause());
     co_return std::move(failed);
 }
 

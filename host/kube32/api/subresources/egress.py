@@ -96,9 +96,14 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
             result, body = await cluster.dialer.call(caller.name, call, caller.review_address)
     except TimeoutError:
         result, body = ABI.errors["K32_ERR_TIMEOUT"], b""
+    headers = {}
+    if result < 0 and body:
+        headers[NAMES.header_egress_cause], body = body.decode(), b""
     if most < len(body) <= limit:  # the pod would take a truncated body for a whole one
         result, body = ABI.errors["K32_ERR_NOMEM"], b""
-    return Response(200, body, {NAMES.header_egress_result: str(result)}, "application/octet-stream")
+    return Response(
+        200, body, headers | {NAMES.header_egress_result: str(result)}, "application/octet-stream"
+    )
 
 
 def _caller(cluster: Cluster, request: Request) -> _Caller:

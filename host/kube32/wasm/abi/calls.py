@@ -5,9 +5,11 @@ which may themselves be moving, is kept from moving.
 """
 
 import re
+from collections import deque
 from collections.abc import Callable
+from urllib.parse import urlsplit
 
-from kube32.contract import ABI
+from kube32.contract import ABI, text
 from kube32.formats.service_call import ServiceCall
 from kube32.wasm.abi.grants import DENIED, Firewall
 from kube32.wasm.abi.state import Interrupted, signed
@@ -23,6 +25,15 @@ _METHOD = re.compile(rb"[A-Za-z]+")
 _URL = re.compile(rb"https?://[A-Za-z0-9.-]+(?::([0-9]{1,5}))?([/?#][\x21-\x7e]*)?")
 _HEADER = re.compile(r"([!#$%&'*+.^_`|~0-9A-Za-z-]+):([^\x00-\x08\x0a-\x1f\x7f]*)")
 _PORTS = range(1, 65536)
+_REMEMBERED_FAILURES = 4
+_CAUSES = {
+    ABI.errors["K32_ERR_NOENT"]: text.egress.unresolved,
+    ABI.errors["K32_ERR_CERT"]: text.egress.untrusted,
+    ABI.errors["K32_ERR_TLS"]: text.egress.no_tls,
+    ABI.errors["K32_ERR_CONNREFUSED"]: text.egress.refused,
+    ABI.errors["K32_ERR_HOSTUNREACH"]: text.egress.unreachable,
+    _TIMEOUT: text.egress.timeout,
+}
 
 
 class CallFunctions:
@@ -42,6 +53,7 @@ class CallFunctions:
         self._waits = waits
         self._chain = chain
         self._status = 0
+        self._logged: deque[str] = deque(maxlen=_REMEMBERED_FAILURES)
 
     def functions(self) -> dict[str, Callable[..., int | None]]:
         """By ABI name."""
@@ -92,11 +104,23 @@ class CallFunctions:
             self._chain(),
         )
         status, found = self._wait(call)
+        if status < 0:
+            self._log_failure(call.url, status, found.decode())
+            found = b""
         self._status = max(status, 0)
         copied = found[:capacity]
         self._memory.write(answer, copied)
         self._memory.write(length_at, len(copied).to_bytes(_U32_BYTES, "little"))
         return _TOO_BIG if len(found) > capacity and status > 0 else status
+
+    def _log_failure(self, url: str, error: int, cause: str) -> None:
+        """Only for HTTPS, or if the cause is known. It omits the path, which may hold a secret."""
+        if cause or url.startswith("https:"):
+            cause = cause or _CAUSES.get(error, text.egress.other_cause)()
+            line = text.egress.failed(host=urlsplit(url).netloc, error=error, cause=cause)
+            if line not in self._logged:
+                self._logged.append(line)
+                self._services.log(line)
 
     def _wait(self, call: ServiceCall) -> tuple[int, bytes]:
         """Waits for the answer on the pod's own thread, so that the pod can be stopped meanwhile."""
