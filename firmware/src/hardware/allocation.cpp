@@ -50,6 +50,7 @@ struct Allocator {
     void take(uint32_t pin, bool is_allowed = false);
     Bits choose(uint32_t count, const char *noun, Bits among, Bits preferred);
     JsonView defaults(uint32_t bus) const;
+    void fill_in_defaults(uint32_t bus, BusSettings &settings) const;
     void take_bus(uint32_t bus, const BusSettings &settings);
     void take_buses(uint32_t first, uint32_t end, uint32_t count, const char *noun);
     void take_address(const I2cDevice &device);
@@ -138,6 +139,16 @@ JsonView Allocator::defaults(uint32_t bus) const {
     return offer[bus < first_uart ? "i2c" : "uart"][decimal(bus < first_uart ? bus : bus - first_uart)];
 }
 
+void Allocator::fill_in_defaults(uint32_t bus, BusSettings &settings) const {
+    size_t index = 0;
+    for (const JsonView fallback : defaults(bus)) {
+        if (index < settings.pins.size() && settings.pins[index] < 0) {
+            settings.pins[index] = pin_in(fallback);
+        }
+        index++;
+    }
+}
+
 void Allocator::take_bus(uint32_t bus, const BusSettings &settings) {
     const char *noun = bus < first_uart ? "I2C bus" : "UART";
     const uint32_t number = bus < first_uart ? bus : bus - first_uart;
@@ -153,15 +164,8 @@ void Allocator::take_bus(uint32_t bus, const BusSettings &settings) {
         }
     }
     made.buses |= bit(bus);
-    auto &pins = (made.settings[bus] = settings).pins;
-    size_t index = 0;
-    for (const JsonView fallback : defaults(bus)) {
-        if (index < pins.size() && pins[index] < 0) {
-            pins[index] = pin_in(fallback);
-        }
-        index++;
-    }
-    for (const int8_t pin : pins) {
+    fill_in_defaults(bus, made.settings[bus] = settings);
+    for (const int8_t pin : made.settings[bus].pins) {
         if (pin < 0) {
             fail(text::hardware::needs_pins.text, bus_annotation(bus));
         }
@@ -193,23 +197,30 @@ void Allocator::take_buses(uint32_t first, uint32_t end, uint32_t count, const c
 void Allocator::take_address(const I2cDevice &device) {
     const auto bus = uint32_t(device.bus);
     made.device = device;
+    // Never those of another pod: the result would depend on which of them starts first.
+    BusSettings wanted{device.pins, uint32_t(i2c_bus_rules[2].fallback)};
+    fill_in_defaults(bus, wanted);
+    if (defaults(bus) && wanted.pins[1] < 0) {
+        fail(text::hardware::no_bus_pins.text, bus);
+    }
     for (const Allocation *other : held) {
         if (!other->device || other->device->bus != device.bus) {
             continue;
+        }
+        const auto &pins = (made.settings[bus] = other->settings[bus]).pins;
+        if (pins != wanted.pins) {
+            fail(text::hardware::bus_pins.text, other->owner, bus,
+                 "SDA GPIO " + decimal(pins[0]) + ", SCL GPIO " + decimal(pins[1]));
         }
         if (const int address = shared_address(device, *other->device); address >= 0) {
             const uint8_t byte[] = {uint8_t(address)};
             fail(text::hardware::in_use.text, "I2C address", "0x" + hex(byte), other->owner);
         }
-        const auto &pins = (made.settings[bus] = other->settings[bus]).pins;
         made.buses |= bit(bus);
         made.pins |= bit(uint32_t(pins[0])) | bit(uint32_t(pins[1]));
     }
     if (!contains(made.buses, bus)) {
-        if (defaults(bus) && defaults(bus).size() < 2) {
-            fail(text::hardware::no_device.text, "default pins for I2C bus " + decimal(bus));
-        }
-        take_bus(bus, {{-1, -1}, uint32_t(i2c_bus_rules[2].fallback)});
+        take_bus(bus, wanted);
     }
 }
 

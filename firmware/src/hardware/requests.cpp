@@ -99,9 +99,9 @@ void add_container(Request &request, JsonView container, bool is_init) {
 }
 
 // The fields of an annotation, in the order of `rules`. "mux=0x70:2" is short for "mux=0x70,channel=2".
-std::array<int32_t, 4> read_fields(Request &request, JsonView annotations, std::string_view name,
+std::array<int32_t, 6> read_fields(Request &request, JsonView annotations, std::string_view name,
                                    std::span<const SettingRule> rules) {
-    std::array<int32_t, 4> found{};
+    std::array<int32_t, 6> found{};
     for (size_t i = 0; i < rules.size(); i++) {
         found[i] = rules[i].fallback;
     }
@@ -150,11 +150,14 @@ void add_settings(Request &request, JsonView annotations) {
     if (annotations[names::ann_i2c_device].text().empty()) {
         return;
     }
-    const auto [bus, address, mux, channel] =
+    const auto [bus, address, mux, channel, sda, scl] =
         read_fields(request, annotations, names::ann_i2c_device, i2c_device_rules);
-    request.device = {int8_t(bus), int8_t(address), int8_t(mux), int8_t(channel)};
-    if (address < 0 || (mux < 0) != (channel < 0)) {
-        const char *missing = address < 0 ? "addr" : mux < 0 ? "mux" : "channel";
+    request.device = {int8_t(bus), int8_t(address), int8_t(mux), int8_t(channel), {int8_t(sda), int8_t(scl)}};
+    if (address < 0 || (mux < 0) != (channel < 0) || (sda < 0) != (scl < 0)) {
+        const char *missing = address < 0                  ? "addr"
+                              : (mux < 0) != (channel < 0) ? (mux < 0 ? "mux" : "channel")
+                              : sda < 0                    ? "sda"
+                                                           : "scl";
         reject(request, words(text::hardware::missing_field, names::ann_i2c_device, missing));
     } else if (address == mux) {
         reject(request, words(text::hardware::bad_field, names::ann_i2c_device, "addr"));

@@ -63,7 +63,7 @@ settings:
   i2c-bus:    {sda: [0, 48, -1], scl: [0, 48, -1], hz: [1000, 1000000, 100000]}
   uart:       {tx: [0, 48, -1], rx: [0, 48, -1], baud: [300, 5000000, 115200], buffer: [256, 16384, 1024]}
   rmt-tx:     {pin: [0, 48, -1], duty: [1, 99, 33], carrier: [10000, 500000, 38000]}   # a carrier may also be 0
-  i2c-device: {bus: [0, 1, 0], addr: [8, 119, -1], mux: [112, 119, -1], channel: [0, 7, -1]}
+  i2c-device: {bus: [0, 1, 0], addr: [8, 119, -1], mux: [112, 119, -1], channel: [0, 7, -1], sda: [0, 48, -1], scl: [0, 48, -1]}
 
 # RGB565 on the screen, 0xRRGGBB on the LED.
 colors:

@@ -175,7 +175,7 @@ class Board:
             self.warnings.add(text.hardware.contention(pin=number))
 
     def transfer(self, device: dict[str, int], data: bytes, count: int) -> bytes | int:
-        """A transfer on I2C bus 0, through the device's multiplexer. The bytes read, or an error of the pod ABI."""
+        """A transfer on any I2C bus, through the device's multiplexer. The bytes read, or an error of the pod ABI."""
         found = self._deselect()
         if not found and device["mux"] >= 0:
             self.open_mux = device["mux"]

@@ -218,7 +218,7 @@ class Calls:
             return INVALID
         if (length + count) * 9 * 1000 > HARDWARE_LIMITS.i2c_timeout_ms * settings["hz"]:
             return TIMEOUT
-        found = self._board.transfer(device, self._memory.read(data, length), count) if bus == 0 else NODEV
+        found = self._board.transfer(device, self._memory.read(data, length), count)
         if found == TIMEOUT:
             self._sleep(
                 (HARDWARE_LIMITS.i2c_timeout_ms if length + count else HARDWARE_LIMITS.i2c_probe_timeout_ms)

@@ -64,11 +64,12 @@ class Discovery:
         return muxes | named.intersection(_MUXES) if setting or named else None
 
     def _is_usable(self) -> bool:
-        """Whether both lines are high, and free or shared by address."""
+        """Whether both lines are high, and free or shared by address as bus 0."""
         board = self._board
         pins = board.layout.i2c.get("0", [])
         for held in (claim.allocation for claim in board.claims):
-            is_shared = held.device is not None and held.device["bus"] == 0
+            bus = held.buses["i2c-bus-0"] if held.device is not None and held.device["bus"] == 0 else None
+            is_shared = bus is not None and [bus["sda"], bus["scl"]] == list(pins)
             if not is_shared and ("i2c-bus-0" in held.buses or held.pins.intersection(pins)):
                 return False
         return bool(pins) and all(board.pins[pin].outside is not False for pin in pins)

@@ -24,6 +24,7 @@ struct InfraredSettings {
 // A device on a shared bus; `mux` and `channel` are -1 if it is on the bus itself.
 struct I2cDevice {
     int8_t bus, address, mux, channel;
+    std::array<int8_t, 2> pins{-1, -1}; // as requested
 };
 
 // I2C buses and UARTs are numbered together: UART N is bus `first_uart + N`.

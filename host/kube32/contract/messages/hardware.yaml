@@ -12,6 +12,8 @@ bad_field:      "annotation {annotation}: invalid field \"{field}\" (unknown key
 bad_range:      "annotation {annotation}: {field} must be {least} to {most}"
 missing_field:  "annotation {annotation}: {field} is missing"
 bus_twice:      "I2C bus {bus} is requested both whole and by address"
+bus_pins:       "pod {pod} uses I2C bus {bus} with {pins}: name the same pins, or another bus"
+no_bus_pins:    "the node has no default pins for I2C bus {bus}: name sda and scl"
 driver_failed:  "the {driver} driver did not start (error {error})"
 uart_overflow:  "[kube32] UART {port} overflowed its receive buffer of {bytes} bytes: read more often, or raise buffer in the annotation kube32.io/uart-{port}"
 not_saved:      "pods that hold hardware restart without state"

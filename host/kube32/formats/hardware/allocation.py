@@ -239,20 +239,27 @@ class _Allocator:
     def _take_address(self, device: Settings) -> None:
         name, made = f"i2c-bus-{device['bus']}", self._made
         made.device = device
+        # Never those of another pod: the result would depend on which of them starts first.
+        sda, scl = (
+            (device["sda"], device["scl"]) if device["sda"] >= 0 else self._offer.buses.get(name, (0, 0))
+        )
+        if -1 in (sda, scl):
+            raise Refused(text.hardware.no_bus_pins(bus=device["bus"]))
         for other in self._held:
             if other.device is None or other.device["bus"] != device["bus"]:
                 continue
+            if (other.buses[name]["sda"], other.buses[name]["scl"]) != (sda, scl):
+                pins = "SDA GPIO {sda}, SCL GPIO {scl}".format(**other.buses[name])
+                raise Refused(text.hardware.bus_pins(pod=other.owner, bus=device["bus"], pins=pins))
             if (address := _shared_address(device, other.device)) >= 0:
                 raise Refused(
                     text.hardware.in_use(kind="I2C address", number=f"{address:#04x}", pod=other.owner)
                 )
             made.buses[name] = other.buses[name]
-            made.pins |= {other.buses[name]["sda"], other.buses[name]["scl"]}
+            made.pins |= {sda, scl}
         if name not in made.buses:
-            if -1 in self._offer.buses.get(name, ()):
-                raise Refused(text.hardware.no_device(device=f"default pins for I2C bus {device['bus']}"))
             self._take_bus(
-                "i2c-bus", device["bus"], {key: rule[2] for key, rule in SETTINGS["i2c-bus"].items()}
+                "i2c-bus", device["bus"], {"sda": sda, "scl": scl, "hz": SETTINGS["i2c-bus"]["hz"][2]}
             )
 
     def _take_infrared(self, settings: Settings) -> None:

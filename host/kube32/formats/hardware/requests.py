@@ -103,6 +103,9 @@ def _add_settings(request: Request, pod: Obj) -> None:
         for key in ("addr", "mux", "channel") if max(device["mux"], device["channel"]) >= 0 else ("addr",):
             if device[key] < 0:
                 raise ValueError(text.hardware.missing_field(annotation=name, field=key))
+        if (device["sda"] < 0) != (device["scl"] < 0):
+            missing = "sda" if device["sda"] < 0 else "scl"
+            raise ValueError(text.hardware.missing_field(annotation=name, field=missing))
         if device["addr"] == device["mux"]:
             raise ValueError(text.hardware.bad_field(annotation=name, field="addr"))
 

@@ -177,9 +177,7 @@ int32_t SimulatedBoard::transfer(uint32_t bus, uint8_t address, Bytes out, Mutab
     const BusSettings &settings = buses_.at(bus).first;
     const bool is_inside =
         settings.pins == std::array{wires.layout.internal_i2c.sda, wires.layout.internal_i2c.scl};
-    const int32_t result = is_inside  ? transfer_inside(address, out, in)
-                           : bus == 0 ? parts.transfer(address, out, in)
-                                      : int32_t(abi::K32_ERR_NODEV);
+    const int32_t result = is_inside ? transfer_inside(address, out, in) : parts.transfer(address, out, in);
     const uint64_t bytes = out.size() + in.size();
     blocked_us_ += result != abi::K32_ERR_TIMEOUT
                        ? (1 + bytes) * 9 * 1000000 / settings.speed
