@@ -18,7 +18,9 @@ def context() -> dict[str, Any]:
     """The variables of the templates in HEADERS."""
     return {
         "admission": admission,
-        "delta": delta.encode,
+        "driver_tree": lambda: delta.encode_as_tree(
+            {name: devices.driver_module(name) for name in devices.DRIVERS}
+        ),
         "deprecated": legacy,
         "devices": devices,
         "events": events,

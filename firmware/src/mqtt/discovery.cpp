@@ -30,6 +30,33 @@ Value sensor_of(const Value &table, std::string_view name, std::string_view unit
     return fields;
 }
 
+// A sensor, or a number if the reading has a range and can be set.
+Value reading_of(const Value &table, const Value &description, const Member &reading, const Value &set) {
+    const std::string_view name = reading.key();
+    Value fields = sensor_of(table, name, reading.is_string() ? reading.str() : "");
+    const Value &limits = description["ranges"][name], &kind = description["classes"][name];
+    const bool is_number = limits.is_object() && set.has(name);
+    if (is_number) {
+        const Value &around = table["number_command"];
+        fields =
+            make_json("{name:$,value_template:$,unit_of_measurement:?,component:'number',command_template:$}",
+                      fields["name"], fields["value_template"], fields["unit_of_measurement"],
+                      cat(around.item(0), name, around.item(1)));
+        for (const char *key : {"min", "max", "step"}) {
+            if (limits.at(key).is_number()) {
+                fields.set(key, limits.at(key));
+            }
+        }
+    }
+    if (kind.is_string()) {
+        fields.set("device_class", kind);
+    }
+    if ((is_number || kind.is_string()) && description["readings"].size() == 1) {
+        fields.set("name", Value::none()); // the entity takes the Device's name
+    }
+    return fields;
+}
+
 std::string object_id(std::string_view key) {
     return cat(before_first(key, '/'), "_", after_last(key, '/'));
 }
@@ -59,7 +86,7 @@ Value entities_of(const Value &description, bool &is_complete) {
     for (const Member &reading : readings.is_object() ? readings : Value::none()) {
         const std::string_view name = reading.key();
         if (!(is_switch && name == "on") && !(is_light && name == "brightness_pct") && admits(name)) {
-            Value fields = sensor_of(table, name, reading.is_string() ? reading.str() : "");
+            Value fields = reading_of(table, description, reading, set);
             const Value component = fields.take("component");
             found.set(cat(component ? component.str() : "sensor", "/", name), fields);
         }

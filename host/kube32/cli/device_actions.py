@@ -15,8 +15,10 @@ from kube32.formats.objects import Obj, status_of
 
 _PERCENT = re.compile(r"([0-9]{1,9})%")
 _JSON_SCALAR = re.compile(r"true|false|null|-?(0|[1-9][0-9]{0,17})(\.[0-9]+)?")
+NUMBER = re.compile(r"[-+]?([0-9]{1,18}(\.[0-9]*)?|\.[0-9]+)")
 _BRIGHTNESS = "brightness_pct"
 _DURATION = "for_s"
+_VALUE = "value"
 
 
 async def _running(cluster: Cluster, name: str) -> RemoteDevice:
@@ -33,13 +35,25 @@ async def description_of(cluster: Cluster, name: str) -> Obj:
     return await (await _running(cluster, name)).description()
 
 
+def reading_lines(description: Obj) -> list[str]:
+    """Each reading with its unit, and its class or range if it has one."""
+    lines = []
+    for name, unit in description["readings"].items():
+        details = [unit, description.get("classes", {}).get(name)]
+        if isinstance(limits := description.get("ranges", {}).get(name), dict):
+            details += [f"{key} {limits[key]}" for key in ("min", "max", "step") if key in limits]
+        lines.append(f"{name} ({', '.join(str(detail) for detail in details if detail)})")
+    return lines
+
+
 def usage_of(actions: Obj) -> list[str]:
     """What may follow `devices set NAME`, for each action."""
     members = actions.get("set", {})
     found = ["on", "off"] * ("on" in members) + ["0% to 100%"] * (_BRIGHTNESS in members)
     found += ["on --for DURATION"] * ({"on", _DURATION} <= members.keys())
+    found += ["NUMBER"] * (_VALUE in members)
     for action, kinds in actions.items():
-        if action != "set" or kinds.keys() - {"on", _BRIGHTNESS, *[_DURATION] * ("on" in kinds)}:
+        if action != "set" or kinds.keys() - {"on", _BRIGHTNESS, _VALUE, *[_DURATION] * ("on" in kinds)}:
             found.append(" ".join([action, *(f"{key}=<{kind}>" for key, kind in kinds.items())]))
     return found
 
@@ -49,6 +63,8 @@ def action_of(word: str, members: Sequence[str], actions: Obj) -> Obj | None:
     action: Obj = {"action": word}
     if word in ("on", "off") and word not in actions:
         action = {"action": "set", "on": word == "on"}
+    elif _VALUE in actions.get("set", {}) and NUMBER.fullmatch(number := word.removesuffix("%")):
+        action = {"action": "set", _VALUE: float(number)}
     elif percent := _PERCENT.fullmatch(word):
         if (level := int(percent[1])) > 100:
             raise CliError(f"{word}: the brightness must be from 0% to 100%")

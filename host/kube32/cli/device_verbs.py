@@ -69,7 +69,7 @@ def get(context: click.Context, /, **options: Any) -> None:
 @click.pass_context
 def describe(context: click.Context, name: str, output: str) -> None:
     """List a Device's readings with their units, and its actions."""
-    from kube32.cli.device_actions import description_of, usage_of
+    from kube32.cli.device_actions import description_of, reading_lines, usage_of
 
     async def verb(cluster: Cluster) -> int:
         as_json = wants_json(output)
@@ -77,7 +77,7 @@ def describe(context: click.Context, name: str, output: str) -> None:
         if as_json:
             print_json(description)
         else:
-            readings = [f"{reading} ({unit})" for reading, unit in description["readings"].items()]
+            readings = reading_lines(description)
             for title, lines in (("Readings:", readings), ("Actions:", usage_of(description["actions"]))):
                 print(title, *(lines or ["none"]), sep="\n  ")
         return 0
@@ -85,9 +85,10 @@ def describe(context: click.Context, name: str, output: str) -> None:
     run_in_cluster(context.obj, verb)
 
 
-@devices.command("set")
+# Unknown options pass, because click takes a negative number for one.
+@devices.command("set", context_settings={"ignore_unknown_options": True})
 @click.argument("name")
-@click.argument("action", metavar="on|off|toggle|PERCENT%|ACTION")
+@click.argument("action", metavar="on|off|toggle|PERCENT%|NUMBER|ACTION")
 @click.argument("members", nargs=-1, metavar="[KEY=VALUE]...")
 @click.option(
     "--for", "duration", metavar="DURATION", help="Turn off again after this time, such as 500ms or 5m."
@@ -102,13 +103,17 @@ def set_device(
     output: str,
     duration: str | None = None,
 ) -> None:
-    """Operate a switch or a light, or send another action.
+    """Operate a switch or a light, set a number, or send another action.
 
     A percentage such as 40% turns a light on at that brightness. `describe` lists the other actions, such as
     `led r=0 g=32 b=0` for the LED of a weighing scale. Prints the new readings.
     """
-    from kube32.cli.device_actions import operate
+    from kube32.cli.device_actions import NUMBER, operate
     from kube32.cli.devices import readings_text
+
+    for word in (name, action, *members):
+        if word.startswith("-") and not NUMBER.fullmatch(word.removesuffix("%")):
+            raise click.NoSuchOption(word.partition("=")[0], ctx=context)
 
     async def verb(cluster: Cluster) -> int:
         as_json, device = wants_json(output), plain_name("Device", name)

@@ -24,7 +24,10 @@ class RemoteDevice:
         return self._report_in(*await self._send("GET", ""))
 
     async def description(self) -> Obj:
-        """`readings` has the unit of each reading, and `actions` the members of each action by its name."""
+        """`readings` has the unit of each reading, and `actions` the members of each action by its name.
+
+        It also has `ranges` and `classes`, by reading, if the driver does.
+        """
         status, body = await self._send("GET", "describe")
         if status not in (HTTPStatus.OK, HTTPStatus.NOT_FOUND):
             raise ApiError.from_status(status, body, {})
@@ -32,9 +35,8 @@ class RemoteDevice:
             found = orjson.loads(body)
         except orjson.JSONDecodeError:
             found = None
-        readings, actions = (
-            (found.get("readings"), found.get("actions")) if isinstance(found, dict) else ({}, [])
-        )
+        found = found if isinstance(found, dict) else {}
+        readings, actions = found.get("readings"), found.get("actions")
         return {
             "readings": readings if isinstance(readings, dict) else {},
             "actions": {
@@ -42,6 +44,7 @@ class RemoteDevice:
                 for action in (actions if isinstance(actions, list) else [])
                 if isinstance(action, dict) and "action" in action
             },
+            **{key: found[key] for key in ("ranges", "classes") if isinstance(found.get(key), dict)},
         }
 
     async def act(self, action: Obj) -> Obj:

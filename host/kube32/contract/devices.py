@@ -17,6 +17,7 @@ RETRY_FIRST_S: int = _DATA["retry_first_s"]
 RETRY_MAX_S: int = _DATA["retry_max_s"]
 RELEASED_DIGESTS: tuple[str, ...] = tuple(_DATA["released_digests"])
 REPORTS: dict[str, int] = _DATA["reports"]
+CALIBRATION: dict[str, int] = _DATA["calibration"]
 NO_READING: str = _DATA["no_reading"]
 
 

@@ -26,6 +26,8 @@ drivers:
           settings: [CONFIG_ACTIVE, CONFIG_BRIGHTNESS_PCT, CONFIG_CURVE, CONFIG_FREQUENCY_HZ, CONFIG_INITIAL, CONFIG_MAX_ON_S,
                      CONFIG_RESTORE]}
   miniscale: {interval_ms: 1000, address: "0x26", calibrates: [weight_g, raw]}
+  number: {interval_ms: 30000, tick_ms: 200,
+           settings: [CONFIG_INITIAL, CONFIG_MAX, CONFIG_MIN, CONFIG_STEP, CONFIG_UNIT]}
   pulse-meter: {interval_ms: 5000, pins: [pin], pin_resource: esp32.io/gpio-input-,
                 settings: [CONFIG_ACTIVE, CONFIG_DEBOUNCE_MS, CONFIG_PULL, CONFIG_PULSES_PER_UNIT, CONFIG_SAVE_S, CONFIG_TIMEOUT_S,
                            CONFIG_UNIT]}

@@ -59,6 +59,15 @@ discovery:
     lx: {device_class: illuminance, unit_of_measurement: lx, state_class: measurement}
     V: {device_class: voltage, unit_of_measurement: V, state_class: measurement, suggested_display_precision: 2}
     g: {device_class: weight, unit_of_measurement: g, state_class: measurement}
+    A: {device_class: current, unit_of_measurement: A, state_class: measurement}
+    W: {device_class: power, unit_of_measurement: W, state_class: measurement}
+    kW: {device_class: power, unit_of_measurement: kW, state_class: measurement}
+    Wh: {device_class: energy, unit_of_measurement: Wh, state_class: total_increasing}
+    kWh: {device_class: energy, unit_of_measurement: kWh, state_class: total_increasing}
+    L: {device_class: water, unit_of_measurement: L, state_class: total_increasing}
+    m³: {device_class: water, unit_of_measurement: m³, state_class: total_increasing}
+    L/min: {device_class: volume_flow_rate, unit_of_measurement: L/min, state_class: measurement}
+    m³/h: {device_class: volume_flow_rate, unit_of_measurement: m³/h, state_class: measurement}
     ohm: {unit_of_measurement: Ω, state_class: measurement}
     count: {state_class: total_increasing}
     adc: {state_class: measurement, entity_category: diagnostic}
@@ -69,8 +78,13 @@ discovery:
   # By "READING UNIT", in addition to the above.
   readings:
     co2_ppm ppm: {name: CO2, device_class: carbon_dioxide}
+    current_a A: {name: Current}
+    volume_l L: {name: Volume}
+    moisture_pct %: {device_class: moisture}
   # Left out of the name of an entity: temperature_c is "Temperature".
-  suffixes: [c, f, g, hpa, lux, lx, ohms, pct, ppm, v]
+  suffixes: [c, f, g, hpa, kw, kwh, lpm, lux, lx, m3, m3h, ohms, pct, ppm, v, w, wh]
+  # For a reading that has a range, and that the action `set` takes. Its name goes between these.
+  number_command: ['{"action":"set","', '":{{ value }}}']
   # For a driver with the reading `on` and the action `set`.
   switch:
     name: null

@@ -33,6 +33,31 @@ def _sensor(name: str, unit: Any) -> Obj:
     }
 
 
+def _member(description: Obj, group: str, name: str) -> Any:
+    found = description.get(group)
+    return found.get(name) if isinstance(found, dict) else None
+
+
+def _reading(description: Obj, name: str, settable: Obj) -> Obj:
+    """A sensor, or a number if the reading has a range and can be set."""
+    fields = _sensor(name, description["readings"][name])
+    limits, kind = _member(description, "ranges", name), _member(description, "classes", name)
+    is_number, has_class = isinstance(limits, dict) and name in settable, isinstance(kind, str)
+    if is_number:
+        fields = {
+            key: fields[key] for key in ("name", "value_template", "unit_of_measurement") if key in fields
+        }
+        fields |= {
+            key: limits[key] for key in ("min", "max", "step") if type(limits.get(key)) in (int, float)
+        }
+        fields |= {"component": "number", "command_template": name.join(DISCOVERY["number_command"])}
+    if has_class:
+        fields["device_class"] = kind
+    if (is_number or has_class) and len(description["readings"]) == 1:
+        fields["name"] = None  # the entity takes the Device's name
+    return fields
+
+
 def entities_of(description: Obj) -> tuple[dict[str, Obj], bool]:
     """The fields that are particular to each entity, by "COMPONENT/NAME", and whether none is left out."""
     readings, actions = description.get("readings"), description.get("actions")
@@ -48,7 +73,7 @@ def entities_of(description: Obj) -> tuple[dict[str, Obj], bool]:
             del readings[name]
         buttons = [name for name in buttons if name != "toggle"]
     for name in filter(_NAME.fullmatch, readings):
-        fields = _sensor(name, readings[name])
+        fields = _reading(description, name, settable)
         found[f"{fields.pop('component', 'sensor')}/{name}"] = fields
     for name in filter(_NAME.fullmatch, buttons):
         press = orjson.dumps({"action": name}).decode()

@@ -127,6 +127,8 @@ variants:
     - spec: {image: "", i2c: {address: 118, mux: {channel: 2}}, config: {heater-c: 320, gas: false, other: a}, activation: OnDemand}
     - spec: {image: "", driver: button, pins: {pin: 0}, nodeName: a, nodeSelector: null}
     - spec: {driver: own, i2c: {bus: 1, address: "0x2A"}, pins: {a: 1, b: 2}, memory: 64Ki}
+    - spec: {image: "", i2c: {bus: 1, sda: 4, scl: 5}, calibration: {temperature_c: {offset: -1.5}}}
+    - spec: {driver: own, calibration: {a: {from: [2.8, 1], to: [0, 100], name: b_pct, unit: "%"}, c: {name: d, unit: °C}}}
   IngressClass: [{spec: {parameters: {apiGroup: a, kind: B, name: c}}}]
 
 # The same for writes to /status.

@@ -91,6 +91,33 @@ def test_a_light_replaces_its_readings_and_other_actions_are_buttons():
     ]
 
 
+def test_energy_classes_and_numbers_come_from_the_description():
+    found, _ = entities_of(
+        {
+            "readings": {"power_w": "W", "energy_kwh": "kWh", "used_m3": "m³", "limit": "C", "level": "%"},
+            "actions": [{"action": "set", "limit": "number"}],
+            "ranges": {"limit": {"min": 1, "max": "x", "command_topic": "a"}, "level": {"min": 0}},
+            "classes": {"used_m3": "gas", "level": 5},
+        }
+    )
+    assert {
+        key: (one["name"], one.get("device_class"), one.get("state_class")) for key, one in found.items()
+    } == {
+        "sensor/power_w": ("Power", "power", "measurement"),
+        "sensor/energy_kwh": ("Energy", "energy", "total_increasing"),
+        "sensor/used_m3": ("Used", "gas", "total_increasing"),
+        "number/limit": ("Limit", None, None),
+        "sensor/level": ("Level", None, "measurement"),
+    }
+    assert found["number/limit"].keys() == {
+        "name",
+        "value_template",
+        "unit_of_measurement",
+        "min",
+        "command_template",
+    }
+
+
 def test_a_driver_cannot_write_templates_or_topics():
     found, is_complete = entities_of(
         {"readings": {"a') }}{{ 1": "C", "b/#": "C", "": "C", "c": []}, "actions": {}}

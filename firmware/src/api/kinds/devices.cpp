@@ -8,6 +8,10 @@
 #include "kube32/generated/api_devices.hpp"
 #include "kube32/generated/messages_devices.hpp"
 
+#include <algorithm>
+#include <cctype>
+#include <cstdlib>
+
 namespace kube32::api {
 namespace {
 
@@ -60,11 +64,69 @@ void check_i2c_address(const Cursor &part, std::string_view least) {
     }
 }
 
+// Either field requires the other.
+void check_pair(const Cursor &part, const char *first, const char *second) {
+    if (part->has(first) != part->has(second)) {
+        part[part->has(first) ? second : first].required();
+    }
+}
+
 void check_i2c(const Cursor &i2c) {
     check_i2c_address(i2c, "0x08");
     check_i2c_address(i2c["mux"], devices::first_mux_address);
     if (i2c->has("mux") && i2c->at("mux.address") == i2c->at("address")) {
         i2c["address"].invalid(text::devices::mux_address);
+    }
+    check_pair(i2c, "sda", "scl");
+    if (i2c->has("sda") && i2c->at("sda") == i2c->at("scl")) {
+        i2c["scl"].duplicate();
+    }
+}
+
+bool check_reading_name(const Cursor &field, std::string_view name) {
+    const bool is_valid =
+        name.size() <= devices::calibration_name_bytes && !name.empty() &&
+        std::ranges::all_of(name, [](char c) { return std::isalnum(uint8_t(c)) || c == '_'; });
+    if (!is_valid) {
+        field.invalid(name, say(text::devices::reading_name, devices::calibration_name_bytes));
+    }
+    return is_valid;
+}
+
+void check_points(const Cursor &points) {
+    const auto point = [&](size_t index) { return std::strtod(cat(points->item(index)).c_str(), nullptr); };
+    if (points.exists() && (points->size() != 2 || point(0) == point(1))) {
+        points.invalid(text::devices::points);
+    }
+}
+
+void check_calibration(const Cursor &spec) {
+    const Cursor all = spec["calibration"];
+    const Value driver = Value::wrap(devices::drivers)[spec->at("driver")];
+    Value taken = driver["calibrates"];
+    const std::string known = taken ? join(taken, ", ") : "nothing";
+    for (const Member &reading : *all) {
+        taken.push(reading.key());
+    }
+    for (const Member &reading : *all) {
+        const Cursor entry = all.entry(reading.key()), name = entry["name"], unit = entry["unit"];
+        if (driver && !driver["calibrates"].contains(reading.key())) {
+            entry.forbidden(say(text::devices::readings, known));
+        } else {
+            check_reading_name(entry, reading.key());
+        }
+        check_pair(entry, "from", "to");
+        check_points(entry["from"]);
+        check_points(entry["to"]);
+        check_pair(entry, "name", "unit");
+        if (name.exists() && check_reading_name(name, name->str())) {
+            name.check_unique(taken);
+        }
+        if (unit->str().size() > devices::calibration_unit_bytes ||
+            std::ranges::any_of(unit->str(),
+                                [](char c) { return uint8_t(c) < ' ' || c == '"' || c == '\\'; })) {
+            unit.invalid(say(text::devices::unit, devices::calibration_unit_bytes));
+        }
     }
 }
 
@@ -109,6 +171,7 @@ void check_device(const Cursor &device, const Value &) {
             entry.invalid(text::devices::setting);
         }
     }
+    check_calibration(spec);
 }
 
 } // namespace

@@ -15,6 +15,7 @@
 #include "kube32/generated/names.hpp"
 
 #include <algorithm>
+#include <vector>
 
 namespace kube32::controllers {
 namespace {
@@ -150,11 +151,17 @@ class DeviceController final : public Controller {
         }
         // A driver that fails to start has logged the invalid setting.
         container.set("terminationMessagePolicy", "FallbackToLogsOnError");
-        if (const Value longest = devices::driver_of(owner)["tick_ms"]) {
+        // Each variable takes a board's memory, and the built-in drivers do not read these.
+        const Value longest = devices::driver_of(owner)["tick_ms"];
+        Value &variables = container.edit("env");
+        for (const char *unread : {"DEVICE_NAMESPACE", longest ? "" : "DEVICE_INTERVAL_MS"}) {
+            variables.remove(Value(variables.find("name", unread)));
+        }
+        if (longest) {
             const Value &given = owner.at("spec.intervalMs");
             const Value &tick_ms = given && given.integer() < longest.integer() ? given : longest;
             pod.edit_at("metadata.annotations").set(names::ann_tick_interval, cat(tick_ms, "ms"));
-            container.edit("env").push(make_json("{name:'DEVICE_TICK_MS',value:$}", cat(tick_ms)));
+            variables.push(make_json("{name:'DEVICE_TICK_MS',value:$}", cat(tick_ms)));
         }
     }
 
@@ -168,6 +175,24 @@ class DeviceController final : public Controller {
         return digest.empty();
     }
 
+    // At most two modules are in memory at a time. Returns false if they do not fit.
+    static bool unpack(const devices::DriverModule &driver, Array<uint8_t> &into) {
+        std::vector<const devices::DriverModule *> chain{&driver};
+        while (chain.back()->base >= 0) {
+            chain.push_back(&devices::modules[chain.back()->base]);
+        }
+        for (; !chain.empty(); chain.pop_back()) {
+            Array<uint8_t> next;
+            if (!next.resize(chain.back()->size)) {
+                return false;
+            }
+            apply_delta({into.data(), into.size()}, as_bytes(chain.back()->delta),
+                        {next.data(), next.size()});
+            into = std::move(next);
+        }
+        return true;
+    }
+
     // Creates the Module, or gives it its data.
     Failure install(std::string_view name, const devices::DriverModule &driver) {
         const Value module = cluster.get(Kind::Module, name);
@@ -175,10 +200,9 @@ class DeviceController final : public Controller {
             return cluster.create(Kind::Module, make_json("{metadata:{name:$}}", name));
         }
         Array<uint8_t> bytes;
-        if (!bytes.resize(driver.size)) {
+        if (!unpack(driver, bytes)) {
             return out_of_memory();
         }
-        apply_delta(as_bytes(devices::base_module), as_bytes(driver.delta), {bytes.data(), bytes.size()});
         ModuleStore::Hold hold(*cluster.modules, name);
         Value status;
         K32_TRY(hold.keep({bytes.data(), bytes.size()}, status));
@@ -214,10 +238,14 @@ class DeviceController final : public Controller {
         } else {
             health_.forget(key_of(owner));
         }
+        const Value &named = owner.at("spec.nodeName"), &bound = pod.at("spec.nodeName");
+        const std::string no_node = say(text::devices::no_node, named);
+        if (std::string_view(phase) == "Pending" && named && !cluster.get(Kind::Node, named.str())) {
+            cause = no_node;
+        }
         // The driver runs nevertheless: that Service may select it by its labels.
         const std::string taken = conflict(owner, cluster.get(Kind::Service, key_of(owner)));
         const std::string message = cat(cause, cause.empty() || taken.empty() ? "" : "; ", taken);
-        const Value &named = owner.at("spec.nodeName"), &bound = pod.at("spec.nodeName");
         const Value status =
             make_json("{phase:$,health:?,nodeName:?,podName:?,message:?}", phase, found["health"],
                       named   ? named

@@ -44,6 +44,14 @@ Value driver_environment(const Value &device, const Value &i2c, const Value &int
     for (const Member &setting : device.at("spec.config")) {
         values.set(devices::variable_name("CONFIG_", setting.key()), setting);
     }
+    for (const Member &reading : device.at("spec.calibration")) {
+        Value entry = Value::wrap(R"({"offset":0,"from":[0,1],"to":[0,1]})");
+        entry.update(reading);
+        const Value &from = entry["from"], &to = entry["to"];
+        values.set(devices::variable_name("CALIBRATION_", reading.key()),
+                   cat(entry["offset"], ",", from.item(0), ",", from.item(1), ",", to.item(0), ",",
+                       to.item(1), ",", entry["name"], ",", entry["unit"]));
+    }
     Value variables = make_json("[{name:'NODE_NAME',valueFrom:{fieldRef:{fieldPath:'spec.nodeName'}}}]");
     for (const Member &value : values) {
         std::string escaped; // "$$" keeps the kubelet from expanding $(NAME) in a setting
@@ -76,7 +84,8 @@ Value pod_of(const Value &device, const Value &last_node) {
     if (const Value &mux = i2c["mux"]; i2c) {
         annotations.set(names::ann_i2c_device,
                         cat("bus=", i2c["bus"], ",addr=", i2c["address"], mux ? ",mux=" : "", mux["address"],
-                            mux ? ":" : "", mux["channel"]));
+                            mux ? ":" : "", mux["channel"],
+                            i2c.has("sda") ? cat(",sda=", i2c["sda"], ",scl=", i2c["scl"]) : std::string()));
     }
     Value selector = spec["nodeSelector"];
     if (!selector || has_labels(labels_of(last_node), selector)) {

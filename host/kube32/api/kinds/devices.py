@@ -10,12 +10,14 @@ from kube32.api.admission.meta import check_labels
 from kube32.api.admission.problems import Problems
 from kube32.api.kinds.strategy import Strategy
 from kube32.contract import ABI, NAMES, Resource, text
-from kube32.contract.devices import DRIVERS, PIN_COUNT, RANGES
+from kube32.contract.devices import CALIBRATION, DRIVERS, PIN_COUNT, RANGES
 from kube32.formats import quantity
 from kube32.formats.devices import FIRST_MUX_ADDRESS, i2c_of
 from kube32.formats.objects import Obj, name_of, spec_of
 
 _ADDRESS = re.compile(r"0x[0-9a-fA-F]{2}")
+_READING = re.compile(rf"[A-Za-z0-9_]{{1,{CALIBRATION['name_bytes']}}}")
+_UNIT = re.compile(rb'[^"\\\x00-\x1f]{0,%d}' % CALIBRATION["unit_bytes"])
 
 
 class DeviceStrategy(Strategy):
@@ -49,6 +51,7 @@ class DeviceStrategy(Strategy):
             problems.invalids(f"spec.config[{key}]", key, names.config_key(key))
             if not isinstance(value, str):
                 problems.invalid(f"spec.config[{key}]", value, text.devices.setting())
+        _check_calibration(spec, problems)
 
 
 def _check_driver(spec: Obj, problems: Problems) -> None:
@@ -76,6 +79,43 @@ def _check_i2c(i2c: Obj, problems: Problems) -> None:
             problems.invalid(f"{path}.address", part["address"], text.devices.address(least=least))
     if mux and mux["address"] == i2c["address"]:
         problems.invalid("spec.i2c.address", i2c["address"], text.devices.mux_address())
+    _check_pair(i2c, "spec.i2c", ("sda", "scl"), problems)
+    if "sda" in i2c and i2c["sda"] == i2c.get("scl"):
+        problems.duplicate("spec.i2c.scl", i2c["scl"])
+
+
+def _check_pair(part: Obj, path: str, pair: tuple[str, str], problems: Problems) -> None:
+    """Either field requires the other."""
+    if (pair[0] in part) != (pair[1] in part):
+        problems.required(f"{path}.{pair[pair[0] in part]}")
+
+
+def _check_calibration(spec: Obj, problems: Problems) -> None:
+    driver = DRIVERS.get(spec.get("driver", ""))
+    known = list((driver or {}).get("calibrates", ()))
+    taken = known + list(spec.get("calibration", ()))
+    name_rule = text.devices.reading_name(limit=CALIBRATION["name_bytes"])
+    for reading, entry in spec.get("calibration", {}).items():
+        path = f"spec.calibration[{reading}]"
+        if driver is not None and reading not in known:
+            problems.forbidden(path, text.devices.readings(readings=", ".join(known) or "nothing"))
+        elif not _READING.fullmatch(reading):
+            problems.invalid(path, reading, name_rule)
+        _check_pair(entry, path, ("from", "to"), problems)
+        for field in ("from", "to"):
+            if field in entry and (len(points := entry[field]) != 2 or points[0] == points[1]):
+                problems.invalid(f"{path}.{field}", points, text.devices.points())
+        _check_pair(entry, path, ("name", "unit"), problems)
+        if "name" in entry:
+            if not _READING.fullmatch(name := entry["name"]):
+                problems.invalid(f"{path}.name", name, name_rule)
+            elif name in taken:
+                problems.duplicate(f"{path}.name", name)
+            taken.append(name)
+        if not _UNIT.fullmatch(entry.get("unit", "").encode()):
+            problems.invalid(
+                f"{path}.unit", entry["unit"], text.devices.unit(limit=CALIBRATION["unit_bytes"])
+            )
 
 
 def _check_numbers(spec: Obj, problems: Problems) -> None:

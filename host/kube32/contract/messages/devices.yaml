@@ -5,6 +5,11 @@ not_used: "the driver {driver} does not use it"
 address: 'must be from "{least}" to "0x77"'
 mux_address: "must differ from the multiplexer's address"
 setting: "must be a string, a number or a boolean"
+readings: "the driver can calibrate {readings}"
+reading_name: "must have 1 to {limit} letters, digits or underscores"
+unit: "must have at most {limit} bytes, and no quote, backslash or control character"
+points: "must be two different numbers"
+no_node: 'there is no node "{name}": see kubectl get nodes'
 name_taken: 'the {kind} "{name}" exists and does not belong to this Device'
 replacing: "the driver pod is being replaced"
 starting: "the driver pod is starting"

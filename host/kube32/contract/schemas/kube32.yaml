@@ -101,15 +101,26 @@ types:
       pins: {type: "{int32}", doc: GPIO numbers by the driver's names for its pins.}
       intervalMs: {type: int32, doc: "Milliseconds between readings, 10 to 3600000. The default depends on the driver."}
       config: {type: "{any}", doc: "Settings of the driver: strings, numbers or booleans."}
+      calibration: {type: "{DeviceCalibration}", doc: Corrections by the name of the reading.}
       image: {type: string, doc: A module to run instead of the built-in driver.}
       memory: {type: quantity, doc: "The driver's memory limit. Defaults to 3Ki for a built-in driver, and to 6Ki for your own."}
       activation: {type: string, enum: [Always, OnDemand], idle: drivers always run, idle_unless: Always, doc: Accepted for upstream manifests.}
       idleSeconds: {type: int32, idle: drivers always run, doc: Accepted for upstream manifests.}
+  DeviceCalibration:
+    doc: The correction of a reading.
+    fields:
+      from: {type: "[number]", doc: Two values as measured.}
+      to: {type: "[number]", doc: What they stand for.}
+      offset: {type: number, doc: Added last.}
+      name: {type: string, doc: Adds the result as a reading of this name.}
+      unit: {type: string, doc: The unit of that reading.}
   DeviceI2C:
     doc: Where an I2C part is connected.
     fields:
       bus: {type: int32, doc: 0 (default) or 1.}
       address: {type: int-or-string, doc: "0x08 to 0x77. Defaults to the driver's address."}
+      sda: {type: int32, doc: "The GPIO of the data line, with scl. Defaults to the board's."}
+      scl: {type: int32, doc: The GPIO of the clock line.}
       mux: {type: DeviceMux, doc: The PCA9548A multiplexer in front of the part.}
   DeviceMux:
     doc: The PCA9548A multiplexer in front of a part.

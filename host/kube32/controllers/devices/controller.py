@@ -145,12 +145,14 @@ class DeviceController:
         return bool(stored == driver_digest(driver))
 
     async def _report(self, device: Obj, pod: Obj, phase: str, message: str) -> None:
-        node = spec_of(device).get("nodeName") or node_of(pod) or status_of(device).get("nodeName")
+        node = spec_of(device).get("nodeName") or node_of(pod) or status_of(device).get("nodeName", "")
         health, cause = "", message
         if phase == "Running":
             health, cause = self.health.follow(key_of(device), pod)
         else:
             self.health.forget(key_of(device))
+        if phase == "Pending" and spec_of(device).get("nodeName") and not self._watches["Node"].get("", node):
+            cause = text.devices.no_node(name=node)
         # The driver runs nevertheless: that Service may select it by its labels.
         conflict = _conflict(device, "Service", self._watches["Service"].get(*key_of(device)))
         message = "; ".join(filter(None, (cause, conflict)))
@@ -178,6 +180,9 @@ def _adapt_to_built_in(device: Obj, pod: Obj) -> None:
     container["resources"]["limits"]["memory"] = spec.get("memory") or memory
     # A driver that fails to start has logged the invalid setting.
     container["terminationMessagePolicy"] = "FallbackToLogsOnError"
+    # Each variable takes a board's memory, and the built-in drivers do not read these.
+    unread = {"DEVICE_NAMESPACE", *(() if "tick_ms" in driver_of(device) else ("DEVICE_INTERVAL_MS",))}
+    container["env"] = [variable for variable in container["env"] if variable["name"] not in unread]
     if longest := driver_of(device).get("tick_ms"):
         tick_ms = min(spec.get("intervalMs") or longest, longest)
         pod["metadata"]["annotations"][NAMES.ann_tick_interval] = f"{tick_ms}ms"

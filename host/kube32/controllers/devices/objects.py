@@ -1,5 +1,7 @@
 """The driver pod and the Service of a Device, and the status that follows from the pod."""
 
+import orjson
+
 from kube32.contract import NAMES, text
 from kube32.formats.devices import driver_of, i2c_of, variable_name
 from kube32.formats.objects import (
@@ -51,7 +53,8 @@ def pod_of(device: Obj, last_node: Obj) -> Obj:
     metadata["annotations"] = {NAMES.ann_tick_interval: f"{interval_ms}ms"}
     if i2c:
         mux = ",mux={address}:{channel}".format(**i2c["mux"]) if "mux" in i2c else ""
-        metadata["annotations"][NAMES.ann_i2c_device] = f"bus={i2c['bus']},addr={i2c['address']}{mux}"
+        pins = ",sda={sda},scl={scl}".format(**i2c) if "sda" in i2c else ""
+        metadata["annotations"][NAMES.ann_i2c_device] = f"bus={i2c['bus']},addr={i2c['address']}{mux}{pins}"
     selector = dict(spec.get("nodeSelector", {}))
     stays = selector.items() <= labels_of(last_node).items()
     if node := spec.get("nodeName") or (stays and name_of(last_node)):
@@ -90,6 +93,10 @@ def _environment(device: Obj, interval_ms: int) -> list[Obj]:
         values |= {"I2C_BUS": i2c["bus"], "I2C_ADDR": i2c["address"]}
     for prefix, part in (("PIN_", "pins"), ("CONFIG_", "config")):
         values |= {variable_name(prefix, key): value for key, value in spec.get(part, {}).items()}
+    for reading, entry in spec.get("calibration", {}).items():
+        numbers = [entry.get("offset", 0), *entry.get("from", (0, 1)), *entry.get("to", (0, 1))]
+        fields = (orjson.dumps(numbers).decode()[1:-1], entry.get("name", ""), entry.get("unit", ""))
+        values[variable_name("CALIBRATION_", reading)] = ",".join(fields)
     node = {"name": "NODE_NAME", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}}
     # "$$" keeps the kubelet from expanding $(NAME) in a setting.
     return [node, *({"name": name, "value": str(value).replace("$", "$$")} for name, value in values.items())]

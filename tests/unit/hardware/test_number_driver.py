@@ -1,0 +1,91 @@
+"""The driver `number`, with the node's state store as a variable."""
+
+import pytest
+from tests.unit.hardware.rig import Rig, Running
+
+SET = {"action": "set"}
+RANGE = {"min": -5, "max": 30.2, "step": 0.5}
+
+
+class Stored:
+    state, error = b"", 0
+
+    def host(self, name, signature):
+        def save(pointer, length):
+            if not self.error:
+                self.state = self.read(pointer, length)
+            return self.error
+
+        def load(pointer, capacity):
+            self.write(pointer, self.state[:capacity])
+            return len(self.state) or -2
+
+        return {"k32_state_save": save, "k32_state_load": load}.get(name) or super().host(name, signature)
+
+
+class Number(Stored, Running):
+    pass
+
+
+class Starting(Stored, Rig):
+    pass
+
+
+def test_the_description_has_the_unit_and_the_range():
+    description = Number("number", unit="°C", **RANGE).request("GET /describe")
+    assert description["readings"] == {"value": "°C"}
+    assert description["ranges"] == {"value": RANGE}
+    assert Number("number").request("GET /describe")["ranges"] == {"value": {"min": 0, "max": 100, "step": 1}}
+
+
+@pytest.mark.parametrize(
+    ("sent", "value"), [(21.5, 21.5), (21.26, 21.5), (21.24, 21), (-4.9, -5), (30.2, 30.2), (1e-07, 0)]
+)
+def test_a_value_is_rounded_to_a_step_and_published(sent, value):
+    rig = Number("number", initial=1, **RANGE)
+    assert rig.send(SET, value=sent)["readings"] == {"value": value}
+    assert [event["readings"]["value"] for event in rig.events] == [1, value]
+
+
+@pytest.mark.parametrize("sent", [30.3, -5.001, 1e300, "21", True, None, [1], float("nan")])
+def test_an_invalid_value_changes_nothing(sent):
+    rig = Number("number", **RANGE)
+    assert not rig.send(SET, value=sent)["ok"]
+    assert (rig.status, rig.state, rig.request("GET /")["readings"]) == (400, b"", {"value": -5})
+
+
+def test_the_widest_range_does_not_overflow():
+    rig = Number("number", min=-1000000, max=1000000, step=0.001)
+    assert rig.send(SET, value=999999.999)["readings"] == {"value": 999999.999}
+    assert rig.send(SET, value=1000001)["error"] == "the value must be from -1000000 to 1000000"
+
+
+@pytest.mark.parametrize(("error", "is_healthy"), [(-5, False), (-11, True)])
+@pytest.mark.parametrize("may_publish", [False, True])
+def test_a_failed_save_and_a_refused_event_are_repeated(error, is_healthy, may_publish):
+    rig = Number("number")
+    rig.error, rig.may_publish = error, may_publish
+    assert rig.send(SET, value=7)["ok"] == is_healthy
+    rig.error, rig.may_publish = 0, True
+    rig.run(1.3)
+    assert (rig.events[-1]["readings"], rig.state) == ({"value": 7}, (7000).to_bytes(4, "little"))
+    rig.error = -5
+    assert rig.send(SET, value=7)["ok"]  # the same value is not written again
+
+
+@pytest.mark.parametrize(
+    ("key", "value"),
+    [
+        ("min", 100),
+        ("max", "1e9"),
+        ("step", 0),
+        ("step", 0.0001),
+        ("initial", 101),
+        ("unit", '"'),
+        ("unit", "u" * 16),
+    ],
+)
+def test_an_invalid_setting_is_named(key, value):
+    rig = Starting("number", **{key: value})
+    assert not rig.has_started
+    assert rig.log[0].startswith(f"CONFIG_{key.upper()} must")
