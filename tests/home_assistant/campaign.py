@@ -27,6 +27,19 @@ SPECS = {
     "sun": {"driver": "bh1750"},
     "scale": {"driver": "miniscale"},
 }
+PROJECT = {
+    "garage": {"driver": "button", "pins": {"pin": 4}, "config": {"class": "garage_door"}},
+    "meter": {"driver": "pulse-meter", "pins": {"pin": 5}, "intervalMs": 200},
+    "setpoint": {
+        "driver": "number",
+        "config": {"min": 5, "max": 30, "step": 0.5, "initial": 21, "unit": "C"},
+    },
+    "soil": {
+        "driver": "analog",
+        "pins": {"pin": 1},
+        "calibration": {"voltage_v": {"from": [3, -1], "to": [0, 100], "name": "moisture_pct", "unit": "%"}},
+    },
+}
 
 
 class HomeAssistant:
@@ -69,11 +82,14 @@ async def house(tmp_path, control_plane_kind):
         stack.callback(cluster.close)
         cluster.control_plane("control", "--hardware", "devkit")
         cluster.board("card", "--hardware", "devkit", "--sim-i2c", "bme688,miniscale,rfid,scd4x,bh1750")
-        for name, spec in SPECS.items():
-            device = {"metadata": {"name": name}, "spec": {"nodeName": "card"} | spec}
-            assert cluster.http("POST", DEVICES, json.dumps(device).encode())[0] == 201
         cluster.cli("mqtt", "connect", broker.url, "-u", USERNAME, "--password-stdin", stdin=broker.password)
         yield cluster, HomeAssistant(process)
+
+
+def create(cluster, specs):
+    for name, spec in specs.items():
+        device = {"metadata": {"name": name}, "spec": {"nodeName": "card"} | spec}
+        assert cluster.http("POST", DEVICES, json.dumps(device).encode())[0] == 201
 
 
 def pin(cluster, number):
@@ -82,6 +98,7 @@ def pin(cluster, number):
 
 async def test_entities_readings_and_commands(house, tmp_path):
     cluster, hass = house
+    create(cluster, SPECS)
     await hass.shows("sensor.air_temperature", "22.0", unit_of_measurement="°C", device_class="temperature")
     await hass.shows("sensor.door_tag", "unknown")
     await hass.shows("button.scale_tare", "unknown")
@@ -124,6 +141,33 @@ async def test_entities_readings_and_commands(house, tmp_path):
     await hass.shows("sensor.chip_temperature", "40.0")
     cluster.processes["control"].stop(signal.SIGKILL)
     await hass.shows("sensor.chip_temperature", "unavailable")
+    check_log(tmp_path)
+
+
+async def test_energy_a_setpoint_a_door_and_a_calibrated_reading(house, tmp_path):
+    cluster, hass = house
+    create(cluster, PROJECT)
+    energy = {"device_class": "energy", "state_class": "total_increasing", "unit_of_measurement": "kWh"}
+    await hass.shows("sensor.meter_energy", "0.0", **energy)
+    await hass.shows("sensor.meter_power", "0.0", device_class="power", unit_of_measurement="W")
+    cluster.cli("board", "card", "pulse", "5", "--count", "12", "--every", "20ms")
+    await hass.shows("sensor.meter_energy", "0.012", **energy)
+
+    await hass.shows("number.setpoint", "21", min=5, max=30, step=0.5, unit_of_measurement="°C")
+    await hass.call("number", "set_value", {"entity_id": "number.setpoint", "value": 18.5})
+    await hass.shows("number.setpoint", "18.5")
+    assert "value=18.5" in cluster.cli("devices", "get", "setpoint")
+    cluster.cli("devices", "set", "setpoint", "23.5")
+    await hass.shows("number.setpoint", "23.5")
+
+    await hass.shows("binary_sensor.garage", "on", device_class="garage_door")  # open
+    cluster.http("PUT", f"{HARDWARE}/pins/4", b"low")
+    await hass.shows("binary_sensor.garage", "off")
+    await hass.shows("sensor.soil_moisture", "75", device_class="moisture", unit_of_measurement="%")
+    check_log(tmp_path)
+
+
+def check_log(tmp_path):
     log = (tmp_path / "home-assistant.txt").read_text().splitlines()
     problems = [line for line in log if line.startswith(("ERROR", "WARNING"))]
     # It also warns about its own code, and about a busy machine.
