@@ -224,7 +224,12 @@ enum { RETRY_MS = 50 };
 // These two are functions of their own, so that their buffers are not on the stack while a report is written.
 NOINLINE static int32_t send_event(void) {
     char topic[64];
-    return k32_publish(topic, variable("DEVICE_TOPIC", topic, sizeof topic), out, out_length);
+    uint32_t length = variable("DEVICE_TOPIC", topic, sizeof topic);
+    if (!length) { // the control plane omits it for a built-in driver, which saves memory
+        __builtin_memcpy(topic, "device.", 8);
+        length = 7 + variable("DEVICE_NAME", topic + 7, sizeof topic - 7);
+    }
+    return k32_publish(topic, length, out, out_length);
 }
 
 NOINLINE static int is_own_name(Text text) {

@@ -151,11 +151,12 @@ class DeviceController final : public Controller {
         }
         // A driver that fails to start has logged the invalid setting.
         container.set("terminationMessagePolicy", "FallbackToLogsOnError");
-        // Each variable takes a board's memory, and the built-in drivers do not read these.
+        // Each variable takes a board's memory, and the built-in drivers do not need these.
         const Value longest = devices::driver_of(owner)["tick_ms"];
         Value &variables = container.edit("env");
-        for (const char *unread : {"DEVICE_NAMESPACE", longest ? "" : "DEVICE_INTERVAL_MS"}) {
-            variables.remove(Value(variables.find("name", unread)));
+        for (const char *unneeded : {"DEVICE_NAMESPACE", "DEVICE_TOPIC", longest ? "" : "DEVICE_INTERVAL_MS",
+                                     owner.at("spec.i2c.bus") ? "" : "I2C_BUS"}) {
+            variables.remove(Value(variables.find("name", unneeded)));
         }
         if (longest) {
             const Value &given = owner.at("spec.intervalMs");

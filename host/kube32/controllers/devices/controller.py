@@ -180,9 +180,13 @@ def _adapt_to_built_in(device: Obj, pod: Obj) -> None:
     container["resources"]["limits"]["memory"] = spec.get("memory") or memory
     # A driver that fails to start has logged the invalid setting.
     container["terminationMessagePolicy"] = "FallbackToLogsOnError"
-    # Each variable takes a board's memory, and the built-in drivers do not read these.
-    unread = {"DEVICE_NAMESPACE", *(() if "tick_ms" in driver_of(device) else ("DEVICE_INTERVAL_MS",))}
-    container["env"] = [variable for variable in container["env"] if variable["name"] not in unread]
+    # Each variable takes a board's memory, and the built-in drivers do not need these.
+    unneeded = {"DEVICE_NAMESPACE", "DEVICE_TOPIC"}
+    if "tick_ms" not in driver_of(device):
+        unneeded.add("DEVICE_INTERVAL_MS")
+    if not spec.get("i2c", {}).get("bus"):
+        unneeded.add("I2C_BUS")
+    container["env"] = [variable for variable in container["env"] if variable["name"] not in unneeded]
     if longest := driver_of(device).get("tick_ms"):
         tick_ms = min(spec.get("intervalMs") or longest, longest)
         pod["metadata"]["annotations"][NAMES.ann_tick_interval] = f"{tick_ms}ms"
