@@ -200,6 +200,24 @@ def give_objects(api, node):
     api.bound_pod(f"{node}-restored", node, {"annotations": {"kube32.io/restore-from": node}})
     service = {"metadata": {"name": node}, "spec": {"selector": {"app": node}, "ports": [{"port": 80}]}}
     api.json("POST", "/api/v1/namespaces/default/services", service)
+    # No node may read these. It learns only that one does not exist, to delete its saved state.
+    pod = {"containers": [{"name": "c", "image": "absent"}], "nodeSelector": {"zone": "none"}}
+    labels = {"app": "none"}
+    replicated = {
+        "selector": {"matchLabels": labels},
+        "template": {"metadata": {"labels": labels}, "spec": pod},
+    }
+    for group, plural, spec in (
+        ("apps", "deployments", replicated | {"replicas": 0}),
+        ("apps", "daemonsets", replicated),
+        ("batch", "jobs", {"suspend": True, "template": {"spec": pod | {"restartPolicy": "Never"}}}),
+        ("kube32.io", "devices", {"driver": "chip-temp", "nodeSelector": {"zone": "none"}}),
+    ):
+        api.json(
+            "POST",
+            f"/apis/{group}/v1/namespaces/default/{plural}",
+            {"metadata": {"name": node}, "spec": spec},
+        )
 
 
 def user(api, name, *options):

@@ -43,7 +43,8 @@ async def test_a_held_copy_does_not_resume_without_the_control_plane(bench: Benc
     assert await node.kubelet.keeper.save() == (2, [])
     await bench.stop("one")
     assert [pod["metadata"]["name"] for pod in resumable.take(tmp_path / "one", "one")] == ["other"]
-    assert not resumable.exist(tmp_path / "one")
+    assert not list(tmp_path.glob("one/pods/*/resume.json"))
+    assert len(list(tmp_path.glob("one/pods/*/spec.json"))) == 1, "only the other pod keeps its spec"
 
 
 async def test_a_pod_whose_move_failed_during_the_stop_goes_on(bench: Bench) -> None:
