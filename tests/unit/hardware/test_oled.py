@@ -1,5 +1,6 @@
 """The drivers ssd1306 and sh1106 against their simulated parts, on a fake clock."""
 
+import base64
 import json
 import random
 import struct
@@ -14,6 +15,7 @@ from kube32.formats.hardware.parts import from_option
 from kube32.formats.hardware.screen import Screen
 from kube32.hardware.errors import IO
 from kube32.hardware.parts import Parts
+from kube32.ui.hardware import frames
 
 CHIPS = ["ssd1306", "sh1106"]
 
@@ -202,6 +204,19 @@ def test_the_display_recovers_from_faults_and_from_an_unnoticed_power_loss(chip)
     assert display.pixels == picture()
     display.run(10.3)
     assert display.pixels == picture("Hi")
+
+
+async def test_the_virtual_board_gets_the_pixels_when_they_change():
+    class Board:
+        async def states(self):
+            for text in ("a", "a", "b"):
+                display.send({"action": "show"}, text=text)
+                yield {"simulated": True, "parts": display.board.parts.describe()}
+
+    display = Display()
+    _, *lines = [json.loads(line) async for line in frames(Board())]
+    assert lines[0]["state"]["display"] == {"width": 128, "height": 64}
+    assert [base64.b64decode(line.get("pixels", "")) for line in lines] == [picture("a"), b"", picture("b")]
 
 
 def test_the_wrong_driver_gives_no_picture():
