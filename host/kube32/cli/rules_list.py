@@ -59,9 +59,9 @@ async def _read(cluster: Cluster, summary: Obj) -> Obj:
             if str(status["id"]) != data.get("id"):
                 status, message = {}, "its pod still runs another version of the file"
         except (ApiError, OSError) as error:
-            if isinstance(error, ApiError) and error.code in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
+            if isinstance(error, ApiError) and error.code == HTTPStatus.UNAUTHORIZED:
                 raise
-            message = f"its pod is not responding: {error}"
+            message = f"cannot read the state from its pod: {error}"
     states = status.get("rules") or [{"state": "unknown", "fired": None}] * len(rules)
     return {
         "name": labels_of(summary)[LABEL],
