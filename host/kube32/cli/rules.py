@@ -91,9 +91,9 @@ def _warn_about(compiled: Compiled, status: Obj, earlier: Obj | None) -> None:
 
 
 def _has_spec(current: Obj | None, wanted: Obj) -> bool:
-    return current is not None and all(
-        current["spec"].get(key) == value for key, value in wanted["spec"].items()
-    )
+    # The API server stores settings as text.
+    spec = wanted["spec"] | {"config": {key: str(value) for key, value in wanted["spec"]["config"].items()}}
+    return current is not None and all(current["spec"].get(key) == value for key, value in spec.items())
 
 
 def _can_update(pod: Obj, wanted: Obj) -> bool:

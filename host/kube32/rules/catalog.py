@@ -58,7 +58,7 @@ def known(device: Obj, description: Obj | None = None) -> Known:
     readings = actions = None
     if description and (description["readings"] or description["actions"]):
         readings, actions = description["readings"], description["actions"]
-    elif not spec.get("image") and spec["driver"] in (*DRIVERS, "number"):
+    elif not spec.get("image") and spec["driver"] in DRIVERS:
         readings, actions = _built_in(spec)
     node = str(spec.get("nodeName") or _mapping(device.get("status")).get("nodeName") or "")
     return Known(device["metadata"]["name"], node, spec["config"], readings, actions)
@@ -73,7 +73,7 @@ def _built_in(spec: Obj) -> tuple[Obj, Obj]:
     if driver == "number":
         return {"value": ""}, {"set": {"value": "number"}}
     readings, actions = _in_module(driver)
-    if driver == "button" and config.get("class"):
+    if driver == "button" and config.get("class", "none") != "none":
         readings = {"open" if config["class"] in _OPENINGS else "detected": "bool"}
     elif driver == "button":
         readings = {"pressed": "bool", "presses": "count"}

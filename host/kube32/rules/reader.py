@@ -27,7 +27,7 @@ _NUMBER_FIELDS = ("min", "max", "step", "initial", "unit", "node")
 _FAILSAFES = {"off": 0, "on": fmt.RULE_FAILSAFE_ON, "keep": fmt.RULE_FAILSAFE_KEEP}
 _MAX_NAME, _MAX_TEXT, _MAX_ITEMS, _MAX_INTERLOCKS, _MAX_NUMBER = 40, 400, 32, 8, 1_000_000
 _LEAST_LEASE_S, _LEAST_PERIOD_MS = 3, 200
-_UNIT = re.compile(r'[^"\\\s$]{1,8}')
+_UNIT = re.compile(rb'[^"\\]{1,15}')  # as the driver requires
 
 
 @contextmanager
@@ -113,8 +113,8 @@ def _number(name: str, node: yaml.Node) -> Obj:
         raise error_at(fields["initial"], f"initial must be from {least} to {most}")
     if "unit" in fields:
         config["unit"] = _text(fields["unit"], "unit")
-        if not _UNIT.fullmatch(config["unit"]) or not config["unit"].isprintable():
-            raise error_at(fields["unit"], "a unit has up to 8 characters, without spaces, quotes, \\ or $")
+        if not config["unit"].isprintable() or not _UNIT.fullmatch(config["unit"].encode()):
+            raise error_at(fields["unit"], "a unit has up to 15 bytes, and no quote or backslash")
     placement = {"nodeName": _text(fields["node"], "node")} if "node" in fields else {}
     return {"driver": "number", **placement, "config": config}
 

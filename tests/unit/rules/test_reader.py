@@ -9,6 +9,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 from click.testing import CliRunner
+from tests.unit.hardware.rig import Rig as DriverRig
 from tests.unit.rules.rig import DEVICES, EVERYTHING, EXAMPLE, Rig, compiled, device
 
 from kube32.cli.command import app
@@ -91,6 +92,7 @@ def test_a_mistake_names_its_line_and_the_nearest_word(right, wrong, message):
     ("right", "wrong", "message"),
     [
         ("initial: 21", "initial: 31", "line 3: initial must be from 5 to 30"),
+        ("unit: C", "unit: a\\b", "line 3: a unit has up to 15 bytes"),
         ("max: 30", "max: 5", "line 3: min (5) must be less than max (5)"),
         ("step: 0.5", "step: 0", "line 3: step must be above 0"),
         ("[valve, pump]", "[valve, air]", "line 5: air is not a switch or light"),
@@ -181,13 +183,21 @@ def test_a_number_stays_on_the_node_that_has_its_value():
     )
 
 
-@pytest.mark.parametrize("driver", DRIVERS)
-def test_each_built_in_driver_is_known_without_a_cluster(driver):
-    found = known(device("a", driver))
-    assert found.readings
-    assert bool(found.actions) == (
-        b'"action":"' in (ROOT / f"host/kube32/contract/drivers/{driver}.wasm").read_bytes()
+@pytest.mark.parametrize(
+    ("driver", "config"),
+    [
+        *((driver, {}) for driver in DRIVERS),
+        *(("button", {"class": each}) for each in ("none", "garage_door", "opening", "motion")),
+        *(("pulse-meter", {"unit": each}) for each in ("L", "m3", "count")),
+    ],
+)
+def test_a_manifest_tells_what_the_running_driver_would_describe(driver, config):
+    found, described = (
+        known(device("a", driver, **config)),
+        DriverRig(driver, **config).request("GET /describe"),
     )
+    assert found.readings.keys() == described["readings"].keys()
+    assert found.actions == {action.pop("action"): action for action in described["actions"]}
 
 
 def test_calibrated_readings_and_own_drivers():
@@ -195,6 +205,10 @@ def test_calibrated_readings_and_own_drivers():
     soil["spec"]["calibration"] = {"voltage_v": {"name": "moisture_pct"}}
     own["spec"]["image"] = "wasm://x"
     text = "rules: [{when: soil.moisture_pct < 30 and own.level > 1, then: own beep hz=440}]"
+    shown = compiled(
+        'rules:\n- when: every 1s\n  then: oled show text="1, 2 °C" size=2', [device("oled", "ssd1306")]
+    )
+    assert '{"action":"show","text":"1, 2 °C","size":2}'.encode() in shown.program
     assert b'{"action":"beep","hz":440}' in compiled(text, [soil, own]).program
 
 
