@@ -68,7 +68,7 @@ class Allocation:
             return "GPIO " + ",".join(map(str, sorted(self.pins))) if self.pins else ""
         mux = ", multiplexer {mux:#04x} channel {channel}" if self.device["mux"] >= 0 else ""
         form = "I2C bus {bus}, address {addr:#04x}" + mux + ", SDA GPIO {sda}, SCL GPIO {scl}"
-        return form.format(**self.device, **self.buses[f"i2c-bus-{self.device['bus']}"])
+        return form.format_map(self.device | self.buses[f"i2c-bus-{self.device['bus']}"])
 
 
 @lru_cache(maxsize=32)
