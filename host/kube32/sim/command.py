@@ -67,6 +67,7 @@ _OF_CLI = (
     "journal",
     "conformance",
     "devices",
+    "rules",
     "mqtt",
     "backup",
     "board",
