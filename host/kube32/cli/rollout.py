@@ -15,6 +15,9 @@ _PATIENCE_S = 60
 _POLL_S = 0.1
 # What is over sooner is not worth a line.
 _QUIET_S = 3
+# How long a lack of memory may last: nodes report what a deleted pod has freed with their next status update.
+_MEMORY_S = 15
+_NO_CAPACITY = "NoCapacity"
 _TEMPLATE = "pod-template-hash"
 _GENERATION = "pod-template-generation"
 _REJECTED = "Rejected"
@@ -33,14 +36,21 @@ async def wait(
 
     `memory_advice` is added if they lack memory. Raises CliError when they cannot start, or take long.
     """
+    lacking_since = time.monotonic()
 
     async def look() -> list[tuple[str, str]] | None:
+        nonlocal lacking_since
         deployment = await cluster.client.get("Deployment", name, cluster.namespace)
         if _complete(deployment):
             return None
         troubles = await _troubles(cluster, deployment, translate or _unchanged)
-        if memory_advice and any(_NO_MEMORY.search(words) for _, words in troubles):
+        causes = [words for _, words in troubles if _NO_MEMORY.search(words)]
+        if memory_advice and causes:
             troubles.append(("", f"hint: {memory_advice}"))
+        if not causes or any(map(is_deleting, (await cluster.client.list("Pod", cluster.namespace)).items)):
+            lacking_since = time.monotonic()
+        elif time.monotonic() - lacking_since > _MEMORY_S:
+            troubles.append((_NO_CAPACITY, f"deployment {name} starts by itself if memory becomes free"))
         return troubles
 
     await _wait(f"deployment {name}", look)
@@ -74,7 +84,8 @@ async def _wait(subject: str, look: Callable[[], Awaitable[list[tuple[str, str]]
     while (troubles := await look()) is not None:
         waited = time.monotonic() - begun
         hopeless = any(
-            reason in HOPELESS or (reason == _REJECTED and waited > _QUIET_S) for reason, _ in troubles
+            reason in (*HOPELESS, _NO_CAPACITY) or (reason == _REJECTED and waited > _QUIET_S)
+            for reason, _ in troubles
         )
         if waited > _QUIET_S or hopeless:
             for words in [words for _, words in troubles if words not in told]:
