@@ -1,24 +1,22 @@
 """Prints the rules of a namespace with their state."""
 
-import json
 import sys
-from http import HTTPStatus
 
 from kube32.cli.cluster import Cluster
 from kube32.cli.output import print_json
 from kube32.client import rules as remote
-from kube32.client.api import ApiError
-from kube32.formats.objects import Obj, labels_of, name_of, node_of
-from kube32.rules import LABEL
-from kube32.rules.objects import SUMMARY_KEY
+from kube32.formats.objects import name_of
 
 _CLAUSES = ("when", "while", "for", "if", "until", "then", "failsafe")
 
 
 async def show(cluster: Cluster, *, as_json: bool) -> None:
     """Raises ApiError."""
-    summaries = await cluster.client.list("ConfigMap", cluster.namespace, label_selector=LABEL)
-    items = [await _read(cluster, summary) for summary in summaries.items]
+    summaries = await remote.summaries(cluster.client, cluster.namespace)
+    items = [
+        await remote.overview(cluster.client, each, await cluster.found("Pod", name_of(each)))
+        for each in summaries
+    ]
     if as_json:
         print_json({"items": items})
         return
@@ -39,33 +37,3 @@ async def show(cluster: Cluster, *, as_json: bool) -> None:
     for item in items:
         if item["message"]:
             print(f"rules/{item['name']}: {item['message']}", file=sys.stderr)
-
-
-async def _read(cluster: Cluster, summary: Obj) -> Obj:
-    data = summary.get("data") or {}
-    pod = await cluster.found("Pod", name_of(summary))
-    status, message = {}, "its pod is gone; apply the file again"
-    try:
-        rules = [{"name": "", **rule} for rule in json.loads(data.get(SUMMARY_KEY, ""))]
-    except (ValueError, TypeError):
-        rules, pod, message = [], None, f"configmap/{name_of(summary)} is invalid; apply the file again"
-    if pod is not None:
-        try:
-            status = await remote.status(cluster.client, pod)
-            missing = ", ".join(status["unavailable"])
-            message = missing and f"no reading from {missing}"
-            if not status["clock"] and data.get("timezone"):
-                message = "; ".join(filter(None, (message, "the clock is not set")))
-            if str(status["id"]) != data.get("id"):
-                status, message = {}, "its pod still runs another version of the file"
-        except (ApiError, OSError) as error:
-            if isinstance(error, ApiError) and error.code == HTTPStatus.UNAUTHORIZED:
-                raise
-            message = f"cannot read the state from its pod: {error}"
-    states = status.get("rules") or [{"state": "unknown", "fired": None}] * len(rules)
-    return {
-        "name": labels_of(summary)[LABEL],
-        "node": node_of(pod or {}),
-        "message": message,
-        "rules": [rule | state for rule, state in zip(rules, states, strict=False)],
-    }

@@ -10,6 +10,8 @@ from pathlib import Path, PurePosixPath
 
 from kube32.contract import NAMES, limits_for
 from kube32.formats.objects import Obj, labels_of, name_of, spec_of
+from kube32.formats.rule_sets import LABEL as LABEL
+from kube32.formats.rule_sets import SUMMARY_KEY as SUMMARY_KEY
 from kube32.formats.text_files import TextError, read_text
 from kube32.rules import reader
 from kube32.rules.catalog import known
@@ -19,11 +21,9 @@ from kube32.rules.program import encode, id_of
 
 FILE_BYTES = 32 << 10
 MEMORY = "8Ki"
-LABEL = "kube32.io/rules"
 PROGRAM_ANNOTATION = "kube32.io/rules-program"
 SPEC_ANNOTATION = "kube32.io/rules-spec"
 """A hash of what cannot change in a running pod."""
-SUMMARY_KEY = "rules.json"
 _DEFAULT_NAME = "rules"
 
 

@@ -45,6 +45,14 @@ def node_item(node: Obj) -> Item:
         "board": labels_of(node).get(NAMES.label_board, "board")
         if annotation(node, NAMES.ann_hardware)
         else "",
+        "address": next(
+            (
+                str(row.get("address"))
+                for row in status.get("addresses") or []
+                if row.get("type") == "InternalIP"
+            ),
+            "",
+        ),
         "pods": whole_quantity(room.get("pods")) or 0,
         "memory": whole_quantity(room.get("memory")) or 0,
     }
@@ -59,6 +67,7 @@ def pod_item(pod: Obj) -> Item:
         "name": name_of(pod),
         "uid": uid_of(pod),
         "node": node_of(pod),
+        "labels": labels_of(pod),
         "state": state,
         "message": message,
         "ready": is_true(pod, "Ready"),

@@ -36,6 +36,11 @@ class Feed:
                 self._readers.discard(reader)
                 reader.put_nowait(None)
 
+    def replace(self, kind: str, items: dict[str, Item]) -> None:
+        """Sets all items of a kind, by their ids."""
+        for name in {name for its_kind, name in self._items if its_kind == kind} | items.keys():
+            self.put(kind, name, items.get(name))
+
     @property
     def has_readers(self) -> bool:
         """Whether a page is open."""

@@ -103,6 +103,7 @@ class Readings:
         ]
         description = known.description or {"readings": {}, "actions": {}}
         item = {"units": description["readings"], "actions": description["actions"], "problem": problem}
+        item |= {key: description.get(key, {}) for key in ("ranges", "classes")}
         self._feed.put("reading", _id_of(device), item | {"history": known.history})
 
 

@@ -9,7 +9,7 @@ from kube32.client.informer import Informer
 from kube32.client.polling import POLL_S
 from kube32.client.tasks import Tasks
 from kube32.formats.objects import Key, Obj, key_of
-from kube32.ui import facts
+from kube32.ui import facts, lookups
 from kube32.ui.feed import Feed
 from kube32.ui.rights import Rights
 from kube32.ui.usage import follow_usage
@@ -83,6 +83,15 @@ class Watches:
         for informer in self._informers:
             self._following.spawn(informer.run, name=f"watch of {informer.kind}")
         self._following.spawn(follow_usage, self._client, self._feed, name="memory usage")
+        for kind in lookups.LOOKUPS:
+            self._following.spawn(
+                lookups.follow,
+                kind,
+                self._client,
+                self._feed,
+                self._about["namespace"],
+                name=f"poll of {kind}",
+            )
         with suppress(TimeoutError):
             async with asyncio.timeout(_PATIENCE_S):
                 await asyncio.gather(*(informer.synced.wait() for informer in self._informers))

@@ -124,7 +124,7 @@ async def test_pods_and_nodes_in_the_browser(own_cluster: SimCluster, tmp_path: 
         async with browser(tmp_path / "profile") as page:
             await page.open(address)
             await page.reads("#hint", "No pods yet")
-            own_cluster.cli("deploy", COUNTER, "--name", "counter", "--node", "control")
+            own_cluster.cli("deploy", COUNTER, "--name", "counter", "--node", "control", "--port", "80")
             own_cluster.cli("deploy", ENTRY, "--name", "entry", "--node", "control")
             own_cluster.kubectl("wait", "--for=condition=Ready", "pod/counter", "pod/entry", PATIENCE)
 
@@ -147,6 +147,10 @@ async def test_pods_and_nodes_in_the_browser(own_cluster: SimCluster, tmp_path: 
             await page.reads('[data-node="control-2"]', "control-2 can be shut down")
             await page.reads('[data-node="control"] ul', "counter")
             assert own_cluster.get("node", "control-2")["spec"]["unschedulable"]
+            await page.click('[data-pod="default/counter"] button')
+            await page.reads("#outcome", "no other node is Ready and schedulable")
+            await page.reads("#pod .urls", "http://127.0.0.1:")
+            await page.press("Escape")
             await page.click('[data-node="control-2"] .back')
             await page.until("""!document.querySelector('[data-node="control-2"] .away').hidden""")
 
@@ -194,6 +198,11 @@ async def test_devices_in_the_browser(own_cluster: SimCluster, tmp_path: Path) -
     desk.create("air", driver="bme688", intervalMs=200)
     desk.create("lamp", driver="switch", pins={"pin": 4})
     desk.create("scale", driver="miniscale")
+    (tmp_path / "rules.yaml").write_text(
+        "numbers: {limit: {max: 40, step: 0.5, initial: 30}}\n"
+        "rules: [{when: air.temperature_c > limit, then: lamp off}]\n"
+    )
+    own_cluster.cli("rules", "apply", str(tmp_path / "rules.yaml"))
     hostile = "<img src=x onerror=document.title='broken'>"
     report = json.dumps({"ok": True, "readings": {hostile: hostile}})
     own_cluster.deploy_wat(tmp_path, "talker", FIXED_RESPONSE % (report.replace('"', '\\"'), len(report)))
@@ -210,13 +219,25 @@ async def test_devices_in_the_browser(own_cluster: SimCluster, tmp_path: Path) -
             await page.reads(
                 '[data-device="default/scale"]', "does not answer: I2C bus 0, address 0x26, SDA GPIO 8"
             )
-            await page.reads('[data-pod="default/scale-driver"]', "unhealthy")
+            await page.reads('[data-device="default/scale"]', "Unhealthy")
+            await page.reads('[data-node="card"]', "5 Device drivers")
+            assert await page.run("document.querySelector('main h2').innerText") == "Devices"
+            assert await page.run("""document.querySelectorAll('#nodes [data-pod$="-driver"]').length""") == 0
             await page.reads("#devices", hostile)
             assert await page.run("document.querySelectorAll('#devices img').length") == 0
 
             await page.click(f"{lamp} [role=switch]")
             await page.until(f"document.querySelector('{lamp} [aria-checked=true]') !== null")
             assert desk.level(4) == 1
+
+            await page.reads("#rules", "when air.temperature_c > limit then lamp off")
+            await page.click('[data-device="default/limit"] input[type=number]')
+            await page.run("document.activeElement.select()")
+            await page.call("Input.insertText", text="24.5")
+            await page.click('[data-device="default/limit"] form button')
+            await page.reads("#rules", "fired 1 time")
+            await page.until(f"document.querySelector('{lamp} [aria-checked=false]') !== null")
+            assert desk.level(4) == 0
 
             await page.click('[data-pod="default/lamp-driver"] button')
             await page.reads("#outcome", "cannot migrate: it is the driver of a Device")

@@ -8,6 +8,7 @@ import { follow } from "./link.js";
 import { drawMoves, move } from "./moves.js";
 import { choosePod, drawPod } from "./pod.js";
 import { drawDevices } from "./readings.js";
+import { drawRules } from "./rules.js";
 import { cluster, items, take } from "./state.js";
 
 let due = false;
@@ -21,7 +22,8 @@ function redraw() {
 function draw() {
   due = false;
   drawBoard({ choose: choosePod, leave: askToLeave, back: (node) => onNode(node, "uncordon") });
-  drawDevices();
+  drawDevices(choosePod);
+  drawRules(choosePod);
   drawMoves();
   drawPod();
   const { name, user, namespace, trouble } = cluster();
@@ -29,14 +31,14 @@ function draw() {
   drawHint();
   write($("#cluster"), name);
   document.title = `${name} – Kube32`;
-  write($("#who"), [user && `as ${user}`, namespace && `namespace ${namespace}`].filter(Boolean).join(", "));
+  write($("#who"), [user && user !== name && `as ${user}`, namespace && `namespace ${namespace}`].filter(Boolean).join(", "));
   drawLink(trouble ? "disconnected" : "live", trouble && `${trouble}. Showing the last known state while reconnecting.`);
 }
 
 // What is missing in an empty cluster, and the command that brings it.
 function drawHint() {
   const [pods, nodes] = [items("pod").length, items("node").length];
-  const hint = nodes && !pods ? ["No pods yet. Start one:", "kube32-cli deploy FILE.wasm"]
+  const hint = nodes && !pods ? ["No pods yet. Create a project with kube32-cli new, then run:", "kube32-cli deploy"]
     : !nodes && !pods ? ["No nodes yet, or you lack permission to list them. Start one:", "kube32-sim --worker --kubeconfig worker.kubeconfig"] : null;
   $("#hint").hidden = !hint || Boolean(cluster().trouble);
   if (hint) $("#hint").replaceChildren(el("p", {}, hint[0]), el("code", {}, hint[1]));

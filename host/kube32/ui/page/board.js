@@ -3,7 +3,7 @@
 import { openDevice } from "./device.js";
 import { $, arrange, bytes, el, some, write } from "./dom.js";
 import { letGo } from "./drag.js";
-import { byName, cluster, idOf, item, items, lookOf } from "./state.js";
+import { byName, cluster, deviceOf, idOf, item, items, lookOf } from "./state.js";
 
 const MOST_ANIMATED = 400;
 const cards = new Map();
@@ -23,7 +23,7 @@ export function drawBoard({ choose, leave, back }) {
     const card = cards.get(node.name);
     const here = pods.filter((pod) => pod.node === node.name);
     drawCard(card, node, here);
-    arrange($("ul", card), here.map((pod) => {
+    arrange($("ul", card), here.filter((pod) => !deviceOf(pod)).map((pod) => {
       if (!chips.has(idOf(pod))) chips.set(idOf(pod), newChip(pod, choose));
       return drawChip(chips.get(idOf(pod)), pod);
     }));
@@ -65,7 +65,7 @@ function newCard(node, leave, back) {
     el("p", { class: "facts quiet" }),
     el("div", { class: "room", "aria-hidden": "true" }, el("i")),
     el("ul"),
-    el("p", { class: "none quiet" }, "no pods"),
+    el("p", { class: "none quiet" }),
     el("button", { type: "button", class: "hardware", onclick: () => openDevice(name) }),
     el("div", { class: "leaving", role: "status" }));
 }
@@ -86,7 +86,9 @@ function drawCard(card, node, pods) {
   write($(".facts", card), node.message || facts.filter(Boolean).join(" · "));
   $(".room", card).hidden = !known;
   $(".room i", card).style.width = `${Math.min(100, (100 * used) / (node.memory || 1))}%`;
-  $(".none", card).hidden = pods.length > 0;
+  const drivers = pods.filter(deviceOf).length;
+  write($(".none", card), drivers ? some(drivers, "Device driver") : "no pods");
+  $(".none", card).hidden = !drivers && pods.length > 0;
   $(".hardware", card).hidden = !node.board;
   write($(".hardware", card), `Open ${node.board}`);
   drawLeaving($(".leaving", card), node, items("leaving").find((l) => l.node === node.name));

@@ -4,6 +4,7 @@ import { el } from "./dom.js";
 
 const SILENT = ["Fn", "Shift", "Ctrl", "Opt", "Alt"];
 const SHORT = { Backspace: "del", Enter: "ok", Tab: "tab", Space: "spc", Shift: "Aa", Fn: "fn", Ctrl: "ctl", Opt: "opt", Alt: "alt" };
+const WITH_FN = { Up: "↑", Down: "↓", Left: "←", Right: "→", Esc: "esc" };
 
 export function drawKeys(place, layout, typed) {
   const silent = [...SILENT];
@@ -28,7 +29,7 @@ export function drawKeys(place, layout, typed) {
       "aria-label": name,
       "aria-pressed": modifiers.includes(at) && "false",
       onclick: () => press(at),
-    }, SHORT[name] ?? name, el("small", {}, shifted));
+    }, SHORT[name] ?? name, el("small", {}, shifted), el("i", {}, WITH_FN[nameOf(layout.with_fn[code])] ?? ""));
   });
   place.replaceChildren(...keys);
 }

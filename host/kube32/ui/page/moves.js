@@ -1,4 +1,4 @@
-// The list of moves, newest first, and the moves that this page has begun.
+// The list of migrations and restores, newest first, and the moves that this page has begun.
 
 import { $, arrange, el, write } from "./dom.js";
 import { act, path } from "./link.js";
@@ -29,15 +29,17 @@ const clock = (time) => new Date(time).toLocaleTimeString([], { hour: "2-digit",
 export const reasonsOf = (one) => (one.reasons.length ? one.reasons : [one.message]);
 
 export function drawMoves() {
-  const shown = newest(items("move")).slice(0, MOST);
-  for (const id of rows.keys()) if (!item("move", id)) rows.delete(id);
+  const restores = items("restore").map((one) => ({ ...one, over: true }));
+  const shown = newest([...items("move"), ...restores]).slice(0, MOST);
+  for (const id of rows.keys()) if (!shown.some((one) => idOf(one) === id)) rows.delete(id);
   arrange($("#moves ul"), shown.map((one) => {
     if (!rows.has(idOf(one))) rows.set(idOf(one), el("li", {},
       el("time", { datetime: one.created }, clock(one.created)), el("b", {}, one.pod), el("span"), el("ul")));
     return drawRow(rows.get(idOf(one)), one);
   }));
-  $("#moves .quiet").hidden = shown.length > 0;
-  $("#moves .quiet span").hidden = !cluster().may.move;
+  $("#moves").hidden = !shown.length;
+  const isPossible = cluster().may.move && items("node").length > 1 && items("pod").some((pod) => !pod.blockers.length);
+  $("#how").hidden = shown.length > 0 || !isPossible;
   tell();
 }
 

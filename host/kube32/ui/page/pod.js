@@ -42,6 +42,7 @@ export function drawPod() {
   write($(".message", panel), pod.message);
   $(".message", panel).hidden = !pod.message;
   drawFacts(pod);
+  drawUrls(pod);
   drawTargets(pod);
   drawOutcome(pod);
 }
@@ -54,8 +55,19 @@ function drawFacts(pod) {
   facts.forEach(([, value], at) => write(list.children[2 * at + 1], value));
 }
 
+function drawUrls({ namespace, labels }) {
+  const urls = items("service")
+    .filter((service) => service.namespace === namespace && Object.entries(service.selector).every(([key, value]) => labels[key] === value))
+    .flatMap((service) => service.urls);
+  const list = $(".urls", panel);
+  if (list.textContent === urls.join("")) return;
+  list.replaceChildren(...urls.map((href) => el("li", {}, el("a", { href, target: "_blank", rel: "noreferrer" }, href))));
+}
+
+const targetsOf = (pod) => items("node").sort(byName).filter((n) => n.ready && !n.cordoned && n.name !== pod.node).map((n) => n.name);
+
 function drawTargets(pod) {
-  const names = items("node").sort(byName).filter((n) => n.ready && !n.cordoned && n.name !== pod.node).map((n) => n.name);
+  const names = targetsOf(pod);
   const select = $("#target");
   const wanted = ["", ...names];
   if (wanted.join() === [...select.options].map((o) => o.value).join()) return;
@@ -66,9 +78,16 @@ function drawTargets(pod) {
 
 const busy = () => Boolean(begun && item("move", begun)?.over === false);
 
-const isBlocked = () => Boolean(item("pod", chosen)?.blockers.length);
+// A user who may not list nodes leaves the choice to the scheduler.
+function blockersOf(pod) {
+  if (!pod || pod.blockers.length) return pod?.blockers ?? [];
+  return items("node").length && !targetsOf(pod).length ? ["no other node is Ready and schedulable"] : [];
+}
 
-function drawOutcome({ blockers, ended }) {
+const isBlocked = () => blockersOf(item("pod", chosen)).length > 0;
+
+function drawOutcome(pod) {
+  const [blockers, { ended }] = [blockersOf(pod), pod];
   const one = begun && item("move", begun);
   // Not `disabled`, which would take the focus away.
   $("form .main", panel).setAttribute("aria-disabled", busy() || isBlocked());

@@ -8,20 +8,22 @@ import { byName, cluster, idOf, item, items } from "./state.js";
 const SVG = "http://www.w3.org/2000/svg";
 const [WIDTH, HEIGHT] = [100, 24];
 const UNITS = new Map([["C", "°C"], ["ohm", "Ω"], ["bool", ""], ["count", ""], ["uid", ""], ["adc", ""]]);
-const NO_READING = { units: {}, actions: {}, problem: "", history: [] };
+const NO_READING = { units: {}, actions: {}, problem: "", history: [], ranges: {}, classes: {} };
+const STATES = new Map([["on", ["off", "on"]], ["open", ["closed", "open"]], ["detected", ["clear", "detected"]]]);
 const cards = new Map();
 
-export function drawDevices() {
+// `choose` opens the panel of a pod.
+export function drawDevices(choose) {
   const devices = items("device").sort(byName);
   for (const id of cards.keys()) if (!item("device", id)) cards.delete(id);
   $("#devices").hidden = !devices.length;
   arrange($("#devices > ul"), devices.map((device) => {
-    if (!cards.has(idOf(device))) cards.set(idOf(device), newCard(device));
+    if (!cards.has(idOf(device))) cards.set(idOf(device), newCard(device, choose));
     return drawCard(cards.get(idOf(device)), device, item("reading", idOf(device)) ?? NO_READING);
   }));
 }
 
-function newCard(device) {
+function newCard(device, choose) {
   const send = (action) => act(`/api/devices/${path(device.namespace, device.name)}`, action)
     .catch((error) => notice(`Could not send the command to ${device.name}`, [error.message]));
   const toggle = el("button", {
@@ -37,14 +39,30 @@ function newCard(device) {
       dimmer.removeAttribute("data-held");
     },
   });
+  // While the field has an edit, readings do not replace it.
+  const field = el("input", {
+    type: "number", required: true, "aria-label": `Value of ${device.name}`,
+    oninput: () => field.toggleAttribute("data-held", true),
+  });
+  const number = el("form", {
+    class: "number",
+    onsubmit: async (event) => {
+      event.preventDefault();
+      await send({ action: "set", value: field.valueAsNumber });
+      field.removeAttribute("data-held");
+    },
+  }, field, el("button", {}, "Set"));
+  const driver = `${idOf(device)}-driver`;
   const buttons = el("span", { class: "actions", onclick: ({ target }) => target.value && send({ action: target.value }) });
   return el("li", { "data-device": idOf(device) },
     el("header", {}, el("h3"), el("span", { class: "dot", "aria-hidden": "true" }), el("span", { class: "health" })),
-    el("p", { class: "facts quiet" }), el("p", { class: "message" }), el("ul"),
-    el("div", { class: "controls" }, toggle, dimmer, buttons));
+    el("div", { class: "driver", "data-pod": driver }, el("p", { class: "facts quiet" }),
+      el("button", { type: "button", class: "log", "aria-label": `Log of ${device.name}`, onclick: () => choose(driver) }, "Log")),
+    el("p", { class: "message" }), el("div", { class: "power" }, el("b"), toggle), el("ul"),
+    el("div", { class: "controls" }, dimmer, number, buttons));
 }
 
-function drawCard(card, device, { units, actions, problem, history }) {
+function drawCard(card, device, { units, actions, problem, history, ranges, classes }) {
   const isRunning = device.phase === "Running";
   const health = (isRunning && device.health) || device.phase;
   const readings = (isRunning && history.at(-1)?.[1]) || {};
@@ -55,10 +73,15 @@ function drawCard(card, device, { units, actions, problem, history }) {
   write($(".facts", card), device.node ? `${device.driver} on ${device.node}` : device.driver);
   write($(".message", card), message);
   $(".message", card).hidden = !message;
+  $(".log", card).hidden = !item("pod", `${idOf(device)}-driver`);
+  const possible = Object.keys(readings).length ? actions : {};
+  $(".power", card).hidden = !possible.set?.on;
+  write($(".power b", card), readings.on === true ? "on" : "off");
+  $("[role=switch]", card).setAttribute("aria-checked", readings.on === true);
   const list = $("ul", card);
-  arrange(list, Object.entries(readings).map(([name, value], at) =>
-    drawReading(list.children[at] ?? newReading(), name, value, String(units[name] ?? ""), history)));
-  drawControls($(".controls", card), Object.keys(readings).length ? actions : {}, readings);
+  arrange(list, Object.entries(readings).filter(([name]) => name !== "on" || !possible.set?.on).map(([name, value], at) =>
+    drawReading(list.children[at] ?? newReading(), name, value, String(units[name] ?? ""), history, classes[name])));
+  drawControls($(".controls", card), possible, readings, ranges.value);
   return card;
 }
 
@@ -68,30 +91,32 @@ function newReading() {
     plot.setAttribute(key, value);
   }
   plot.append(document.createElementNS(SVG, "title"), document.createElementNS(SVG, "path"));
-  return el("li", {}, el("span", { class: "name quiet" }), el("b"), plot);
+  return el("li", {}, el("span", { class: "name quiet" }), plot, el("b"));
 }
 
-const isPlottable = (value) => typeof value === "number" || typeof value === "boolean";
+const isPlottable = (value) => typeof value === "number";
 
 function textOf(name, value) {
-  if (typeof value === "boolean") return (name === "on" ? ["off", "on"] : ["no", "yes"])[Number(value)];
+  if (typeof value === "boolean") return (STATES.get(name) ?? ["no", "yes"])[Number(value)];
   return typeof value === "string" ? value : value === null ? "none" : JSON.stringify(value);
 }
 
-function drawReading(row, name, value, described, history) {
+function drawReading(row, name, value, described, history, kind) {
   const unit = UNITS.get(described) ?? described;
   // A name such as temperature_c ends with its unit.
-  write($(".name", row), name === "on" ? "state" : (unit ? name.replace(/_[^_]+$/, "") : name).replaceAll("_", " "));
+  const label = kind ?? (STATES.has(name) ? "state" : unit ? name.replace(/(_per)?_[^_]+$/, "") : name);
+  write($(".name", row), String(label).replaceAll("_", " "));
   write($("b", row), `${textOf(name, value)} ${unit}`.trim());
-  const values = history.map(([, readings]) => readings[name]).filter(isPlottable).map(Number);
-  const [least, most] = typeof value === "boolean" ? [0, 1] : [Math.min(...values), Math.max(...values)];
-  $("svg", row).classList.toggle("unseen", !isPlottable(value));
-  write($("title", row), isPlottable(value) ? `${name}: ${least} to ${most}` : "");
-  $("path", row).setAttribute("d", isPlottable(value) ? outline(history, name, least, most) : "");
+  const values = history.map(([, readings]) => readings[name]).filter(isPlottable);
+  const [least, most] = [Math.min(...values), Math.max(...values)];
+  const hasPlot = isPlottable(value) && most > least;
+  write($("title", row), hasPlot ? `${name}: ${least} to ${most}` : "");
+  $("svg", row).classList.toggle("unseen", !hasPlot);
+  $("path", row).setAttribute("d", hasPlot ? outline(history, name, least, most) : "");
   return row;
 }
 
-// The line has a gap wherever there was no reading. Booleans are drawn as steps.
+// The line has a gap wherever there was no reading.
 function outline(history, name, least, most) {
   const [first, last] = [history[0][0], history.at(-1)[0]];
   let isJoined = false;
@@ -100,20 +125,22 @@ function outline(history, name, least, most) {
     isJoined = isPlottable(value);
     if (!isJoined) return "";
     const x = last > first ? (WIDTH * (time - first)) / (last - first) : WIDTH;
-    const y = most > least ? (HEIGHT * (most - value)) / (most - least) : HEIGHT / 2;
-    return !joins ? `M${x} ${y}h0` : typeof value === "boolean" ? `H${x}V${y}` : `L${x} ${y}`;
+    const y = (HEIGHT * (most - value)) / (most - least);
+    return joins ? `L${x} ${y}` : `M${x} ${y}h0`;
   }).join("");
 }
 
-function drawControls(controls, actions, readings) {
-  const [toggle, dimmer, buttons] = controls.children;
-  toggle.hidden = !actions.set?.on;
-  toggle.setAttribute("aria-checked", readings.on === true);
+function drawControls(controls, actions, readings, range) {
+  const [dimmer, number, buttons] = controls.children;
+  number.hidden = !actions.set?.value;
+  const field = $("input", number);
+  Object.assign(field, { min: range?.min ?? "", max: range?.max ?? "", step: range?.step ?? "any" });
+  if (!field.hasAttribute("data-held") && field.valueAsNumber !== readings.value) field.value = readings.value ?? "";
   dimmer.hidden = !actions.set?.brightness_pct;
   if (!dimmer.hasAttribute("data-held")) dimmer.value = readings.brightness_pct ?? 100;
-  const names = Object.keys(actions).filter((name) => !Object.keys(actions[name]).length && (toggle.hidden || name !== "toggle"));
+  const names = Object.keys(actions).filter((name) => !Object.keys(actions[name]).length && (!actions.set?.on || name !== "toggle"));
   if (names.join() !== [...buttons.children].map((button) => button.value).join()) {
     buttons.replaceChildren(...names.map((name) => el("button", { type: "button", value: name }, name)));
   }
-  controls.hidden = toggle.hidden && dimmer.hidden && !names.length;
+  controls.hidden = number.hidden && dimmer.hidden && !names.length;
 }

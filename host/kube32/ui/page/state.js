@@ -25,13 +25,15 @@ export const moveOf = (pod) =>
 const numbered = new Intl.Collator("en", { numeric: true });
 export const byName = (a, b) => numbered.compare(a.name, b.name) || numbered.compare(a.namespace ?? "", b.namespace ?? "");
 
+// The Device whose card stands for this pod, if it is a driver.
+export const deviceOf = (pod) => (pod.owner === "Device" ? item("device", idOf(pod).replace(/-driver$/, "")) : undefined);
+
 // How a pod looks, and the word that says why it is not simply running.
 export function lookOf(pod) {
   const move = moveOf(pod);
   if (move) return ["busy", { Saving: "saving", Moving: "migrating" }[move.phase] ?? "migration pending"];
   if (pod.ended) return pod.state === "Completed" || pod.state === "Succeeded" ? ["ended", "done"] : ["bad", pod.state];
-  const device = pod.owner === "Device" && item("device", idOf(pod).replace(/-driver$/, ""));
-  if (device?.health === "Unhealthy") return ["bad", "unhealthy"];
+  if (deviceOf(pod)?.health === "Unhealthy") return ["bad", "unhealthy"];
   if (pod.ready) return ["good", pod.state === "Running" ? "" : pod.state];
   if (pod.state === "Running") return ["busy", "not ready"];
   return [["Pending", "ContainerCreating", "Terminating", "PodInitializing"].includes(pod.state) ? "busy" : "bad", pod.state];

@@ -20,6 +20,11 @@ function row(name, kind, value, owners, controls = () => []) {
 const choices = (name, values, chosen) => () =>
   values.map((value) => el("button", { type: "button", "aria-label": `${name} ${value}`, onclick: () => chosen(value) }, value));
 
+function select(made, value) {
+  for (const button of made.querySelectorAll("button")) button.setAttribute("aria-pressed", button.textContent === value);
+  return made;
+}
+
 function sliderRow(name, { value, min, max }, step, owners, moved) {
   const made = row(name, `${min} ${max}`, `${value}`, owners, () =>
     [el("input", { type: "range", min, max, step, "aria-label": name, onchange: (event) => moved(event.target.value) })]);
@@ -34,15 +39,22 @@ function pinRow({ pin, mode, level, hz, duty, owners }, state, send) {
   }
   const value = mode === "pwm" ? `PWM ${hz} Hz, ${Math.round(duty / 655.35)}%` : [mode, ["low", "high"][level]].filter(Boolean).join(", ");
   const settable = state.simulated && level !== undefined && mode !== "output";
-  return row(name, settable, value, owners, choices(name, settable ? ["low", "high", "open"] : [], (to) => send(`pins/${pin}`, to)));
+  const made = row(name, settable, value, owners, choices(name, settable ? ["low", "high", "open"] : [], (to) => {
+    select(made, (made.dataset.chosen = to));
+    send(`pins/${pin}`, to);
+  }));
+  // The state has only the level. A pin at the level of its pull resistor counts as open, unless this page drives it.
+  const now = ["low", "high"][level];
+  const idle = /up/.test(mode) || pin === 0 ? "high" : "low";
+  return select(made, now !== idle || made.dataset.chosen === now ? now : "open");
 }
 
 function partRows([name, part], send) {
   const change = (fields) => send(`parts/${name}`, JSON.stringify(fields));
   const place = "pin" in part ? `GPIO ${part.pin}` : `0x${part.address.toString(16)}${part.channel < 0 ? "" : `, channel ${part.channel}`}`;
   return [
-    row(name, "part", part.state, [place], choices(name, ["ok", "absent", "stuck"], (state) => change({ state }))),
-    ...(part.tag ? [row(`${name} tag`, "tag", part.tag, [], choices(`${name} tag`, TAGS, (tag) => change({ tag })))] : []),
+    select(row(name, "part", part.state, [place], choices(name, ["ok", "absent", "stuck"], (state) => change({ state }))), part.state),
+    ...(part.tag ? [select(row(`${name} tag`, "tag", part.tag, [], choices(`${name} tag`, TAGS, (tag) => change({ tag }))), part.tag)] : []),
     ...Object.entries(part.values).map(([key, value]) => sliderRow(`${name} ${key}`, value, 0.1, [], (to) => change({ [key]: Number(to) }))),
   ];
 }

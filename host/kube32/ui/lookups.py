@@ -1,0 +1,108 @@
+"""Polls what is not worth one of a board's few watch slots: rules, the URLs of pods, and restores."""
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from http import HTTPStatus
+from urllib.parse import quote
+
+from kube32.client import rules
+from kube32.client.api import ApiClient, ApiError
+from kube32.formats.objects import Obj, key_of, name_of, namespace_of, spec_of, status_of
+from kube32.ui.facts import Item
+from kube32.ui.feed import Feed
+
+_TICK_S = 0.2
+Lookup = Callable[[ApiClient, Feed, str], Awaitable[dict[str, Item]]]
+
+
+async def follow(kind: str, client: ApiClient, feed: Feed, namespace: str) -> None:
+    """Keeps the items of one of LOOKUPS while a page is open. Returns if the user may not read them."""
+    lookup, interval_s = LOOKUPS[kind]
+    while True:
+        if not feed.has_readers:
+            await asyncio.sleep(_TICK_S)
+            continue
+        try:
+            feed.replace(kind, await lookup(client, feed, namespace))
+        except ApiError as error:
+            if error.code == HTTPStatus.FORBIDDEN:
+                return
+        except OSError:
+            pass  # the page already shows that the cluster is not responding
+        await asyncio.sleep(interval_s)
+
+
+async def _rule_sets(client: ApiClient, feed: Feed, namespace: str) -> dict[str, Item]:
+    nodes = {(pod["namespace"], pod["name"]): pod["node"] for pod in feed.all("pod")}
+    found = {}
+    for summary in await rules.summaries(client, namespace):
+        # The real Pod object has the module inline, which is too large to poll from a board.
+        node = nodes.get(key_of(summary))
+        pod = None if node is None else {"metadata": summary["metadata"], "spec": {"nodeName": node}}
+        item = await rules.overview(client, summary, pod)
+        found["/".join(key_of(summary))] = item | {
+            "namespace": namespace_of(summary),
+            "pod": name_of(summary),
+        }
+    return found
+
+
+async def _services(client: ApiClient, feed: Feed, namespace: str) -> dict[str, Item]:
+    """The Services that a browser can reach, with their selectors and URLs."""
+    ingresses: list[Obj] = []
+    with suppress(ApiError):
+        ingresses = (await client.list("Ingress", namespace)).items
+    host = next((node["address"] for node in feed.all("node") if node["ready"] and node["address"]), "")
+    found = {}
+    for service in (await client.list("Service", namespace)).items:
+        urls = [url for ingress in ingresses for url in _ingress_urls(ingress, service)]
+        ports = [port["nodePort"] for port in spec_of(service).get("ports") or [] if port.get("nodePort")]
+        urls += [_url(host, port, "/") for port in ports if host]
+        if urls and (selector := spec_of(service).get("selector")):
+            item = {"namespace": namespace_of(service), "selector": selector, "urls": urls}
+            found["/".join(key_of(service))] = item
+    return found
+
+
+def _ingress_urls(ingress: Obj, service: Obj) -> list[str]:
+    listeners = (status_of(ingress).get("loadBalancer") or {}).get("ingress")
+    if not listeners or namespace_of(ingress) != namespace_of(service):
+        return []
+    address = listeners[0].get("ip") or listeners[0].get("hostname", "")
+    port = next((row["port"] for row in listeners[0].get("ports") or []), 80)
+    routes = [(address, {"backend": spec_of(ingress).get("defaultBackend")})]
+    for rule in spec_of(ingress).get("rules") or []:
+        routes += [(rule.get("host") or address, path) for path in (rule.get("http") or {}).get("paths", [])]
+    return [
+        _url(host, port, route.get("path") or "/")
+        for host, route in routes
+        if "*" not in host and ((route["backend"] or {}).get("service") or {}).get("name") == name_of(service)
+    ]
+
+
+def _url(host: str, port: int, path: str) -> str:
+    return f"http://{f'[{host}]' if ':' in host else host}{f':{port}' * (port != 80)}{quote(path, '/%')}"
+
+
+async def _restores(client: ApiClient, _: Feed, namespace: str) -> dict[str, Item]:
+    """Restores from a checkpoint. The same reason also stands for a pod that resumes on its own node."""
+    return {
+        "/".join(key_of(event)): {
+            "namespace": namespace_of(event),
+            "name": name_of(event),
+            "pod": str((event.get("involvedObject") or {}).get("name", "")),
+            "message": message,
+            "created": str(event.get("lastTimestamp") or event["metadata"].get("creationTimestamp") or ""),
+        }
+        for event in (await client.list("Event", namespace, field_selector="reason=Restored")).items
+        if " checkpoint " in (message := str(event.get("message")))
+    }
+
+
+LOOKUPS: dict[str, tuple[Lookup, float]] = {
+    "rules": (_rule_sets, 2),
+    "service": (_services, 10),
+    "restore": (_restores, 5),
+}
+"""The function and the interval in seconds for each kind of item."""

@@ -1,0 +1,49 @@
+// A card for each rules file, with the state of its rules.
+
+import { $, arrange, el, some, write } from "./dom.js";
+import { byName, cluster, item, items } from "./state.js";
+
+const CLAUSES = ["when", "while", "for", "if", "until", "then", "failsafe"];
+const LOOKS = new Map([["active", "good"], ["waiting", "busy"], ["blocked", "busy"], ["unknown", "bad"]]);
+const cards = new Map();
+
+// `choose` opens the panel of a pod.
+export function drawRules(choose) {
+  const sets = items("rules").sort(byName);
+  for (const id of cards.keys()) if (!item("rules", id)) cards.delete(id);
+  $("#rules").hidden = !sets.length;
+  arrange($("#rules > ul"), sets.map((set) => {
+    const id = `${set.namespace}/${set.pod}`;
+    if (!cards.has(id)) {
+      cards.set(id, el("li", { "data-rules": id },
+        el("header", {}, el("h3"), el("span", { class: "facts quiet" }),
+          el("button", { type: "button", class: "log", "aria-label": `Log of ${set.name}`, onclick: () => choose(id) }, "Log")),
+        el("p", { class: "message" }), el("ol")));
+    }
+    return drawCard(cards.get(id), set);
+  }));
+}
+
+function drawCard(card, { namespace, name, node, message, rules }) {
+  write($("h3", card), ["default", cluster().namespace].includes(namespace) ? name : `${namespace}/${name}`);
+  write($(".facts", card), `${some(rules.length, "rule")}${node && ` on ${node}`}`);
+  write($(".message", card), message);
+  $(".message", card).hidden = !message;
+  const list = $("ol", card);
+  arrange(list, rules.map((rule, at) => drawRule(list.children[at] ?? newRow(), rule)));
+  return card;
+}
+
+const newRow = () => el("li", {}, el("span", { class: "dot", "aria-hidden": "true" }), el("p"), el("span", { class: "state quiet" }));
+
+function drawRule(row, rule) {
+  const clauses = CLAUSES.filter((clause) => clause in rule);
+  const text = $("p", row);
+  if (text.textContent !== clauses.map((clause) => `${clause} ${rule[clause]} `).join("")) {
+    text.replaceChildren(...clauses.flatMap((clause) => [el("span", { class: "quiet" }, clause), ` ${rule[clause]} `]));
+  }
+  row.title = rule.name;
+  row.dataset.look = LOOKS.get(rule.state) ?? "ended";
+  write($(".state", row), rule.fired ? `${rule.state} · fired ${some(rule.fired, "time")}` : rule.state);
+  return row;
+}
