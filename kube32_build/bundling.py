@@ -8,8 +8,11 @@ from pathlib import Path
 
 from setuptools.command.build_py import build_py
 
-# The firmware's unit tests run the example modules.
-PATTERNS = ("boards/*.yaml", "boards/*.csv", "partitions.csv", "firmware/**/*", "examples/*/*.wasm")
+# The firmware's unit tests run the example modules, and `kube32-cli new` copies the example projects.
+PATTERNS = (
+    *("boards/*.yaml", "boards/*.csv", "partitions.csv", "firmware/**/*"),
+    *("examples/*/*.wasm", "examples/*/*.yaml", "examples/*/README.md"),
+)
 
 
 def _bundled() -> list[Path]:

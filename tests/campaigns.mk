@@ -31,6 +31,9 @@ test-control-plane: $(VENV)/.test ## The migration and workload tests, with the 
 templates: $(VENV)/.test ## Every project template in every language, from an installed wheel
 	KUBE32_ALL_TEMPLATES=1 $(PYTEST) tests/e2e/cli/test_installed.py tests/e2e/cli/test_wrappers.py tests/e2e/cli/test_small_boards.py -k "a_template or test_wrappers or small_boards" $(ARGS)
 
+projects: $(VENV)/.test ## The five projects without code, on the simulator and on one devkit in its counted heap
+	$(PYTEST) tests/e2e/cli/test_example_projects.py $(ARGS)
+
 load: $(VENV)/.test ## API load with watchers (SECONDS)
 	KUBE32_LOAD_SECONDS=$(or $(SECONDS),60) $(PYTEST) tests/e2e/api/test_load.py
 

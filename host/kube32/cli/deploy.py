@@ -126,10 +126,15 @@ def _argument(folder: Path) -> str:
 def show(plan: Plan, as_json: bool) -> None:
     """Prints the objects, as kubectl apply takes them. Raises CliError if their memory limit is too small."""
     _check_memory(plan, plan.main)
+    print_objects(plan.objects, as_json)
+
+
+def print_objects(objects: list[Obj], as_json: bool) -> None:
+    """Prints manifests as YAML documents, or as a List in JSON."""
     if as_json:
-        print_json({"apiVersion": "v1", "kind": "List", "items": plan.objects})
+        print_json({"apiVersion": "v1", "kind": "List", "items": objects})
     else:
-        print(yaml_io.dump(*plan.objects), end="")
+        print(yaml_io.dump(*objects), end="")
 
 
 @dataclass(frozen=True, slots=True)
@@ -248,15 +253,27 @@ async def _check(cluster: Cluster, plan: Plan) -> None:
     if plan.flags.node:
         await cluster.check_node(plan.flags.node)
     for obj in plan.objects:
-        if obj["kind"] != "Service":
-            continue
-        namespace = obj["metadata"].get("namespace") or cluster.namespace
-        try:
-            await cluster.client.apply(_resource(obj), obj, namespace, manager=_MANAGER, dry_run=True)
-        except ApiError as error:
-            # A namespace that is made together with it; an older server without server-side apply.
-            if error.code not in (HTTPStatus.NOT_FOUND, HTTPStatus.UNSUPPORTED_MEDIA_TYPE):
-                raise
+        if obj["kind"] == "Service":
+            await validate(cluster, obj)
+
+
+async def validate(cluster: Cluster, obj: Obj) -> None:
+    """Raises ApiError if the API server would refuse the object. Changes nothing."""
+    namespace = obj["metadata"].get("namespace") or cluster.namespace
+    try:
+        await cluster.client.apply(_resource(obj), obj, namespace, manager=_MANAGER, dry_run=True)
+    except ApiError as error:
+        # A namespace that is made together with it; an older server without server-side apply.
+        if error.code not in (HTTPStatus.NOT_FOUND, HTTPStatus.UNSUPPORTED_MEDIA_TYPE):
+            raise
+
+
+async def apply(cluster: Cluster, obj: Obj, *, quiet: bool) -> Obj:
+    """Applies an object, reports it as kubectl does, and returns the stored one."""
+    before, sent = await _apply(cluster, obj)
+    if not quiet:
+        print(f"{_kind(sent)}/{sent['metadata']['name']} {_outcome(before, sent)}", flush=True)
+    return sent
 
 
 async def _check_capacity(cluster: Cluster, plan: Plan, obj: Obj) -> None:
@@ -395,6 +412,10 @@ def _outcome(before: Obj | None, after: Obj) -> str:
     if before is None:
         return "created"
     same = before["metadata"]["resourceVersion"] == after["metadata"]["resourceVersion"]
+    if after["kind"] == "Device" and not same:  # its health can change between the two reads
+        same = before["spec"] == after["spec"] and all(
+            before["metadata"].get(key) == after["metadata"].get(key) for key in ("labels", "annotations")
+        )
     return "unchanged" if same else "configured"
 
 

@@ -15,7 +15,7 @@ from kube32.cli.errors import CliError
 from kube32.cli.output import PATH, output_option, pairs, print_json, wants_json
 from kube32.cli.words import plain_name
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import LANGUAGES, TEMPLATES, Project
+from kube32.sdk.projects import DEVICE_TEMPLATES, LANGUAGES, TEMPLATES, Project
 
 _HERE = Path()
 
@@ -80,17 +80,20 @@ def _typed(verb: str, folder: Path) -> str:
 
 @click.command()
 @click.argument("folder", type=PATH, metavar="DIR")
-@click.option("--lang", required=True, metavar="|".join(LANGUAGES), help="Source language.")
+@click.option("--lang", default="", metavar="|".join(LANGUAGES), help="Source language of a pod.")
 @click.option(
     "--template",
     default="http",
     show_default=True,
-    metavar="|".join(TEMPLATES),
-    help="Project template: an HTTP service, a Cardputer app with screen and keys, "
-    "a pod that reads a sensor, or a Device driver.",
+    metavar="NAME",
+    help=f"Project template. With --lang: {', '.join(TEMPLATES)}. Without code: {', '.join(DEVICE_TEMPLATES)}.",
 )
 def new(folder: Path, lang: str, template: str = "http") -> None:
-    """Create a project in DIR."""
+    """Create a project in DIR.
+
+    The templates for a pod are an HTTP service, a Cardputer app with screen and keys, a pod that reads a sensor,
+    and a Device driver. The others have only Devices and rules, and need no compiler.
+    """
     from kube32.sdk.new import new_project
 
     def verb() -> int:
@@ -98,6 +101,10 @@ def new(folder: Path, lang: str, template: str = "http") -> None:
             new_project(folder, lang, template)
         except SdkError as error:
             raise CliError(str(error), error.code) from None
+        if template in DEVICE_TEMPLATES:
+            print(f"{folder}: created a project without code. Its wiring is in {folder / 'README.md'}")
+            print(f"next: cd {shlex.quote(str(folder))} && kube32-cli test")
+            return 0
         kind = LANGUAGES[lang]
         print(f"{folder}: created a pod project in {kind.title}. Its source is {folder / kind.main}")
         print(f"next: cd {shlex.quote(str(folder))} && kube32-cli build")
@@ -181,6 +188,7 @@ def deploy(
     """Deploy a project or a module.
 
     A directory is deployed from its pod.yaml, which may also be a Device with its own driver.
+    One without code is deployed from its devices.yaml and rules.yaml.
     FILE.wasm updates the Deployment of the same name if there is
     one, and otherwise becomes a bare pod.
 
@@ -194,6 +202,9 @@ def deploy(
         where = plain_name("Node", node)
         variables, removed = _env_changes(env)
         return PodFlags(variables, port, hardware, topics, tick, memory, where, embed, removed)
+
+    if Project(source).has_only_devices:
+        _deploy_devices(context, source, node, output, dry_run)
 
     if dry_run:
 
@@ -212,6 +223,37 @@ def deploy(
             print_json(done)
         return 0
 
+    run_in_cluster(context.obj, verb)
+
+
+def _deploy_devices(context: click.Context, folder: Path, node: str, output: str, dry_run: bool) -> None:
+    """Deploys a project without code, and exits."""
+    from kube32.cli import device_project
+    from kube32.cli.deploy import print_objects
+
+    def read() -> device_project.DeviceProject:
+        for option in context.params.keys() - {"source", "node", "output", "dry_run"}:
+            if context.get_parameter_source(option) is not click.core.ParameterSource.DEFAULT:
+                raise CliError(f"--{option} does not apply to a project with only Devices and rules")
+        return device_project.read(folder, plain_name("Node", node))
+
+    def show() -> int:
+        project = read()
+        print_objects([*project.devices, *project.rule_objects()], wants_json(output))
+        return 0
+
+    async def verb(cluster: Cluster) -> int:
+        as_json, project = wants_json(output), read()
+        await device_project.deploy(cluster, project, quiet=as_json)
+        if as_json:
+            print_objects(project.devices, as_json)
+        else:
+            space = "" if cluster.namespace == "default" else f"-n {cluster.namespace} "
+            print(f"next: kube32-cli {space}devices")
+        return 0
+
+    if dry_run:
+        run_verb(show)
     run_in_cluster(context.obj, verb)
 
 

@@ -17,6 +17,7 @@ from urllib.parse import urlsplit
 import aiohttp
 
 from kube32.contract import ABI, CONSTANTS, NAMES, text
+from kube32.egress.mocks import mocked
 from kube32.egress.policy import covers
 from kube32.formats.headers import is_for_servers
 from kube32.formats.objects import Obj
@@ -70,6 +71,8 @@ class Dialer:
         """
         url = urlsplit(call.url)
         port = url.port or (443 if url.scheme == "https" else 80)
+        if response := mocked(call):
+            return response
         try:
             found = await asyncio.get_running_loop().getaddrinfo(
                 url.hostname, port, family=socket.AF_INET, type=socket.SOCK_STREAM

@@ -3,9 +3,9 @@
 import re
 from pathlib import Path
 
-from kube32.contract import ABI, NAMES
+from kube32.contract import ABI, NAMES, paths
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import LANGUAGES, MANIFEST, TEMPLATES
+from kube32.sdk.projects import DEVICE_TEMPLATES, LANGUAGES, MANIFEST, TEMPLATES
 from kube32.sdk.rendering import C_HELPERS, bindings, project_file
 
 _NAME = re.compile(r"[a-z]([a-z0-9-]{0,61}[a-z0-9])?")
@@ -28,15 +28,27 @@ _NEAREST = {
 
 
 def new_project(folder: Path, language: str, template: str = "http") -> None:
-    """Writes a small pod into `folder`, which is made if it is missing. Raises SdkError."""
+    """Writes a project into `folder`, which is made if it is missing. Raises SdkError.
+
+    One of DEVICE_TEMPLATES takes the `language` "".
+    """
+    if template not in (known := (*TEMPLATES, *DEVICE_TEMPLATES)):
+        raise SdkError(f'--template "{template}": the templates are {", ".join(known)}')
+    if template in DEVICE_TEMPLATES:
+        if language:
+            raise SdkError(f"the template {template} has no source code: omit --lang")
+        _write(folder, _example(template))
+        return
+    if not language:
+        raise SdkError(
+            f"give --lang {'|'.join(LANGUAGES)}, or a template without code: --template {'|'.join(DEVICE_TEMPLATES)}"
+        )
     kind = LANGUAGES.get(language)
     if kind is None:
         nearest = next((f". {hint}" for names, hint in _NEAREST.items() if language.lower() in names), "")
         raise SdkError(
             f'--lang "{language}" is not supported; the languages are {", ".join(LANGUAGES)}{nearest}'
         )
-    if template not in TEMPLATES:
-        raise SdkError(f'--template "{template}": the templates are {", ".join(TEMPLATES)}')
     name = folder.resolve().name
     if not _NAME.fullmatch(name):
         raise SdkError(
@@ -47,7 +59,16 @@ def new_project(folder: Path, language: str, template: str = "http") -> None:
         raise SdkError(
             f'the folder name "{name}" is too long for a Device: use at most {_DEVICE_NAME_LENGTH} characters'
         )
-    files = _files(name, language, template)
+    _write(folder, _files(name, language, template))
+
+
+def _example(name: str) -> dict[str, str]:
+    source = paths.ROOT / "examples" / name
+    files = (*source.glob("*.yaml"), source / "README.md")
+    return {file.name: file.read_text(encoding="utf-8") for file in files} | {".gitignore": "/build/\n"}
+
+
+def _write(folder: Path, files: dict[str, str]) -> None:
     try:
         folder.mkdir(parents=True, exist_ok=True)
         if any(folder.iterdir()):

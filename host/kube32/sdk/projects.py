@@ -8,6 +8,7 @@ from kube32.sdk import manifests
 from kube32.sdk.errors import SdkError
 
 MANIFEST = "pod.yaml"
+DEVICES, RULES = "devices.yaml", "rules.yaml"
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,12 +52,22 @@ TEMPLATES = {
 }
 """The description of each project template."""
 
+DEVICE_TEMPLATES = ("garage-door", "sprinkler", "energy-meter", "plant-sensor", "oled-thermometer")
+"""The projects without source code, by their folders in examples/."""
+
 
 @dataclass(frozen=True, slots=True)
 class Project:
     """A folder with a pod's source and, mostly, its manifest."""
 
     folder: Path
+
+    @property
+    def has_only_devices(self) -> bool:
+        """Whether it has devices.yaml or rules.yaml, and neither a pod.yaml nor source code."""
+        marks = (MANIFEST, *(mark for kind in LANGUAGES.values() for mark in kind.marks))
+        has_devices = any((self.folder / name).exists() for name in (DEVICES, RULES))
+        return has_devices and not any(any(self.folder.glob(mark)) for mark in marks)
 
     @property
     def language(self) -> str:
@@ -69,6 +80,10 @@ class Project:
         for name, kind in LANGUAGES.items():
             if any(any(self.folder.glob(mark)) for mark in kind.marks):
                 return name
+        if self.has_only_devices:
+            raise SdkError(
+                f"{self.folder.resolve()} has only Devices and rules, which need no build: run kube32-cli deploy"
+            )
         raise SdkError(
             f"{self.folder.resolve()} has nothing to build: no *.c, Cargo.toml, asconfig.json or main.zig. "
             "To create a project: kube32-cli new hello --lang c"

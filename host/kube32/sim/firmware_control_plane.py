@@ -46,7 +46,17 @@ def spawn(
     facts = boards.read(record.control_plane, record.boards_folder, _FLAG)
     host, port = parse_listen(record.listen)
     listen = f"{everywhere(host) if record.network and is_loopback(host) else host}:{port}"
-    command = [str(boards.program()), _FLAG, "--name", cluster.name, "--listen", listen]
+    counted = boards.model(facts.id, record.boards_folder) if record.has_chip_limits else None
+    for gap in counted.gaps if counted else ():
+        print(f"Warning: node {cluster.name}: {gap}.", flush=True)
+    command = [
+        str(counted.program if counted else boards.program()),
+        _FLAG,
+        "--name",
+        cluster.name,
+        "--listen",
+        listen,
+    ]
     if facts.is_esp:
         command += ["--psram", str(facts.psram_bytes), "--label", f"{NAMES.label_board}={facts.id}"]
     command += boards.hardware_of(facts.id, record.boards_folder, cluster)

@@ -97,6 +97,11 @@ _PATHS = ("--storage", "--console", "--egress-ca", "--snapshot-dir")
     "are then those of k32node.",
 )
 @click.option(
+    "--chip-heap",
+    is_flag=True,
+    help="Run this command's --control-plane within its chip's heap, as --board nodes do.",
+)
+@click.option(
     "--qemu",
     "emulated",
     is_flag=True,
@@ -134,6 +139,7 @@ def up(
     replace: bool = False,
     revoke: tuple[str, ...] = (),
     offline: bool = False,
+    chip_heap: bool = False,
 ) -> None:
     """Start a cluster in the background.
 
@@ -162,6 +168,8 @@ def up(
     if control_plane:
         firmware_control_plane.check(cluster, control_plane)
         qemu.check_same_control_plane(cluster, control_plane, emulated)
+    if chip_heap and (emulated or not control_plane):
+        raise StartError("--chip-heap needs --control-plane BOARD, without --qemu")
     if emulated and not (board or control_plane):
         raise StartError("--qemu needs --control-plane BOARD or --board BOARD")
     if board and sim_i2c and "--hardware" not in boards.with_hardware(options, previous, hardware, None):
@@ -176,7 +184,9 @@ def up(
     images = {kind: qemu.build(kind) for kind in dict.fromkeys(board) if emulated}
     for kind in () if emulated else dict.fromkeys(board):
         boards.model(kind, fresh=True)
-    if control_plane and not in_qemu:
+    if chip_heap:
+        boards.model(control_plane, fresh=True)
+    elif control_plane and not in_qemu:
         boards.program(fresh=True)
     with changing():
         if cluster.is_worker:
@@ -184,7 +194,7 @@ def up(
                 f"{cluster.path} belongs to the worker {cluster.name}: choose another name for the cluster"
             )
         before = cluster.record
-        asked = bool(listen or options) or any(
+        asked = bool(listen or options or chip_heap) or any(
             value is not None for value in (nodes, ingress, network, plain, hardware, sim_i2c)
         )
         if cluster.pid() is not None:
@@ -214,7 +224,7 @@ def up(
         record.nodes = check_nodes(record.nodes if nodes is None else nodes, cluster.name, 0)
         if control_plane:
             record.control_plane, record.boards_folder = control_plane, boards.folder_of(control_plane)
-            record.qemu_image = control_plane_image
+            record.qemu_image, record.has_chip_limits = control_plane_image, chip_heap
         firmware_control_plane.check_size(record, len(board))
         if listen:
             record.listen, record.fixed = listen, True

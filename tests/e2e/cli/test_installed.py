@@ -145,6 +145,8 @@ def test_everything_works_without_a_checkout(user: Elsewhere) -> None:
     old_program += '; print(HttpCall("GET", "/a", expand("b=c", {})).target)'
     assert "/a?b=c" in user.types(f"python -c '{old_program}'")
     user.types(f"kube32-sim up desk --nodes 2 --listen 127.0.0.1:{own_port()}")
+    user.types("kube32-cli new garden --template sprinkler")
+    assert "name: sprinkler-rules" in user.types("kube32-cli deploy garden --node desk --dry-run")
     user.types("kube32-cli new hello --lang c")
     user.types("kube32-cli build", "hello")
     address = re.search(r"next: curl (\S+)", user.types("kube32-cli deploy", "hello"))

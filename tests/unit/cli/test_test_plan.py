@@ -1,7 +1,9 @@
 """The reader of test.yaml, and the comparison of screenshots."""
 
 import re
+from datetime import UTC, datetime
 from xml.etree import ElementTree
+from zoneinfo import ZoneInfo
 
 import pytest
 from click.testing import CliRunner
@@ -43,6 +45,19 @@ def read(folder, text):
         ("screenshot: ../a.png", 3, "screenshot needs a name without a folder"),
         ("screenshot: {name: a.png, matches: test.yaml}", 3, "is not a screenshot"),
         ("screenshot: a.png\n  - screenshot: a.png", 4, "an earlier screenshot is also named a.png"),
+        ("sleep: 2", 3, "sleep must be a duration"),
+        ("clock: 25:00", 3, "clock must be a time such as"),
+        ("clock: 1999-01-01 06:00", 3, "the year must be from"),
+        ("mock: {url: http://lamp/}", 3, "mock needs the url of an outside host"),
+        ("mock: {url: 'http://a.example:x/'}", 3, "mock needs the url of an outside host"),
+        ("mock: {url: https://a.example, file: none.json}", 3, "none.json: No such file"),
+        ("device: valve", 3, "device takes a name and an action"),
+        ("device: valve on for ever", 3, "device takes a name and an action"),
+        ("wait: {reading: air.temperature_c}", 3, "reading must be a comparison"),
+        ("wait: {reading: air.temperature_c > warm}", 3, "> needs a number"),
+        ("pulse: {pin: 4, width: 1s}", 3, '"width" must be shorter than "every"'),
+        ("start-control-plane", 3, "needs stop-control-plane before it"),
+        ("stop-control-plane\n  - power-cut", 4, "power-cut needs start-control-plane before it"),
         ("restart\nstep: []", 4, "unknown field 'step' in test.yaml"),
         ("restart\nsetup: [{type: a}]", 4, "setup runs before the pod starts"),
         ("restart\ntimeout: 0", 4, "timeout must be a number"),
@@ -81,3 +96,57 @@ def test_screenshots_are_compared_by_their_pixels():
     screen.fill(238, 132, 9, 9, 1)
     assert screenshots.difference(black, screenshots.pixels_of(screen.png())) == "6 pixels differ"
     assert screenshots.difference(black, screenshots.pixels_of(screen.png(2))) == "the sizes differ"
+
+
+@pytest.mark.parametrize(
+    ("condition", "value", "holds"),
+    [
+        ("== 21.5", 21.54, True),
+        ("== 21.50", 21.54, False),
+        ("> 21.5", 21.54, True),
+        ("!= 0", 0, False),
+        ("== true", True, True),
+        ("== true", 1, False),
+        ("== 1", True, False),
+        ("> 0", None, False),
+        ('== "0042"', "0042", True),
+        ("== null", None, True),
+    ],
+)
+def test_a_reading_is_compared_as_it_is_written(tmp_path, condition, value, holds):
+    (step,) = read(tmp_path, f"steps:\n- wait:\n    reading: a.b {condition}").steps
+    assert step.action.holds({"b": value}) == holds
+    assert not step.action.holds({"c": value})
+
+
+@pytest.mark.parametrize(
+    ("written", "utc"),
+    [
+        ("06:00", "2027-01-02 05:00:00"),  # it is already past midnight in Berlin
+        ("2027-06-02 05:59:58", "2027-06-02 03:59:58"),
+        ("2027-06-02T05:59-04:00", "2027-06-02 09:59:00"),
+        ("unset", "1970-01-01 00:00:00"),
+    ],
+)
+def test_the_clock_is_set_in_the_zone_of_the_rules(tmp_path, written, utc):
+    (step,) = read(tmp_path, f"steps:\n- clock: {written}").steps
+    now = datetime(2027, 1, 1, 23, 30, tzinfo=UTC).timestamp()
+    assert str(datetime.fromtimestamp(step.action.unix_s(now, ZoneInfo("Europe/Berlin")), UTC)).startswith(
+        utc
+    )
+
+
+@pytest.mark.parametrize(
+    ("step", "cause"),
+    [
+        ("click: lwan", "unknown Device; the project has lawn, "),
+        ("click: lawn", "click needs a GPIO number, or a Device with the driver button"),
+        ("migrate", "this step needs a project with source code"),
+        ("mock: {url: http://a.example}", "a board's control plane has no mocks"),
+    ],
+)
+def test_a_step_that_cannot_apply_is_refused_before_a_cluster_starts(tmp_path, step, cause):
+    assert CliRunner().invoke(app, ["new", str(tmp_path), "--template", "sprinkler"]).exit_code == 0
+    (tmp_path / "test.yaml").write_text(f"steps:\n- {step}")
+    done = CliRunner().invoke(app, ["test", str(tmp_path), "--control-plane", "devkit"])
+    assert done.exit_code == 2 and "test.yaml:2 " in done.output and cause in done.output

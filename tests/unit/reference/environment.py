@@ -20,6 +20,7 @@ DESCRIPTIONS = {
     "KUBE32_REGISTRY_PASSWORD": "Password or token of `KUBE32_REGISTRY_USER`.",
     "KUBE32_REGISTRY_USER": "User for `kube32-cli push --to`. Default: that of `docker login`.",
     "KUBE32_MDNS": "For tests: an `ADDRESS:PORT` that replaces the mDNS multicast group.",
+    "KUBE32_MOCKS": "Internal: a file in which `kube32-cli test` stores the responses of its `mock` steps.",
     "KUBE32_POD_CLOCK": "Internal: a file in which `kube32-cli test` stores the offset of the pods' clock, in ms.",
     "KUBE32_SLOT": "Internal: passes the active OTA slot to a `k32node` child process.",
     "KUBE32_POWER_CUT": "For tests: `k32node` dies in the flash operation with this number, counted from SIGUSR1.",

@@ -1,13 +1,18 @@
 """A temporary cluster, run by `kube32-sim up` with its own data directory, kubeconfig and port."""
 
 import asyncio
+import base64
 import fcntl
 import os
 import signal
 import socket
+import ssl
 import sys
 import tempfile
+import time
 from contextlib import suppress
+from dataclasses import asdict
+from datetime import tzinfo
 from pathlib import Path
 from random import SystemRandom
 from types import TracebackType
@@ -17,15 +22,20 @@ import orjson
 
 from kube32.cli.cluster import Target
 from kube32.cli.errors import CliError
+from kube32.cli.testing.world import Clock, Mock
+from kube32.client.http import HttpTransport
 from kube32.conformance.runner import uninterrupted
 from kube32.conformance.simulator import SIMULATOR
+from kube32.contract import NAMES
+from kube32.formats.disk import write_atomic
 
 NAME = "test"
+WORKER = f"{NAME}-board"
 # Outgoing connections do not get these ports, so the cluster's is still free after a restart.
 _PORTS = range(20_000, 30_000)
 _TRIES = 5
 # Waits for the end of its input, so that it also cleans up if this process is killed.
-_JANITOR = f'read -r _; "$@" rm {NAME}; rm -rf "$0"'
+_JANITOR = f'read -r _; [ -d "$0/{WORKER}" ] && "$@" rm {WORKER}; "$@" rm {NAME}; rm -rf "$0"'
 
 
 class TemporaryCluster:
@@ -33,11 +43,20 @@ class TemporaryCluster:
 
     def __init__(self, *options: str) -> None:
         self._options = options
+        self._names = [NAME]
+        self._offset_s = 0.0
+        self._mocks: list[Mock] = []
 
     async def __aenter__(self) -> Self:
         self._folder = Path(tempfile.mkdtemp(prefix="kube32-test-"))
         self.target = Target(self._folder / "kubeconfig", "", "")
-        own = {"KUBE32_HOME": str(self._folder), "KUBECONFIG": str(self.target.kubeconfig)}
+        self._clock_file, self._mocks_file = self._folder / "clock.txt", self._folder / "mocks.json"
+        own = {
+            "KUBE32_HOME": str(self._folder),
+            "KUBECONFIG": str(self.target.kubeconfig),
+            "KUBE32_POD_CLOCK": str(self._clock_file),
+            "KUBE32_MOCKS": str(self._mocks_file),
+        }
         self._environment = {**os.environ, **own}
         self._janitor = await asyncio.create_subprocess_exec(
             *("/bin/sh", "-c", _JANITOR, str(self._folder), *SIMULATOR),
@@ -65,16 +84,53 @@ class TemporaryCluster:
                 if not tries_left or "in use" not in str(error):
                     raise
 
+    async def add_worker(self, server: str, token: str, *options: str) -> None:
+        """Adds the simulator node WORKER as a process that outlives the control plane's. Raises CliError."""
+        self._environment["KUBE32_TOKEN"] = token
+        await self._run("join", server, "--name", WORKER, "--", *options)
+        del self._environment["KUBE32_TOKEN"]
+        self._names.append(WORKER)
+
+    def set_clock(self, clock: Clock, zone: tzinfo) -> None:
+        """Shifts the wall clock of all pods, also across restarts."""
+        now_s = time.time()
+        unix_s = clock.unix_s(now_s + self._offset_s, zone)
+        self._offset_s = unix_s - now_s if unix_s else self._offset_s
+        write_atomic(self._clock_file, b"%d" % round(1000 * (unix_s - now_s)), durable=False)
+
+    def add_mock(self, mock: Mock) -> None:
+        """Has the nodes respond in place of an outside host (kube32.egress.mocks)."""
+        self._mocks.append(mock)
+        rows = [asdict(each) | {"body": base64.b64encode(each.body).decode()} for each in self._mocks]
+        write_atomic(self._mocks_file, orjson.dumps(rows), durable=False)
+
+    async def stop_control_plane(self, node: str, address: str) -> HttpTransport:
+        """Kills it. Returns a connection to the kubelet at `address`, with the control plane's certificate."""
+        await asyncio.to_thread(self._kill, NAME)
+        pki = self._folder / NAME / "pki"
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.load_verify_locations(pki / "ca.pem")
+        context.load_cert_chain(pki / "apiserver-kubelet-client.pem")
+        return HttpTransport(
+            f"https://{address}", ssl_context=context, server_hostname=node + NAMES.node_server_suffix
+        )
+
+    async def start_control_plane(self) -> None:
+        """Raises CliError."""
+        await self._run("start", NAME)
+
     async def restart(self, *, power_cut: bool) -> None:
         """Stops all nodes, gracefully or with SIGKILL, and starts them again. Raises CliError."""
         if power_cut:
             await asyncio.to_thread(self._kill)
         else:
-            await self._run("stop", NAME)
-        await self._run("start", NAME)
+            for name in reversed(self._names):
+                await self._run("stop", name)
+        for name in self._names:
+            await self._run("start", name)
 
-    def _kill(self) -> None:
-        for ready in list(self._folder.glob("*/ready.json")):
+    def _kill(self, name: str = "*") -> None:
+        for ready in list(self._folder.glob(f"{name}/ready.json")):
             with (ready.parent / "lock").open("rb") as lock:
                 try:
                     fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)

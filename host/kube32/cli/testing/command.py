@@ -23,6 +23,12 @@ from kube32.sdk.projects import Project
     help="Also run the steps on the firmware of a simulated board, such as cardputer, and report "
     "differences.",
 )
+@click.option(
+    "--control-plane",
+    default="",
+    metavar="BOARD",
+    help="Like --board, but the board, such as devkit, is also the control plane.",
+)
 @click.option("--junit", type=PATH, metavar="FILE", help="Write a JUnit XML report.")
 @click.option(
     "--timeout",
@@ -32,10 +38,16 @@ from kube32.sdk.projects import Project
 )
 @click.pass_context
 def run_test(
-    context: click.Context, folder: Path, board: str, junit: Path | None, timeout: float | None
+    context: click.Context,
+    folder: Path,
+    board: str,
+    junit: Path | None,
+    timeout: float | None,
+    control_plane: str = "",
 ) -> None:
     """Build a project and run its test.yaml in a temporary cluster.
 
+    The project has source code, or only devices.yaml and rules.yaml.
     Your own clusters and kubeconfig are not used. Screenshots are saved in build/test. Exits with 1 if the
     build or a step fails or the firmware differs from the simulator, and with 2 if the test could not run.
     """
@@ -53,12 +65,18 @@ def run_test(
         target = context.obj
         if target.kubeconfig or target.context or target.namespace:
             raise CliError("test creates its own cluster: omit --kubeconfig, --context and --namespace")
-        steps = plan.read(folder / plan.FILE)
+        if board and control_plane:
+            raise CliError("give either --board or --control-plane")
+        project, chosen = Project(folder), board or control_plane
+        steps = plan.read(folder / plan.FILE, "devkit" if project.has_only_devices else "cardputer")
         steps = replace(steps, timeout_s=timeout or steps.timeout_s)
-        hardware = _hardware_of(board) if board else steps.hardware
+        hardware = (
+            _hardware_of(chosen, "--board" if board else "--control-plane") if chosen else steps.hardware
+        )
         lines, output = SourceLines(), folder / "build" / "test"
         try:
-            lines.add(*build_stripped(Project(folder)))
+            if not project.has_only_devices:
+                lines.add(*build_stripped(project))
             for side in run.SIDES:
                 for stale in (output / side).glob("*.png"):
                     stale.unlink()
@@ -66,7 +84,9 @@ def run_test(
             raise CliError(str(error), error.code) from None
         except OSError as error:
             raise CliError(f"{error.filename}: {error.strerror}") from None
-        work = run.Run(steps, folder, output, lines, results).everywhere(board, hardware)
+        work = run.Run(steps, folder, output, lines, results).everywhere(
+            chosen, hardware, bool(control_plane)
+        )
         return asyncio.run(until_signal(work))
 
     def verb() -> int:
@@ -92,11 +112,11 @@ def run_test(
     run_verb(verb)
 
 
-def _hardware_of(board: str) -> str:
+def _hardware_of(board: str, option: str) -> str:
     """The simulator's --hardware for a board: its name, or "" if it has no pins. Raises CliError."""
     from kube32.formats import boards
 
     try:
         return board if boards.board(board, boards.user_folder()).hardware else ""
     except boards.BoardError as error:
-        raise CliError(f"--board: {error}") from None
+        raise CliError(f"{option}: {error}") from None

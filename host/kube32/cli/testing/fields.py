@@ -7,6 +7,7 @@ from collections.abc import Collection
 import yaml
 
 from kube32.formats import yaml_io
+from kube32.formats.duration import duration_ms
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.formats.yaml_io.scalars import NULL, PREFIX
 
@@ -66,3 +67,17 @@ def number(node: yaml.Node, what: str, least: float, most: float) -> float:
 def is_null(node: yaml.Node) -> bool:
     """Whether a key has no value."""
     return bool(node.tag == NULL)
+
+
+def whole(node: yaml.Node, what: str, least: int, most: int) -> int:
+    """A whole number within a range."""
+    if not (value := number(node, what, least, most)).is_integer():
+        raise error_at(node, f"{what} must be a whole number")
+    return int(value)
+
+
+def seconds(node: yaml.Node, what: str) -> float:
+    """A duration with a unit, of up to an hour."""
+    if not 0 < (milliseconds := duration_ms(text(node, what)) or 0) <= 3_600_000:
+        raise error_at(node, f"{what} must be a duration from 1ms to 1h, such as 500ms or 2s")
+    return milliseconds / 1000

@@ -12,7 +12,9 @@ import yaml
 
 from kube32.cli import board_actions as actions
 from kube32.cli.errors import CliError
-from kube32.cli.testing import fields, screenshots
+from kube32.cli.testing import device_steps, fields, screenshots, world
+from kube32.cli.testing.device_steps import Click, Expect, Operate
+from kube32.cli.testing.world import Clock, Mock
 from kube32.client.board import RemoteBoard
 from kube32.formats import yaml_io
 from kube32.formats.text_files import TextError, read_text
@@ -21,7 +23,7 @@ from kube32.formats.yaml_io.nodes import error_at
 FILE = "test.yaml"
 _FILE_BYTES = 1 << 20
 _URL_CHARACTERS = "/?&=%:@!$'()*+,;"
-_METHODS = ("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS")
+STOP, START = "stop-control-plane", "start-control-plane"
 _POD_HEADERS = ("Content-Type", "X-Request-Id")  # the API server's proxy removes Cookie
 
 
@@ -66,12 +68,20 @@ class Screenshot:
 
 @dataclass(frozen=True, slots=True)
 class Disruption:
-    """migrate, restart or power-cut."""
+    """One of _DISRUPTIONS."""
 
     kind: str
 
 
-Action = Request | Input | Wait | Screenshot | Disruption
+@dataclass(frozen=True, slots=True)
+class Sleep:
+    """Lets time pass, after the action on the board that `after` starts."""
+
+    seconds: float
+    after: Input | None = None
+
+
+Action = Request | Input | Wait | Screenshot | Disruption | Sleep | Click | Operate | Expect | Clock | Mock
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,14 +101,18 @@ class Plan:
     setup: list[Step]
     steps: list[Step]
 
+    def first(self, matches: Callable[[Action], bool]) -> Step | None:
+        """The first step, also of `setup`, whose action matches."""
+        return next((step for step in (*self.setup, *self.steps) if matches(step.action)), None)
 
-def read(file: Path) -> Plan:
-    """Raises CliError with the file and line of the first problem."""
+
+def read(file: Path, hardware: str = "cardputer") -> Plan:
+    """`hardware` is the default of that field. Raises CliError with the file and line of the first problem."""
     try:
         root = yaml_io.compose(read_text(file, _FILE_BYTES))
         if root is None:
             raise TextError("the file is empty; it needs a list named steps", 1)
-        return _plan(root, file)
+        return _plan(root, file, hardware)
     except FileNotFoundError:
         raise CliError(f"{file} does not exist; kube32-cli new creates a project with an example") from None
     except OSError as error:
@@ -107,12 +121,12 @@ def read(file: Path) -> Plan:
         raise CliError(f"{file}:{error.line or 1}: {error.problem}") from None
 
 
-def _plan(root: yaml.Node, file: Path) -> Plan:
+def _plan(root: yaml.Node, file: Path, hardware: str) -> Plan:
     given = fields.mapping(root, file.name, ("steps", "setup", "hardware", "timeout"))
     if "steps" not in given:
         raise error_at(root, 'the field "steps" is missing')
     return Plan(
-        fields.text(given["hardware"], "hardware") if "hardware" in given else "cardputer",
+        fields.text(given["hardware"], "hardware") if "hardware" in given else hardware,
         fields.number(given["timeout"], "timeout", 0.1, 3600) if "timeout" in given else 30,
         _steps(given["setup"], "setup", file) if "setup" in given else [],
         _steps(given["steps"], "steps", file),
@@ -124,12 +138,19 @@ def _steps(node: yaml.Node, section: str, file: Path) -> list[Step]:
         raise error_at(node, f'{section} must be a non-empty list: start each step with "- "')
     steps = [_step(item, file) for item in node.value]
     names: set[str] = set()
+    is_stopped = False
     for item, step in zip(node.value, steps, strict=True):
         action = step.action
-        if section == "setup" and not (isinstance(action, Input) and action.is_wiring):
+        is_wiring = isinstance(action, Input) and action.is_wiring
+        if section == "setup" and not (is_wiring or isinstance(action, Clock | Mock)):
             raise error_at(
-                item, "setup runs before the pod starts, so it accepts only plug, unplug, set and pin steps"
+                item,
+                "setup runs before the pod starts, so it accepts only plug, unplug, set, pin, clock and mock steps",
             )
+        if isinstance(action, Disruption):
+            if is_stopped != (action.kind == START):
+                raise error_at(item, f"{action.kind} needs {START if is_stopped else STOP} before it")
+            is_stopped = action.kind == STOP
         if isinstance(action, Screenshot):
             if action.name in names:
                 raise error_at(item, f"an earlier screenshot is also named {action.name}")
@@ -171,18 +192,14 @@ def _request(node: yaml.Node, _: Path) -> tuple[str, Action]:
     segments = path.partition("?")[0].lower().replace("%2e", ".").split("/")
     if segments[0] or {".", ".."} & set(segments):
         raise error_at(given["path"], 'path must start with "/" and have no "." or ".." segment')
-    method = fields.text(given["method"], "method").upper() if "method" in given else "GET"
-    if method not in _METHODS:
-        raise error_at(given["method"], f"method must be one of {', '.join(_METHODS)}")
-    status = fields.number(given["status"], "status", 200, 599) if "status" in given else 200
-    if status != int(status):
-        raise error_at(given["status"], "status must be a whole number")
+    method = world.method_of(given, "GET")
+    status = fields.whole(given["status"], "status", 200, 599) if "status" in given else 200
     return f"{method} {path}", Request(
         quote(path, _URL_CHARACTERS),
         method,
         _headers(given["headers"]) if "headers" in given else (),
         fields.text(given["body"], "body").encode() if "body" in given else None,
-        int(status),
+        status,
         tuple(fields.texts(given["contains"], "contains")) if "contains" in given else (),
         fields.flag(given.get("eventually"), "eventually", False),
         fields.flag(given.get("compare"), "compare", True),
@@ -259,13 +276,45 @@ def _unplug(node: yaml.Node, _: Path) -> tuple[str, Action]:
 
 
 def _wait(node: yaml.Node, _: Path) -> tuple[str, Action]:
-    (kind, value), *others = fields.mapping(node, "wait", ("text", "pin", "led", "log")).items()
+    (kind, value), *others = fields.mapping(node, "wait", ("text", "pin", "led", "log", "reading")).items()
     if others:
         raise error_at(others[0][1], "wait takes one condition; use a step for each")
     wanted = fields.text(value, kind)
+    if kind == "reading":
+        return wanted, device_steps.read_expect(value)
     if kind != "log":
         actions.check_condition(kind, wanted)
     return f"{kind} {wanted}", Wait(kind, wanted)
+
+
+def _sleep(node: yaml.Node, _: Path) -> tuple[str, Action]:
+    return fields.text(node, "sleep"), Sleep(fields.seconds(node, "sleep"))
+
+
+def _pulse(node: yaml.Node, _: Path) -> tuple[str, Action]:
+    given = fields.mapping(node, "pulse", ("pin", "count", "width", "every", "level", "wait"))
+    if "pin" not in given:
+        raise error_at(node, "pulse needs a pin, such as {pin: 4, count: 10}")
+    pin = fields.whole(given["pin"], "pin", 0, 99)
+    count = fields.whole(given["count"], "count", 1, 100_000) if "count" in given else 1
+    width_s = fields.seconds(given["width"], "width") if "width" in given else 0.005
+    period_s = fields.seconds(given["every"], "every") if "every" in given else 0.1
+    level = fields.text(given["level"], "level") if "level" in given else "low"
+    if level not in ("low", "high"):
+        raise error_at(given["level"], "level must be low or high")
+    if width_s >= period_s:
+        raise error_at(node, '"width" must be shorter than "every"')
+    train = partial(
+        actions.send_pulses,
+        number=pin,
+        count=count,
+        width_s=width_s,
+        period_s=period_s,
+        level=level,
+        wait=False,
+    )
+    waits = fields.flag(given.get("wait"), "wait", True)
+    return f"{count} on pin {pin}", Sleep(waits * count * period_s, Input(train, is_wiring=False))
 
 
 def _screenshot(node: yaml.Node, folder: Path) -> tuple[str, Action]:
@@ -283,7 +332,7 @@ def _screenshot(node: yaml.Node, folder: Path) -> tuple[str, Action]:
     return name, Screenshot(name, expected, fields.flag(given.get("compare"), "compare", True))
 
 
-_DISRUPTIONS = ("migrate", "restart", "power-cut")
+_DISRUPTIONS = ("migrate", "restart", "power-cut", STOP, START)
 _READERS: dict[str, Callable[[yaml.Node, Path], tuple[str, Action]]] = {
     "request": _request,
     "type": _type,
@@ -294,4 +343,10 @@ _READERS: dict[str, Callable[[yaml.Node, Path], tuple[str, Action]]] = {
     "unplug": _unplug,
     "wait": _wait,
     "screenshot": _screenshot,
+    "click": device_steps.read_click,
+    "device": device_steps.read_operate,
+    "pulse": _pulse,
+    "sleep": _sleep,
+    "clock": world.read_clock,
+    "mock": world.read_mock,
 }

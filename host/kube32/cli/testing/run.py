@@ -8,14 +8,16 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from kube32.cli import deploy, manifests
 from kube32.cli.cluster import Cluster, connected
 from kube32.cli.errors import CliError
+from kube32.cli.nodes import invite
 from kube32.cli.source_lines import SourceLines
 from kube32.cli.testing import screenshots
-from kube32.cli.testing.cluster import NAME, TemporaryCluster
-from kube32.cli.testing.plan import Plan, Wait
+from kube32.cli.testing.cluster import NAME, WORKER, TemporaryCluster
+from kube32.cli.testing.plan import START, STOP, Disruption, Plan, Wait
 from kube32.cli.testing.steps import Observation, Steps
+from kube32.cli.testing.subject import Subject, subject_of
+from kube32.cli.testing.world import Mock
 from kube32.client.api import ApiError
 from kube32.client.transport import TransportError
 from kube32.conformance.runner import Result
@@ -23,6 +25,16 @@ from kube32.formats.objects import name_of
 
 SIDES = ("simulator", "firmware")
 _FAILURES = (CliError, ApiError, TransportError, TimeoutError)
+
+
+@dataclass(frozen=True, slots=True)
+class _Side:
+    """A cluster: the options of `kube32-sim up`, and the name of its board, or "" for the one that they add."""
+
+    name: str
+    options: list[str]
+    node: str
+    worker_options: list[str] = field(default_factory=list)
 
 
 @dataclass(slots=True)
@@ -36,33 +48,63 @@ class Run:
     results: list[Result]
     _seen: dict[str, dict[int, Observation]] = field(default_factory=dict)
 
-    async def everywhere(self, board: str, hardware: str) -> None:
-        """Raises CliError if a cluster does not start."""
-        deploy.planned(self.folder, "", manifests.PodFlags())  # fails before a cluster starts
-        options = {"simulator": ["--nodes", "2", *(["--hardware", hardware] if hardware else [])]}
-        if board:
-            options["firmware"] = ["--board", board]
+    async def everywhere(self, board: str, hardware: str, is_alone: bool = False) -> None:
+        """With `is_alone`, the board is its own control plane. Raises CliError if a cluster does not start."""
+        subject = subject_of(self.folder, NAME, self.lines)  # fails before a cluster starts
+        subject.check(self.plan)
+        pins = ["--hardware", hardware] if hardware else []
+        second = ["--nodes", "2"] if subject.has_code else []
+        is_worker = self.plan.first(lambda action: action == Disruption(STOP)) is not None
+        sides = [
+            _Side("simulator", [], WORKER, pins) if is_worker else _Side("simulator", [*second, *pins], NAME)
+        ]
+        if is_alone:
+            if mock := self.plan.first(lambda action: isinstance(action, Mock)):
+                raise CliError(f"{mock.title}: a board's control plane has no mocks; use --board instead")
+            second *= self.plan.first(lambda action: action == Disruption("migrate")) is not None
+            sides.append(_Side("firmware", ["--control-plane", board, "--chip-heap", *second], NAME))
+        elif board:
+            sides.append(_Side("firmware", ["--board", board], ""))
         try:
             async with asyncio.TaskGroup() as group:
-                for side, words in options.items():
-                    group.create_task(self._on(side, words))
+                for side in sides:
+                    group.create_task(self._on(side))
         except ExceptionGroup as errors:
             raise errors.exceptions[0] from None
         if board:
             self._compare()
 
-    async def _on(self, side: str, options: list[str]) -> None:
-        async with TemporaryCluster(*options) as nodes:
+    async def _on(self, side: _Side) -> None:
+        async with TemporaryCluster(*side.options) as nodes:
             await nodes.start()
             await connected(nodes.target, lambda cluster: self._in(cluster, nodes, side))
 
-    async def _in(self, cluster: Cluster, nodes: TemporaryCluster, side: str) -> None:
+    async def _in(self, cluster: Cluster, nodes: TemporaryCluster, side: _Side) -> None:
+        if side.node == WORKER:
+            await nodes.add_worker(
+                cluster.server, (await invite(cluster, WORKER))["token"], *side.worker_options
+            )
         names = [name_of(node) for node in (await cluster.client.list("Node")).items]
-        node = NAME if side == "simulator" else next(name for name in names if name != NAME)
-        workload = _isolated(deploy.planned(self.folder, "", manifests.PodFlags(node=node)))
-        meta = workload.main["metadata"]
-        cluster = replace(cluster, namespace=meta.get("namespace") or cluster.namespace)
-        steps = Steps(cluster, nodes, node, meta["name"], self.plan.timeout_s, self.output / side, self.lines)
+        node = side.node or next(name for name in names if name != NAME)
+        subject = subject_of(self.folder, node, self.lines)
+        steps = Steps(
+            replace(cluster, namespace=subject.namespace),
+            nodes,
+            node,
+            subject.name,
+            self.plan.timeout_s,
+            self.output / side.name,
+            self.lines,
+            subject.devices,
+            has_rules=bool(subject.name) and not subject.has_code,
+            zone=subject.zone,
+        )
+        try:
+            await self._through(steps, subject, side.name)
+        finally:
+            await steps.close()
+
+    async def _through(self, steps: Steps, subject: Subject, side: str) -> None:
         seen = self._seen[side] = {}
         has_failed = False
         for number, step in enumerate([*self.plan.setup, None, *self.plan.steps], -len(self.plan.setup) - 1):
@@ -71,9 +113,13 @@ class Run:
                 result.skipped = "an earlier step failed"
                 self.results.append(result)
                 continue
+            if step and steps.node == NAME and step.action in (Disruption(STOP), Disruption(START)):
+                result.skipped = "the board is its own control plane"
+                self._report(result)
+                continue
             begun = time.monotonic()
             try:
-                work: Awaitable[Observation] = steps.run(step.action) if step else _deploy(steps, workload)
+                work: Awaitable[Observation] = steps.run(step.action) if step else _deploy(steps, subject)
                 seen[number] = await work
             except _FAILURES as error:
                 has_failed = True
@@ -108,7 +154,8 @@ class Run:
     def _report(self, result: Result) -> None:
         self.results.append(result)
         side, _, title = result.name.partition("/")
-        print(f"{side:10} {'FAILED' if result.problems else 'ok':6} {title}", flush=True)
+        verdict = "FAILED" if result.problems else "skip" if result.skipped else "ok"
+        print(f"{side:10} {verdict:6} {title}{result.skipped and f': {result.skipped}'}", flush=True)
         if result.problems:
             print(textwrap.indent("\n".join(result.problems), "    "), flush=True)
 
@@ -119,26 +166,6 @@ def summary(results: list[Result]) -> str:
     return f"{len(results) - failed - skipped} passed, {failed} failed, {skipped} skipped"
 
 
-def _isolated(workload: deploy.Plan) -> deploy.Plan:
-    """Removes what ties the objects to the user's cluster: ports of this computer, and node selectors."""
-    for obj in workload.objects:
-        spec = obj.get("spec") or {}
-        if obj["kind"] == "Service" and spec.get("type") in ("NodePort", "LoadBalancer"):
-            spec["type"] = "ClusterIP"
-            spec.pop("externalTrafficPolicy", None)
-            for port in spec.get("ports") or []:
-                port.pop("nodePort", None)
-    if pod := manifests.pod_of(workload.main):
-        for key in ("nodeSelector", "affinity"):
-            pod["spec"].pop(key, None)
-    return workload
-
-
-async def _deploy(steps: Steps, workload: deploy.Plan) -> None:
-    cluster = steps.cluster
-    declared = any(obj["kind"] == "Namespace" for obj in workload.objects)
-    if not declared and await cluster.client.find("Namespace", cluster.namespace) is None:
-        await cluster.client.create("Namespace", {"metadata": {"name": cluster.namespace}})
-    sent = await deploy.send(cluster, workload, replace=False, quiet=True)
-    await deploy.settle(cluster, workload, sent.obj, True, steps.lines.translate)
+async def _deploy(steps: Steps, subject: Subject) -> None:
+    await subject.send(steps.cluster)
     await steps.started()

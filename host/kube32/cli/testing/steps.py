@@ -3,24 +3,37 @@
 import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
+from datetime import UTC, tzinfo
+from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
+import orjson
+
 from kube32.cli import board_actions, checkpoints, rollout
 from kube32.cli.cluster import Cluster
+from kube32.cli.device_actions import action_of, usage_of
+from kube32.cli.devices import readings_text
 from kube32.cli.errors import CliError
 from kube32.cli.source_lines import SourceLines
 from kube32.cli.testing import screenshots
 from kube32.cli.testing.cluster import TemporaryCluster
-from kube32.cli.testing.plan import Action, Disruption, Input, Request, Screenshot, Wait
-from kube32.client.api import ApiError
+from kube32.cli.testing.device_steps import Click, Expect, Operate
+from kube32.cli.testing.offline import Bypass
+from kube32.cli.testing.plan import START, STOP, Action, Disruption, Input, Request, Screenshot, Sleep, Wait
+from kube32.cli.testing.world import Clock, Mock
+from kube32.client.api import ApiClient, ApiError
 from kube32.client.board import RemoteBoard
+from kube32.client.devices import RemoteDevice
 from kube32.client.transport import TransportError
 from kube32.contract import resource_of, text
+from kube32.contract.devices import NO_READING
+from kube32.formats.devices import problem_of, readings_of
 from kube32.formats.disk import write_atomic
 from kube32.formats.objects import (
     Obj,
+    containers,
     controller_of,
     is_deleting,
     is_true,
@@ -33,6 +46,7 @@ from kube32.formats.objects import (
 _POLL_S = 0.05
 _SETTLE_S = 0.2  # a screen that is unchanged for this long is complete
 _SETTLE_READS = 10
+_CLICK_S = 0.3  # of each half of a click on a pin, which a pod must poll and debounce
 _LOG_LINES = 20
 _SHOWN_BYTES = 400
 # Responses of the API server and of a node to a request that has not reached the pod.
@@ -64,7 +78,10 @@ Observation = Response | bytes | None
 
 @dataclass
 class Steps:
-    """The workload `name` runs on the board `node`. Screenshots are saved in `output`."""
+    """The workload `name`, if there is one, and the `devices` run on the board `node`.
+
+    With `has_rules`, the workload is the rules' pod. Screenshots are saved in `output`. `clock` steps are in `zone`.
+    """
 
     cluster: Cluster
     nodes: TemporaryCluster
@@ -73,8 +90,14 @@ class Steps:
     timeout_s: float
     output: Path
     lines: SourceLines
+    devices: dict[str, Obj] = field(default_factory=dict)
+    has_rules: bool = False
+    zone: tzinfo = UTC
 
     def __post_init__(self) -> None:
+        self._bypass = Bypass(self.cluster.client.transport)
+        self.cluster = replace(self.cluster, client=ApiClient(self._bypass))
+        self._last_pod: Obj = {}
         self._board = RemoteBoard(self.cluster.client, self.node)
         self._wiring: list[Input] = []
 
@@ -92,15 +115,44 @@ class Steps:
                 self._wiring += [action] * action.is_wiring
             case Wait():
                 await self._until(lambda: self._check(action))
+            case Sleep(seconds, after):
+                if after:
+                    await self.run(after)
+                await asyncio.sleep(seconds)
+            case Click():
+                await self._click(action)
+            case Operate():
+                await self._operate(action)
+            case Expect():
+                await self._until(lambda: self._expect(action))
+            case Clock():
+                self.nodes.set_clock(action, self.zone)
+            case Mock():
+                self.nodes.add_mock(action)
             case Disruption("migrate"):
                 await self._until(self._migrate)
+            case Disruption(kind) if kind == STOP:
+                await self._stop_control_plane()
+            case Disruption(kind) if kind == START:
+                await self.nodes.start_control_plane()
+                await self._bypass.close()
+                await self._until(self._reach_board, _STARTS_S)
             case Disruption(kind):
                 await self._restart(power_cut=kind == "power-cut")
         return None
 
+    async def close(self) -> None:
+        """Closes the connection to the kubelet, if the control plane is still stopped."""
+        await self._bypass.close()
+
     async def started(self) -> Obj:
-        """Waits for a pod that is Ready or has completed."""
-        return await self._until(self._running_pod, _STARTS_S)
+        """Waits for the Devices' first reports, and for a pod that is Ready or has completed. {} without a workload."""
+        for name in self.devices.keys() - {self.name}:
+            await self._until(partial(self._first_report, name), _STARTS_S)
+        pod = await self._until(self._running_pod, _STARTS_S) if self.name else {}
+        if self.has_rules:
+            await self._until(self._rules_run, _STARTS_S)
+        return pod
 
     async def log_tail(self) -> list[str]:
         """The last lines of the pod's log, for the report of a failure."""
@@ -125,6 +177,8 @@ class Steps:
 
     async def _pod(self) -> Obj:
         """The workload's pod; of several, the first by name that has not failed."""
+        if self._bypass.kubelet and self._last_pod:
+            return self._last_pod
         pods = (await self.cluster.client.list("Pod", self.cluster.namespace)).items
         ours = [
             pod
@@ -190,6 +244,71 @@ class Steps:
         if not holds:
             raise NotYet(f"expected {wait.kind} {wait.value!r}")
 
+    def _device(self, name: str) -> RemoteDevice:
+        return RemoteDevice(
+            self.cluster.client, {"metadata": {"namespace": self.cluster.namespace, "name": name}}
+        )
+
+    async def _report(self, name: str) -> Obj:
+        try:
+            return await self._device(name).report()
+        except (ApiError, TransportError) as error:
+            device = None if self._bypass.kubelet else await self.cluster.found("Device", name)
+            raise NotYet(f"device {name}: {status_of(device or {}).get('message') or error}") from None
+
+    async def _first_report(self, name: str) -> None:
+        """An error counts too, since a test may leave a part unplugged."""
+        if (await self._report(name)).get("error") == NO_READING:
+            raise NotYet(f"device {name}: {NO_READING}")
+
+    async def _readings(self, name: str) -> Obj:
+        if not (report := await self._report(name))["ok"]:
+            raise NotYet(f"device {name}: {problem_of(report)}")
+        return readings_of(report)
+
+    async def _rules_run(self) -> None:
+        """The rules must have seen each healthy Device, or they would miss its first change."""
+        async with await self.cluster.client.raw(
+            "GET", self._path(await self._pod(), "proxy") + "/"
+        ) as response:
+            body = await response.read()
+        if response.status != 200 or not (state := orjson.loads(body))["ready"]:
+            raise NotYet("the rules have not started")
+        for name in state["unavailable"]:
+            if (await self._report(name))["ok"]:
+                raise NotYet(f"the rules have no reading of {name}")
+
+    async def _expect(self, expect: Expect) -> None:
+        if not expect.holds(readings := await self._readings(expect.device)):
+            raise NotYet(f"device {expect.device} has {readings_text(readings)}")
+
+    async def _operate(self, step: Operate) -> None:
+        device = self._device(step.device)
+        actions = (await device.description())["actions"]
+        if (action := action_of(step.word, step.members, actions)) is None:
+            raise CliError(f"the actions of {step.device} are: {', '.join(usage_of(actions)) or 'none'}", 1)
+        if not (report := await device.act(action))["ok"]:
+            raise CliError(f"device {step.device}: {problem_of(report)}", 1)
+
+    async def _click(self, click: Click) -> None:
+        """A Device's pin is held until its driver has noticed, however busy this computer is."""
+        if not click.device:
+            for level in ("low", "open"):
+                await board_actions.drive_pin(self._board, click.pin, level)
+                await asyncio.sleep(_CLICK_S)
+            return
+        spec = spec_of(self.devices[click.device])
+        config = spec.get("config") or {}
+        active, inactive = ("high", "low") if config.get("active") == "high" else ("low", "high")
+        for level in (active, inactive if config.get("pull") == "none" else "open"):
+            before = await self._until(partial(self._readings, click.device))
+            await board_actions.drive_pin(self._board, spec["pins"]["pin"], level)
+            await self._until(partial(self._changed, click.device, before))
+
+    async def _changed(self, name: str, before: Obj) -> None:
+        if await self._readings(name) == before:
+            raise NotYet(f"device {name} did not notice the click: it still has {readings_text(before)}")
+
     async def save_screen(self, name: str) -> bytes:
         """Saves the screen once it has stopped changing, and returns its pixels."""
         state = await self._board.state()
@@ -215,7 +334,7 @@ class Steps:
 
     async def _others(self, pod: Obj) -> list[str]:
         nodes = (await self.cluster.client.list("Node")).items
-        return [name_of(node) for node in nodes if name_of(node) != node_of(pod)]
+        return [name_of(node) for node in nodes if name_of(node) != (node_of(pod) or self.node)]
 
     async def _migrate(self) -> None:
         pod = await self._running_pod()
@@ -238,6 +357,16 @@ class Steps:
             await action.apply(self._board)
         await self.started()
         await self._cordon(others, False)
+
+    async def _stop_control_plane(self) -> None:
+        self._last_pod = await self.started()
+        if self._last_pod and node_of(self._last_pod) != self.node:
+            raise CliError("the pod has left the board; migrate it back before this step", 1)
+        status = status_of(await self.cluster.client.get("Node", self.node))
+        host = next(row["address"] for row in status["addresses"] if row["type"] == "InternalIP")
+        port = status["daemonEndpoints"]["kubeletEndpoint"]["Port"]
+        self._bypass.container = next((row["name"] for row in containers(self._last_pod)), "")
+        self._bypass.kubelet = await self.nodes.stop_control_plane(self.node, f"{host}:{port}")
 
     async def _reach_board(self) -> None:
         """The API server may still have the node's previous address."""

@@ -1,0 +1,7 @@
+devices:
+  meter:
+    driver: pulse-meter
+    pins: {pin: 4}
+    intervalMs: 2000
+    config: {unit: kWh, pulses-per-unit: 1000}
+  warning: {driver: switch, pins: {pin: 17}}

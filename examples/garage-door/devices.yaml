@@ -1,0 +1,9 @@
+devices:
+  left-door: {driver: button, pins: {pin: 4}, config: {class: garage_door}}
+  right-door: {driver: button, pins: {pin: 5}, config: {class: garage_door}}
+  left-button: {driver: button, pins: {pin: 6}}
+  right-button: {driver: button, pins: {pin: 7}}
+  # The driver ends each pulse, whoever has started it.
+  left-opener: {driver: switch, pins: {pin: 15}, config: {max-on-s: 1}}
+  right-opener: {driver: switch, pins: {pin: 16}, config: {max-on-s: 1}}
+  warning: {driver: switch, pins: {pin: 17}}

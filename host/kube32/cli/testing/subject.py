@@ -1,0 +1,103 @@
+"""What a test deploys: a pod with the other objects of its pod.yaml, or Devices with rules."""
+
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+from datetime import UTC, tzinfo
+from pathlib import Path
+from zoneinfo import ZoneInfo
+
+from kube32.cli import deploy, device_project, manifests
+from kube32.cli.cluster import Cluster
+from kube32.cli.errors import CliError
+from kube32.cli.source_lines import SourceLines
+from kube32.cli.testing.device_steps import Click, Expect, Operate
+from kube32.cli.testing.plan import Disruption, Plan, Request, Wait
+from kube32.formats import yaml_io
+from kube32.formats.objects import Obj, name_of, spec_of
+from kube32.rules import read_file
+from kube32.sdk.projects import Project
+
+
+@dataclass(frozen=True, slots=True)
+class Subject:
+    """`name` is that of the workload or of the rules' pod, "" if there is neither. `send` returns when it runs."""
+
+    name: str
+    namespace: str
+    devices: dict[str, Obj]
+    send: Callable[[Cluster], Awaitable[None]]
+    has_code: bool
+    zone: tzinfo = UTC
+
+    def check(self, plan: Plan) -> None:
+        """Raises CliError for the first step that cannot apply."""
+        for step in plan.steps:
+            action, problem = step.action, ""
+            if isinstance(action, Click | Expect | Operate) and action.device:
+                spec = spec_of(self.devices.get(action.device, {}))
+                if action.device not in self.devices:
+                    problem = f"unknown Device; the project has {', '.join(self.devices) or 'none'}"
+                elif isinstance(action, Click) and not (
+                    spec.get("driver") == "button" and "pin" in (spec.get("pins") or {})
+                ):
+                    problem = "click needs a GPIO number, or a Device with the driver button"
+            elif not self.has_code and (isinstance(action, Request) or action == Disruption("migrate")):
+                problem = "this step needs a project with source code"
+            elif not self.name and isinstance(action, Wait) and action.kind == "log":
+                problem = "the project has no rules, and so no log"
+            if problem:
+                raise CliError(f"{step.title}: {problem}")
+
+
+def subject_of(folder: Path, node: str, lines: SourceLines) -> Subject:
+    """The project in a folder, with everything on `node`. Raises CliError."""
+    if Project(folder).has_only_devices:
+        return _devices_and_rules(folder, node)
+    workload = _isolated(deploy.planned(folder, "", manifests.PodFlags(node=node)), node)
+
+    async def send(cluster: Cluster) -> None:
+        declared = any(obj["kind"] == "Namespace" for obj in workload.objects)
+        if not declared and await cluster.client.find("Namespace", cluster.namespace) is None:
+            await cluster.client.create("Namespace", {"metadata": {"name": cluster.namespace}})
+        sent = await deploy.send(cluster, workload, replace=False, quiet=True)
+        await deploy.settle(cluster, workload, sent.obj, True, lines.translate)
+
+    meta = workload.main["metadata"]
+    namespace = meta.get("namespace") or "default"
+    beside = [obj for obj in workload.objects if obj["metadata"].get("namespace", namespace) == namespace]
+    return Subject(meta["name"], namespace, _devices_in(beside), send, has_code=True)
+
+
+def _devices_and_rules(folder: Path, node: str) -> Subject:
+    project = device_project.read(folder, node)
+    objects = [*project.devices, *project.rule_objects()]
+    zone = yaml_io.load(read_file(project.rules)).get("timezone") if project.rules else None
+    return Subject(
+        next((name_of(obj) for obj in objects if obj["kind"] == "Pod"), ""),
+        "default",
+        _devices_in(objects),
+        lambda cluster: device_project.deploy(cluster, project, quiet=True),
+        has_code=False,
+        zone=ZoneInfo(zone) if zone else UTC,
+    )
+
+
+def _devices_in(objects: list[Obj]) -> dict[str, Obj]:
+    return {name_of(obj): obj for obj in objects if obj["kind"] == "Device"}
+
+
+def _isolated(workload: deploy.Plan, node: str) -> deploy.Plan:
+    """Removes what ties the objects to the user's cluster: ports of this computer, and choices of nodes."""
+    for obj in workload.objects:
+        spec = obj.get("spec") or {}
+        if obj["kind"] == "Device":
+            device_project.bind(obj, node)
+        if obj["kind"] == "Service" and spec.get("type") in ("NodePort", "LoadBalancer"):
+            spec["type"] = "ClusterIP"
+            spec.pop("externalTrafficPolicy", None)
+            for port in spec.get("ports") or []:
+                port.pop("nodePort", None)
+    if pod := manifests.pod_of(workload.main):
+        for key in ("nodeSelector", "affinity"):
+            pod["spec"].pop(key, None)
+    return workload
