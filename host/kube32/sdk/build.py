@@ -1,11 +1,14 @@
 """Builds the pod of a project's folder with the compiler of its language."""
 
 import json
+import re
 import shutil
 import subprocess
 import tempfile
 from pathlib import Path
 
+from kube32.contract import LIMITS
+from kube32.formats.wasm_module import ModuleRefused, parse_module
 from kube32.sdk import compilers
 from kube32.sdk.errors import SdkError
 from kube32.sdk.names import without_lines
@@ -14,6 +17,11 @@ from kube32.sdk.rendering import C_HEADER, C_HELPERS, bindings
 
 # Cargo.toml may say otherwise, for those who build without us.
 _CARGO = {"CARGO_PROFILE_RELEASE_DEBUG": "1", "CARGO_PROFILE_RELEASE_STRIP": "none"}
+
+# The exports whose input needs the request buffer.
+_HANDLERS = {"k32_handle", "k32_event"}
+_RUST_HANDLER = re.compile(rb'(fn\s+|")k32_(handle|event)\b')
+_NO_BUFFER = {"KUBE32_NO_REQUEST_BUFFER": "1"}
 
 # If nothing calls the constructors, wasm-ld runs them before every export, in wrappers with this suffix.
 _WRAPPER = b".command_export"
@@ -80,7 +88,20 @@ def _c(folder: Path, target: Path) -> None:
 
 
 def _zig(folder: Path, target: Path) -> None:
+    """Without a handler it is built again without k32_alloc, so that the linker drops the request buffer."""
     compilers.build_zig(folder / "main.zig", target)
+    exports = _exported_functions(target)
+    if "k32_alloc" in exports and not exports & _HANDLERS:
+        compilers.build_zig(folder / "main.zig", target, sorted(exports - {"k32_alloc"}))
+
+
+def _exported_functions(module: Path) -> set[str]:
+    """Empty for a module that nodes refuse, which is reported after the build."""
+    try:
+        exports = parse_module(without_lines(module.read_bytes()), LIMITS).exports
+    except ModuleRefused:
+        return set()
+    return {name for name, export in exports.items() if export.kind == "func"}
 
 
 def _rust(folder: Path, target: Path) -> None:
@@ -102,16 +123,23 @@ def _rust(folder: Path, target: Path) -> None:
     triple = compilers.rust_target((compilers.RUST_TARGET,) if libraries else compilers.RUST_WASI_TARGETS)
     made = Path(facts["target_directory"]) / triple / "release" / f"{(libraries or programs)[0]}.wasm"
 
+    # Cargo is too slow to build twice, so the sources predict whether the pod needs the request buffer.
+    sources = (path.read_bytes() for path in (folder / "src").rglob("*.rs") if path.is_file())
+    environment = _CARGO if any(map(_RUST_HANDLER.search, sources)) else _CARGO | _NO_BUFFER
+
     def run(verb: str, *options: str) -> None:
         compilers.run(
             [cargo, verb, "--release", "--target", triple, *options],
             f"{folder} does not compile",
             folder,
-            _CARGO,
+            environment,
         )
 
     if libraries:
         run("build")
+        if environment != _CARGO and _exported_functions(made) & _HANDLERS:  # from a macro or a dependency
+            environment = _CARGO
+            run("build")
         if _WRAPPER in made.read_bytes():
             run("rustc", "--lib", "--", "-Clink-arg=--export=__wasm_call_ctors")
     else:

@@ -160,10 +160,14 @@ def zig(language: str = "Zig") -> tuple[str, ...]:
     )
 
 
-def build_zig(source: Path, target: Path) -> None:
-    """Makes the module `target`, with names and lines, from a file in Zig and what it imports."""
+def build_zig(source: Path, target: Path, exports: Sequence[str] | None = None) -> None:
+    """Makes the module `target`, with names and lines, from a file in Zig and what it imports.
+
+    `exports` selects among the functions that the source exports.
+    """
     options = ["-target", "wasm32-freestanding", f"-mcpu={_FEATURES}", "-O", "ReleaseSmall", "-fno-strip"]
-    link = ["-fno-entry", "-rdynamic", EXPORT_HEAP_BASE, "--stack", str(STACK_BYTES)]
+    exported = ["-rdynamic"] if exports is None else [f"--export={name}" for name in exports]
+    link = ["-fno-entry", *exported, EXPORT_HEAP_BASE, "--stack", str(STACK_BYTES)]
     link.append(f"-femit-bin={target.resolve()}")
     run([*zig(), "build-exe", source, *options, *link], f"{source} does not compile")
     target.chmod(0o644)

@@ -6,7 +6,8 @@ from typing import Any
 from jinja2 import Environment, PackageLoader, StrictUndefined
 
 from kube32.contract import ABI, AbiFunction
-from kube32.contract.hardware import HARDWARE_LIMITS, MODIFIER_BITS
+from kube32.contract.devices import REPORTS
+from kube32.contract.hardware import HARDWARE_LIMITS, LATIN1_FONT, MODIFIER_BITS
 
 C_HEADER = "k32_app_abi.h"
 C_HELPERS = "kube32.h"
@@ -90,8 +91,19 @@ def bindings(file: str) -> str:
                 name.removeprefix("K32_KEY_").lower() for name in ABI.constants if name.startswith("K32_KEY_")
             ],
             modifiers=[name.lower() for name in MODIFIER_BITS],
+            font=_font_columns(),
+            report_bytes=REPORTS["max_bytes"],
         )
     )
+
+
+def _font_columns() -> list[int]:
+    """Five bytes for each glyph, in the order of their codes: its columns from the left, with bit 0 at the top."""
+    return [
+        sum((row >> 4 - x & 1) << y for y, row in enumerate(rows))
+        for _, rows in sorted(LATIN1_FONT.items())
+        for x in range(5)
+    ]
 
 
 def _result(function: AbiFunction) -> str:

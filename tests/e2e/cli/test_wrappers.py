@@ -1,14 +1,19 @@
 """The SDK wrappers that no template uses, and unit tests on the computer. `make templates` runs every language."""
 
+import json
 import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
 
+from kube32.contract import LIMITS
 from kube32.formats.hardware.screen import Screen
+from kube32.formats.wasm_module import parse_module
+from kube32.sdk.build import build
 from kube32.sdk.new import new_project
-from kube32.sdk.projects import LANGUAGES, TEMPLATES
+from kube32.sdk.projects import LANGUAGES, TEMPLATES, Project
+from kube32.wasm.minimum import minimum_memory
 from tests.conftest import BIN
 from tests.e2e.support.newcomer import ALL_TEMPLATES, need
 
@@ -29,7 +34,7 @@ def test_the_wrappers_reach_the_host_functions(tmp_path, monkeypatch, language):
     screen.blit(0, 20, 2, bytes.fromhex("00f8 e007 1f00 ffff"))
     (app / "expected.png").write_bytes(screen.png())
     done = subprocess.run([BIN / "kube32-cli", "test", app], capture_output=True, text=True)
-    assert done.stdout.endswith("7 passed, 0 failed, 0 skipped\n"), done.stdout + done.stderr
+    assert done.stdout.endswith("12 passed, 0 failed, 0 skipped\n"), done.stdout + done.stderr
 
 
 @pytest.mark.parametrize("template", TEMPLATES if ALL_TEMPLATES else ["screen"])
@@ -53,3 +58,33 @@ def test_a_c_project_compiles_into_a_unit_test(tmp_path):
     command = "cc -ffunction-sections -Wl,--gc-sections -o build/unit tests/unit.c && build/unit"
     done = subprocess.run(command, shell=True, cwd=app, capture_output=True, text=True)
     assert (done.returncode, done.stderr) == (23, "")
+
+
+@pytest.mark.parametrize("language", ["rust", "zig"] if ALL_TEMPLATES else ["zig"])
+def test_a_pod_without_handlers_has_no_request_buffer(tmp_path, monkeypatch, language):
+    need(language, monkeypatch)
+    new_project(tmp_path / "app", language, "screen")
+    module = build(Project(tmp_path / "app")).read_bytes()
+    stack = {"rust": 16384, "zig": 8192}[language]
+    assert stack < minimum_memory(module, parse_module(module, LIMITS)).required < stack + 8192
+
+
+@pytest.mark.skipif(not ALL_TEMPLATES, reason="make templates runs it")
+def test_assemblyscript_fetches_4_kb_of_json_a_thousand_times_on_a_cardputer(tmp_path, monkeypatch):
+    need("assemblyscript", monkeypatch)
+    app = tmp_path / "app"
+    new_project(app, "assemblyscript", "screen")
+    shutil.copy(SOURCES / "forecast.ts", app / "assembly/index.ts")
+    hours = range(168)
+    times = [f"2026-12-{1 + hour // 24:02}T{hour % 24:02}:00" for hour in hours]
+    body = json.dumps({"time": times, "temperature": [hour / 2 for hour in hours]})
+    assert len(body) > 4096
+    (app / "forecast.json").write_text(body)
+    (app / "test.yaml").write_text(
+        "timeout: 600\n"
+        "setup: [{mock: {url: https://weather.example/forecast, file: forecast.json}}]\n"
+        "steps: [{wait: {log: fetched 1000 times}}, {wait: {text: 83.5 °C}}]\n"
+    )
+    command = [BIN / "kube32-cli", "test", app, "--board", "cardputer"]
+    done = subprocess.run(command, capture_output=True, text=True)
+    assert done.stdout.endswith("8 passed, 0 failed, 0 skipped\n"), done.stdout + done.stderr

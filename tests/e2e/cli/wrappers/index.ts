@@ -1,5 +1,5 @@
 // Uses the wrappers that no template uses. test.yaml has the expected results.
-import { I2c, K32_GPIO_OUTPUT, Pin, display, httpCall, readKey, respond } from "./kube32";
+import { Device, I2c, K32_GPIO_OUTPUT, Pin, Request, display, files, httpCall, readKey, respond, state } from "./kube32";
 export { k32_alloc } from "./kube32";
 
 function bytes(values: u8[]): Uint8Array {
@@ -8,7 +8,29 @@ function bytes(values: u8[]): Uint8Array {
   return array;
 }
 
+function useStorageAndDevices(): i32 {
+  const saved = state.load();
+  const count = (saved.error ? 0 : i32.parse(saved.text)) + 1;
+  let out = `${state.save(count.toString()) + count} `;
+  files.write("notes", "a".repeat(5000));
+  files.append("notes", "bc");
+  const content = files.read("notes").text;
+  files.remove("notes");
+  out += `${content.length} ${content.charCodeAt(5001)} ${files.read("notes").error} `;
+  const lamp = new Device("lamp");
+  const limit = new Device("limit");
+  lamp.set(false);
+  lamp.onFor(600050);
+  limit.setValue(-2.5);
+  out += `${<i32>lamp.read("on")} ${<i32>(10 * limit.read("value"))} ${lamp.act("{}")} `;
+  out += `${<i32>(100 * Device.parse('{"device": "t", "readings": {"tag": "t", "t" : 12.75}}', "t"))} `;
+  display.scaledText(3, 60, "Zürich 7°C😀ÿ", 3, display.WHITE, 0);
+  respond(200, "text/plain", out);
+  return 200;
+}
+
 export function k32_handle(address: usize, len: usize): i32 {
+  if (Request.at(address, len).method == "POST") return useStorageAndDevices();
   const part = new I2c(0, 0x20);
   const pin = new Pin(3);
   const read = new Uint8Array(2);

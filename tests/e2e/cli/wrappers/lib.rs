@@ -1,7 +1,7 @@
 //! Uses the wrappers that no template uses. test.yaml has the expected results.
 mod kube32;
 use kube32::display::{self, rgb, WHITE};
-use kube32::{http_call, I2c, KeyCode, Pin, PinMode};
+use kube32::{files, http_call, state, Device, I2c, KeyCode, Pin, PinMode, Request};
 
 fn code<T>(result: kube32::Result<T>) -> i32 {
     result.err().map_or(0, |error| error.0)
@@ -32,8 +32,27 @@ fn run() -> kube32::Result<String> {
     Ok(out)
 }
 
+fn use_storage_and_devices() -> kube32::Result<String> {
+    let count = state::load().map_or(0, |saved| saved[0]) + 1;
+    state::save([count])?;
+    files::write("notes", "a".repeat(5000))?;
+    files::append("notes", "bc")?;
+    let content = files::read_to_string("notes")?;
+    files::remove("notes")?;
+    let (lamp, limit) = (Device("lamp"), Device("limit"));
+    lamp.set(false)?;
+    lamp.on_for(600050)?;
+    limit.set_value(-2.5)?;
+    let event = Device::parse(br#"{"device": "t", "readings": {"tag": "t", "t" : 12.75}}"#, "t")?;
+    display::scaled_text(3, 60, "Zürich 7°C€ÿ", 3, WHITE, 0)?;
+    let file = [count.into(), content.len() as i32, content.as_bytes()[5001].into(), code(files::read("notes"))];
+    let devices = [lamp.read("on")? as i32, (10.0 * limit.read("value")?) as i32, code(lamp.act("{}")), (100.0 * event) as i32];
+    Ok(file.iter().chain(&devices).map(|number| format!("{number} ")).collect())
+}
+
 #[no_mangle]
-pub extern "C" fn k32_handle(_address: usize, _len: usize) -> i32 {
-    kube32::respond(200, "text/plain", run().unwrap_or_else(|error| error.to_string()).as_bytes());
+pub extern "C" fn k32_handle(address: usize, len: usize) -> i32 {
+    let result = if Request::at(address, len).method == "POST" { use_storage_and_devices() } else { run() };
+    kube32::respond(200, "text/plain", result.unwrap_or_else(|error| error.to_string()).as_bytes());
     200
 }

@@ -13,8 +13,36 @@ static void add(Kube32Text *text, int32_t number) {
     kube32_add(text, " ");
 }
 
+static int32_t use_storage_and_devices(void) {
+    static char content[5003];
+    static const char event[] = "{\"device\": \"t\", \"readings\": {\"tag\": \"t\", \"t\" : 12.75}}";
+    Kube32Text out = {0};
+    uint32_t count = 0;
+    double value = 0;
+    kube32_state_load(&count, sizeof count);
+    count++;
+    add(&out, kube32_state_save(&count, sizeof count) + (int32_t)count);
+    kube32_file_write("notes", content, 5000);
+    kube32_file_append("notes", "bc", 2);
+    add(&out, kube32_file_read("notes", content, sizeof content));
+    add(&out, content[5001]);
+    kube32_file_remove("notes");
+    add(&out, kube32_file_read("notes", content, sizeof content));
+    kube32_device_set("lamp", false);
+    kube32_device_on_for("lamp", 600050);
+    add(&out, kube32_device_read("lamp", "on", &value) ?: (int32_t)value);
+    kube32_device_set_value("limit", -2.5);
+    add(&out, kube32_device_read("limit", "value", &value) ?: (int32_t)(10 * value));
+    add(&out, kube32_device_act("lamp", "{}"));
+    add(&out, kube32_device_parse(event, sizeof event - 1, "t", &value) ?: (int32_t)(100 * value));
+    kube32_display_scaled_text(3, 60, "Zürich 7°C€ÿ", 3, KUBE32_WHITE, 0);
+    return kube32_respond(200, "text/plain", out.bytes);
+}
+
 K32_EXPORT("k32_handle") int32_t k32_handle(uint32_t address, uint32_t len) {
     (void)address, (void)len;
+    if (request[0] == 'P')
+        return use_storage_and_devices();
     Kube32Text out = {0};
     char body[1024];
     uint8_t read[2];

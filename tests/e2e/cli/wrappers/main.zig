@@ -40,8 +40,30 @@ fn run(out: []u8) ![]const u8 {
     return std.fmt.bufPrint(out, "{d} {s}{d} {d} {d} {d} {d} {d} {d} {d} {d} ", values);
 }
 
-export fn k32_handle(_: [*]const u8, _: u32) i32 {
+var buffer: [5002]u8 = undefined;
+
+fn useStorageAndDevices(out: []u8) ![]const u8 {
+    const count = (try kube32.state.load(u32) orelse 0) + 1;
+    try kube32.state.save(u32, count);
+    try kube32.files.write("notes", buffer[0..5000]);
+    try kube32.files.append("notes", "bc");
+    const content = try kube32.files.read("notes", &buffer);
+    try kube32.files.remove("notes");
+    const lamp: kube32.Device = .{ .name = "lamp" };
+    const limit: kube32.Device = .{ .name = "limit" };
+    try lamp.set(false);
+    try lamp.onFor(600050);
+    try limit.setValue(-2.5);
+    const event = try kube32.Device.parse("{\"device\": \"t\", \"readings\": {\"tag\": \"t\", \"t\" : 12.75}}", "t");
+    try display.scaledText(3, 60, "Zürich 7°C€ÿ", 3, display.white, 0);
+    const file = .{ count, content.len, content[5001], code(kube32.files.read("notes", &buffer)) };
+    const devices = .{ try lamp.read("on"), 10 * try limit.read("value"), code(lamp.act("{}")), 100 * event };
+    return std.fmt.bufPrint(out, "{d} {d} {d} {d} {d} {d} {d} {d} ", file ++ devices);
+}
+
+export fn k32_handle(request: [*]const u8, _: u32) i32 {
     var out: [256]u8 = undefined;
-    kube32.respond(200, "text/plain", run(&out) catch |failure| @errorName(failure));
+    const result = if (request[0] == 'P') useStorageAndDevices(&out) else run(&out);
+    kube32.respond(200, "text/plain", result catch |failure| @errorName(failure));
     return 200;
 }

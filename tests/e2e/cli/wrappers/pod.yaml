@@ -8,3 +8,14 @@ spec:
     - name: app
       image: app
       resources: {limits: {esp32.io/gpio-3: "1", esp32.io/gpio-5: "1"}}
+---
+# The test moves them to its board.
+apiVersion: kube32.io/v1
+kind: Device
+metadata: {name: lamp}
+spec: {driver: switch, nodeName: shed, pins: {pin: 6}}
+---
+apiVersion: kube32.io/v1
+kind: Device
+metadata: {name: limit}
+spec: {driver: number, nodeName: shed, config: {min: -5, step: 0.5}}
