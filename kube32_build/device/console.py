@@ -16,6 +16,7 @@ from kube32_build.device.ports import Port, open_port
 
 _END = re.compile(r"K32_(OK|ERR)[: ]?(.*)")
 _END_OF = re.compile(r"K32_(?:OK|ERR):([A-Z]+)(?::|$)")
+_COMMAND_LIST = 'K32_ERR:unknown command "?"'
 _PAIR = re.compile(r'(\w+)=("[^"]*"|\S*)')
 _LONGEST = 4096
 # Not printable: a terminal might obey it.
@@ -86,6 +87,8 @@ class Console:
             return Answer({name: value.strip('"') for name, value in _PAIR.findall(line)})
         elif (late := _END_OF.match(line)) and late[1] != verb:
             self._partial.pop(late[1], None)  # the answer to an earlier command that timed out
+        elif line.startswith(_COMMAND_LIST) and verb != "?":
+            pass  # also a late answer: a busy board gets "?" more than once
         elif match := _END.match(line):
             return Answer(self._partial.pop(verb, {}), match[2], refused=match[1] == "ERR")
         elif others is not None:

@@ -61,6 +61,13 @@ def test_a_lost_setting_is_repeated_and_wifi_comes_last(run: Run, usb: Usb, monk
     assert list(board.settings) == ["API", "TOKEN", "WIFI", "REBOOT"]
 
 
+def test_a_late_list_of_commands_is_not_a_refusal(run: Run, usb: Usb):
+    listed = 'K32_ERR:unknown command "?"; the commands are K32_CMD:WIFIHEX:<network>\r\n'
+    plug(usb, {"?": [listed], "NAME": [listed + "K32_OK:NAME\r\n"]})  # a busy board was asked twice
+    ended = run("provision", "--wifi", "a:b", "--name", "tiny")
+    assert ended.code == 0, ended.err
+
+
 def test_a_failure_half_way_says_what_is_stored(run: Run, usb: Usb):
     plug(usb, {"TOKEN": ["K32_ERR:TOKEN: the flash is full\r\n"]})
     ended = run("provision", *CLUSTER, "--name", "tiny")
