@@ -93,8 +93,6 @@ def test_the_status_names_the_mistake(desk):
     reports(desk, "lamp", "CONFIG_ACTIVE must be high|low")
     change(desk, "lamp", {"nodeName": "hom", "config": None})
     reports(desk, "lamp", 'there is no node "hom"')
-    change(desk, "lamp", {"nodeName": "control"})
-    reports(desk, "lamp", "GPIO 4")
 
 
 def test_a_number_survives_a_power_cut_and_a_new_range(desk):

@@ -89,3 +89,9 @@ def test_an_unknown_class_fails_the_start():
     rig = Rig("button", env={"CONFIG_CLASS": "gate"})
     assert not rig.has_started
     assert rig.log[0].startswith("CONFIG_CLASS must be none|door|garage_door|")
+
+
+@pytest.mark.parametrize("driver", ["button", "switch"])
+def test_a_pin_that_cannot_be_used_is_named(driver):
+    rig = Rig(driver, env={"PIN_PIN": "7"})
+    assert (rig.has_started, rig.log) == (False, ["the node has no usable GPIO 7"])

@@ -57,6 +57,9 @@ async def i2c_pins_and_calibration(b: Bench) -> None:
     for name in ("sun", "air"):
         await s.delete("Device", name)
         await s.gone("Pod", f"{name}-driver")
+    await s.until(
+        "the pins to be released", b.remote.state, lambda state: "-driver" not in str(state["pins"])
+    )
 
 
 @with_broker(board=True)
