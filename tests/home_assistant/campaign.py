@@ -148,8 +148,8 @@ async def test_energy_a_setpoint_a_door_and_a_calibrated_reading(house, tmp_path
     cluster, hass = house
     create(cluster, PROJECT)
     energy = {"device_class": "energy", "state_class": "total_increasing", "unit_of_measurement": "kWh"}
-    await hass.shows("sensor.meter_energy", "0.0", **energy)
-    await hass.shows("sensor.meter_power", "0.0", device_class="power", unit_of_measurement="W")
+    await hass.shows("sensor.meter_energy", "0", **energy)
+    await hass.shows("sensor.meter_power", "0", device_class="power", unit_of_measurement="W")
     cluster.cli("board", "card", "pulse", "5", "--count", "12", "--every", "20ms")
     await hass.shows("sensor.meter_energy", "0.012", **energy)
 
