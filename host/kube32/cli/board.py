@@ -2,6 +2,7 @@
 
 import asyncio
 import functools
+import re
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import aclosing
 from pathlib import Path
@@ -166,7 +167,16 @@ async def unplug(remote: RemoteBoard, part: str) -> None:
     await actions.unplug(remote, part)
 
 
-@board.command()
+class _WaitCommand(click.Command):
+    """Takes a text such as "-3.5 °C" or "-- °C" for the value, and not for an option."""
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        if len(args) > 1 and args[0] == "text" and re.match(r"-[0-9.]|--? ", args[1]):
+            args = [*args[2:], "--", *args[:2]]
+        return super().parse_args(ctx, args)
+
+
+@board.command(cls=_WaitCommand)
 @click.argument("kind", type=click.Choice(["text", "pin", "led"]), metavar="text|pin|led")
 @click.argument("value")
 @click.option(

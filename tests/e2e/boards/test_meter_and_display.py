@@ -40,6 +40,7 @@ def test_a_display_shows_a_total_that_survives_a_power_cut(own_cluster, tmp_path
     own_cluster.control_plane()
     node, desk = start(), Desk(own_cluster)
     desk.create("oled", **OLED)
+    board("wait", "text", "-- kWh", "--timeout", str(PATIENCE_S))
     meter = desk.create("meter", **METER)
     desk.reads(meter, power_w=0, energy_kwh=0)
     board("pulse", "4", "--count", "30", "--width", "5ms", "--every", "10ms")
