@@ -29,7 +29,7 @@ ABI_EXPORTS = {
     "blink": {"k32_init", "k32_tick"},
     "notepad": {"k32_init", "k32_tick", "k32_alloc", "k32_handle"},
     "sensor": {"k32_alloc", "k32_handle"},
-    "thermostat": {"k32_alloc", "k32_handle", "k32_tick"},
+    "thermostat": {"k32_init", "k32_alloc", "k32_handle", "k32_tick"},
     "webhook": {"k32_init", "k32_tick"},
     "counter": {"k32_init", "k32_alloc", "k32_handle", "k32_tick", "k32_restored"},
     "echo": {"k32_alloc", "k32_handle"},
