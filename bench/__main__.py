@@ -13,6 +13,7 @@ from pathlib import Path
 from kube32_build.build import BuildError
 
 from bench import (
+    alone,
     api,
     board,
     compare,
@@ -59,6 +60,7 @@ BENCHES: dict[str, Callable[[], Path]] = {
     "hardware": lambda: asyncio.run(hardware.run()),
     "mqtt": lambda: asyncio.run(mqtt.run()),
     "rules": lambda: asyncio.run(rules.run()),
+    "alone": lambda: asyncio.run(alone.run()),
     "link": lambda: asyncio.run(link.run()),
     "memory": lambda: asyncio.run(memory.run()),
     "dev": lambda: asyncio.run(dev.run()),

@@ -114,6 +114,11 @@ def test_rules():
 
 
 @pytest.mark.nightly
+def test_alone() -> None:
+    outcome("alone").has(*names(("button to relay,",), ("kube32-sim", "k32node")))
+
+
+@pytest.mark.nightly
 def test_hardware() -> None:
     outcome("hardware").has("key to pixel, kube32-sim", "key to pixel, k32node")
 
