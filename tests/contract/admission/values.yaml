@@ -49,6 +49,7 @@ keys:
   "limits|requests|capacity|allocatable": [cpu, memory, storage, hugepages-2Mi, example.com/a, kubernetes.io/a, esp32.io/gpio-2]
   ".*[dD]ata": [tls.crt, username, plain, ".", "..a"]
 scalars:
+  number: [0, 1, -1.5, 2.8, 100]
   bool: [true, false]
   int32: [0, 1, 2, -1, 80, 511, 512, 30080, 30081, 65536, 100001, 2147483647]
   int64: [0, 1, -1, 30, 599, 1280, 67395, 1572864, 2147483648]

@@ -1,5 +1,6 @@
 """Devices with their own I2C pins, calibration, classes and numbers."""
 
+from functools import partial
 from typing import Any
 
 import orjson
@@ -32,6 +33,10 @@ async def _reads(s: Session, name: str, readings: Obj) -> None:
         lambda: s.send("GET", path),
         lambda reply: reply.code == 200 and reply.body["readings"] == readings,
     )
+
+
+def _has_value(value: float, report: Obj) -> bool:
+    return bool(report["readings"]["value"] == value)
 
 
 @scenario("Device")
@@ -81,9 +86,7 @@ async def entities(site: Site) -> None:
     config = orjson.loads(client.latest[number])
     for payload, value in ((config["command_template"].replace("{{ value }}", "21.5"), 21.5), ("7.1", 7)):
         await client.publish(config["command_topic"], payload)
-        await site.sees(
-            client, config["state_topic"], lambda state, to=value: state["readings"]["value"] == to
-        )  # type: ignore[misc]
+        await site.sees(client, config["state_topic"], partial(_has_value, value))
     await client.publish(config["command_topic"], "31")
     await site.problem("lastWarning", "CommandFailed", "from 5 to 30")
     site.observe(
