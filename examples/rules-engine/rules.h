@@ -251,8 +251,10 @@ static void replay_presses(void) {
             continue;
         int64_t present = values[i];
         for (; button->new_presses; button->new_presses--)
-            for (values[i] = 0; values[i] <= 1000; values[i] += 1000)
+            for (int is_pressed = 0; is_pressed <= 1; is_pressed++) {
+                values[i] = 1000 * is_pressed;
                 evaluate();
+            }
         values[i] = present;
     }
 }

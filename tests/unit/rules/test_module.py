@@ -9,6 +9,7 @@ from tests.unit.rules.rig import EVERYTHING, EXAMPLE, MEMORY_BYTES, Rig, compile
 
 from kube32.contract import ABI, LIMITS
 from kube32.formats.wasm_module import parse_module
+from kube32.rules import format as fmt
 from kube32.rules import objects
 from kube32.wasm.code import bodies, instructions, leb, locals_of
 
@@ -520,6 +521,18 @@ def test_an_invalid_or_unauthorized_program_changes_nothing():
     rig.run(100)
     assert (rig.changes, rig.states()) == ([(0, "heater", True)], ["active"])
     assert sum("invalid" in line for line in rig.log) == 1
+
+
+def test_a_program_that_adds_to_a_buttons_reading_cannot_prolong_a_press():
+    rig = Rig("rules: []")
+    program = compiled(
+        "numbers: {setpoint: {}}\nrules: [{when: button.pressed, then: setpoint add -2}]"
+    ).program
+    action = bytes([fmt.DO_ADD | fmt.ACTION_LAST, 1])
+    assert program.count(action + b"\0") == 1
+    rig.request("POST /uid", program.replace(action + b"\0", action + b"\1"))
+    rig.click()
+    assert rig.fakes["setpoint"].received == [{"action": "set", "value": -1}]
 
 
 # The module itself
