@@ -311,6 +311,10 @@ async::Task<void> Server::handle(Exchange &exchange) {
         co_await handler_.handle(exchange);
         co_return;
     }
+    if (exchange.stream_.was_reset()) { // its sender gave up before it was read
+        exchange.gone_ = true;
+        co_return;
+    }
     async::Signal done(loop_);
     async::Tasks work(loop_);
     const auto answer = [](Handler &handler, Exchange &what, async::Signal &signal) -> async::Task<void> {

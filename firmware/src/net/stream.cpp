@@ -88,6 +88,13 @@ void Socket::reset_on_close() const {
     setsockopt(number_, SOL_SOCKET, SO_LINGER, &none, sizeof none);
 }
 
+bool Socket::was_reset() const {
+    int error = 0;
+    socklen_t size = sizeof error;
+    getsockopt(number_, SOL_SOCKET, SO_ERROR, &error, &size);
+    return error == ECONNRESET || error == EPIPE;
+}
+
 bool TcpStream::has_peer() {
     char byte;
     const ssize_t got = recv(socket_.number(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);

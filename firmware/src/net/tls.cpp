@@ -331,6 +331,7 @@ class Tls::Session final : public Stream {
 
     void hang_up() override { socket_.hang_up(); }
     void reset_on_close() override { socket_.reset_on_close(); }
+    bool was_reset() override { return socket_.was_reset(); }
     bool is_quiet() override {
         char byte;
         return mbedtls_ssl_get_bytes_avail(&ssl_) == 0 &&

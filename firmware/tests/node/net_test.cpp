@@ -224,6 +224,35 @@ TEST_CASE("a server notices that a client has gone while its request is worked o
     loop.run(ask_and_leave(loop, server.port(), sleeper));
 }
 
+TEST_CASE("a request whose connection was reset before it was read does not run") {
+    struct Recorder final : Handler {
+        Task<void> handle(Exchange &exchange) override {
+            targets += exchange.request.target;
+            co_await exchange.answer(200, "text/plain", "");
+        }
+        bool ends_with_client(const RequestHead &) const override { return true; }
+        std::string targets;
+    };
+    Loop loop;
+    Recorder handler;
+    Server server(loop, handler, nullptr);
+    REQUIRE(!server.open("127.0.0.1", 0));
+    const auto test = [&]() -> Task<void> {
+        {
+            auto socket = co_await connect(loop, "127.0.0.1", server.port());
+            REQUIRE(bool(socket));
+            const std::string_view request = "GET /abandoned HTTP/1.1\r\nHost: x\r\n\r\n";
+            send(socket->number(), request.data(), request.size(), 0);
+            socket->reset_on_close();
+        }
+        std::string answer;
+        co_await talk(loop, server.port(), "GET /later HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n",
+                      answer);
+    };
+    loop.run(test());
+    CHECK(handler.targets == "/later");
+}
+
 TEST_CASE("a client may send its next request before the handler of a complete response returns") {
     struct Lingering final : Handler {
         explicit Lingering(Loop &loop) : never(loop) {}

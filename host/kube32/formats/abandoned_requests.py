@@ -1,5 +1,7 @@
-"""How the clients of the API server and of kubelets abandon a request."""
+"""How the clients of the API server and of kubelets abandon a request, and how a server notices that."""
 
+import asyncio
+import errno
 import socket
 import struct
 import sys
@@ -9,6 +11,18 @@ import aiohttp
 from aiohttp.connector import Connection
 
 _NO_LINGER = struct.pack("HH" if sys.platform == "win32" else "ii", 1, 0)
+
+
+def was_reset(transport: asyncio.BaseTransport | None) -> bool:
+    """Whether a client has abandoned its request. The kernel still delivers one that arrived before the reset."""
+    if transport is None or transport.is_closing():
+        return True
+    try:
+        sock = transport.get_extra_info("socket")
+        error = sock.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) if sock is not None else 0
+    except OSError:
+        return True
+    return error in (errno.ECONNRESET, errno.EPIPE)
 
 
 class ResettingResponse(aiohttp.ClientResponse):

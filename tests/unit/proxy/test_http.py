@@ -2,6 +2,8 @@
 
 import asyncio
 import re
+import socket
+import struct
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager, suppress
 
@@ -265,3 +267,25 @@ async def test_who_only_holds_connections_keeps_nobody_out() -> None:
         assert await client.answer() == (200, b"GET / ")
         with suppress(ConnectionError):
             assert await idle[0].rest() == b""
+
+
+async def test_a_request_that_was_reset_before_it_was_read_does_not_run():
+    """Another sender may have overtaken it meanwhile."""
+    targets = []
+
+    async def record(request):
+        targets.append(request.target)
+        return await echo(request)
+
+    async with serving(record) as connect:
+        abandoning, later = await connect(), await connect()
+        with abandoning.writer.get_extra_info("socket").dup() as sock:
+            abandoning.writer.transport.abort()
+            await abandoning.writer.wait_closed()
+            # Without awaiting, so that the server finds both the request and the reset.
+            sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            sock.send(b"GET /abandoned HTTP/1.1\r\nHost: x\r\n\r\n")
+        for _ in range(2):
+            later.writer.write(b"GET /later HTTP/1.1\r\nHost: x\r\n\r\n")
+            await later.reader.readuntil(b"HTTP/1.1 200")
+    assert targets == ["/later"] * 2

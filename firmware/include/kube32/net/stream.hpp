@@ -33,6 +33,8 @@ class Stream {
     virtual bool has_peer() { return is_quiet(); }
     // Closing will reset the connection, so that TCP does not retransmit what the peer has not received.
     virtual void reset_on_close() {}
+    // Whether the peer has reset the connection. What it sent before may still be unread.
+    virtual bool was_reset() { return false; }
     // Nothing more is read: whoever waits for the peer finds the end.
     virtual void hang_up() {}
     // The common name of the peer's certificate, if its CA was checked.
@@ -67,6 +69,7 @@ class Socket {
     std::string peer_address() const;
     void hang_up() const;
     void reset_on_close() const;
+    bool was_reset() const;
     explicit operator bool() const { return number_ >= 0; }
 
   private:
@@ -82,6 +85,7 @@ class TcpStream final : public Stream {
     bool is_quiet() override;
     bool has_peer() override;
     void reset_on_close() override { socket_.reset_on_close(); }
+    bool was_reset() override { return socket_.was_reset(); }
     void hang_up() override { socket_.hang_up(); }
     std::string peer_address() const override { return socket_.peer_address(); }
     // The connection, for another stream over it.

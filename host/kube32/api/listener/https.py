@@ -18,6 +18,7 @@ from kube32.api.listener.plain import SERVER, Date, Plain
 from kube32.api.listener.upgrade import upgraded
 from kube32.api.schema.bodies import JSON
 from kube32.contract import Limits
+from kube32.formats.abandoned_requests import was_reset
 
 _CONTINUE = b"HTTP/1.1 100 Continue\r\n\r\n"
 _BACKLOG = 128
@@ -98,6 +99,8 @@ class Front:
             target = _ABSOLUTE.sub("/", target)
         path, mark, query = target.partition("?")
         transport = request.transport
+        if "/proxy" in path and was_reset(transport):
+            return web.Response(status=503)
         response = await self._dispatch(
             Request(
                 request.method,

@@ -14,6 +14,7 @@ from urllib.parse import unquote
 from aiohttp import web
 
 from kube32.contract import KUBELET, NAMES, Limits, text
+from kube32.formats.abandoned_requests import was_reset
 from kube32.formats.generation import Receiver
 from kube32.formats.legacy import TOPIC_BYTES, payload_limit
 from kube32.formats.objects import Obj
@@ -205,6 +206,8 @@ class KubeletServer:
         path = request.rel_url.raw_path
         first, _, rest = path.removeprefix("/").partition("/")
         if first == "proxy":
+            if was_reset(request.transport):
+                return web.Response(status=HTTPStatus.SERVICE_UNAVAILABLE)
             target = request.raw_path.removeprefix("/proxy/")
             assert self._server is not None
             with self._server.call(request):

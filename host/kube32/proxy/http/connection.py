@@ -11,6 +11,7 @@ from typing import cast
 
 from kube32.client.transport import TransportError
 from kube32.contract import Limits
+from kube32.formats.abandoned_requests import was_reset
 from kube32.formats.headers import NO_BODY
 from kube32.formats.pod_failures import failure_in_words
 from kube32.proxy.http.messages import Request, head
@@ -184,6 +185,9 @@ class Connection(asyncio.Protocol):
         """Answers what is there."""
         try:
             while self._requests and not self._lost:
+                if was_reset(self._transport):
+                    self._transport.abort()
+                    return
                 request = self._requests.popleft()
                 if self._rest and not self._requests:
                     self._read_rest()
