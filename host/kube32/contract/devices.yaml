@@ -75,9 +75,9 @@ released_digests: ["957396bc9b0b56a7", "7ef66a77cc45e6cb", "343c3a4a5031fa0a",
 
 # The control plane reads a driver's report (GET /) for the Device's health and for /metrics/devices.
 reports:
-  check_ms: 60000     # between health checks, unless an event on the Device's topic shows a change
+  check_ms: 60000     # between health checks, while the events on the Device's topic show no change
+  quiet_ms: 4000      # a driver is checked after this long without an event or a report
   recheck_ms: 1000    # the shortest time between two checks
-  retry_ms: 10000     # after a check without a report
   timeout_ms: 5000
   max_bytes: 2048
   message_chars: 200  # of the error, and of the wiring, in the status

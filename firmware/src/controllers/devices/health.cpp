@@ -3,6 +3,8 @@
 #include "kube32/generated/api_devices.hpp"
 #include "kube32/generated/messages_devices.hpp"
 
+#include <algorithm>
+
 namespace kube32::controllers::device {
 
 using namespace api;
@@ -39,7 +41,9 @@ Value HealthChecks::follow(const Value &device, const Value &pod) {
     if (entry["busy"] || !device.is("status.phase", "Running")) {
         return entry;
     }
-    if (const int64_t left_ms = entry["due"].integer() - now_ms; left_ms > 0) {
+    const int64_t due_ms =
+        std::min<int64_t>(entry["due"].integer(), entry["quiet_since"].integer() + devices::report_quiet_ms);
+    if (const int64_t left_ms = due_ms - now_ms; left_ms > 0) {
         controller_.add_after(key, uint64_t(left_ms));
         return entry;
     }
@@ -55,6 +59,7 @@ void HealthChecks::heard(std::string_view key, std::string_view payload) {
     if (entry == nullptr) {
         return;
     }
+    entry->set("quiet_since", int64_t(cluster_.loop.now_ms()));
     if (payload.size() > devices::report_max_bytes || Value::parse(payload, report) ||
         !report["ok"].is_bool()) {
         report = make_json("{ok:false,error:$}", text::devices::invalid_report);
@@ -74,9 +79,10 @@ async::Task<void> HealthChecks::check(Value device, std::string run) {
         co_return;
     }
     entry->erase("busy");
+    entry->set("quiet_since", int64_t(cluster_.loop.now_ms()));
     controller_.add(key);
     if (!report) {
-        entry->set("due", int64_t(cluster_.loop.now_ms()) + devices::report_retry_ms);
+        entry->set("due", int64_t(cluster_.loop.now_ms()) + devices::report_quiet_ms);
         co_return;
     }
     const bool is_ok = bool(report["ok"]);

@@ -15,7 +15,10 @@ from kube32.formats.objects import Key, Obj, key_of, node_of, status_of, uid_of
 
 @dataclass(slots=True)
 class _Known:
-    """`seen` is the outcome of the last report or event. `last` and `due` are the times of checks."""
+    """`seen` is the outcome of the last report or event. `last` and `due` are the times of checks.
+
+    `quiet_since` is when the last event arrived or the last check ended.
+    """
 
     run: tuple[str, int]
     health: str = ""
@@ -24,6 +27,7 @@ class _Known:
     last: float = 0.0
     due: float = 0.0
     is_busy: bool = False
+    quiet_since: float = 0.0
 
 
 def _outcome_of(report: Obj) -> tuple[bool, str]:
@@ -46,8 +50,9 @@ class HealthChecks:
         known, now = self._known.get(key), asyncio.get_running_loop().time()
         if known is None or known.run != run:
             known = self._known[key] = _Known(run)
-        if not known.is_busy and known.due > now:
-            self._queue.add_after(key, known.due - now)
+        due = min(known.due, known.quiet_since + REPORTS["quiet_ms"] / 1000)
+        if not known.is_busy and due > now:
+            self._queue.add_after(key, due - now)
         elif not known.is_busy:
             known.is_busy, known.last, known.due = True, now, now + REPORTS["check_ms"] / 1000
             self._tasks.spawn(lambda: self._check(key, pod, known))
@@ -58,9 +63,11 @@ class HealthChecks:
         self._known.pop(key, None)
 
     def heard(self, key: Key, payload: bytes) -> None:
-        """An event only makes a check due, so a lost or forged one cannot leave a wrong status."""
-        known = self._known.get(key)
-        if known and known.seen != (outcome := _outcome_of(parse_report(payload) or invalid_report())):
+        """An event only moves the next check, so a lost or forged one cannot leave a wrong status."""
+        if (known := self._known.get(key)) is None:
+            return
+        known.quiet_since = asyncio.get_running_loop().time()
+        if known.seen != (outcome := _outcome_of(parse_report(payload) or invalid_report())):
             known.seen, known.due = outcome, known.last + REPORTS["recheck_ms"] / 1000
             self._queue.add(key)
 
@@ -74,10 +81,10 @@ class HealthChecks:
         except (ApiError, OSError, TimeoutError):
             report = {}
         finally:
-            known.is_busy = False
+            known.is_busy, known.quiet_since = False, asyncio.get_running_loop().time()
             self._queue.add(key)
         if not report:
-            known.due = asyncio.get_running_loop().time() + REPORTS["retry_ms"] / 1000
+            known.due = known.quiet_since + REPORTS["quiet_ms"] / 1000
             return
         known.seen = _outcome_of(report)
         if report["ok"]:
