@@ -14,7 +14,8 @@ using api::Kind;
 
 namespace {
 
-// The entries of an annotation, which commas or white space separate.
+// The entries of an annotation, which commas or white space separate. A space may also belong to a topic, so
+// what stands between two commas counts as a whole too.
 Value entries_of(const Value &list) {
     Value found;
     for (std::string_view rest = list.str(); !rest.empty();) {
@@ -23,6 +24,14 @@ Value entries_of(const Value &list) {
             found.push(entry);
         }
         rest.remove_prefix(std::min(entry.size() + 1, rest.size()));
+    }
+    for (std::string_view rest = list.str(); !rest.empty();) {
+        const std::string_view part = before_first(rest, ',');
+        const std::string_view entry = stripped(part);
+        if (contains(entry, " ") && !contains(entry, cat(" ", contract::pod_prefix))) {
+            found.push(entry);
+        }
+        rest.remove_prefix(std::min(part.size() + 1, rest.size()));
     }
     return found;
 }
@@ -113,6 +122,9 @@ Value Pods::subscriber_of(const Value &pod, Value &filters, Value &replay) {
             continue;
         }
         if (!is_granted(pod, filter, false)) {
+            if (contains(filter, " ")) { // it may be a list of topics
+                continue;
+            }
             denied.push(filter);
             if (!before["denied"].contains(filter)) {
                 deny(pod, filter, names::ann_mqtt_subscribe);

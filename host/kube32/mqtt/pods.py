@@ -40,6 +40,12 @@ def _entries(listed: str | None) -> list[str]:
     return re.findall(r"[^,\s]+", listed or "", re.ASCII)
 
 
+def _spaced_entries(listed: str | None) -> list[str]:
+    """A space may also belong to a topic, so what stands between two commas counts as a whole too."""
+    parts = (part.strip(" \t\r\n") for part in (listed or "").split(","))
+    return [part for part in parts if " " in part and f" {PREFIX}" not in part]
+
+
 def _is_or_was(pod: Obj, uid: str) -> bool:
     """A migration replaces a pod by one with the same name and another uid."""
     return bool(pod) and uid in (uid_of(pod), *former_uids(pod))
@@ -87,7 +93,8 @@ class Pods:
 
     def _is_granted(self, pod: Obj, pattern: str, *, publishes: bool) -> bool:
         def is_in(grants: str | None) -> bool:
-            return any(is_filter(grant) and self._reaches(grant, pattern) for grant in _entries(grants))
+            listed = _entries(grants) + _spaced_entries(grants)
+            return any(is_filter(grant) and self._reaches(grant, pattern) for grant in listed)
 
         name = NAMES.ann_mqtt_publish if publishes else NAMES.ann_mqtt_subscribe
         ceiling = annotation(self._courier.get("Namespace", namespace_of(pod)), name)
@@ -124,9 +131,12 @@ class Pods:
         if before is None or not _is_or_was(pod, before.uid):
             before = _Subscriber()
         now = _Subscriber(uid_of(pod), before.run, before.retained_until_s)
-        topics, container = _entries(annotation(pod, NAMES.ann_topics)), first_container(pod)
+        listed, container = annotation(pod, NAMES.ann_topics), first_container(pod)
+        topics = _entries(listed) + _spaced_entries(listed)
         for pattern in (topic.removeprefix(PREFIX) for topic in topics if topic.startswith(PREFIX)):
             if not self._is_granted(pod, pattern, publishes=False):
+                if " " in pattern:  # it may be a list of topics
+                    continue
                 now.denied.append(pattern)
                 if pattern not in before.denied:
                     self._deny(pod, pattern, NAMES.ann_mqtt_subscribe)
