@@ -1,8 +1,10 @@
 """make conformance: runs `kube32-cli conformance` against a temporary cluster with the firmware as control plane.
 
-Its workers are the firmware as a Cardputer and the simulator. Arguments are passed to the command.
+Its workers are the firmware as a Cardputer and the simulator. Arguments are passed to the command. A run of all
+scenarios with --junit also fails if none of them has reached one of the contract's routes.
 """
 
+import argparse
 import asyncio
 import os
 import signal
@@ -11,10 +13,13 @@ import tempfile
 from contextlib import AsyncExitStack
 from pathlib import Path
 from urllib.parse import urlsplit
+from xml.etree import ElementTree
 
 from kube32_build.build import build
 
+from kube32.conformance.routes import contract_routes
 from kube32.conformance.simulator import NodeProcess
+from kube32.formats.cluster_limits import PROFILE
 
 
 async def run(firmware: str, arguments: list[str]) -> int:
@@ -51,6 +56,27 @@ async def run(firmware: str, arguments: list[str]) -> int:
         return code
 
 
+def check_routes(arguments: list[str]) -> int:
+    """Reads the routes that the run has reached from its report. Returns an exit code."""
+    parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
+    for option in ("--junit", "--only", "--node", "--scenarios"):
+        parser.add_argument(option)
+    options = parser.parse_known_args(arguments)[0]
+    if (
+        not options.junit
+        or options.only
+        or options.node
+        or options.scenarios
+        or {"--list", "--help"} & {*arguments}
+    ):
+        return 0
+    properties = ElementTree.parse(options.junit).iterfind(".//property[@name='routes']")
+    reached = {route for one in properties for route in one.attrib["value"].split()}
+    if missing := sorted(contract_routes(PROFILE) - reached):
+        print(f"No scenario reaches these routes of the contract; add one: {', '.join(missing)}")
+    return int(bool(missing))
+
+
 if __name__ == "__main__":
     program = os.environ.get("KUBE32_NODE_PROGRAM") or str(build("native", target="k32node") / "k32node")
-    raise SystemExit(asyncio.run(run(program, sys.argv[1:])))
+    raise SystemExit(asyncio.run(run(program, sys.argv[1:])) or check_routes(sys.argv[1:]))

@@ -10,10 +10,11 @@ import re
 import pytest
 import pytest_asyncio
 
-from tests.conformance.planted import basic, reads, rig, workloads, writes
+from tests.conformance.planted import basic, home, reads, rig, workloads, writes
 from tests.conformance.planted.faults import faults_in
 
 FAULTS = faults_in(basic, reads, writes, workloads)
+HOME_FAULTS = faults_in(home)
 # Long enough for any request, since a fault that `waits` is reported only when this has passed.
 SHORT_TIMEOUT_S = 20
 pytestmark = pytest.mark.asyncio(loop_scope="module")
@@ -22,8 +23,9 @@ pytestmark = pytest.mark.asyncio(loop_scope="module")
 def selected():
     count = os.environ.get("KUBE32_PLANTED_FAULTS", "8")
     if count == "all":
-        return FAULTS
-    return random.Random(0).sample([fault for fault in FAULTS if not fault.waits], int(count))
+        return FAULTS + HOME_FAULTS
+    quick = [fault for fault in FAULTS if not fault.waits]
+    return random.Random(0).sample(quick, int(count)) + random.Random(0).sample(HOME_FAULTS, 2)
 
 
 @pytest_asyncio.fixture(scope="module", loop_scope="module")

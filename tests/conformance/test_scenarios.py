@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from kube32.conformance.routes import contract_routes
 from kube32.conformance.runner import remove_modules, run_scenario
 from kube32.conformance.scenario import all_scenarios
 from kube32.conformance.session import Settings
@@ -53,3 +54,17 @@ async def test_the_cluster_meets_the_expectations(scenario, kubeconfig, tmp_path
     assert not result.problems, "\n".join(result.problems)
     if result.skipped:
         pytest.skip(result.skipped)
+
+
+async def test_scenarios_reach_the_routes_that_a_board_lacks(kubeconfig, tmp_path):
+    """`make conformance` checks the routes of a board, from the requests of its own run."""
+    settings = Settings(f"conformance-{secrets.token_hex(3)}", tmp_path, PATIENCE_S, disruptive=False)
+    results = []
+    async with connected("tested", kubeconfig) as side:
+        for number, scenario in enumerate(all_scenarios()):
+            if scenario.matches("routes") and scenario.applies_to(side):
+                results.append(await run_scenario(scenario, [side], settings, number))
+        await remove_modules(side, settings)
+    assert not [problem for result in results for problem in result.problems]
+    reached = {route for result in results for route in result.routes}
+    assert not contract_routes(side.limits.profile) - contract_routes("board-psram") - reached

@@ -66,6 +66,17 @@ class Bench:
             lambda state: owner not in _owners(state),
         )
 
+    async def device(self, name: str, driver: str, **spec: Any) -> None:
+        """Creates a Device. The driver's Module is deleted after the scenario, unless it was there."""
+        if (await self.s.send("GET", self.s.path("Module", f"driver-{driver}"))).code == 404:
+            self.s.cleanup.push_async_callback(self.s.delete, "Module", f"driver-{driver}")
+        await self.s.create("Device", name, spec={"driver": driver, "nodeName": self.node, **spec})
+
+    async def delete_device(self, name: str) -> None:
+        """Returns when its hardware is released."""
+        await self.s.delete("Device", name)
+        await self.delete(f"{name}-driver")
+
     async def call(self, pod: str, function: str, *arguments: int, data: bytes = b"") -> int:
         """Calls a host function with `data` at the address BUFFER."""
         head = HEAD.pack(FUNCTIONS.index(function), *[*arguments, *[0] * 7][:7])
@@ -134,7 +145,9 @@ def _boards(side: Side, device: str) -> list[Node]:
     ]
 
 
-def on_each_board(device: str = "pins") -> Callable[[Callable[[Bench], Awaitable[None]]], Scenario]:
+def on_each_board(
+    device: str = "pins", **conditions: Any
+) -> Callable[[Callable[[Bench], Awaitable[None]]], Scenario]:
     """Makes a scenario that runs on every simulated board with a device. The models must notice no misuse."""
 
     def make(steps: Callable[[Bench], Awaitable[None]]) -> Scenario:
@@ -152,6 +165,6 @@ def on_each_board(device: str = "pins") -> Callable[[Callable[[Bench], Awaitable
                     await bench.delete(pod["metadata"]["name"])
                 await bench.expect_warnings()
 
-        return scenario(on_node=True, only_if=lambda side: bool(_boards(side, device)))(run)
+        return scenario(on_node=True, only_if=lambda side: bool(_boards(side, device)), **conditions)(run)
 
     return make

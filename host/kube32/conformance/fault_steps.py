@@ -36,6 +36,21 @@ async def cause(s: Session, fault: str, node: str, undo: AsyncExitStack) -> list
     return nodes
 
 
+async def cut_control_plane_power(s: Session) -> None:
+    """The command may return before the power is cut. A restart shows in that it discards Leases."""
+
+    async def has_restarted() -> bool:
+        with suppress(Unmet):
+            return (await s.send("GET", s.path("Lease", "witness"))).code == 404
+        return False
+
+    assert s.side.power_cycle is not None
+    await s.create("Lease", "witness")
+    await s.side.power_cycle()
+    await s.side.client.transport.renew()
+    await s.until("a restart of the control plane", has_restarted)
+
+
 async def nodes_are_back(s: Session) -> None:
     """Waits until the nodes that were schedulable are so again, and their kubelets respond."""
     for name in s.nodes:

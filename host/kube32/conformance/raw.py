@@ -8,7 +8,7 @@ from dataclasses import replace
 from urllib.parse import urlsplit
 
 from kube32.client.api import ApiClient
-from kube32.client.http import HttpTransport
+from kube32.conformance.routes import RecordingTransport
 from kube32.conformance.session import Session
 
 
@@ -49,7 +49,7 @@ async def anonymous(s: Session) -> AsyncIterator[Session]:
         context.check_hostname = access.ssl_context.check_hostname
         context.verify_mode = access.ssl_context.verify_mode
         context.verify_flags = access.ssl_context.verify_flags
-    transport = HttpTransport(access.server, ssl_context=context, server_hostname=access.server_hostname)
+    transport = RecordingTransport(replace(access, ssl_context=context, token=""), s.side.reached)
     try:
         yield Session(replace(s.side, client=ApiClient(transport)), s.settings, s.namespace)
     finally:

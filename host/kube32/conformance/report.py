@@ -53,6 +53,10 @@ def junit(results: Sequence[Result], error: str = "", name: str = "kube32-confor
             case = ElementTree.SubElement(
                 suite, "testcase", classname=area, name=_printable(result.name), time=f"{result.seconds:.3f}"
             )
+            if result.routes:
+                properties = ElementTree.SubElement(case, "properties")
+                routes = _printable(" ".join(sorted(result.routes)))
+                ElementTree.SubElement(properties, "property", name="routes", value=routes)
             if result.problems:
                 text = _printable("\n".join(result.problems))
                 ElementTree.SubElement(case, "failure", message=text.partition("\n")[0]).text = text

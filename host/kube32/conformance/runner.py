@@ -28,6 +28,8 @@ class Result:
     accepted: set[str] = field(default_factory=set)
     skipped: str = ""
     error: CannotRun | None = None
+    routes: set[str] = field(default_factory=set)
+    """Those that it has reached on either cluster."""
 
 
 async def run_scenario(scenario: Scenario, sides: Sequence[Side], settings: Settings, number: int) -> Result:
@@ -36,6 +38,8 @@ async def run_scenario(scenario: Scenario, sides: Sequence[Side], settings: Sett
     if result.skipped:
         return result
     started = time.monotonic()
+    for side in sides:
+        side.reached.clear()
     sessions = [Session(side, settings, f"{settings.run}-{number}") for side in sides]
     try:
         async with asyncio.TaskGroup() as group:
@@ -50,6 +54,7 @@ async def run_scenario(scenario: Scenario, sides: Sequence[Side], settings: Sett
     if len(sessions) == 2 and not result.skipped:
         _compare(sessions[0], sessions[1], result)
     result.seconds = time.monotonic() - started
+    result.routes = {route for side in sides for route in side.reached}
     return result
 
 

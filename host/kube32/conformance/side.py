@@ -9,9 +9,9 @@ from pathlib import Path
 import orjson
 
 from kube32.client.api import ApiClient, ApiError
-from kube32.client.http import HttpTransport
 from kube32.client.kubeconfig import ClusterAccess, load_kubeconfig
 from kube32.conformance.errors import CannotRun
+from kube32.conformance.routes import RecordingTransport
 from kube32.contract import K32S, NAMES, PROFILES, RESOURCES, Limits, limits_for
 from kube32.formats import boards
 from kube32.formats.cluster_limits import PROFILE, control_plane_limits
@@ -95,6 +95,8 @@ class Side:
     """The Modules that this run has uploaded."""
     inject: Callable[..., Awaitable[None]] | None = None
     """Causes a fault. It takes an action of --fault and the names of nodes."""
+    reached: set[str] = field(default_factory=set)
+    """The routes of the contract that the current scenario's requests have reached."""
 
     @property
     def limits(self) -> Limits:
@@ -162,15 +164,12 @@ class Side:
 async def connected(label: str, kubeconfig: Path | None, context: str = "") -> AsyncIterator[Side]:
     """Connects to a cluster and surveys it. Raises CannotRun, KubeconfigError."""
     access = load_kubeconfig(kubeconfig, context=context or None)
-    transport = HttpTransport(
-        access.server,
-        ssl_context=access.ssl_context,
-        token=access.token,
-        server_hostname=access.server_hostname,
-        user_agent="kube32-conformance",
-    )
+    reached: set[str] = set()
+    transport = RecordingTransport(access, reached)
     try:
-        side = Side(label, kubeconfig and kubeconfig.absolute(), access, ApiClient(transport))
+        side = Side(
+            label, kubeconfig and kubeconfig.absolute(), access, ApiClient(transport), reached=reached
+        )
         await side.survey()
         yield side
     finally:

@@ -104,6 +104,8 @@ def _decorator(stage):
 
 
 on_request, on_response, on_event, on_object = map(_decorator, ("request", "response", "event", "object"))
+# The target is a pattern for the topic of a message that the control plane publishes.
+on_mqtt_message = _decorator("message")
 
 
 def faults_in(*modules):

@@ -9,6 +9,7 @@ import orjson
 
 from kube32.client.http import HttpTransport
 from tests.conformance.planted.faults import Request, Response
+from tests.conformance.planted.mqtt_relay import MqttRelay
 
 _HOP_BY_HOP = ("host", "connection", "keep-alive", "content-length", "transfer-encoding")
 
@@ -20,6 +21,7 @@ class Proxy:
         self._access = access
         self._upstream = HttpTransport(access.server, ssl_context=access.ssl_context)
         self._connections = set()
+        self._mqtt = MqttRelay(self)
         self.plant(None)
 
     def plant(self, fault):
@@ -41,6 +43,7 @@ class Proxy:
             task.cancel()
         await asyncio.gather(*self._connections)
         await self._upstream.close()
+        await self._mqtt.close()
 
     def _altered(self, stage, request, value):
         altered = self.fault.applied(stage, request, value) if self.fault else value
@@ -61,6 +64,8 @@ class Proxy:
         options = dict(parse_qsl(query, keep_blank_values=True))
         sent = Request(method, path, options, _end_to_end(headers), _parsed(data), self._memory)
         request = self._altered("request", sent, sent)
+        if self.fault and self.fault.stage == "message":
+            request = await self._mqtt.interposed(request)
         if request.query != sent.query:
             query = urlencode(request.query)
         body = data if request.body == sent.body else _encoded(request.body)

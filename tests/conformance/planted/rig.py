@@ -12,6 +12,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from kube32.api.identity import pki
 from kube32.client.kubeconfig import render_kubeconfig
 from kube32.conformance.reference import reference_for
+from kube32.conformance.scenario import all_scenarios
 from kube32.conformance.side import connected
 from kube32.conformance.simulator import NodeProcess
 from kube32.contract import limits_for
@@ -32,6 +33,7 @@ class Rig:
         self.proxy.plant(fault)
         command = [str(BIN / "kube32-cli"), f"--kubeconfig={self.kubeconfig}", "conformance", "--strict"]
         command += [f"--against={self.reference}", f"--timeout={timeout_s}", f"--only={scenario}"]
+        command += ["--disruptive" for one in all_scenarios() if one.name == scenario and one.disruptive]
         return await asyncio.to_thread(warm.run, command, os.environ, timeout_s=3 * PATIENCE_S)
 
 
@@ -41,7 +43,13 @@ async def started(folder):
         devkit = NodeProcess("devkit", folder, [str(node_program())])
         stack.push_async_callback(devkit.stop)
         facts = await devkit.start(
-            "--control-plane", "--enable-flash", "--no-ingress", "--listen", "127.0.0.1:0"
+            "--control-plane",
+            "--enable-flash",
+            "--no-ingress",
+            "--hardware",
+            "devkit",
+            "--listen",
+            "127.0.0.1:0",
         )
         tested = await stack.enter_async_context(connected("tested", Path(facts["kubeconfig"])))
         reference = await stack.enter_async_context(reference_for(tested, folder / "reference"))

@@ -2,16 +2,13 @@
 
 import asyncio
 import signal
-from contextlib import suppress
 
 import orjson
 
-from kube32.conformance import pods
+from kube32.conformance import fault_steps, pods
 from kube32.conformance.broker import self_signed
-from kube32.conformance.errors import Unmet
 from kube32.conformance.helpers import migrate
 from kube32.conformance.mqtt_site import CLUSTER, STATUS, Site, with_broker
-from kube32.conformance.session import Session
 from kube32.contract import NAMES, resource_of
 from kube32.contract.mqtt import BOUNDS
 
@@ -81,6 +78,49 @@ async def commands(site: Site) -> None:
     s.expect("pin level after a retained command", await site.level(), 0)
 
 
+@with_broker(board=True)
+async def burst(site: Site) -> None:
+    """Each command runs once, and the state follows although a board drops some of the events."""
+    client, topic = await site.client(), f"{site.base}/lamp"
+    await site.connect()
+    await site.lamp(client)
+    for payload in (*["toggle"] * 41, '{"action":"explode"}'):
+        await client.publish(f"{topic}/set", payload)
+    status = await site.problem("lastWarning", "CommandFailed", "refused")
+    site.s.expect("number of warnings and pin level", [status["warnings"], await site.level()], [1, 1])
+    await site.sees(client, f"{topic}/state", lambda state: state["readings"]["on"])
+
+
+@with_broker(board=True)
+async def wiped_broker(site: Site) -> None:
+    """Clearing the cluster's status brings every retained message back."""
+    client = await site.client()
+    await site.connect()
+    await site.lamp(client)
+    await site.sees(client, STATUS, "online")
+    topics = sorted(await site.retained(), key=lambda topic: topic == STATUS)
+    for topic in topics:
+        await client.publish(topic, "", retain=True)
+    await client.flush()
+    await site.s.until("the retained messages", site.retained, lambda found: found.keys() == {*topics})
+    await site.sees(client, f"{site.base}/lamp/availability", "online")
+
+
+@with_broker(pods=1)
+async def pod_messages(site: Site) -> None:
+    """They are not retained, and a subscription may contain spaces."""
+    client, door, alarm = await site.client(), "home/Front Door", "home/alarm"
+    await site.connect()
+    await site.pod("guard", f"mqtt.{door}, mqtt.a mqtt.b", subscribe=f"{door}, a b", publish=alarm)
+    status = await site.status("the subscriptions", lambda status: "a" in status["subscriptions"])
+    site.s.expect("subscribed topics", {door, "a", "b"} - {*status["subscriptions"]}, set())
+    await site.post("guard", alarm, "armed")
+    await site.sees(client, alarm, "armed")
+    site.s.expect("retained topics", [*await site.retained()], [STATUS])
+    await client.publish(door, "open")
+    site.s.expect("topic", (await site.heard("guard", "open"))["events"][0]["topic"], f"mqtt.{door}")
+
+
 @with_broker(board=True, power_cycle=True)
 async def last_will(site: Site) -> None:
     """A Device that was deleted without a connection is removed after the power cut, from the broker's record."""
@@ -98,9 +138,9 @@ async def last_will(site: Site) -> None:
 
     site.broker.send_signal(signal.SIGSTOP)
     try:
-        await _cut_power(s)
+        await fault_steps.cut_control_plane_power(s)
         await s.delete("Device", "chip")
-        await _cut_power(s)
+        await fault_steps.cut_control_plane_power(s)
     finally:
         site.broker.send_signal(signal.SIGCONT)
     await site.connected()
@@ -113,21 +153,6 @@ async def last_will(site: Site) -> None:
     s.expect("retained payload of another cluster's entity", retained.pop(foreign), "{}")
     s.expect("number of retained topics", len(retained), 4)
     site.observe("retained", retained)
-
-
-async def _cut_power(s: Session) -> None:
-    """The command may return before the power is cut. A restart shows in that it discards Leases."""
-
-    async def has_restarted() -> bool:
-        with suppress(Unmet):
-            return (await s.send("GET", s.path("Lease", "witness"))).code == 404
-        return False
-
-    assert s.side.power_cycle is not None
-    await s.create("Lease", "witness")
-    await s.side.power_cycle()
-    await s.side.client.transport.renew()
-    await s.until("a restart of the control plane", has_restarted)
 
 
 @with_broker()

@@ -30,9 +30,7 @@ _READINGS: dict[str, dict[str, float]] = {
 
 async def _start(b: Bench, driver: str, **spec: Any) -> None:
     """Creates a Device that is named after its driver."""
-    if (await b.s.send("GET", b.s.path("Module", f"driver-{driver}"))).code == 404:
-        b.s.cleanup.push_async_callback(b.s.delete, "Module", f"driver-{driver}")
-    await b.s.create("Device", driver, spec={"driver": driver, "nodeName": b.node, "intervalMs": 250, **spec})
+    await b.device(driver, driver, intervalMs=250, **spec)
 
 
 async def _report(b: Bench, driver: str, field: str, expected: Any) -> None:
@@ -45,8 +43,7 @@ async def _report(b: Bench, driver: str, field: str, expected: Any) -> None:
 
 async def _stop(b: Bench, driver: str) -> None:
     b.s.observe(f"module of {driver}", (await b.s.get("Module", f"driver-{driver}"))["status"]["sha256"])
-    await b.s.delete("Device", driver)
-    await b.delete(f"{driver}-driver")
+    await b.delete_device(driver)
 
 
 async def _read_sensor(b: Bench, driver: str, **spec: Any) -> None:

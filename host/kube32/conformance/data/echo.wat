@@ -1,0 +1,26 @@
+;; Publishes on the topic "echo" at each tick, until it gets a POST. It responds with two i32: how many events it
+;; has published, and how many it has received.
+(module
+  (import "env" "k32_resp_begin" (func $begin (param i32 i32 i32)))
+  (import "env" "k32_resp_write" (func $write (param i32 i32) (result i32)))
+  (import "env" "k32_publish" (func $publish (param i32 i32 i32 i32) (result i32)))
+  (memory 1)
+  (data (i32.const 16) "echo")
+  (global $is_stopped (mut i32) (i32.const 0))
+  (func $count (param $at i32)
+    (i32.store (local.get $at) (i32.add (i32.load (local.get $at)) (i32.const 1))))
+  (func (export "k32_alloc") (param i32) (result i32) (i32.const 1024))
+  (func (export "k32_tick") (param i32) (result i32)
+    (if (i32.eqz (global.get $is_stopped))
+      (then
+        (if (i32.ge_s (call $publish (i32.const 16) (i32.const 4) (i32.const 0) (i32.const 4)) (i32.const 0))
+          (then (call $count (i32.const 0))))))
+    (i32.const 0))
+  (func (export "k32_event") (param i32 i32 i32 i32) (result i32)
+    (call $count (i32.const 4))
+    (i32.const 0))
+  (func (export "k32_handle") (param $request i32) (param i32) (result i32)
+    (if (i32.eq (i32.load8_u (local.get $request)) (i32.const 80))
+      (then (global.set $is_stopped (i32.const 1))))
+    (call $begin (i32.const 200) (i32.const 0) (i32.const 0))
+    (call $write (i32.const 0) (i32.const 8))))

@@ -1,0 +1,137 @@
+"""The last command wins, only a command or an edit changes an output, and a node works without the control plane."""
+
+import asyncio
+import struct
+from typing import Any
+
+from kube32.conformance import fault_steps, pods
+from kube32.conformance.board import Bench, on_each_board
+from kube32.conformance.scenario import scenario
+from kube32.conformance.session import Session
+from kube32.contract import NAMES
+from kube32.formats.objects import is_true, uid_of
+
+
+async def _set(b: Bench, name: str, kind: str = "Pod", **members: Any) -> None:
+    path = b.s.path(kind, f"{name}-driver" if kind == "Pod" else name, "proxy/")
+    await b.s.call("POST", path, {"action": "set", **members})
+
+
+async def _driver(s: Session, name: str, replaced: str = "") -> str:
+    """The UID of a Device's pod, once that is Ready and not the replaced one."""
+    return uid_of(
+        await s.wait(
+            "Pod",
+            f"{name}-driver",
+            "to be Ready",
+            lambda pod: is_true(pod, "Ready") and uid_of(pod) != replaced,
+        )
+    )
+
+
+async def _switch(b: Bench, name: str, index: int, **config: Any) -> int:
+    """Creates a switch and turns it on. Returns its pin."""
+    pin = b.layout.free[index]
+    await b.device(name, "switch", pins={"pin": pin}, config=config)
+    await _driver(b.s, name)
+    await _set(b, name, on=True)
+    return pin
+
+
+async def _await_level(b: Bench, pin: int, level: int) -> None:
+    await b.s.until(
+        f"GPIO {pin} to be an output at level {level}",
+        b.remote.state,
+        lambda state: (
+            [pin, "output", level] in ([p["pin"], p["mode"], p.get("level")] for p in state["pins"])
+        ),
+    )
+
+
+@on_each_board()
+async def commands_and_time_limits(b: Bench) -> None:
+    pin = await _switch(b, "lamp", 0, **{"active": "low", "max-on-s": 3600})
+    for kind, is_on in (("Service", False), ("Pod", True), ("Pod", False), ("Service", True)):
+        await _set(b, "lamp", kind, on=is_on)
+        await b.expect_pin(pin, mode="output", level=int(not is_on))
+    too_long = {"action": "set", "on": True, "for_s": 3601}
+    await b.s.compare("for_s above max-on-s", 400, "POST", b.s.path("Pod", "lamp-driver", "proxy/"), too_long)
+    await _set(b, "lamp", on=True, for_s=0.3)
+    await _await_level(b, pin, 1)
+    await b.delete_device("lamp")
+    await b.expect_pin(pin, mode="input")
+
+
+@on_each_board()
+async def replaced_driver(b: Bench) -> None:
+    """A label changes no output. A new pod resets it, unless the Device has `restore`."""
+    s = b.s
+    for name, restores in (("kept", True), ("reset", False)):
+        pin = await _switch(b, name, 0, restore=restores)
+        uid = await _driver(s, name)
+        await s.patch("Device", name, metadata={"labels": {"room": "hall"}})
+        await s.wait(
+            "Pod", f"{name}-driver", "to get the label", lambda pod: pod["metadata"]["labels"]["room"]
+        )
+        await b.expect_pin(pin, mode="output", level=1)
+        await s.call("DELETE", s.path("Pod", f"{name}-driver"))
+        await _driver(s, name, uid)
+        await b.expect_pin(pin, mode="output", level=int(restores))
+        await b.delete_device(name)
+
+
+@on_each_board(power_cycle=True)
+async def control_plane_power_cut(b: Bench) -> None:
+    """A worker's outputs stay as they are. Those of the control plane return if they have `restore`."""
+    s, is_cut = b.s, b.node == b.s.side.nodes[0].name
+    kept, plain = await _switch(b, "kept", 0, restore=True), await _switch(b, "plain", 1)
+    await fault_steps.cut_control_plane_power(s)
+    await fault_steps.nodes_are_back(s)
+    for name in ("kept", "plain"):
+        await s.until(
+            f"Device {name} to respond",
+            lambda name=name: s.send("GET", s.path("Service", name, "proxy/")),  # type: ignore[misc]
+            lambda response: response.code == 200,
+        )
+    await b.expect_pin(kept, mode="output", level=1)
+    await b.expect_pin(plain, mode="output", level=int(not is_cut))
+    for name in ("kept", "plain"):
+        await b.delete_device(name)
+
+
+@scenario(pods=1)
+async def abandoned_request(s: Session) -> None:
+    """A request that waits for a frozen pod does not run once its client has given up."""
+    await pods.run_pod(s, "probe")
+    await pods.snapshot(s, "probe", query="?leave=frozen")
+    request = asyncio.ensure_future(s.send("GET", s.path("Pod", "probe", "proxy/count")))
+    try:
+        for _ in range(2):  # the request gets to the node meanwhile
+            await s.call("GET", s.path("Node", s.nodes[0], "proxy/healthz"))
+        s.expect("the request is held", not request.done())
+    finally:
+        request.cancel()
+        await asyncio.gather(request, return_exceptions=True)
+    await s.get("Pod", "probe")  # the control plane notices that the client has left
+    await s.call("POST", pods.kubelet_path(s, "thaw", "probe"))
+    await pods.ready(s, "probe")
+    s.expect("request count", (await pods.probe(s, "probe")).counter, 1)
+
+
+@scenario(nodes=2, pods=1, power_cycle=True)
+async def local_events(s: Session) -> None:
+    """Events between the pods of a worker arrive once, also while the control plane is off."""
+
+    async def counts(method: str = "GET") -> tuple[int, ...]:
+        response = await s.send(method, s.path("Pod", "echo", "proxy/"))
+        return struct.unpack("<2i", response.data) if response.code == 200 else ()
+
+    annotations = {NAMES.ann_topics: "echo", NAMES.ann_tick_interval: "100ms"}
+    worker = next(name for name in s.nodes if name != s.side.nodes[0].name)
+    await pods.run_pod(s, "echo", annotations, module="echo", nodeName=worker)
+    await s.until("three events", counts, lambda found: found[1] >= 3)
+    await fault_steps.cut_control_plane_power(s)
+    await fault_steps.nodes_are_back(s)
+    sent = (await s.until("the pod to stop publishing", lambda: counts("POST")))[0]
+    await s.until(f"all {sent} events", counts, lambda found: found[1] >= sent)
+    s.expect("events published and received", await counts(), (sent, sent))
