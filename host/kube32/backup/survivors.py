@@ -32,7 +32,11 @@ def ask(backup: Backup) -> Reports:
 
 
 async def _ask(backup: Backup) -> Reports:
-    context, secrets, server = _context(backup.credentials), backup.credentials["nodes"], backup.source.server
+    context, secrets, server = (
+        api_server_context(backup.credentials),
+        backup.credentials["nodes"],
+        backup.source.server,
+    )
     workers = [node for node in backup.of_kind("Node").values() if name_of(node) in secrets]
     alive, pods = await asyncio.gather(
         _is_alive(server, credentials.ca_certificate(backup.credentials)),
@@ -89,7 +93,7 @@ async def _get(transport: HttpTransport, path: str) -> bytes | None:
         await transport.close()
 
 
-def _context(secrets: Obj) -> ssl.SSLContext:
+def api_server_context(secrets: Obj) -> ssl.SSLContext:
     """Kubelets accept only the API server, so this signs a certificate in its name with the backup's CA."""
     ca_key, ca = credentials.authority(secrets["ca"])
     key = ec.generate_private_key(ec.SECP256R1())

@@ -1,0 +1,285 @@
+"""The rounds of a run. Each causes one kind of fault, and then everything must agree with the model again."""
+
+import random
+import signal
+import time
+from collections import Counter
+
+import wasmtime
+
+from tests.e2e.chaos.outputs.broker import CLUSTER, STATUS, URL
+from tests.e2e.chaos.outputs.commands import CALLER, MQTT, ROUTES, Commands, Route
+from tests.e2e.chaos.outputs.house import CONTROL, NODES, WORKERS
+from tests.e2e.chaos.outputs.model import FLOATING, Model
+from tests.e2e.support.asker import CALL_GRANT
+from tests.e2e.support.desk import CORE, DEVICES
+from tests.support.waiting import poll
+
+OUTAGE_S = 600
+# After a burst, a board saves a switch's state only every 5 s.
+_SAVED_S = 7
+FAULTS = {}
+
+
+def fault(weight):
+    """Registers a round. Each shuffled series of rounds has it `weight` times."""
+
+    def register(method):
+        FAULTS[method.__name__] = weight
+        return method
+
+    return register
+
+
+def rounds(seed, names=()):
+    """Yields the names of faults, without end."""
+    chance = random.Random(seed)
+    series = list(names) or [name for name, weight in FAULTS.items() for _ in range(weight)]
+    while True:
+        yield from chance.sample(series, len(series))
+
+
+class Run:
+    def __init__(self, house, seed):
+        self.house, self.model, self.chance = house, Model(house), random.Random(seed)
+        self.commands = Commands(house, self.model, self.note)
+        self.counts, self._began_s, self._last_note = Counter(), time.monotonic(), ""
+
+    def note(self, text):
+        if text != self._last_note:
+            print(f"{time.monotonic() - self._began_s:7.1f} {text.rstrip()}", flush=True)
+        self._last_note = text
+
+    def summary(self):
+        return (
+            f"{self.counts.total()} rounds {dict(self.counts)}; {self.commands.executed} commands executed and "
+            f"{self.commands.given_up} given up; {self.model.samples} pin samples; "
+            f"MQTT was wrong for at most {self.model.longest_stale_s} s"
+        )
+
+    def deploy(self):
+        house, names = self.house, [output.name for output in self.model.outputs]
+        (module := house.folder / "caller.wasm").write_bytes(wasmtime.wat2wasm(CALLER))
+        house.cli("push", module)
+        for output in self.model.outputs:
+            house.must("POST", DEVICES, {"metadata": {"name": output.name}, "spec": output.spec()})
+        for node in WORKERS:
+            names.append(name := f"from-{node}")
+            spec = {"selector": {"app": name}, "ports": [{"port": 80}]}
+            house.must("POST", f"{CORE}/services", {"metadata": {"name": name}, "spec": spec})
+        backends = {name: {"service": {"name": name, "port": {"number": 80}}} for name in names}
+        paths = [{"path": f"/{name}", "pathType": "Prefix", "backend": backends[name]} for name in names]
+        ingress = {"metadata": {"name": "home"}, "spec": {"rules": [{"http": {"paths": paths}}]}}
+        house.must("POST", "/apis/networking.k8s.io/v1/namespaces/default/ingresses", ingress)
+        house.cli("mqtt", "connect", URL, "--cluster", CLUSTER)
+        self._await_new_drivers(self.model.outputs)
+        for node in WORKERS:
+            self._create_caller(node)
+        self.model.await_agreement()
+
+    def _create_caller(self, node):
+        container = {"name": "main", "image": "wasm://caller", "securityContext": CALL_GRANT}
+        container["resources"] = {"limits": {"memory": "2Ki"}}
+        spec = {"nodeName": node, "containers": [container], "tolerations": [{"operator": "Exists"}]}
+        metadata = {"name": f"from-{node}", "labels": {"app": f"from-{node}"}}
+        metadata["annotations"] = {"kube32.io/migration": "Never"}
+        self.house.must("POST", f"{CORE}/pods", {"metadata": metadata, "spec": spec})
+
+    def _await_new_drivers(self, outputs):
+        for output in outputs:
+            output.driver_uid = ""
+        self.model.await_start({output.name: {output.state(False)} for output in outputs})
+
+    def play(self, name):
+        self.note(name)
+        for output in self.chance.sample(self.model.outputs, 2):
+            self._command(output)
+        getattr(self, name)()
+        self.model.await_late_packets()
+        for output in self.model.outputs:
+            if output.is_on is None:
+                self._command(output)
+        self.model.await_agreement()
+        self.counts[name] += 1
+
+    def _command(self, output, is_on=None, routes=ROUTES):
+        is_on = self.chance.random() < 0.7 if is_on is None else is_on
+        self.commands.ensure(output, self.chance.choice(routes), is_on)
+
+    def _remote_route(self):
+        """An output, a route that reaches it from another node, and a level."""
+        output = self.chance.choice(self.model.outputs)
+        route = self.chance.choice([route for route in ROUTES if route.node != output.node])
+        return output, route, self.chance.random() < 0.5
+
+    @fault(4)
+    def packet_loss(self):
+        """A command is given up while a link is down. The opposite one follows by any route."""
+        output, route, is_on = self._remote_route()
+        node = self.chance.choice(sorted(route.passes(output)))
+        directions = self.chance.choice([("saddr", "daddr"), ("saddr", "daddr"), ("saddr",), ("daddr",)])
+        self.commands.ensure(output, route, not is_on)  # so that the connections are open
+        self.note(f"  dropping packets with {' or '.join(directions)} of {node}")
+        self.house.network.drop(node, directions)
+        self.commands.attempt(output, route, is_on)
+        self.house.await_turn(route.node)
+        self.model.hold(self.chance.uniform(1, 5))
+        self.house.network.repair()
+        self._command(output, not is_on, self.chance.choice([[route], ROUTES]))
+
+    @fault(1)
+    def lossy_link(self):
+        """One sender keeps sending while a third of the packets are lost, which may include its resets."""
+        output, route, is_on = self._remote_route()
+        self.house.network.drop(self.chance.choice(sorted(route.passes(output))), percent=33)
+        for _ in range(6):
+            is_on = not is_on
+            self.commands.attempt(output, route, is_on, timeout_s=1)
+            self.house.await_turn(route.node)
+            self.model.check_pins(output.node)
+        self.house.network.repair()
+        self.commands.ensure(output, route, not is_on)
+
+    @fault(2)
+    def stall(self):
+        """A node holds a request unread until after its sender has given up. Another sender overtakes it."""
+        output, route, is_on = self._remote_route()
+        needs_entry = route == MQTT or route.kind == "Service call"  # its node is the one that gives up
+        node = self.chance.choice(sorted(route.passes(output) - ({route.node} if needs_entry else set())))
+        local, process = Route("Ingress", output.node), self.house.processes[node]
+        self.commands.ensure(output, route, not is_on)
+        self.note(f"  suspending {node}")
+        try:
+            self.commands.attempt(output, route, is_on, before=lambda: process.send_signal(signal.SIGSTOP))
+            if route.node != node:
+                self.house.await_turn(route.node)
+            is_overtaken = node != output.node and self.commands.attempt(output, local, not is_on)
+        finally:
+            process.send_signal(signal.SIGCONT)
+        if not is_overtaken:
+            self.commands.ensure(output, local, not is_on)
+
+    @fault(1)
+    def outage(self, timed=()):
+        """A node has no network for ten minutes, and no output changes."""
+        node = self.chance.choice([CONTROL, *NODES])
+        for output in self.model.outputs:
+            self._command(output, True)
+        for output in timed:
+            self.commands.ensure(output, self.chance.choice(ROUTES), True, for_s=OUTAGE_S / 2)
+        self.note(f"  {node} is cut off")
+        self.house.network.drop(node)
+        began_s = self._now_s()
+        while (passed_s := self._now_s() - began_s) < OUTAGE_S:
+            for output in timed if passed_s > OUTAGE_S / 3 else ():
+                output.possible.add(output.state(False))
+            # Until the node is lost, a large step would count as a pause of the control plane.
+            self.house.clocks.advance(1 if passed_s < 30 else 10)
+            time.sleep(0.1)
+            self.model.check_pins()
+        off = {output.name: output.state(False) for output in timed}
+        self.model.watch_pins("the time limits expire", lambda states: off.items() <= states.items())
+        for output in timed:
+            output.possible = {off[output.name]}
+        self.house.network.repair()
+        self.model.await_agreement()
+        self.model.hold(5)  # an eviction would show only now
+
+    @fault(1)
+    def outage_with_time_limits(self):
+        self.outage(self.chance.sample(self.model.outputs, 2))
+
+    def _now_s(self):
+        return time.monotonic() + self.house.clocks.monotonic_ahead_s
+
+    @fault(1)
+    def broker_restart(self):
+        self.house.broker.stop()
+        for output in self.chance.sample(self.model.outputs, 2):
+            self._command(output, not output.is_on, [route for route in ROUTES if route != MQTT])
+        self.house.broker.start()
+
+    @fault(1)
+    def broker_wipe(self):
+        """A user clears the retained messages, and restarts Home Assistant."""
+        broker = self.house.broker
+        for topic in sorted(broker.latest.copy(), key=lambda topic: topic == STATUS):
+            if not topic.endswith("/set"):
+                broker.publish(topic, "", retain=True)
+        broker.publish("homeassistant/status", "online")
+        broker.publish("wiped", marker := str(self.counts.total()))
+        poll("the broker has cleared the topics", lambda: broker.latest.get("wiped") == marker)
+
+    @fault(3)
+    def burst(self):
+        output, route = self.chance.choice(self.model.outputs), self.chance.choice([MQTT, MQTT, *ROUTES])
+        levels = [self.chance.random() < 0.5 for _ in range(40)]
+        self.commands.burst(output, route, [*levels, not levels[-1]])
+
+    @fault(1)
+    def restore(self):
+        """After the backup, outputs are switched and a Device is rewired. Only that edit is undone."""
+        house = self.house
+        edited = self.chance.choice([output for output in self.model.outputs if not output.restores])
+        backup = house.create_backup()
+        self._command(edited, False)  # otherwise an inverted pin would keep its level
+        edited.rewire()
+        house.must("PATCH", f"{DEVICES}/{edited.name}", {"spec": edited.spec()})
+        self._await_new_drivers([edited])
+        for output in self.model.outputs:
+            self._command(output, False if output is edited else None)
+        house.power_off(CONTROL)
+        house.erase(CONTROL)
+        target = ("--control-plane", "devkit-octal") if house.is_firmware else ()
+        self.note(house.cli("backup", "restore", backup, "--data-dir", house.folder / CONTROL, *target))
+        house.power_on(CONTROL)
+        edited.rewire()
+        self._await_new_drivers([edited, *self.model.on(CONTROL)])
+        house.await_ready(CONTROL)
+
+    @fault(1)
+    def node_removal(self):
+        """Its outputs are released. It is then erased, and joins again."""
+        house, node = self.house, self.chance.choice(WORKERS)
+        outputs = self.model.on(node)
+        self._command(outputs[0], True)
+        self.note(house.cli("node", "remove", node))
+        for output in outputs:
+            output.possible = {FLOATING}
+        self.model.check_pins(node)
+        poll("MQTT shows it", lambda: all(house.broker.shown(output.name) is None for output in outputs))
+        house.power_off(node)
+        house.erase(node)
+        house.power_on(node)
+        self._await_new_drivers(outputs)
+        house.await_ready(node)
+        self._create_caller(node)
+
+    @fault(2)
+    def power_cut(self):
+        """Of one node or all. Workers set their pins before the control plane is back."""
+        nodes = self.chance.choice([*([node] for node in NODES), [*WORKERS, CONTROL]])
+        self.model.hold(
+            max(output.commanded_s for output in self.model.outputs) + _SAVED_S - time.monotonic()
+        )
+        self.note(f"  of {', '.join(nodes)}")
+        for node in nodes:
+            self.house.power_off(node)
+        for node in nodes:
+            self._boot(node)
+        for node in nodes:
+            self.house.await_ready(node)
+
+    @fault(1)
+    def control_plane_restart(self):
+        self.house.power_off(CONTROL, is_graceful=True)
+        self.model.hold(self.chance.uniform(0, 5))
+        self._boot(CONTROL)
+        self.house.await_ready(CONTROL)
+
+    def _boot(self, node):
+        expected = {one.name: {one.state(one.restores and one.is_on)} for one in self.model.on(node)}
+        for output in self.model.on(node):
+            output.possible = {FLOATING}
+        self.house.power_on(node)
+        self.model.await_start(expected)
