@@ -5,7 +5,7 @@ import json
 import socket
 import struct
 import time
-from contextlib import closing
+from contextlib import closing, suppress
 from typing import NamedTuple
 
 from kube32.contract.mqtt import BOUNDS, STATUS_PATH
@@ -102,6 +102,17 @@ class Commands:
             for is_on in levels:
                 self._record(output, is_on, self._post(output, route, _action(is_on), 10))
         self.model.check_pins(output.node)
+
+    def read(self, output):
+        """The driver's readings, through the Ingress of its own node. None without them."""
+        address = self.house.network.addresses[output.node]
+        with (
+            closing(http.client.HTTPConnection(address, INGRESS_PORT, timeout=10)) as connection,
+            suppress(*UNREACHABLE),
+        ):
+            connection.request("GET", f"/{output.name}")
+            return json.load(connection.getresponse()).get("readings")
+        return None
 
     def _record(self, output, is_on, is_executed):
         output.possible = {output.state(is_on)} | (set() if is_executed else output.possible)

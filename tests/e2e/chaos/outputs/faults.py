@@ -7,12 +7,14 @@ from collections import Counter
 
 import wasmtime
 
+from kube32.contract import NAMES
 from tests.e2e.chaos.outputs.broker import CLUSTER, STATUS, URL
 from tests.e2e.chaos.outputs.commands import CALLER, MQTT, ROUTES, Commands, Route
 from tests.e2e.chaos.outputs.house import CONTROL, NODES, WORKERS
 from tests.e2e.chaos.outputs.model import FLOATING, Model
 from tests.e2e.support.asker import CALL_GRANT
 from tests.e2e.support.desk import CORE, DEVICES
+from tests.patience import PATIENCE_S
 from tests.support.waiting import poll
 
 OUTAGE_S = 600
@@ -169,18 +171,29 @@ class Run:
             self.commands.ensure(output, self.chance.choice(ROUTES), True, for_s=OUTAGE_S / 2)
         self.note(f"  {node} is cut off")
         self.house.network.drop(node)
-        began_s = self._now_s()
-        while (passed_s := self._now_s() - began_s) < OUTAGE_S:
-            for output in timed if passed_s > OUTAGE_S / 3 else ():
+        limited_s = self._now_s() + OUTAGE_S / 3
+
+        def advance(seconds):
+            for output in timed if self._now_s() + seconds > limited_s else ():
                 output.possible.add(output.state(False))
-            # Until the node is lost, a large step would count as a pause of the control plane.
-            self.house.clocks.advance(1 if passed_s < 30 else 10)
+            self.house.clocks.advance(seconds)
             time.sleep(0.1)
             self.model.check_pins()
+
+        # Until the nodes are lost, a large step would count as a pause of the control plane.
+        deadline_s = time.monotonic() + PATIENCE_S
+        for name in WORKERS if node == CONTROL else [node]:
+            while NAMES.taint_unreachable not in str(self.house.must("GET", f"/api/v1/nodes/{name}")["spec"]):
+                assert time.monotonic() < deadline_s, f"{name} is not declared lost"
+                advance(0.5)
+        for _ in range(OUTAGE_S // 10):
+            advance(10)
         off = {output.name: output.state(False) for output in timed}
         self.model.watch_pins("the time limits expire", lambda states: off.items() <= states.items())
         for output in timed:
             output.possible = {off[output.name]}
+        if node in WORKERS:
+            self._command_locally(node, timed)
         self.house.network.repair()
         self.model.await_agreement()
         self.model.hold(5)  # an eviction would show only now
@@ -257,7 +270,7 @@ class Run:
 
     @fault(2)
     def power_cut(self):
-        """Of one node or all. Workers set their pins before the control plane is back."""
+        """Of one node or all. Workers then work alone before the control plane is back."""
         nodes = self.chance.choice([*([node] for node in NODES), [*WORKERS, CONTROL]])
         self.model.hold(
             max(output.commanded_s for output in self.model.outputs) + _SAVED_S - time.monotonic()
@@ -269,6 +282,7 @@ class Run:
             self._boot(node)
         for node in nodes:
             self.house.await_ready(node)
+            self.house.await_turn(node)
 
     @fault(1)
     def control_plane_restart(self):
@@ -282,4 +296,17 @@ class Run:
         for output in self.model.on(node):
             output.possible = {FLOATING}
         self.house.power_on(node)
-        self.model.await_start(expected)
+        if CONTROL in self.house.processes:
+            self.model.await_start(expected)
+            return
+        # A kubelet listens only once it has joined. Its pins are compared then.
+        for output in self.model.on(node):
+            output.possible = expected[output.name]
+            shown = poll(f"{output.name} responds", lambda one=output: self.commands.read(one))
+            assert shown["on"] == output.is_on, f"wrong reading: {shown} for {output}"
+        self._command_locally(node)
+
+    def _command_locally(self, node, busy=()):
+        """Switches an output of a worker through a pod on the same node."""
+        for output in [output for output in self.model.on(node) if output not in busy][:1]:
+            self.commands.ensure(output, Route("Service call", node), not output.is_on)
