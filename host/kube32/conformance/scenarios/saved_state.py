@@ -1,0 +1,73 @@
+"""k32_state_save and k32_state_load: the value belongs to the workload, not to a pod or a node."""
+
+import struct
+
+from kube32.conformance import fault_steps, pods
+from kube32.conformance.helpers import migrate
+from kube32.conformance.scenario import scenario
+from kube32.conformance.session import Session
+from kube32.contract import ABI
+from kube32.formats.objects import is_deleting, is_true, name_of
+
+_NO_STATE = (ABI.errors["K32_ERR_NOENT"], 0)
+
+
+async def _deploy(s: Session, name: str, node: str = "") -> str:
+    """Returns the name of the Deployment's pod, which may run on `node` or else on the first two nodes."""
+    allowed = [node] if node else s.nodes[:2]
+    await pods.run_deployment(s, name, 1, module="saver", affinity=pods.on_nodes(*allowed))
+    return await _pod_of(s, name)
+
+
+async def _pod_of(s: Session, name: str, replaced: str = "") -> str:
+    async def ready() -> list[str]:
+        found = await s.items("Pod", f"?labelSelector=app={name}")
+        return [name_of(pod) for pod in found if is_true(pod, "Ready") and not is_deleting(pod)]
+
+    return (await s.until(f"a Ready pod of {name}", ready, lambda names: names[0] != replaced))[0]
+
+
+async def _state(s: Session, pod: str, method: str = "GET") -> tuple[int, ...]:
+    """The length or error, and the number. A POST first adds 1."""
+    response = await s.send(method, s.path("Pod", pod, "proxy/"))
+    return struct.unpack("<2i", response.data) if response.code == 200 else ()
+
+
+@scenario("Deployment", on_node=True, pods=2)
+async def belongs_to_the_workload(s: Session) -> None:
+    pod = await _deploy(s, "first", s.nodes[0])
+    s.expect("state of a new workload", await _state(s, pod), _NO_STATE)
+    s.expect("state after a save", await _state(s, pod, "POST"), (4, 1))
+    s.expect("state of another workload", await _state(s, await _deploy(s, "other", s.nodes[0])), _NO_STATE)
+    await s.delete("Deployment", "other")
+    await s.delete("Pod", pod)
+    pod = await _pod_of(s, "first", pod)
+    s.expect("state in the next pod", await _state(s, pod), (4, 1))
+    await s.delete("Deployment", "first")
+    await s.gone("Pod", pod)
+    pod = await _deploy(s, "first", s.nodes[0])
+    s.expect("state of a new workload of the same name", await _state(s, pod), _NO_STATE)
+
+
+@scenario("Deployment", nodes=2, pods=1)
+async def follows_a_migration(s: Session) -> None:
+    """Also back to a node that has an older value."""
+    pod = await _deploy(s, "saver")
+    for count in (1, 2):
+        await _state(s, pod, "POST")
+        source = (await s.get("Pod", pod))["spec"]["nodeName"]
+        pod = name_of(await migrate(s, pod, next(node for node in s.nodes if node != source)))
+        s.expect(f"state after migration {count}", await _state(s, pod), (4, count))
+
+
+@scenario("Deployment", pods=1, power_cycle=True, only_if=lambda side: side.nodes[0].is_schedulable)
+async def survives_a_power_cut(s: Session) -> None:
+    pod = await _deploy(s, "saver", s.side.nodes[0].name)
+    s.expect("state after a save", await _state(s, pod, "POST"), (4, 1))
+    await fault_steps.cut_control_plane_power(s)
+    await fault_steps.nodes_are_back(s)
+
+    async def read() -> tuple[int, ...]:
+        return await _state(s, await _pod_of(s, "saver"))
+
+    s.expect("state after the power cut", await s.until("the pod to respond", read), (4, 1))
