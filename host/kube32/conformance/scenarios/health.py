@@ -22,6 +22,12 @@ async def _samples(s: Session, device: str) -> dict[str, float]:
     return {name or "up": float(value) for name, value in re.findall(pattern, page, re.MULTILINE)}
 
 
+async def _expect_readings(s: Session, device: str, readings: dict[str, float]) -> None:
+    """A scrape reports a driver as down if its node is slow, so it is repeated then."""
+    found = await s.until(f"{device} to be up", lambda: _samples(s, device), lambda samples: samples["up"])
+    s.expect(f"metrics of {device}", found, {"up": 1, **readings})
+
+
 async def _expect_health(s: Session, name: str, health: str, problem: str = "") -> None:
     """Waits until the status has this problem, or none."""
 
@@ -41,7 +47,7 @@ async def missing_sensor(b: Bench) -> None:
     await b.put("parts/sht4x", readings)
     await b.device("air", "sht4x", intervalMs=250)
     await _expect_health(s, "air", "Healthy")
-    s.expect("metrics", await _samples(s, "air"), {"up": 1, **readings})
+    await _expect_readings(s, "air", readings)
     await b.put("parts/sht4x", {"state": "absent"})
     await _expect_health(s, "air", "Unhealthy", "the sensor does not answer")
     s.expect("metrics without the sensor", await _samples(s, "air"), {"up": 0})
@@ -58,7 +64,7 @@ async def lost_event(s: Session) -> None:
     spec = {"driver": "meter", "image": await pods.image(s, "meter"), "nodeName": s.nodes[-1]}
     await s.create("Device", "meter", spec=spec)
     await _expect_health(s, "meter", "Healthy")
-    s.expect("metrics", await _samples(s, "meter"), {"up": 1, "w": 1.5})
+    await _expect_readings(s, "meter", {"w": 1.5})
     lease = resource_of("Lease").object_path(NAMES.lease_namespace, s.side.nodes[0].name)
     renewals = set()
 

@@ -84,10 +84,12 @@ async def burst(site: Site) -> None:
     client, topic = await site.client(), f"{site.base}/lamp"
     await site.connect()
     await site.lamp(client)
+    before = (await site.connected())["warnings"]
     for payload in (*["toggle"] * 41, '{"action":"explode"}'):
         await client.publish(f"{topic}/set", payload)
+    await site.status("a warning", lambda status: status["warnings"] > before)
     status = await site.problem("lastWarning", "CommandFailed", "refused")
-    site.s.expect("number of warnings and pin level", [status["warnings"], await site.level()], [1, 1])
+    site.s.expect("new warnings and pin level", [status["warnings"] - before, await site.level()], [1, 1])
     await site.sees(client, f"{topic}/state", lambda state: state["readings"]["on"])
 
 
