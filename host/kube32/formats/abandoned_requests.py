@@ -1,7 +1,6 @@
 """How the clients of the API server and of kubelets abandon a request, and how a server notices that."""
 
 import asyncio
-import errno
 import socket
 import struct
 import sys
@@ -17,12 +16,18 @@ def was_reset(transport: asyncio.BaseTransport | None) -> bool:
     """Whether a client has abandoned its request. The kernel still delivers one that arrived before the reset."""
     if transport is None or transport.is_closing():
         return True
-    try:
-        sock = transport.get_extra_info("socket")
-        error = sock.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) if sock is not None else 0
-    except OSError:
+    if (sock := transport.get_extra_info("socket")) is None:  # the transport below TLS is gone
         return True
-    return error in (errno.ECONNRESET, errno.EPIPE)
+    # Not SO_ERROR, which the event loop may have read already. uvloop's own socket object caches the peer's name.
+    try:
+        probe = socket.socket(sock.family, sock.type, 0, sock.fileno())
+        try:
+            probe.getpeername()
+        finally:
+            probe.detach()
+    except (OSError, ValueError):
+        return True
+    return False
 
 
 class ResettingResponse(aiohttp.ClientResponse):
