@@ -17,7 +17,8 @@ async def _records(s: Session) -> dict[str, bytes]:
     response = await s.send("POST", BACKUP_PATH)
     if response.code != 200:
         raise Unmet(f"POST {BACKUP_PATH}: {response}")
-    stream, found = io.BytesIO(response.data), {}
+    stream = io.BytesIO(response.data)
+    found: dict[str, bytes] = {}
     while lengths := stream.readline(32).split():
         if len(lengths) != 2 or not all(map(bytes.isdigit, lengths)):
             raise Unmet(f"the backup is malformed after {len(found)} records")

@@ -128,7 +128,7 @@ async def local_events(s: Session) -> None:
 
     annotations = {NAMES.ann_topics: "echo", NAMES.ann_tick_interval: "100ms"}
     worker = next(name for name in s.nodes if name != s.side.nodes[0].name)
-    await pods.run_pod(s, "echo", annotations, module="echo", nodeName=worker)
+    await pods.run_pod(s, "echo", annotations, module="publisher", nodeName=worker)
     await s.until("three events", counts, lambda found: found[1] >= 3)
     await fault_steps.cut_control_plane_power(s)
     await fault_steps.nodes_are_back(s)
