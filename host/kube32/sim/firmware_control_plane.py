@@ -60,6 +60,8 @@ def spawn(
     if facts.is_esp:
         command += ["--psram", str(facts.psram_bytes), "--label", f"{NAMES.label_board}={facts.id}"]
     command += boards.hardware_of(facts.id, record.boards_folder, cluster)
+    if not any(word.partition("=")[0] == "--console" for word in options):
+        command += ["--console", "console"]  # relative to its folder: a socket's path is limited to 107 bytes
     return subprocess.Popen(
         [*command, *options],
         stdin=subprocess.DEVNULL,
