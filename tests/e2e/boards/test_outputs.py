@@ -347,12 +347,13 @@ def test_an_outage_replaces_no_pod_that_holds_hardware(own_cluster, tmp_path):
     with ExitStack() as links:
         house = House(own_cluster, links, clocks)
         own_cluster.cli("push", str(ROOT / "examples/counter/counter.wasm"))
-        # Without hardware, a pod is evicted even if it is pinned. Its eviction shows that the time has passed.
-        for name, limits, node in (("app", {"esp32.io/gpio-5": "1"}, ""), ("plain", {}, "card")):
+        # Without hardware, a pod is evicted even if it fits no other node. That shows that the time has passed.
+        on_card = {"kubernetes.io/hostname": "card"}
+        for name, limits, selector in (("app", {"esp32.io/gpio-5": "1"}, {}), ("plain", {}, on_card)):
             container = {"name": "main", "image": "wasm://counter", "resources": {"limits": limits}}
             template = {
                 "metadata": {"labels": {"app": name}},
-                "spec": {"nodeName": node, "containers": [container]},
+                "spec": {"nodeSelector": selector, "containers": [container]},
             }
             spec = {"selector": {"matchLabels": {"app": name}}, "template": template}
             deployment = {"metadata": {"name": name}, "spec": spec}
