@@ -195,7 +195,7 @@ void Allocator::take_buses(uint32_t first, uint32_t end, uint32_t count, const c
 }
 
 void Allocator::take_address(const I2cDevice &device) {
-    const auto bus = uint32_t(device.bus);
+    const auto bus = uint32_t(uint8_t(device.bus));
     made.device = device;
     // Never those of another pod: the result would depend on which of them starts first.
     BusSettings wanted{device.pins, uint32_t(i2c_bus_rules[2].fallback)};
