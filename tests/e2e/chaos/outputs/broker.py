@@ -30,7 +30,8 @@ class Broker:
 
     def start(self):
         with self._log.open("wb") as log:
-            self._process = subprocess.Popen([find_mosquitto(), "-c", self._config], stderr=log)
+            command = ["setpriv", "--pdeathsig=KILL", find_mosquitto(), "-c", self._config]
+            self._process = subprocess.Popen(command, stderr=log)
         poll("mosquitto runs", lambda: " running" in self._log.read_text())
         self._client = paho.Client(paho.CallbackAPIVersion.VERSION2)
         self._client.on_message = self._record
