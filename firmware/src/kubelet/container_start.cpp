@@ -156,8 +156,6 @@ async::Task<std::optional<Exit>> Container::start_run(ModulePtr module) {
     Obstacle obstacle;
     Run::Settings settings = settings_of(*pod, spec(), obstacle);
     const bool is_moved = settings.restored && !has_run_ && !record_.is_init;
-    settings.pod = pod_.name();
-    settings.uid = pod_.uid();
     settings.object = &pod_.pod();
     settings.stack = node_.stack;
     settings.board = node_.hardware;
@@ -185,7 +183,9 @@ async::Task<std::optional<Exit>> Container::start_run(ModulePtr module) {
     std::shared_ptr<Run> run;
     memory::as_records([&] {
         log = std::make_shared<Log>(node_.loop, std::string());
-        run = std::make_shared<Run>(node_.loop, node_.surroundings, module, *log, std::move(settings));
+        run = std::make_shared<Run>(node_.loop, node_.surroundings, module, *log,
+                                    node_.surroundings.publisher(pod_.space(), pod_.uid()),
+                                    std::move(settings));
     });
     Unpacked had;
     std::optional<Exit> failed;

@@ -23,8 +23,8 @@ constexpr uint64_t last_write_ms = 2000; // of a node that stops
 
 PodWorker::PodWorker(Node &node, client::ObjectPtr pod)
     : turn(node.loop), node_(node), pod_(std::move(pod)), space_(pod_->namespace_()), name_(pod_->name()),
-      uid_(pod_->uid()), folder_(node.folder + "/pods/" + uid_), empty_dirs_(empty_dirs_of(*pod_)),
-      clean_(node.loop), handed_in_(node.loop), stopped_(node.loop), deadline_(node.loop), tasks_(node.loop) {
+      uid_(pod_->uid()), empty_dirs_(empty_dirs_of(*pod_)), clean_(node.loop), handed_in_(node.loop),
+      stopped_(node.loop), deadline_(node.loop), tasks_(node.loop) {
     const JsonView spec = (*pod_)["spec"];
     for (const JsonView container : spec["initContainers"]) {
         init_containers_.push_back(std::make_unique<Container>(node, *this, container, true));
@@ -48,6 +48,10 @@ PodWorker::PodWorker(Node &node, client::ObjectPtr pod)
 }
 
 // --- what it is
+
+std::string PodWorker::folder() const {
+    return node_.folder + "/pods/" + uid_;
+}
 
 Container *PodWorker::container(std::string_view name) const {
     for (const auto *part : {&containers_, &init_containers_}) {
@@ -443,7 +447,7 @@ async::Task<void> PodWorker::stop_now(uint64_t grace_ms) {
     co_await end_all(grace_ms);
     claim_.reset();
     if (!is_silent_) {
-        platform::remove_folder(folder_);
+        platform::remove_folder(folder());
     }
     stopped_.set();
 }

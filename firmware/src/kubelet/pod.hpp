@@ -120,7 +120,8 @@ class PodWorker {
     bool remove_spec();
 
     // --- for its containers ---
-    const std::string &folder() const { return folder_; }
+    // For what must survive a restart of the node.
+    std::string folder() const;
     EmptyDirs &empty_dirs() { return empty_dirs_; }
     const std::shared_ptr<hardware::Claim> &claim() const { return claim_; }
     void add_hardware_variables(Variables &into) const;
@@ -161,7 +162,7 @@ class PodWorker {
     async::Task<void> expire(uint64_t after_ms);
     void watch_deadline();
     void tell_guarded();
-    std::string hold_file() const { return folder_ + "/held.json"; }
+    std::string hold_file() const { return folder() + "/held.json"; }
     Error note_hold();
     void unmark_resumable();
     // Stores the spec of a running pod that `starts_from_spec` if it has changed, and removes any other.
@@ -174,7 +175,6 @@ class PodWorker {
     const std::string space_;
     const std::string name_;
     std::string uid_;
-    std::string folder_; // for what outlasts the node's life
     PodRecord record_;
     EmptyDirs empty_dirs_;
     std::shared_ptr<hardware::Claim> claim_; // shared with its runs

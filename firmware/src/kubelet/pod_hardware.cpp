@@ -36,7 +36,7 @@ Error PodWorker::try_claim() {
     if (request.empty() || !node_.hardware->has_layout()) {
         return {};
     }
-    const std::string file = folder_ + "/pins";
+    const std::string file = folder() + "/pins";
     const auto before =
         hardware::Bits(parse_integer(as_text(platform::KeptFile(file).content())).value_or(0));
     std::unique_ptr<hardware::Claim> claim;

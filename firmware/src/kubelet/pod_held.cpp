@@ -187,10 +187,10 @@ async::Task<PodWorker::Look> PodWorker::look() {
 
 // The pod came back under another uid: the copy here is that pod from now on, which has not started yet.
 void PodWorker::become(client::ObjectPtr pod) {
+    const std::string before = folder();
     pod_ = std::move(pod);
     uid_ = pod_->uid();
-    const std::string before = std::exchange(folder_, node_.folder + "/pods/" + uid_);
-    platform::move_folder(before, folder_); // there is none unless the node's last life has saved the pod
+    platform::move_folder(before, folder()); // there is none unless the node's last life has saved the pod
     sent_.reset();
     for (const auto &container : containers_) {
         container->become();

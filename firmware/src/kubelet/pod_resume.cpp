@@ -66,11 +66,11 @@ bool PodWorker::starts_from_spec() const {
 }
 
 bool PodWorker::remove_spec() {
-    return !platform::exists(spec_file(folder_)) || platform::remove_file(spec_file(folder_));
+    return !platform::exists(spec_file(folder())) || platform::remove_file(spec_file(folder()));
 }
 
 void PodWorker::store_spec() {
-    const std::string file = spec_file(folder_);
+    const std::string file = spec_file(folder());
     if (is_silent_) {
         return;
     }
@@ -96,14 +96,14 @@ void PodWorker::mark_resumable() {
     if (!is_resumable()) {
         return;
     }
-    if (const Error error = platform::keep_file(resume_file(folder_), as_bytes(pod_->text()))) {
+    if (const Error error = platform::keep_file(resume_file(folder()), as_bytes(pod_->text()))) {
         node_log::print(error.text()); // the pod will wait for the control plane
     }
 }
 
 void PodWorker::unmark_resumable() {
-    if (platform::exists(resume_file(folder_))) {
-        platform::remove_file(resume_file(folder_));
+    if (platform::exists(resume_file(folder()))) {
+        platform::remove_file(resume_file(folder()));
     }
 }
 

@@ -36,6 +36,7 @@ class Publisher final : public async::Waiter, public std::enable_shared_from_thi
     // `sending`: the node's tasks that send.
     Publisher(async::Loop &loop, async::Tasks &sending, const EventRoutes &routes, std::string space,
               std::string uid);
+    const std::string &space() const { return space_; }
     const std::string &uid() const { return uid_; }
     // The pod came back from a migration under another uid.
     void become(const std::string &uid) { uid_ = uid; }

@@ -24,13 +24,13 @@ constexpr uint64_t slice_us = 2000;
 
 } // namespace
 
-Run::Run(async::Loop &loop, Surroundings &node, ModulePtr module, Log &log, Settings settings)
+Run::Run(async::Loop &loop, Surroundings &node, ModulePtr module, Log &log, PublisherPtr publisher,
+         Settings settings)
     : loop_(loop), node_(node), module_(std::move(module)), log_(log), settings_(std::move(settings)),
-      publisher_(node.publisher(settings_.space, settings_.uid)), channels_(node.channels(), settings_.space),
-      host_(*this), begun_(loop), stir_(loop), rest_(loop) {
+      publisher_(std::move(publisher)), channels_(node.channels(), publisher_->space()), host_(*this),
+      begun_(loop), stir_(loop), rest_(loop) {
     frozen_time_us_ = 1000; // pods may take 0 for "not set"
     frozen_at_ = 0;
-    std::string().swap(settings_.uid); // only the publisher needs it
     if (settings_.restored) {
         publisher_->hold();
     }

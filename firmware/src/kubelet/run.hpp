@@ -67,9 +67,6 @@ using ModulePtr = std::shared_ptr<const wasm::Module>;
 class Run final : public wasm::PodServices, public wasm::Carried {
   public:
     struct Settings {
-        std::string space;
-        std::string uid;
-        std::string pod;
         uint64_t grants = 1; // bits
         std::optional<uint64_t> memory_limit;
         uint32_t tick_ms = 0;                             // 0: no ticks
@@ -86,7 +83,8 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     };
     enum Holder : uint8_t { move = 1, fence = 2, start = 4, save = 8 };
 
-    Run(async::Loop &loop, Surroundings &node, ModulePtr module, Log &log, Settings settings);
+    Run(async::Loop &loop, Surroundings &node, ModulePtr module, Log &log, PublisherPtr publisher,
+        Settings settings);
     ~Run() override;
 
     // What the pod finds around it, before its first call.
@@ -185,7 +183,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     bool has(abi::Grant grant) override { return settings_.grants >> unsigned(grant) & 1; }
     int32_t publish(std::string_view topic, Bytes payload) override {
         const int32_t error = publisher_->publish(topic, payload);
-        return error != 0 ? error : node_.subscribers(settings_.space, topic);
+        return error != 0 ? error : node_.subscribers(publisher_->space(), topic);
     }
     int32_t save_state(Bytes value) override;
     int32_t load_state(std::string &value) override;

@@ -88,7 +88,8 @@ async::Task<bool> Run::wait_for_answer(const Wish &wish, Outcome &outcome, std::
     std::optional<int32_t> status;
     const auto ask = [](Run &run, const Wish &wanted, std::optional<int32_t> &into,
                         std::string &text) -> async::Task<void> {
-        into = co_await run.node_.ask_service(run.settings_.space, run.settings_.pod, wanted.call, wanted.ms,
+        std::string pod = (*run.settings_.object)->name();
+        into = co_await run.node_.ask_service(run.publisher_->space(), std::move(pod), wanted.call, wanted.ms,
                                               text);
         run.stir_.set();
     };

@@ -71,7 +71,6 @@ uint64_t grants_of(const client::Object &pod, JsonView container) {
 
 Run::Settings settings_of(const client::Object &pod, JsonView container, Obstacle &obstacle) {
     Run::Settings settings;
-    settings.space = pod.namespace_();
     settings.grants = grants_of(pod, container);
     if (const JsonView memory = container["resources"]["limits"]["memory"]) {
         settings.memory_limit = client::quantity(memory.text());

@@ -85,7 +85,7 @@ class Alone final : public Surroundings {
 // A pod that runs until it is dropped.
 struct Pod {
     Pod(async::Loop &loop, Alone &node, Bytes wasm)
-        : log(loop, ""), run(loop, node, loaded(wasm), log, settings()), life(loop) {
+        : log(loop, ""), run(loop, node, loaded(wasm), log, node.publisher("", ""), settings()), life(loop) {
         REQUIRE(!run.prepare());
         life.spawn(live(*this));
     }
