@@ -69,7 +69,7 @@ stacks:
     - kube32::wasm::FunctionTranslator::fail 128
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::push_back 32
+    - std::__cxx11::basic_string::append 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -95,7 +95,7 @@ stacks:
     - kube32::wasm::{anonymous}::out_of_memory_trap 96
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::push_back 32
+    - std::__cxx11::basic_string::append 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -114,12 +114,12 @@ stacks:
     - kube32::SnapshotReader::step 64
     - kube32::SnapshotReader::read_section_header 96
     - kube32::SnapshotReader::end_section 48
-    - kube32::SnapshotReader::read_channels 144
+    - kube32::SnapshotReader::read_events 144
     - kube32::SnapshotReader::take_text 144
     - kube32::SnapshotReader::too_many 160
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::push_back 32
+    - std::__cxx11::basic_string::append 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -140,10 +140,10 @@ stacks:
     - kube32::{anonymous}::rounds 32
 code:
   base: 5765
-  formats: 39454
+  formats: 39466
   json: 12213
-  storage: 87088
-  wasm: 128771
+  storage: 87267
+  wasm: 128999
 static_ram:
   base: 2104
 functions:
@@ -216,7 +216,7 @@ functions:
   storage/entry kube32::Entry::same_content: 526
   storage/event_ring kube32::EventRing::append: 273
   storage/event_ring kube32::EventRing::lose: 363
-  storage/flash_files kube32::FlashFiles::FlashFiles: 670
+  storage/flash_files kube32::FlashFiles::FlashFiles: 676
   storage/flash_files kube32::FlashFiles::below: 386
   storage/flash_files kube32::FlashFiles::entries: 479
   storage/flash_files kube32::FlashFiles::flush: 363
