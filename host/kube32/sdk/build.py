@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from kube32.contract import LIMITS
+from kube32.contract import limits_for
 from kube32.formats.wasm_module import ModuleRefused, parse_module
 from kube32.sdk import compilers
 from kube32.sdk.errors import SdkError
@@ -98,7 +98,7 @@ def _zig(folder: Path, target: Path) -> None:
 def _exported_functions(module: Path) -> set[str]:
     """Empty for a module that nodes refuse, which is reported after the build."""
     try:
-        exports = parse_module(without_lines(module.read_bytes()), LIMITS).exports
+        exports = parse_module(without_lines(module.read_bytes()), limits_for("laptop")).exports
     except ModuleRefused:
         return set()
     return {name for name, export in exports.items() if export.kind == "func"}
