@@ -141,7 +141,7 @@ def test_the_list_marks_untested_boards_and_heaps_without_deductions(write, tmp_
     write(attic=f"name: Attic\n{facts}heap_bytes: 315000")
     lines = run(tmp_path, "boards").stdout.splitlines()
     assert [line.split()[0] for line in lines if line.endswith("(untested)")] == UNTESTED
-    assert [line.split()[0] for line in lines if "KB at boot" in line] == ["attic"]
+    assert [line.split()[0] for line in lines if "KiB at boot" in line] == ["attic"]
     listed = json.loads(run(tmp_path, "boards", "--json").stdout)
     assert [board["id"] for board in listed if board["untested"]] == UNTESTED
 
