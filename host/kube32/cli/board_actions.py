@@ -9,6 +9,7 @@ from pathlib import Path
 import orjson
 
 from kube32.cli.errors import CliError
+from kube32.client.api import ApiError
 from kube32.client.board import RemoteBoard
 from kube32.contract.hardware import ARROW_CODES, HARDWARE_LIMITS, KEY_CODES, KEYBOARD, MODIFIER_BITS, PARTS
 from kube32.formats.hardware.parts import from_option, normalized
@@ -101,7 +102,13 @@ async def set_values(remote: RemoteBoard, target: str, values: Mapping[str, str]
         is_reader = "tag" in given and "tag" in (await remote.state()).get("parts", {}).get(target, {})
         texts = ("state", "tag") if is_reader else ("state",)
         changes = {name: value if name in texts else number_of(name, value) for name, value in given.items()}
-        await remote.request("PUT", "parts", target, body=orjson.dumps(changes))
+        try:
+            await remote.request("PUT", "parts", target, body=orjson.dumps(changes))
+        except ApiError as error:
+            if not error.is_not_found or target in (parts := (await remote.state()).get("parts", {})):
+                raise
+            known = f"its parts are {', '.join(parts)}" if parts else "no part is plugged in"
+            raise CliError(f"{error.message}; {known}", 1) from None
 
 
 def number_of(name: str, value: str) -> float:

@@ -35,6 +35,11 @@ class Cluster:
     context: str
     user: str
 
+    @property
+    def namespace_option(self) -> str:
+        """The option, with a leading space, that a suggested command needs for this namespace."""
+        return "" if self.namespace == "default" else f" -n {self.namespace}"
+
     async def found(self, kind: str, name: str) -> Obj | None:
         """The object, None if there is none."""
         try:

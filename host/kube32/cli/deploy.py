@@ -396,8 +396,13 @@ async def _apply(cluster: Cluster, obj: Obj) -> tuple[Obj | None, Obj]:
         # An apply keeps the defaulted rollingUpdate, which is invalid with Recreate.
         patch = {"spec": {"strategy": {"type": "Recreate", "rollingUpdate": None}}}
         await cluster.client.patch(resource, name, patch, namespace)
+
+    def warn(message: str) -> None:
+        if resource.kind == "Device":
+            print(f"kube32-cli: warning: device/{name}: {message}", file=sys.stderr, flush=True)
+
     try:
-        return before, await cluster.client.apply(resource, obj, namespace, manager=_MANAGER)
+        return before, await cluster.client.apply(resource, obj, namespace, manager=_MANAGER, warn=warn)
     except ApiError as error:
         if error.code != HTTPStatus.UNSUPPORTED_MEDIA_TYPE:
             raise

@@ -6,14 +6,17 @@ from pathlib import Path
 
 import yaml
 
+from kube32.cli import device_settings
 from kube32.cli.errors import CliError
 from kube32.cli.testing import fields
 from kube32.contract import resource_of
+from kube32.contract.data import load
 from kube32.formats import yaml_io
 from kube32.formats.names import is_dns_label
-from kube32.formats.objects import Obj, name_of
+from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.formats.text_files import TextError, read_text
 from kube32.formats.yaml_io.nodes import compose_all, error_at
+from kube32.rules.model import unknown
 from kube32.sdk import manifests
 from kube32.sdk.errors import SdkError
 
@@ -28,14 +31,19 @@ class Entry:
     place: str
 
 
-def read(file: Path) -> list[Entry]:
-    """Raises CliError with the file and line of the first problem. The API server validates the specs."""
+def read(file: Path, *, is_project: bool = True) -> list[Entry]:
+    """Raises CliError with the file and line of the first problem. The API server validates the rest of the specs.
+
+    Unless `is_project`, manifests may have namespaces, and other kinds are skipped.
+    """
     try:
-        documents = compose_all(read_text(file, _FILE_BYTES))
+        documents = compose_all(read_text(file, _FILE_BYTES if is_project else yaml_io.FILE_BYTES))
         if not documents:
             raise TextError('the file is empty; it needs a mapping named "devices"', 1)
         if {"kind", "apiVersion"} & fields.mapping(documents[0], file.name).keys():
-            return _manifests(file)
+            found = _manifests(file) if is_project else _any_devices(file)
+            _check_manifests(found, documents)
+            return found
         if len(documents) > 1:
             raise error_at(documents[1], "expected one document, found a second")
         return _short_form(documents[0], file)
@@ -57,6 +65,11 @@ def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
         if not is_dns_label(name):
             raise error_at(node, f'{reprlib.repr(name)} is not a name: use lowercase letters, digits and "-"')
         known = fields.mapping(node, f"the Device {name}")
+        spec_fields = load("schemas/kube32.yaml")["types"]["DeviceSpec"]["fields"]
+        for key, value in known.items():
+            if key not in spec_fields:
+                example = " Write pins: {pin: NUMBER}" if key == "pin" else ""
+                raise error_at(value, f"{unknown('field', key, spec_fields, name)}{example}")
         if "driver" not in known:
             raise error_at(node, f"the Device {name} needs a driver, such as {{driver: switch}}")
         for key in ("driver", "nodeName"):
@@ -67,8 +80,39 @@ def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
                 fields.mapping(known[key], key)
         spec = ({} if "nodeSelector" in known else home) | yaml_io.value_of(node)
         device = {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": {"name": name}, "spec": spec}
+        _check_settings(device, node)
         entries.append(Entry(device, f"{file}:{node.start_mark.line + 1}"))
     return entries
+
+
+def _check_settings(device: Obj, spec: yaml.Node) -> None:
+    if found := device_settings.problem_of(spec_of(device)):
+        key, problem = found
+        raise error_at(_child(spec, "config", key) or spec, f"{name_of(device)}: {problem}")
+
+
+def _check_manifests(entries: list[Entry], documents: list[yaml.Node]) -> None:
+    specs = {}
+    for document in documents:
+        items = _child(document, "items")
+        for node in items.value if isinstance(items, yaml.SequenceNode) else [document]:
+            kind, name = _child(node, "kind"), _child(node, "metadata", "name")
+            if kind and name and kind.value == "Device":
+                specs[str(name.value)] = _child(node, "spec")
+    for entry in entries:
+        _check_settings(entry.device, specs.get(name_of(entry.device)) or documents[0])
+
+
+def _child(node: yaml.Node, *path: str) -> yaml.Node | None:
+    """The value at a path of keys, if there is one."""
+    if not path:
+        return node
+    pairs = node.value if isinstance(node, yaml.MappingNode) else ()
+    return next((_child(value, *path[1:]) for key, value in pairs if key.value == path[0]), None)
+
+
+def _any_devices(file: Path) -> list[Entry]:
+    return [Entry(obj, str(file)) for obj in manifests.read(file) if obj["kind"] == "Device"]
 
 
 def _manifests(file: Path) -> list[Entry]:

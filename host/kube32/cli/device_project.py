@@ -11,9 +11,12 @@ from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, annotation, name_of, node_of, spec_of
+from kube32.formats.devices import pin_resources
+from kube32.formats.hardware import allocation
+from kube32.formats.hardware.requests import request_of
+from kube32.formats.objects import Obj, annotation, is_deleting, name_of, node_of, spec_of, status_of
 from kube32.rules import RulesError, render
-from kube32.sdk.projects import DEVICES, RULES
+from kube32.sdk.projects import DEVICES, MISNAMED, RULES
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,6 +42,9 @@ class DeviceProject:
 
 def read(folder: Path, node: str = "") -> DeviceProject:
     """With `node`, all Devices are on that node. Raises CliError."""
+    for wrong, right in MISNAMED.items():
+        if (folder / wrong).exists():
+            raise CliError(f"{folder / wrong}: rename it to {right}, which is the file that a project uses")
     entries = device_file.read(folder / DEVICES) if (folder / DEVICES).exists() else []
     project = DeviceProject(entries, folder / RULES if (folder / RULES).exists() else None)
     for device in project.devices if node else ():
@@ -65,12 +71,62 @@ async def deploy(cluster: Cluster, project: DeviceProject, *, quiet: bool) -> No
             if error.code in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN) or error.is_temporary:
                 raise
             raise CliError(f"{entry.place}: {error.message}") from None
+    _check_shared_pins(project, present, cluster)
+    await _check_board_pins(cluster, project)
     project.rule_objects(present)
     applied = [await deploying.apply(cluster, device, quiet=quiet) for device in project.devices]
     for device in applied:
         await rollout.wait_for_driver(cluster, device)
     if project.rules:
         await rule_sets.apply(cluster, project.rules, (lambda _: None) if quiet else print)
+
+
+def _pins(device: Obj) -> list[int]:
+    """The numbers of spec.pins; none if it is malformed, which the API server reports."""
+    pins = spec_of(device).get("pins")
+    numbers = list(pins.values()) if isinstance(pins, dict) else []
+    return numbers if all(isinstance(number, int) for number in numbers) else []
+
+
+def _check_shared_pins(project: DeviceProject, present: list[Obj], cluster: Cluster) -> None:
+    """Refuses a pin that another Device of the project has, or a running one of the namespace."""
+    names = {name_of(device) for device in project.devices}
+    owners = {
+        (status_of(device).get("nodeName"), pin): name_of(device)
+        for device in present
+        if name_of(device) not in names
+        and status_of(device).get("phase") == "Running"
+        and not is_deleting(device)
+        for pin in _pins(device)
+    }
+    for entry in project.entries:
+        name, node = name_of(entry.device), node_of(entry.device)
+        for pin in _pins(entry.device) if node else ():
+            if (owner := owners.setdefault((node, pin), name)) != name:
+                advice = f"; to free it, run kubectl delete device {owner}{cluster.namespace_option}"
+                raise CliError(
+                    f"{entry.place}: {name}: GPIO {pin} is also used by {owner}{advice * (owner not in names)}"
+                )
+
+
+async def _check_board_pins(cluster: Cluster, project: DeviceProject) -> None:
+    """Refuses a pin that its node reserves or lacks, if this user may read nodes."""
+    try:
+        nodes = {name_of(node): node for node in (await cluster.client.list("Node")).items}
+    except ApiError as error:
+        if error.code != HTTPStatus.FORBIDDEN:
+            raise
+        return
+    for entry in project.entries:
+        if (node := nodes.get(node_of(entry.device))) is None or not _pins(entry.device):
+            continue
+        container = {
+            "name": "driver",
+            "resources": {"limits": dict.fromkeys(pin_resources(entry.device), "1")},
+        }
+        request = request_of({"metadata": entry.device["metadata"], "spec": {"containers": [container]}})
+        if request and (cause := allocation.refusal(node, (), request)):
+            raise CliError(f"{entry.place}: {name_of(entry.device)}: {cause}")
 
 
 async def _choose_nodes(cluster: Cluster, devices: list[Obj], present: list[Obj]) -> None:

@@ -5,10 +5,13 @@ import re
 import sys
 import time
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.formats.objects import Obj, is_deleting, is_true, labels_of, status_of
+from kube32.client.api import ApiError
+from kube32.contract import text
+from kube32.formats.objects import Obj, is_deleting, is_true, labels_of, node_of, status_of
 from kube32.formats.template_hash import template_hash
 
 _PATIENCE_S = 60
@@ -24,6 +27,8 @@ _REJECTED = "Rejected"
 HOPELESS = ("CrashLoopBackOff", "ErrImagePull", "ImagePullBackOff", "CreateContainerConfigError")
 # How nodes and the scheduler report that a pod does not fit.
 _NO_MEMORY = re.compile("bytes of memory left|largest free block|Insufficient memory|memory-pressure")
+_NODE_FULL = text.scheduling.too_many_pods(count="")
+_UNUSABLE_PIN = re.compile(r"GPIO \d+ is (reserved|not available|input only)")
 
 Translate = Callable[[str, Obj], str]
 """Rewrites a message about a pod."""
@@ -69,9 +74,30 @@ async def wait_for_driver(cluster: Cluster, device: Obj, translate: Translate | 
             return None
         if status_of(pod).get("phase") == "Failed":
             return [(_REJECTED, f"device {name}: its driver pod failed: {status_of(pod).get('message')}")]
-        return [(reason, (translate or _unchanged)(words, pod)) for reason, words in troubles_of(pod)]
+        troubles = [(reason, (translate or _unchanged)(words, pod)) for reason, words in troubles_of(pod)]
+        return troubles + await _dead_ends(cluster, node_of(device), troubles)
 
     await _wait(f"device {name}", look)
+
+
+async def _dead_ends(cluster: Cluster, node: str, troubles: list[tuple[str, str]]) -> list[tuple[str, str]]:
+    """What to do about a driver that waiting will not start on its node: the pin is unusable, or the node is full."""
+    causes = " ".join(words for _, words in troubles) if node else ""
+    if _UNUSABLE_PIN.search(causes):
+        return [(_NO_CAPACITY, "hint: choose another pin")]
+    if _NODE_FULL not in causes:
+        return []
+    if any(map(is_deleting, (await cluster.client.list("Pod", cluster.namespace)).items)):
+        return []
+    limit = "has no free pod slot"
+    with suppress(ApiError, KeyError):
+        limit = (
+            f"runs at most {status_of(await cluster.client.get('Node', node))['allocatable']['pods']} pods"
+        )
+    advice = "Delete a Device or a pod, use a constant instead of a number, or move a Device to another node"
+    return [
+        (_REJECTED, f"hint: node {node} {limit}, and each Device, number and rules file takes one. {advice}")
+    ]
 
 
 def _unchanged(words: str, _: Obj) -> str:

@@ -60,7 +60,9 @@ async def apply(cluster: Cluster, file: Path, report: Callable[[str], None] = pr
     for number in changed:
         applied = await cluster.client.apply("Device", number, cluster.namespace, manager=_MANAGER)
         report(f"device/{name_of(number)} {'configured' if name_of(number) in numbers else 'created'}")
-        await rollout.wait_for_driver(cluster, applied)
+        numbers[name_of(number)] = applied
+    for number in compiled.numbers:  # an unchanged one may still be Pending
+        await rollout.wait_for_driver(cluster, numbers[name_of(number)])
     if pod is not None and is_kept:
         await _update(cluster, compiled)
     else:
@@ -76,6 +78,18 @@ async def apply(cluster: Cluster, file: Path, report: Callable[[str], None] = pr
         outcome = "unchanged"
     report(f"rules/{name} {outcome}: {overview(compiled)}")
     _warn_about(compiled, status, summary)
+    await _warn_about_rivals(cluster, compiled.rule_set)
+
+
+async def _warn_about_rivals(cluster: Cluster, rule_set: RuleSet) -> None:
+    """Other rules with the same outputs are usually this file's earlier copy, under another name."""
+    for other in await remote.summaries(cluster.client, cluster.namespace):
+        name, outputs = labels_of(other)[LABEL], (other.get("data") or {}).get("outputs", "").split(",")
+        if name != rule_set.name and (shared := [each for each in rule_set.outputs if each in outputs]):
+            _warn(
+                f"rules/{name} also drives {', '.join(shared)}; if it is an old copy, "
+                f"run kube32-cli{cluster.namespace_option} rules delete {name}"
+            )
 
 
 def _warn_about(compiled: Compiled, status: Obj, earlier: Obj | None) -> None:

@@ -5,6 +5,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
+from kube32.cli import device_file
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
@@ -12,8 +13,6 @@ from kube32.client.devices import RemoteDevice
 from kube32.contract.devices import DRIVERS
 from kube32.formats.objects import Obj, name_of, spec_of, status_of
 from kube32.rules import Compiled, RulesError, compile_text, read_file
-from kube32.sdk import manifests
-from kube32.sdk.errors import SdkError
 
 
 def read(file: Path) -> str:
@@ -32,17 +31,11 @@ def _compile(text: str, file: Path, devices: list[Obj], descriptions: Mapping[st
 
 
 def with_manifests(text: str, file: Path, sources: Sequence[Path]) -> Compiled:
-    """Needs no cluster."""
+    """Needs no cluster. A source is a manifest or a project's devices.yaml."""
     devices = []
     for source in sources:
-        try:
-            found = [obj for obj in manifests.read(source) if obj["kind"] == "Device"]
-        except SdkError as error:
-            raise CliError(str(error)) from None
-        if not found:
-            raise CliError(
-                f"{source}: {'it has no Device' if source.exists() else 'No such file or directory'}"
-            )
+        if not (found := [entry.device for entry in device_file.read(source, is_project=False)]):
+            raise CliError(f"{source}: it has no Device")
         devices += found
     return _compile(text, file, devices, {})
 

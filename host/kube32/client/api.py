@@ -3,7 +3,8 @@
 A kind is named as in the contract ("Pod"), or by its Resource, which discovery also has for custom kinds.
 """
 
-from collections.abc import AsyncGenerator, Mapping
+import re
+from collections.abc import AsyncGenerator, Callable, Mapping
 from contextlib import aclosing
 from dataclasses import dataclass
 from http import HTTPStatus
@@ -27,6 +28,7 @@ _PATCH_TYPES = {
 }
 _JSON = {"Accept": "application/json"}
 _LIST_PAGE = 500
+_WARNING = re.compile(r'299 \S+ "((?:[^"\\]|\\.)*)"')
 # A watch has lost its server if even bookmarks are late by this much.
 _BOOKMARK_SLACK_MS = 10_000
 
@@ -222,11 +224,18 @@ class ApiClient:
         return await self._call("PATCH", path, patch, content_type=_PATCH_TYPES[type])
 
     async def apply(
-        self, kind: str | Resource, obj: Obj, namespace: str = "", *, manager: str, dry_run: bool = False
+        self,
+        kind: str | Resource,
+        obj: Obj,
+        namespace: str = "",
+        *,
+        manager: str,
+        dry_run: bool = False,
+        warn: Callable[[str], None] | None = None,
     ) -> Obj:
         """Applies an object on the server's side: creates it, or changes what it says. `manager` owns these fields.
 
-        With `dry_run` the server only says whether it would.
+        With `dry_run` the server only says whether it would. `warn` gets each of the server's warnings.
         """
         return await self._call(
             "PATCH",
@@ -234,6 +243,7 @@ class ApiClient:
             obj,
             query={"fieldManager": manager, "force": "true", **({"dryRun": "All"} if dry_run else {})},
             content_type="application/apply-patch+yaml",
+            warn=warn,
         )
 
     async def delete(
@@ -348,6 +358,7 @@ class ApiClient:
         query: Query | None = None,
         content_type: str = "application/json",
         accept: str = _JSON["Accept"],
+        warn: Callable[[str], None] | None = None,
     ) -> Obj:
         headers = {"Accept": accept}
         if body is not None:
@@ -357,4 +368,7 @@ class ApiClient:
         )
         async with response:
             await self.check(response)
+            if warn:
+                for quoted in _WARNING.findall(",".join(response.headers.getall("Warning", ()))):
+                    warn(re.sub(r"\\(.)", r"\1", quoted))
             return cast(Obj, orjson.loads(await response.read()))

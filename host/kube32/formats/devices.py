@@ -25,6 +25,15 @@ def i2c_of(device: Obj) -> Obj:
     return i2c
 
 
+def pin_resources(device: Obj) -> list[str]:
+    """The resources that the driver pod requests for spec.pins."""
+    driver = driver_of(device)
+    first = driver.get("pin_range", [0])[0]
+    return [
+        f"{driver['pin_resource']}{number - first}" for number in spec_of(device).get("pins", {}).values()
+    ]
+
+
 def variable_name(prefix: str, key: str) -> str:
     """The environment variable of a pin or a setting: CONFIG_HEATER_C for heater-c."""
     return prefix + key.upper().replace("-", "_").replace(".", "_")

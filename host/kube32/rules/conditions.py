@@ -145,6 +145,8 @@ def _comparison(words: Words) -> Term:
     left, left_constant = _sum(words)
     is_alone = len(left) == 1 and left[0][0] == 1 and not left_constant
     if not (sign := words.accept(*_COMPARISONS)):
+        if words.next == "=":
+            raise RulesError("unknown comparison '='; did you mean '=='?")
         if words.next not in ("", "and", "or", "for", ",") and not (is_alone and left[0][2] == "bool"):
             raise unknown("comparison", words.next, _COMPARISONS)
         if not is_alone or left[0][2] not in ("bool", None):

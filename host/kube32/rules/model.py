@@ -115,6 +115,11 @@ class RuleSet:
         return any(term.op >= fmt.OP_BETWEEN for rule in self.rules for term in rule.terms)
 
     @property
+    def outputs(self) -> list[str]:
+        """The Devices that its actions operate."""
+        return sorted({action.device for rule in self.rules for action in rule.actions} - {""})
+
+    @property
     def devices(self) -> list[str]:
         """The Devices that it uses. Those that it reads come first, led by the buttons."""
         readings = [reading for rule in self.rules for reading in rule.readings]

@@ -134,6 +134,7 @@ def _summary(rule_set: RuleSet, program: bytes) -> Obj:
     rules = [{"name": f"rule {number}"} | rule.source for number, rule in enumerate(rule_set.rules, 1)]
     metadata = _metadata(rule_set, pod_name(rule_set.name))
     data = {SUMMARY_KEY: json.dumps(rules, ensure_ascii=False), "devices": ",".join(rule_set.devices)}
+    data["outputs"] = ",".join(rule_set.outputs)
     data["id"] = str(id_of(program))
     if rule_set.uses_clock:
         data["timezone"] = str(rule_set.zone)

@@ -9,6 +9,7 @@ from kube32.sdk.errors import SdkError
 
 MANIFEST = "pod.yaml"
 DEVICES, RULES = "devices.yaml", "rules.yaml"
+MISNAMED = {"devices.yml": DEVICES, "rules.yml": RULES}  # refused, so that they are not ignored
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,7 +67,7 @@ class Project:
     def has_only_devices(self) -> bool:
         """Whether it has devices.yaml or rules.yaml, and neither a pod.yaml nor source code."""
         marks = (MANIFEST, *(mark for kind in LANGUAGES.values() for mark in kind.marks))
-        has_devices = any((self.folder / name).exists() for name in (DEVICES, RULES))
+        has_devices = any((self.folder / name).exists() for name in (DEVICES, RULES, *MISNAMED))
         return has_devices and not any(any(self.folder.glob(mark)) for mark in marks)
 
     @property

@@ -104,3 +104,40 @@ def test_deploy_checks_everything_first_and_leaves_unchanged_devices_alone(own_c
     *lines, _ = own_cluster.cli("deploy", str(project)).splitlines()
     assert len(lines) == 3 and all(" unchanged" in line for line in lines)
     assert {pod["metadata"]["uid"] for pod in own_cluster.get("pods")["items"]} == pods.keys()
+
+
+def test_deploy_explains_pins_warnings_copies_and_a_full_node(own_cluster, tmp_path):
+    own_cluster.control_plane("control")
+    own_cluster.worker("card", "--hardware", "devkit", "--pods", "4")
+    project, fan = tmp_path / "fan", "fan: {driver: switch, pins: {pin: 15}}"
+    project.mkdir()
+
+    def cli(*words):
+        command = [BIN / "kube32-cli", *words]
+        done = subprocess.run(command, env=own_cluster.environment, capture_output=True, text=True)
+        return done.returncode, done.stderr
+
+    def deploy(*devices, rules=""):
+        (project / "devices.yaml").write_text("\n  ".join(["devices:", *devices]))
+        (project / "rules.yaml").write_text(rules + "rules: [{when: every 1h, then: fan toggle}]")
+        return cli("deploy", project)
+
+    for pin, cause in ((15, "is also used by fan"), (19, "is reserved")):
+        code, said = deploy(fan, f"x: {{driver: button, pins: {{pin: {pin}}}}}")
+        assert code and f"devices.yaml:3: x: GPIO {pin} {cause}" in said
+        assert not own_cluster.get("devices")["items"]
+
+    code, said = deploy(fan.replace("}}", "}, idleSeconds: 60}"))
+    assert code == 0 and "warning: device/fan: spec.idleSeconds" in said and "rules delete" not in said
+    code, said = deploy("x: {driver: button, pins: {pin: 15}}")
+    assert code and "kubectl delete device fan" in said
+    code, said = deploy(fan, rules="name: attic\n")
+    assert code == 0 and "also drives fan" in said and "kube32-cli rules delete rules" in said
+
+    for _ in range(2):
+        code, said = deploy(fan, rules="name: attic\nnumbers: {a: {max: 9}, b: {max: 9}}\n")
+        assert code and "node card runs at most 4 pods" in said
+
+    own_cluster.cli("board", "card", "plug", "bme280")
+    code, said = cli("board", "card", "set", "air", "temperature_c=30")
+    assert code and "its parts are bme280" in said

@@ -86,3 +86,61 @@ def test_a_command_for_the_other_kind_of_project_says_what_to_do(tmp_path, words
     run("new", tmp_path, "--template", "sprinkler")
     done = run(*words.replace("DIR", str(tmp_path)).split())
     assert done.exit_code == 2 and cause in done.output
+
+
+@pytest.mark.parametrize(
+    "words", ["deploy DIR --dry-run", "test DIR", "rules check DIR/rules.yaml --devices DIR/devices.yaml"]
+)
+def test_a_misspelled_setting_is_refused(tmp_path, words):
+    run("new", tmp_path, "--template", "sprinkler")
+    file = tmp_path / "devices.yaml"
+    file.write_text(file.read_text().replace("max-on-s", "max-on", 1))
+    done = run(*words.replace("DIR", str(tmp_path)).split())
+    assert done.exit_code == 2
+    assert re.search(r"devices.yaml:\d+: .* no setting 'max-on'; did you mean 'max-on-s'\?", done.output)
+
+
+@pytest.mark.parametrize(
+    ("spec", "cause"),
+    [
+        ("driver: switch\nconfig:\n  active: low\n  max-on-s: 10m", ":6: fan: max-on-s must be from 0.001"),
+        ("driver: pulse-meter\nconfig: {unit: kwh}", ":4: fan: unit must be kWh|L|m3|count"),
+        ("driver: number\nconfig: {max: -1}", ":3: fan: min must be below max"),
+        ("driver: aht20\nconfig: {a: 1}", ":4: fan: the driver aht20 has no setting 'a'; there are none"),
+        ("driver: switch\npin: 1", ":4: fan has no field 'pin'; did you mean 'pins'?"),
+    ],
+)
+def test_a_bad_setting_names_its_line(tmp_path, spec, cause):
+    with pytest.raises(CliError, match=re.escape(cause)):
+        read(tmp_path, "devices:\n  fan:\n    " + spec.replace("\n", "\n    "))
+
+
+def test_a_bad_setting_of_a_manifest_names_its_line(tmp_path):
+    with pytest.raises(CliError, match=":2: fan: the driver switch has no setting 'activ'"):
+        read(tmp_path, (MANIFEST % "").replace("switch", "switch,\n  config: {activ: low}"))
+
+
+def test_other_spellings_and_the_settings_of_an_own_driver_pass(tmp_path):
+    text = "devices:\n  a: {driver: switch, config: {MAX_ON_S: 0.5, restore: true}}\n"
+    assert len(read(tmp_path, text + "  b: {driver: switch, image: mine, config: {x: 1}}")) == 2
+
+
+@pytest.mark.parametrize("verb", ["check", "render"])
+def test_rules_take_the_devices_of_a_project(tmp_path, verb):
+    run("new", tmp_path, "--template", "sprinkler")
+    done = run("rules", verb, tmp_path / "rules.yaml", "--devices", tmp_path / "devices.yaml")
+    assert done.exit_code == 0, done.output
+
+
+@pytest.mark.parametrize("stems", [["rules"], ["devices"], ["devices", "rules"]])
+def test_a_yml_file_is_not_ignored(tmp_path, stems):
+    run("new", tmp_path, "--template", "sprinkler")
+    for stem in stems:
+        (tmp_path / f"{stem}.yaml").rename(tmp_path / f"{stem}.yml")
+    done = run("deploy", tmp_path, "--dry-run")
+    assert done.exit_code == 2 and f"{stems[0]}.yml: rename it to {stems[0]}.yaml" in done.output
+
+
+def test_a_duration_without_its_option_suggests_it():
+    done = run("devices", "set", "lawn", "on", "for", "5s")
+    assert done.exit_code == 2 and "--for 5s" in done.output

@@ -62,7 +62,7 @@ def refusal(text, devices=DEVICES):
             "line 5: air has no reading 'temp'; did you mean 'temperature_c'?",
         ),
         (" > 28", "", "line 5: expected a comparison"),
-        ("> 28", "= 28", "line 5: unknown comparison '='; did you mean"),
+        ("> 28", "= 28", "line 5: unknown comparison '='; did you mean '=='"),
         ("> 28", "> 28,5", "line 5: unexpected ','"),
         ("> 28", "> 28C", "line 5: '28C' is not a number"),
         ("> 28", "> 28.0001", "line 5: '28.0001' has more than three decimals"),

@@ -3,7 +3,7 @@
 import orjson
 
 from kube32.contract import NAMES, text
-from kube32.formats.devices import driver_of, i2c_of, variable_name
+from kube32.formats.devices import driver_of, i2c_of, pin_resources, variable_name
 from kube32.formats.objects import (
     Obj,
     condition,
@@ -74,9 +74,7 @@ def pod_of(device: Obj, last_node: Obj) -> Obj:
 
 def _limits(device: Obj) -> dict[str, str]:
     spec, driver = spec_of(device), driver_of(device)
-    first = driver.get("pin_range", [0])[0]
-    pins = [f"{driver['pin_resource']}{number - first}" for number in spec.get("pins", {}).values()]
-    resources = filter(None, (NAMES.resource_hardware_ipc, driver.get("resource"), *pins))
+    resources = filter(None, (NAMES.resource_hardware_ipc, driver.get("resource"), *pin_resources(device)))
     return {"memory": spec.get("memory") or driver["memory"], **dict.fromkeys(resources, "1")}
 
 

@@ -1,0 +1,58 @@
+"""Checks the spec.config of a built-in driver without a cluster. The driver's own k32_init judges the values."""
+
+from contextlib import ExitStack, closing, suppress
+
+import orjson
+
+from kube32.contract import LIMITS
+from kube32.contract.devices import DRIVERS, driver_module
+from kube32.formats.devices import variable_name
+from kube32.formats.objects import Obj
+from kube32.rules.model import unknown
+
+_PREFIX = "CONFIG_"
+
+
+def problem_of(spec: Obj) -> tuple[str, str] | None:
+    """The key of the first invalid setting, and what is wrong with it. The API server checks the spec's structure."""
+    driver, config = str(spec.get("driver")), spec.get("config")
+    if spec.get("image") or driver not in DRIVERS or not isinstance(config, dict) or not config:
+        return None
+    keys = {
+        name: name.removeprefix(_PREFIX).lower().replace("_", "-")
+        for name in DRIVERS[driver].get("settings", ())
+    }
+    env = {"DEVICE_DRIVER": driver}
+    for key, value in config.items():
+        if (name := variable_name(_PREFIX, str(key))) not in keys:
+            return str(key), str(unknown("setting", str(key), keys.values(), f"the driver {driver}"))
+        keys[name] = str(key)
+        env[name] = orjson.dumps(value).decode() if isinstance(value, bool | float) else str(value)
+    for line in _start_log(driver, env):
+        # A driver's complaint about a setting starts with its variable. Other lines are about the missing hardware.
+        name, _, rule = line.partition(" ")
+        if name in keys:
+            return keys[name], f"{keys[name]} {rule}"
+    return None
+
+
+def _start_log(driver: str, env: dict[str, str]) -> list[str]:
+    """What the driver logs when it starts without any hardware."""
+    from kube32 import wasm  # slow to import
+
+    lines: list[str] = []
+    services = wasm.HostServices(
+        log=lines.append,
+        clock=wasm.PodClock(),
+        unix_ms=lambda: 0,
+        env=env,
+        channels=wasm.ChannelHub(LIMITS).attach(""),
+        files=wasm.FileTable(LIMITS),
+        publish=lambda topic, payload: 0,
+    )
+    # OSError: a limit on virtual memory keeps this computer from running modules. The node still checks.
+    with suppress(wasm.NotStarted, wasm.Trap, OSError), ExitStack() as stack:
+        module = stack.enter_context(closing(wasm.Engine(LIMITS))).load(driver_module(driver))
+        instance = wasm.Instance.start(module, limits=LIMITS, memory_limit=None, services=services)
+        stack.enter_context(closing(instance)).begin()
+    return lines
