@@ -123,6 +123,7 @@ RECIPES = {
             "POD": b'{"container":"main"}',
         },
     ),
+    "saved-state": Recipe(SMALL, 4096, own={"STATE": pack("STATE", [(1, 3, "desk", b"21.5\n\xff")])}),
     "unknown-section-9": Recipe(TABLES, 4096, foreign=(b"of a later release", b"")),
 }
 
