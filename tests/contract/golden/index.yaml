@@ -34,6 +34,15 @@ memory-4ki:
   - 21
   - 24
   sha256: f5ce34a8f1b607fc30a1f0d24be9014e91f5cc466e348838804badeb9b49edc6
+saved-state:
+  memory: 4096
+  next:
+  - 12
+  - 15
+  - 18
+  - 21
+  - 24
+  sha256: 9259c4b705366881ab739fabd41e5b39c3bf3f8a929088791498e02efae09e3b
 tables-and-globals:
   memory: 4096
   next:
