@@ -21,6 +21,8 @@ from tests.e2e.support.large_modules import large
 
 DEPLOYS = int(os.environ.get("KUBE32_LARGE_DEPLOYS", "0"))
 SEED = int(os.environ.get("KUBE32_LARGE_SEED", "1"))
+# The node stores no spec for such a pod, so only its module and code can be written to the partition.
+UNSTORED = {"restartPolicy": "Never"}
 
 
 @pytest.fixture(scope="module")
@@ -48,11 +50,11 @@ def board(cluster, monkeypatch, numbers=count()):  # noqa: B008
 
 def test_200_kb_of_code_run_and_are_written_once(board):
     module = large(200_000)
-    board.run("app", module, "64Ki")
+    board.run("app", module, "64Ki", **UNSTORED)
     written = board.writes()
     for _ in range(DEPLOYS or 2):
         board.delete("app")
-        board.run("app", module, "64Ki")
+        board.run("app", module, "64Ki", **UNSTORED)
     assert board.writes() == written
 
 
@@ -191,7 +193,7 @@ def test_a_large_pod_migrates_from_a_control_planes_flash_to_a_target_that_has_p
         provision(cluster, "tiny")
         board.boot()
         digest = board.world.push("app", module.wasm)
-        board.world.pod_of("app", "app", "control", memory="64Ki")
+        board.world.pod_of("app", "app", "control", memory="64Ki", spec=UNSTORED)
         board.serves("app", module, 1)
         preload = "/api/v1/nodes/tiny/proxy/preload?image=wasm://app&digest="
         assert "64 hex digits" in board.world.json("POST", f"{preload}../code/x", code=400)["message"]

@@ -19,12 +19,12 @@ class Board:
     def boot(self):
         self.process = boot(self.cluster, self.name, "--worker-flash", *self.hardware, keeps=True)
 
-    def create(self, name, module, memory="8Ki"):
+    def create(self, name, module, memory="8Ki", **spec):
         self.world.push(name, module.wasm)
-        self.world.pod_of(name, name, self.name, memory=memory)
+        self.world.pod_of(name, name, self.name, memory=memory, spec=spec)
 
-    def run(self, name, module, memory="8Ki"):
-        self.create(name, module, memory)
+    def run(self, name, module, memory="8Ki", **spec):
+        self.create(name, module, memory, **spec)
         self.serves(name, module, 1)
 
     def serves(self, name, module, request):

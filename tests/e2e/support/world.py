@@ -130,6 +130,7 @@ class World:
         if fields.get("memory"):
             container["resources"] = {"limits": {"memory": fields["memory"]}}
         spec: Obj = {"containers": [container], **({"nodeName": node} if node else {})}
+        spec |= fields.get("spec", {})
         metadata = {"name": name, "annotations": fields.get("annotations", {})}
         pod = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}
         return self.json("POST", "/api/v1/namespaces/default/pods", pod)
