@@ -221,6 +221,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     async::Task<void> keep_status();
     async::Task<void> changed(bool was_full, bool had_card);
     async::Task<bool> report();
+    async::Task<bool> report_unread(const std::string &path);
     void tell_news();
     NodeNow now() const;
     uint64_t used_bytes() const;
@@ -352,6 +353,10 @@ async::Task<bool> Kubelet::State::report() {
                                       node_object(nullptr, options_, now()));
     }
     client::ObjectPtr before = std::move(answer.object);
+    if (answer.ok() && before == nullptr && registered_.is_set()) {
+        const bool is_reported = co_await report_unread(path);
+        co_return is_reported;
+    }
     client::ObjectPtr labels;
     if (answer.ok() && before != nullptr) {
         // The mark of a node that had left goes together with its cordon, which a patch of the status keeps.
@@ -381,6 +386,7 @@ async::Task<bool> Kubelet::State::report() {
                 reported_.version = answer.ok() && answer.object != nullptr ? answer.object->version() : 0;
                 answer.object = nullptr;
             }
+            reported_.hash = answer.ok() ? hash : 0;
         }
     }
     // After the status: whoever finds new firmware in the annotations finds there whether it is on trial.
@@ -398,6 +404,21 @@ async::Task<bool> Kubelet::State::report() {
             co_await api_.tell("PATCH", path, client::patch_type, std::move(patch));
         }
     }
+    co_return answer.ok();
+}
+
+// The Node did not fit in the heap. A strategic merge keeps the conditions of others, but this node's own
+// lose their transition times.
+async::Task<bool> Kubelet::State::report_unread(const std::string &path) {
+    const NodeNow status = now();
+    const size_t hash = node_hash(options_, status);
+    if (hash == reported_.hash && loop_.now_ms() - reported_.time_ms < limits::node_status_idle_ms) {
+        co_return true;
+    }
+    std::string patch = node_object(nullptr, options_, status);
+    const client::Answer answer = co_await api_.tell(
+        "PATCH", path + "/status", "application/strategic-merge-patch+json", std::move(patch));
+    reported_ = {answer.ok() ? hash : 0, 0, loop_.now_ms()};
     co_return answer.ok();
 }
 

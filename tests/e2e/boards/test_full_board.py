@@ -192,6 +192,19 @@ def test_seven_devices_run_beside_an_app_of_64_kib_and_the_board_still_takes_com
     has_spare_heap(board)
 
 
+def test_a_board_reports_its_status_although_its_node_does_not_fit_in_the_heap(board):
+    cluster = board.cluster
+    other = '{"status":{"conditions":[{"type":"Watered","status":"True"}]}}'
+    cluster.kubectl("patch", "node", board.name, "--subresource=status", "-p", other)
+    cluster.kubectl("annotate", "node", board.name, f"notes={'x' * 55_000}")
+    board.deploy("app", large(3_000), "8Ki")
+    status = cluster.until(
+        "the module is listed",
+        lambda: (found := cluster.get("node", board.name)["status"]).get("images") and found,
+    )
+    assert {"Watered", "Ready"} <= {condition["type"] for condition in status["conditions"]}
+
+
 def test_an_app_of_128_kib_fits_where_devices_have_run(board):
     for driver in WIRING:
         board.add_device(driver)
