@@ -25,6 +25,7 @@ class Watches:
         self._client = client
         self._feed = feed
         self._about = about
+        self._namespace = rights.namespace
         self._following = Tasks()
         self._ends: dict[Key, asyncio.Future[facts.Item | None]] = {}
         self._informers = [self._informer("Pod", "pod", facts.pod_item, rights.namespace)]
@@ -89,7 +90,7 @@ class Watches:
                 kind,
                 self._client,
                 self._feed,
-                self._about["namespace"],
+                self._namespace,
                 name=f"poll of {kind}",
             )
         with suppress(TimeoutError):
