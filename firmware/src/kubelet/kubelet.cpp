@@ -353,12 +353,12 @@ async::Task<bool> Kubelet::State::report() {
                                       node_object(nullptr, options_, now()));
     }
     client::ObjectPtr before = std::move(answer.object);
-    if (answer.ok() && before == nullptr && registered_.is_set()) {
+    if (answer.ok() && before == nullptr) {
         const bool is_reported = co_await report_unread(path);
         co_return is_reported;
     }
     client::ObjectPtr labels;
-    if (answer.ok() && before != nullptr) {
+    if (answer.ok()) {
         // The mark of a node that had left goes together with its cordon, which a patch of the status keeps.
         NodeNow status = now();
         const size_t hash = node_hash(options_, status);
@@ -416,8 +416,15 @@ async::Task<bool> Kubelet::State::report_unread(const std::string &path) {
         co_return true;
     }
     std::string patch = node_object(nullptr, options_, status);
-    const client::Answer answer = co_await api_.tell(
-        "PATCH", path + "/status", "application/strategic-merge-patch+json", std::move(patch));
+    client::Answer answer = co_await api_.tell("PATCH", path + "/status",
+                                               "application/strategic-merge-patch+json", std::move(patch));
+    if (answer.ok() && !registered_.is_set()) { // the labels and annotations, which name the running firmware
+        patch = node_object(nullptr, options_, status);
+        answer = co_await api_.tell("PATCH", path, client::patch_type, std::move(patch));
+    }
+    if (answer.ok()) {
+        registered_.set();
+    }
     reported_ = {answer.ok() ? hash : 0, 0, loop_.now_ms()};
     co_return answer.ok();
 }

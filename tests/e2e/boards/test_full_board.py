@@ -12,7 +12,7 @@ from contextlib import ExitStack, closing
 import pytest
 
 from kube32 import __version__
-from kube32.contract import limits_for
+from kube32.contract import NAMES, limits_for
 from kube32.formats.footprint import pool_overhead, reserved_bytes
 from kube32.sim.boards import room
 from tests.conftest import BIN, SimCluster
@@ -203,6 +203,11 @@ def test_a_board_reports_its_status_although_its_node_does_not_fit_in_the_heap(b
         lambda: (found := cluster.get("node", board.name)["status"]).get("images") and found,
     )
     assert {"Watered", "Ready"} <= {condition["type"] for condition in status["conditions"]}
+
+    board.process.stop(signal.SIGKILL)
+    cluster.kubectl("annotate", "node", board.name, f"{NAMES.ann_firmware_sha256}-")
+    board.boot()
+    assert NAMES.ann_firmware_sha256 in cluster.get("node", board.name)["metadata"]["annotations"]
 
 
 def test_an_app_of_128_kib_fits_where_devices_have_run(board):
