@@ -13,7 +13,7 @@ from kube32.wasm.plan import plan_memory
 from kube32.wasm.traits import function_sizes, grows_memory, repeats_constructors
 
 # A board translates one function at a time in RAM, and keeps a table of all of them there. An otherwise idle
-# Cardputer takes this much with a margin: docs/guide/limits.md.
+# Cardputer takes this much with a margin: docs/reference/limits.md.
 _BOARD_FUNCTION_BYTES = 48 * 1024
 _BOARD_FUNCTIONS = 2000
 

@@ -1,12 +1,12 @@
-"""docs/guide/kubernetes.md names what is served, and no more."""
+"""docs/reference/kubernetes.md names what is served, and no more."""
 
 import re
 from pathlib import Path
 
 from kube32.contract import RESOURCES, limits_for
 
-GUIDE = Path(__file__).resolve().parents[3] / "docs" / "guide"
-PAGE = (GUIDE / "kubernetes.md").read_text(encoding="utf-8")
+REFERENCE = Path(__file__).resolve().parents[3] / "docs" / "reference"
+PAGE = (REFERENCE / "kubernetes.md").read_text(encoding="utf-8")
 
 
 def section(title: str) -> str:
@@ -22,7 +22,7 @@ def test_every_kind_that_is_served_is_listed_and_no_other() -> None:
 
 
 def test_the_profiles_have_these_numbers() -> None:
-    table = (GUIDE / "limits.md").read_text(encoding="utf-8")
+    table = (REFERENCE / "limits.md").read_text(encoding="utf-8")
     laptop, sim = limits_for("laptop"), limits_for("sim")
     for row in (
         f"| {laptop.store_value_bytes >> 10:,} KiB | {sim.store_value_bytes >> 10} KiB |",

@@ -1,4 +1,4 @@
-"""docs/guide/pod-abi.md is true: its commands make a pod, and its reference is the contract's.
+"""docs/reference/pod-abi.md is true: its commands make a pod, and its reference is the contract's.
 
 KUBE32_WRITE_DOCS=1 writes the reference anew.
 """
@@ -16,7 +16,7 @@ from kube32.contract import ABI, LIMITS, AbiFunction
 from kube32.contract.data import load
 from kube32.formats.wasm_module import ModuleRefused, parse_module
 
-PAGE = Path(__file__).parents[3] / "docs" / "guide" / "pod-abi.md"
+PAGE = Path(__file__).parents[3] / "docs" / "reference" / "pod-abi.md"
 DOC = PAGE.read_text(encoding="utf-8")
 REFERENCE = "## Reference\n"
 GROUPS = {

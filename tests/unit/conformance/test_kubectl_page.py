@@ -1,4 +1,4 @@
-"""docs/guide/kubectl.md lists the commands of the kubectl scenarios. KUBE32_WRITE_DOCS=1 regenerates it."""
+"""docs/reference/kubectl.md lists the commands of the kubectl scenarios. KUBE32_WRITE_DOCS=1 regenerates it."""
 
 import os
 import re
@@ -8,11 +8,11 @@ from tests.conftest import ROOT
 
 from kube32.conformance.scenarios.kubectl import AREAS
 
-PAGE = ROOT / "docs" / "guide" / "kubectl.md"
+PAGE = ROOT / "docs" / "reference" / "kubectl.md"
 
 
 def page() -> str:
-    """docs/guide/kubectl.md."""
+    """docs/reference/kubectl.md."""
     total = sum(len(a["commands"]) for a in AREAS)
     refused = sum("refused" in c and c.get("why") != "" for a in AREAS for c in a["commands"])
     lines = [
@@ -43,7 +43,9 @@ def page() -> str:
 def test_the_page_lists_what_was_run(request: pytest.FixtureRequest) -> None:
     if os.environ.get("KUBE32_WRITE_DOCS") and not request.session.testsfailed:
         PAGE.write_text(page(), encoding="utf-8")
-    assert PAGE.read_text(encoding="utf-8") == page(), "docs/guide/kubectl.md: run with KUBE32_WRITE_DOCS=1"
+    assert PAGE.read_text(encoding="utf-8") == page(), (
+        "docs/reference/kubectl.md: run with KUBE32_WRITE_DOCS=1"
+    )
 
 
 def test_there_are_at_least_sixty_commands() -> None:

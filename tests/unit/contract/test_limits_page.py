@@ -1,4 +1,4 @@
-"""docs/guide/limits.md has the contract's numbers. KUBE32_WRITE_DOCS=1 writes its tables anew."""
+"""docs/reference/limits.md has the contract's numbers. KUBE32_WRITE_DOCS=1 writes its tables anew."""
 
 import os
 from collections.abc import Iterator
@@ -9,7 +9,7 @@ from kube32.contract import ABI, PROFILES, limits_for
 from kube32.contract.data import load
 from kube32.formats.cluster_limits import control_plane_limits
 
-PAGE = Path(__file__).parents[3] / "docs" / "guide" / "limits.md"
+PAGE = Path(__file__).parents[3] / "docs" / "reference" / "limits.md"
 TABLES = "<!-- The tables below are generated from contract/limits.yaml. -->\n"
 SHOWN = {
     "Cluster": (

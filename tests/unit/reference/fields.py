@@ -50,7 +50,7 @@ def blocks() -> Iterator[str]:
     yield "# API field reference"
     yield (
         "The resources that Kube32 and Kairon add to Kubernetes. `kubectl explain` shows the same schemas.\n"
-        "See also the [standard resources](../guide/kubernetes.md) and [pod annotations](../guide/pods.md#annotations)."
+        "See also the [standard resources](kubernetes.md) and [pod annotations](../guide/pods.md#annotations)."
     )
     types = load("schemas/kube32.yaml")["types"]
     for resource in RESOURCES:
