@@ -83,7 +83,7 @@ def compile_firmware() -> Path | None:
         return None
     try:
         need_native()
-        print("Compiling the firmware. The first time takes a minute or two.", flush=True)
+        print("Compiling the firmware. The first time takes a few minutes.", flush=True)
         variant = "release" if BOARD.exists() else "unoptimized"
         return build("native", variant, "k32node", Progress()) / "k32node"
     except MissingPackages as missing:
