@@ -15,7 +15,7 @@ heap_taken_bytes:
   wifi: 25596         # driver and TCP/IP, with their tasks
   wifi_buffers: 19200 # 12 received frames of 1,600 bytes, which only a busy link takes
   task_stacks: 19712  # node and console; the model counts the others with their drivers
-# Location of the interpreter's loop: flash, or iram, which is faster but uses 42 KiB of heap.
+# Location of the interpreter's loop: flash, or iram, which is faster but uses heap.
 interpreter: flash
 hardware:
   console: [usb]      # the pins of UART0 drive the speaker and the infrared LED

@@ -17,7 +17,7 @@ heap_taken_bytes:
   wifi: 25596
   wifi_buffers: 51200 # 32 received frames of 1,600 bytes
   task_stacks: 31792  # those that must be internal
-# In flash: this image also boots on boards without PSRAM, where these 42 KiB of iram are heap that pods need.
+# In flash: this image also boots on boards without PSRAM, where iram would take heap that pods need.
 interpreter: flash
 hardware:
   pins:
