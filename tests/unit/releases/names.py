@@ -4,7 +4,7 @@ To add a release to names.json.xz: python -m tests.unit.releases.names COMMIT
 
 A listing maps each module to its names ("function", "Class", "Class.member"), and those to a signature or to None. A
 signature is a list of parameters: "name", "name=DEFAULT", "*args", "**more", and the marks "/" and "*". DEFAULT is a
-literal, "callable", or "..." for anything else.
+literal, "callable", or "..." for anything else, including `kube32.__version__`.
 """
 
 import ast
@@ -31,6 +31,8 @@ def read():
 
 
 def _default(value):
+    if value is importlib.import_module("kube32").__version__:
+        return "..."  # every release changes it
     if value is None or type(value) in (bool, int, float, str):
         return repr(value)
     return "callable" if inspect.isroutine(value) else "..."

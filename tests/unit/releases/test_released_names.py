@@ -8,6 +8,8 @@ from pathlib import Path
 import pytest
 from tests.unit.releases import names
 
+from kube32 import __version__
+
 RELEASES = ("a57265f", "15019590", "9676abcf", "be556544")
 
 
@@ -74,6 +76,13 @@ def test_the_manual_states_how_many_names_are_broken():
 )
 def test_the_comparison_of_signatures(old, new, faults):
     assert list(names.incompatibilities(old.split(), new.split())) == faults
+
+
+def test_only_the_version_may_change_as_a_default():
+    found = names.signature(lambda version=__version__, other="2": None)
+    assert list(names.incompatibilities(["version='1'", "other='1'"], found)) == [
+        "has other='2' instead of '1'"
+    ]
 
 
 def test_missing_modules_names_and_members_are_reported():
