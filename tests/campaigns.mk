@@ -7,7 +7,7 @@ chaos chaos-outputs moves load powercut workday tiny large-modules soak device-s
 CHAOS = KUBE32_CHAOS_SECONDS=$(or $(SECONDS),300) KUBE32_CHAOS_PACE=$(PACE) KUBE32_CHAOS_CLOCK=$(CLOCK) KUBE32_CHAOS_SEED=$(or $(SEED),$(shell date +%s))
 chaos: $(VENV)/.test ## Migrations and recovery under random faults (N, SEED, BOARD, CONTROL_PLANE, SECONDS, PACE, CLOCK)
 ifeq ($(CONTROL_PLANE),firmware)
-	$(CHAOS) $(PYTEST) tests/e2e/chaos/devkit_campaign.py -s $(ARGS)
+	$(CHAOS) $(PYTEST) tests/e2e/chaos/test_devkit.py -s $(ARGS)
 else ifeq ($(CONTROL_PLANE),simulator)
 	$(CHAOS) $(PYTEST) tests/e2e/chaos/test_convergence.py -k "after_faults and simulator" -s $(ARGS)
 else ifneq ($(CONTROL_PLANE),)
@@ -108,10 +108,8 @@ rules: $(VENV)/.test ## The rules module against its reference model, and libFuz
 	KUBE32_RULES_CASES=$(or $(N),2000) KUBE32_RULES_SEED=$(or $(SEED),$(shell date +%s)) KUBE32_FUZZ_SECONDS=$(or $(TIME),600) \
 		$(PYTEST) tests/unit/rules/test_model.py tests/fuzz/test_rules_fuzz.py -s --timeout 0
 
-HOME_ASSISTANT ?= $(CURDIR)/build/toolchain/home-assistant
 home-assistant: $(VENV)/.test ## Devices in the real Home Assistant, which it installs; needs micromamba
-	scripts/home_assistant.sh "$(HOME_ASSISTANT)"
-	KUBE32_HOME_ASSISTANT_PYTHON="$(HOME_ASSISTANT)/bin/python" $(PYTEST) tests/home_assistant/campaign.py $(ARGS)
+	KUBE32_HOME_ASSISTANT="$(HOME_ASSISTANT)" $(PYTEST) tests/home_assistant $(ARGS)
 
 fleet-outage: $(VENV)/.test ## A fleet site without its uplink for ten minutes
 	KUBE32_OUTAGE_SECONDS=600 $(PYTEST) tests/fleet/test_outages.py

@@ -23,8 +23,9 @@ from tests.fuzz.api_seeds import PARSERS
 from tests.fuzz.mqtt_seeds import streams
 from tests.fuzz.tls_seeds import records
 
+pytestmark = pytest.mark.nightly
 SECONDS = int(os.environ.get("KUBE32_FUZZ_SECONDS", "5"))
-# It needs the whole node compiled, which takes longer than all others together: only `make fuzz` has the time.
+# It needs the whole node compiled, which takes longer than all others together.
 LARGE = "fuzz_kubelet"
 CORPUS = ROOT / "build" / "fuzz"
 # Geometry 3 of the target, which is that of the golden journals.
@@ -101,8 +102,6 @@ def targets(name: str = "all") -> Path:
 
 @pytest.mark.parametrize("target", SEEDS)
 def test_nothing_that_is_read_does_harm(target: str) -> None:
-    if "KUBE32_FUZZ_SECONDS" not in os.environ:
-        pytest.skip("make fuzz runs it: to compile the firmware for that takes minutes")
     name, _, parser = target.partition("-")
     program = targets(name if name == LARGE or parser else "all") / name
     corpus, found = CORPUS / target, CORPUS / f"{target}-found"

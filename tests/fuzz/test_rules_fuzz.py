@@ -15,7 +15,7 @@ from kube32.sdk.rendering import C_HEADER, bindings
 from tests.unit.rules.rig import EVERYTHING, EXAMPLE, compiled
 
 ROOT = Path(__file__).parents[2]
-SECONDS = int(os.environ.get("KUBE32_FUZZ_SECONDS", "0"))
+SECONDS = int(os.environ.get("KUBE32_FUZZ_SECONDS", "5"))
 POST, MOUNT, REPORT, REQUEST, EVENT, STATUS, RESTORE, WAIT = range(8)
 
 
@@ -47,9 +47,8 @@ def seeds():
             )
 
 
+@pytest.mark.nightly
 def test_no_input_harms_the_rules_module(tmp_path):
-    if not SECONDS:
-        pytest.skip("make fuzz runs it, and so does make rules")
     clang = shutil.which("clang") or pytest.skip("clang is not installed")
     fuzzer, corpus = tmp_path / "fuzzer", tmp_path / "corpus"
     (tmp_path / "runtime").mkdir()

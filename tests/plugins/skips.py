@@ -8,9 +8,6 @@ from kube32_build.system_packages import MissingPackages
 # Reasons, by prefix, that `make deps` and root do not remove.
 ALLOWED = (
     "cgroup v2 is not writable",
-    "make differential runs it",
-    "make fuzz runs it",
-    "make tiny runs it",
     "no WebAssembly spec suite",
     "no figures of etcd",
     "this computer has no network",
@@ -53,6 +50,11 @@ class Summary:
     def pytest_sessionfinish(self, session):
         if self.strict and self.unexpected and session.exitstatus == pytest.ExitCode.OK:
             session.exitstatus = pytest.ExitCode.TESTS_FAILED
+
+    def pytest_unconfigure(self):
+        """Names the cause in the last line, because pytest's own summary counts no failure."""
+        if self.strict and self.unexpected:
+            print(f"FAILED: --strict-skips does not allow: {'; '.join(self.unexpected)}")
 
     def pytest_terminal_summary(self, terminalreporter):
         if self.reasons:

@@ -29,7 +29,7 @@ def run(folder, plugin, *arguments):
 
 @pytest.mark.parametrize(
     ("body", "strict_code"),
-    [("raise MissingPackages(['g++'])", 1), ("pytest.skip('make fuzz runs it')", 0)],
+    [("raise MissingPackages(['g++'])", 1), ("pytest.skip('no WebAssembly spec suite')", 0)],
 )
 def test_only_unexpected_skips_fail_a_strict_run(tmp_path, body, strict_code):
     imports = "import pytest\nfrom kube32_build.system_packages import MissingPackages\n"

@@ -1,6 +1,5 @@
-"""The generated programs run every superinstruction and every fused op. `make differential` runs this test."""
+"""The generated programs run every superinstruction and every fused op."""
 
-import os
 import re
 
 import pytest
@@ -15,7 +14,7 @@ from tests.support.builds import build
 NOT_GENERATED = r"(table|elem|data)_.*|memory_grow|call_host|enter_null|stack_exhausted|unreachable"
 
 
-@pytest.mark.skipif("KUBE32_DIFFERENTIAL_PROGRAMS" not in os.environ, reason="make differential runs it")
+@pytest.mark.nightly
 def test_generated_programs_reach_every_fusion(tmp_path):
     lines = []
     for first in range(0, 4000, 200):

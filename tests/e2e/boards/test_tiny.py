@@ -206,7 +206,7 @@ class Worker:
         del self.counts[name]
 
 
-@pytest.mark.skipif(not SECONDS, reason="make tiny runs it: pods that fail at random take minutes")
+@pytest.mark.nightly
 def test_the_heap_is_back_where_it_began_after_work_with_failing_allocations(cluster: SimCluster) -> None:
     """At least 20 steps, and as many as there is time for."""
     process = start(cluster, "worn", failing=2000)

@@ -1,18 +1,21 @@
-"""make home-assistant: the real Home Assistant shows and operates Devices, with each control plane."""
+"""The real Home Assistant shows and operates Devices, with each control plane."""
 
 import asyncio
 import json
 import os
+import shutil
 import signal
+import subprocess
 from contextlib import AsyncExitStack
 from pathlib import Path
 
 import pytest
 
 from kube32.conformance.broker import USERNAME, Broker
-from tests.conftest import SimCluster
+from tests.conftest import ROOT, SimCluster
 
-pytestmark = pytest.mark.both_control_planes
+pytestmark = [pytest.mark.nightly, pytest.mark.both_control_planes]
+INSTALLATION = Path(os.environ.get("KUBE32_HOME_ASSISTANT") or ROOT / "build/toolchain/home-assistant")
 WAIT_S = 90  # for a lost node
 DEVICES = "/apis/kube32.io/v1/namespaces/default/devices"
 HARDWARE = "/api/v1/nodes/card/proxy/hardware"
@@ -61,8 +64,17 @@ class HomeAssistant:
             await asyncio.sleep(0.1)
 
 
+@pytest.fixture(scope="session")
+def python():
+    """The interpreter of a Home Assistant installation, which the first run creates."""
+    if not any(map(shutil.which, ("micromamba", "mamba", "conda"))):
+        pytest.skip("Home Assistant needs micromamba, mamba or conda")
+    subprocess.run([ROOT / "scripts/home_assistant.sh", INSTALLATION], check=True)
+    return INSTALLATION / "bin/python"
+
+
 @pytest.fixture
-async def house(tmp_path, control_plane_kind):
+async def house(tmp_path, control_plane_kind, python):
     async with AsyncExitStack() as stack:
         broker = Broker(tmp_path / "broker")
         stack.push_async_callback(broker.stop)
@@ -70,7 +82,7 @@ async def house(tmp_path, control_plane_kind):
         (tmp_path / "config").mkdir()
         (tmp_path / "config" / "configuration.yaml").write_text("")
         process = await asyncio.create_subprocess_exec(
-            *(os.environ["KUBE32_HOME_ASSISTANT_PYTHON"], "-P", Path(__file__).with_name("instance.py")),
+            *(python, "-P", Path(__file__).with_name("instance.py")),
             *(tmp_path / "config", str(broker.port), USERNAME, broker.password),
             stdin=asyncio.subprocess.PIPE,
             stdout=asyncio.subprocess.PIPE,

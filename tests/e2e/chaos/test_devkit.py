@@ -1,6 +1,8 @@
-"""`make chaos CONTROL_PLANE=firmware` (docs/internals/campaigns.md). pytest collects this file only by its path."""
+"""Chaos with a full devkit as control plane. `make chaos CONTROL_PLANE=firmware` runs it for longer."""
 
 import time
+
+import pytest
 
 from tests.conftest import SimCluster
 from tests.e2e.chaos import devkit
@@ -18,6 +20,7 @@ HEAP_TOLERANCE = 24 * 1024
 NOTES_EXPIRE_S = 35
 
 
+@pytest.mark.nightly
 def test_chaos_converges_loses_no_write_runs_no_pod_twice_and_leaks_nothing(tmp_path):
     options = {
         CONTROL: ("--console", str(tmp_path / f"{CONTROL}.tty")),
