@@ -24,9 +24,13 @@ ONLY_IN_MAKE_CONFORMANCE = (
     "migration/rollback-after-timeout",
     "store/periodic-bookmark",
     "policies/node-loss",
-    "store/power-loss",
 )
-SCENARIOS = [one for one in all_scenarios() if one.name not in ONLY_IN_MAKE_CONFORMANCE and not one.only_if]
+# Only `make conformance` can cut its cluster's power.
+SCENARIOS = [
+    one
+    for one in all_scenarios()
+    if one.name not in ONLY_IN_MAKE_CONFORMANCE and not one.only_if and not one.power_cycle
+]
 
 
 @pytest.fixture(scope="module")
