@@ -27,6 +27,18 @@ DEFERRED = (
     "tests/unit/oci/",
     "tests/unit/wasm/test_lies.py",
 )
+# The selection of the API server's and the controllers' tests that stays in the fast tier.
+NOT_DEFERRED = (
+    "tests/unit/api/kinds/",
+    "tests/unit/api/rbac/",
+    "tests/unit/api/verbs/",
+    "tests/unit/controllers/test_checkpoint_moves.py",
+    "tests/unit/controllers/test_evictions.py",
+    "tests/unit/controllers/test_scheduler.py",
+    "tests/unit/controllers/test_scheduling.py",
+    "tests/unit/controllers/workloads/test_daemon_set.py",
+    "tests/unit/controllers/workloads/test_deployment.py",
+)
 # These leave a core idle: one waits for a serial port, and one compiles the firmware, partly on a single core.
 # The fast tier starts them first, so that they overlap with the unit tests.
 START_FIRST = ("tests/unit/device/test_flash.py", "tests/contract/test_k32s_firmware.py")
@@ -52,8 +64,12 @@ def is_unit(item):
     return item.nodeid.startswith("tests/unit/")
 
 
+def is_deferred(name):
+    return name.startswith(DEFERRED) and not name.startswith(NOT_DEFERRED)
+
+
 def is_fast(item):
-    if item.nodeid.startswith(DEFERRED):
+    if is_deferred(item.nodeid):
         return False
     if "xtensa" in item.name.partition("[")[2]:  # a parameter: needs the cross toolchain
         return False
@@ -79,7 +95,7 @@ def pytest_ignore_collect(collection_path, config):
     """The fast tier does not import files that it takes nothing from."""
     if tier(config) == "fast" and collection_path.match("test_*.py"):
         name = collection_path.relative_to(config.rootpath).as_posix()
-        if name.startswith(DEFERRED):
+        if is_deferred(name):
             return True
         if not name.startswith("tests/unit/") and not any(entry.startswith(name) for entry in MAIN_JOB):
             return True
