@@ -38,6 +38,8 @@ BIN = Path(sys.executable).parent
 pytest_plugins = [
     "tests.plugins.control_planes",
     "tests.plugins.cpu_time",
+    "tests.plugins.order",
+    "tests.plugins.share",
     "tests.plugins.skips",
     "tests.plugins.tiers",
     "tests.plugins.trust_store",
