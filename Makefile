@@ -50,8 +50,8 @@ $(VENV)/.vms: pyproject.toml constraints.txt scripts/venv.sh
 	@scripts/venv.sh demo boards kairon
 	@touch $@
 
-check: lint ## Run lint and the quick unit tests, before each commit
-	KUBE32_QUICK=1 $(PYTEST) $(SIDE_BY_SIDE) -m "not long" tests/unit $(ARGS)
+check: lint ## Run lint and the quick unit tests of what you edited; ARGS=tests/unit runs all
+	KUBE32_QUICK=1 $(PYTEST) $(SIDE_BY_SIDE) -m "not long and not nightly" $(shell $(BIN)/python -m tests.edited) $(ARGS)
 
 test: $(VENV)/.test ## Run the fast test tier; ARGS="tests/e2e -k moves" selects any others
 	$(PYTEST) $(SIDE_BY_SIDE) --tier=fast $(ARGS)
@@ -59,8 +59,8 @@ test: $(VENV)/.test ## Run the fast test tier; ARGS="tests/e2e -k moves" selects
 test-slow: $(VENV)/.test ## Run the tests that CI runs after make test
 	$(PYTEST) $(SIDE_BY_SIDE) --tier=slow --cpu-time $(ARGS)
 
-test-nightly: $(VENV)/.test ## Run the costly tests that CI leaves to the nightly workflow
-	$(PYTEST) $(SIDE_BY_SIDE) --tier=nightly --cpu-time $(ARGS)
+test-nightly: $(VENV)/.test ## Run the costly tests; SHARE=3/10 selects the third of ten parts
+	$(PYTEST) $(SIDE_BY_SIDE) --tier=nightly --cpu-time $(if $(SHARE),--share=$(SHARE)) $(ARGS)
 
 test-all: $(VENV)/.test ## Run all test tiers
 	$(PYTEST) $(SIDE_BY_SIDE) --cpu-time $(ARGS)
