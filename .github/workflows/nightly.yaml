@@ -21,6 +21,7 @@ jobs:
       matrix:
         target:
           - test-nightly ARGS=--strict-skips
+          - test test-slow ARGS=--reverse
           - chaos N=1000
           - chaos CONTROL_PLANE=firmware SECONDS=3600 PACE=2
           - chaos CONTROL_PLANE=firmware SECONDS=3600 PACE=2 CLOCK=0
@@ -34,7 +35,10 @@ jobs:
           - admission differential
           - fuzz
           - sanitize includes
-          - kairon-chaos
+          - full-board device-soak wear
+          - moves load model fleet-outage
+          - planted-faults rules templates
+          - kairon-chaos kairon-durability kairon-pairs
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v5

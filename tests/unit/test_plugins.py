@@ -1,13 +1,16 @@
-"""The test suite's own rules: tiers, skips, ports and lease timers."""
+"""The test suite's own rules: tiers, shares, order, skips, ports and lease timers."""
 
 import os
+import re
 import subprocess
 import sys
+from itertools import chain
 
 import pytest
-from tests import leases
+import yaml
+from tests import edited, leases
 from tests.conftest import ROOT, own_port
-from tests.plugins.tiers import MAIN_JOB
+from tests.plugins.tiers import MAIN_JOB, NOT_DEFERRED
 
 pytestmark = pytest.mark.long
 
@@ -36,12 +39,15 @@ def test_only_unexpected_skips_fail_a_strict_run(tmp_path, body, strict_code):
     (tmp_path / "test_it.py").write_text(f"{imports}def test_a(): {body}\ndef test_b(): {body}\n")
     lenient = run(tmp_path, "skips")
     assert lenient.returncode == 0 and lenient.stdout.count("\n    2  ") == 1, lenient.stdout
-    assert run(tmp_path, "skips", "--strict-skips").returncode == strict_code
+    strict = run(tmp_path, "skips", "--strict-skips")
+    assert strict.returncode == strict_code
+    assert strict.stdout.splitlines()[-1].startswith("FAILED: --strict-skips") == bool(strict_code)
 
 
 def test_the_tiers_partition_the_suite_and_a_selection_reaches_any_test(tmp_path):
     deferred = "tests/unit/kairon/test_optional.py"
-    for entry in (*MAIN_JOB, "tests/unit/test_quick.py", "tests/e2e/test_other.py", deferred):
+    selected = "tests/unit/api/verbs/test_selected.py"
+    for entry in (*MAIN_JOB, "tests/unit/test_quick.py", "tests/e2e/test_other.py", deferred, selected):
         file, _, name = entry.partition("::")
         (tmp_path / file).parent.mkdir(parents=True, exist_ok=True)
         with (tmp_path / file).open("a") as out:
@@ -51,19 +57,40 @@ def test_the_tiers_partition_the_suite_and_a_selection_reaches_any_test(tmp_path
     )
 
     def collected(*arguments):
-        return [
-            line for line in run(tmp_path, "tiers", "--co", *arguments).stdout.splitlines() if "::" in line
-        ]
+        return collect(tmp_path, "tiers", *arguments)
 
     fast, slow = collected("--tier=fast"), collected("--tier=slow")
     nightly = collected("--tier=nightly")
     assert nightly == ["tests/unit/test_costly.py::test_it"]
     assert sorted(fast + slow + nightly) == sorted(collected())
+    assert f"{selected}::test_it" in fast and all((ROOT / name).exists() for name in NOT_DEFERRED)
     assert fast[0].startswith("tests/unit/")
     compiles = fast.index("tests/contract/test_k32s_firmware.py::test_it")
     assert compiles < fast.index("tests/unit/test_quick.py::test_it")
     assert slow == ["tests/e2e/test_other.py::test_it", f"{deferred}::test_it"]
     assert slow == collected("--tier=fast", "-k", "test_other or test_optional")[::-1]
+
+
+def collect(folder, plugin, *arguments):
+    return [line for line in run(folder, plugin, "--co", *arguments).stdout.splitlines() if "::" in line]
+
+
+def test_the_shares_partition_a_selection_and_split_only_large_files(tmp_path):
+    cases = "import pytest\n@pytest.mark.parametrize('n', range({}))\ndef test_it(n): pass\n"
+    for name, count in {"large": 40, "other": 3, "small": 5}.items():
+        (tmp_path / f"test_{name}.py").write_text(cases.format(count))
+    shares = [collect(tmp_path, "share", "-k", "not other", f"--share={k}/4") for k in (1, 2, 3, 4)]
+    assert [len(share) for share in shares] == [16, 16, 8, 5]
+    assert sorted(chain(*shares)) == sorted(collect(tmp_path, "share", "-k", "not other"))
+    assert "5/4 is not K/N" in run(tmp_path, "share", "--share=5/4").stderr
+
+
+def test_reverse_keeps_the_order_of_the_files(tmp_path):
+    for name in "ab":
+        (tmp_path / f"test_{name}.py").write_text("def test_1(): pass\ndef test_2(): pass\n")
+    assert collect(tmp_path, "order", "--reverse") == [
+        f"test_{name}.py::test_{number}" for name in "ab" for number in "21"
+    ]
 
 
 def test_a_port_is_not_handed_out_twice():
@@ -75,3 +102,43 @@ def test_a_test_cluster_has_long_leases(own_cluster):
     lease = own_cluster.get("lease", "control", "-n", "kube-node-lease")
     assert lease["spec"]["leaseDurationSeconds"] == 600
     assert [name for name in leases.PRODUCTION if not (ROOT / "tests" / "e2e" / name).exists()] == []
+
+
+def test_make_check_selects_the_tests_of_the_edited_files(tmp_path):
+    def write(*names):
+        for name in names:
+            (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+            (tmp_path / name).write_text("")
+
+    def commit():
+        git = ["git", "-c", "user.name=test", "-c", "user.email=test@example.invalid"]
+        for command in (["init"], ["add", "."], ["commit", "--no-gpg-sign", "-m", "Edit"]):
+            subprocess.run([*git, *command], cwd=tmp_path, check=True, capture_output=True)
+
+    def selected():
+        return {str(path).removeprefix("tests/unit/") for path in edited.selection(tmp_path)} - {
+            *edited.ALWAYS
+        }
+
+    write(*(f"tests/unit/{folder}/test_it.py" for folder in ("api", "api/verbs", "build", "cli")))
+    assert selected() == {"tests/unit"}, "without git, every unit test runs"
+    commit()
+    write("host/kube32/api/verbs/patch.py", "docs/guide/pods.md")
+    assert selected() == {"api/verbs"}
+    write("host/kube32/api/egress/gateway.py", "boards/new.yaml", "tests/unit/cli/test_new.py")
+    assert selected() == {"api", "build", "cli/test_new.py"}
+    commit()
+    assert selected() == {"api", "build", "cli/test_new.py"}, "the last commit, if nothing is edited"
+    (tmp_path / "tests/unit/cli/test_new.py").unlink()
+    assert selected() == set()
+    assert all((ROOT / edited.UNIT / name).exists() for name in (*edited.ALWAYS, *edited.MIRRORS.values()))
+
+
+def test_the_nightly_workflow_runs_every_campaign():
+    campaigns = set(re.findall(r"^([a-z-]+):.* ## ", (ROOT / "tests/campaigns.mk").read_text(), re.MULTILINE))
+    workflow = yaml.safe_load((ROOT / ".github/workflows/nightly.yaml").read_text())
+    targets = " ".join(workflow["jobs"]["campaign"]["strategy"]["matrix"]["target"]).split()
+    # These repeat a part of the tiers without any change. Coverage has its own job.
+    in_tiers = {"home-assistant", "kairon-cloud-image", "kairon-deaths", "kairon-host", "kairon-kubernetes"}
+    in_tiers |= {"kairon-sandboxes", "projects"}
+    assert campaigns - {*targets} == in_tiers | {"coverage"}
