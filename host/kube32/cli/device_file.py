@@ -1,8 +1,11 @@
 """Reads a project's devices.yaml: specs by name, or Device manifests (docs/guide/projects.md)."""
 
+import re
 import reprlib
+import unicodedata
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 import yaml
 
@@ -21,6 +24,8 @@ from kube32.sdk import manifests
 from kube32.sdk.errors import SdkError
 
 _FILE_BYTES = 1 << 18
+_TEXT_KEYS = re.compile(r"line\d|unit")
+_ZERO_PADDED = re.compile(r"[-+]?0[0-9]{1,18}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,11 +66,12 @@ def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
         raise error_at(root, 'the field "devices" is missing')
     home = {"nodeName": fields.text(given["node"], "node")} if "node" in given else {}
     kind, entries = resource_of("Device"), []
+    types = load("schemas/kube32.yaml")["types"]
     for name, node in fields.mapping(given["devices"], "devices").items():
         if not is_dns_label(name):
             raise error_at(node, f'{reprlib.repr(name)} is not a name: use lowercase letters, digits and "-"')
         known = fields.mapping(node, f"the Device {name}")
-        spec_fields = load("schemas/kube32.yaml")["types"]["DeviceSpec"]["fields"]
+        spec_fields = types["DeviceSpec"]["fields"]
         for key, value in known.items():
             if key not in spec_fields:
                 example = " Write pins: {pin: NUMBER}" if key == "pin" else ""
@@ -78,11 +84,24 @@ def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
         for key in ("pins", "config", "i2c", "calibration"):
             if key in known:
                 fields.mapping(known[key], key)
-        spec = ({} if "nodeSelector" in known else home) | yaml_io.value_of(node)
+        for reading, correction in known["calibration"].value if "calibration" in known else ():
+            fields.mapping(
+                correction, f"the calibration of {reading.value}", types["DeviceCalibration"]["fields"]
+            )
+        spec = ({} if "nodeSelector" in known else home) | yaml_io.value_of(node, _as_typed)
         device = {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": {"name": name}, "spec": spec}
         _check_settings(device, node)
         entries.append(Entry(device, f"{file}:{node.start_mark.line + 1}"))
     return entries
+
+
+def _as_typed(key: str, node: yaml.ScalarNode) -> Any:
+    """YAML 1.1 would read `pin: 010` as GPIO 8, and `unit: N` as false."""
+    if _TEXT_KEYS.fullmatch(key):
+        return unicodedata.normalize("NFC", node.value)
+    return (
+        int(node.value) if not node.style and _ZERO_PADDED.fullmatch(node.value) else yaml_io.value_of(node)
+    )
 
 
 def _check_settings(device: Obj, spec: yaml.Node) -> None:

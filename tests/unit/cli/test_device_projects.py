@@ -46,6 +46,22 @@ def test_both_forms_give_the_same_device(tmp_path):
     assert read(tmp_path, "devices: {fan: {driver: switch}}") == read(tmp_path, MANIFEST % "")
 
 
+@pytest.mark.parametrize(
+    ("written", "expected"),
+    [
+        ("switch, pins: {pin: 010}", {"pins": {"pin": 10}}),
+        ("switch, config: {max-on-s: 0600, restore: yes}", {"config": {"max-on-s": 600, "restore": True}}),
+        ("bme280, i2c: {address: 0x76}", {"i2c": {"address": 0x76}}),
+        ("number, config: {unit: N}", {"config": {"unit": "N"}}),
+        ("ssd1306, config: {line1: Off, line2: 1.50}", {"config": {"line1": "Off", "line2": "1.50"}}),
+        ("sh1106, config: {line8: Ku\u0308che}", {"config": {"line8": "K\u00fcche"}}),
+    ],
+)
+def test_values_of_the_short_form_mean_what_was_typed(tmp_path, written, expected):
+    (device,) = read(tmp_path, f"devices: {{a: {{driver: {written}}}}}")
+    assert device["spec"] == {"driver": written.partition(",")[0], **expected}
+
+
 def test_the_node_of_the_file_is_only_a_default(tmp_path):
     text = "node: a\ndevices:\n  x: {driver: d}\n  y: {driver: d, nodeName: b}\n  z: {driver: d, nodeSelector: {k: v}}"
     assert [device["spec"].get("nodeName") for device in read(tmp_path, text)] == ["a", "b", None]
@@ -60,6 +76,8 @@ def test_the_node_of_the_file_is_only_a_default(tmp_path):
         ("devices:\n  a: {driver: x}\n  a: {driver: y}", ":3: duplicate field 'a'"),
         ("devices:\n  a: {pins: {pin: 1}}", ":2: the Device a needs a driver"),
         ("devices:\n  a: {driver: x, pins: 4}", ":2: pins must be a non-empty mapping"),
+        ("devices:\n  a: {driver: x, calibration: {t: {offset: 1,5}}}", ":2: unknown field '5' in the cal"),
+        ("devices:\n  a: {driver: x, calibration: {t: {to: [1], to: [2]}}}", ":2: duplicate field 'to'"),
         ("devices: {a: {driver: x}}\n---\ndevices: {}", ":3: expected one document"),
         (f"{MANIFEST % ''}---\n{MANIFEST % ''}", "two Devices are named fan"),
         (MANIFEST % ", namespace: b", "fan sets a namespace"),
