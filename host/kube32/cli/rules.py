@@ -33,10 +33,12 @@ _MANAGER = "kube32-cli"
 _START_S, _UPDATE_S, _POLL_S = 60, 15, 0.05
 
 
-def overview(compiled: Compiled) -> str:
-    """The number of rules, and where they run."""
+def overview(compiled: Compiled, *, is_deployed: bool = True) -> str:
+    """The number of rules, and where they run. Unless the Devices are deployed, they may still get their nodes."""
     count = len(compiled.rule_set.rules)
     place = f"on node {compiled.node}, also offline" if compiled.node else "on any node, with failover"
+    if compiled.awaits_nodes and not is_deployed:
+        place = "on their Devices' node, also offline, if all are deployed to one"
     return f"{count} rule{'s' * (count != 1)}, {place}"
 
 

@@ -64,7 +64,8 @@ def check(context: click.Context, file: Path, devices: tuple[Path, ...]) -> None
     from kube32.cli.rules import overview
 
     def verb() -> int:
-        print(f"{file} is valid: {overview(_compiled(context.obj, file, devices))}")
+        compiled = _compiled(context.obj, file, devices)
+        print(f"{file} is valid: {overview(compiled, is_deployed=not devices)}")
         return 0
 
     run_verb(verb)

@@ -29,7 +29,10 @@ _DEFAULT_NAME = "rules"
 
 @dataclass(frozen=True, slots=True)
 class Compiled:
-    """A rules file that is ready to run. `node` is "" if its Devices are on several."""
+    """A rules file that is ready to run. `node` is "" unless all its Devices are on one.
+
+    `awaits_nodes`: some Devices have no node yet, and all may end up on one.
+    """
 
     rule_set: RuleSet
     program: bytes
@@ -37,6 +40,7 @@ class Compiled:
     numbers: list[Obj]
     summary: Obj
     pod: Obj
+    awaits_nodes: bool = False
 
     @property
     def objects(self) -> list[Obj]:
@@ -98,12 +102,12 @@ def compile_text(
         numbers = [_number(rule_set, name, by_name.get(name), home) for name in rule_set.numbers]
     except TextError as error:
         raise _located(path, error) from None
+    has_unplaced = "" in nodes.values()
     nodes |= {name_of(number): spec_of(number).get("nodeName", "") for number in numbers}
     used = {nodes[name] for name in rule_set.devices}
-    node = used.pop() if len(used) == 1 else ""
-    return Compiled(
-        rule_set, program, node, numbers, _summary(rule_set, program), _pod(rule_set, program, node)
-    )
+    node = min(used) if len(used) == 1 else ""
+    summary, pod = _summary(rule_set, program), _pod(rule_set, program, node)
+    return Compiled(rule_set, program, node, numbers, summary, pod, has_unplaced and len(used - {""}) <= 1)
 
 
 def render(path: Path, devices: list[Obj]) -> list[Obj]:

@@ -250,6 +250,24 @@ def test_check_and_render_need_no_cluster(tmp_path):
     assert run("rules", "check", file, "--devices", tmp_path / "typo.yaml")[0] == 2
 
 
+@pytest.mark.parametrize(
+    ("nodes", "place"),
+    [
+        (("", "", ""), "on their Devices' node, also offline, if all are deployed to one"),
+        (("shed", "", "shed"), "on their Devices' node, also offline, if all are deployed to one"),
+        (("shed", "", "porch"), "on any node, with failover"),
+        (("shed", "shed", "shed"), "on node shed, also offline"),
+    ],
+)
+def test_check_promises_no_failover_for_devices_that_deploy_will_place(tmp_path, nodes, place):
+    file, devices = tmp_path / "rules.yaml", tmp_path / "devices.yaml"
+    file.write_text("rules: [{when: a.on and b.on, then: c off}]")
+    specs = [{"driver": "switch"} | ({"nodeName": node} if node else {}) for node in nodes]
+    devices.write_text(yaml_io.dump({"devices": dict(zip("abc", specs, strict=True))}))
+    done = CliRunner().invoke(app, ["rules", "check", str(file), "--devices", str(devices)])
+    assert done.output == f"{file} is valid: 1 rule, {place}\n"
+
+
 def test_the_examples_of_the_manual_compile():
     blocks = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/guide/rules.md").read_text(), re.DOTALL)
     devices = [*DEVICES, *(device(name, "switch") for name in ("lawn", "beds", "opener"))]
