@@ -4,6 +4,7 @@
 #include "words.hpp"
 
 #include "kube32/base/memory.hpp"
+#include "kube32/generated/k32l_layout.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_code.hpp"
@@ -17,8 +18,6 @@ namespace kube32::kubelet {
 namespace {
 
 constexpr uint64_t slice_ns = 2000000;
-// A file this short would be a record of the journal, which is copied into RAM to be read.
-constexpr size_t most_code_in_ram = 1024;
 constexpr size_t firmware_digits = 16;
 constexpr uint32_t first_write_pause_ms = 5000;
 constexpr uint32_t most_write_pause_ms = 3600000;
@@ -104,7 +103,8 @@ async::Task<Error> CodeCache::look_up(MappedModule &into, const std::string &dig
 async::Task<Error> CodeCache::produce(MappedModule &into, const std::string &digest) {
     const size_t bytes = into.code_bytes();
     Error unstored;
-    if (bytes > most_code_in_ram && !options_.folder.empty()) {
+    // A shorter file would be a record of the journal, which is copied into RAM to be read.
+    if (bytes > k32l::file_inline_bytes && !options_.folder.empty()) {
         unstored = co_await store(into, digest, bytes);
         if (!unstored || unstored.kind() == ErrorKind::memory) {
             co_return unstored;

@@ -2,6 +2,7 @@
 #include "kube32/storage/flash_files.hpp"
 
 #include "kube32/formats/crc32.hpp"
+#include "kube32/generated/k32l_layout.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -11,9 +12,6 @@ namespace kube32 {
 namespace {
 
 constexpr std::string_view prefix = file_key_prefix.substr(0, file_key_prefix.size() - 1);
-// The first byte of a record.
-constexpr char is_content = 0; // the rest is the file
-constexpr char is_place = 1;
 constexpr size_t sectors_ahead = 16; // erased before they are wanted
 
 std::string key_of(std::string_view path) {
@@ -47,7 +45,10 @@ FlashFiles::FlashFiles(FlashLog *own, SharedLog *shared, Flash &space)
 
 // Nothing for a short file, and for a place that this flash does not have.
 std::optional<FlashFiles::Place> FlashFiles::place_of(std::string_view record) const {
-    if (record.size() != 1 + sizeof(Place) || record[0] != is_place) {
+    static_assert(offsetof(Place, first) == k32l::file_place::first_sector &&
+                  offsetof(Place, bytes) == k32l::file_place::size &&
+                  offsetof(Place, crc) == k32l::file_place::crc && sizeof(Place) == k32l::file_place::bytes);
+    if (record.size() != 1 + sizeof(Place) || record[0] != k32l::file_type_place) {
         return std::nullopt;
     }
     const auto place = load_le<Place>(as_bytes(record).data() + 1);
@@ -79,7 +80,7 @@ std::optional<std::vector<uint8_t>> FlashFiles::read(std::string_view path) cons
     if (!record || record->empty()) {
         return std::nullopt;
     }
-    if ((*record)[0] == is_content) {
+    if ((*record)[0] == k32l::file_type_content) {
         return std::vector<uint8_t>(record->begin() + 1, record->end());
     }
     const auto place = place_of(*record);
@@ -135,7 +136,7 @@ std::vector<FlashFiles::Found> FlashFiles::below(std::string_view folder) const 
         if (key.substr(0, start.size()) != start) {
             return;
         }
-        const std::string record = log_.read(key).value_or(std::string(1, is_content));
+        const std::string record = log_.read(key).value_or(std::string(1, k32l::file_type_content));
         const auto place = place_of(record);
         found.push_back({key.substr(prefix.size()), place ? place->bytes : record.size() - 1});
     });
@@ -310,7 +311,7 @@ Error FlashFiles::keep(size_t number, std::string_view path) {
     Draft &draft = drafts_[number];
     std::string record;
     if (draft.place.bytes == 0) {
-        record.push_back(is_content);
+        record.push_back(k32l::file_type_content);
         record += draft.rest;
     } else {
         Error error = draft.rest.empty() ? Error() : flush(draft);
@@ -319,7 +320,7 @@ Error FlashFiles::keep(size_t number, std::string_view path) {
             drop(number);
             return error;
         }
-        record.push_back(is_place);
+        record.push_back(k32l::file_type_place);
         record.append(reinterpret_cast<const char *>(&draft.place), sizeof draft.place);
     }
     if (Error error = note(path, record)) {
@@ -343,7 +344,7 @@ void FlashFiles::drop(size_t number) {
 
 Error FlashFiles::write(std::string_view path, Bytes content) {
     if (path.starts_with(state_folder) && path.substr(state_folder.size()).starts_with('/')) {
-        return note(path, std::string(1, is_content).append(as_text(content)));
+        return note(path, std::string(1, k32l::file_type_content).append(as_text(content)));
     }
     const size_t draft = begin(content.size());
     if (Error error = append(draft, content)) {

@@ -1,26 +1,22 @@
 """Lays a restored cluster out as a board's journal and modules partitions (firmware/src/storage/flash_files.cpp)."""
 
-import struct
 import zlib
 from dataclasses import dataclass
 
 from kube32.backup.credentials import CA_FILE
 from kube32.backup.model import BackupError
 from kube32.backup.plan import Plan, too_large
-from kube32.contract import K32L
+from kube32.contract import K32L, k32l
 from kube32.formats.k32l import FILES_PREFIX, Geometry, Scan, resolve, scan
 from kube32.store.flash_log import LogFull, Write
 from kube32.store.flash_memory import MemoryFlash
 from kube32.store.journal import open_log
 
-MODULES_BYTES = 0x200000  # as in partitions.csv and k32node
+MODULES_BYTES = k32l.MODULES_PARTITION_BYTES
 _SECTOR = K32L.sector_bytes
 _BLANK = bytes([K32L.blank])
-# A file's record has its content, or the first sector, size and CRC of its place in the modules partition.
-_CONTENT, _PLACE = b"\x00", struct.Struct("<BIII")
-_LONGEST_IN_JOURNAL = 1024
 _CA_KEY = FILES_PREFIX + CA_FILE.encode()
-_UNFINISHED = _CONTENT + b"a restore was interrupted"
+_UNFINISHED = k32l.FILE_CONTENT + b"a restore was interrupted"
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,9 +43,10 @@ def build(plan: Plan, journal_bytes: int, modules_bytes: int) -> Images:
     modules = {f"modules/{digest}.wasm": backup.read_module(digest) for digest in backup.module_sizes}
     space, records = bytearray(), {}
     for path, data in {**plan.files, **modules}.items():
-        record = _CONTENT + data
-        if len(data) > _LONGEST_IN_JOURNAL:
-            record = _PLACE.pack(1, len(space) // _SECTOR, len(data), zlib.crc32(data))
+        record = k32l.FILE_CONTENT + data
+        if len(data) > k32l.FILE_INLINE_BYTES:
+            place = k32l.FILE_PLACE.pack(len(space) // _SECTOR, len(data), zlib.crc32(data))
+            record = k32l.FILE_IN_PARTITION + place
             space += data + _BLANK * (-len(data) % _SECTOR)
         records[FILES_PREFIX + path.encode()] = record
     if len(space) > modules_bytes:

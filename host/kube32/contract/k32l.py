@@ -58,3 +58,10 @@ def _layout() -> K32LLayout:
 
 
 K32L = _layout()
+
+# The records of a board's files.
+FILE_CONTENT = bytes([_DATA["file_types"]["content"]])
+FILE_IN_PARTITION = bytes([_DATA["file_types"]["place"]])
+FILE_PLACE = struct_of(_DATA["file_place"])
+FILE_INLINE_BYTES: int = _DATA["file_inline_bytes"]
+MODULES_PARTITION_BYTES: int = _DATA["modules_partition_bytes"]

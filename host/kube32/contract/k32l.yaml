@@ -44,3 +44,13 @@ fence:
   - {name: void_offset,    type: u32}
   - {name: void_end,       type: u32}
   - {name: copies_crc,     type: u32}
+
+# A board keeps its files in the journal too. The value of a file's record is one byte of `file_types`, followed by
+# the file's content, or by a `file_place`: where it lies in the modules partition.
+file_types: {content: 0, place: 1}
+file_place:
+  - {name: first_sector, type: u32}
+  - {name: size,         type: u32}
+  - {name: crc,          type: u32}
+file_inline_bytes: 1024            # a longer file lies in the modules partition
+modules_partition_bytes: 0x200000  # of k32node, and of partitions.csv

@@ -10,7 +10,7 @@ from kube32_build import partitions
 from kube32_build.main import app
 from kube32_build.partitions import PartitionError
 
-from kube32.contract import limits_for
+from kube32.contract import k32l, limits_for
 
 WRONG = sorted((Path(__file__).parent / "partitions").glob("invalid_*.csv"))
 
@@ -21,6 +21,7 @@ def test_the_boards_layout_keeps_settings_and_journal_of_the_public_kube32() -> 
     journal = layout["journal"]
     assert (journal.offset, journal.size) == (0x6A0000, limits_for("board").journal_bytes)
     assert (journal.type, journal.subtype) == (1, 0x40)
+    assert layout["modules"].size == k32l.MODULES_PARTITION_BYTES
 
 
 @pytest.mark.parametrize("file", WRONG, ids=lambda file: file.stem)

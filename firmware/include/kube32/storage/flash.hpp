@@ -4,6 +4,7 @@
 
 #include "kube32/base/error.hpp"
 #include "kube32/formats/k32l.hpp"
+#include "kube32/generated/k32l_layout.hpp"
 
 namespace kube32 {
 
@@ -25,7 +26,7 @@ class Flash {
     MutableBytes buffer() { return buffer_; }
 
   private:
-    uint8_t buffer_[1024] = {};
+    uint8_t buffer_[k32l::file_inline_bytes] = {}; // FlashFiles keeps what fits here in the log
 };
 
 } // namespace kube32

@@ -5,6 +5,7 @@
 
 #include "kube32/async/tasks.hpp"
 #include "kube32/formats/base64.hpp"
+#include "kube32/generated/k32l_layout.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_backup.hpp"
 #include "kube32/generated/names.hpp"
@@ -91,7 +92,7 @@ Error ControlPlaneProcess::open_flash(FileFlash &journal, FileFlash &modules) co
                          " bytes, which is not the size of a board's journal; convert it with: "
                          "kube32-cli journal salvage FILE --to NEW --profile board-psram"));
     }
-    Error error = modules.open(file(modules_file), modules_partition_bytes);
+    Error error = modules.open(file(modules_file), k32l::modules_partition_bytes);
     if (is_ephemeral) {
         journal.make_volatile();
         modules.make_volatile();

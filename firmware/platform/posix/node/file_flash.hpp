@@ -6,8 +6,6 @@
 
 namespace kube32::node {
 
-inline constexpr uint64_t modules_partition_bytes = 0x200000; // as in the boards' partition table
-
 class FileFlash final : public Flash {
   public:
     FileFlash() = default;

@@ -3,6 +3,7 @@
 
 #include "../board.hpp"
 
+#include "kube32/generated/k32l_layout.hpp"
 #include "kube32/storage/worker_log.hpp"
 
 namespace kube32::node {
@@ -22,7 +23,7 @@ WorkerFlash::~WorkerFlash() {
 Error WorkerFlash::mount(const std::string &data_dir) {
     const std::string folder = data_dir + images_folder;
     Error error = journal_.open(folder + "/journal.img", limits::journals[0].bytes);
-    error = error ? std::move(error) : modules_.open(folder + "/modules.img", modules_partition_bytes);
+    error = error ? std::move(error) : modules_.open(folder + "/modules.img", k32l::modules_partition_bytes);
     if (error) {
         return error;
     }
