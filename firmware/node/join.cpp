@@ -86,7 +86,7 @@ async::Task<Error> find_ca(async::Loop &loop, const Options &options, Machine &m
         earlier && !prepare(loop, options, earlier->ca, uplink)) {
         Error error = co_await ask_ca(loop, *uplink.join_api, options, machine, ca);
         // If the server is not trusted, its CA tells whether it belongs to another cluster.
-        if (error.text().find(net::certificate_not_trusted) == std::string_view::npos) {
+        if (error.cause() != ErrorCause::untrusted_certificate) {
             co_return error;
         }
     }
@@ -158,7 +158,7 @@ bool is_unavailable(const client::Answer &joined) {
 }
 
 Error refusal(const Options &options, const client::Answer &joined) {
-    if (joined.why.find(net::certificate_not_trusted) != joined.why.npos) { // the right server may yet return
+    if (joined.cause == ErrorCause::untrusted_certificate) { // the right server may yet return
         return Error(ErrorKind::io, options.server + ": " + std::string(joined.explained()));
     }
     return is_unavailable(joined)

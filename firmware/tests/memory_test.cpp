@@ -176,6 +176,26 @@ TEST_CASE("a full heap refuses what is new, takes updates and deletions, and is 
     CHECK(heap::use().live == before);
 }
 
+TEST_CASE("a store that had no memory for all of its journal refuses writes with that cause" *
+          doctest::test_suite(kube32::tests::needs_counted_heap)) {
+    const Reserve reserve;
+    World world;
+    world.put("/registry/configmaps/d/a", object(1000));
+    bool is_partial = false;
+    for (uint64_t failing = 1; failing < 50 && !is_partial; failing++) {
+        MemoryFlash copy = world.flash.inner;
+        auto log = FlashLog::open(copy, Journal::options(copy.geometry()));
+        REQUIRE(bool(log));
+        Journal journal(std::move(*log), world.clock);
+        heap::fail_at(failing);
+        Store store(&journal);
+        heap::fail_at(0);
+        is_partial =
+            store.put("/registry/configmaps/d/b", object(10)).error().cause() == ErrorCause::partial_store;
+    }
+    CHECK(is_partial);
+}
+
 TEST_CASE("a text that may become large asks before it grows" *
           doctest::test_suite(kube32::tests::needs_counted_heap)) {
     const Reserve reserve;

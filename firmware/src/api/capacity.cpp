@@ -5,6 +5,7 @@
 #include "kube32/api/formats/needs.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages_capacity.hpp"
+#include "kube32/generated/messages_causes.hpp"
 #include "kube32/storage/store.hpp"
 
 #include <algorithm>
@@ -128,7 +129,8 @@ Failure check_capacity(Call &call, const Value &object, const Value &current, si
     const Capacity &capacity = cluster.capacity;
     const Kind kind = call.resource->id;
     const auto exceeded = [&](size_t limit, Arg what) {
-        return forbidden_because(*call.resource, name_of(object), say(text::capacity::exceeded, limit, what));
+        return forbidden_because(*call.resource, name_of(object), say(text::capacity::exceeded, limit, what))
+            .with_cause(text::causes::capacity_exceeded);
     };
     if (kind == Kind::Lease) {
         // Nodes must always be able to renew theirs, and there are few of them.

@@ -99,6 +99,11 @@ Failure Failure::with_details(Value details) && {
     return std::move(*this);
 }
 
+Failure Failure::with_cause(Arg reason) && {
+    data_->details.edit("causes").push(make_json("{reason:$}", reason));
+    return std::move(*this);
+}
+
 Failure Failure::with_header(Arg name, Arg value) && {
     if (data_ != nullptr) {
         data_->headers.set(name, value);

@@ -68,9 +68,15 @@ Error &Error::operator=(Error &&other) noexcept {
         text_ = std::exchange(other.text_, nullptr);
         bytes_ = std::exchange(other.bytes_, 0);
         kind_ = other.kind_;
+        cause_ = other.cause_;
         is_owner_ = std::exchange(other.is_owner_, false);
     }
     return *this;
+}
+
+Error Error::with_cause(ErrorCause cause) && {
+    cause_ = cause;
+    return std::move(*this);
 }
 
 void Error::give_back() {

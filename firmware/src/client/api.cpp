@@ -5,12 +5,13 @@
 #include "kube32/base/memory.hpp"
 #include "kube32/base/pod_pool.hpp"
 #include "kube32/client/managed_fields.hpp"
+#include "kube32/formats/strings.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_backup.hpp"
+#include "kube32/generated/messages_causes.hpp"
 #include "kube32/generated/messages_migration.hpp"
 #include "kube32/json/packed.hpp"
-#include "kube32/net/tls.hpp"
 
 #include <array>
 #include <cmath>
@@ -25,6 +26,19 @@ constexpr uint32_t answer_ms = 30000;
 constexpr uint16_t queue_slots = 2;
 // Without a response for this long, the requests in the slots may hang, and the others stop waiting.
 constexpr uint32_t queue_stall_ms = 2000;
+
+ErrorCause cause_of(const Answer &refusal) {
+    const JsonView status = refusal.object == nullptr ? JsonView() : refusal.object->whole();
+    for (const JsonView cause : status["details"]["causes"]) {
+        if (cause["reason"].is(text::causes::plaintext_refused.text)) {
+            return ErrorCause::plaintext_refused;
+        }
+    }
+    // Released control planes send no cause, and both of their wordings have this phrase.
+    return refusal.is(403) && contains(refusal.why, "added with kube32-cli node add")
+               ? ErrorCause::plaintext_refused
+               : ErrorCause::none;
+}
 
 } // namespace
 
@@ -56,10 +70,10 @@ uint64_t Object::version() const {
 }
 
 std::string_view Answer::explained() const {
-    if (why.find(net::certificate_not_trusted) != why.npos) {
+    if (cause == ErrorCause::untrusted_certificate) {
         return text::backup::other_ca.text;
     }
-    if (is(401) || why == text::answers::plain_only.text) {
+    if (is(401) || cause == ErrorCause::plaintext_refused) {
         return text::backup::revoked.text;
     }
     return why.empty() ? std::string_view(text::migration::no_answer.text) : std::string_view(why);
@@ -185,6 +199,7 @@ async::Task<Answer> Api::read(net::Response &response, bool is_kept) {
             answer.why = "status ";
             Field(answer.status).append_to(answer.why);
         }
+        answer.cause = cause_of(answer);
     }
     co_return answer;
 }
@@ -209,6 +224,7 @@ async::Task<Answer> Api::answer(std::string_view method, std::string path, std::
         if (!response) {
             Answer none;
             none.why = response.error().text();
+            none.cause = response.error().cause();
             co_return none;
         }
         Answer answer = co_await api.read(*response, is_kept_);

@@ -31,13 +31,7 @@ bool is_withdrawn(const Value &checkpoint, const Value &node) {
 // Whether only a missing object or the limits of its node keep the pod from moving. Older firmware lets pods
 // hold more than it saves, and cannot send a saved pod that waits for memory.
 bool is_held_by_limits(const Value &pod, const Value &checkpoint) {
-    const Value &blockers = checkpoint.at("status.blockers");
-    for (const Value &blocker : blockers) {
-        if (!is_too_large_to_save(blocker.str()) && !names_missing_input(blocker.str())) {
-            return bool(memory_missing(pod));
-        }
-    }
-    return bool(blockers);
+    return checkpoint.at("status.blockers") && (has_fixable_blockers(checkpoint) || memory_missing(pod));
 }
 
 class Evictions final : public PlacementController {
@@ -76,8 +70,7 @@ class Evictions final : public PlacementController {
                           memory_missing(pod) ? memory_missing(pod) : message);
             return cluster.remove(checkpoint); // else it would delete the pod once that looks different
         }
-        const bool moves = checkpoint.is("status.reason", "NoRoom") ||
-                           contains(message.str(), text::statuses::no_memory_now.text) ||
+        const bool moves = checkpoint.is("status.reason", "NoRoom") || failed_for_memory(checkpoint) ||
                            (since_.has(uid_of(checkpoint)) && attempts(pod) == 1);
         Call call(cluster, Kind::Pod, "create", namespace_of(pod), name_of(pod));
         if (Failure failure = cluster.evictor->evict(call, queries, {.uid = uid_of(pod)}, moves)) {

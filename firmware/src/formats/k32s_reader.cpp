@@ -50,19 +50,20 @@ Error SnapshotReader::feed(Bytes piece) {
         at += taken;
         position_ += taken;
     }
-    return refused_ == ErrorKind::none ? Error() : Error(refused_, refusal_);
+    return refused_ == ErrorKind::none ? Error() : Error(refused_, refusal_).with_cause(cause_);
 }
 
 Error SnapshotReader::finish() {
     if (refused_ == ErrorKind::none && !complete()) {
         refuse(Error::of(ErrorKind::refused, refusals::truncated));
     }
-    return refused_ == ErrorKind::none ? Error() : Error(refused_, refusal_);
+    return refused_ == ErrorKind::none ? Error() : Error(refused_, refusal_).with_cause(cause_);
 }
 
 void SnapshotReader::refuse(Error error) {
     if (refused_ == ErrorKind::none) {
         refused_ = error.kind();
+        cause_ = error.cause();
         refusal_ = std::string(error.text());
     }
 }
@@ -146,7 +147,8 @@ void SnapshotReader::check_header(const SnapshotHeader &header) {
     }
     if (expect_ != nullptr && found > expect_->memory_limit_bytes) {
         return refuse(
-            Error::of(ErrorKind::refused, refusals::memory_limit, expect_->memory_limit_bytes, found));
+            Error::of(ErrorKind::refused, refusals::memory_limit, expect_->memory_limit_bytes, found)
+                .with_cause(ErrorCause::memory_limit));
     }
     const bool part_of_page = pages == 1 && found < k32s::page_bytes;
     if (uint64_t(pages) * k32s::page_bytes != found && !part_of_page) {
@@ -296,7 +298,8 @@ void SnapshotReader::check_length(Section section, std::string_view name, uint32
 
 void SnapshotReader::too_many(std::string_view name, std::string found, std::string_view unit,
                               uint64_t limit) {
-    refuse(Error::of(ErrorKind::refused, refusals::section_limit, name, found, unit, limit));
+    refuse(Error::of(ErrorKind::refused, refusals::section_limit, name, found, unit, limit)
+               .with_cause(ErrorCause::node_limit));
 }
 
 size_t SnapshotReader::read_unknown(Bytes rest) {

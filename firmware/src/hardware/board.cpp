@@ -48,9 +48,9 @@ Error check_keys(const Drivers &drivers, std::string_view codes) {
             return Error::of(ErrorKind::argument, text::hardware::bad_key, int(uint8_t(codes[0])));
         }
     }
-    return drivers.is_held(abi::Grant::keyboard)
-               ? Error()
-               : Error::of(ErrorKind::conflict, text::hardware::no_listener);
+    return drivers.is_held(abi::Grant::keyboard) ? Error()
+                                                 : Error::of(ErrorKind::conflict, text::hardware::no_listener)
+                                                       .with_cause(ErrorCause::no_listener);
 }
 
 } // namespace

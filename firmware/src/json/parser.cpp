@@ -32,7 +32,8 @@ Error Json::parse(std::string_view text, Json &into) {
     }
     std::string what("invalid JSON at byte ");
     Field(parser.at()).append_to(what);
-    return Error(ErrorKind::argument, std::move(what));
+    return Error(ErrorKind::argument, what)
+        .with_cause(parser.at() == text.size() ? ErrorCause::truncated_json : ErrorCause::none);
 }
 
 // Invalid UTF-8 is reported at byte 0, before any other fault.

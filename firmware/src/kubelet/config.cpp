@@ -68,7 +68,7 @@ async::Task<const ConfigSource::Keys *> ConfigSource::keys(bool is_secret, std::
         }
     }
     if (!keys.is_there && !is_optional) {
-        obstacle = config_obstacle(
+        obstacle = input_obstacle(
             words(is_secret ? text::statuses::secret_missing : text::statuses::configmap_missing, name));
     }
     co_return &keys;
@@ -133,7 +133,7 @@ async::Task<std::optional<std::string>> ConfigSource::env(std::string variable, 
     }
     if (!is_optional && !obstacle) {
         const auto &text = is_secret ? text::statuses::secret_key : text::statuses::configmap_key;
-        obstacle = config_obstacle(words(text, key, space_, name));
+        obstacle = input_obstacle(words(text, key, space_, name));
     }
     co_return std::nullopt;
 }
@@ -158,7 +158,7 @@ async::Task<Files> ConfigSource::files(std::string volume, bool is_secret, JsonV
         if (value != every.end()) {
             found[item["path"].text()] = value->second;
         } else if (!is_optional && !obstacle) {
-            obstacle = config_obstacle(words(text::statuses::volume_key, item["key"].text()));
+            obstacle = input_obstacle(words(text::statuses::volume_key, item["key"].text()));
         }
     }
     for (const auto &[path, content] : found) {

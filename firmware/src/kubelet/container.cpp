@@ -159,6 +159,7 @@ void Container::on_end(Exit exit) {
     mounted_.reset();
     record_.end(terminated(exit, record_), exit.code);
     if (exit.restore_failed) {
+        record_.cause = exit.cause;
         pod_.fail();
         pod_.tell(part(), events::RestoreError, exit.message);
     }
@@ -171,8 +172,7 @@ Exit Container::with_last_words(Exit exit) {
     if (exit.restore_failed || !log_) {
         return exit;
     }
-    const bool is_plain = exit.code == 0 || exit.message == words(text::statuses::exit, exit.code) ||
-                          exit.message == words(text::statuses::returned, exit.code);
+    const bool is_plain = exit.code == 0 || exit.cause == ErrorCause::exit_code;
     std::string said = log_->tail(limits::pod_last_log_lines, limits::pod_last_log_bytes);
     if (!is_plain) {
         log_->note(words(text::statuses::ended, exit.code, exit.message));
@@ -289,7 +289,8 @@ void Container::refresh() {
 
 // --- moves
 
-std::vector<std::string> Container::pack() {
+std::vector<std::string> Container::pack(bool &is_only_too_large) {
+    is_only_too_large = false;
     std::vector<std::string> blockers = run_->blockers();
     if (!run_->packed.empty()) { // all snapshots of one freeze are the same
         return blockers;
@@ -315,8 +316,10 @@ std::vector<std::string> Container::pack() {
                           log_.get(),
                           previous_log_.get(),
                           error == 0 ? &state : nullptr};
-    const std::vector<std::string> more = luggage.pack(*run_, left);
+    size_t oversized = 0;
+    const std::vector<std::string> more = luggage.pack(*run_, left, oversized);
     blockers.insert(blockers.end(), more.begin(), more.end());
+    is_only_too_large = oversized != 0 && oversized == blockers.size();
     if (!left.empty()) {
         pod_.tell(part(), events::FilesLeftBehind, left);
     }

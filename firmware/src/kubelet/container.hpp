@@ -53,8 +53,9 @@ class Container final : public Patient {
     // Readiness may differ after a freeze or a thaw.
     void refresh();
     bool date_start() { return record_.date_start(); }
-    // Puts beside the frozen run's state what goes with it. Returns what keeps it from moving.
-    std::vector<std::string> pack();
+    // Puts beside the frozen run's state what goes with it. Returns what keeps it from moving, and
+    // whether that is only the size of its volumes.
+    std::vector<std::string> pack(bool &is_only_too_large);
     // The memory that this takes at most.
     size_t luggage_bytes() const;
     size_t saved_config_bytes() const;

@@ -56,7 +56,8 @@ async::Task<std::string> Container::save() {
         co_return words(text::blockers::call_running, called,
                         static_cast<unsigned long long>(limits::pod_freeze_timeout_ms));
     }
-    const std::vector<std::string> blockers = pack();
+    bool is_only_too_large = false;
+    const std::vector<std::string> blockers = pack(is_only_too_large);
     if (!blockers.empty()) {
         co_return blockers.front();
     }

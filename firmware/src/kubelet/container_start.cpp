@@ -64,6 +64,7 @@ void Container::show(const Obstacle &obstacle) {
         return;
     }
     record_.wait(std::string(reason), message);
+    record_.cause = obstacle.cause;
     pod_.changed();
     if (obstacle.kind == Obstacle::Kind::mount) {
         pod_.tell(part(), events::FailedMount, obstacle.volume, obstacle.message);
@@ -349,7 +350,7 @@ async::Task<std::optional<Exit>> Container::fill(Run &run, Unpacked &had, Obstac
     }
     if (!failed && !obstacle && !is_cut_off_) {
         if (const Error error = unpack(run, had)) {
-            failed = not_restored(error.text());
+            failed = not_restored(error.text(), error.cause());
         }
     }
     SavedStates *states = node_.surroundings.saved_states();
@@ -394,7 +395,7 @@ async::Task<std::optional<Exit>> Container::fetch(Run &run, std::string checkpoi
                 obstacle = {Obstacle::Kind::memory, std::string(error.text()), false, {}};
                 co_return std::nullopt;
             }
-            co_return not_restored(error.text());
+            co_return not_restored(error.text(), error.cause());
         }
         if (response != nullptr && response->head.status == 404) {
             co_return not_restored(words(text::refusals::no_data, checkpoint));

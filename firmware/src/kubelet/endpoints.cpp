@@ -2,6 +2,7 @@
 // for moves in endpoints_moves.cpp.
 #include "endpoints.hpp"
 
+#include "causes.hpp"
 #include "query.hpp"
 #include "words.hpp"
 
@@ -29,7 +30,8 @@ const uint64_t started_ns = platform::monotonic_ns();
 } // namespace
 
 async::Task<void> Endpoints::refuse(net::Exchange &exchange, std::string_view reason, std::string message,
-                                    std::vector<std::string> blockers, std::string checkpoint) {
+                                    std::vector<std::string> blockers, std::string checkpoint,
+                                    ErrorCause cause) {
     uint32_t status = 500;
     for (const names::Refusal &refusal : names::refusals) {
         status = refusal.reason == reason ? refusal.status : status;
@@ -50,6 +52,10 @@ async::Task<void> Endpoints::refuse(net::Exchange &exchange, std::string_view re
         }
         json.end_array();
     }
+    if (const std::string_view name = reported_name(cause); !name.empty()) {
+        json.name("cause");
+        json.string(name);
+    }
     if (!checkpoint.empty()) {
         json.name("checkpoint");
         json.string(checkpoint);
@@ -62,7 +68,8 @@ async::Task<void> Endpoints::refuse_for_memory(net::Exchange &exchange) {
     exchange.begin(503);
     exchange.header("Retry-After", "1");
     exchange.header(names::header_not_delivered, "true");
-    return refuse(exchange, "ServiceUnavailable", std::string(text::statuses::no_memory_now.text));
+    return refuse(exchange, "ServiceUnavailable", std::string(text::statuses::no_memory_now.text),
+                  ErrorCause::out_of_memory);
 }
 
 // A freeze goes on without who asked for it; a request for a pod does not, nor does who follows a log.

@@ -64,7 +64,11 @@ class Endpoints final : public net::Handler {
     async::Task<void> send_from_disk(net::Exchange &exchange, Found found, Hold hold);
     async::Task<void> refuse(net::Exchange &exchange, std::string_view reason, std::string message,
                              std::vector<std::string> blockers = std::vector<std::string>(),
-                             std::string checkpoint = std::string());
+                             std::string checkpoint = std::string(), ErrorCause cause = ErrorCause::none);
+    async::Task<void> refuse(net::Exchange &exchange, std::string_view reason, std::string message,
+                             ErrorCause cause) {
+        return refuse(exchange, reason, std::move(message), {}, {}, cause);
+    }
     // The node has no memory for the request now; whoever passed it on may do so again.
     async::Task<void> refuse_for_memory(net::Exchange &exchange);
     async::Task<void> refuse_held(net::Exchange &exchange, PodPtr pod, std::string checkpoint);

@@ -87,7 +87,7 @@ async::Task<void> Endpoints::board_hardware(net::Exchange &exchange, std::string
                                         : error.kind() == ErrorKind::conflict ? "Conflict"
                                         : error.kind() == ErrorKind::full     ? "RequestEntityTooLarge"
                                                                               : "BadRequest";
-        co_await refuse(exchange, reason, std::string(error.text()));
+        co_await refuse(exchange, reason, std::string(error.text()), error.cause());
     } else {
         const std::string_view type = path == "screen" ? "application/octet-stream" : json_type;
         co_await exchange.answer(200, type, body);

@@ -183,7 +183,9 @@ async::Task<void> Endpoints::checkpoint(Request request) {
     }
     const std::shared_ptr<Run> run = container.kept_run(); // the pod may end while it is frozen or sent
     std::vector<std::string> blockers;
+    ErrorCause cause = ErrorCause::none;
     if (run == nullptr || !run->has_begun() || run->has_ended() || run->is_starting()) {
+        cause = ErrorCause::not_running;
         blockers.push_back(words(text::blockers::not_running, container.name()));
     } else if (!run->entry_point().empty()) {
         blockers.push_back(words(text::blockers::entry_point, run->entry_point()));
@@ -200,7 +202,9 @@ async::Task<void> Endpoints::checkpoint(Request request) {
             co_await refuse(request.exchange, "Timeout", why, blockers);
             co_return;
         }
-        blockers = container.pack();
+        bool is_only_too_large = false;
+        blockers = container.pack(is_only_too_large);
+        cause = is_only_too_large ? ErrorCause::state_too_large : ErrorCause::none;
         if (!blockers.empty() && !held_before) {
             run->thaw(holder);
         }
@@ -210,7 +214,7 @@ async::Task<void> Endpoints::checkpoint(Request request) {
         for (const std::string &blocker : blockers) {
             message += message.empty() ? blocker : "; " + blocker;
         }
-        co_await refuse(request.exchange, "NotMovable", message, blockers);
+        co_await refuse(request.exchange, "NotMovable", message, blockers, std::string(), cause);
         co_return;
     }
     if (!name.empty()) {

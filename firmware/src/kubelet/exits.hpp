@@ -35,9 +35,11 @@ inline Exit lost() {
             std::string(text::statuses::lost.text)};
 }
 
-inline Exit not_restored(std::string_view cause) {
+// Without a cause, the snapshot is at fault.
+inline Exit not_restored(std::string_view why, ErrorCause cause = ErrorCause::none) {
     return {std::string(text::reasons::restore_error.text), int32_t(limits::pod_exit_restore),
-            words(text::refusals::prefix, cause), true};
+            words(text::refusals::prefix, why), true,
+            cause == ErrorCause::none ? ErrorCause::invalid_snapshot : cause};
 }
 
 } // namespace kube32::kubelet

@@ -94,7 +94,8 @@ Error FilesReader::begin_entry() {
     wasm::MemoryVolume &volume = *found->second;
     if (const uint64_t size = volume.bytes() + left_; size > limits::pod_empty_dir_bytes) {
         return Error::of(ErrorKind::refused, text::refusals::file_room, size, "bytes", name,
-                         static_cast<unsigned long long>(limits::pod_empty_dir_bytes));
+                         static_cast<unsigned long long>(limits::pod_empty_dir_bytes))
+            .with_cause(ErrorCause::node_limit);
     }
     if (uint8_t(header_[0]) == names::k32s_folder) {
         volume.put(below + "/", "");

@@ -261,7 +261,7 @@ Error read_config(std::string_view section, Config &into) {
     return error || entries.is_whole() ? std::move(error) : Error(ErrorKind::cut, "CONFIG");
 }
 
-std::vector<std::string> Luggage::pack(Run &into, std::string &left) const {
+std::vector<std::string> Luggage::pack(Run &into, std::string &left, size_t &oversized) const {
     std::vector<std::string> blockers;
     const auto put = [&](k32s::Own section, std::vector<wasm::SharedText> parts) {
         into.packed[uint16_t(section)] = std::move(parts);
@@ -274,6 +274,7 @@ std::vector<std::string> Luggage::pack(Run &into, std::string &left) const {
         put(k32s::Own::FILES, files_section(empty_dirs, faults));
         if (pod.annotation(names::ann_empty_dir) != "Discard") {
             blockers.insert(blockers.end(), faults.begin(), faults.end());
+            oversized = faults.size();
         } else {
             for (const std::string &fault : faults) {
                 left += left.empty() ? "" : "; ";

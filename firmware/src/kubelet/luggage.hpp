@@ -23,7 +23,8 @@ struct Luggage {
     const CarriedState *state = nullptr;
 
     // Puts it beside the state. Returns why it cannot move with all of it; `left` is what it goes without.
-    std::vector<std::string> pack(Run &into, std::string &left) const;
+    // `oversized` counts the blockers that are about a volume's size.
+    std::vector<std::string> pack(Run &into, std::string &left, size_t &oversized) const;
 };
 
 // The volumes that fit into a snapshot, the small ones first. `faults` gets a blocker for each of the others.

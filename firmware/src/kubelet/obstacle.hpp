@@ -25,12 +25,18 @@ struct Obstacle {
     Kind kind = Kind::none;
     std::string message;
     bool is_lasting = false; // until the pod changes
-    std::string volume;
+    ErrorCause cause = ErrorCause::none;
+    std::string volume = {};
     explicit operator bool() const { return kind != Kind::none; }
 };
 
 inline Obstacle config_obstacle(std::string message, bool is_lasting = false) {
     return {Obstacle::Kind::config, std::move(message), is_lasting, {}};
+}
+
+// A ConfigMap, a Secret or one of their keys does not exist.
+inline Obstacle input_obstacle(std::string message) {
+    return {Obstacle::Kind::config, std::move(message), false, ErrorCause::input_missing};
 }
 
 // The node has no piece of memory of this size.

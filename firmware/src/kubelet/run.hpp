@@ -39,6 +39,7 @@ struct Exit {
     int32_t code = 0;
     std::string message = {};
     bool restore_failed = false;
+    ErrorCause cause = ErrorCause::none;
     std::vector<std::string> places = {}; // the calls that led to a trap, if there was more than one
 };
 

@@ -67,14 +67,16 @@ Exit Run::exit_of(Progress progress, bool tells_where) const {
         }
         const bool returned = !entry_point().empty() && pod_->trap() != Trap::exited;
         return {std::string(text::reasons::error.text), code,
-                returned ? words(text::statuses::returned, code) : words(text::statuses::exit, code)};
+                returned ? words(text::statuses::returned, code) : words(text::statuses::exit, code), false,
+                ErrorCause::exit_code};
     }
     const std::string_view why = pod_->error().text();
     const std::string_view called = pod_->called();
     if (settings_.restored && !has_begun()) {
         const std::string cause = words(text::refusals::restored_trap, why);
         return {std::string(text::reasons::restore_error.text), int32_t(limits::pod_exit_restore),
-                words(text::refusals::prefix, cause), true};
+                words(text::refusals::prefix, cause), true,
+                pod_->trap() == Trap::stack ? ErrorCause::node_limit : ErrorCause::restore_trapped};
     }
     if (pod_->error().kind() == ErrorKind::refused) {
         return {std::string(text::reasons::start_error.text), int32_t(limits::pod_exit_start),

@@ -1,6 +1,7 @@
 // A pod's status, as api clients read it.
 #include "status.hpp"
 
+#include "causes.hpp"
 #include "log.hpp"
 #include "words.hpp"
 
@@ -214,6 +215,15 @@ Condition gated(const client::Object &pod, const Condition &ready) {
     return closed.empty() ? ready : Condition{"Ready", false, text::reasons::gates_not_ready.text, closed};
 }
 
+// Its reason tells the control plane why a container cannot start.
+Condition ready_to_start(const PodRecord &record, bool has_ended) {
+    std::string_view reason;
+    for (const Record *container : record.containers) {
+        reason = reason.empty() ? reported_name(container->cause) : reason;
+    }
+    return {"PodReadyToStartContainers", !has_ended && record.has_volumes && reason.empty(), reason};
+}
+
 void write_conditions(JsonWriter &json, const client::Object &pod, PodRecord &record,
                       std::string_view now_phase) {
     const bool ended = now_phase == "Succeeded" || now_phase == "Failed";
@@ -228,8 +238,8 @@ void write_conditions(JsonWriter &json, const client::Object &pod, PodRecord &re
                        words(text::statuses::not_initialized, missing)};
     }
     const JsonView before = pod["status"]["conditions"];
-    const std::array<Condition, 5> mine{Condition{"PodReadyToStartContainers", !ended && record.has_volumes},
-                                        initialized, ready, containers_ready, Condition{"PodScheduled"}};
+    const std::array<Condition, 5> mine{ready_to_start(record, ended), initialized, ready, containers_ready,
+                                        Condition{"PodScheduled"}};
     json.begin_array();
     for (size_t number = 0; number < mine.size(); number++) {
         write(json, mine[number], before, record.transitions[number]);
@@ -324,6 +334,7 @@ std::string age_text(uint64_t ms) {
 }
 
 void Record::remember() {
+    cause = ErrorCause::none;
     if (!terminated.empty()) {
         last_terminated = std::exchange(terminated, {});
     }

@@ -23,10 +23,11 @@ struct Record {
     std::string terminated; // JSON: how the last run ended, if none follows
     std::string last_terminated;
     int32_t exit_code = 0;
+    ErrorCause cause = ErrorCause::none; // why it waits, or why its restore failed
     bool is_init = false;
     bool is_frozen = false;
-    bool is_starting = false; // its startup probe has not passed
-    bool is_unready = false;  // its readiness probe has not, or no longer
+    bool is_starting : 1 = false; // its startup probe has not passed
+    bool is_unready : 1 = false;  // its readiness probe has not, or no longer
 
     bool is_running() const { return !started_at.empty(); }
     // Of an init container: whether it has ended well.

@@ -17,8 +17,6 @@ namespace kube32::mqtt {
 
 namespace {
 
-constexpr size_t tls_session_bytes = 40960;
-
 // Adds a filter to an array of filters that do not overlap.
 void add_disjoint(Value &filters, std::string filter) {
     for (bool has_merged = true; has_merged;) {
@@ -77,7 +75,7 @@ async::Task<void> Link::run(std::string client_id) {
 
 async::Task<void> Link::connect(Open &open) {
     if (settings.is_secure) {
-        if (api::check_memory(tls_session_bytes + 3 * settings.ca.size())) {
+        if (api::check_memory(net::outside_session_bytes(settings.ca))) {
             co_return end("OutOfMemory", text::mqtt::no_memory);
         }
         auto made = net::Tls::for_client(settings.ca, nullptr);
@@ -97,7 +95,7 @@ async::Task<void> Link::connect(Open &open) {
     auto stream = co_await open.tls->open(loop_, std::move(*socket), settings.host);
     if (stream) {
         open.stream = std::move(*stream);
-    } else if (contains(stream.error().text(), net::certificate_not_trusted)) {
+    } else if (stream.error().cause() == ErrorCause::untrusted_certificate) {
         end("TlsFailed", say(text::mqtt::untrusted, settings.host));
     } else {
         end("TlsFailed", text::mqtt::tls_failed);

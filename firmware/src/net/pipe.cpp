@@ -82,7 +82,7 @@ class PipeStream final : public Stream {
 
 Result<std::unique_ptr<Stream>> connect(async::Loop &loop, const PipePort &port) {
     if (port.server == nullptr) {
-        return Error(ErrorKind::io, "Connection refused");
+        return Error(ErrorKind::io, "Connection refused").with_cause(ErrorCause::connection_refused);
     }
     const auto requests = std::make_shared<PipeBuffer>(loop);
     const auto responses = std::make_shared<PipeBuffer>(loop);

@@ -56,6 +56,13 @@ Error failed(std::string_view host, uint16_t port, std::string_view why) {
     return Error(ErrorKind::io, std::move(text));
 }
 
+// lwIP reports a refused connection as a reset.
+Error not_connected(std::string_view host, uint16_t port, int number) {
+    const bool is_refused = number == ECONNREFUSED || number == ECONNRESET;
+    return failed(host, port, std::strerror(number))
+        .with_cause(is_refused ? ErrorCause::connection_refused : ErrorCause::none);
+}
+
 Result<sockaddr_in> address_of(const std::string &host, uint16_t port) {
     sockaddr_in address{};
     address.sin_family = AF_INET;
@@ -172,19 +179,19 @@ async::Task<Result<Socket>> connect(async::Loop &loop, std::string host, uint16_
     address.sin_addr.s_addr = *found;
     Socket made(socket(AF_INET, SOCK_STREAM, 0));
     if (!made) {
-        co_return failed(host, port, std::strerror(errno));
+        co_return not_connected(host, port, errno);
     }
     prepare(made.number());
     if (::connect(made.number(), reinterpret_cast<const sockaddr *>(&address), sizeof address) != 0) {
         if (errno != EINPROGRESS) {
-            co_return failed(host, port, std::strerror(errno));
+            co_return not_connected(host, port, errno);
         }
         co_await loop.writable(made.number());
         int error = 0;
         socklen_t size = sizeof error;
         getsockopt(made.number(), SOL_SOCKET, SO_ERROR, &error, &size);
         if (error != 0) {
-            co_return failed(host, port, std::strerror(error));
+            co_return not_connected(host, port, error);
         }
     }
     co_return made;

@@ -107,8 +107,10 @@ Error tls_error(std::string_view what, int code) {
     std::string text("TLS: ");
     text += what;
     text += ": ";
-    text += code == MBEDTLS_ERR_X509_CERT_VERIFY_FAILED ? certificate_not_trusted : why;
-    return Error(ErrorKind::io, std::move(text));
+    const bool is_untrusted = code == MBEDTLS_ERR_X509_CERT_VERIFY_FAILED;
+    text += is_untrusted ? "Certificate verification failed" : why;
+    return Error(ErrorKind::io, text)
+        .with_cause(is_untrusted ? ErrorCause::untrusted_certificate : ErrorCause::tls);
 }
 
 struct Tls::State {
@@ -246,7 +248,8 @@ class Tls::Session final : public Stream {
         if (has_small_records()) {
             const bool may_begin = co_await pass.emplace(state.gate_on(loop_)).take(socket_, state.is_server);
             if (!may_begin) {
-                co_return Error(ErrorKind::io, "TLS: another handshake is in progress");
+                co_return Error(ErrorKind::io, "TLS: another handshake is in progress")
+                    .with_cause(ErrorCause::tls);
             }
         }
         // One that runs out of memory is wasted, and starves the others meanwhile.

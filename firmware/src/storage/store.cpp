@@ -101,7 +101,7 @@ Error Store::check_version(std::string_view key, std::optional<uint64_t> expecte
 // Whether a write may begin that takes `bytes` in one piece. What only watches that resume need goes first.
 Error Store::admit(memory::Work work, size_t bytes) {
     if (is_partial_) {
-        return Error::of(ErrorKind::memory, text::store::partial);
+        return Error::of(ErrorKind::memory, text::store::partial).with_cause(ErrorCause::partial_store);
     }
     if (memory::has_room(memory::Work::grows, bytes)) {
         return {};

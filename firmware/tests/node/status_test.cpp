@@ -30,3 +30,28 @@ TEST_CASE("a status that is sent again before the watch shows it keeps its trans
     container.is_unready = true;
     CHECK(ready_since() != "2026-01-01T00:00:00Z");
 }
+
+TEST_CASE("a pod's status names the cause that keeps its container from starting") {
+    using namespace kube32;
+    const auto pod = client::Object::read(R"({"metadata":{"name":"a","uid":"1"},"spec":{},"status":{}})");
+    kubelet::Record container;
+    kubelet::PodRecord record;
+    record.containers = {&container};
+    record.has_volumes = true;
+    const auto shown = [&] {
+        const auto patch = client::Object::read(kubelet::status_patch(*pod, record, "127.0.0.1", false));
+        const JsonView condition = *(*patch)["status"]["conditions"].begin();
+        CHECK(condition["type"].is("PodReadyToStartContainers"));
+        return condition["status"].text() + " " + condition["reason"].text();
+    };
+    for (const auto &[cause, reason] : {std::pair(ErrorCause::memory_limit, "MemoryLimitExceeded"),
+                                        {ErrorCause::node_limit, "NodeLimitExceeded"},
+                                        {ErrorCause::restore_trapped, "RestoreTrapped"},
+                                        {ErrorCause::invalid_snapshot, "InvalidSnapshot"},
+                                        {ErrorCause::input_missing, "InputMissing"}}) {
+        container.cause = cause;
+        CHECK(shown() == std::string("False ") + reason);
+    }
+    container.run("2026-01-01T00:00:00Z");
+    CHECK(shown() == "True ");
+}

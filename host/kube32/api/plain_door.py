@@ -23,5 +23,6 @@ class PlainDoor:
         scheme, _, token = request.headers.get("Authorization", "").partition(" ")
         cluster = self._server.cluster
         if scheme.lower() != "bearer" or cluster.credentials.plain_node(token.strip()) is None:
-            return failure_response(ApiFailure(HTTPStatus.FORBIDDEN, text.answers.plain_only()))
+            refusal = ApiFailure(HTTPStatus.FORBIDDEN, text.answers.plain_only())
+            return failure_response(refusal.with_cause(text.causes.plaintext_refused()))
         return await self._server.dispatch(request)

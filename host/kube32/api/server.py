@@ -19,7 +19,7 @@ from kube32.api.rbac.authorizer import node_of
 from kube32.api.routes import RequestInfo
 from kube32.api.schema.bodies import with_number_as_sent
 from kube32.api.schema.catalog import Catalog
-from kube32.api.status import ApiFailure, internal, method_not_allowed, no_such_path, storage_full
+from kube32.api.status import ApiFailure, NoSuchPath, internal, method_not_allowed, no_such_path, storage_full
 from kube32.api.streams import handle as streams
 from kube32.api.streams.messages import as_messages
 from kube32.api.subresources import (
@@ -143,7 +143,7 @@ class ApiServer:
                 await self.cluster.store.settle()
             return response
         except ApiFailure as failure:
-            if failure.message == text.requests.no_such_path() and self._needs_simulator(request.path):
+            if isinstance(failure, NoSuchPath) and self._needs_simulator(request.path):
                 failure.message = text.requests.needs_simulator()
             return failure_response(failure)
         except StorageFull as error:

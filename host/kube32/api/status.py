@@ -3,7 +3,7 @@
 import json
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Self
 
 import orjson
 
@@ -60,6 +60,12 @@ class ApiFailure(Exception):
         self.details = details
         self.headers = headers or {}
 
+    def with_cause(self, reason: str) -> Self:
+        """Adds one of `text.causes` to the details."""
+        self.details = self.details or {}
+        self.details.setdefault("causes", []).append({"reason": reason})
+        return self
+
     def status(self) -> dict[str, Any]:
         """Returns the Status object."""
         body: dict[str, Any] = {
@@ -75,6 +81,10 @@ class ApiFailure(Exception):
             body["details"] = self.details
         body["code"] = self.code
         return body
+
+
+class NoSuchPath(ApiFailure):
+    """The path or resource is not served."""
 
 
 def dump(obj: object) -> bytes:
@@ -126,7 +136,7 @@ def not_found(resource: Resource | str, name: str) -> ApiFailure:
 
 def no_such_path() -> ApiFailure:
     """404: the path or resource is not served."""
-    return ApiFailure(404, text.requests.no_such_path(), details={})
+    return NoSuchPath(404, text.requests.no_such_path(), details={})
 
 
 def already_exists(resource: Resource, name: str) -> ApiFailure:

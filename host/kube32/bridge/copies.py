@@ -100,7 +100,9 @@ class Copies:
             except ApiError as error:
                 if spent is None:
                     spent = sorted(self._reported_copies(), key=version_of)
-                if error.code != 403 or _FULL not in str(error) or not spent:
+                # A released site sends no cause, so its message tells.
+                is_full = error.has_cause(text.causes.capacity_exceeded()) or _FULL in str(error)
+                if error.code != 403 or not is_full or not spent:
                     raise
             copy = spent.pop(0)
             try:

@@ -70,6 +70,9 @@ async def download(cluster: Cluster, name: str, target: str) -> int:
 
 def was_not_stored(status: Obj) -> bool:
     """Whether a Checkpoint has failed although its node sent the snapshot, as it does when the pool is full."""
+    if reason := status.get("reason"):
+        return bool(reason == text.causes.not_stored())
+    # A released control plane gives no reason, so its message tells.
     return str(status.get("message", "")).startswith(text.failures.store(cause=""))
 
 

@@ -9,8 +9,9 @@ from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.words import names_of
 from kube32.client.api import ApiError
-from kube32.contract import limits_for, resource_of, text
+from kube32.contract import limits_for, resource_of
 from kube32.formats.k32s import Header, Reader, SnapshotRefused
+from kube32.formats.k32s.records import SnapshotTruncated
 from kube32.formats.legacy import with_legacy_events
 from kube32.formats.objects import status_of
 from kube32.formats.saved_pod import SavedPod, read
@@ -59,7 +60,7 @@ def parse(shown: str, data: bytes, checkpoint: str = "") -> SavedState:
         reader.feed(data)
         reader.finish()
     except SnapshotRefused as refusal:
-        cut = refusal.cause == text.refusals.truncated()
+        cut = isinstance(refusal, SnapshotTruncated)
         advice = f": the snapshot is truncated after {len(data)} bytes; copy it again" if cut else ""
         raise CliError(f"{shown}: {refusal.cause}{advice}") from None
     assert reader.header is not None

@@ -66,6 +66,15 @@ class ApiError(Exception):
         """Whether the server was busy or at fault: the same request may succeed later."""
         return self.code == HTTPStatus.TOO_MANY_REQUESTS or self.code >= HTTPStatus.INTERNAL_SERVER_ERROR
 
+    def has_cause(self, reason: str) -> bool:
+        """Whether the Status, or the refusal of a kubelet, has this one of `text.causes`."""
+        details = self.body.get("details")
+        causes = details.get("causes") if isinstance(details, dict) else None
+        return self.body.get("cause") == reason or (
+            isinstance(causes, list)
+            and any(isinstance(c, dict) and c.get("reason") == reason for c in causes)
+        )
+
     @classmethod
     def from_status(
         cls, code: int, body: bytes | Obj, headers: Mapping[str, str] | None = None

@@ -1,11 +1,15 @@
 """The way to an API server, as the client needs it: one request, one response; bodies may be streams."""
 
+import ssl
 from abc import ABC, abstractmethod
 from collections.abc import AsyncIterable, AsyncIterator, Mapping, Sequence
 from types import TracebackType
 from typing import Self
 
 from multidict import CIMultiDict
+
+# OpenSSL's X509_V_ERR_HOSTNAME_MISMATCH and X509_V_ERR_IP_ADDRESS_MISMATCH.
+_OTHER_NAME = (62, 64)
 
 Query = Mapping[str, str] | Sequence[tuple[str, str]]
 Body = bytes | AsyncIterable[bytes]
@@ -77,4 +81,10 @@ class Transport(ABC):
 
 def is_untrusted(error: BaseException) -> bool:
     """Whether a request failed because the server's certificate is not from the expected CA."""
-    return "CERTIFICATE_VERIFY_FAILED" in str(error) and "mismatch" not in str(error)
+    cause: BaseException | None = error
+    while cause is not None:
+        # aiohttp's wrapper is an SSLCertVerificationError too, but has no code.
+        if isinstance(cause, ssl.SSLCertVerificationError) and hasattr(cause, "verify_code"):
+            return cause.verify_code not in _OTHER_NAME
+        cause = cause.__cause__
+    return False

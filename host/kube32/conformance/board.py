@@ -92,11 +92,11 @@ class Bench:
         self.s.expect(f"{self.node}, {step}", await self.call(pod, function, *arguments, data=data), result)
         self.s.observe(step, self.buffer.rstrip(b"\0").hex(" "))
 
-    async def put(self, path: str, body: Any, code: int = 200, *, undo: bytes | None = None) -> None:
-        """Sets an input. `undo` is its value after the scenario."""
+    async def put(self, path: str, body: Any, code: int = 200, *, undo: bytes | None = None) -> Any:
+        """Sets an input, and returns the response's body. `undo` is its value after the scenario."""
         if undo is not None:
             self.s.cleanup.push_async_callback(self.s.send, "PUT", self._path + path, undo)
-        await self.s.compare(
+        return await self.s.compare(
             f"{path} {body!s:.40}", code, "POST" if path == "keys" else "PUT", self._path + path, body
         )
 

@@ -141,6 +141,7 @@ join:
   proof: kubelet                       # HMAC-SHA256 in hex of this word, with the node's token as the key
 
 # A refusal is JSON: {"reason": ..., "message": ...} and the `fields` named here. Every reason has one status.
+# Some have a `cause` of messages/causes.yaml, which is more specific.
 refusals:
   BadRequest:              {status: 400, note: "a parameter is wrong"}
   Forbidden:               {status: 403, note: "the client is not the API server"}

@@ -95,6 +95,10 @@ class Constants(Mapping[str, int]):
     """2048: content of a TLS record to or from a board without PSRAM"""
     tls_handshake_bytes: Final[int]
     """16384: heap that one handshake takes at its peak on such a board"""
+    tls_session_bytes: Final[int]
+    """40960: free heap that a control plane needs for a TLS connection to a server outside the cluster"""
+    tls_ca_heap_factor: Final[int]
+    """3: bytes of heap that it needs in addition for each byte of the trusted CA certificates"""
     tls_idle_connections: Final[int]
     """2: idle connections that are kept to such a board, and by it"""
     tls_untrusted_burst: Final[int]
@@ -597,6 +601,8 @@ class Limits(Constants):
         node_lost_ms: int = ...,
         tls_record_bytes: int = ...,
         tls_handshake_bytes: int = ...,
+        tls_session_bytes: int = ...,
+        tls_ca_heap_factor: int = ...,
         tls_idle_connections: int = ...,
         tls_untrusted_burst: int = ...,
         tls_untrusted_interval_ms: int = ...,

@@ -53,6 +53,8 @@ constants:
   node_lost_ms:               {value: 20000, note: "time without a renewal until the control plane declares a node lost; longer than the time to fence"}
   tls_record_bytes:           {value: 2048, note: "content of a TLS record to or from a board without PSRAM"}
   tls_handshake_bytes:        {value: 16384, note: "heap that one handshake takes at its peak on such a board"}
+  tls_session_bytes:          {value: 40960, note: "free heap that a control plane needs for a TLS connection to a server outside the cluster"}
+  tls_ca_heap_factor:         {value: 3, note: "bytes of heap that it needs in addition for each byte of the trusted CA certificates"}
   tls_idle_connections:       {value: 2, note: "idle connections that are kept to such a board, and by it"}
   tls_untrusted_burst:        {value: 3, note: "connections that such a board accepts at once from other addresses than its control plane's"}
   tls_untrusted_interval_ms:  {value: 3000, note: "and then one in this time"}

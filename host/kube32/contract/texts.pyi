@@ -247,6 +247,34 @@ class Card:
     def journal_missing(self) -> str:
         """the cluster's objects are on a microSD card; insert it and restart"""
 
+class Causes:
+    def plaintext_refused(self) -> str:
+        """PlaintextRefused"""
+    def capacity_exceeded(self) -> str:
+        """CapacityExceeded"""
+    def node_cordoned(self) -> str:
+        """NodeCordoned"""
+    def memory_limit(self) -> str:
+        """MemoryLimitExceeded"""
+    def node_limit(self) -> str:
+        """NodeLimitExceeded"""
+    def restore_trapped(self) -> str:
+        """RestoreTrapped"""
+    def invalid_snapshot(self) -> str:
+        """InvalidSnapshot"""
+    def input_missing(self) -> str:
+        """InputMissing"""
+    def not_running(self) -> str:
+        """NotRunning"""
+    def no_listener(self) -> str:
+        """NoListener"""
+    def state_too_large(self) -> str:
+        """StateTooLarge"""
+    def out_of_memory(self) -> str:
+        """NodeOutOfMemory"""
+    def not_stored(self) -> str:
+        """NotStored"""
+
 class Code:
     def function_memory(self, *, index: object, size: object) -> str:
         """no memory left for the translated code of function {index}, which has {size} bytes"""
@@ -2516,6 +2544,7 @@ class Texts:
     backup: Backup
     capacity: Capacity
     card: Card
+    causes: Causes
     code: Code
     devices: Devices
     egress: Egress

@@ -17,8 +17,8 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.queue import NotYet, WorkQueue
-from kube32.contract import NAMES, Limits, text
-from kube32.controllers.checkpoint.refusals import is_too_large_to_save, names_missing_input
+from kube32.contract import NAMES, Limits
+from kube32.controllers.checkpoint.refusals import failed_for_memory, has_fixable_blockers
 from kube32.controllers.checkpoint.whereabouts import memory_missing
 from kube32.controllers.lost_pods import is_lost
 from kube32.controllers.policies.rescue import asks
@@ -102,7 +102,7 @@ class Evictions:
         # Without room elsewhere the pod can still wait for it, if its budgets allow that.
         may_move = (
             status_of(checkpoint).get("reason") == "NoRoom"
-            or text.statuses.no_memory_now() in message
+            or failed_for_memory(checkpoint)
             or self._may_move(checkpoint)
         )
         marks = {} if may_move else {NAMES.ann_migration: NEVER}
@@ -169,6 +169,5 @@ def _is_held_by_limits(pod: Obj, checkpoint: Obj) -> bool:
 
     Older firmware lets pods hold more than it saves, and cannot send a saved pod that waits for memory.
     """
-    blockers = status_of(checkpoint).get("blockers") or ()
-    can_be_fixed = all(is_too_large_to_save(blocker) or names_missing_input(blocker) for blocker in blockers)
-    return bool(blockers) and (can_be_fixed or memory_missing(pod) is not None)
+    is_blocked = bool(status_of(checkpoint).get("blockers"))
+    return is_blocked and (has_fixable_blockers(checkpoint) or memory_missing(pod) is not None)

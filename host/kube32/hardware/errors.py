@@ -9,10 +9,11 @@ DENIED, IO, AGAIN, FAULT, BUSY, NODEV, INVALID, TIMEOUT = (
 
 
 class InputError(Exception):
-    """`reason` is one of the kubelet's refusals."""
+    """`reason` is one of the kubelet's refusals, and `cause_name` one of `text.causes` or empty."""
 
-    def __init__(self, reason: str, message: str) -> None:
+    def __init__(self, reason: str, message: str, cause_name: str = "") -> None:
         super().__init__(message)
+        self.cause_name = cause_name
         self.reason = reason
 
 

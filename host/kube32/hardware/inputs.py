@@ -33,7 +33,7 @@ async def type_keys(board: Board, codes: bytes) -> None:
 
     def has_space() -> bool:
         if not board.owners("keyboard"):
-            raise InputError("Conflict", text.hardware.no_listener())
+            raise InputError("Conflict", text.hardware.no_listener(), text.causes.no_listener())
         return bool(len(board.keys) < HARDWARE_LIMITS.key_queue)
 
     if "keyboard" not in board.layout.parts:

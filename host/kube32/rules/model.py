@@ -23,16 +23,21 @@ def quoted(word: str) -> str:
     return _SHORT.repr(word)
 
 
+def nearest(word: str, known: Collection[str]) -> str | None:
+    """The known word that the user has probably meant."""
+    by_lower = {each.lower(): each for each in known}
+    typed = word.lower()[:100]
+    found = difflib.get_close_matches(typed, by_lower, 1) or [
+        each for each in by_lower if len(typed) > 2 and (each.startswith(typed) or each.endswith(f"/{typed}"))
+    ]
+    return by_lower[found[0]] if found else None
+
+
 def unknown(what: str, word: str, known: Collection[str], owner: str = "") -> RulesError:
     """The error for a word that is not among `known`, with the nearest one."""
     problem = f"{owner} has no {what} {quoted(word)}" if owner else f"unknown {what} {quoted(word)}"
-    by_lower = {each.lower(): each for each in known}
-    typed = word.lower()[:100]
-    nearest = difflib.get_close_matches(typed, by_lower, 1) or [
-        each for each in by_lower if len(typed) > 2 and (each.startswith(typed) or each.endswith(f"/{typed}"))
-    ]
-    if nearest:
-        return RulesError(f"{problem}; did you mean {quoted(by_lower[nearest[0]])}?")
+    if (meant := nearest(word, known)) is not None:
+        return RulesError(f"{problem}; did you mean {quoted(meant)}?")
     if not known:
         return RulesError(f"{problem}; there are none")
     return RulesError(f"{problem}; choose from {', '.join(known)}" if len(known) <= 20 else problem)

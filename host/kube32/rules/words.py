@@ -6,7 +6,7 @@ from decimal import Decimal
 
 from kube32.formats.duration import duration_ms
 from kube32.rules.catalog import Known
-from kube32.rules.model import RulesError, quoted, unknown
+from kube32.rules.model import RulesError, nearest, quoted, unknown
 
 # A hyphen inside a word belongs to it, as in `back-door`, so a minus sign needs a space before it.
 _WORD = re.compile(
@@ -55,8 +55,8 @@ class Words:
         if name not in self.devices:
             if not self.devices:
                 raise RulesError(f"unknown Device {quoted(name)}; there are no Devices: apply them first")
-            error = unknown("Device", name, [*self.devices, *keywords])
-            raise error if "did you mean" in str(error) else unknown("Device", name, self.devices)
+            words = [*self.devices, *keywords]
+            raise unknown("Device", name, self.devices if nearest(name, words) is None else words)
         return self.devices[name]
 
     def number(self) -> int:

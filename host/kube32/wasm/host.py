@@ -60,6 +60,7 @@ class Trap(Exception):
         self.message = message
         self.exit_code = exit_code
         self.places: tuple[Place, ...] = ()
+        self.is_stack_overflow = False
 
 
 class PodExit(Exception):

@@ -490,7 +490,9 @@ class Instance:
             words, exit_code = _TRAPS[trap.code]
             if self._out_of_memory is not None and trap.code in _ALLOCATION_TRAPS:
                 return Trap(export, "trap", self._out_of_memory(cause=words()), exit_code)
-            return Trap(export, "trap", words(), exit_code)
+            failure = Trap(export, "trap", words(), exit_code)
+            failure.is_stack_overflow = trap.code == TrapCode.STACK_OVERFLOW.value
+            return failure
         if self._interrupted.is_set():
             return Trap(export, "interrupted", text.traps.interrupted())
         if self._deadline_ns is not None and time.monotonic_ns() >= self._deadline_ns:

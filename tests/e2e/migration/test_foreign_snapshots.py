@@ -14,6 +14,7 @@ import wasmtime
 
 from kube32.contract import LIMITS, text
 from kube32.formats import legacy
+from kube32.formats.objects import condition
 from tests.conftest import SimCluster
 from tests.e2e.support.world import HAS_PROC, RESTORE_FROM, World, forget_peak, peak_memory
 from tests.plugins import control_planes
@@ -171,3 +172,28 @@ def test_a_restore_refuses_what_does_not_fit_the_pod_within_the_pods_own_limit(
     assert RESTORE_FROM not in world.ready(name)["metadata"]["annotations"]
     assert peak_memory(worker) - before < ALLOWED_BYTES
     world.delete(name)
+
+
+@pytest.mark.parametrize("node", ["node-a", "board"])
+def test_a_failed_restore_names_its_cause_in_a_condition(world: World, node: str) -> None:
+    board = world.cluster.board(node) if node == "board" else None
+    pods = "/api/v1/namespaces/default/pods"
+    for data, cause in (
+        (snapshot(memory=3 * 65536, pages=3), "MemoryLimitExceeded"),
+        (snapshot(image=bytes(32)), "InvalidSnapshot"),
+    ):
+        assert world.cluster.http("PUT", DATA, data, OCTETS)[0] == 200
+        version = world.json("GET", pods)["metadata"]["resourceVersion"]
+        world.pod_of("a8", "caused", node, memory="64Ki", annotations={RESTORE_FROM: "a8"})
+        world.ready("caused")  # its replacement, which has no state
+        history = world.cluster.http("GET", f"{pods}?watch=1&resourceVersion={version}&timeoutSeconds=1")[2]
+        shown = (json.loads(line)["object"] for line in history.splitlines())
+        assert {(condition(pod, "PodReadyToStartContainers") or {}).get("reason") for pod in shown} == {
+            None,
+            cause,
+        }
+        world.delete("caused")
+        world.cluster.until("it is gone", lambda: world.cluster.http("GET", f"{pods}/caused")[0] == 404)
+    if board is not None:
+        assert board.stop() == 0, board.log
+        world.cluster.kubectl("delete", "node", node)

@@ -212,8 +212,11 @@ def test_a_volume_that_is_missing_is_told_as_a_failed_mount(space: Space) -> Non
     words = 'MountVolume.SetUp failed for volume "v" : configmap "nowhere" not found'
     space.cluster.until("the event", lambda: words in space("describe", "pod", "waits"))
     assert space("get", "pod", "waits", "--no-headers").split()[2] == "ContainerCreating"
+    cause = '.status.conditions[?(@.type=="PodReadyToStartContainers")].reason'
+    space.cluster.until("the cause", lambda: space.value("waits", cause) == "InputMissing")
     space("create", "configmap", "nowhere", "--from-literal=a=b")
     space.ready("waits")
+    assert not space.value("waits", cause)
 
 
 def test_events_tell_how_a_pod_starts_and_ends(space: Space) -> None:

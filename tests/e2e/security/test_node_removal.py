@@ -170,7 +170,8 @@ def test_a_lost_node_stays_revoked_after_a_power_cut(own_cluster):
     api.boot()
     for credential in (*lost, plain, invitation):
         assert api.send(credential, "POST", JOIN_PATH, tls_join_body("lost"))[0] == 401
-    assert api.send(replace(plain, plain=True), "GET", SERVICES)[0] == 403
+    code, status = api.send(replace(plain, plain=True), "GET", SERVICES)
+    assert (code, status["details"]["causes"]) == (403, [{"reason": "PlaintextRefused"}])
     assert [api.send(credential, "GET", SERVICES)[0] for credential in other] == [200, 200]
     assert not node_names(api) & {"lost", "plain"} and not api.json("GET", PODS)["items"]
     api.node("lost", api.permanent_join_token)  # the name is free for a new board

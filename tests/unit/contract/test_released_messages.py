@@ -16,6 +16,10 @@ RELEASED = {
     "blockers.empty_dir": "emptyDir volume {volume} has {found} {unit}, a snapshot has room for {limit} "
     + DISCARD,
     "blockers.not_running": "container {container} is not running",
+    "capacity.exceeded": "exceeded the control plane's capacity: it holds at most {limit} {what}",
+    "hardware.no_listener": "no pod holds the keyboard",
+    "migration.key_missing": "{kind} {name} has no key {key} and the target would have to read it",
+    "migration.object_missing": "{kind} {name} does not exist and the target would have to read it",
     "failures.store": "the snapshot could not be stored: {cause}",
     "refusals.file_fault": 'the file "{path}" cannot be put in place: {cause}',
     "refusals.file_room": "the snapshot has {found} {unit} for volume {volume}, which has room for {limit}",

@@ -30,8 +30,9 @@ async def test_a_rollback_that_was_decided_before_the_listing_is_refused(cell: C
     await cordon(cell, "a")
     pod = await on_its_way(cell)
     await list_pods(cell)
-    with pytest.raises(ApiError, match="node a is cordoned"):
+    with pytest.raises(ApiError, match="node a is cordoned") as refused:
         await Replacements(cell.client).replace(pod, "a", restore_from="ckpt")
+    assert refused.value.has_cause("NodeCordoned")
 
 
 async def test_a_cancelled_migration_returns_to_a_drained_node(cell: Cell):

@@ -54,6 +54,7 @@ async def test_a_move_and_its_dry_run_name_the_missing_object(cell, reference):
         status = (await cell.finish(action.lower()))["status"]
         assert status["phase"] == "Failed"
         assert status["blockers"] == [text.migration.object_missing(kind=kind, name="big")]
+    assert status["reason"] == "InputMissing"
     assert not was_frozen(cell)
     await create(cell, kind)
     assert (await cell.move())["status"]["phase"] == "Completed"

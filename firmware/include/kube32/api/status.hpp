@@ -31,6 +31,8 @@ class [[nodiscard]] Failure {
     // Failure(409, message).with_reason("AlreadyExists")
     Failure with_reason(Arg reason) &&;
     Failure with_details(Value details) &&;
+    // Adds one of text::causes to the details.
+    Failure with_cause(Arg reason) &&;
     Failure with_header(Arg name, Arg value) &&;
     // No failure if it has this code: K32_TRY(cluster.remove(pod).unless(404)).
     Failure unless(uint32_t code) &&;

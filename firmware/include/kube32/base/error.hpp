@@ -1,5 +1,5 @@
-// The one error type: what kind of failure it is and the sentence that a user reads. Texts come from the
-// contract.
+// The one error type: the kind and the cause of a failure, on which code branches, and the sentence that a
+// user reads. Texts come from the contract.
 #pragma once
 
 #include <array>
@@ -22,6 +22,28 @@ enum class ErrorKind : uint8_t {
     cut,      // a connection ended early: nobody knows what the other side has done
     memory,   // the heap gives no more
     trap,     // a pod's call ended early
+};
+
+// What callers must tell apart within a kind.
+enum class ErrorCause : uint8_t {
+    none,
+    connection_refused,
+    tls,                   // a handshake failed for another cause than the next
+    untrusted_certificate, // the peer is not of a trusted CA, or has another name
+    truncated_json,
+    partial_store, // the store could not load all of its journal
+    exit_code,     // a container ended itself, and the message only repeats its code
+    // These pass between machines, and contract/messages/causes.yaml describes them.
+    plaintext_refused,
+    memory_limit,
+    node_limit,
+    restore_trapped,
+    invalid_snapshot,
+    input_missing,
+    not_running,
+    no_listener,
+    state_too_large,
+    out_of_memory,
 };
 
 // A text of the contract with `Fields` places to fill, in the order in which its {names} first stand in it.
@@ -93,8 +115,12 @@ class [[nodiscard]] Error {
         }
     }
 
+    // Error(ErrorKind::io, text).with_cause(ErrorCause::tls)
+    Error with_cause(ErrorCause cause) &&;
+
     explicit operator bool() const { return kind_ != ErrorKind::none; }
     ErrorKind kind() const { return kind_; }
+    ErrorCause cause() const { return cause_; }
     std::string_view text() const { return {text_, bytes_}; }
 
   private:
@@ -104,7 +130,9 @@ class [[nodiscard]] Error {
     const char *text_ = nullptr;
     uint32_t bytes_ = 0;
     ErrorKind kind_ = ErrorKind::none;
+    ErrorCause cause_ = ErrorCause::none;
     bool is_owner_ = false;
 };
+static_assert(sizeof(Error) == sizeof(char *) + 8, "most coroutine frames hold one");
 
 } // namespace kube32

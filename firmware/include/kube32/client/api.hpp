@@ -49,6 +49,7 @@ struct Answer {
     ObjectPtr object;    // if it is one
     std::string why;     // of a failure, in the server's words, or the connection's
     uint32_t retry_after_ms = 0;
+    ErrorCause cause = ErrorCause::none;
 
     bool ok() const { return status >= 200 && status < 300; }
     bool is(uint32_t wanted) const { return status == wanted; }

@@ -70,6 +70,7 @@ class SnapshotReader {
     Array<uint32_t> tables_; // their indexes
     size_t largest_buffer_ = 0;
     ErrorKind refused_ = ErrorKind::none;
+    ErrorCause cause_ = ErrorCause::none;
     std::string refusal_;
 };
 

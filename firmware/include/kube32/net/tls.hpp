@@ -1,6 +1,7 @@
 // TLS by mbedTLS. The cluster's CA is the only one that is trusted; peers prove their names by it.
 #pragma once
 
+#include "kube32/generated/limits.hpp"
 #include "kube32/net/stream.hpp"
 
 #include <memory>
@@ -8,8 +9,10 @@
 
 namespace kube32::net {
 
-// In the error of a handshake with a peer that is not trusted, or has another name.
-inline constexpr std::string_view certificate_not_trusted = "Certificate verification failed";
+// The heap to have free before connecting to a server outside the cluster, with `ca` as the trusted roots.
+inline size_t outside_session_bytes(std::string_view ca) {
+    return limits::tls_session_bytes + limits::tls_ca_heap_factor * ca.size();
+}
 
 // PEM texts.
 struct Identity {

@@ -26,7 +26,6 @@ struct Gateway final : Component {
 namespace {
 
 constexpr int most_calls = 2; // each takes a socket
-constexpr size_t tls_session_bytes = 40960;
 
 // -1 if it is missing or out of range.
 int64_t number_in(const Call &call, const char *name, int64_t most) {
@@ -174,7 +173,7 @@ class Outbound {
     }
 
     int32_t trust(std::string_view roots) {
-        if (check_memory(tls_session_bytes + 3 * roots.size())) {
+        if (check_memory(net::outside_session_bytes(roots))) {
             return abi::K32_ERR_NOMEM;
         }
         auto made = net::Tls::for_client(std::string(roots), nullptr);
@@ -206,17 +205,16 @@ class Outbound {
     }
 
     static int32_t result_of(const Error &error) {
-        if (error.text().starts_with("TLS: ")) {
-            return contains(error.text(), net::certificate_not_trusted) ? abi::K32_ERR_CERT
-                                                                        : abi::K32_ERR_TLS;
+        switch (error.cause()) {
+        case ErrorCause::untrusted_certificate:
+            return abi::K32_ERR_CERT;
+        case ErrorCause::tls:
+            return abi::K32_ERR_TLS;
+        case ErrorCause::connection_refused:
+            return abi::K32_ERR_CONNREFUSED;
+        default:
+            return error.kind() == ErrorKind::cut ? abi::K32_ERR_IO : abi::K32_ERR_HOSTUNREACH;
         }
-        if (error.kind() == ErrorKind::cut) {
-            return abi::K32_ERR_IO;
-        }
-        // lwIP reports a refused connection as a reset.
-        return contains(error.text(), "refused") || contains(error.text(), "reset")
-                   ? abi::K32_ERR_CONNREFUSED
-                   : abi::K32_ERR_HOSTUNREACH;
     }
 
     Call &call_;

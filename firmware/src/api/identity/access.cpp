@@ -2,6 +2,7 @@
 #include "kube32/api/identity/access.hpp"
 
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_causes.hpp"
 #include "kube32/generated/messages_identity.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/net/server.hpp"
@@ -17,7 +18,9 @@ Failure identify(Call &call) {
         // Anybody on the network can read this traffic, so even valid credentials of others are refused.
         const bool is_plain_node = !credentials.by_token(bearer_token(call), call.user) &&
                                    !credentials.proof_of(call.user.node()).empty();
-        return is_plain_node ? Failure() : Failure(403, text::answers::plain_only);
+        return is_plain_node
+                   ? Failure()
+                   : Failure(403, text::answers::plain_only).with_cause(text::causes::plaintext_refused);
     }
     if (const net::PeerCertificate *certificate = call.exchange->client_certificate()) {
         return credentials.by_certificate(*certificate, call.user);

@@ -60,7 +60,7 @@ Error Value::parse(std::string_view text, Value &into) {
     }
     Json json;
     if (Error error = Json::parse(text, json)) {
-        const bool is_truncated = error.text().ends_with(cat(" byte ", text.size()));
+        const bool is_truncated = error.cause() == ErrorCause::truncated_json;
         return is_truncated ? Error(ErrorKind::argument, "unexpected end of JSON input") : std::move(error);
     }
     if (!memory::has_room(memory::Work::keeps, text.size() + sizeof(SharedText))) {

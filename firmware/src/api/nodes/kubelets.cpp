@@ -52,7 +52,8 @@ Failure kubelet_failure(const KubeletLink &link, const Error *error) {
         return unreachable(503, text::migration::closed);
     }
     std::string_view why = error->text();
-    const bool is_impostor = why.starts_with("TLS: ");
+    const bool is_impostor =
+        error->cause() == ErrorCause::tls || error->cause() == ErrorCause::untrusted_certificate;
     consume(why, cat(link.address, ": "));
     return never_sent(unreachable(is_impostor ? 502 : 503, why).with_reason("ServiceUnavailable"));
 }

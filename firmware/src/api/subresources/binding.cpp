@@ -9,6 +9,7 @@
 #include "kube32/api/schema/bodies.hpp"
 #include "kube32/api/verbs/writes.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_causes.hpp"
 #include "kube32/generated/messages_migration.hpp"
 #include "kube32/generated/names.hpp"
 
@@ -94,6 +95,7 @@ std::string_view or_empty_quotes(std::string_view text) {
 Failure check_schedulable(const Call &call, std::string_view node) {
     return is_cordoned(call.cluster.get(Kind::Node, {}, node))
                ? pod_conflict(call, say(text::failures::target_cordoned, node))
+                     .with_cause(text::causes::node_cordoned)
                : Failure();
 }
 

@@ -30,7 +30,7 @@ Failure store_failure(const Call &call, std::string_view key, const Error &error
     case ErrorKind::full:
         return storage_full(why);
     case ErrorKind::memory:
-        return why == text::store::partial.text ? unavailable(why) : out_of_memory();
+        return error.cause() == ErrorCause::partial_store ? unavailable(why) : out_of_memory();
     default:
         return internal(why);
     }

@@ -25,10 +25,10 @@ bool is_outdated(const Failure &failure) {
 }
 
 Value failed_status(const Failure &failure) {
-    return make_json("{phase:'Failed',message:$,blockers:$}",
-                     failure.code() >= step::failed ? cat(failure.message())
-                                                    : say(text::failures::api, failure.message()),
-                     blockers_in(failure));
+    return make_json(
+        "{phase:'Failed',message:$,reason:?,blockers:$}",
+        failure.code() >= step::failed ? cat(failure.message()) : say(text::failures::api, failure.message()),
+        failure.code() >= step::failed ? failure.reason() : std::string_view(), blockers_in(failure));
 }
 
 } // namespace kube32::controllers

@@ -163,7 +163,9 @@ Failure Operation::hand_over() {
 // Ends a migration whose pod stays where it is, or is gone.
 Failure Operation::fail(const Failure &failure) {
     Value status = failed_status(failure);
-    status.set("reason", or_null(failure.code() == step::no_target ? "NoRoom" : ""));
+    if (failure.code() == step::no_target) {
+        status.set("reason", "NoRoom");
+    }
     K32_TRY(end(status));
     if (failure.code() != step::other_pod) {
         cluster_.event(pod_ ? pod_ : checkpoint_, names::event_component_controller, events::MoveFailed,

@@ -8,6 +8,7 @@
 #include "kube32/controllers/checkpoint/replacement.hpp"
 #include "kube32/controllers/placer.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_causes.hpp"
 
 namespace kube32::controllers {
 
@@ -78,7 +79,8 @@ Failure prepare(Cluster &cluster, NodeQueries &queries, const Value &checkpoint,
     }
     Value missing;
     K32_TRY(missing_inputs(cluster, queries, pod, missing));
-    return missing ? blocked(missing) : pick_target(cluster, queries, checkpoint, plan);
+    return missing ? blocked(missing).with_reason(text::causes::input_missing)
+                   : pick_target(cluster, queries, checkpoint, plan);
 }
 
 Failure pick_target(Cluster &cluster, NodeQueries &queries, const Value &checkpoint, Plan &plan) {

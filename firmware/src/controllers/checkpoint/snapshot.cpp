@@ -5,6 +5,7 @@
 #include "kube32/controllers/checkpoint/failure.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_causes.hpp"
 #include "kube32/generated/messages_migration.hpp"
 
 #include <algorithm>
@@ -22,22 +23,28 @@ Failure no_snapshot(uint32_t code, std::string_view node, Arg why) {
 }
 
 Failure kubelet_refusal(std::string_view node, std::string_view target, uint32_t status, const Value &body) {
+    const bool is_reason =
+        body.is("cause", text::causes::state_too_large) || body.is("cause", text::causes::out_of_memory);
+    const std::string_view reason = is_reason ? body.str("cause") : std::string_view();
     Value blockers;
     for (const Value &blocker : body["blockers"]) {
         blockers.push(blocker.str());
     }
     if (blockers && (status == 409 || status == 504)) {
         // It may have just arrived, or its node has restarted, and it runs in a moment.
+        // Released nodes send no cause, so their blocker is compared.
         const bool is_starting =
-            blockers.size() == 1 &&
-            blockers.contains(say(text::blockers::not_running, after_last(before_first(target, '?'), '/')));
-        return blocked(blockers, status == 504 ? step::busy : is_starting ? step::no_answer : step::failed);
+            body.is("cause", text::causes::not_running) ||
+            (blockers.size() == 1 &&
+             blockers.contains(say(text::blockers::not_running, after_last(before_first(target, '?'), '/'))));
+        const uint32_t code = status == 504 ? step::busy : is_starting ? step::no_answer : step::failed;
+        return blocked(blockers, code).with_reason(reason);
     }
     const Value &why = body[body["message"] ? "message" : "reason"];
     const uint32_t code = status == 404                                ? step::no_such_pod
                           : status >= 500 || body.is("reason", "Held") ? step::no_answer
                                                                        : step::failed;
-    return no_snapshot(code, node, why ? cat(why) : cat("HTTP ", status));
+    return no_snapshot(code, node, why ? cat(why) : cat("HTTP ", status)).with_reason(reason);
 }
 
 Failure storing_failure(std::string_view node, const Failure &failure, bool has_stalled) {
@@ -47,7 +54,8 @@ Failure storing_failure(std::string_view node, const Failure &failure, bool has_
     }
     // A lack of memory or storage here does not stop a migration either.
     const bool is_full = failure.code() == 413 || is_temporary(failure);
-    return Failure(is_full ? step::no_space : step::failed, say(text::failures::store, failure.message()));
+    return Failure(is_full ? step::no_space : step::failed, say(text::failures::store, failure.message()))
+        .with_reason(text::causes::not_stored);
 }
 
 // A node that misses this reconciles by itself, but upstream's firmware does not.

@@ -14,7 +14,7 @@ import orjson
 
 from kube32.api.data.module_store import ModuleStore
 from kube32.api.http import BodyCut, Request
-from kube32.api.status import ApiFailure, bad_request, too_large, unprocessable
+from kube32.api.status import ApiFailure, bad_request, too_large
 from kube32.contract import NAMES, Limits, text
 
 CARRIERS = frozenset(("Pod", "Deployment", "DaemonSet", "Job"))
@@ -113,7 +113,7 @@ class InlineModules:
         try:
             digest = await self._modules.keep(chunks)
         except ApiFailure as failure:
-            if failure.code in (413, 422) and _NAME not in failure.message:
+            if failure.code in (413, 422) and not isinstance(failure, _Refused):
                 failure.message = text.module_refusals.inline(cause=failure.message)
             raise
         self._held.append(digest)
@@ -235,5 +235,9 @@ def _is_module(part: dict[str, Any], key: str) -> bool:
     return key == _NAME or (key == "value" and str(part.get("path", "")).endswith(f"/{_POINTER}"))
 
 
+class _Refused(ApiFailure):
+    """Its message names the annotation already."""
+
+
 def _refused(cause: str) -> ApiFailure:
-    return unprocessable(text.module_refusals.inline(cause=cause))
+    return _Refused(422, text.module_refusals.inline(cause=cause))

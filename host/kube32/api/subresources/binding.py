@@ -184,7 +184,8 @@ def _check_schedulable(call: Call, node: str | None) -> None:
     """Raises ApiFailure 409 if that node is cordoned: a drain may have listed its pods already."""
     found = call.store.get(resource_of("Node").object_key("", node)) if node else None
     if found is not None and spec_of(found.obj).get("unschedulable"):
-        raise conflict(call.resource, call.info.name, text.failures.target_cordoned(node=node))
+        refusal = conflict(call.resource, call.info.name, text.failures.target_cordoned(node=node))
+        raise refusal.with_cause(text.causes.node_cordoned())
 
 
 def _check_origin(call: Call, new: Obj) -> None:

@@ -25,14 +25,22 @@ from kube32.formats.objects import (
 
 def check(call: Call, old: Obj | None, new: Obj) -> None:
     """Raises ApiFailure 403, which names the limit."""
-    if call.cluster.has_board_limits and (reason := _exceeded(call, old, new)):
-        raise forbidden_because(call.resource, name_of(new), reason)
+    if not call.cluster.has_board_limits:
+        return
+    limits, store, resource = call.cluster.limits, call.store, call.resource
+    if old is None and store.get(resource.object_key(*key_of(new))) is not None:
+        return  # the write fails with 409
+    if resource.builtin == "Service" and _node_ports(new) - _node_ports(old or {}):
+        others = (entry.obj for entry in store.scan(resource.prefix)[0] if key_of(entry.obj) != key_of(new))
+        if len(_node_ports(new).union(*map(_node_ports, others))) > limits.cluster_node_ports:
+            why = text.admission.node_port_limit(limit=limits.cluster_node_ports)
+            raise forbidden_because(resource, name_of(new), why)
+    if why := _exceeded(call, old, new):
+        raise forbidden_because(resource, name_of(new), why).with_cause(text.causes.capacity_exceeded())
 
 
 def _exceeded(call: Call, old: Obj | None, new: Obj) -> str:
     limits, store, resource = call.cluster.limits, call.store, call.resource
-    if old is None and store.get(resource.object_key(*key_of(new))) is not None:
-        return ""  # the write fails with 409
     if resource.builtin == "Lease":
         limit = limits.cluster_volatile_bytes // 2
         growth = len(orjson.dumps(new)) - (len(orjson.dumps(old)) if old else 0)
@@ -40,10 +48,6 @@ def _exceeded(call: Call, old: Obj | None, new: Obj) -> str:
             return ""
         used = sum(len(entry.value) for entry in store.scan(resource.prefix)[0])
         return text.capacity.exceeded(limit=limit, what="bytes of leases") if used + growth > limit else ""
-    if resource.builtin == "Service" and _node_ports(new) - _node_ports(old or {}):
-        others = (entry.obj for entry in store.scan(resource.prefix)[0] if key_of(entry.obj) != key_of(new))
-        if len(_node_ports(new).union(*map(_node_ports, others))) > limits.cluster_node_ports:
-            return text.admission.node_port_limit(limit=limits.cluster_node_ports)
     if old is not None or resource.builtin == "Event":
         return ""
     if resource.builtin == "Checkpoint" and call.agent and is_periodic(new):

@@ -232,7 +232,8 @@ class Steps:
         try:
             await action.apply(self._board)
         except ApiError as error:
-            if error.message == text.hardware.no_listener():
+            # A released k32node sends no cause, so its message tells.
+            if error.has_cause(text.causes.no_listener()) or error.message == text.hardware.no_listener():
                 raise NotYet(error.message) from None
             raise
 

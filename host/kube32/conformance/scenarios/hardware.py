@@ -184,7 +184,8 @@ async def display(b: Bench) -> None:
 
 @on_each_board("keyboard")
 async def keyboard(b: Bench) -> None:
-    await b.put("keys", b"x", 409)
+    refusal = await b.put("keys", b"x", 409)
+    b.s.expect("cause of the refusal", refusal.get("cause"), "NoListener")
     await b.start("a", "hardware.kube32.io/keyboard")
     await b.put("keys", b"x\x80", 400)
     codes = bytes(sorted(KEY_CODES)) + b"aa"

@@ -40,7 +40,13 @@ types:
       footprint: {type: CheckpointFootprint, doc: What a node must provide to restore the pod.}
       targetNode: {type: string, doc: "Target node of a Move."}
       newPodName: {type: string, doc: Name of the pod that replaced the moved one.}
-      reason: {type: string, enum: [NoRoom], doc: "Machine-readable failure reason. NoRoom: no other node could accept the pod."}
+      reason:
+        type: string
+        enum: [NoRoom, InputMissing, StateTooLarge, NodeOutOfMemory, NotStored]
+        doc: >-
+          Machine-readable failure reason. NoRoom: no other node could accept the pod. InputMissing: the target would
+          miss a ConfigMap, Secret or key. StateTooLarge: the pod's files exceed a snapshot. NodeOutOfMemory: its node
+          had no memory for the snapshot. NotStored: the control plane could not store the snapshot.
       message: {type: string, doc: "Human-readable result."}
       blockers: {type: "[string]", list: atomic, doc: "Reasons why the pod cannot migrate, such as open file /data/log (descriptor 3)."}
       nodes: {type: "[CheckpointNode]", list: atomic, doc: "For a Check: the eligibility of each node."}

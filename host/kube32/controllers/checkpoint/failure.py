@@ -6,12 +6,13 @@ from kube32.contract import text
 
 
 class StepFailed(Exception):
-    """The Checkpoint becomes Failed."""
+    """The Checkpoint becomes Failed. `reason` is its status.reason."""
 
-    def __init__(self, message: str, blockers: Sequence[str] = ()) -> None:
+    def __init__(self, message: str, blockers: Sequence[str] = (), reason: str | None = None) -> None:
         super().__init__(message)
         self.message = message
         self.blockers = list(blockers)
+        self.reason = reason
 
 
 class NoAnswer(StepFailed):
@@ -42,6 +43,8 @@ class CheckpointGone(Exception):
     """The Checkpoint was deleted."""
 
 
-def blocked(blockers: Sequence[str]) -> StepFailed:
+def blocked(blockers: Sequence[str], reason: str | None = None) -> StepFailed:
     """Returns a failure that names every blocker."""
-    return StepFailed(text.failures.blocked(count=len(blockers), blockers=", ".join(blockers)), blockers)
+    return StepFailed(
+        text.failures.blocked(count=len(blockers), blockers=", ".join(blockers)), blockers, reason
+    )

@@ -117,7 +117,7 @@ class Move:
         except ApiError as error:
             if error.is_temporary:
                 raise
-            if error.message.endswith(text.failures.target_cordoned(node=self._target)):
+            if error.has_cause(text.causes.node_cordoned()):
                 return 0  # it is planned again
             self._denials += 1
             if not error.is_outdated or self._denials == _TRIES:
@@ -171,7 +171,7 @@ class Move:
 
     async def _fail(self, pod: Obj | None, error: StepFailed) -> None:
         """Ends a move whose pod stays where it is."""
-        reason = "NoRoom" if isinstance(error, NoRoom) else None
+        reason = "NoRoom" if isinstance(error, NoRoom) else error.reason
         blockers = error.blockers or None
         await self._end(pod, phase="Failed", message=error.message, blockers=blockers, reason=reason)
         if isinstance(error, OtherPod):

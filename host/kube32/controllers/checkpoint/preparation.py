@@ -84,7 +84,7 @@ class Preparation:
         target = None
         if record.is_move or record.is_check:
             if missing := await self._missing_inputs(pod, footprint):
-                raise blocked(missing)
+                raise blocked(missing, text.causes.input_missing())
             target = await self._target(record, pod, nodes, footprint)
         place = PodPlace(record.namespace, name_of(pod), uid_of(pod), container, node_of(pod))
         return Plan(pod, place, target, footprint)

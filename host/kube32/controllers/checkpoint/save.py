@@ -60,4 +60,6 @@ class Saves:
     async def _fail(self, record: CheckpointRecord, error: StepFailed) -> None:
         subject = await self._preparation.pod(record) or record.obj
         self._events.event(subject, "CheckpointFailed", checkpoint=record.name, cause=error.message)
-        await record.write(phase="Failed", message=error.message, blockers=error.blockers or None)
+        await record.write(
+            phase="Failed", message=error.message, blockers=error.blockers or None, reason=error.reason
+        )

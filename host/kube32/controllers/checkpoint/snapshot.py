@@ -117,7 +117,9 @@ class Snapshots:
                 if not record.is_move or not error.retry_after_s or loop.time() >= deadline:
                     is_full = error.code == HTTPStatus.REQUEST_ENTITY_TOO_LARGE
                     kind = NoSpace if is_full else StepFailed
-                    raise kind(text.failures.store(cause=error.message)) from None
+                    raise kind(
+                        text.failures.store(cause=error.message), reason=text.causes.not_stored()
+                    ) from None
                 await asyncio.sleep(error.retry_after_s)
 
     async def _transfer(self, place: PodPlace, record: CheckpointRecord) -> Obj:
@@ -208,17 +210,20 @@ async def _body(response: ClientResponse) -> Any:
 def _refusal(place: PodPlace, status: int, body: Any) -> StepFailed:
     """Returns the failure that an error response of a kubelet, or of the proxy, stands for."""
     answer = body if isinstance(body, dict) else {}
-    blockers = answer.get("blockers")
+    blockers, named = answer.get("blockers"), answer.get("cause")
+    reason = named if named in (text.causes.state_too_large(), text.causes.out_of_memory()) else None
     if (
         status in (HTTPStatus.CONFLICT, HTTPStatus.GATEWAY_TIMEOUT)
         and isinstance(blockers, list)
         and blockers
     ):
-        found = blocked([str(b) for b in blockers])
+        found = blocked([str(b) for b in blockers], reason)
         if status == HTTPStatus.GATEWAY_TIMEOUT:
             return Busy(found.message, found.blockers)
         # Perhaps it has come from elsewhere, or its node has restarted, and it runs in a moment.
-        is_starting = found.blockers == [text.blockers.not_running(container=place.container)]
+        # Released nodes send no cause, so their blocker is compared.
+        released = [text.blockers.not_running(container=place.container)]
+        is_starting = named == text.causes.not_running() or found.blockers == released
         return NoAnswer(found.message, found.blockers) if is_starting else found
     cause = str(answer.get("message") or answer.get("reason") or f"HTTP {status}")
     # Not a Status, with which the API server says that it does not know the node.
@@ -228,4 +233,4 @@ def _refusal(place: PodPlace, status: int, body: Any) -> StepFailed:
         kind = NoSuchPod
     elif status >= HTTPStatus.INTERNAL_SERVER_ERROR or answer.get("reason") == "Held":
         kind = NoAnswer
-    return kind(text.failures.snapshot(node=place.node, cause=cause))
+    return kind(text.failures.snapshot(node=place.node, cause=cause), reason=reason)

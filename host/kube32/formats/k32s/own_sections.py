@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any, BinaryIO
 
 from kube32.contract import K32S, Limits, text
-from kube32.formats.k32s.records import Buffer, SnapshotRefused
+from kube32.formats.k32s.records import Buffer, SnapshotRefused, section_too_large
 from kube32.formats.k32s.walk import Walk
 
 _NUMBERS = {
@@ -27,7 +27,7 @@ def check_length(name: str, length: int, limits: Limits) -> None:
     }
     limit = known.get(name, limits.k32s_small_section_bytes)
     if length > limit:
-        raise SnapshotRefused(text.refusals.section_limit(name=name, found=length, unit="bytes", limit=limit))
+        raise section_too_large(name=name, found=length, unit="bytes", limit=limit)
 
 
 def pack(name: str, entries: Iterable[Entry]) -> bytes:

@@ -15,7 +15,9 @@ from kube32.formats.k32s.records import (
     SectionSeen,
     Snapshot,
     SnapshotRefused,
+    SnapshotTruncated,
     Table,
+    section_too_large,
 )
 
 _WHY = text.refusals
@@ -84,7 +86,7 @@ class Reader:
         if self._refusal is not None:
             raise self._refusal
         if self.header is None or not self.complete:
-            self._refusal = SnapshotRefused(_WHY.truncated())
+            self._refusal = SnapshotTruncated(_WHY.truncated())
             raise self._refusal
         return Snapshot(
             image_sha256=self.header.image_sha256,
@@ -152,7 +154,8 @@ class Reader:
                 _WHY.image(found=header.image_sha256.hex(), expected=expect.image_sha256.hex())
             )
         if expect is not None and found > expect.memory_limit_bytes:
-            raise SnapshotRefused(_WHY.memory_limit(limit=expect.memory_limit_bytes, found=found))
+            message = _WHY.memory_limit(limit=expect.memory_limit_bytes, found=found)
+            raise SnapshotRefused(message, text.causes.memory_limit())
         part_of_page = pages == 1 and found < K32S.page_bytes
         if pages * K32S.page_bytes != found and not part_of_page:
             raise SnapshotRefused(_WHY.memory_shape(bytes=found, pages=pages))
@@ -216,9 +219,7 @@ class Reader:
             return
         if name == "TABLE" and len(self.tables) >= self._limits.pod_tables:
             limit = self._limits.pod_tables
-            raise SnapshotRefused(
-                _WHY.section_limit(name=name, found=f"more than {limit}", unit="tables", limit=limit)
-            )
+            raise section_too_large(name=name, found=f"more than {limit}", unit="tables", limit=limit)
         if name in K32S.own_sections:
             own_sections.check_length(name, length, self._limits)
         else:

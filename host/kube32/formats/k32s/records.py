@@ -5,17 +5,32 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import TypeAlias
 
+from kube32.contract import text
 from kube32.formats.wasm_module import TableDecl
 
 Buffer: TypeAlias = bytes | bytearray | memoryview
 
 
 class SnapshotRefused(Exception):
-    """A snapshot that is not taken. `cause` and str() are the contract's text (messages, "refusals")."""
+    """A snapshot that is not taken. `cause` and str() are the contract's text (messages, "refusals").
 
-    def __init__(self, cause: str) -> None:
+    `cause_name` is one of `text.causes` if a limit is at fault rather than the snapshot.
+    """
+
+    def __init__(self, cause: str, cause_name: str = "") -> None:
         super().__init__(cause)
         self.cause = cause
+        self.cause_name = cause_name
+
+
+class SnapshotTruncated(SnapshotRefused):
+    """The stream has ended before the snapshot's trailer."""
+
+
+def section_too_large(*, name: str, found: int | str, unit: str, limit: int) -> SnapshotRefused:
+    """The refusal of a section that exceeds a limit of this node."""
+    message = text.refusals.section_limit(name=name, found=found, unit=unit, limit=limit)
+    return SnapshotRefused(message, text.causes.node_limit())
 
 
 @dataclass(frozen=True, slots=True)

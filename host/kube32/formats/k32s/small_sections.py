@@ -13,6 +13,7 @@ from kube32.formats.k32s.records import (
     HeldEvent,
     SnapshotRefused,
     Table,
+    section_too_large,
 )
 from kube32.formats.k32s.walk import Walk
 
@@ -44,7 +45,7 @@ def check_length(name: str, length: int, limits: Limits, expect: Expectation | N
             raise SnapshotRefused(_WHY.globals_count(found=found, expected=wanted))
     limit = largest(name, limits)
     if length > limit:
-        raise SnapshotRefused(_WHY.section_limit(name=name, found=length, unit="bytes", limit=limit))
+        raise section_too_large(name=name, found=length, unit="bytes", limit=limit)
     if name == "GLOBALS" and length % K32S.global_entry.size:
         raise SnapshotRefused(_WHY.section_length(name=name, length=length))
     if name == "TABLE" and (length < K32S.table_header.size or length % 4):
@@ -77,9 +78,7 @@ def read_table(content: Buffer, limits: Limits, expect: Expectation | None) -> T
     if K32S.table_header.size + 4 * size != len(content):
         raise SnapshotRefused(_WHY.section_length(name="TABLE", length=len(content)))
     if size > limits.pod_table_elements:
-        raise SnapshotRefused(
-            _WHY.section_limit(name="TABLE", found=size, unit="entries", limit=limits.pod_table_elements)
-        )
+        raise section_too_large(name="TABLE", found=size, unit="entries", limit=limits.pod_table_elements)
     if expect is not None:
         declared = expect.tables[index] if index < len(expect.tables) else None
         if (
@@ -134,9 +133,7 @@ def read_events(content: Buffer, limits: Limits) -> list[HeldEvent]:
 def _room(name: str, taken: int, limit: int, unit: str) -> None:
     """Refuses one entry more than the limit."""
     if taken >= limit:
-        raise SnapshotRefused(
-            _WHY.section_limit(name=name, found=f"more than {limit}", unit=unit, limit=limit)
-        )
+        raise section_too_large(name=name, found=f"more than {limit}", unit=unit, limit=limit)
 
 
 def _restorable(function: int, expect: Expectation | None) -> bool:

@@ -3,7 +3,7 @@
 import struct
 
 from kube32.contract import text
-from kube32.formats.k32s.records import Buffer, SnapshotRefused
+from kube32.formats.k32s.records import Buffer, SnapshotRefused, section_too_large
 
 _WHY = text.refusals
 
@@ -41,7 +41,7 @@ class Walk:
 
     def too_long(self, found: int, unit: str, limit: int) -> Exception:
         """The refusal of a part that is longer than the contract allows."""
-        return SnapshotRefused(_WHY.section_limit(name=self._name, found=found, unit=unit, limit=limit))
+        return section_too_large(name=self._name, found=found, unit=unit, limit=limit)
 
     def _take(self, length: int) -> memoryview:
         if length > len(self._content) - self._position:

@@ -27,7 +27,8 @@ class RunSettings:
 class Exit:
     """How a run ended, as `state.terminated` shows it. `restore_failed` ends the pod for good.
 
-    `places` are those of the calls that were under way at a trap, for the log.
+    `places` are those of the calls that were under way at a trap, for the log. `cause_name` is the one of
+    `text.causes` for which the restore failed. With `only_code` the message just repeats the code.
     """
 
     reason: str
@@ -36,6 +37,8 @@ class Exit:
     restore_failed: bool = False
     at: float = 0.0
     places: tuple[Place, ...] = ()
+    cause_name: str = ""
+    only_code: bool = False
 
 
 class NotDelivered(Exception):
@@ -70,7 +73,7 @@ class Exits:
     def _ended_itself(self, code: int, message: str) -> Exit:
         if code == 0:
             return Exit(text.reasons.completed(), 0, at=time.time())
-        return Exit(text.reasons.error(), code, message, at=time.time())
+        return Exit(text.reasons.error(), code, message, at=time.time(), only_code=True)
 
     def interrupted(self, export: str) -> Exit:
         """The kubelet ended a call that outlasted its grace."""
@@ -98,10 +101,15 @@ class Exits:
         """The container ran before the node restarted, and its state is gone."""
         return Exit(text.reasons.error(), self._limits.pod_exit_killed, text.statuses.lost(), at=time.time())
 
-    def restore(self, cause: str) -> Exit:
-        """The restore failed. `cause` is a refusal of the contract, or how the pod failed when it was told."""
+    def restore(self, cause: str, cause_name: str = "") -> Exit:
+        """The restore failed. `cause` is a refusal of the contract, or how the pod failed when it was told.
+
+        Without a `cause_name`, the snapshot is at fault.
+        """
         message = text.refusals.prefix(cause=cause)
-        return Exit(text.reasons.restore_error(), self._limits.pod_exit_restore, message, True, time.time())
+        reason, code = text.reasons.restore_error(), self._limits.pod_exit_restore
+        name = cause_name or text.causes.invalid_snapshot()
+        return Exit(reason, code, message, True, time.time(), cause_name=name)
 
     def fault(self, export: str, fault: Exception) -> Exit:
         """The node failed while it made a call."""

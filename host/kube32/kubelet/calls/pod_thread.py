@@ -315,7 +315,8 @@ class PodThread:
             if trap.kind == "interrupted":
                 return self._exits.interrupted(trap.export)
             if self.instance.restored and not self._begun:
-                return self._exits.restore(text.refusals.restored_trap(cause=trap.message))
+                name = text.causes.node_limit() if trap.is_stack_overflow else text.causes.restore_trapped()
+                return self._exits.restore(text.refusals.restored_trap(cause=trap.message), name)
             return self._exits.trapped(trap)
         except Exception as fault:
             # The node's own fault must end the container visibly, not its thread silently.

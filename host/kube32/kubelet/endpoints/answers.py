@@ -20,6 +20,12 @@ class Refusal(Exception):
         self.body: dict[str, object] = {"reason": reason, "message": message, **fields}
         self.headers: dict[str, str] = {}
 
+    def with_cause(self, name: str) -> "Refusal":
+        """Adds one of `text.causes`, unless `name` is empty."""
+        if name:
+            self.body["cause"] = name
+        return self
+
     def answer(self) -> web.Response:
         """The refusal as a response."""
         response = json_answer(self.body, self.status)

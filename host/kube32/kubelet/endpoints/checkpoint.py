@@ -23,6 +23,7 @@ from kube32.kubelet.held import notes
 from kube32.kubelet.held.look import Verdict
 from kube32.kubelet.held.pods import HeldPods
 from kube32.kubelet.held.resting import hold_at_rest
+from kube32.kubelet.inputs.blocker import common_cause
 from kube32.kubelet.pods.container import Container
 from kube32.kubelet.pods.freezer import (
     Freezer,
@@ -122,7 +123,7 @@ class CheckpointEndpoint:
         try:
             await hold_at_rest(worker, hold, self._limits)
         except NotMovable as error:
-            raise Refusal("NotMovable", str(error), blockers=error.blockers) from None
+            raise _not_movable(error) from None
         except (OSError, SnapshotRefused) as error:
             raise Refusal("ServiceUnavailable", str(error)) from None
 
@@ -173,7 +174,7 @@ class CheckpointEndpoint:
                 luggage=Luggage(worker.context, container),
             )
         except NotMovable as error:
-            raise Refusal("NotMovable", str(error), blockers=error.blockers) from None
+            raise _not_movable(error) from None
         except FreezeTimeout as error:
             raise Refusal("Timeout", str(error), blockers=error.blockers) from None
 
@@ -217,6 +218,10 @@ def _hold(request: web.BaseRequest, leave: str) -> Hold | None:
     if not checkpoint or not uid or leave != "frozen":
         raise bad_request(text.answers.held_invalid())
     return Hold(checkpoint, uid)
+
+
+def _not_movable(error: NotMovable) -> Refusal:
+    return Refusal("NotMovable", str(error), blockers=error.blockers).with_cause(common_cause(error.blockers))
 
 
 def _is_held(worker: PodWorker, hold: Hold) -> Refusal:

@@ -55,7 +55,7 @@ class HardwareEndpoint:
                 case _:
                     raise no_input(path)
         except InputError as error:
-            raise Refusal(error.reason, str(error)) from None
+            raise Refusal(error.reason, str(error)).with_cause(error.cause_name) from None
         return json_answer({})
 
     def _status(self) -> status_screen.NodeStatus:

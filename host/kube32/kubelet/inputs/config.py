@@ -17,6 +17,7 @@ from kube32.formats.luggage import Config, Files
 from kube32.formats.objects import Obj, metadata_of, spec_of
 from kube32.kubelet.inputs.downward import (
     ConfigError,
+    InputMissing,
     NodeFacts,
     field_value,
     resource_value,
@@ -97,7 +98,7 @@ class ConfigSource:
                 return Keys()
             is_map = kind == "ConfigMap"
             words = text.statuses.configmap_missing if is_map else text.statuses.secret_missing
-            raise ConfigError(words(name=name))
+            raise InputMissing(words(name=name))
         return found
 
     async def key(self, kind: str, selector: Obj) -> bytes | None:
@@ -110,7 +111,7 @@ class ConfigSource:
         found = (await self.keys(kind, name, optional)).data.get(key)
         if found is None and not optional:
             words = text.statuses.configmap_key if kind == "ConfigMap" else text.statuses.secret_key
-            raise ConfigError(words(key=key, namespace=self.namespace, name=name))
+            raise InputMissing(words(key=key, namespace=self.namespace, name=name))
         return found
 
     async def volume_of(self, claim: str) -> str:

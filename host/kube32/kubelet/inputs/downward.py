@@ -18,6 +18,10 @@ class ConfigError(Exception):
     """Something that the container's spec names is missing; str() is the waiting message."""
 
 
+class InputMissing(ConfigError):
+    """A ConfigMap, a Secret or one of their keys does not exist."""
+
+
 @dataclass(frozen=True, slots=True)
 class NodeFacts:
     """What a pod is told of its node: the address, and the resources that pods without limits share."""

@@ -19,6 +19,7 @@ from kube32.formats.k32s.records import Buffer
 from kube32.formats.luggage import split_path
 from kube32.formats.objects import Obj, annotation, spec_of
 from kube32.formats.quantity import whole_quantity
+from kube32.kubelet.inputs.blocker import Blocker
 from kube32.wasm.mounts import Quota, VolumeQuotas
 
 _KINDS = K32S.own_entries["FILES"].kinds
@@ -191,7 +192,8 @@ class EmptyDirs:
                     room.file(place / below, data)
             except OSError as error:
                 raise SnapshotRefused(
-                    text.refusals.file_fault(path=path[:200], cause=error.strerror or str(error))
+                    text.refusals.file_fault(path=path[:200], cause=error.strerror or str(error)),
+                    text.causes.node_limit(),
                 ) from None
 
 
@@ -227,7 +229,8 @@ class _Room:
     def _check(self, found: int, limit: int, unit: str) -> None:
         if found > limit:
             raise SnapshotRefused(
-                text.refusals.file_room(found=found, unit=unit, volume=self._volume, limit=limit)
+                text.refusals.file_room(found=found, unit=unit, volume=self._volume, limit=limit),
+                text.causes.node_limit(),
             )
 
 
@@ -302,7 +305,8 @@ def _entry_bytes(volume: _Volume, found: _Found) -> int:
 
 
 def _too_large(volume: _Volume, found: int, unit: str, limit: int) -> str:
-    return str(text.blockers.empty_dir(volume=volume.name, found=found, unit=unit, limit=limit))
+    message = text.blockers.empty_dir(volume=volume.name, found=found, unit=unit, limit=limit)
+    return Blocker(message, text.causes.state_too_large())
 
 
 def _fault(volume: _Volume, error: OSError) -> str:

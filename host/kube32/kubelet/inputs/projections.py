@@ -14,7 +14,7 @@ from kube32.contract import CONSTANTS, text
 from kube32.formats.luggage import Files
 from kube32.formats.objects import Obj
 from kube32.kubelet.inputs.config import ConfigError, ConfigSource
-from kube32.kubelet.inputs.downward import NodeFacts, field_value, resource_value
+from kube32.kubelet.inputs.downward import InputMissing, NodeFacts, field_value, resource_value
 from kube32.kubelet.inputs.tokens import AccountTokens
 from kube32.wasm import Mount
 
@@ -81,7 +81,7 @@ class Projections:
             if key in keys:
                 found[inside(volume["name"], path)] = keys[key]
             elif not optional:
-                raise ConfigError(text.statuses.volume_key(key=key))
+                raise InputMissing(text.statuses.volume_key(key=key))
         source.given.files.setdefault(str(volume["name"]), {}).update(found)
         return found
 

@@ -340,7 +340,7 @@ class Container:
                 return await self._exit_of(run)
             except RestoreFailed as failed:
                 if self.kept is None:
-                    return Exits(self._limits).restore(str(failed))
+                    return Exits(self._limits).restore(str(failed), failed.cause_name)
                 if await self._starts.forget_kept():
                     return self._lost(str(failed))
                 continue
@@ -348,7 +348,8 @@ class Container:
                 if self.kept is not None and await self._starts.forget_kept():
                     return self._lost(trap.message)
                 exits = Exits(self._limits, self._limits.pod_call_timeout_ms)
-                return exits.restore(trap.message) if self.restoring else exits.trapped(trap)
+                name = text.causes.node_limit() if trap.is_stack_overflow else ""
+                return exits.restore(trap.message, name) if self.restoring else exits.trapped(trap)
             except NotOurs:
                 _LOG.info("pod %s/%s is no longer bound to this node", *self._context.key)
             except Exception as error:

@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from kube32.contract import K32S, Limits, text
 from kube32.formats.k32s import Encoder
 from kube32.kubelet.calls.pod_thread import NotRunning, PodThread
+from kube32.kubelet.inputs.blocker import Blocker
 from kube32.kubelet.pods.luggage import Luggage
 
 MOVE = "move"
@@ -155,7 +156,7 @@ class Freezer:
         try:
             frozen = thread.freeze(holder)
         except NotRunning:
-            raise NotMovable([text.blockers.not_running(container=container)]) from None
+            raise NotMovable([_not_running(container)]) from None
         took_effect = frozen.result() if frozen.done() else await _end_of_call(thread, frozen, timeout_ms)
         if not took_effect:
             raise NotMovable([text.blockers.restarted()])
@@ -216,12 +217,16 @@ def snapshot_headers(image_sha256: bytes, trailer: bytes, pod_time_ms: int) -> d
     }
 
 
+def _not_running(container: str) -> str:
+    return Blocker(text.blockers.not_running(container=container), text.causes.not_running())
+
+
 def _freezable(
     thread: PodThread | None, container: str, blockers: list[str], *, starting: bool = False
 ) -> PodThread:
     """The thread, if it runs and is ever between two calls. Raises NotMovable."""
     if thread is None or thread.ended or not thread.begun or (thread.starting and not starting):
-        raise NotMovable([text.blockers.not_running(container=container), *blockers])
+        raise NotMovable([_not_running(container), *blockers])
     if thread.instance.entry_point is not None:
         reason = text.blockers.entry_point(export=thread.instance.entry_point)
         raise NotMovable([reason, *blockers])

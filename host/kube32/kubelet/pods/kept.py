@@ -113,7 +113,7 @@ class KeptState:
             snapshot = reader.finish()
             instance.apply(snapshot)
         except SnapshotRefused as refused:
-            raise RestoreFailed(str(refused)) from None
+            raise RestoreFailed(str(refused), refused.cause_name) from None
         except OSError as error:
             if is_passing(error):
                 raise

@@ -22,8 +22,7 @@ async def with_last_words(
     """
     if exit_.restore_failed:
         return exit_
-    plain = (text.statuses.exit(code=exit_.code), text.statuses.returned(code=exit_.code))
-    node_says = "" if exit_.code == 0 or exit_.message in plain else exit_.message
+    node_says = "" if exit_.code == 0 or exit_.only_code else exit_.message
     said = log.tail(limits.pod_last_log_lines, limits.pod_last_log_bytes)
     if node_says:
         log.note(text.statuses.ended(cause=node_says, code=exit_.code))

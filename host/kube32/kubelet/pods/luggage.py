@@ -132,5 +132,5 @@ async def unpack(snapshot: Snapshot, pod: Obj, context: PodContext) -> Unpacked:
         if "STATE" in own and context.node.saved_states is not None:
             await asyncio.to_thread(context.node.saved_states.restore, pod, own["STATE"])
     except SnapshotRefused as refused:
-        raise RestoreFailed(str(refused)) from None
+        raise RestoreFailed(str(refused), refused.cause_name) from None
     return found

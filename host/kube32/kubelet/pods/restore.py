@@ -16,7 +16,14 @@ from kube32.wasm import Instance
 
 
 class RestoreFailed(Exception):
-    """The snapshot is missing or refused; str() is the cause. The container is not started again."""
+    """The snapshot is missing or refused; str() is the cause. The container is not started again.
+
+    `cause_name` is as in SnapshotRefused.
+    """
+
+    def __init__(self, cause: str = "", cause_name: str = "") -> None:
+        super().__init__(cause)
+        self.cause_name = cause_name
 
 
 class DataDelayed(Exception):
@@ -65,7 +72,7 @@ class SnapshotFetch:
             snapshot = reader.finish()
             instance.apply(snapshot)
         except SnapshotRefused as refused:
-            raise RestoreFailed(str(refused)) from None
+            raise RestoreFailed(str(refused), refused.cause_name) from None
         return snapshot
 
     async def _next(self, chunks: AsyncIterator[bytes]) -> bytes | None:

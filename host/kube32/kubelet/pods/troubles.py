@@ -6,6 +6,7 @@ from kube32.client.api import ApiError
 from kube32.contract import EventName, text
 from kube32.formats.wasm_module import ModuleRefused
 from kube32.kubelet.inputs.config import ConfigError
+from kube32.kubelet.inputs.downward import InputMissing
 from kube32.kubelet.inputs.images import ImageError
 from kube32.kubelet.inputs.volumes import MountFailed
 from kube32.kubelet.state.context import PodContext
@@ -27,8 +28,10 @@ class StartTroubles:
         if isinstance(error, ImageError):
             self._image(error)
             return not error.pull
+        is_missing = isinstance(error.__cause__ if isinstance(error, MountFailed) else error, InputMissing)
+        name = text.causes.input_missing() if is_missing else ""
         if isinstance(error, MountFailed):
-            if self._wait(text.reasons.container_creating(), str(error), tell=False):
+            if self._wait(text.reasons.container_creating(), str(error), tell=False, cause_name=name):
                 self._event("FailedMount", volume=error.volume, cause=str(error))
             return False
         if isinstance(error, NoMemory):
@@ -37,7 +40,7 @@ class StartTroubles:
         if not isinstance(error, (ModuleRefused, ConfigError, ApiError, OSError)):
             where = (self._record.name, *self._context.key)
             _LOG.error("cannot start container %s of pod %s/%s", *where, exc_info=error)
-        self._wait(text.reasons.config_error(), str(error) or type(error).__name__)
+        self._wait(text.reasons.config_error(), str(error) or type(error).__name__, cause_name=name)
         return not isinstance(error, (ConfigError, OSError))
 
     def back_off(self, seconds: int) -> None:
@@ -64,11 +67,12 @@ class StartTroubles:
         if self._wait(error.reason, error.message, tell=not invalid) and invalid:
             self._event("InspectFailed", image=image, cause=error.message)
 
-    def _wait(self, reason: str, message: str, tell: bool = True) -> bool:
+    def _wait(self, reason: str, message: str, tell: bool = True, cause_name: str = "") -> bool:
         """Shows a reason for waiting; whether it is a new one, which is told as an event."""
         if self._record.waiting == (reason, message):
             return False
         self._record.wait(reason, message)
+        self._record.cause_name = cause_name
         self._context.changed()
         if tell:
             self._event("Failed", cause=f"Error: {message}")

@@ -35,6 +35,8 @@ class ContainerRecord:
     starting: bool = False
     unready: bool = False
     init: bool = False
+    # The one of `text.causes` for which it waits, or its restore has failed.
+    cause_name: str = ""
 
     @property
     def ready(self) -> bool:
@@ -90,11 +92,13 @@ class ContainerRecord:
             "finishedAt": rfc3339(exit_.at),
             "containerID": self.container_id,
         }
+        self.cause_name = exit_.cause_name
         if exit_.message:
             self.terminated["message"] = exit_.message
         self.waiting, self.started_at, self.frozen = None, None, False
 
     def _remember(self) -> None:
+        self.cause_name = ""
         if self.terminated is not None:
             self.last_terminated = self.terminated
 
@@ -241,8 +245,10 @@ def _conditions(pod: Obj, record: PodRecord, now_phase: str) -> list[Obj]:
     ready, reason, message = _readiness(record, now_phase)
     gated = _gates(pod) if ready else ""
     sandbox = record.sandbox and now_phase not in ("Succeeded", "Failed")
+    # This tells the control plane why a container cannot start.
+    cause = next((c.cause_name for c in record.containers if c.cause_name), "")
     mine: dict[str, Obj] = {
-        "PodReadyToStartContainers": _condition(sandbox),
+        "PodReadyToStartContainers": _condition(sandbox and not cause, cause),
         "Initialized": _initialized(record, now_phase),
         "Ready": _condition(False, text.reasons.gates_not_ready(), gated)
         if gated

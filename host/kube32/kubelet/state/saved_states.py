@@ -18,9 +18,8 @@ from pathlib import Path
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import ABI, K32S, NAMES, Limits, text
 from kube32.formats.disk import sync_directory, write_atomic
-from kube32.formats.k32s import SnapshotRefused
 from kube32.formats.k32s.own_sections import pack, unpack
-from kube32.formats.k32s.records import Buffer
+from kube32.formats.k32s.records import Buffer, section_too_large
 from kube32.formats.objects import Obj
 from kube32.formats.text_files import read_bounded
 from kube32.formats.workloads import KINDS, NO_UID, Workload, workload_of
@@ -93,11 +92,7 @@ class SavedStates:
         workload = workload_of(pod)
         for _, generation, node, value in unpack("STATE", section):
             if len(value) > _MAX_VALUE_BYTES:
-                raise SnapshotRefused(
-                    text.refusals.section_limit(
-                        name="STATE", found=len(value), unit="bytes", limit=_MAX_VALUE_BYTES
-                    )
-                )
+                raise section_too_large(name="STATE", found=len(value), unit="bytes", limit=_MAX_VALUE_BYTES)
             with self._lock:
                 if node == self._node and self._read(workload) is not None:
                     continue  # the snapshot was taken here, so the file is at least as new

@@ -122,8 +122,9 @@ async def test_the_oldest_finished_pod_makes_way_and_no_other(world):
 
     await cell.client.patch("Pod", "pod-0", {"metadata": {"finalizers": ["example.com/hold"]}}, "default")
     await cell.set_status(pods[0], {"phase": "Succeeded"})
-    with pytest.raises(ApiError, match="at most 32 pods"):
+    with pytest.raises(ApiError, match="at most 32 pods") as refused:
         await create("new")
+    assert refused.value.has_cause("CapacityExceeded")
     await cell.set_status(pods[7], {"phase": "Failed"})
     await cell.set_status(pods[3], {"phase": "Succeeded"})
     await create("new", dryRun="All")

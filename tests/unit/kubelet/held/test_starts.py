@@ -45,6 +45,7 @@ async def test_a_snapshot_waits_for_the_acknowledgement_of_the_start(bench: Benc
     assert (await two.get("/blockers/default/echo/main")).json == {"blockers": []}
     impatient = await two.checkpoint("echo", "?timeoutMs=1")
     assert (impatient.status, impatient.json["blockers"]) == (409, ["container main is not running"])
+    assert impatient.json["cause"] == "NotRunning"
     del left[1:]
     assert (await two.checkpoint("echo", "?timeoutMs=60000")).status == 200
 

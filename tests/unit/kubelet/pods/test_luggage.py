@@ -43,6 +43,8 @@ async def refusal(node: Node, pod: str = "files") -> list[str]:
     reply = await node.checkpoint(pod, "?leave=frozen")
     assert reply.status == 409, reply.body[:200]
     blockers: list[str] = reply.json["blockers"]
+    is_too_large = all("a snapshot has room for" in blocker for blocker in blockers)
+    assert reply.json.get("cause") == ("StateTooLarge" if is_too_large else None)
     return blockers
 
 

@@ -11,6 +11,7 @@ from tests.unit.kubelet.samples import RESTORE_FROM, moved
 from kube32.client.transport import TransportError
 from kube32.contract import LIMITS
 from kube32.formats.k32s import decode
+from kube32.formats.objects import condition
 
 TRAPS_WHEN_RESTORED = """(module (memory 1) (func (export "k32_handle") (param i32 i32))
   (func (export "k32_restored") unreachable))"""
@@ -115,6 +116,24 @@ async def test_a_trap_in_k32_restored_is_a_failed_restore(bench: Bench) -> None:
     ended = tools.status(await bench.until_phase("bad", "Failed"))["state"]["terminated"]
     assert ended["reason"] == "RestoreError"
     assert ended["message"] == "cannot restore the snapshot: k32_restored failed: unreachable"
+
+
+@pytest.mark.parametrize(
+    ("code", "cause"), [("unreachable", "RestoreTrapped"), ("call $f", "NodeLimitExceeded")]
+)
+async def test_the_status_names_the_cause_of_a_trap_in_k32_restored(
+    bench: Bench, code: str, cause: str
+) -> None:
+    await bench.node()
+    await bench.node("two")
+    await bench.running(
+        "bad",
+        TRAPS_WHEN_RESTORED.replace(
+            '(export "k32_restored") unreachable', f'$f (export "k32_restored") {code}'
+        ),
+    )
+    await moved(bench, "bad")
+    assert condition(await bench.until_phase("bad", "Failed"), "PodReadyToStartContainers")["reason"] == cause
 
 
 async def test_a_broken_connection_is_tried_again_into_a_new_instance(

@@ -1,5 +1,5 @@
-// How a step of a Checkpoint fails. These are Failures with codes beyond HTTP's, whose message becomes
-// status.message.
+// How a step of a Checkpoint fails. These are Failures with codes beyond HTTP's, whose message and reason
+// become status.message and status.reason.
 #pragma once
 
 #include "kube32/api/status.hpp"

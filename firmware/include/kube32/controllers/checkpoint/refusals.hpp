@@ -1,6 +1,7 @@
 // Tells a node's limits from defects of a snapshot. Only a defect lets a pod restart without its state.
 //
-// Nodes report both as RestoreError, so the contract's messages are what distinguishes them.
+// Nodes report both as RestoreError, with a cause. Released nodes send no cause, so their messages are
+// searched.
 #pragma once
 
 #include "kube32/api/nodes/queries.hpp"
@@ -12,10 +13,11 @@ bool hit_node_limit(const Value &pod);
 // Whether the snapshot that the pod's node has refused is still of use.
 api::Failure may_restore_elsewhere(api::Cluster &cluster, api::NodeQueries &queries, const Value &pod,
                                    bool &may);
-// Whether a blocker says that the node has let the pod hold more than it can save.
-bool is_too_large_to_save(std::string_view blocker);
-// Whether a blocker names an object or a key that the target would have to read.
-bool names_missing_input(std::string_view blocker);
+// Whether a Checkpoint has failed only because the pod holds more than its node can save, or because the
+// target would miss an object or a key.
+bool has_fixable_blockers(const Value &checkpoint);
+// Whether a Checkpoint has failed because the pod's node had no memory for the snapshot.
+bool failed_for_memory(const Value &checkpoint);
 // The message of a node that waits for a ConfigMap, a Secret or one of their keys; "" if it does not.
 std::string_view input_missing(const Value &pod);
 

@@ -1,0 +1,105 @@
+// Failures carry their causes, whatever their messages say.
+#include "../../testing.hpp"
+#include "../lone_node.hpp"
+
+#include "kube32/api/identity/pki.hpp"
+#include "kube32/generated/messages_backup.hpp"
+#include "kube32/json/json.hpp"
+#include "kube32/net/tls.hpp"
+
+namespace kube32::error_causes {
+namespace {
+
+using kubelet::testing::ApiServer;
+
+async::Task<void> get(async::Loop &loop, net::Place place, client::Answer &into) {
+    client::Api api(loop, std::move(place), "", "test");
+    into = co_await api.get("/");
+}
+
+client::Answer answer_of(async::Loop &loop, const net::Place &place) {
+    client::Answer answer;
+    loop.run(get(loop, place, answer));
+    return answer;
+}
+
+// Creates a CA, and a serving certificate of it for the name "server".
+async::Task<void> create_ca(async::Loop &loop, std::string file, std::string &ca, net::Identity &server) {
+    api::Authority authority(loop);
+    const Error error = co_await authority.open(std::move(file));
+    const auto key = co_await api::generate_key_pair(loop);
+    REQUIRE((!error && key));
+    api::Subject subject;
+    subject.user = "server";
+    subject.hosts.push("server");
+    const auto issued = co_await authority.issue(key->public_key, subject);
+    REQUIRE(bool(issued));
+    ca = authority.pem();
+    server.certificate = issued->pem;
+    server.key = key->private_pem;
+}
+
+TEST_CASE("an Error keeps its cause when it moves") {
+    Result<int> result = Error(ErrorKind::io, std::string("why")).with_cause(ErrorCause::tls);
+    Error error;
+    CHECK(error.cause() == ErrorCause::none);
+    error = result.take_error();
+    CHECK(error.cause() == ErrorCause::tls);
+    CHECK(error.text() == "why");
+}
+
+TEST_CASE("truncated JSON has a cause, and other invalid JSON has none") {
+    Json json;
+    CHECK(Json::parse(R"({"a":)", json).cause() == ErrorCause::truncated_json);
+    CHECK(Json::parse(R"({"a":})", json).cause() == ErrorCause::none);
+}
+
+TEST_CASE("a closed port has the cause connection_refused") {
+    async::Loop loop;
+    const net::Place closed = ApiServer(loop).place();
+    CHECK(answer_of(loop, closed).cause == ErrorCause::connection_refused);
+}
+
+TEST_CASE("an untrusted certificate is told apart from other TLS failures") {
+    async::Loop loop;
+    const kubelet::testing::Folder folder;
+    std::string ca, other_ca;
+    net::Identity identity, unused;
+    loop.run(create_ca(loop, folder.path + "/ca.pem", ca, identity));
+    loop.run(create_ca(loop, folder.path + "/other.pem", other_ca, unused));
+    const auto serving = net::Tls::for_api_server(ca, identity);
+    const auto trusting = net::Tls::for_client(ca, nullptr),
+               foreign = net::Tls::for_client(other_ca, nullptr);
+    REQUIRE((serving && trusting && foreign));
+    ApiServer handler(loop);
+    net::Server server(loop, handler, serving->get());
+    REQUIRE(!server.open("127.0.0.1", 0));
+    const auto ask = [&](net::Tls *tls, const char *name) {
+        return answer_of(loop, {"127.0.0.1", server.port(), tls, name});
+    };
+
+    CHECK(ask(trusting->get(), "server").ok());
+    CHECK(ask(trusting->get(), "another").cause == ErrorCause::untrusted_certificate);
+    CHECK(ask(foreign->get(), "server").explained() == text::backup::other_ca.text);
+    CHECK(net::Tls::for_client("no certificate", nullptr).error().cause() == ErrorCause::tls);
+}
+
+TEST_CASE("a refusal of the plaintext listener is recognized by its cause, or by a released wording") {
+    async::Loop loop;
+    ApiServer server(loop);
+    const auto explained = [&](const char *status) {
+        server.says = [status](auto, auto) { return ApiServer::Answer{403, status}; };
+        return std::string(answer_of(loop, server.place()).explained());
+    };
+    for (
+        const char *status :
+        {R"({"message":"reworded","details":{"causes":[{"reason":"PlaintextRefused"}]}})",
+         R"({"message":"the plaintext listener accepts only nodes added with kube32-cli node add"})",
+         R"({"message":"this port is for nodes that were added with kube32-cli node add: what is said here"})"}) {
+        CHECK(explained(status) == text::backup::revoked.text);
+    }
+    CHECK(explained(R"({"message":"forbidden"})") == "forbidden");
+}
+
+} // namespace
+} // namespace kube32::error_causes
