@@ -1,4 +1,4 @@
-// The node: its pods as they come and go, its Lease, its status.
+// Assembles the node from its parts, and connects its pods to their surroundings.
 #include "kube32/kubelet/kubelet.hpp"
 
 #include "console_facts.hpp"
@@ -6,7 +6,7 @@
 #include "endpoints.hpp"
 #include "fence.hpp"
 #include "lease.hpp"
-#include "node_object.hpp"
+#include "node_reporter.hpp"
 #include "roster.hpp"
 #include "saved_states.hpp"
 #include "speed.hpp"
@@ -31,8 +31,6 @@ namespace kube32::kubelet {
 
 namespace {
 
-constexpr uint32_t look_ms = 500;
-constexpr uint32_t retry_ms = 1000;
 constexpr uint64_t halt_grace_ms = 2000;
 
 // Opens the pod pool. The Node reports its size less one container's overhead, which is the largest pod.
@@ -79,8 +77,9 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
           endpoints_(node_, registry_, roster_, services_, options_.proof, options_.update_key),
           lease_(loop, api, options_.name, *this), roster_(node_, registry_),
           fence_(loop, registry_, [this](const PodPtr &pod) { roster_.disown(pod); }),
-          departure_(loop, api, registry_, options_.name), registered_(loop), has_changed_(loop),
-          states_(loop, options_.folder + std::string(state_folder), has_changed_), tasks_(loop),
+          departure_(loop, api, registry_, options_.name), has_changed_(loop),
+          states_(loop, options_.folder + std::string(state_folder), has_changed_),
+          reporter_(node_, options_, registry_, departure_, states_, has_changed_), tasks_(loop),
           publishers_(loop, {[this](std::string space, std::string uid, std::string topic,
                                     std::string payload, std::string local) {
                                  return send_event(std::move(space), std::move(uid), std::move(topic),
@@ -110,7 +109,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
 
     Error start() {
         Error error = check_interpreter();
-        mops_ = measured_mops();
+        reporter_.set_speed(measured_mops());
         if (!error && !options_.ingress_host.empty()) {
             error = services_.open_ingress(options_.ingress_host, options_.ingress_port);
             if (error && options_.any_ingress_port) {
@@ -142,7 +141,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
         if (!error) {
             tasks_.spawn(lease_.keep());
             tasks_.spawn(lease_.watch());
-            tasks_.spawn(keep_status());
+            tasks_.spawn(reporter_.keep(*server_));
             roster_.begin();
             tasks_.spawn(become_ready());
             tasks_.spawn(collect_states());
@@ -218,14 +217,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     async::Task<void> collect_states();
     async::Task<void> become_ready();
 
-    async::Task<void> keep_status();
-    async::Task<void> changed(bool was_full, bool had_card);
-    async::Task<bool> report();
-    async::Task<bool> report_unread(const std::string &path);
-    void tell_news();
-    NodeNow now() const;
     uint64_t used_bytes() const;
-    bool is_nearly_full() const;
 
     Options options_;
     wasm::Stack stack_{size_t(limits::pod_stack_bytes)};
@@ -246,16 +238,9 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     Departure departure_;
     const uint64_t began_ms_ = loop_.now_ms();
     bool has_warned_of_plaintext_ = false;
-    double mops_ = 0; // of the interpreter
-    // The last status patch.
-    struct {
-        size_t hash = 0;      // see node_hash
-        uint64_t version = 0; // the Node's resourceVersion afterwards; 0 if unknown
-        uint64_t time_ms = 0;
-    } reported_;
-    async::Signal registered_;
     async::Signal has_changed_; // what the Node says
     SavedStates states_;
+    NodeReporter reporter_;
     async::Tasks tasks_;
     Publishers publishers_;
 };
@@ -317,7 +302,7 @@ async::Task<int32_t> Kubelet::State::ask_service(std::string space, std::string 
     co_return status;
 }
 
-// --- the Node
+// --- the node
 
 uint64_t Kubelet::State::used_bytes() const {
     uint64_t sum = 0;
@@ -325,150 +310,6 @@ uint64_t Kubelet::State::used_bytes() const {
         sum += pod->memory_bytes();
     }
     return sum;
-}
-
-bool Kubelet::State::is_nearly_full() const {
-    const uint64_t free = memory::pod_pool_bytes() != 0 ? memory::pod_pool_free_bytes() : node_.free_bytes();
-    return free < limits::node_memory_pressure_bytes || registry_.waits_for_memory();
-}
-
-NodeNow Kubelet::State::now() const {
-    return {port(),
-            departure_.has_begun(),
-            modules_.images(),
-            mops_,
-            is_nearly_full() || !memory::has_free(memory::Work::queues, 0),
-            states_.listing()};
-}
-
-// Patches the status if it has changed here, if the Node has changed on the server, or after the idle time.
-// A Node takes about 2 KB, so it is released before the next request.
-async::Task<bool> Kubelet::State::report() {
-    const Throttle::Ticket ticket = co_await node_.status_writes.enter(loop_);
-    const std::string path = client::path_of("v1", "", "nodes", options_.name);
-    client::Answer answer = co_await api_.get(path);
-    const bool is_new = answer.is(404);
-    if (is_new) {
-        answer = co_await api_.create(client::path_of("v1", "", "nodes", ""),
-                                      node_object(nullptr, options_, now()));
-    }
-    client::ObjectPtr before = std::move(answer.object);
-    if (answer.ok() && before == nullptr) {
-        const bool is_reported = co_await report_unread(path);
-        co_return is_reported;
-    }
-    client::ObjectPtr labels;
-    if (answer.ok()) {
-        // The mark of a node that had left goes together with its cordon, which a patch of the status keeps.
-        NodeNow status = now();
-        const size_t hash = node_hash(options_, status);
-        status.is_leaving = status.is_leaving || !registered_.is_set();
-        if (registered_.is_set() && before->has_annotation(names::ann_interp_mops)) {
-            status.mops = 0; // keeps a speed that a user has set
-        }
-        if (options_.hardware != nullptr && options_.hardware->has_layout()) {
-            const JsonView found = (*before)["metadata"]["labels"];
-            labels = client::Object::read(found ? found.json() : "{}");
-        }
-        const bool is_current = registered_.is_set() && reported_.version != 0 && hash == reported_.hash &&
-                                before->version() == reported_.version &&
-                                loop_.now_ms() - reported_.time_ms < limits::node_status_idle_ms;
-        std::string patch = is_current ? std::string() : node_object(before, options_, status);
-        if (is_new || registered_.is_set()) {
-            before = nullptr;
-        }
-        if (!is_current) {
-            reported_ = {hash, 0, loop_.now_ms()};
-            if (before != nullptr) {
-                answer = co_await api_.tell("PATCH", path + "/status", client::patch_type, std::move(patch));
-            } else {
-                answer = co_await api_.patch(path + "/status", std::move(patch));
-                reported_.version = answer.ok() && answer.object != nullptr ? answer.object->version() : 0;
-                answer.object = nullptr;
-            }
-            reported_.hash = answer.ok() ? hash : 0;
-        }
-    }
-    // After the status: whoever finds new firmware in the annotations finds there whether it is on trial.
-    // What the node left behind when it stopped shows in the object from before.
-    if (answer.ok() && before != nullptr) {
-        std::string patch = node_object(std::exchange(before, nullptr), options_, now());
-        answer = co_await api_.tell("PATCH", path, client::patch_type, std::move(patch));
-    }
-    if (answer.ok()) {
-        registered_.set();
-    }
-    if (answer.ok() && labels != nullptr) {
-        std::string patch = co_await options_.hardware->discover(labels->whole());
-        if (!patch.empty()) { // the next scan repeats it if it fails
-            co_await api_.tell("PATCH", path, client::patch_type, std::move(patch));
-        }
-    }
-    co_return answer.ok();
-}
-
-// The Node did not fit in the heap. A strategic merge keeps the conditions of others, but this node's own
-// lose their transition times.
-async::Task<bool> Kubelet::State::report_unread(const std::string &path) {
-    const NodeNow status = now();
-    const size_t hash = node_hash(options_, status);
-    if (hash == reported_.hash && loop_.now_ms() - reported_.time_ms < limits::node_status_idle_ms) {
-        co_return true;
-    }
-    std::string patch = node_object(nullptr, options_, status);
-    client::Answer answer = co_await api_.tell("PATCH", path + "/status",
-                                               "application/strategic-merge-patch+json", std::move(patch));
-    if (answer.ok() && !registered_.is_set()) { // the labels and annotations, which name the running firmware
-        patch = node_object(nullptr, options_, status);
-        answer = co_await api_.tell("PATCH", path, client::patch_type, std::move(patch));
-    }
-    if (answer.ok()) {
-        registered_.set();
-    }
-    reported_ = {answer.ok() ? hash : 0, 0, loop_.now_ms()};
-    co_return answer.ok();
-}
-
-async::Task<void> Kubelet::State::keep_status() {
-    while (true) {
-        has_changed_.clear();
-        const bool was_full = is_nearly_full();
-        const bool had_card = has_card(options_);
-        const bool reported = co_await report();
-        if (reported) {
-            tell_news();
-            co_await async::within(loop_, limits::node_status_ms, changed(was_full, had_card));
-        } else {
-            co_await loop_.sleep(retry_ms);
-        }
-    }
-}
-
-// There is news for the Node. A pod that leaves a full board makes room: until the Node says so, the
-// scheduler sends nothing here.
-async::Task<void> Kubelet::State::changed(bool was_full, bool had_card) {
-    while (!has_changed_.is_set() && has_card(options_) == had_card && is_nearly_full() == was_full) {
-        co_await loop_.sleep(look_ms);
-        if (!memory::has_free(memory::Work::grows, 0)) { // the reserve is worth more than a saved handshake
-            server_->close_spare();
-        }
-    }
-}
-
-// What has become of new firmware. Events tell it once.
-void Kubelet::State::tell_news() {
-    using News = FirmwareState::News;
-    if (options_.firmware == nullptr || options_.firmware->state().news == News::none) {
-        return;
-    }
-    const FirmwareState &state = options_.firmware->state();
-    if (state.news == News::stays) {
-        events_.tell_of_node(events::FirmwareUpdated, state.running.version,
-                             static_cast<unsigned long long>(limits::board_confirm_ms / 1000));
-    } else {
-        events_.tell_of_node(events::FirmwareRolledBack, state.failed.version, state.cause);
-    }
-    options_.firmware->was_told();
 }
 
 async::Task<void> Kubelet::State::collect_states() {
@@ -484,7 +325,7 @@ async::Task<void> Kubelet::State::collect_states() {
 
 async::Task<void> Kubelet::State::become_ready() {
     co_await roster_.known.wait();
-    co_await registered_.wait();
+    co_await reporter_.registered.wait();
     co_await lease_.first.wait();
     ready.set();
 }

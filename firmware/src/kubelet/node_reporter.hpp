@@ -1,0 +1,50 @@
+// Registers the Node, and keeps its status, labels and annotations current.
+#pragma once
+
+#include "departure.hpp"
+#include "node.hpp"
+#include "node_object.hpp"
+#include "saved_states.hpp"
+
+#include "kube32/net/server.hpp"
+
+namespace kube32::kubelet {
+
+class NodeReporter {
+  public:
+    // Setting `has_changed` causes a report before the next one is due.
+    NodeReporter(Node &node, const Options &options, Registry &registry, Departure &departure,
+                 SavedStates &states, async::Signal &has_changed)
+        : registered(node.loop), node_(node), options_(options), registry_(registry), departure_(departure),
+          states_(states), has_changed_(has_changed) {}
+
+    void set_speed(double mops) { mops_ = mops; }
+    // Reports until it is cancelled. While the heap is short, it closes the spare connections of `server`.
+    async::Task<void> keep(net::Server &server);
+
+    async::Signal registered;
+
+  private:
+    async::Task<void> changed(net::Server &server, bool was_full, bool had_card);
+    async::Task<bool> report();
+    async::Task<bool> report_unread(const std::string &path);
+    void tell_news();
+    NodeNow now() const;
+    bool is_nearly_full() const;
+
+    Node &node_;
+    const Options &options_;
+    Registry &registry_;
+    Departure &departure_;
+    SavedStates &states_;
+    async::Signal &has_changed_;
+    double mops_ = 0; // of the interpreter
+    // The last status patch.
+    struct {
+        size_t hash = 0;      // see node_hash
+        uint64_t version = 0; // the Node's resourceVersion afterwards; 0 if unknown
+        uint64_t time_ms = 0;
+    } reported_;
+};
+
+} // namespace kube32::kubelet
