@@ -14,12 +14,69 @@ constexpr uint32_t eviction_look_ms = 100;
 
 } // namespace
 
+// Whether the Node has this value, without reading the Node: the API server evaluates a JSON patch that
+// changes nothing. Nothing if it does not tell.
+async::Task<std::optional<bool>> Departure::test(std::string pointer, std::string_view json) {
+    std::string patch = R"([{"op":"test","path":")" + pointer + R"(","value":)" + std::string(json) + "}]";
+    std::string path = client::path_of("v1", "", "nodes", node_) + "?dryRun=All";
+    const client::Answer answer =
+        co_await api_.tell("PATCH", std::move(path), "application/json-patch+json", std::move(patch));
+    co_return answer.ok() || answer.is(422) ? std::optional(answer.ok()) : std::nullopt;
+}
+
+async::Task<std::optional<bool>> Departure::is_marked(std::string_view annotation) {
+    std::string token(annotation);
+    token.replace(token.find('/'), 1, "~1");
+    return test("/metadata/annotations/" + token, R"("true")");
+}
+
+// True if it is unknown, because the node must not clear a user's cordon when it returns.
+async::Task<bool> Departure::is_cordoned_by_user() {
+    const client::Answer read = co_await api_.get(client::path_of("v1", "", "nodes", node_));
+    if (read.ok() && read.object != nullptr) {
+        co_return (*read.object)["spec"]["unschedulable"].is("true") &&
+            !read.object->has_annotation(names::ann_left);
+    }
+    const std::optional<bool> is_cordoned = co_await test("/spec/unschedulable", "true");
+    if (is_cordoned == false) {
+        co_return false;
+    }
+    const std::optional<bool> has_left = co_await is_marked(names::ann_left);
+    co_return has_left != true;
+}
+
+async::Task<bool> Departure::undo_unread() {
+    const std::optional<bool> has_left = co_await is_marked(names::ann_left);
+    if (has_left != true) {
+        co_return has_left.has_value();
+    }
+    const std::optional<bool> was_cordoned = co_await is_marked(names::ann_left_cordoned);
+    if (!was_cordoned.has_value() || has_begun_) {
+        co_return has_begun_;
+    }
+    JsonText patch;
+    patch.json.begin_object();
+    patch.begin("metadata");
+    patch.begin("annotations");
+    for (const std::string_view mark : {names::ann_left, names::ann_left_cordoned}) {
+        patch.json.name(mark);
+        patch.json.null();
+    }
+    patch.json.end_object();
+    patch.json.end_object();
+    if (!*was_cordoned) {
+        patch.json.name("spec");
+        patch.json.text(R"({"unschedulable":null})");
+    }
+    patch.json.end_object();
+    const client::Answer answer = co_await api_.tell("PATCH", client::path_of("v1", "", "nodes", node_),
+                                                     client::patch_type, patch.take());
+    co_return answer.ok();
+}
+
 async::Task<void> Departure::run() {
     const std::string node = client::path_of("v1", "", "nodes", node_);
-    const client::Answer before = co_await api_.get(node);
-    const bool was_cordoned = before.ok() && before.object != nullptr &&
-                              (*before.object)["spec"]["unschedulable"].is("true") &&
-                              !before.object->has_annotation(names::ann_left);
+    const bool was_cordoned = co_await is_cordoned_by_user();
     JsonText marks;
     marks.json.begin_object();
     marks.begin("metadata");

@@ -14,8 +14,14 @@ class Departure {
     // for a while.
     async::Task<void> run();
     bool has_begun() const { return has_begun_; }
+    // Removes the marks and the cordon of an earlier departure, for a caller that cannot read the Node. A
+    // cordon that a user had set stays. False: the API server did not answer, or refused.
+    async::Task<bool> undo_unread();
 
   private:
+    async::Task<std::optional<bool>> test(std::string pointer, std::string_view json);
+    async::Task<std::optional<bool>> is_marked(std::string_view annotation);
+    async::Task<bool> is_cordoned_by_user();
     bool is_to_leave(const PodWorker &pod) const;
     async::Task<client::Answer> evict(const PodWorker &pod);
 

@@ -112,11 +112,15 @@ async::Task<bool> NodeReporter::report_unread(const std::string &path) {
         patch = node_object(nullptr, options_, status);
         answer = co_await node_.api.tell("PATCH", path, client::patch_type, std::move(patch));
     }
-    if (answer.ok()) {
+    bool is_reported = answer.ok();
+    if (is_reported && !registered.is_set()) {
+        is_reported = co_await departure_.undo_unread();
+    }
+    if (is_reported) {
         registered.set();
     }
-    reported_ = {answer.ok() ? hash : 0, 0, node_.loop.now_ms()};
-    co_return answer.ok();
+    reported_ = {is_reported ? hash : 0, 0, node_.loop.now_ms()};
+    co_return is_reported;
 }
 
 async::Task<void> NodeReporter::keep(net::Server &server) {

@@ -210,6 +210,23 @@ def test_a_board_reports_its_status_although_its_node_does_not_fit_in_the_heap(b
     assert NAMES.ann_firmware_sha256 in cluster.get("node", board.name)["metadata"]["annotations"]
 
 
+@pytest.mark.parametrize("is_cordoned_by_user", [False, True])
+def test_a_board_that_cannot_read_its_node_clears_only_its_own_cordon(board, is_cordoned_by_user):
+    cluster = board.cluster
+    cluster.kubectl("annotate", "node", board.name, f"notes={'x' * 55_000}")
+    if is_cordoned_by_user:
+        cluster.kubectl("cordon", board.name)
+    for stop in (signal.SIGTERM, signal.SIGKILL):
+        board.process.stop(stop)
+        if stop == signal.SIGTERM:
+            left = cluster.get("node", board.name)
+            assert left["spec"]["unschedulable"] and NAMES.ann_left in left["metadata"]["annotations"]
+        board.boot()
+        node = cluster.get("node", board.name)
+        assert node["spec"].get("unschedulable", False) == is_cordoned_by_user
+        assert not {NAMES.ann_left, NAMES.ann_left_cordoned} & node["metadata"]["annotations"].keys()
+
+
 def test_an_app_of_128_kib_fits_where_devices_have_run(board):
     for driver in WIRING:
         board.add_device(driver)
