@@ -390,7 +390,8 @@ def test_a_full_disk_there_keeps_no_guest_from_running(system: System) -> None:
         system.settles(move, here)
     with judged(system):
         source = system.program("source")
-        source.wish("after Transfer")
+        # A disk copy that has started continues without the agent, and could finish before the disk is full.
+        source.wish("after Runtime" if system.copied else "after Transfer")
         move = system.migrate()
         source.stands()
         there.fill()
