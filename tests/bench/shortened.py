@@ -22,9 +22,10 @@ class Outcome:
     printed: str
     document: dict[str, Any]
 
-    def has(self, *wanted: str) -> None:
-        """All figures are positive numbers, and for each of `wanted` there is one whose name begins so."""
+    def has(self, *wanted: str, zero: str = "") -> None:
+        """All figures but `zero` are positive numbers, and for each of `wanted` there is one whose name begins so."""
         figures = {result["what"]: result["value"] for result in self.document["results"]}
+        assert not zero or figures.pop(zero) == 0, self.printed
         wrong = {what: value for what, value in figures.items() if not (math.isfinite(value) and value > 0)}
         assert not wrong
         missing = [name for name in wanted if not any(what.startswith(name) for what in figures)]

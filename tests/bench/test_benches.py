@@ -110,7 +110,7 @@ def test_mqtt() -> None:
 @pytest.mark.nightly
 def test_rules():
     cardputer()
-    outcome("rules").has("32 rules, of the pod budget", "edit in effect", "outputs and timers disturbed")
+    outcome("rules").has("32 rules, of the pod budget", "edit in effect", zero="outputs and timers disturbed")
 
 
 @pytest.mark.nightly
