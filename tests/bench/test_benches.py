@@ -2,11 +2,13 @@
 
 import os
 import shutil
+from contextlib import suppress
 from itertools import product
 from pathlib import Path
 
 import pytest
 from kube32_build.kubernetes import program
+from kube32_build.system_packages import MissingPackages
 
 from tests.bench.shortened import FIGURES, outcome, run
 from tests.e2e.support.cardputer import cardputer
@@ -59,7 +61,10 @@ def test_requests() -> None:
 
 @pytest.fixture(scope="module")
 def journal():
-    return outcome("journal")
+    folders = os.get_exec_path()
+    with suppress(MissingPackages):  # then only the comparison with etcd is skipped
+        folders.append(str(Path(program("etcd")).parent))
+    return outcome("journal", PATH=os.pathsep.join(folders))
 
 
 @pytest.mark.nightly

@@ -9,7 +9,6 @@ from kube32_build.system_packages import MissingPackages
 ALLOWED = (
     "cgroup v2 is not writable",
     "no WebAssembly spec suite",
-    "no figures of etcd",
     "this computer has no network",
 )
 
