@@ -2,7 +2,8 @@
 // that pod and its Checkpoint: each request comes to an end, and when all is over the pod serves again, or
 // has ended.
 //
-// The first byte says in which pieces the requests come, the second what the cluster says.
+// The first byte says in which pieces the requests come. The second says what the cluster reports, and
+// whether the client leaves without waiting for its answer.
 #include "../src/kubelet/endpoints.hpp"
 #include "../tests/node/lone_node.hpp"
 #include "memory_stream.hpp"
@@ -19,7 +20,7 @@ using kubelet::testing::World;
 namespace {
 
 constexpr uint64_t hour_ms = 3600000; // of the turned clock: what lasts longer has no end
-constexpr int looks_of_a_client = 4;  // who follows a log goes after some time
+constexpr uint64_t look_ms = 1000;
 
 // What is said of the Checkpoint x, and of the pod, which this node knows as `uid`. With 0 the move is over
 // and the pod is here.
@@ -48,13 +49,22 @@ ApiServer::Answer says(uint8_t facts, const std::string &uid, std::string_view m
     return {place == gone ? 404u : 200u, std::move(pod)};
 }
 
+// A client that waits for its last answer until `patience_ms` have passed, and then leaves.
 class Caller final : public fuzz::MemoryStream {
   public:
-    using MemoryStream::MemoryStream;
-    bool is_quiet() override { return MemoryStream::is_quiet() && looks_++ < looks_of_a_client; }
+    Caller(async::Loop &loop, std::string_view text, size_t piece, uint64_t patience_ms)
+        : MemoryStream(text, piece, names::user_apiserver), loop_(loop),
+          leaves_ms_(loop.now_ms() + patience_ms) {}
+    bool is_quiet() override { return MemoryStream::is_quiet() && loop_.now_ms() < leaves_ms_; }
+    async::Task<void> readable() override {
+        if (is_quiet()) {
+            co_await loop_.sleep(look_ms);
+        }
+    }
 
   private:
-    int looks_ = 0;
+    async::Loop &loop_;
+    uint64_t leaves_ms_;
 };
 
 async::Task<void> converse(net::Server &server, net::Stream &stream) {
@@ -66,8 +76,9 @@ async::Task<void> converse(net::Server &server, net::Stream &stream) {
 }
 
 // What is said to these requests.
-async::Task<std::string> ask(async::Loop &loop, net::Server &server, std::string_view text, size_t piece) {
-    Caller stream(text, piece, names::user_apiserver);
+async::Task<std::string> ask(async::Loop &loop, net::Server &server, std::string_view text, size_t piece,
+                             uint64_t patience_ms = hour_ms) {
+    Caller stream(loop, text, piece, patience_ms);
     const bool is_over = co_await async::within(loop, hour_ms, converse(server, stream));
     if (!is_over || (!stream.written.empty() && stream.written.compare(0, 9, "HTTP/1.1 ") != 0)) {
         std::abort();
@@ -89,7 +100,7 @@ async::Task<void> talk(World &world, client::ObjectPtr object, std::string_view 
     world.server.says = [&facts, pod](std::string_view method, std::string_view target) {
         return says(facts, pod->uid(), method, target);
     };
-    co_await ask(world.loop, server, text, piece);
+    co_await ask(world.loop, server, text, piece, facts & 32 ? 0 : 4 * look_ms);
     facts = 0;
     const std::string thawed = co_await ask(world.loop, server, "POST /thaw/b/a/c HTTP/1.1\r\n\r\n", hour_ms);
     const std::string said = co_await ask(world.loop, server, "GET /proxy/b/a/ HTTP/1.1\r\n\r\n", hour_ms);

@@ -84,7 +84,7 @@ SEEDS = {
     LARGE: lambda: [
         bytes([8, facts]) + text.encode()
         for text in REQUESTS
-        for facts in (0, 1, 2, 5, 6, 9, 13, 16, 21, 128)
+        for facts in (0, 1, 2, 5, 6, 9, 13, 16, 21, 32, 128)
     ],
 }
 
