@@ -87,10 +87,12 @@ def test_create_list_patch_replace_and_delete(core: client.CoreV1Api) -> None:
 
 def test_long_lists_come_in_pages(core: client.CoreV1Api) -> None:
     for number in range(7):
-        core.create_namespaced_secret(SPACE, {"metadata": {"name": f"page-{number}"}})
+        core.create_namespaced_secret(
+            SPACE, {"metadata": {"name": f"page-{number}", "labels": {"paged": "yes"}}}
+        )
     names, token = [], None
     while True:
-        page = core.list_namespaced_secret(SPACE, limit=3, _continue=token)
+        page = core.list_namespaced_secret(SPACE, label_selector="paged", limit=3, _continue=token)
         names += [item.metadata.name for item in page.items]
         token = page.metadata._continue
         if not token:
@@ -374,6 +376,8 @@ def test_a_version_that_was_never_given_out_is_told_apart(api: Api) -> None:
 
 
 def test_an_expired_page_says_how_to_go_on(core: client.CoreV1Api, api: Api) -> None:
+    for name in ("first-page", "second-page"):
+        core.create_namespaced_config_map(SPACE, config_map(name))
     page = api.ask("GET", f"{CONFIG_MAPS}?limit=1").json
     token = page["metadata"]["continue"]
     turn_the_ring_over(core, "paging")

@@ -100,9 +100,9 @@ def curl(path: str = "/", body: bytes | None = None) -> tuple[int, Any]:
             return error.code, json.load(error)
 
 
-@pytest.fixture(scope="module")
-def door(cluster: SimCluster) -> None:
-    """The counter behind a NodePort."""
+@pytest.fixture
+def door(cluster: SimCluster) -> Iterator[None]:
+    """A counter on node-b behind a NodePort."""
     deploy(cluster, "door", "--node", "node-b")
     service = {
         "apiVersion": "v1",
@@ -121,6 +121,9 @@ def door(cluster: SimCluster) -> None:
             return probe.connect_ex((ADDRESS, PORT)) == 0
 
     cluster.until("the board listens", is_open)
+    yield
+    cluster.kubectl("delete", "pod/door", "service/door", "--ignore-not-found")
+    cluster.until("the board has closed the port", lambda: not is_open())
 
 
 def test_a_node_port_leads_to_pods_wherever_they_are(cluster: SimCluster, door: None) -> None:
@@ -139,7 +142,7 @@ def test_requests_wait_while_the_pod_moves(cluster: SimCluster, door: None) -> N
 
     asks = threading.Thread(target=keep_asking)
     asks.start()
-    for target in ("node-b", "board"):
+    for target in ("board", "node-b"):
         cluster.cli("move", "door", "--to", target)
         assert node_of(cluster, "door") == target
     stop.set()

@@ -232,11 +232,16 @@ def test_a_switch_on_the_control_plane_survives_a_power_cut_and_answers_below_it
     assert own_cluster.until("the driver runs again", send) == {"on": True}
 
 
-def test_a_board_limits_the_flash_writes_of_a_busy_light(desk):
+def test_a_board_limits_the_flash_writes_of_a_busy_light(own_cluster):
+    """It has its own board, because it uses up the board's allowance of writes."""
+
     def saved():
         (file,) = desk.cluster.folder.glob("card/**/outputs/2")
         return int(file.read_text().split()[1]) >> 1
 
+    own_cluster.control_plane()
+    start_card(own_cluster)
+    desk = Desk(own_cluster)
     light = desk.create("busy", driver="light", pins={"pin": 2}, config={"restore": True})
     began, written = time.monotonic(), set()
     for percent in range(1, 41):

@@ -99,8 +99,9 @@ def test_a_status_that_the_control_plane_lost_is_written_again(cluster, world, n
     cluster.boot()
     cluster.until("both are shown as running", all_run)
     assert condition(world.pod("gated"), "Ready")["reason"] == "ReadinessGatesNotReady"
+    paths = [f"/api/v1/nodes/{name}/proxy/healthz" for name in ("firmware", "simulator")]
     cluster.until(
-        "the node is reached", lambda: cluster.http("GET", f"/api/v1/nodes/{node}/proxy/healthz")[0] == 200
+        "both nodes are reached", lambda: all(cluster.http("GET", path)[0] == 200 for path in paths)
     )
     assert world.seen("plain").requests == 2
 

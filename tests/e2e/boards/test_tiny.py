@@ -18,7 +18,7 @@ from tests.e2e.support import hoarder
 from tests.e2e.support.cardputer import heap_without_connections
 from tests.e2e.support.counters import node_of
 from tests.e2e.support.manifests import DIVIDER
-from tests.e2e.support.tiny import KEPT_BYTES, start
+from tests.e2e.support.tiny import KEPT_BYTES, set_up, start
 from tests.e2e.support.tiny import cluster as cluster
 from tests.e2e.support.tiny import tiny as tiny
 from tests.e2e.support.world import World
@@ -113,9 +113,12 @@ def test_restarts_go_along_to_and_from_the_node(cluster: SimCluster, tiny: Proce
 
 
 def test_a_pod_that_is_saved_from_time_to_time_is_saved_once_more_when_its_node_stops(
-    cluster: SimCluster,
+    own_cluster: SimCluster,
 ) -> None:
-    """It stays on the node, since no other takes it."""
+    """It stays on the node, since no other takes it, and is restored elsewhere once that node counts as lost."""
+    cluster = own_cluster
+    cluster.long_leases = False
+    set_up(cluster)
     process = start(cluster, "leaver")
     deploy(cluster, "saved", node="leaver")
     cluster.kubectl("annotate", "pod", "saved", "kube32.io/checkpoint-interval=1h")
@@ -134,7 +137,6 @@ def test_a_pod_that_is_saved_from_time_to_time_is_saved_once_more_when_its_node_
     cluster.until("it goes on", lambda: node_of(cluster, "saved") != "leaver")
     ready(cluster, "saved")
     assert ask(cluster, "saved") == 2
-    cluster.kubectl("delete", "pod", "saved")
 
 
 class Worker:

@@ -2,6 +2,7 @@
 
 import json
 from collections.abc import Iterator
+from contextlib import closing, contextmanager
 
 import pytest
 
@@ -9,18 +10,28 @@ from tests.conftest import SimCluster
 from tests.e2e.support.vms import VmCluster
 
 
-@pytest.fixture(scope="module")
-def vms(tmp_path_factory: pytest.TempPathFactory) -> Iterator[VmCluster]:
-    cluster = SimCluster(tmp_path_factory.mktemp("vms"))
-    try:
+@contextmanager
+def running(tmp_path_factory):
+    with closing(SimCluster(tmp_path_factory.mktemp("vms"))) as cluster:
         found = VmCluster(cluster)
         found.controller("controller", "--evacuate-cordoned")
         found.node("vm-a", 11)
         found.node("vm-b", 12)
         cluster.until("the nodes are there", lambda: "2 nodes can run" in found.ctl("doctor", code=None))
         yield found
-    finally:
-        cluster.close()
+
+
+@pytest.fixture(scope="module")
+def shared_vms(tmp_path_factory: pytest.TempPathFactory) -> Iterator[VmCluster]:
+    with running(tmp_path_factory) as found:
+        yield found
+
+
+@pytest.fixture
+def vms(shared_vms):
+    """The shared cluster. A test's Machines are deleted, because they take up the nodes' CPUs."""
+    yield shared_vms
+    shared_vms.cluster.kubectl("delete", "machines", "--all")
 
 
 def test_a_machine_from_its_creation_to_its_end(vms: VmCluster) -> None:
@@ -85,7 +96,6 @@ def test_a_cold_migration_of_a_machine_with_a_claim(vms: VmCluster) -> None:
 
 
 def test_drain_returns_after_the_machines_have_left(vms):
-    vms.cluster.kubectl("delete", "machines", "--all")  # they take up the nodes' CPUs
     vms.ctl("create", "drained", "--image", "disk.img", "--node", "vm-a")
     kubectl = vms.cluster.kubectl
     vms.cluster.until(
@@ -97,11 +107,12 @@ def test_drain_returns_after_the_machines_have_left(vms):
     vms.ctl("delete", "drained")
 
 
-def test_the_next_controller_takes_over_when_the_first_is_killed(vms: VmCluster) -> None:
-    vms.controller("second")
-    vms.kill("controller")
-    assert "machine late is running" in vms.ctl("create", "late", "--image", "disk.img")
-    assert "a controller is running (second)" in vms.ctl("doctor")
+def test_the_next_controller_takes_over_when_the_first_is_killed(tmp_path_factory) -> None:
+    with running(tmp_path_factory) as vms:
+        vms.controller("second")
+        vms.kill("controller")
+        assert "machine late is running" in vms.ctl("create", "late", "--image", "disk.img")
+        assert "a controller is running (second)" in vms.ctl("doctor")
 
 
 @pytest.mark.parametrize(
@@ -116,5 +127,7 @@ def test_the_next_controller_takes_over_when_the_first_is_killed(vms: VmCluster)
     ],
 )
 def test_what_cannot_be_done_is_one_line(vms: VmCluster, arguments: list[str], message: str) -> None:
+    if "late" in arguments:
+        vms.ctl("create", "late", "--image", "disk.img")
     said = vms.ctl(*arguments, code=None).strip()
     assert message in said and len(said.splitlines()) == 1

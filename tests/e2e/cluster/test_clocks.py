@@ -18,14 +18,14 @@ KINDS = "nodes,pods,checkpoints.kube32.io,modules.kube32.io,events,leases,namesp
 DAY_S, HOUR_S = 86400, 3600
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def clocks(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Clocks]:
     """Of a control plane and two workers."""
     folder = tmp_path_factory.mktemp("clocks")
     return {name: make_clocks(folder, name) for name in ("control", "node-a", "node-b")}
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def world(tmp_path_factory: pytest.TempPathFactory, clocks: dict[str, Clocks]) -> Iterator[World]:
     """A control plane that was switched on without a clock, as was node-b; node-a knows the time."""
     cluster = SimCluster(tmp_path_factory.mktemp("unset"))

@@ -54,11 +54,12 @@ def test_a_link_that_is_silent_for_a_while_costs_nothing(linked: tuple[World, Li
     assert nodes.open
     nodes.close()
     assert not_ready(nodes.events) == []
-    world.delete("meanwhile")
+    world.delete("meanwhile", "before")
 
 
 def test_a_worker_leaves_dead_connections_before_it_can_be_declared_lost(linked: tuple[World, Link]) -> None:
     world, link = linked
+    world.deploy("before", WITNESS, "node-a", module="linked")
     uid = world.ready("before")["metadata"]["uid"]
     nodes = Watch(world.cluster, "/api/v1/nodes?watch=true")
     link.forget()

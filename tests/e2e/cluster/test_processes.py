@@ -55,8 +55,8 @@ def refused(*arguments: str) -> str:
     return done.stderr
 
 
-def test_the_start_says_the_url_the_export_to_type_and_where_ingresses_are(own: SimCluster) -> None:
-    control = own.processes["control"]
+def test_the_start_says_the_url_the_export_to_type_and_where_ingresses_are(own_cluster: SimCluster) -> None:
+    control, worker = own_cluster.control_plane(), own_cluster.worker("solo")
     lines = control.log.splitlines()
     assert lines[1:] == [f"kube32-sim: Ingresses are at http://{control.facts['ingress']}"]
     url = control.facts["url"]
@@ -68,10 +68,10 @@ def test_the_start_says_the_url_the_export_to_type_and_where_ingresses_are(own: 
         ["/bin/sh", "-c", f"{export}\n{kubectl} get node control -o name"],
         capture_output=True,
         text=True,
-        env={"HOME": str(own.folder), "PATH": "/usr/bin:/bin"},
+        env={"HOME": str(own_cluster.folder), "PATH": "/usr/bin:/bin"},
     )
     assert typed.stdout == "node/control\n", typed.stderr
-    assert len(own.processes["solo"].log.splitlines()) == 1
+    assert len(worker.log.splitlines()) == 1
 
 
 def test_what_lies_on_disk_is_the_users_alone(own: SimCluster) -> None:

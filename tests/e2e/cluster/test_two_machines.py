@@ -18,7 +18,7 @@ TYPED = re.compile(r"^(desk|laptop)\$ (.*)\n((?:(?!desk\$|laptop\$|```).*\n)*)",
 TEN_HOURS_S = 36_000
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def machines(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Machine, Machine]]:
     """The laptop's clock is ten hours slow."""
     folder = tmp_path_factory.mktemp("machines")
@@ -36,7 +36,7 @@ def until(what: str, check: Callable[[], bool]) -> None:
         time.sleep(0.3)
 
 
-def test_the_guide_as_it_is(machines: tuple[Machine, Machine]) -> None:
+def type_the_guide(machines: tuple[Machine, Machine]) -> None:
     by_name = {machine.name: machine for machine in machines}
     invitation = ""
     typed = TYPED.findall(GUIDE)
@@ -54,12 +54,17 @@ def test_the_guide_as_it_is(machines: tuple[Machine, Machine]) -> None:
         assert comparable(printed.splitlines()) == comparable(shown.splitlines()), (
             f"{name}$ {command}\n{printed}"
         )
+
+
+def test_the_guide_as_it_is(machines: tuple[Machine, Machine]) -> None:
+    type_the_guide(machines)
     count = json.loads(machines[0].types("curl --silent http://192.168.1.7:30080/"))["count"]
     assert count == 4, "it went on counting"
 
 
 def test_a_stranger_in_the_control_planes_place_is_told_nothing(machines: tuple[Machine, Machine]) -> None:
     desk, laptop = machines
+    desk.types("kube32-sim up desk --network")
     command = re.search(r"another computer: (.*)", desk.types("kube32-sim invite desk"))
     assert command
     other = re.sub(r"--token \w{8}", "--token 00000000", command[1])
@@ -77,6 +82,7 @@ def test_a_stranger_in_the_control_planes_place_is_told_nothing(machines: tuple[
 
 def test_a_node_that_cannot_be_reached_says_so_on_both_sides(machines: tuple[Machine, Machine]) -> None:
     desk, laptop = machines
+    desk.types("kube32-sim up desk --network")
     command = re.search(r"another computer: (.*)", desk.types("kube32-sim invite"))
     assert command
     laptop.types(f"{command[1]} --name far -- --node-ip 192.168.1.99")
@@ -89,6 +95,7 @@ def test_a_node_that_cannot_be_reached_says_so_on_both_sides(machines: tuple[Mac
 
 def test_both_go_on_when_their_addresses_change(machines: tuple[Machine, Machine]) -> None:
     desk, laptop = machines
+    type_the_guide(machines)
 
     def address(node: str) -> str:
         return desk.types(f"kubectl get node {node} -o jsonpath='{{.status.addresses[0].address}}'")

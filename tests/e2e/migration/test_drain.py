@@ -1,9 +1,9 @@
 """Workers that are stopped drain themselves ("Drain and evictions")."""
 
 import signal
-from collections.abc import Iterator
 
 import pytest
+import wasmtime
 
 from tests.conftest import SimCluster
 from tests.e2e.support.world import WITNESS, World
@@ -12,16 +12,12 @@ from tests.patience import PATIENCE
 pytestmark = pytest.mark.both_control_planes
 
 
-@pytest.fixture(scope="module")
-def world(tmp_path_factory: pytest.TempPathFactory, control_plane_kind: str) -> Iterator[World]:
+@pytest.fixture
+def world(own_cluster: SimCluster) -> World:
     """A control plane with a node, and the worker desk."""
-    cluster = SimCluster(tmp_path_factory.mktemp("drain"), control_plane_kind=control_plane_kind)
-    try:
-        cluster.control_plane()
-        cluster.worker("desk")
-        yield World(cluster)
-    finally:
-        cluster.close()
+    own_cluster.control_plane()
+    own_cluster.worker("desk")
+    return World(own_cluster)
 
 
 def node_of(world: World, pod: str) -> str:
@@ -52,12 +48,12 @@ def test_a_cordon_by_a_person_outlives_a_worker(world: World) -> None:
     assert cluster.processes["desk"].stop() == 0
     cluster.worker("desk")
     assert cluster.get("node", "desk")["spec"]["unschedulable"]
-    cluster.kubectl("uncordon", "desk")
 
 
 def test_a_second_ctrl_c_does_not_wait(world: World) -> None:
     """A pod that cannot move, and a budget that wants it, hold the worker up."""
     cluster = world.cluster
+    world.push("counts", bytes(wasmtime.wat2wasm(WITNESS)))
     cluster.kubectl("create", "deployment", "kept", "--image=wasm://counts")
     cluster.kubectl("patch", "deployment", "kept", "-p", KEPT)
     cluster.kubectl("rollout", "status", "deployment/kept", PATIENCE)

@@ -15,9 +15,9 @@ from tests.e2e.support.world import WITNESS, Seen
 SOURCE, TARGET = "node-a", "node-b"
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def parties(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Parties]:
-    """A control plane and three workers. Each test leaves all of them running."""
+    """A control plane and three workers."""
     found = Parties(SimCluster(tmp_path_factory.mktemp("hand-over")))
     try:
         found.start()

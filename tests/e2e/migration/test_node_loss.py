@@ -16,7 +16,7 @@ LOST = "lost"
 PERIODIC = "/apis/kube32.io/v1/namespaces/default/checkpoints?labelSelector=kube32.io/trigger%3Dperiodic"
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def parties(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Parties]:
     """A control plane, and a worker whose pods answer on a port of its own."""
     found = Parties(SimCluster(tmp_path_factory.mktemp("loss")), nodes=())
@@ -81,6 +81,8 @@ def test_a_worker_that_hung_never_runs_a_pod_that_was_restored_elsewhere(parties
 @pytest.mark.simulator_only("a board keeps snapshots in RAM, so a restart loses them")
 def test_a_killed_control_plane_brings_its_pods_back_from_disk(parties: Parties) -> None:
     world = parties.world
+    world.deploy("witness", WITNESS, CONTROL, annotations=SAVED)
+    world.ready("witness")
     saved_again(parties)
     before = world.seen("witness")
     saved_again(parties)

@@ -65,19 +65,23 @@ class Reach:
 def reach(tmp_path_factory: pytest.TempPathFactory, control_plane_kind: str) -> Iterator[Reach]:
     cluster = SimCluster(tmp_path_factory.mktemp("reach"), control_plane_kind=control_plane_kind)
     try:
-        cluster.control_plane("control", "--ingress", "127.0.0.1:0")
-        cluster.worker("node-a", "--ingress", "127.0.0.1:0")
-        cluster.worker("node-b")
-        cluster.cli("push", str(ROOT / "examples/counter/counter.wasm"))
-        cluster.kubectl("create", "namespace", SPACE)
-        cluster.kubectl("apply", "-n", SPACE, "-f", "-", stdin=MANIFEST)
-        cluster.kubectl("rollout", "status", "-n", SPACE, "deployment/web", PATIENCE)
-        service = cluster.get("service", "web", "-n", SPACE)
-        found = Reach(cluster, _listener(cluster, "node-a"), service["spec"]["ports"][0]["nodePort"])
-        cluster.until("the routes are there", lambda: _answers(found))
-        yield found
+        yield _set_up(cluster)
     finally:
         cluster.close()
+
+
+def _set_up(cluster: SimCluster) -> Reach:
+    cluster.control_plane("control", "--ingress", "127.0.0.1:0")
+    cluster.worker("node-a", "--ingress", "127.0.0.1:0")
+    cluster.worker("node-b")
+    cluster.cli("push", str(ROOT / "examples/counter/counter.wasm"))
+    cluster.kubectl("create", "namespace", SPACE)
+    cluster.kubectl("apply", "-n", SPACE, "-f", "-", stdin=MANIFEST)
+    cluster.kubectl("rollout", "status", "-n", SPACE, "deployment/web", PATIENCE)
+    service = cluster.get("service", "web", "-n", SPACE)
+    found = Reach(cluster, _listener(cluster, "node-a"), service["spec"]["ports"][0]["nodePort"])
+    cluster.until("the routes are there", lambda: _answers(found))
+    return found
 
 
 @contextmanager
@@ -249,8 +253,8 @@ def test_no_request_is_lost_while_pods_move(reach: Reach) -> None:
     assert total() - before == len(asked) + len(pods(cluster))
 
 
-def test_pods_of_the_own_node_are_served_without_the_control_plane(reach: Reach) -> None:
-    cluster = reach.cluster
+def test_pods_of_the_own_node_are_served_without_the_control_plane(own_cluster: SimCluster) -> None:
+    cluster, reach = own_cluster, _set_up(own_cluster)
     here = [p for p in pods(cluster) if p["spec"]["nodeName"] == "node-a"]
     if not here:
         cluster.cli("-n", SPACE, "move", pods(cluster)[0]["metadata"]["name"], "--to", "node-a")

@@ -22,17 +22,22 @@ SMALL = f"""(module {serves(room=0x1000)}
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[SimCluster]:
     """A control plane and a laptop."""
-    cardputer()
     found = SimCluster(tmp_path_factory.mktemp("tiny"))
     try:
-        found.control_plane("control")
-        found.worker("laptop")
-        file = found.folder / "small.wasm"
-        file.write_bytes(wasmtime.wat2wasm(SMALL))
-        found.cli("push", str(file))
+        set_up(found)
         yield found
     finally:
         found.close()
+
+
+def set_up(cluster: SimCluster) -> None:
+    """Starts the control plane and the laptop, and pushes the module `small`."""
+    cardputer()
+    cluster.control_plane("control")
+    cluster.worker("laptop")
+    file = cluster.folder / "small.wasm"
+    file.write_bytes(wasmtime.wat2wasm(SMALL))
+    cluster.cli("push", str(file))
 
 
 def start(cluster: SimCluster, name: str, failing: int = 0) -> Process:
