@@ -93,3 +93,15 @@ def test_a_counter_goes_on_after_ctrl_c_and_starts_afresh_after_a_kill(
     own_cluster.until("a stop", lambda: process.log.count("stopping") > stops)
     assert process.stop(signal.SIGINT) == 130
     request.join()
+
+
+def test_a_stop_lists_the_pods_that_hold_hardware_in_one_line(own_cluster: SimCluster) -> None:
+    process = own_cluster.start(
+        "control", "--listen", f"127.0.0.1:{own_port()}", "--hardware", "devkit", keeps=True
+    )
+    for name, pin in (("first", 4), ("second", 5)):
+        own_cluster.cli("deploy", COUNTER, "--name", name, "--hardware", f"gpio-{pin}")
+    own_cluster.kubectl("wait", "--for=condition=Ready", "pod", "--all", PATIENCE)
+    assert process.stop(signal.SIGINT) == 0
+    assert "pods that hold hardware restart without state: default/first, default/second\n" in process.log
+    assert "cannot save" not in process.log

@@ -74,10 +74,12 @@ class Keeper:
     async def save(self, make_room: MakeRoom | None = None) -> tuple[int, list[str]]:
         """Saves each container. Returns how many, and a line for each that could not be saved, with the reason.
 
+        Pods that hold hardware are never saved, and share one line.
         `make_room` is told what does not fit on the disk, and returns after a while whether to try again.
         """
         saved = 0
         lost: list[str] = []
+        with_hardware: set[str] = set()
         crowded: dict[Container, PodWorker] = {}
 
         async def keep(worker: PodWorker, container: Container) -> None:
@@ -100,10 +102,13 @@ class Keeper:
                     crowded[container] = worker
                     return
                 reason = error.strerror or str(error)
-            lost.append(
-                f"cannot save pod {'/'.join(worker.key)}, container {container.name}, "
-                f"so it will restart without state: {reason}"
-            )
+            if worker.context.claim is not None:
+                with_hardware.add("/".join(worker.key))
+            else:
+                lost.append(
+                    f"cannot save pod {'/'.join(worker.key)}, container {container.name}, "
+                    f"so it will restart without state: {reason}"
+                )
             with suppress(OSError):  # the next life says less then
                 await asyncio.to_thread(kept.refuse, reason)
 
@@ -121,6 +126,8 @@ class Keeper:
             await keep_crowded()
         last = True
         await keep_crowded()
+        if with_hardware:
+            lost.append(f"{text.hardware.not_saved()}: {', '.join(sorted(with_hardware))}")
         return saved, lost
 
     async def _write(self, worker: PodWorker, container: Container, kept: KeptState) -> None:
