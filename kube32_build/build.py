@@ -102,7 +102,7 @@ def build(
         need_32_bits(facts.id)
     definitions = [*VARIANTS[variant], f"-DKUBE32_CAPPED={'ON' if capped else 'OFF'}"]
     if capped:  # the node takes a library of its own: only who asks for it has to wait
-        library = mbedtls_of_32_bits() if target == "k32node" else None
+        library = mbedtls_of_32_bits(required=True) if target == "k32node" else None
         definitions.append(f"-DKUBE32_MBEDTLS={library or ''}")
         definitions.append(f"-DCMAKE_CXX_COMPILER_LAUNCHER={';'.join(_shared_cache())}")
     place = folder(facts.id, variant)
@@ -183,9 +183,10 @@ def need_32_bits(board: str) -> None:
         raise MissingPackages(["libc6-dev-i386", f"lib32gcc-{version}-dev", f"lib32stdc++-{version}-dev"])
 
 
-def mbedtls_of_32_bits() -> Path | None:
-    """The folder of mbedTLS for 32-bit programs, from Debian; None, with a sentence why, where it cannot be had. Then
-    the core is built without the node.
+def mbedtls_of_32_bits(required: bool = False) -> Path | None:
+    """The folder of mbedTLS for 32-bit programs, which the first call downloads from Debian.
+
+    A failed download raises BuildError if the library is `required`. Otherwise this prints why and returns None.
     """
     place = paths.build_dir() / "toolchain" / "mbedtls-i386"
     with alone(place.with_name(f"{place.name}-lock")):
@@ -196,7 +197,10 @@ def mbedtls_of_32_bits() -> Path | None:
                 (library / "complete").touch()
             except (BuildError, OSError) as error:
                 why = str(error).splitlines()[-1]
-                print(f"32-bit mbedTLS is unavailable ({why}), so k32node is not built", flush=True)
+                message = f"32-bit mbedTLS is unavailable ({why}), so k32node is not built"
+                if required:
+                    raise BuildError(message) from None
+                print(message, flush=True)
                 return None
         return library
 
