@@ -94,6 +94,8 @@ def _debian(root: Path, epoch: int) -> None:
     """Debian's packages, extracted and not configured: the image starts one program, and needs no package manager."""
     environment = {**os.environ, "SOURCE_DATE_EPOCH": str(epoch)}
     command = ["mmdebstrap", "--quiet", "--variant=extract", f"--include={','.join(PACKAGES)}"]
+    if os.geteuid() != 0:  # extraction runs no package scripts, so it needs no chroot
+        command.append("--mode=chrootless")
     run([*command, SUITE, str(root)], environment)
     for name in _LEFT_OUT:
         shutil.rmtree(root / name, ignore_errors=True)
@@ -106,7 +108,8 @@ def _debian(root: Path, epoch: int) -> None:
         f"root:x:0:0:root:/root:/bin/sh\nkube32:x:{USER}:{USER}::{DATA}:/bin/sh\n"
     )
     (root / "etc/group").write_text(f"root:x:0:\nkube32:x:{USER}:\n")
-    (root / "tmp").mkdir(exist_ok=True)
+    for name in ("dev", "tmp"):
+        (root / name).mkdir(exist_ok=True)
     (root / DATA.lstrip("/")).mkdir()
 
 
