@@ -38,7 +38,7 @@ def overview(compiled: Compiled, *, is_deployed: bool = True) -> str:
     count = len(compiled.rule_set.rules)
     place = f"on node {compiled.node}, also offline" if compiled.node else "on any node, with failover"
     if compiled.awaits_nodes and not is_deployed:
-        place = "on their Devices' node, also offline, if all are deployed to one"
+        place = "able to run offline if you deploy all the Devices to one node"
     return f"{count} rule{'s' * (count != 1)}, {place}"
 
 

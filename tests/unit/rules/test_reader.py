@@ -253,8 +253,8 @@ def test_check_and_render_need_no_cluster(tmp_path):
 @pytest.mark.parametrize(
     ("nodes", "place"),
     [
-        (("", "", ""), "on their Devices' node, also offline, if all are deployed to one"),
-        (("shed", "", "shed"), "on their Devices' node, also offline, if all are deployed to one"),
+        (("", "", ""), "able to run offline if you deploy all the Devices to one node"),
+        (("shed", "", "shed"), "able to run offline if you deploy all the Devices to one node"),
         (("shed", "", "porch"), "on any node, with failover"),
         (("shed", "shed", "shed"), "on node shed, also offline"),
     ],
