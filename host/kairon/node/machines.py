@@ -115,6 +115,8 @@ class Machines:
         self._seen: dict[str, Facts] = {}
         # Of machines that have ended by themselves, by uid: the next pause, and until when this one lasts.
         self._failures: dict[str, tuple[Backoff, float]] = {}
+        # Why a deleted VM was forced off, by uid, until the status has it. The runtime reports the cause only once.
+        self._forced_off: dict[str, str] = {}
 
     async def run(self) -> None:
         """Works until cancelled."""
@@ -252,6 +254,7 @@ class Machines:
         await self._csi.release(runtime_name(machine))
         await remove_finalizer(self._context.written_machines, machine, NAMES.finalizer_runtime)
         self._failures.pop(uid_of(machine), None)
+        self._forced_off.pop(uid_of(machine), None)
 
     async def _carry_out(self, machine: Obj) -> None:
         power = wanted(machine)
@@ -282,6 +285,7 @@ class Machines:
             self._seen[record.name] = _facts(record)
             self._owners.note(record.id, uid_of(machine))
         else:
+            record = replace(record, forced_off=self._forced_off.get(uid_of(machine), ""))
             await self._csi.release(runtime_name(machine))
         status = dict(status_of(machine))
         notes = changed_since(machine, record.request, record.cpu_model) if record.id else []
@@ -305,6 +309,7 @@ class Machines:
         if reason in ("Stalled", "ForcedOff") and note:
             note = f"{text}; {note}"
         await self._tell(machine, record, todo.phase, reason, text, status, note)
+        self._forced_off.pop(uid_of(machine), None)
 
     async def _expand_volumes(self, machine: Obj, record: Record) -> str:
         """Returns the reason if that fails, which must not prevent a change of the power state."""
@@ -346,7 +351,9 @@ class Machines:
                 self._context.events.record(machine, TEXTS["fields_ignored"], fields=", ".join(fields))
             return await runtime.create(request)
         if verb == "delete":
-            return await runtime.delete(record)
+            deleted = await runtime.delete(record)
+            self._forced_off[uid_of(machine)] = deleted.forced_off
+            return deleted
         return await runtime.power(record, verb)
 
     async def _confirm(self, machine: Obj) -> None:

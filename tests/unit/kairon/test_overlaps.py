@@ -86,6 +86,24 @@ async def test_a_forced_power_off_is_reported(live, capsys, power):
     assert "disk is full" in await warned(world, "ForcedOff")
 
 
+@pytest.mark.parametrize("power", ["Halted", "Stopped"])
+async def test_a_forced_power_off_is_reported_if_the_machine_changes_during_its_shutdown(
+    live, monkeypatch, power
+):
+    world, stop = live.world, FakeGuest.stop
+
+    async def stop_after_an_edit(guest, patience_s):
+        await world.client.patch(MACHINE, "web", {"metadata": {"labels": {"edited": "yes"}}}, "default")
+        return await stop(guest, patience_s)
+
+    monkeypatch.setattr(FakeGuest, "stop", stop_after_an_edit)
+    live.a.fake.faults.ask("stalls", 1)
+    await machines.set_power(Cluster(world.client, "default"), "web", power, 60)
+    assert world.seen("web")["metadata"]["labels"]["edited"] == "yes"
+    assert condition(world.seen("web"), "Ready")["reason"] == "ForcedOff"
+    assert "disk is full" in await warned(world, "ForcedOff")
+
+
 async def test_a_paused_guest_that_is_lost_gets_a_warning(live):
     await live.world.change("web", powerState="Paused")
     await live.world.reach("web", "Paused")
