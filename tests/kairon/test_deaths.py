@@ -389,13 +389,13 @@ def test_a_full_disk_there_keeps_no_guest_from_running(system: System) -> None:
         there.empty()
         system.settles(move, here)
     with judged(system):
-        source = system.program("source")
         # A disk copy that has started continues without the agent, and could finish before the disk is full.
-        source.wish("after Runtime" if system.copied else "after Transfer")
+        agent = system.program("target" if system.copied else "source")
+        agent.wish("after Prepared" if system.copied else "after Transfer")
         move = system.migrate()
-        source.stands()
+        agent.stands()
         there.fill()
-        source.go_on()
+        agent.go_on()
         status = system.reaches(move, "Failed" if system.copied else "Succeeded")
         assert not system.copied or "could not be copied: No space left" in status["message"], status
         there.empty()
