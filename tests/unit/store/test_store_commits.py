@@ -88,9 +88,11 @@ async def test_a_loops_write_that_failed_while_its_writer_did_something_else_doe
     world: World,
 ) -> None:
     break_flash(world)
+    # Created first, so that it waits before the commit begins: a task that wrote nothing is not told afterwards.
+    other = asyncio.create_task(world.store.settle())
     world.store.put(CONFIG + "mine", config("mine"))
     with pytest.raises(JournalFailed, match=FAILED):
-        await asyncio.create_task(world.store.settle())
+        await other
     with pytest.raises(JournalFailed, match=FAILED):
         await world.store.settle()
 
