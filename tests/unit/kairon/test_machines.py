@@ -231,7 +231,7 @@ async def test_a_name_that_no_file_can_have_is_told(world: World) -> None:
     await world.control()
     await world.node("a")
     await world.machine("web", image={"path": "disk\0.img"})
-    await world.until(lambda: "null byte" in world.seen("web").get("status", {}).get("message", ""))
+    await world.until(lambda: "embedded null" in world.seen("web").get("status", {}).get("message", ""))
 
 
 async def test_a_machine_starts_once_its_missing_image_is_there(
