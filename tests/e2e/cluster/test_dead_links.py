@@ -59,8 +59,8 @@ def test_a_link_that_is_silent_for_a_while_costs_nothing(linked: tuple[World, Li
 
 def test_a_worker_leaves_dead_connections_before_it_can_be_declared_lost(linked: tuple[World, Link]) -> None:
     world, link = linked
-    world.deploy("before", WITNESS, "node-a", module="linked")
-    uid = world.ready("before")["metadata"]["uid"]
+    world.deploy("earlier", WITNESS, "node-a", module="linked")
+    uid = world.ready("earlier")["metadata"]["uid"]
     nodes = Watch(world.cluster, "/api/v1/nodes?watch=true")
     link.forget()
     world.pod_of("linked", "later", "node-a")
@@ -68,8 +68,8 @@ def test_a_worker_leaves_dead_connections_before_it_can_be_declared_lost(linked:
     assert nodes.open
     nodes.close()
     assert not_ready(nodes.events) == []
-    assert world.ready("before")["metadata"]["uid"] == uid
-    world.delete("later", "before")
+    assert world.ready("earlier")["metadata"]["uid"] == uid
+    world.delete("later", "earlier")
 
 
 def test_a_board_leaves_a_dead_watch_although_its_lease_is_renewed(linked: tuple[World, Link]) -> None:
