@@ -3,8 +3,8 @@
     python examples/build.py [NAME ...] [--out DIR]
 
 Each examples/NAME/NAME.c becomes NAME.wasm beside it, or in DIR. The headers in runtime/ come from the contract.
-The name driver-X stands for drivers/X.c, whose module belongs to the contract. The name rules-engine stands for
-the module of kube32.rules.
+The name driver-X stands for firmware/modules/drivers/X.c, and rules-engine for firmware/modules/rules.
+Their modules are written to the packages kube32.contract and kube32.rules.
 """
 
 import argparse
@@ -20,6 +20,7 @@ from kube32.sdk.errors import SdkError
 from kube32.sdk.rendering import C_HEADER, bindings
 
 HERE = Path(__file__).resolve().parent
+MODULES = HERE.parent / "firmware" / "modules"
 # One page of memory, 4 KiB of it for the stack.
 LINK = ("--initial-memory=65536", "--max-memory=65536", "-z", "stack-size=4096")
 # Drivers must fit `built_in_memory` in devices.yaml. tests/unit/contract/test_driver_modules.py checks their stack.
@@ -64,17 +65,17 @@ def build(wanted: list[str], out: Path | None = None) -> dict[str, Path]:
             source, home, link = HERE / name / f"{name}.c", HERE / name, LINK
             options = ["-Oz"] if name in DRIVERS else []
             if name in DRIVERS:
-                source, link = HERE / "drivers" / f"{DRIVERS[name]}.c", DRIVER_LINK
+                source, link = MODULES / "drivers" / f"{DRIVERS[name]}.c", DRIVER_LINK
                 home = Path(devices.__file__).with_name("drivers")
             made[name] = (out or home) / f"{source.stem}.wasm"
             if name == RULES:
-                source, link, options = HERE / RULES / "main.c", RULES_LINK, ["-Oz", *rules_macros()]
+                source, link, options = MODULES / "rules" / "main.c", RULES_LINK, ["-Oz", *rules_macros()]
                 made[name] = (out or Path(rules_format.__file__).parent) / "rules.wasm"
             try:
                 c_compiler().build(
                     [source],
                     made[name],
-                    [Path(folder), HERE / "include"],
+                    [Path(folder), MODULES / "include"],
                     ["-Werror", *options],
                     link,
                 )

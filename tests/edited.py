@@ -14,8 +14,8 @@ ALWAYS = ("reference", "test_docs.py", "test_firmware_layers.py", "test_layers.p
 # A folder of sources, and its folder in tests/unit. The first match counts.
 MIRRORS = {
     "boards": "build",
-    "examples/drivers": "hardware",
-    "examples/rules-engine": "rules",
+    "firmware/modules/drivers": "hardware",
+    "firmware/modules/rules": "rules",
     "examples": "examples",
     "host/kairon": "kairon",
     "host/kube32/_compat": "releases",

@@ -54,7 +54,8 @@ def test_no_input_harms_the_rules_module(tmp_path):
     (tmp_path / "runtime").mkdir()
     (tmp_path / "runtime" / C_HEADER).write_text(bindings(C_HEADER))
     includes = [
-        f"-I{folder}" for folder in (tmp_path, ROOT / "examples/include", ROOT / "examples/rules-engine")
+        f"-I{folder}"
+        for folder in (tmp_path, ROOT / "firmware/modules/include", ROOT / "firmware/modules/rules")
     ]
     macros = runpy.run_path(str(ROOT / "examples/build.py"))["rules_macros"]()
     options = ["-O1", "-g", "-fsanitize=fuzzer,address,undefined", "-fno-sanitize-recover=all"]

@@ -1,4 +1,4 @@
-# The built-in drivers of Devices. Their modules are in drivers/, compiled from examples/drivers by `make examples`.
+# The built-in drivers of Devices. Their modules are in drivers/, compiled from firmware/modules/drivers by `make examples`.
 #   address: the default I2C address, if it uses I2C     pins: the names of its pins, all required
 #   pin_resource: what it requests for each pin          resource: what else it requests
 #   pin_range: the pins that it can use; pin_resource numbers them from 0

@@ -54,7 +54,7 @@ class Reading:
 
 @dataclass(frozen=True, slots=True)
 class Term:
-    """`left OP right + value`, or a time. examples/rules-engine/program.h has the units."""
+    """`left OP right + value`, or a time. firmware/modules/rules/program.h has the units."""
 
     op: int
     left: Reading | None = None

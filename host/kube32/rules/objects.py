@@ -49,7 +49,7 @@ class Compiled:
 
 
 def module() -> bytes:
-    """The WebAssembly module, compiled from examples/rules-engine."""
+    """The WebAssembly module, compiled from firmware/modules/rules."""
     return files("kube32.rules").joinpath("rules.wasm").read_bytes()
 
 

@@ -1,4 +1,4 @@
-"""Compiles rules to the tables that the module runs. examples/rules-engine/program.h describes them."""
+"""Compiles rules to the tables that the module runs. firmware/modules/rules/program.h describes them."""
 
 import struct
 from collections.abc import Hashable, Mapping, Sequence

@@ -8,7 +8,7 @@ from kube32.sdk.compilers import c_compiler
 from kube32.sdk.rendering import C_HEADER, bindings
 
 PODS = Path(__file__).parent / "pods"
-_READERS = Path(__file__).parents[3] / "examples" / "include"
+_READERS = Path(__file__).parents[3] / "firmware" / "modules" / "include"
 # One page of memory, 4 KiB of it for the stack.
 _LINK = ("--initial-memory=65536", "--max-memory=65536", "-z", "stack-size=4096")
 
