@@ -26,7 +26,7 @@ class Images:
     def __init__(self, root: Path, node: str) -> None:
         self._root = root
         self._node = node
-        self._checked: dict[tuple[Path, int, int], str] = {}
+        self._checked: dict[tuple[Path, int, int, int], str] = {}
         self._tasks = Tasks()
         self._downloads: dict[str, asyncio.Task[None]] = {}
 
@@ -75,7 +75,7 @@ class Images:
 
     async def _digest(self, path: Path) -> str:
         facts = path.stat()
-        key = (path, facts.st_size, facts.st_mtime_ns)
+        key = (path, facts.st_ino, facts.st_size, facts.st_ctime_ns)
         if key not in self._checked:
             self._checked[key] = await asyncio.to_thread(_digest_of, path)
         return self._checked[key]

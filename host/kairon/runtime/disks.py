@@ -12,7 +12,9 @@ from kairon.runtime.errors import BadRequest, NoRoom, NotOffered, VmmFault
 from kairon.runtime.records import Disk
 
 _QCOW2 = b"QFI\xfb"
-_digests: dict[tuple[str, int, int], str] = {}
+# The bytes that a large write must leave free for running guests.
+RESERVE = 16 << 20
+_digests: dict[tuple[int, ...], str] = {}
 
 
 async def overlay(name: str, image: Path, path: Path) -> Disk:
@@ -52,10 +54,27 @@ async def tags(disk: Disk) -> list[str]:
     return [one["name"] for one in (await _facts(Path(disk.path), disk.format)).get("snapshots", [])]
 
 
+async def backing_file(disk: Disk) -> Path | None:
+    """The image that a disk's header names, if any."""
+    name = (await _facts(Path(disk.path), disk.format)).get("backing-filename")
+    return Path(disk.path).parent / name if name else None
+
+
+async def set_backing_file(disk: Disk, image: Path) -> None:
+    """Changes only the header of a disk that is not in use, so `image` must have the content of the former one."""
+    kind = await asyncio.to_thread(_format, image)
+    await _img("rebase", "-q", "-u", "-f", disk.format, "-b", str(image), "-F", kind, disk.path)
+
+
+def version(image: Path) -> tuple[int, ...]:
+    """Differs once the file is replaced or written, even if its size and modification time are kept."""
+    state = image.stat()
+    return state.st_dev, state.st_ino, state.st_size, state.st_mtime_ns, state.st_ctime_ns
+
+
 def digest(image: Path) -> str:
     """SHA-256 of an image, read once as long as it is not changed."""
-    state = image.stat()
-    key = (str(image), state.st_mtime_ns, state.st_size)
+    key = version(image)
     if key not in _digests:
         with image.open("rb") as file:
             _digests[key] = hashlib.file_digest(file, "sha256").hexdigest()

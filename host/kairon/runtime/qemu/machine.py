@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from kairon.kinds import files
+from kairon.runtime import bases
 from kairon.runtime.errors import NotOffered, VmmFault, disk_faults
 from kairon.runtime.qemu import command, microvm, process
 from kairon.runtime.qemu.guest import Agent
@@ -306,6 +307,7 @@ class QemuGuest:
         await self.stop(0)
         for disk in self.machine.hardware.disks:
             await asyncio.to_thread(microvm.copy, Path(disk.path), folder)
+            await asyncio.to_thread(bases.keep, disk.base, folder)
 
     # Inside and around the guest.
 

@@ -8,8 +8,8 @@ import socket
 from pathlib import Path
 from typing import Any
 
-from kairon.runtime import disks, seed
-from kairon.runtime.errors import NotOffered, VmmFault
+from kairon.runtime import bases, disks, seed
+from kairon.runtime.errors import NotOffered, RuntimeFault, VmmFault
 from kairon.runtime.qemu import cpus, microvm, process, transfer
 from kairon.runtime.qemu import host as hosts
 from kairon.runtime.qemu.command import MICROVM, ODD_KIB, command, credentials, own_option
@@ -31,6 +31,7 @@ class Qemu:
     def __init__(self, host: Host) -> None:
         self.host = host
         self._accelerator = host.accelerator or hosts.accelerator()
+        self._tasks: set[asyncio.Task[None]] = set()
 
     @functools.cached_property
     def _cpu_models(self) -> list[str]:
@@ -124,8 +125,22 @@ class Qemu:
         if changed_accelerator and not still and not await self.saved(machine, folder):
             await self._check_cpu_model(machine.hardware.cpu_model)
             self._use_accelerator(machine)
+        await self._attach_image(machine)
         guest = QemuGuest(machine, folder, self.host, changed)
         return await self._launch(guest, command(machine, folder, self.host, tag=tag, still=still))
+
+    async def _attach_image(self, machine: Machine) -> None:
+        for disk in machine.hardware.disks:
+            if disk.kind == "own":
+                await bases.attach(disk, machine.request.image, self.host.images.resolve())
+
+    async def _preserve_image(self, machine: Machine, pid: int) -> None:
+        try:
+            for disk in machine.hardware.disks:
+                if disk.kind == "own":
+                    await bases.preserve(disk, pid)
+        except (RuntimeFault, OSError) as error:
+            _LOG.warning("cannot copy the image of machine %s: %s", machine.request.name, error)
 
     async def clone(self, machine: Machine, folder: Path, changed: Changed, template: Template) -> Guest:
         hardware = template.record.hardware.model_copy(update={"uuid": machine.hardware.uuid}, deep=True)
@@ -138,9 +153,14 @@ class Qemu:
         for disk in hardware.disks:
             if await asyncio.to_thread(disks.digest, self.host.image(machine.request.image)) != disk.base:
                 raise NotOffered(f"{stale}: image {machine.request.image} has changed")
+            # A template from an earlier release has no copy of its image yet.
+            await asyncio.to_thread(
+                bases.keep, disk.base, template.folder, [self.host.image(machine.request.image)]
+            )
             saved = template.folder / Path(disk.path).name
             disk.path = str(await asyncio.to_thread(microvm.copy, saved, folder))
         machine.hardware = hardware
+        await self._attach_image(machine)
         guest = QemuGuest(machine, folder, self.host, changed)
         await self._launch(guest, command(machine, folder, self.host, incoming=True))
         try:
@@ -165,6 +185,11 @@ class Qemu:
     async def find(self, machine: Machine, folder: Path, changed: Changed) -> Guest | None:
         guest = QemuGuest(machine, folder, self.host, changed)
         found = process.find(machine.pid, machine.started, machine.hardware.uuid, guest.ended)
+        if machine.wanted != "creating" and not machine.unclaimed:
+            # In the background, because copying a large image must not delay the daemon's start.
+            task = asyncio.create_task(self._preserve_image(machine, found.pid if found else 0))
+            self._tasks.add(task)
+            task.add_done_callback(self._tasks.discard)
         if found is None:
             process.end_lost(own_option(folder))
             return None
@@ -193,6 +218,7 @@ class Qemu:
         await self._check_cpu_model(hardware.cpu_model)
         copies = await self._own_disks(machine, folder)
         self._check(machine)
+        await self._attach_image(machine)
         guest = await self._launch(
             QemuGuest(machine, folder, self.host, changed),
             command(machine, folder, self.host, incoming=True),
