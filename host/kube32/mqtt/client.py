@@ -13,7 +13,8 @@ from paho.mqtt.reasoncodes import ReasonCode
 T = TypeVar("T")
 
 # paho reports the return codes of MQTT 3.1.1 as the reason codes of MQTT 5.
-_RETURN_CODES = {132: 1, 133: 2, 136: 3, 134: 4, 135: 5}
+_RETURN_CODES = {133: 2, 136: 3, 134: 4, 135: 5}
+_UNSUPPORTED_VERSION = 1
 _KEEPALIVE_TIMEOUT = 141
 _KEEPALIVE_CHECK_S = 1
 
@@ -30,11 +31,21 @@ class Malformed(OSError):
     """The broker sent something that is not MQTT."""
 
 
+class _WithoutFallback(paho.Client):
+    """paho hides a refusal of the protocol version, and connects again with MQTT 3.1. This reports it."""
+
+    def reconnect(self) -> MQTTErrorCode:
+        if self.socket() is not None:
+            raise Refused(_UNSUPPORTED_VERSION)
+        return super().reconnect()
+
+
 class Client:
     """Configure `paho` before `open`. `timeout_s` limits each wait for the broker."""
 
     def __init__(self, client_id: str, timeout_s: float, receive: Callable[[str, bytes, bool], None]) -> None:
-        self.paho = paho.Client(CallbackAPIVersion.VERSION2, client_id, reconnect_on_failure=False)
+        self.paho: paho.Client = _WithoutFallback(CallbackAPIVersion.VERSION2, client_id)
+        self.paho.connect_timeout = timeout_s
         self._loop = asyncio.get_running_loop()
         self._timeout_s = timeout_s
         self._receive = receive

@@ -1,5 +1,6 @@
 """One connection to a broker. Its failures become the reasons that the firmware reports."""
 
+import asyncio
 import socket
 import ssl
 from collections.abc import Callable
@@ -36,14 +37,17 @@ class Session:
             self.client.paho.tls_set_context(context)
 
     async def open(self) -> None:
-        """Raises Failure."""
+        """Raises Failure. One time limit covers all steps, from the name lookup to CONNACK."""
         settings = self._settings
+        deadline = asyncio.get_running_loop().time() + BOUNDS["connect_ms"] / 1000
         try:
-            await self.client.open(settings.host, settings.port, settings.keepalive_s)
+            async with asyncio.timeout_at(deadline):
+                await self.client.open(settings.host, settings.port, settings.keepalive_s)
         except (OSError, ValueError) as error:
             raise self._connect_failure(error) from None
         try:
-            await self.client.until_accepted()
+            async with asyncio.timeout_at(deadline):
+                await self.client.until_accepted()
         except OSError as error:
             raise failure_of(error) from None
 

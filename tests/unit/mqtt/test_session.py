@@ -1,10 +1,12 @@
 """The reasons for which a connection to a scripted broker ends."""
 
 import asyncio
+import threading
 from contextlib import asynccontextmanager
 
 import pytest
 
+from kube32.contract.mqtt import BOUNDS
 from kube32.mqtt.session import Failure, Session
 from kube32.mqtt.settings import Settings
 
@@ -36,7 +38,9 @@ async def session_with(script, receive=print):
     [
         (b"", "ConnectionLost"),
         (ACCEPT, "ConnectionLost"),
+        (b"\x20\x02\0\x01", "Refused"),  # the broker does not support MQTT 3.1.1
         (b"\x20\x02\0\x03", "Refused"),
+        (b"HTTP/1.1 400 Bad Request\r\n".ljust(100), "ProtocolError"),
         (b"\x20\x02\0\x05", "NotAuthorized"),
         (ACCEPT + b"\x30\xff\xff\xff\xff\xff", "ProtocolError"),
         (ACCEPT + b"\x30\x04\0\x02\xff\xfe", "ProtocolError"),  # the topic is not UTF-8
@@ -51,6 +55,28 @@ async def test_the_reason_of_a_failure(sent, reason):
             await session.open()
             await session.until_lost()
     assert caught.value.reason == reason
+
+
+async def test_a_tls_handshake_gets_the_time_limit_of_a_connection():
+    session = Session(Settings.read({"url": "mqtts://127.0.0.1"}), "test", print)
+    assert session.client.paho.connect_timeout == BOUNDS["connect_ms"] / 1000
+
+
+async def test_the_time_limit_includes_the_name_lookup(monkeypatch):
+    released = threading.Event()
+
+    def silent_resolver(*_):
+        released.wait(5)
+        raise OSError("no such host")
+
+    monkeypatch.setitem(BOUNDS, "connect_ms", 20)
+    monkeypatch.setattr("socket.getaddrinfo", silent_resolver)
+    session = Session(Settings.read({"url": "mqtt://broker.invalid"}), "test", print)
+    with pytest.raises(Failure) as caught:
+        await session.open()
+    released.set()
+    session.abort()
+    assert caught.value.reason == "Timeout"
 
 
 @pytest.mark.parametrize(("is_orderly", "last_bytes"), [(True, b"\xe0\0"), (False, b"")])
