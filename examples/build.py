@@ -12,6 +12,8 @@ import json
 import tempfile
 from pathlib import Path
 
+from kube32_build.driver_header import driver_header
+
 from kube32.contract import devices
 from kube32.contract.hardware import LATIN1_FONT
 from kube32.rules import format as rules_format
@@ -63,8 +65,10 @@ def build(wanted: list[str], out: Path | None = None) -> dict[str, Path]:
         header.with_name("font.h").write_text(font_header())
         for name in wanted:
             source, home, link = HERE / name / f"{name}.c", HERE / name, LINK
-            options = ["-Oz"] if name in DRIVERS else []
+            options = []
             if name in DRIVERS:
+                header.with_name("contract.h").write_text(driver_header(DRIVERS[name]), encoding="utf-8")
+                options = ["-Oz", "-include", str(header.with_name("contract.h"))]
                 source, link = MODULES / "drivers" / f"{DRIVERS[name]}.c", DRIVER_LINK
                 home = Path(devices.__file__).with_name("drivers")
             made[name] = (out or home) / f"{source.stem}.wasm"

@@ -21,7 +21,7 @@ static const char *reload_register(uint8_t number) {
 static const char *measure(void) {
     uint8_t reply[7];
     TRY(transfer(0, 0, reply, 1));
-    if (!(reply[0] & CALIBRATED) || (failure && (reply[0] & READY) != READY)) {
+    if (!(reply[0] & CALIBRATED) || ((failure || failed_attempts) && (reply[0] & READY) != READY)) {
         TRY(command(CALIBRATE, 3, 10));
         for (const char *number = "\x1B\x1C\x1E"; *number; number++)
             TRY(reload_register(*number));

@@ -1,12 +1,10 @@
 // The voltage on a pin of ADC1, with the chip's calibration.
-#define DESCRIPTION "\"readings\":{\"voltage_v\":\"V\"},\"actions\":[]"
-#include "decimal.h"
 #include "sensor.h"
 
 enum { SAMPLES = 16 }; // their mean has less noise
 
 static uint32_t channel, millivolts;
-static float multiplier = 1;
+static float multiplier;
 
 static void put_readings(void) {
     put_number("\"voltage_v\":", millivolts / 1000);
@@ -26,15 +24,7 @@ static const char *measure(void) {
 }
 
 K32_EXPORT("k32_init") int32_t k32_init(void) {
-    char digits[25];
     channel = number_setting("PIN_PIN", 1, 255) - 1;
-    Text text = {digits, variable("CONFIG_MULTIPLIER", digits, sizeof digits)};
-    if (text.length)
-        multiplier = decimal_of(text);
-    if (multiplier <= 0 || multiplier > 1000) {
-        out_length = 0;
-        put("CONFIG_MULTIPLIER must be a number above 0, up to 1000");
-        refuse_setting();
-    }
+    multiplier = real_setting(SETTING_MULTIPLIER);
     return is_misconfigured;
 }

@@ -1,5 +1,4 @@
 // A BH1750 on I2C, in one-time high-resolution mode. Commands and formula: ROHM's data sheet.
-#define DESCRIPTION "\"readings\":{\"illuminance_lx\":\"lx\"},\"actions\":[]"
 #include "i2c_sensor.h"
 
 enum { POWER_ON = 0x01, CLEAR = 0x07, MEASURE_ONCE = 0x20, TIME_HIGH_BITS = 0x40, TIME_LOW_BITS = 0x60 };

@@ -1,7 +1,4 @@
 // A BME688 on I2C, in forced mode. Registers and formulas: Bosch's data sheet.
-#define DESCRIPTION                                                                                          \
-    "\"readings\":{\"temperature_c\":\"C\",\"pressure_hpa\":\"hPa\",\"humidity_pct\":\"%RH\","               \
-    "\"gas_ohms\":\"ohm\"},\"actions\":[]"
 #include "driver.h"
 
 enum { HEATER_TRIM = 0x00, HEATER_RANGE = 0x02, CHIP_ID = 0xD0, VARIANT = 0xF0 };
@@ -92,9 +89,9 @@ static const char *measure(void) {
 K32_EXPORT("k32_init") int32_t k32_init(void) {
     bus = number_setting("I2C_BUS", 0, 1);
     address = number_setting("I2C_ADDR", 0x77, 0x77);
-    has_gas = choice_setting("CONFIG_GAS", "on|off|true|false|1|0") % 2 == 0;
-    heater_c = number_setting("CONFIG_HEATER_C", 300, 400);
-    heater_ms = number_setting("CONFIG_HEATER_MS", 100, 500);
+    has_gas = bool_setting(SETTING_GAS);
+    heater_c = number_setting(SETTING_HEATER_C);
+    heater_ms = number_setting(SETTING_HEATER_MS);
     return is_misconfigured;
 }
 

@@ -16,11 +16,11 @@ NOINLINE static void drop(uint32_t start, uint32_t end) {
     put_text(after);
 }
 
-// Reads CALIBRATION_<READING>, which is "OFFSET,FROM1,FROM2,TO1,TO2,NAME,UNIT", for a JSON key. The variable
-// is appended to `out`, where the caller drops it. Without one, the result is NaN.
-NOINLINE static double calibrate(Text key, double value) {
+// Splits the variable <PREFIX><READING> for a JSON key into `found`, where a missing number is NaN. The
+// variable is appended to `out`, where the caller drops it.
+NOINLINE static void find(const char *prefix, Text key) {
     const uint32_t start = out_length;
-    put("CALIBRATION_");
+    put(prefix);
     put_text((Text){key.at + 1, key.length - 2});
     for (char *letter = out + start; letter < out + out_length; letter++)
         *letter -= *letter >= 'a' ? 'a' - 'A' : 0;
@@ -32,8 +32,28 @@ NOINLINE static double calibrate(Text key, double value) {
         found.numbers[i] = real_of(cut(&rest, ','));
     found.name = cut(&rest, ',');
     found.unit = rest;
+}
+
+// Applies CALIBRATION_<READING>, which is "OFFSET,FROM1,FROM2,TO1,TO2,NAME,UNIT". Without it, the result is
+// NaN.
+static inline double calibrate(Text key, double value) {
+    find("CALIBRATION_", key);
     const double offset = found.numbers[0], *from = found.numbers + 1, *to = found.numbers + 3;
     return offset + to[0] + (value - from[0]) * (to[1] - to[0]) / (from[1] - from[0]);
+}
+
+// The failure if a measured value is not between the two numbers of VALID_<READING>, or 0.
+NOINLINE static const char *check_valid_ranges(void) {
+    out_length = 0;
+    put_readings();
+    for (Text rest = {out, out_length}; rest.length;) {
+        Text text = cut(&rest, ',');
+        find("VALID_", cut(&text, ':'));
+        const double value = real_of(text);
+        if ((value - found.numbers[0]) * (value - found.numbers[1]) > 0)
+            return "a reading is outside its valid range: check the sensor and its wires";
+    }
+    return 0;
 }
 
 NOINLINE static void put_key(const char *before, Text name) {
@@ -69,7 +89,23 @@ static void put_calibrated_readings(void) {
     drop(start, end);
 }
 
-// Adds the additional readings to the description, which starts with "readings".
+// Writes the additional reading that a member of the description has, if any. Returns whether it has one.
+NOINLINE static int put_additional(const char *before, Text member) {
+    const uint32_t scratch = out_length;
+    find("CALIBRATION_", cut(&member, ':'));
+    const uint32_t scratch_end = out_length;
+    if (found.name.length) {
+        put_key(before, found.name);
+        put("\"");
+        put_text(found.unit);
+        put("\"");
+    }
+    drop(scratch, scratch_end);
+    return found.name.length;
+}
+
+// Adds the additional readings to the description, which starts with "readings". It repeats them as "levels",
+// so that Home Assistant does not take litres in a tank for a meter's total.
 static void put_calibrated_description(void) {
     const uint32_t start = out_length;
     put_description();
@@ -77,22 +113,19 @@ static void put_calibrated_description(void) {
     Text rest = {out + start, end - start};
     put_text(cut(&rest, '{'));
     put("{");
-    for (Text members = cut(&rest, '}'); members.length;) {
-        Text member = cut(&members, ',');
+    Text readings = cut(&rest, '}');
+    for (Text members = readings; members.length;) {
+        const Text member = cut(&members, ',');
         put_text(member);
-        const uint32_t scratch = out_length;
-        calibrate(cut(&member, ':'), 0);
-        const uint32_t scratch_end = out_length;
-        if (found.name.length) {
-            put_key(",\"", found.name);
-            put("\"");
-            put_text(found.unit);
-            put("\"");
-        }
+        put_additional(",\"", member);
         put(members.length ? "," : "");
-        drop(scratch, scratch_end);
     }
     put("}");
+    for (const char *before = ",\"levels\":{\""; readings.length;) {
+        if (put_additional(before, cut(&readings, ',')))
+            before = ",\"";
+        put(readings.length || before[2] ? "" : "}");
+    }
     put_text(rest);
     drop(start, end);
 }

@@ -1,5 +1,4 @@
 // The temperature of the chip's die.
-#define DESCRIPTION "\"readings\":{\"temperature_c\":\"C\"},\"actions\":[]"
 #include "driver.h"
 
 static int32_t millidegrees;

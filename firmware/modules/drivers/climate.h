@@ -1,8 +1,7 @@
-// The readings of a sensor for temperature and humidity. Include it first.
+// The readings of a sensor for temperature and humidity.
 #ifndef CLIMATE_H
 #define CLIMATE_H
 
-#define DESCRIPTION "\"readings\":{\"temperature_c\":\"C\",\"humidity_pct\":\"%RH\"},\"actions\":[]"
 #include "sensor.h"
 
 static float celsius, humidity;

@@ -4,7 +4,9 @@
 
 #include "climate.h"
 
-// A driver defines START_US, the length of its start pulse, and this function, which converts `data`.
+// A driver defines START_US, the length of its start pulse, and these functions, which check and convert
+// `data`.
+static int is_intact(void);
 static const char *convert(void);
 
 // A frame has the start pulse, a pause, the response's low and high, 40 bits of a low and a high, and a low.
@@ -16,6 +18,10 @@ static uint32_t pin;
 static uint64_t asked_at_ms;
 static enum { FAILED, REPORTED, DISCARDED } last_reply;
 static uint8_t data[5];
+
+static inline int has_full_checksum(void) {
+    return (uint8_t)(data[0] + data[1] + data[2] + data[3]) == data[4];
+}
 
 static const char *request(void) {
     uint16_t durations[FRAME];
@@ -29,7 +35,7 @@ static const char *request(void) {
             return corrupt;
         data[bit / 8] = data[bit / 8] << 1 | (high_us > ONE_US);
     }
-    return (uint8_t)(data[0] + data[1] + data[2] + data[3]) == data[4] ? 0 : corrupt;
+    return is_intact() ? 0 : corrupt;
 }
 
 // Each request returns the measurement that the previous one started, so an old one is discarded.

@@ -2,6 +2,18 @@
 #define START_US 20000 // 18 to 30 ms
 #include "dht.h"
 
+// Some parts sum only the whole numbers, and their tenths are then ignored. A part that has once included its
+// tenths is not such a part: accepting that sum from it would let some damaged frames pass.
+static int is_intact(void) {
+    static uint32_t sums_tenths;
+    if (has_full_checksum()) {
+        sums_tenths |= data[1] | data[3];
+        return 1;
+    }
+    data[1] = data[3] = 0;
+    return !sums_tenths && has_full_checksum();
+}
+
 // Each value has a byte for its whole part and one for its tenths, which older parts leave at 0.
 static const char *convert(void) {
     enum { NEGATIVE = 0x80 };

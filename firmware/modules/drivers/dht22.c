@@ -2,6 +2,10 @@
 #define START_US 1100
 #include "dht.h"
 
+static int is_intact(void) {
+    return has_full_checksum();
+}
+
 static const char *convert(void) {
     int32_t per_mille = data[0] << 8 | data[1], tenths = (int16_t)(data[2] << 8 | data[3]);
     // The data sheet has a sign bit. Some sensors send two's complement instead, in 16 or in 12 bits.

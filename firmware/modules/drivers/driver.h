@@ -1,4 +1,4 @@
-// What all Device drivers share: settings, the HTTP API and events (docs/guide/devices.md).
+// What all Device drivers share: settings, the HTTP API and events (docs/guide/own-driver.md).
 #ifndef DRIVER_H
 #define DRIVER_H
 
@@ -9,9 +9,18 @@
 // A driver defines these, k32_init, and a k32_tick that measures and then calls publish().
 static void put_readings(void);
 // Writes the members of GET /describe, "readings" first. If they are constant, define DESCRIPTION instead.
+// A built-in driver gets it from the contract, with a macro SETTING_NAME for the arguments of each setting.
 static void put_description(void);
 // Handles the JSON body of a POST. Returns why it is refused, or 0. publish() overwrites the body.
 static const char *act(Text body);
+#ifdef HAS_CONTROL
+// Writes further members of a response, each after a comma. Events have no space for them.
+static void put_control(void);
+#endif
+#ifdef HAS_LIVE_READINGS
+// Writes the present values of readings that lag. Rules prefer them.
+static void put_live_readings(void);
+#endif
 
 // Gives a variable the same address in all drivers, which keeps their differences small in the firmware
 // image. WebAssembly has no read-only memory.
@@ -153,6 +162,23 @@ NOINLINE static uint32_t number_setting(const char *name, uint32_t fallback, uin
     return length ? value : fallback;
 }
 
+static inline uint32_t bool_setting(const char *name, uint32_t fallback) {
+    return choice_setting(name, fallback ? "on|off|true|false|1|0" : "off|on|false|true|0|1") % 2 != fallback;
+}
+
+// A number with a fraction. The fallback may lie outside the range.
+NOINLINE static double real_setting(const char *name, double fallback, double least, double most) {
+    const Text text = {out, variable(name, out, sizeof out)};
+    const double value = real_of(text);
+    if (!text.length || (value >= least && value <= most))
+        return text.length ? value : fallback;
+    out_length = 0;
+    put(name);
+    put_thousandths(" must be a number from ", thousandths(least));
+    put_thousandths(" to ", thousandths(most));
+    return refuse_setting();
+}
+
 // For k32_init: returns the result of esp32_gpio_set_mode, and logs a failure for the Device's status.
 NOINLINE static int32_t set_pin_mode(uint32_t pin, uint32_t mode) {
     int32_t error = esp32_gpio_set_mode(pin, mode);
@@ -164,6 +190,9 @@ NOINLINE static int32_t set_pin_mode(uint32_t pin, uint32_t mode) {
     return error;
 }
 
+#if defined(CONTRACT_DESCRIPTION) && !defined(DESCRIPTION)
+#define DESCRIPTION CONTRACT_DESCRIPTION
+#endif
 #ifdef DESCRIPTION
 static void put_description(void) {
     put(DESCRIPTION);
@@ -173,6 +202,7 @@ static void put_description(void) {
 #ifdef NO_CALIBRATION
 #define put_calibrated_readings put_readings
 #define put_calibrated_description put_description
+#define check_valid_ranges() 0
 #else
 #include "calibration.h"
 #endif
@@ -203,7 +233,16 @@ static void put_report(const char *error, uint32_t detail) {
         put_number(",\"uptime_ms\":", k32_time_ms());
     put(",\"readings\":{");
     put_calibrated_readings();
-    put("}}\n");
+#ifdef HAS_LIVE_READINGS
+    put("},\"live\":{");
+    put_live_readings();
+#endif
+    put("}");
+#ifdef HAS_CONTROL
+    if (detail >= WITH_WIRING)
+        put_control();
+#endif
+    put("}\n");
 }
 
 COMMON static const char *logged;
@@ -241,6 +280,8 @@ NOINLINE static int is_own_name(Text text) {
 // Sends the current reading, or the failure, on the Device's topic, and logs a change of health. Upstream's
 // subscribers take only small events. Returns whether the node has refused the event for now.
 static int publish(void) {
+    if (!failure)
+        failure = check_valid_ranges();
     log_health_change();
     read_at_ms = k32_unix_time_ms();
     uint32_t detail = WITH_UPTIME;

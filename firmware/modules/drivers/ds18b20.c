@@ -1,5 +1,4 @@
 // One DS18B20 on a 1-Wire bus, with its own supply. Commands and format: Maxim's data sheet.
-#define DESCRIPTION "\"readings\":{\"temperature_c\":\"C\"},\"actions\":[]"
 #include "sensor.h"
 
 // Each begins with Skip ROM. CONFIGURE selects 12 bits, and puts a mark into the volatile alarm limits.

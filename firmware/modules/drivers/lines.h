@@ -20,6 +20,7 @@ typedef struct {
     Text device, reading, format;
     char value[COLUMNS]; // as shown
     uint8_t length;
+    uint8_t is_number;
     uint8_t is_fresh;   // set since this field's last turn in polling
     uint8_t is_unknown; // no such Device runs, or it is healthy and has no such reading
     uint8_t is_logged;
@@ -27,7 +28,7 @@ typedef struct {
 
 static char templates[TEMPLATE_BYTES];
 static Text lines[LINES];
-static Field fields[FIELDS];
+static Field fields[FIELDS + 1]; // the last is for a message
 static uint32_t template_bytes, field_count;
 
 // The number of decimals in a format such as ".1f"; above 9 for any other.
@@ -69,6 +70,7 @@ static int round_into(Field *field, Text value, uint32_t decimals) {
 
 static void set_value(Field *field, Text value) {
     const uint32_t decimals = decimals_of(field->format), is_true = text_is(value, "true");
+    field->is_number = real_of(value) == real_of(value);
     if (!value.length || text_is(value, "null")) {
         value = TEXT("--");
     } else if (is_true || text_is(value, "false")) {
@@ -180,16 +182,46 @@ static const char *read_line(const char *name, Text *line) {
     return 0;
 }
 
-// Fills `text` with the start of a line and spaces. `field` is the line's first, and then the next line's.
-static void expand(Text line, const Field **field, char text[COLUMNS]) {
+// Replaces the fields in a message with their present values, and returns its new length. Other braces stay,
+// and so does a field without such a Device or reading.
+NOINLINE static uint32_t fill_fields(char *message, uint32_t length, uint32_t capacity) {
+    Field *const field = &fields[field_count];
+    for (uint32_t i = 0; i < length; i++) {
+        Text rest = {message + i + 1, length - i - 1};
+        const Text inside = cut(&rest, '}');
+        if (message[i] != '{' || i + 1 + inside.length == length)
+            continue;
+        field->is_unknown = field->is_logged = !add_field(inside);
+        if (!field->is_unknown)
+            poll_field(field);
+        field_count--;
+        if (field->is_unknown)
+            continue;
+        out_length = 0;
+        put_text((Text){field->value, field->length});
+        put_text(rest);
+        for (length = i; length < capacity && length - i < out_length; length++)
+            message[length] = out[length - i];
+        i += field->length - 1;
+    }
+    return length;
+}
+
+// Fills `text` with the start of a line and spaces. `field` is the line's first, and then the next line's. A
+// number whose whole part does not fit the columns becomes # signs, because its start would be another
+// number.
+static void expand(Text line, const Field **field, uint32_t columns, char text[COLUMNS]) {
     uint32_t length = 0;
     for (Text inside; line.length;) {
         const char character = take_piece(&line, &inside);
         Text piece = {&character, 1};
-        if (!character)
-            piece = (Text){(*field)->value, (*field)->length}, ++*field;
-        while (piece.length-- && length < COLUMNS)
-            text[length++] = *piece.at++;
+        int is_cut = 0;
+        if (!character) {
+            Text value = piece = (Text){(*field)->value, (*field)->length};
+            is_cut = (*field)++->is_number && length + cut(&value, '.').length > columns;
+        }
+        for (; piece.length-- && length < COLUMNS; piece.at++)
+            text[length++] = is_cut ? '#' : *piece.at;
     }
     while (length < COLUMNS)
         text[length++] = ' ';

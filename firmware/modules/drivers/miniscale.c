@@ -1,7 +1,4 @@
 // The M5Stack Unit Mini Scales on I2C. Registers: M5Stack's protocol table. The unit keeps its calibration.
-#define DESCRIPTION                                                                                          \
-    "\"readings\":{\"weight_g\":\"g\",\"raw\":\"adc\"},\"actions\":[{\"action\":\"tare\"},"                  \
-    "{\"action\":\"led\",\"r\":\"0-255\",\"g\":\"0-255\",\"b\":\"0-255\"}]"
 #define HAS_ACTIONS
 #include "driver.h"
 

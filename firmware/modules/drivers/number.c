@@ -7,7 +7,7 @@ enum { LARGEST = 1000000, UNIT_BYTES = 15, SAVE_RETRY_MS = 1000 };
 
 // In thousandths.
 static int32_t least, most, step, value;
-static uint32_t interval_ms, was_set, is_unsaved;
+static uint32_t interval_ms, is_loaded, was_set, is_unsaved;
 static uint64_t update_at_ms;
 static char unit[UNIT_BYTES + 2];
 
@@ -18,23 +18,39 @@ static void put_readings(void) {
 static void put_description(void) {
     put("\"readings\":{\"value\":\"");
     put(unit);
-    put("\"},\"actions\":[{\"action\":\"set\",\"value\":\"number\"}]");
+    put("\"}," CONTRACT_ACTIONS);
     put_thousandths(",\"ranges\":{\"value\":{\"min\":", least);
     put_thousandths(",\"max\":", most);
     put_thousandths(",\"step\":", step);
     put("}}");
 }
 
-// Saves the value and publishes it. A tick repeats whatever has failed, or has met the node's write limit.
-NOINLINE static void update(void) {
-    const int32_t error = is_unsaved ? k32_state_save(&value, sizeof value) : 0;
-    is_unsaved = error != 0;
-    failure = error && error != K32_ERR_AGAIN ? "the value cannot be saved" : 0;
-    update_at_ms = k32_time_ms() + (publish() ? RETRY_MS : error ? SAVE_RETRY_MS : interval_ms);
-}
-
 NOINLINE static int32_t clamped(int64_t wanted) {
     return wanted < least ? least : wanted > most ? most : wanted;
+}
+
+static const char unreadable[] = "the saved value cannot be read";
+
+// An error is not an empty store: `initial` would be the wrong value. Another driver's state has another
+// length.
+NOINLINE static void load(void) {
+    int32_t saved;
+    const int32_t length = k32_state_load(&saved, sizeof saved);
+    if (length == sizeof saved)
+        value = clamped(saved);
+    is_loaded = length >= 0 || length == K32_ERR_NOENT || length == K32_ERR_TOOBIG;
+    failure = is_loaded ? 0 : unreadable;
+}
+
+// Saves the value and publishes it. A tick repeats whatever has failed, or has met the node's write limit.
+NOINLINE static void update(void) {
+    if (!is_loaded)
+        load();
+    const int32_t error = is_unsaved ? k32_state_save(&value, sizeof value) : 0;
+    is_unsaved = error != 0;
+    if (is_loaded)
+        failure = error && error != K32_ERR_AGAIN ? "the value cannot be saved" : 0;
+    update_at_ms = k32_time_ms() + (publish() ? RETRY_MS : error || failure ? SAVE_RETRY_MS : interval_ms);
 }
 
 static const char *range_rule(void) {
@@ -52,16 +68,26 @@ static const char *act(Text body) {
     static const char *const keys[] = {"\"action\"", "\"value\"", 0};
     Text members[2] = {0};
     trim(&body);
-    const int is_action = read_members(body, keys, members) && text_is(members[0], "\"set\"");
-    const double wanted = real_of(is_action ? members[1] : body);
-    if (wanted != wanted)
-        return "send the action set, with a number as value";
-    if (__builtin_fabs(wanted) > LARGEST || thousandths(wanted) != clamped(thousandths(wanted)))
+    const int is_object = read_members(body, keys, members), adds = text_is(members[0], "\"add\"");
+    const double sent = real_of(is_object && (adds || text_is(members[0], "\"set\"")) ? members[1] : body);
+    if (sent != sent)
+        return "send the action set or add, with a number as value";
+    // Beyond this amount, any sum or value is outside the range.
+    int64_t wanted = thousandths(__builtin_fabs(sent) < 3 * LARGEST ? __builtin_fabs(sent) : 3 * LARGEST);
+    if (adds) { // the amount is rounded without its sign, so that both directions are alike
+        wanted = (wanted + step / 2) / step * step;
+        if (!wanted && sent)
+            return "the amount is less than half a step";
+        if (!is_loaded)
+            return unreadable;
+    }
+    wanted = (adds ? value : 0) + (sent < 0 ? -wanted : wanted);
+    if (!adds && wanted != clamped(wanted))
         return range_rule();
-    const int64_t steps = (thousandths(wanted) - least + step / 2) / step;
-    const int32_t rounded = thousandths(wanted) == most ? most : clamped(least + steps * step);
+    const int32_t rounded =
+        wanted >= most ? most : clamped(least + (wanted - least + step / 2) / step * step);
     is_unsaved |= rounded != value || !was_set; // a rule may repeat its command
-    value = rounded, was_set = 1;
+    value = rounded, was_set = is_loaded = 1;
     update();
     return 0;
 }
@@ -98,10 +124,7 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
     for (uint32_t i = 0; i < length; i++)
         require(i < UNIT_BYTES && (uint8_t)unit[i] >= ' ' && unit[i] != '"' && unit[i] != '\\', "CONFIG_UNIT",
                 "have at most 15 bytes, and no quote or backslash");
-    int32_t saved;
-    if (k32_state_load(&saved, sizeof saved) == sizeof saved)
-        value = clamped(saved);
-    failure = 0;
+    load();
     return is_misconfigured;
 }
 

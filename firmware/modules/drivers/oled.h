@@ -5,9 +5,6 @@
 
 #define HAS_ACTIONS
 #define NO_CALIBRATION
-#define DESCRIPTION                                                                                          \
-    "\"readings\":{\"message\":\"bool\"},"                                                                   \
-    "\"actions\":[{\"action\":\"show\",\"text\":\"string\",\"size\":\"1-4\",\"for_s\":\"s\"}]"
 #include "lines.h"
 #include "runtime/font.h"
 
@@ -26,6 +23,8 @@ static uint64_t round_at_ms;
 static char message[LINES * COLUMNS];
 static uint32_t message_length, message_size;
 static uint64_t message_end_ms;
+// The next tick reads the message's fields, so that the sender does not wait for other Devices.
+static uint32_t has_unfilled_fields;
 
 static void put_readings(void) {
     put(message_length ? "\"message\":true" : "\"message\":false");
@@ -84,13 +83,13 @@ static void wrap(Text *rest, uint32_t columns, char text[COLUMNS]) {
 NOINLINE static void draw(void) {
     const Field *field = fields;
     Text rest = {message, message_length};
-    for (uint32_t line = 0, page = 0; page < pages; line++) {
+    for (uint32_t line = 0, page = 0; page < pages && !has_unfilled_fields; line++) {
         char text[COLUMNS];
         const uint32_t size = message_length ? message_size : sizes[line];
         if (message_length)
             wrap(&rest, page + size <= pages ? COLUMNS / size : 0, text);
         else
-            expand(lines[line], &field, text);
+            expand(lines[line], &field, COLUMNS / size, text);
         for (uint32_t part = 0; part < size && page < pages; part++)
             draw_page(page++, text, size, part);
     }
@@ -149,6 +148,9 @@ static const char *act(Text body) {
     message_length = to_latin1(text, 1, message, sizeof message);
     message_size = size;
     message_end_ms = members[3].length ? k32_time_ms() + thousandths(seconds) : 0;
+    Text rest = {message, message_length};
+    cut(&rest, '{');
+    has_unfilled_fields = rest.length;
     refresh();
     return 0;
 }
@@ -171,9 +173,12 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     const int starts_round = next_field >= field_count && now_ms >= round_at_ms;
     if (has_expired)
         message_length = message_end_ms = 0;
+    const int fills = has_unfilled_fields;
+    if (fills)
+        message_length = fill_fields(message, message_length, sizeof message), has_unfilled_fields = 0;
     if (starts_round)
         next_field = 0, round_at_ms = now_ms + interval_ms;
-    if (has_expired || starts_round || (failure && now_ms >= refreshed_at_ms + FAILURE_RETRY_MS)) {
+    if (has_expired || fills || starts_round || (failure && now_ms >= refreshed_at_ms + FAILURE_RETRY_MS)) {
         refreshed_at_ms = now_ms;
         refresh();
     } else if (next_field < field_count) {
@@ -189,9 +194,9 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
     bus = number_setting("I2C_BUS", 0, 1);
     address = number_setting("I2C_ADDR", 0x3C, 0x77);
     interval_ms = number_setting("DEVICE_INTERVAL_MS", 10000, 3600000);
-    pages = LINES >> choice_setting("CONFIG_HEIGHT", "64|32");
-    is_flipped = choice_setting("CONFIG_FLIP", "false|true");
-    contrast = number_setting("CONFIG_CONTRAST", 127, 255);
+    pages = LINES >> choice_setting(SETTING_HEIGHT);
+    is_flipped = bool_setting(SETTING_FLIP);
+    contrast = number_setting(SETTING_CONTRAST);
     for (uint32_t line = 0, used = 0; line < LINES && !is_misconfigured; line++) {
         line_name[sizeof line_name - 2] = size_name[sizeof size_name - 2] = '1' + line;
         used += sizes[line] = 1 + choice_setting(size_name, "1|2|3|4");

@@ -1,6 +1,5 @@
 // The UID of an ISO 14443-A tag, through an MFRC522 or a compatible reader on I2C, such as the M5Stack
 // RFID 2. Registers: NXP's data sheet. It publishes each change.
-#define DESCRIPTION "\"readings\":{\"tag\":\"uid\",\"present\":\"bool\"},\"actions\":[]"
 #define NO_CALIBRATION
 #include "driver.h"
 

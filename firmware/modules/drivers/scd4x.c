@@ -1,6 +1,4 @@
 // An SCD40 or SCD41 on I2C, in periodic mode. Commands and formulas: Sensirion's reference driver.
-#define DESCRIPTION                                                                                          \
-    "\"readings\":{\"co2_ppm\":\"ppm\",\"temperature_c\":\"C\",\"humidity_pct\":\"%RH\"},\"actions\":[]"
 #include "i2c_sensor.h"
 
 #define START "\x21\xB1"
@@ -72,7 +70,7 @@ static const char *measure(void) {
 }
 
 K32_EXPORT("k32_init") int32_t k32_init(void) {
-    altitude_m = number_setting("CONFIG_ALTITUDE_M", 0, 3000);
-    calibrates_itself = choice_setting("CONFIG_SELF_CALIBRATION", "on|off|true|false|1|0") % 2 == 0;
+    altitude_m = number_setting(SETTING_ALTITUDE_M);
+    calibrates_itself = bool_setting(SETTING_SELF_CALIBRATION);
     return read_i2c_settings(0x62);
 }

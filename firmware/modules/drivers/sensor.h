@@ -1,4 +1,4 @@
-// What the sensor drivers share: the tick, and waits that do not block requests.
+// What the sensor drivers share: the tick, retries, and waits that do not block requests.
 #ifndef SENSOR_H
 #define SENSOR_H
 
@@ -20,7 +20,14 @@ static const char unfinished[] = "the measurement did not finish";
             return problem;                                                                                  \
     } while (0)
 
+// A failure is reported only after this many attempts in a row. Until then, the previous reading stands.
+#ifndef ATTEMPTS
+#define ATTEMPTS 3
+#endif
+enum { ATTEMPT_PAUSE_MS = 1000 };
+
 static int64_t resume_at_ms;
+static uint32_t failed_attempts;
 
 // Has measure() called again after this time. Meanwhile, the driver serves its previous reading.
 NOINLINE static const char *resume_in(uint32_t ms) {
@@ -37,8 +44,11 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     }
     resume_at_ms = 0;
     const char *result = measure();
+    if (result && (!failure || failure == no_reading) && ++failed_attempts < ATTEMPTS)
+        resume_in(ATTEMPT_PAUSE_MS);
     if (resume_at_ms)
         return TICK_AGAIN;
+    failed_attempts = 0;
     failure = result;
     publish();
     return DONE;

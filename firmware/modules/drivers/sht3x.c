@@ -10,7 +10,7 @@ enum { MEASUREMENT_MS = 16 };
 
 static const char *measure(void) {
     uint16_t words[2];
-    if (failure)
+    if (failure || failed_attempts)
         command(BREAK, 2, 1);
     TRY(command(MEASURE, 2, MEASUREMENT_MS));
     TRY(read_words(words, 2));

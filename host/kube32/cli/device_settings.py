@@ -5,7 +5,7 @@ from contextlib import ExitStack, closing, suppress
 import orjson
 
 from kube32.contract import LIMITS
-from kube32.contract.devices import DRIVERS, driver_module
+from kube32.contract.devices import DESCRIPTIONS, driver_module, setting_key
 from kube32.formats.devices import variable_name
 from kube32.formats.objects import Obj
 from kube32.rules.model import unknown
@@ -16,16 +16,16 @@ _PREFIX = "CONFIG_"
 def problem_of(spec: Obj) -> tuple[str, str] | None:
     """The key of the first invalid setting, and what is wrong with it. The API server checks the spec's structure."""
     driver, config = str(spec.get("driver")), spec.get("config")
-    if spec.get("image") or driver not in DRIVERS or not isinstance(config, dict) or not config:
+    if spec.get("image") or driver not in DESCRIPTIONS or not isinstance(config, dict) or not config:
         return None
-    keys = {
-        name: name.removeprefix(_PREFIX).lower().replace("_", "-")
-        for name in DRIVERS[driver].get("settings", ())
-    }
+    settings = DESCRIPTIONS[driver]["config"]
+    keys = {variable_name(_PREFIX, key): key for key in settings}
     env = {"DEVICE_DRIVER": driver}
     for key, value in config.items():
-        if (name := variable_name(_PREFIX, str(key))) not in keys:
-            return str(key), str(unknown("setting", str(key), keys.values(), f"the driver {driver}"))
+        if setting_key(str(key)) not in settings:
+            return str(key), str(unknown("setting", str(key), settings, f"the driver {driver}"))
+        if (name := variable_name(_PREFIX, str(key))) in env:
+            return str(key), f"{key} is the same setting as {keys[name]}: keep one"
         keys[name] = str(key)
         env[name] = orjson.dumps(value).decode() if isinstance(value, bool | float) else str(value)
     for line in _start_log(driver, env):

@@ -8,10 +8,39 @@ from kube32.contract.data import load
 
 _DATA = load("devices.yaml")
 
-DRIVERS: dict[str, dict[str, Any]] = _DATA["drivers"]
+# The fields of an entry that describe the driver, with their defaults. The firmware does not embed them.
+_DESCRIBING: dict[str, Any] = {
+    "about": "",
+    "readings": {},
+    "readings_by": {},
+    "unit_by": "",
+    "calibration": False,
+    "actions": {},
+    "config": {},
+}
+
+
+def _for_control_planes(entry: dict[str, Any]) -> dict[str, Any]:
+    """`settings` has the variables of spec.config, and `calibrates` the readings that spec.calibration may name."""
+    found = {key: value for key, value in entry.items() if key not in _DESCRIBING}
+    if "config" in entry:
+        found["settings"] = [f"CONFIG_{key.upper().replace('-', '_')}" for key in entry["config"]]
+    if entry.get("calibration"):
+        found["calibrates"] = list(entry["readings"])
+    return found
+
+
+DRIVERS: dict[str, dict[str, Any]] = {
+    name: _for_control_planes(entry) for name, entry in _DATA["drivers"].items()
+}
+DESCRIPTIONS: dict[str, dict[str, Any]] = {
+    name: {key: entry.get(key, default) for key, default in _DESCRIBING.items()}
+    for name, entry in _DATA["drivers"].items()
+}
 DEFAULTS: dict[str, Any] = _DATA["defaults"]
 BUILT_IN_MEMORY: str = _DATA["built_in_memory"]
 RANGES: dict[str, list[int]] = _DATA["ranges"]
+STRAPPING_PINS: dict[str, str] = _DATA["strapping_pins"]
 PIN_COUNT: int = load("hardware.yaml")["limits"]["pin_count"]
 RETRY_FIRST_S: int = _DATA["retry_first_s"]
 RETRY_MAX_S: int = _DATA["retry_max_s"]
@@ -19,6 +48,24 @@ RELEASED_DIGESTS: tuple[str, ...] = tuple(_DATA["released_digests"])
 REPORTS: dict[str, int] = _DATA["reports"]
 CALIBRATION: dict[str, int] = _DATA["calibration"]
 NO_READING: str = _DATA["no_reading"]
+
+
+def setting_key(key: str) -> str:
+    """The manual's spelling of a key of spec.config. A driver gets the same variable for MAX_ON_S as for max-on-s."""
+    return key.lower().replace("_", "-").replace(".", "-")
+
+
+def readings_of(name: str, config: dict[str, Any]) -> dict[str, str]:
+    """The unit of each reading of a built-in driver with these settings, whose keys are in the manual's spelling."""
+    description = DESCRIPTIONS[name]
+    for key, cases in description["readings_by"].items():
+        for case in cases:
+            if config.get(key) in case["values"]:
+                return dict(case["readings"])
+    unit = config.get(description["unit_by"]) if description["unit_by"] else None
+    return {
+        reading: usual if unit is None else str(unit) for reading, usual in description["readings"].items()
+    }
 
 
 def driver_digest(name: str) -> str:

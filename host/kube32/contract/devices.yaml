@@ -1,47 +1,248 @@
 # The built-in drivers of Devices. Their modules are in drivers/, compiled from firmware/modules/drivers by `make examples`.
+# The C description, the rules' catalog and docs/reference/drivers.md are generated from these entries.
+#   about: what it is for
 #   address: the default I2C address, if it uses I2C     pins: the names of its pins, all required
 #   pin_resource: what it requests for each pin          resource: what else it requests
 #   pin_range: the pins that it can use; pin_resource numbers them from 0
 #   tick_ms: its longest tick interval, if it keeps `interval_ms` itself and needs ticks in between
-#   settings: the variables that it reads from spec.config
-#   calibrates: the readings that spec.calibration may name
 #   built_in_memory: its own, if it needs more
-#   topics: it calls the Devices that its settings name as {NAME.READING}, and subscribes to at most this many of them
+#   topics: it calls other Devices, and subscribes to at most this many that its settings name as {NAME.READING}
+#   readings: the unit of each reading, as in GET /describe
+#   readings_by: a setting of the type choice, and the readings that replace those above for some of its values
+#   unit_by: the setting that gives the unit of its reading
+#   calibration: whether spec.calibration may name its readings
+#   actions: the members of each action, as in GET /describe
+#   config: its settings. Each has a `doc`, and a `type`:
+#     int, number: from `min` (default 0) to `max`     choice: one `of` a list, whose first is the default     bool, text
 drivers:
-  aht20: {interval_ms: 5000, address: "0x38", calibrates: [temperature_c, humidity_pct]}
-  analog: {interval_ms: 1000, pins: [pin], pin_resource: esp32.io/adc1-channel-, pin_range: [1, 10], settings: [CONFIG_MULTIPLIER],
-           calibrates: [voltage_v]}
-  bh1750: {interval_ms: 5000, address: "0x23", calibrates: [illuminance_lx]}
-  bme280: {interval_ms: 5000, address: "0x76", calibrates: [temperature_c, pressure_hpa, humidity_pct]}
-  bme688: {interval_ms: 5000, address: "0x77", settings: [CONFIG_GAS, CONFIG_HEATER_C, CONFIG_HEATER_MS],
-           calibrates: [temperature_c, pressure_hpa, humidity_pct, gas_ohms]}
-  bmp280: {interval_ms: 5000, address: "0x76", calibrates: [temperature_c, pressure_hpa]}
-  button: {interval_ms: 10, pins: [pin], pin_resource: esp32.io/gpio-input-,
-           settings: [CONFIG_ACTIVE, CONFIG_CLASS, CONFIG_DEBOUNCE_MS, CONFIG_PULL, CONFIG_REPORT_MS]}
-  chip-temp: {interval_ms: 10000, resource: hardware.kube32.io/chip-temp, calibrates: [temperature_c]}
-  dht11: {interval_ms: 10000, pins: [pin], calibrates: [temperature_c, humidity_pct]}
-  dht22: {interval_ms: 10000, pins: [pin], calibrates: [temperature_c, humidity_pct]}
-  ds18b20: {interval_ms: 5000, pins: [pin], calibrates: [temperature_c]}
-  light: {interval_ms: 30000, tick_ms: 100, pins: [pin],
-          settings: [CONFIG_ACTIVE, CONFIG_BRIGHTNESS_PCT, CONFIG_CURVE, CONFIG_FREQUENCY_HZ, CONFIG_INITIAL, CONFIG_MAX_ON_S,
-                     CONFIG_RESTORE]}
-  miniscale: {interval_ms: 1000, address: "0x26", calibrates: [weight_g, raw]}
-  number: {interval_ms: 30000, tick_ms: 200,
-           settings: [CONFIG_INITIAL, CONFIG_MAX, CONFIG_MIN, CONFIG_STEP, CONFIG_UNIT]}
-  pulse-meter: {interval_ms: 5000, pins: [pin], pin_resource: esp32.io/gpio-input-,
-                settings: [CONFIG_ACTIVE, CONFIG_DEBOUNCE_MS, CONFIG_PULL, CONFIG_PULSES_PER_UNIT, CONFIG_SAVE_S, CONFIG_TIMEOUT_S,
-                           CONFIG_UNIT]}
-  rfid: {interval_ms: 200, address: "0x28"}
-  scd4x: {interval_ms: 10000, address: "0x62", settings: [CONFIG_ALTITUDE_M, CONFIG_SELF_CALIBRATION],
-          calibrates: [co2_ppm, temperature_c, humidity_pct]}
-  sh1106: &oled {interval_ms: 10000, tick_ms: 250, address: "0x3c", built_in_memory: 6Ki, topics: 8,
-                 settings: [CONFIG_CONTRAST, CONFIG_FLIP, CONFIG_HEIGHT,
-                            CONFIG_LINE1, CONFIG_LINE2, CONFIG_LINE3, CONFIG_LINE4, CONFIG_LINE5, CONFIG_LINE6, CONFIG_LINE7, CONFIG_LINE8,
-                            CONFIG_SIZE1, CONFIG_SIZE2, CONFIG_SIZE3, CONFIG_SIZE4, CONFIG_SIZE5, CONFIG_SIZE6, CONFIG_SIZE7, CONFIG_SIZE8]}
-  sht3x: {interval_ms: 5000, address: "0x44", calibrates: [temperature_c, humidity_pct]}
-  sht4x: {interval_ms: 5000, address: "0x44", calibrates: [temperature_c, humidity_pct]}
+  aht20:
+    about: An AHT20, AHT21 or DHT20
+    interval_ms: 5000
+    address: "0x38"
+    readings: &climate {temperature_c: C, humidity_pct: "%RH"}
+    calibration: true
+  analog:
+    about: The voltage on a pin, as the mean of 16 samples
+    interval_ms: 1000
+    pins: [pin]
+    pin_resource: esp32.io/adc1-channel-
+    pin_range: [1, 10]
+    readings: {voltage_v: V}
+    calibration: true
+    config:
+      multiplier: {type: number, default: 1, min: 0.001, max: 1000, doc: The ratio of a voltage divider}
+  bh1750:
+    about: A BH1750 light sensor
+    interval_ms: 5000
+    address: "0x23"
+    readings: {illuminance_lx: lx}
+    calibration: true
+  bme280:
+    about: A BME280
+    interval_ms: 5000
+    address: "0x76"
+    readings: {temperature_c: C, pressure_hpa: hPa, humidity_pct: "%RH"}
+    calibration: true
+  bme688:
+    about: A BME688, whose gas reading appears once the heater is stable
+    interval_ms: 5000
+    address: "0x77"
+    readings: {temperature_c: C, pressure_hpa: hPa, humidity_pct: "%RH", gas_ohms: ohm}
+    calibration: true
+    config:
+      gas: {type: bool, default: true, doc: Whether it heats the gas sensor}
+      heater-c: {type: int, default: 300, max: 400, doc: The heater's temperature}
+      heater-ms: {type: int, default: 100, max: 500, doc: How long it heats for each reading}
+  bmp280:
+    about: A BMP280
+    interval_ms: 5000
+    address: "0x76"
+    readings: {temperature_c: C, pressure_hpa: hPa}
+    calibration: true
+  button:
+    about: A push button, a contact or a detector
+    interval_ms: 10
+    pins: [pin]
+    pin_resource: esp32.io/gpio-input-
+    readings: {pressed: bool, presses: count}
+    readings_by:
+      class:
+        - {values: [door, garage_door, window, opening], readings: {open: bool}}
+        - {values: [motion, occupancy, moisture, smoke, gas, vibration, tamper, problem], readings: {detected: bool}}
+    config:
+      active: {type: choice, of: [low, high], doc: The level while it is pressed}
+      class: {type: choice, doc: Its device class in Home Assistant,
+              of: [none, door, garage_door, window, opening, motion, occupancy, moisture, smoke, gas, vibration, tamper, problem]}
+      debounce-ms: {type: int, default: 30, max: 500, doc: How long a level must last}
+      pull: &pull {type: choice, of: [up, down, none], doc: The chip's resistor on the pin}
+      report-ms: {type: int, default: 60000, max: 86400000, doc: "How often it repeats an unchanged state; 0 is never"}
+  chip-temp:
+    about: The temperature of the ESP32's die
+    interval_ms: 10000
+    resource: hardware.kube32.io/chip-temp
+    readings: {temperature_c: C}
+    calibration: true
+  dht11:
+    about: A DHT11, read at most every 2 s
+    interval_ms: 10000
+    pins: [pin]
+    readings: *climate
+    calibration: true
+  dht22:
+    about: A DHT22 or AM2302, read at most every 2 s
+    interval_ms: 10000
+    pins: [pin]
+    readings: *climate
+    calibration: true
+  ds18b20:
+    about: A DS18B20, read at most every 0.8 s
+    interval_ms: 5000
+    pins: [pin]
+    readings: {temperature_c: C}
+    calibration: true
+  flag:
+    about: A switch without a pin, kept through power cuts
+    interval_ms: 30000
+    tick_ms: 200
+    readings: {"on": bool}
+    actions: &switch_actions
+      set: {"on": bool, for_s: s}
+      toggle: {}
+    config:
+      initial: {type: bool, default: false, doc: Its state until the first change}
+  light:
+    about: A dimmable light on a PWM output
+    interval_ms: 30000
+    tick_ms: 100
+    pins: [pin]
+    readings: {"on": bool, brightness_pct: "%"}
+    actions:
+      set: {"on": bool, brightness_pct: 0-100, for_s: s}
+      toggle: {}
+    config:
+      active: &output_active {type: choice, of: [high, low], doc: The level while it is on}
+      brightness-pct: {type: int, default: 100, max: 100, doc: Its brightness at the start}
+      curve: {type: choice, of: [square, linear], doc: How the duty cycle follows the brightness}
+      frequency-hz: {type: int, default: 1000, min: 10, max: 100000, doc: The PWM frequency}
+      initial: &output_initial {type: bool, default: false, doc: Whether it starts on}
+      max-on-s: &max_on {type: number, min: 0.001, max: 604800, doc: It turns off this long after the last "on"}
+      restore: &restore {type: bool, default: false, doc: Whether it keeps its state through a restart}
+  miniscale:
+    about: An M5Stack Mini Scales unit
+    interval_ms: 1000
+    address: "0x26"
+    readings: {weight_g: g, raw: adc}
+    calibration: true
+    actions:
+      tare: {}
+      led: {r: 0-255, g: 0-255, b: 0-255}
+  number:
+    about: A setpoint, kept through power cuts
+    interval_ms: 30000
+    tick_ms: 200
+    readings: {value: ""}
+    unit_by: unit
+    actions:
+      set: {value: number}
+      add: {value: number}
+    config:
+      initial: {type: number, min: -1000000, max: 1000000, doc: "Its value until the first change; by default `min`"}
+      max: {type: number, default: 100, min: -1000000, max: 1000000, doc: The greatest value}
+      min: {type: number, default: 0, min: -1000000, max: 1000000, doc: The least value}
+      step: {type: number, default: 1, min: 0.001, max: 1000000, doc: Values are rounded to this}
+      unit: {type: text, doc: Up to 15 bytes}
+  pulse-meter:
+    about: An electricity, water or gas meter with a pulse output
+    interval_ms: 5000
+    pins: [pin]
+    pin_resource: esp32.io/gpio-input-
+    readings: {power_w: W, energy_kwh: kWh}
+    readings_by:
+      unit:
+        - {values: [L], readings: {flow_lpm: L/min, volume_l: L}}
+        - {values: [m3], readings: {flow_m3h: m³/h, volume_m3: m³}}
+        - {values: [count], readings: {rate_per_min: 1/min, total: count}}
+    actions:
+      reset: {total: number}
+    config:
+      active: {type: choice, of: [low, high], doc: The level of a pulse}
+      class: {type: choice, of: [water, gas], doc: What Home Assistant takes a volume for}
+      debounce-ms: {type: number, default: 1, min: 0.001, max: 1000, doc: Shorter pulses and gaps are ignored}
+      initial: {type: number, default: 0, max: 1000000000000, doc: The total before the first pulse}
+      pull: *pull
+      pulses-per-unit: {type: number, min: 0.001, max: 1000000, doc: "By default 1000 for kWh, and otherwise 1"}
+      save-s: {type: number, default: 60, min: 0.001, max: 86400, doc: How often it saves the total}
+      timeout-s: {type: number, default: 300, min: 0.001, max: 86400, doc: The rate is 0 after this long without a pulse}
+      unit: {type: choice, of: [kWh, L, m3, count], doc: The unit of the total}
+  rfid:
+    about: An MFRC522 or M5Stack RFID 2 reader
+    interval_ms: 200
+    address: "0x28"
+    readings: {tag: uid, present: bool}
+  scd4x:
+    about: An SCD40 or SCD41, read at most every 5 s
+    interval_ms: 10000
+    address: "0x62"
+    readings: {co2_ppm: ppm, temperature_c: C, humidity_pct: "%RH"}
+    calibration: true
+    config:
+      altitude-m: {type: int, default: 0, max: 3000, doc: The height above sea level}
+      self-calibration: {type: bool, default: true, doc: Whether it assumes fresh air once a week}
+  sh1106: &oled
+    about: An OLED display with 128 columns
+    interval_ms: 10000
+    tick_ms: 250
+    address: "0x3c"
+    built_in_memory: 6Ki
+    topics: 8
+    readings: {message: bool}
+    actions:
+      show: {text: string, size: 1-4, for_s: s}
+    config:
+      contrast: {type: int, default: 127, max: 255, doc: The brightness}
+      flip: {type: bool, default: false, doc: Rotates the picture by 180 degrees}
+      height: {type: choice, of: ["64", "32"], doc: The number of pixel rows}
+      line1: &line {type: text, doc: The text and fields of that line}
+      line2: *line
+      line3: *line
+      line4: *line
+      line5: *line
+      line6: *line
+      line7: *line
+      line8: *line
+      size1: &size {type: choice, of: ["1", "2", "3", "4"], doc: The magnification of that line}
+      size2: *size
+      size3: *size
+      size4: *size
+      size5: *size
+      size6: *size
+      size7: *size
+      size8: *size
+  sht3x:
+    about: An SHT30, SHT31 or SHT35
+    interval_ms: 5000
+    address: "0x44"
+    readings: *climate
+    calibration: true
+  sht4x:
+    about: An SHT40, SHT41 or SHT45
+    interval_ms: 5000
+    address: "0x44"
+    readings: *climate
+    calibration: true
   ssd1306: *oled
-  switch: {interval_ms: 30000, tick_ms: 100, pins: [pin], settings: [CONFIG_ACTIVE, CONFIG_INITIAL, CONFIG_MAX_ON_S, CONFIG_RESTORE]}
+  switch:
+    about: A relay or another output
+    interval_ms: 30000
+    tick_ms: 100
+    pins: [pin]
+    readings: {"on": bool}
+    actions: *switch_actions
+    config:
+      active: *output_active
+      initial: *output_initial
+      max-on-s: *max_on
+      restore: *restore
 
 # For what a driver above leaves out, and for drivers that spec.image brings.
 defaults: {interval_ms: 5000, pin_resource: esp32.io/gpio-, memory: 6Ki}
@@ -56,6 +257,16 @@ ranges:
   i2c.sda: [0, 48]
   i2c.scl: [0, 48]
   i2c.mux.channel: [0, 7]
+  uart.port: [1, 2]
+  uart.tx: [0, 48]
+  uart.rx: [0, 48]
+  uart.baud: [300, 5000000]
+
+# The ESP32-S3 samples these pins at reset (esptool's "Boot Mode Selection" and "set-flash-voltage").
+strapping_pins:
+  "0": the firmware does not start while it is low at reset
+  "45": the flash may get too low a voltage while it is high at reset
+  "46": the board cannot be flashed while it is high at reset
 
 # The longest name of a calibrated reading, and the longest unit.
 calibration: {name_bytes: 24, unit_bytes: 15}
@@ -71,7 +282,12 @@ released_digests: ["957396bc9b0b56a7", "7ef66a77cc45e6cb", "343c3a4a5031fa0a",
                    "5ed6bc00beee2834", "283c15474ec2c800", "f6bd48ffacd82459", "2dc3f1fef3465b81", "96b1bfc38e728b0f",
                    "08adbb9e4d588f11", "a59149c94dfdd964", "d9935c80014f9324", "7365a340508d0cfc", "904646a85fe4c826",
                    "6c29e7243392e645", "cb984c47ea943800", "d352a18fb8c9e810", "5bcd94162cd91601", "8f74f3a584ca5c96",
-                   "4f2d9e937f22af91", "8050f6deeca661ed"]
+                   "4f2d9e937f22af91", "8050f6deeca661ed",
+                   "09b072142ed96be9", "0e1f671cfbea0643", "2900fa3469d97d10", "460b98022ff96ddb", "4b214406272f00b2",
+                   "5e7f9a778785ea07", "6d6a94fff47495d6", "7b0f2d699c844ae2", "80ae231967941335", "826c95c6fb5f5dc0",
+                   "96c2f282283bfac1", "a231444f1306fdb6", "a9a5f00bd9bf3dbf", "c1b195b0b030329e", "c2cb5d730972050d",
+                   "c6582263e9458695", "e223ff43a0edbb8f", "f0801b19e271b8bd", "f9787a8126c57829", "fb4d5d2a786e34ff",
+                   "fe1568e2c4b54c1f"]
 
 # The control plane reads a driver's report (GET /) for the Device's health and for /metrics/devices.
 reports:

@@ -1,4 +1,4 @@
-"""Pulses on a simulated pin: the train that a user sends, and the counter of k32_pulse_count.
+"""Pulses on a simulated pin: the train that a user sends, the counter of k32_pulse_count, and the debounce.
 
 Times are microseconds. The counter gives the same results as firmware/include/kube32/hardware/pulse_counter.hpp.
 """
@@ -65,6 +65,29 @@ class PulseCounter:
         if not self._is_flooded:
             self._settle(level, now_us)
             return True
-        self._level = self._accepted = level
+        self._level, self._edge_us = level, now_us
         self._window_edges = 0
         return False
+
+
+class DebouncedInput(PulseCounter):
+    """Returns the accepted changes one by one, as Gpio::read does in firmware/src/hardware/gpio.cpp."""
+
+    def __init__(self, min_us: int, level: bool, now_us: int) -> None:
+        super().__init__(True, min_us, level)
+        self._returned, self._caught_up_us = self._changes, now_us
+
+    @property
+    def _changes(self) -> int:
+        """Rises by one with each accepted change, and is odd while the level is high."""
+        return 2 * self.count - self._accepted
+
+    def read(self, level: bool, now_us: int) -> bool:
+        """The level after the next change. During a flood of edges no level lasts, so the previous one stands."""
+        if self.poll(level, now_us):
+            is_recent = now_us - self._caught_up_us <= HARDWARE_LIMITS.debounce_backlog_us
+            if self._changes - self._returned > 1 and is_recent:
+                self._returned += 1
+            else:
+                self._returned, self._caught_up_us = self._changes, now_us
+        return self._returned % 2 == 1

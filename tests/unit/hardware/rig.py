@@ -15,6 +15,7 @@ from kube32.formats.hardware.requests import request_of
 from kube32.hardware.board import Board
 from kube32.hardware.calls import Calls
 from kube32.hardware.parts import Parts
+from kube32.hardware.pulses import PulseTrain
 
 ENGINE = wasmtime.Engine()
 CLIMATE = {"temperature_c": -9.5, "humidity_pct": 81.5}
@@ -48,6 +49,7 @@ class Rig:
         self.now, self.events, self.log, self.reply = 100.0, [], [], b""
         self.replace, self.on_call = lambda data: data, lambda: None
         self.board = Board(boards.board("devkit").hardware[0])
+        self.board.clock = lambda: self.now
         self.board.parts = Parts(self.board.layout.free, lambda: self.now)
         self.part = part or driver
         for name, definition in from_option(
@@ -120,6 +122,12 @@ class Rig:
 
     def set(self, **values):
         self.board.parts.change(self.part, values)
+
+    def apply(self, level, count=0, width_ms=0, period_ms=0):
+        """Holds the pin at a level, or sends pulses of that level."""
+        now_us = self.board.now_us
+        train = PulseTrain(level, count, int(1000 * width_ms), int(1000 * period_ms), now_us)
+        self.board.pins[1].drive(None if count else level, train, now_us)
 
     def tick(self):
         """The readings or the error of the next measurement."""

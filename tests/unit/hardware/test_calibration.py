@@ -30,6 +30,7 @@ def test_each_listed_reading_can_get_a_second_name(driver):
     units = rig.request("GET /describe")["readings"]
     assert units.keys() == {*names, *names.values()}
     assert {units[name] for name in names.values()} == {"µg/m³, $x"}
+    assert rig.request("GET /describe")["levels"] == {name: units[name] for name in names.values()}
 
 
 @pytest.mark.parametrize(("lux", "percent"), [(2000, 50), (2400, 25), (2800, 0), (3000, 0), (600, 100)])
@@ -61,6 +62,18 @@ def test_humidity_stays_within_its_range():
     assert calibrated("sht4x", humidity_pct="-90,0,1,0,1,,").tick()["humidity_pct"] == 0
 
 
+@pytest.mark.parametrize("valid", ["0.5,3", "3,0.5"])
+def test_a_reading_outside_its_valid_range_is_a_failure(valid):
+    probe = Rig(
+        "analog", env={"CALIBRATION_VOLTAGE_V": "0,2.8,1.2,0,100,soil_pct,%", "VALID_VOLTAGE_V": valid}
+    )
+    for raw, is_valid in ((2048, True), (0, False), (2048, True), (4095, False)):
+        probe.board.adc[0] = raw
+        result = probe.tick()
+        assert "soil_pct" in result if is_valid else "outside its valid range" in result
+        assert probe.request("GET /")["ok"] == is_valid
+
+
 def test_the_longest_report_is_whole():
     digits = "-1.2345678901234567e+100"
     rig = Rig("scd4x", env={"DEVICE_NAME": "n" * 57, "DEVICE_DRIVER": "scd4x", "NODE_NAME": "m" * 253})
@@ -80,7 +93,7 @@ def test_a_contact_with_a_class_has_one_reading(kind, reading, at_rest):
     rig = Running("button", env={"CONFIG_CLASS": kind})
     description = rig.request("GET /describe")
     assert (description["readings"], description["classes"]) == ({reading: "bool"}, {reading: kind})
-    rig.board.pins[1].outside = False
+    rig.apply(False)
     rig.run(0.1)
     assert [event["readings"] for event in rig.events] == [{reading: at_rest}, {reading: not at_rest}]
 

@@ -10,6 +10,7 @@ from kube32.formats.hardware.requests import request_of
 from kube32.hardware.sensors.sensor import crc8
 
 SILENT = "the sensor does not answer"
+CORRUPT = "the checksum is wrong: check the wires and pull-up resistors"
 
 
 def near(readings):
@@ -18,6 +19,11 @@ def near(readings):
 
 def words(*values):
     return b"".join(pair + bytes([crc8(pair)]) for pair in (value.to_bytes(2, "big") for value in values))
+
+
+def dht11_frame(frame):
+    bits = [duration for bit in f"{int(frame, 16):040b}" for duration in (70 if bit == "1" else 28, 50)]
+    return struct.pack("<85H", 20000, 30, 83, 87, 50, *bits)
 
 
 def reading_of(driver, reply, **config):
@@ -173,7 +179,7 @@ def test_maxim_table(celsius, register):
 )
 def test_a_ds18b20_without_a_supply_is_named(supply, converting, works):
     """Families F and C of cpetrich/counterfeit_DS18B20 each show their supply in only one of the two replies."""
-    rig, replies = Rig("ds18b20"), [supply, converting]
+    rig, replies = Rig("ds18b20"), [supply, converting] * (1 if works else 3)  # each attempt
     rig.replace = lambda data: replies.pop(0) if replies else data
     result = rig.tick()
     assert result == {"temperature_c": 22} if works else "VDD" in result
@@ -210,15 +216,18 @@ def test_dht22_frames(frame, expected, zero_us, one_us):
     ("frame", "expected"),
     [
         ("350018004d", {"humidity_pct": 53, "temperature_c": 24}),  # the examples of the data sheet
-        ("3500180049", "the checksum is wrong: check the wires and pull-up resistors"),
+        ("3500180049", CORRUPT),
+        (
+            "350018044d",
+            {"humidity_pct": 53, "temperature_c": 24},
+        ),  # a part that omits its tenths from the sum
         ("3500180451", {"humidity_pct": 53, "temperature_c": 24.4}),
         ("35000a81c0", {"humidity_pct": 53, "temperature_c": -10.1}),
         ("0000000000", "the measurement did not finish"),
     ],
 )
 def test_dht11_frames(frame, expected):
-    bits = [duration for bit in f"{int(frame, 16):040b}" for duration in (70 if bit == "1" else 28, 50)]
-    assert reading_of("dht11", struct.pack("<85H", 20000, 30, 83, 87, 50, *bits)) == expected
+    assert reading_of("dht11", dht11_frame(frame)) == expected
 
 
 def test_a_dht11_over_its_range_and_after_faults():
@@ -339,3 +348,38 @@ def test_a_request_fits_the_memory_limit_or_is_refused(driver):
     assert rig.read(rig.memory_bytes, 4096) == bytes(4096)
     rig.memory_bytes += len(large) - 1022  # what it has beyond the 1 KiB that fits
     assert "readings" in rig.request(large)
+
+
+CHECKSUMS = ("aht20", "dht11", "dht22", "ds18b20", "scd4x", "sht3x", "sht4x")
+
+
+@pytest.mark.parametrize("driver", CHECKSUMS)
+@pytest.mark.parametrize("fault", [{"corrupt": 1}, {"state": "absent"}], ids=["checksum", "silence"])
+@pytest.mark.parametrize("is_starting", [False, True], ids=["running", "starting"])
+def test_a_short_fault_is_retried_and_never_reported(driver, fault, is_starting):
+    rig = Rig(driver)
+    if not is_starting:
+        rig.tick()
+    rig.now += 10
+    rig.set(**fault)
+    fault_ends, answers = rig.now + 1.5, set()
+    while rig.exports["k32_tick"](rig.store, 0):
+        rig.now += 0.2
+        answers.add(rig.request("GET /").get("error"))
+        if fault_ends and rig.now > fault_ends:
+            rig.set(corrupt=0, state="ok")
+            fault_ends = None
+    assert answers == {"no reading yet" if is_starting else None}
+    assert all(event["ok"] for event in rig.events) and rig.log == []
+    assert rig.request("GET /")["readings"]["temperature_c"] == near(22)
+
+
+def test_a_dht11_that_sums_its_tenths_cannot_omit_them():
+    """The second frame is the first with one bit of the temperature flipped."""
+    rig = Rig("dht11")
+    for frame, expected in (
+        ("3500180451", {"humidity_pct": 53, "temperature_c": 24.4}),
+        ("35001c0451", CORRUPT),
+    ):
+        rig.replace = lambda data, frame=frame: dht11_frame(frame)
+        assert rig.tick() == expected

@@ -8,7 +8,9 @@ RANGE = {"min": -5, "max": 30.2, "step": 0.5}
 
 
 class Stored:
-    state, error = b"", 0
+    def __init__(self, driver, state=b"", error=0, **config):
+        self.state, self.error = state, error
+        super().__init__(driver, **config)
 
     def host(self, name, signature):
         def save(pointer, length):
@@ -17,6 +19,8 @@ class Stored:
             return self.error
 
         def load(pointer, capacity):
+            if self.error:
+                return self.error
             self.write(pointer, self.state[:capacity])
             return len(self.state) or -2
 
@@ -89,3 +93,34 @@ def test_an_invalid_setting_is_named(key, value):
     rig = Starting("number", **{key: value})
     assert not rig.has_started
     assert rig.log[0].startswith(f"CONFIG_{key.upper()} must")
+
+
+def test_a_read_error_is_reported_and_retried():
+    rig = Number("number", state=(7000).to_bytes(4, "little"), error=-5, initial=21)
+    assert rig.request("GET /")["error"] == rig.log[0] == "the saved value cannot be read"
+    assert not rig.send({"action": "add", "value": 1})["ok"]
+    rig.error = 0
+    rig.run(1.3)
+    assert [event["readings"] for event in rig.events if event["ok"]] == [{"value": 7}]
+
+
+@pytest.mark.parametrize(
+    ("initial", "amount", "value"),
+    [
+        (95, 10, 100),
+        (5, -10, 0),
+        (50, 0.5, 51),
+        (50, -0.5, 49),
+        (50, 0, 50),
+        (50, 1e300, 100),
+        (50, -1e300, 0),
+    ],
+)
+def test_add_stops_at_the_limits_and_is_alike_in_both_directions(initial, amount, value):
+    assert Number("number", initial=initial).send({"action": "add", "value": amount})["readings"] == {
+        "value": value
+    }
+
+
+def test_an_amount_that_would_change_nothing_is_refused():
+    assert "half a step" in Number("number").send({"action": "add", "value": 0.4})["error"]

@@ -162,11 +162,11 @@ def test_an_unknown_device_or_reading_is_logged_once():
 
 def test_show_replaces_the_lines_for_a_time():
     display, show = Display(reports={"air": healthy(t=1)}, line1="{air.t}"), {"action": "show"}
-    answer = display.send(show, text='Tür, "offen"\n{air.t} 12345678901’ last', size=2, for_s=2)
+    answer = display.send(show, text='Tür, "offen"\n{air t} 12345678901’ last', size=2, for_s=2)
     assert answer["readings"] == {"message": True}
     display.hear("air", healthy(t=2))
     display.run(1.7)
-    assert display.pixels == picture(*((line, 2) for line in ("Tür,", '"offen"', "{air.t}", "1234567890")))
+    assert display.pixels == picture(*((line, 2) for line in ("Tür,", '"offen"', "{air t}", "1234567890")))
     display.run(0.6)
     assert (display.pixels, display.events[-1]["readings"]) == (picture("2"), {"message": False})
     display.send(show, text=4.5)
@@ -263,3 +263,26 @@ def test_the_ssd1306_model_follows_the_data_sheet():
     assert [parts.transfer(0x3C, data, count) for data, count in ((b"\0\xad", 0), (b"\1", 0), (b"", 1))] == [
         IO
     ] * 3
+
+
+def test_a_message_shows_the_present_values_of_its_fields():
+    display = Display(reports={"air": healthy(t=21.55, on=True), "far": IO})
+    display.send({"action": "show", "text": "{air.t:.1f} {air.on:ja|nein} {far.t}\n{air.x} {1.5} {{ {air.t"})
+    display.run(0.3)
+    assert display.pixels == picture("21.6 ja --", "{air.x} {1.5} {{", "{air.t")
+
+
+def test_values_cannot_make_a_message_overflow():
+    display = Display(reports={"a": healthy(t="x" * 30)})
+    display.send({"action": "show", "text": "{a.t}" * 33})
+    display.run(0.3)
+    assert display.pixels == picture(*["x" * 21] * 8)
+
+
+@pytest.mark.parametrize(
+    ("value", "shown"),
+    [(1013, "P=###"), (-101, "P=###"), (999, "P=999"), (999.5, "P=999"), ("1013", "P=101")],
+)
+def test_a_number_that_does_not_fit_is_not_shown_as_another(value, shown):
+    display = Display(reports={"air": healthy(p=value)}, line1="P={air.p}", size1=4)
+    assert display.pixels == picture((shown, 4))

@@ -173,8 +173,8 @@ def test_a_refused_event_is_repeated_until_it_is_accepted(driver):
 
 def test_a_contact_that_is_closed_at_the_start_is_no_press():
     rig = Rig("button")
-    rig.board.pins[1].outside = False
+    rig.apply(False)
     assert rig.tick() == {"pressed": True, "presses": 0}
     for level, presses in ((True, 0), (False, 1)):
-        rig.board.pins[1].outside = level
+        rig.apply(level)
         assert rig.tick() == {"pressed": not level, "presses": presses}

@@ -18,7 +18,6 @@ class Meter(Rig):
     def __init__(self, flash=None, **config):
         self.flash = flash or Flash()
         super().__init__("pulse-meter", **config)
-        self.board.clock = lambda: self.now
 
     def host(self, name, signature):
         def save(data, length):
@@ -185,3 +184,26 @@ def test_an_invalid_setting_is_named(key, value):
     meter = Meter(**{key: value})
     assert not meter.has_started
     assert meter.log[0].startswith(f"CONFIG_{key.upper()} must be")
+
+
+def test_the_live_total_does_not_wait_for_a_save():
+    meter = started(unit="L", pulses_per_unit=10)
+    meter.send(1000, 100_000)
+    for second in range(1, 31):
+        readings = meter.after(1)
+        assert meter.events[-1]["live"] == {"volume_l": pytest.approx(second, abs=0.11)}
+    assert readings["volume_l"] == pytest.approx(10, abs=0.11)
+    assert meter.request("GET /")["live"] == meter.events[-1]["live"]
+
+
+def test_the_initial_total_is_the_first_reading_and_applies_once():
+    meter = started(initial=12345.6)
+    assert meter.first["energy_kwh"] == 12345.6
+    meter.send(100, 10_000)
+    assert meter.after(5)["energy_kwh"] == 12345.7
+    assert started(meter.flash, initial=12345.6).first["energy_kwh"] == 12345.7
+
+
+def test_a_volume_can_be_gas():
+    assert Meter(unit="m3", **{"class": "gas"}).request("GET /describe")["classes"] == {"volume_m3": "gas"}
+    assert Meter(**{"class": "gas"}).log == ["CONFIG_CLASS needs unit L or m3"]

@@ -1,4 +1,4 @@
-// Counts the pulses of k32_pulse_count from a pin's edges. hardware/pulses.py gives the same results.
+// Filters a pin's edges for k32_pulse_count and debounced inputs. hardware/pulses.py gives the same results.
 #pragma once
 
 #include "kube32/generated/abi.hpp"
@@ -10,6 +10,7 @@ struct PulseCount {
     int32_t count; // or an error of the pod ABI
     // Microseconds: when the latest pulse and the one before it began (0 if there was none), and now.
     std::array<uint64_t, 3> times;
+    bool level = false; // the accepted one
 };
 
 // A level is accepted once it has lasted `min_us`, and each accepted change to `active` is a pulse.
@@ -36,12 +37,13 @@ class PulseCounter {
     // K32_ERR_IO if a flood of edges had stopped the counter, which now resumes.
     PulseCount poll(bool level, uint64_t now_us) {
         if (window_edges_ > pulse_flood_edges) {
-            level_ = accepted_ = level;
+            level_ = level;
+            edge_us_ = now_us;
             window_edges_ = 0;
             return {abi::K32_ERR_IO, {}};
         }
         settle(level, now_us);
-        return {int32_t(count_ & INT32_MAX), {latest_us_, previous_us_, now_us}};
+        return {int32_t(count_ & INT32_MAX), {latest_us_, previous_us_, now_us}, accepted_};
     }
 
   private:
@@ -64,5 +66,8 @@ class PulseCounter {
     uint32_t min_us_ = 0, window_edges_ = 0, count_ = 0;
     bool active_ = false, level_ = false, accepted_ = false;
 };
+
+// k32_pulse_count has the first units, and debounced inputs have the others.
+constexpr uint32_t counter_units = pulse_counters + debounced_inputs;
 
 } // namespace kube32::hardware

@@ -28,7 +28,7 @@ from kube32.client.board import RemoteBoard
 from kube32.client.devices import RemoteDevice
 from kube32.client.transport import TransportError
 from kube32.contract import resource_of, text
-from kube32.contract.devices import NO_READING
+from kube32.contract.devices import NO_READING, setting_key
 from kube32.formats.devices import problem_of, readings_of
 from kube32.formats.disk import write_atomic
 from kube32.formats.objects import (
@@ -299,7 +299,7 @@ class Steps:
                 await asyncio.sleep(_CLICK_S)
             return
         spec = spec_of(self.devices[click.device])
-        config = spec.get("config") or {}
+        config = {setting_key(key): value for key, value in (spec.get("config") or {}).items()}
         active, inactive = ("high", "low") if config.get("active") == "high" else ("low", "high")
         for level in (active, inactive if config.get("pull") == "none" else "open"):
             before = await self._until(partial(self._readings, click.device))

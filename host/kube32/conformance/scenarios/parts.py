@@ -1,11 +1,13 @@
 """Pulse counting, and the drivers for a pulse meter, a DHT11 and OLED displays."""
 
+import asyncio
 import struct
 from typing import Any
 
 from kube32.conformance.board import Bench, on_each_board
 from kube32.conformance.remote_calls import BUFFER, MEMORY
 from kube32.contract import ABI
+from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.hardware.parts import from_option
 from kube32.formats.objects import Obj
 
@@ -54,6 +56,30 @@ async def pulse_counter(b: Bench) -> None:
     await b.expect(INVAL, "a", "k32_pulse_count", 1, 0, 1000, BUFFER)
     await b.expect(0, "a", "esp32_gpio_set_mode", 1, _PULL_UP)
     await reaches(0)
+
+
+@on_each_board()
+async def debounced_input(b: Bench) -> None:
+    async def reads(*levels: int) -> None:
+        for level in levels:
+            await b.expect(level, "a", "esp32_gpio_read", 1)
+
+    per_ms = ABI.constants["K32_GPIO_DEBOUNCE_MS"]
+    more = [pin for pin in b.layout.free if pin > 3][: HARDWARE_LIMITS.debounced_inputs]
+    await b.start("a", " ".join(f"esp32.io/gpio-{pin}" for pin in (1, *more)))
+    for mode in (ABI.constants["K32_GPIO_OUTPUT"] + per_ms, _PULL_UP + 1001 * per_ms, 4 + per_ms, -per_ms):
+        await b.expect(INVAL, "a", "esp32_gpio_set_mode", 1, mode)
+    await b.expect(0, "a", "esp32_gpio_set_mode", 1, _PULL_UP + 30 * per_ms)
+    # Nobody reads the pin during a train, as if the node had stalled.
+    for train, levels in ((b"low 12 3000 16000", (1, 1)), (b"low 1 100000 200000", (0, 1, 1))):
+        await reads(1)
+        await b.put("pulses/1", train)
+        await asyncio.sleep(0.25)
+        await reads(*levels)
+    for count, pin in enumerate(more, 2):
+        result = BUSY if count > HARDWARE_LIMITS.debounced_inputs else 0
+        await b.expect(result, "a", "esp32_gpio_set_mode", pin, _PULL_UP + per_ms)
+    await b.expect(0, "a", "k32_pulse_count", 1, 0, 1000, BUFFER)
 
 
 async def _start(b: Bench, driver: str, **spec: Any) -> None:
