@@ -34,6 +34,7 @@ Value sensor_of(const Value &table, std::string_view name, std::string_view unit
 Value reading_of(const Value &table, const Value &description, const Member &reading, const Value &set) {
     const std::string_view name = reading.key();
     Value fields = sensor_of(table, name, reading.is_string() ? reading.str() : "");
+    fields.update(table["levels"][description["levels"][name].str()]);
     const Value &limits = description["ranges"][name], &kind = description["classes"][name];
     const bool is_number = limits.is_object() && set.has(name);
     if (is_number) {
@@ -50,6 +51,9 @@ Value reading_of(const Value &table, const Value &description, const Member &rea
     }
     if (kind.is_string()) {
         fields.set("device_class", kind);
+        if (!is_number && table["measured_classes"].contains(kind)) {
+            fields.set("state_class", "measurement");
+        }
     }
     if ((is_number || kind.is_string()) && description["readings"].size() == 1) {
         fields.set("name", Value::none()); // the entity takes the Device's name

@@ -52,8 +52,10 @@ discovery:
   value_template: ["{{ value_json.get('readings', {}).get('", "') }}"]
   # By the unit in GET /describe. Any other unit is passed on, as a measurement without a device class.
   units:
-    C: {device_class: temperature, unit_of_measurement: °C, state_class: measurement}
-    F: {device_class: temperature, unit_of_measurement: °F, state_class: measurement}
+    C: &celsius {device_class: temperature, unit_of_measurement: °C, state_class: measurement}
+    F: &fahrenheit {device_class: temperature, unit_of_measurement: °F, state_class: measurement}
+    °C: *celsius
+    °F: *fahrenheit
     hPa: {device_class: atmospheric_pressure, unit_of_measurement: hPa, state_class: measurement}
     "%RH": {device_class: humidity, unit_of_measurement: "%", state_class: measurement}
     lx: {device_class: illuminance, unit_of_measurement: lx, state_class: measurement}
@@ -75,14 +77,23 @@ discovery:
     uid: {}
     text: {}
     "": {}
+  # By the unit of a reading in "levels", which can fall, in addition to the above.
+  levels:
+    Wh: &stored_energy {device_class: energy_storage, state_class: measurement}
+    kWh: *stored_energy
+    L: &stored_volume {device_class: volume_storage, state_class: measurement}
+    m³: *stored_volume
+    count: {state_class: measurement}
+  # Home Assistant allows these of a driver's "classes" only as a measurement.
+  measured_classes: [energy_storage, volume_storage]
   # By "READING UNIT", in addition to the above.
   readings:
+    battery_pct %: {device_class: battery}
     co2_ppm ppm: {name: CO2, device_class: carbon_dioxide}
     current_a A: {name: Current}
-    volume_l L: {name: Volume}
     moisture_pct %: {device_class: moisture}
   # Left out of the name of an entity: temperature_c is "Temperature".
-  suffixes: [c, f, g, hpa, kw, kwh, lpm, lux, lx, m3, m3h, ohms, pct, ppm, v, w, wh]
+  suffixes: [c, f, g, hpa, kw, kwh, l, lpm, lux, lx, m3, m3h, ohms, pct, ppm, v, w, wh]
   # For a reading that has a range, and that the action `set` takes. Its name goes between these.
   number_command: ['{"action":"set","', '":{{ value }}}']
   # For a driver with the reading `on` and the action `set`.

@@ -41,6 +41,8 @@ def _member(description: Obj, group: str, name: str) -> Any:
 def _reading(description: Obj, name: str, settable: Obj) -> Obj:
     """A sensor, or a number if the reading has a range and can be set."""
     fields = _sensor(name, description["readings"][name])
+    if isinstance(unit := _member(description, "levels", name), str):
+        fields |= DISCOVERY["levels"].get(unit, {})
     limits, kind = _member(description, "ranges", name), _member(description, "classes", name)
     is_number, has_class = isinstance(limits, dict) and name in settable, isinstance(kind, str)
     if is_number:
@@ -53,6 +55,8 @@ def _reading(description: Obj, name: str, settable: Obj) -> Obj:
         fields |= {"component": "number", "command_template": name.join(DISCOVERY["number_command"])}
     if has_class:
         fields["device_class"] = kind
+        if not is_number and kind in DISCOVERY["measured_classes"]:
+            fields["state_class"] = "measurement"
     if (is_number or has_class) and len(description["readings"]) == 1:
         fields["name"] = None  # the entity takes the Device's name
     return fields

@@ -118,6 +118,24 @@ def test_energy_classes_and_numbers_come_from_the_description():
     }
 
 
+def test_a_level_is_no_total():
+    readings = {"level_l": "L", "tank_m3": "m³", "used_l": "L", "outside": "°F", "battery_pct": "%"}
+    found, _ = entities_of(
+        {
+            "readings": readings,
+            "levels": {"level_l": "L", "used_l": []},
+            "classes": {"tank_m3": "volume_storage"},
+        }
+    )
+    assert [(one["name"], one["device_class"], one["state_class"]) for one in found.values()] == [
+        ("Level", "volume_storage", "measurement"),
+        ("Tank", "volume_storage", "measurement"),
+        ("Used", "water", "total_increasing"),
+        ("Outside", "temperature", "measurement"),
+        ("Battery", "battery", "measurement"),
+    ]
+
+
 def test_a_driver_cannot_write_templates_or_topics():
     found, is_complete = entities_of(
         {"readings": {"a') }}{{ 1": "C", "b/#": "C", "": "C", "c": []}, "actions": {}}

@@ -74,15 +74,21 @@ async def entities(site: Site) -> None:
     derived = {"temperature_c": {"from": [0, 1], "to": [0, 2], "name": "heat_kwh", "unit": "kWh"}}
     await site.device("chip", "chip-temp", calibration=derived)
     await site.device("gate", "button", pins={"pin": site.pin}, config={"class": "door"})
+    await site.device("mode", "flag")
     await site.device("limit", "number", config={"min": 5, "max": 30, "step": 0.5, "unit": "C"})
     energy, number = site.config("sensor", "chip_heat_kwh"), site.config("number", "limit_value")
-    await site.sees(client, energy, lambda config: config["state_class"] == "total_increasing")
+    await site.sees(
+        client,
+        energy,
+        lambda config: (config["device_class"], config["state_class"]) == ("energy_storage", "measurement"),
+    )
     await site.sees(
         client, site.config("binary_sensor", "gate_open"), lambda config: config["device_class"] == "door"
     )
     await site.sees(
         client, number, lambda config: (config["min"], config["max"], config["step"]) == (5, 30, 0.5)
     )
+    await site.sees(client, site.config("switch", "mode_on"), lambda config: "command_topic" in config)
     config = orjson.loads(client.latest[number])
     for payload, value in ((config["command_template"].replace("{{ value }}", "21.5"), 21.5), ("7.1", 7)):
         await client.publish(config["command_topic"], payload)
