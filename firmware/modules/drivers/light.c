@@ -1,14 +1,12 @@
 // A dimmable light on a PWM output.
-#define DESCRIPTION                                                                                          \
-    "\"readings\":{\"on\":\"bool\",\"brightness_pct\":\"%\"},\"actions\":[{\"action\":\"set\","              \
-    "\"on\":\"bool\",\"brightness_pct\":\"0-100\",\"for_s\":\"s\"},{\"action\":\"toggle\"}]"
 #define IS_DIMMABLE 1
-#define USAGE "send the action toggle, or set with on true or false and brightness_pct 0 to 100"
+#define USAGE "send toggle, or set with on and brightness_pct 0 to 100"
 #include "output.h"
 
 enum { FULL_DUTY = 65535, LEAST_HZ = 10 };
 
-static uint32_t hz, is_linear;
+static uint32_t hz;
+static uint8_t is_linear;
 
 // The square of the brightness gives steps that look even.
 static void drive(void) {
@@ -20,12 +18,13 @@ static void drive(void) {
 }
 
 K32_EXPORT("k32_init") int32_t k32_init(void) {
-    is_linear = choice_setting("CONFIG_CURVE", "square|linear");
-    brightness = number_setting("CONFIG_BRIGHTNESS_PCT", 100, 100);
-    hz = number_setting("CONFIG_FREQUENCY_HZ", 1000, 100000);
+    is_linear = choice_setting(SETTING_CURVE);
+    brightness = number_setting(SETTING_BRIGHTNESS_PCT);
+    hz = number_setting(SETTING_FREQUENCY_HZ);
     if (hz < LEAST_HZ && !is_misconfigured) {
         out_length = 0;
-        put("CONFIG_FREQUENCY_HZ must be at least 10");
+        put("CONFIG_FREQUENCY_HZ");
+        put(" must be at least 10");
         refuse_setting();
     }
     start_output();

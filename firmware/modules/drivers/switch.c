@@ -1,7 +1,4 @@
 // An output pin, such as that of a relay or a lamp.
-#define DESCRIPTION                                                                                          \
-    "\"readings\":{\"on\":\"bool\"},\"actions\":[{\"action\":\"set\",\"on\":\"bool\",\"for_s\":\"s\"},"      \
-    "{\"action\":\"toggle\"}]"
 #define IS_DIMMABLE 0
 #define USAGE "send the action toggle, or set with on true or false"
 #include "output.h"
