@@ -45,6 +45,10 @@ class PeerServer:
     def __init__(self, node: str, folder: Path, adapter: Adapter, silent_s: float = _SILENT_S) -> None:
         self._node, self._adapter, self._silent_s = node, adapter, silent_s
         self.journal = Journal(folder, Session)
+        for session in self.journal.all():
+            if session.hardware is not None:  # from an earlier release
+                with suppress(OSError):
+                    self.journal.put(session.model_copy(update={"hardware": None}))
         self._locks: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
         self._heard: dict[str, float] = {}
         # The session whose guest was last seen loaded, and when.
@@ -120,9 +124,12 @@ class PeerServer:
                         409, f"cannot prepare migration {session.id}: it is {known.phase} on the target"
                     )
                 return False, known
+            # The hardware is never journaled, because it has passwords. The runtime keeps it with the machine.
+            offered = session.model_dump(exclude_none=True)
+            session = session.model_copy(update={"hardware": None})
             self.journal.put(session.model_copy(update={"phase": Phase.PREPARING, "createdAt": now()}))
             try:
-                answer = await self._adapter.prepare(session.model_dump(exclude_none=True))
+                answer = await self._adapter.prepare(offered)
             except AdapterFault as fault:
                 if not fault.unsupported:
                     raise
@@ -135,8 +142,7 @@ class PeerServer:
             words = ("transferSupported", "endpoint", "backend", "reason", "dataPlaneEncrypted")
             phase = Phase.PREPARED if answer.get("transferSupported") else Phase.UNSUPPORTED
             found = {name: answer[name] for name in words if name in answer}
-            # The hardware is in the machine's own record now.
-            session = session.model_copy(update={**found, "phase": phase, "hardware": None})
+            session = session.model_copy(update={**found, "phase": phase})
             try:
                 self.journal.put(session)
             except OSError:

@@ -100,6 +100,23 @@ def session(**more: Any) -> Session:
     return Session(**{**facts, **more})
 
 
+async def test_a_password_is_never_journaled_and_one_from_an_earlier_release_is_removed(target):
+    async def down(offered):
+        assert offered["hardware"] == {"password": "s3cret"}
+        raise ConnectionError("kairon-runtime is not responding")
+
+    def stored():
+        return "".join(path.read_text() for path in (target.folder / "journal").glob("*.json"))
+
+    target.adapter.prepare = down
+    with pytest.raises(ConnectionError):
+        await target.server.prepare(session(hardware={"password": "s3cret"}))
+    assert "kmm-1" in stored() and "s3cret" not in stored()
+    target.server.journal.put(session(hardware={"password": "s3cret"}, phase="Aborted"))
+    assert PeerServer("b", target.folder / "journal", target.adapter).journal.get("kmm-1").phase == "Aborted"
+    assert "s3cret" not in stored()
+
+
 async def test_a_node_can_be_asked_while_its_certificates_are_replaced(
     target: Target, monkeypatch: pytest.MonkeyPatch
 ) -> None:
