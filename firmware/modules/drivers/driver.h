@@ -31,9 +31,14 @@ static const char no_reading[] = "no reading yet";
 // Why there is no reading; 0 if there is one.
 COMMON static const char *failure = no_reading;
 COMMON static uint64_t read_at_ms;
-// The memory after the stack and the data holds each request, and then the text that replaces it. Its size is
-// enough for the longest names of a Device, a driver and a node, with four calibrated readings.
+// Holds each request, and then the text that replaces it.
+#ifdef CONTRACT_ACTIONS
+// A built-in driver takes the memory after its stack and data. This size is enough for the longest names of a
+// Device, a driver and a node, with four calibrated readings.
 extern char out[1024] __asm__("__heap_base");
+#else
+static char out[2048];
+#endif
 COMMON static uint32_t out_length;
 
 #define NOINLINE __attribute__((noinline, unused))
@@ -319,12 +324,24 @@ static void answer_metrics(void) {
 
 // Without this response, the node would report a failure of the pod.
 K32_EXPORT("k32_alloc") char *k32_alloc(uint32_t size) {
+#ifdef CONTRACT_ACTIONS
+#define TOO_LARGE_HINT ": raise spec.memory"
     uint32_t memory_bytes, limit;
     k32_mem_stats(&memory_bytes, &limit);
     if ((uintptr_t)out + size <= memory_bytes)
         return out;
+#else
+#define TOO_LARGE_HINT ""
+    if (size <= sizeof out)
+        return out;
+#endif
     answer_begin(413, "application/json");
-    answer_text("{\"ok\":false,\"error\":\"the request is too large: raise spec.memory\"}\n");
+    out_length = 0; // these pieces share their memory with those of put_report
+    put("{");
+    put("\"ok\":false,\"error\":\"");
+    put("the request is too large" TOO_LARGE_HINT);
+    put("\"}\n");
+    k32_resp_write(out, out_length);
     return 0;
 }
 

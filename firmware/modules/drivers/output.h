@@ -1,4 +1,4 @@
-// What `switch` and `light` share: their actions, the time limit and the saved state.
+// What `switch`, `light` and `flag` share: their actions, the time limit and the saved state.
 #ifndef OUTPUT_H
 #define OUTPUT_H
 
@@ -123,6 +123,7 @@ static const char *act(Text body) {
     return 0;
 }
 
+#ifndef HAS_NO_PIN
 // Reads the common settings and the saved state. A light sets its brightness first.
 static void start_output(void) {
     char digits[25];
@@ -157,6 +158,7 @@ static void start_output(void) {
     }
     is_unsaved = !restores || saved != (uint32_t)(brightness << 1 | is_on);
 }
+#endif
 
 // A request cannot make the next tick come sooner, so the control plane sets a short DEVICE_TICK_MS. Without
 // it, the driver always asks for another tick.
