@@ -11,6 +11,10 @@ from kube32.sdk.rendering import C_HELPERS, bindings, project_file
 _NAME = re.compile(r"[a-z]([a-z0-9-]{0,61}[a-z0-9])?")
 # A Device's name is part of its topic and of its pod's name.
 _DEVICE_NAME_LENGTH = min(ABI.limits["topic_bytes"] - len(NAMES.device_topic_prefix), 63 - len("-driver"))
+_DRIVER_HEADERS = (
+    *("include/answer.h", "include/request.h"),
+    *("drivers/driver.h", "drivers/calibration.h", "drivers/sensor.h", "drivers/i2c_sensor.h"),
+)
 _NEAREST = {
     (
         "js",
@@ -80,10 +84,17 @@ def _write(folder: Path, files: dict[str, str]) -> None:
         raise SdkError(f"{error.filename or folder}: {error.strerror}") from None
 
 
+def _driver_framework() -> dict[str, str]:
+    """The headers that the built-in drivers share, by their paths in a project."""
+    sources = (paths.FIRMWARE / "modules" / path for path in _DRIVER_HEADERS)
+    return {f"runtime/{source.name}": source.read_text(encoding="utf-8") for source in sources}
+
+
 def _files(name: str, language: str, template: str) -> dict[str, str]:
     """The content of each file, by its path in the project."""
     kind = LANGUAGES[language]
     helpers = f"runtime/{C_HELPERS}" if language == "c" else kind.abi
+    framework = _driver_framework() if (language, template) == ("c", "driver") else {}
     # Packages leave out hidden files, so the templates' names have no leading dot.
     sources = {path: f"{language}/{path.lstrip('.')}" for path in (kind.main, *kind.others)}
     sources |= {path: path for path in (MANIFEST, "test.yaml", "README.md")}
@@ -97,10 +108,12 @@ def _files(name: str, language: str, template: str) -> dict[str, str]:
         "main": kind.main,
         "helpers": helpers,
         "template": template,
+        "has_framework": bool(framework),
         "description": TEMPLATES[template],
     }
     return {
         **{path: project_file(f"{source}.j2", **facts) for path, source in sources.items()},
         **{path: bindings(Path(path).name) for path in (kind.abi, helpers)},
+        **framework,
         ".gitignore": f"{kind.ignored}\n",
     }

@@ -169,7 +169,7 @@ SHOWN = {
     "http": ("You are", "/"),
     "screen": ("Hello, Cardputer", ""),
     "sensor": ("Temperature", "/"),
-    "driver": ("tmp102", "/describe"),
+    "driver": ("temperature_c", "/describe"),
 }
 # Each template and each language once.
 SELECTION = [
