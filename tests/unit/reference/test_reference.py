@@ -5,10 +5,15 @@ import tomllib
 
 import click
 import pytest
-from tests.unit.reference import cli, environment, fields
+from tests.unit.reference import cli, drivers, environment, fields
 from tests.unit.reference.markdown import ROOT
 
-PAGES = {"cli": cli.blocks, "environment": environment.blocks, "fields": fields.blocks}
+PAGES = {
+    "cli": cli.blocks,
+    "drivers": drivers.blocks,
+    "environment": environment.blocks,
+    "fields": fields.blocks,
+}
 REGENERATE = "KUBE32_WRITE_DOCS=1 python -m pytest tests/unit/reference"
 
 
