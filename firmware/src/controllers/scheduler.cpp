@@ -1,5 +1,6 @@
 // The scheduler: binds pods that have no node, and tries the waiting ones again when something changes.
 #include "kube32/api/formats/checkpoints.hpp"
+#include "kube32/api/formats/policies.hpp"
 #include "kube32/api/subresources/binding.hpp"
 #include "kube32/controllers/claims/binding.hpp"
 #include "kube32/controllers/migration.hpp"
@@ -32,7 +33,7 @@ class Scheduler final : public PlacementController {
     }
 
   private:
-    static constexpr uint32_t capacity_poll_ms = 3000;
+    static constexpr uint32_t capacity_poll_ms = 3000, vacancy_poll_ms = 250;
 
     void changed(Kind kind, const Value &old, const Value &now) override {
         const bool is_new_spec = uid_of(old) != uid_of(now) || old["spec"] != now["spec"];
@@ -43,6 +44,14 @@ class Scheduler final : public PlacementController {
             } else if (is_new_spec) {
                 waiting_.set(key_of(now), now_ms());
                 add(key_of(now));
+            }
+            if (!node_of(now).empty()) {
+                vacated_.erase(key_of(now));
+            } else if (!node_of(old).empty() &&
+                       (controller_of(old).is("kind", "Device") || is_rules_pod(old))) {
+                vacated_.set(key_of(old), make_json("{node:$,until:$}", node_of(old),
+                                                    now_ms() + int64_t(limits::pod_place_kept_ms)));
+                add_after(key_of(old), limits::pod_place_kept_ms);
             }
             may_fit_now = node_of(old) != node_of(now) || is_finished(old) != is_finished(now);
         } else if (kind == Kind::Node) {
@@ -57,6 +66,9 @@ class Scheduler final : public PlacementController {
 
     Failure sync(std::string_view key, NodeQueries &queries) override {
         const Value pod = cluster.get(Kind::Pod, key);
+        if (vacated_.has(key) && !waits_until(key, vacated_[key]["until"].integer())) {
+            vacated_.erase(key);
+        }
         if (!wants_node(pod)) {
             return {};
         }
@@ -66,6 +78,12 @@ class Scheduler final : public PlacementController {
         std::string node, reason;
         K32_TRY(place(queries, pod, node, reason));
         if (!node.empty()) {
+            // A pod that has been waiting must not take the place of one that is being replaced.
+            for (const Value &place : vacated_) {
+                if (place.is("node", node) && condition(pod, "PodScheduled") && !vacated_.has(key)) {
+                    return poll(key, vacancy_poll_ms);
+                }
+            }
             return bind(pod, node);
         }
         // Missing claims are about to be created, so the pod waits for them without an event.
@@ -112,6 +130,7 @@ class Scheduler final : public PlacementController {
     }
 
     Value waiting_; // since when, by pod key
+    Value vacated_; // {node, until} by the key of a deleted driver or rules pod
 };
 
 } // namespace

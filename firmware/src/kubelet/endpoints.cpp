@@ -128,7 +128,7 @@ async::Task<void> Endpoints::handle(net::Exchange &exchange) {
         {"blockers", "GET", 4, &Endpoints::blockers},   {"thaw", "POST", 4, &Endpoints::thaw},
         {"firmware", "", 1, &Endpoints::firmware},      {"capacity", "GET", 1, &Endpoints::capacity},
         {"footprint", "GET", 4, &Endpoints::footprint}, {"nodeLog", "GET", 1, &Endpoints::own_log},
-        {"preload", "POST", 1, &Endpoints::preload},
+        {"preload", "POST", 1, &Endpoints::preload},    {"savedStates", "", 1, &Endpoints::saved_states},
     };
     const std::string_view first =
         request.segments.empty() ? std::string_view() : std::string_view(request.segments[0]);

@@ -46,9 +46,8 @@ std::string workload_of(const client::Object &pod) {
     return text.append("/pods/").append(pod.name()).append(" -");
 }
 
-// Reads a file. Returns its "PATH UID", or nothing if it is missing or damaged.
-std::string read_state(const platform::KeptFile &kept, CarriedState &into) {
-    std::string_view rest = as_text(kept.content());
+// Returns the record's "PATH UID", or nothing if it is empty or damaged.
+std::string parse_state(std::string_view rest, CarriedState &into) {
     const bool has_header = contains(rest, "\n");
     const std::string_view header = consume_until(rest, '\n');
     const std::string_view number = after_last(header, ' ');
@@ -59,6 +58,10 @@ std::string read_state(const platform::KeptFile &kept, CarriedState &into) {
     into.generation = uint32_t(generation);
     into.value = rest;
     return std::string(header.substr(0, header.size() - number.size() - 1));
+}
+
+std::string read_state(const platform::KeptFile &kept, CarriedState &into) {
+    return parse_state(as_text(kept.content()), into);
 }
 
 // Whether a pod of this node belongs to a workload that starts with this text.
@@ -130,7 +133,7 @@ int32_t SavedStates::save(const client::Object &pod, Bytes value) {
         return abi::K32_ERR_AGAIN;
     }
     timers.budget_full_ms = full_ms;
-    const int32_t error = write(pod, before.generation, value);
+    const int32_t error = write(workload_of(pod), before.generation, value);
     if (!exists) {
         list();
     }
@@ -144,13 +147,40 @@ int32_t SavedStates::restore(const client::Object &pod, const CarriedState &stat
         return 0; // the snapshot was taken here, so the file is at least as new
     }
     const uint32_t newest = std::max(state.generation, before.generation);
-    const int32_t error = write(pod, newest == UINT32_MAX ? newest : newest + 1, as_bytes(state.value));
+    const int32_t error =
+        write(workload_of(pod), newest == UINT32_MAX ? newest : newest + 1, as_bytes(state.value));
     list();
     return error;
 }
 
-int32_t SavedStates::write(const client::Object &pod, uint32_t generation, Bytes value) {
-    std::string content = workload_of(pod);
+std::vector<std::string> SavedStates::files() const {
+    std::vector<std::string> found;
+    for (const platform::FolderEntry &entry : platform::folder_entries(folder_)) {
+        if (entry.name.size() == state_name_chars) {
+            found.push_back(folder_ + "/" + entry.name);
+        }
+    }
+    return found;
+}
+
+int32_t SavedStates::put(std::string_view record) {
+    CarriedState state;
+    const std::string workload = parse_state(record, state);
+    std::string_view rest = workload;
+    const std::string_view space = consume_until(rest, '/'), plural = consume_until(rest, '/');
+    const std::string_view name = consume_until(rest, ' ');
+    if (!is_plain_name(space) || !WordList("pods deployments daemonsets jobs devices").has(plural) ||
+        !is_plain_name(name) || !(rest == "-" || is_plain_name(rest)) ||
+        state.value.size() > abi::state_bytes) {
+        return abi::K32_ERR_INVAL;
+    }
+    const int32_t error = write(workload, state.generation, as_bytes(state.value));
+    list();
+    return error;
+}
+
+// `content` is the workload's "PATH UID".
+int32_t SavedStates::write(std::string content, uint32_t generation, Bytes value) {
     const std::string file = file_of(before_first(content, ' '));
     if (file.empty()) {
         return abi::K32_ERR_IO;

@@ -29,6 +29,11 @@ class SavedStates {
     // Stores the state that came with a snapshot, on the node named `here`.
     int32_t restore(const client::Object &pod, const CarriedState &state, std::string_view here);
 
+    // The files, each with one record as kubelet.yaml describes it.
+    std::vector<std::string> files() const;
+    // Stores such a record. Returns 0 or an error of the pod ABI.
+    int32_t put(std::string_view record);
+
     bool is_empty() const { return count_ == 0; }
     // The Node's volumesInUse as JSON; empty if it has no entries.
     const std::string &listing() const { return listing_; }
@@ -44,7 +49,7 @@ class SavedStates {
     };
     Timers &timers_of(std::string_view path);
     std::string file_of(std::string_view path) const;
-    int32_t write(const client::Object &pod, uint32_t generation, Bytes value);
+    int32_t write(std::string content, uint32_t generation, Bytes value);
     void list();
 
     async::Loop &loop_;

@@ -31,6 +31,12 @@ endpoints:
     methods: [GET]
     path: []
     note: "the node's own log"
+  # A record is the line "NAMESPACE/PLURAL/NAME UID GENERATION", then the value. A pod reads a new value when it starts.
+  savedStates:
+    methods: [GET, PUT]
+    path: []
+    note: "GET: each workload's saved state, as a line with the record's length, then the record; PUT: the body is one record"
+    refusals: [BadRequest, InsufficientStorage]
   events:
     methods: [POST]
     path: [namespace, topic]

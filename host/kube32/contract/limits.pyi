@@ -113,6 +113,8 @@ class Constants(Mapping[str, int]):
     """16384: saved state that one workload may write at once"""
     state_overhead_bytes: Final[int]
     """160: counted for each write of saved state, in addition to its length"""
+    pod_place_kept_ms: Final[int]
+    """5000: waiting pods leave a node's free place to the replacement of a driver or rules pod for at most this long"""
     state_collect_ms: Final[int]
     """30000: between a node's checks for saved state whose workload was deleted"""
     pod_publish_stall_ms: Final[int]
@@ -138,7 +140,7 @@ class Constants(Mapping[str, int]):
     cluster_pods: Final[int]
     """32: pods"""
     cluster_own_pods: Final[int]
-    """10: pods on the control plane's own node"""
+    """20: pods on the control plane's own node"""
     cluster_own_memory_bytes: Final[int]
     """285696: pod budget of that node: four pods of 64 KiB"""
     cluster_objects: Final[int]
@@ -172,7 +174,7 @@ class Constants(Mapping[str, int]):
     cluster_large_pods: Final[int]
     """64: pods"""
     cluster_large_own_pods: Final[int]
-    """16: pods on the control plane's own node"""
+    """20: pods on the control plane's own node"""
     cluster_large_objects: Final[int]
     """900: stored objects, without Events and Leases"""
     cluster_large_events: Final[int]
@@ -610,6 +612,7 @@ class Limits(Constants):
         state_bytes_per_s: int = ...,
         state_burst_bytes: int = ...,
         state_overhead_bytes: int = ...,
+        pod_place_kept_ms: int = ...,
         state_collect_ms: int = ...,
         pod_publish_stall_ms: int = ...,
         pod_publish_names_bytes: int = ...,

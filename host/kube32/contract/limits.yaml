@@ -62,6 +62,7 @@ constants:
   state_bytes_per_s:          {value: 40, note: "average rate at which one workload may write saved state (-11 if exceeded)"}
   state_burst_bytes:          {value: 16384, note: "saved state that one workload may write at once"}
   state_overhead_bytes:       {value: 160, note: "counted for each write of saved state, in addition to its length"}
+  pod_place_kept_ms:          {value: 5000, note: "waiting pods leave a node's free place to the replacement of a driver or rules pod for at most this long"}
   state_collect_ms:           {value: 30000, note: "between a node's checks for saved state whose workload was deleted"}
   pod_publish_stall_ms:       {value: 1000, note: "if the control plane has not taken an event in this time, a full queue drops its oldest event, so that local subscribers still get new ones"}
   pod_publish_names_bytes:    {value: 512, note: "of the list of local subscribers that a node sends to the control plane with an event"}
@@ -75,7 +76,7 @@ constants:
   api_json_values:            {value: 4096, note: "JSON values in a request body or an object"}
   cluster_nodes:              {value: 5, note: "nodes, including the control plane"}
   cluster_pods:               {value: 32, note: "pods"}
-  cluster_own_pods:           {value: 10, note: "pods on the control plane's own node"}
+  cluster_own_pods:           {value: 20, note: "pods on the control plane's own node"}
   cluster_own_memory_bytes:   {value: 285696, note: "pod budget of that node: four pods of 64 KiB"}
   cluster_objects:            {value: 500, note: "stored objects, without Events and Leases"}
   cluster_events:             {value: 100, note: "Events; the oldest are dropped first"}
@@ -92,7 +93,7 @@ constants:
   cluster_proxy_requests:     {value: 4, note: "concurrent requests that the API server forwards to pods"}
   cluster_large_psram_bytes:  {value: 6291456, note: "PSRAM from which the larger limits apply"}
   cluster_large_pods:         {value: 64, note: "pods"}
-  cluster_large_own_pods:     {value: 16, note: "pods on the control plane's own node"}
+  cluster_large_own_pods:     {value: 20, note: "pods on the control plane's own node"}
   cluster_large_objects:      {value: 900, note: "stored objects, without Events and Leases"}
   cluster_large_events:       {value: 200, note: "Events"}
   cluster_large_volatile_bytes: {value: 262144, note: "total size of Events and Leases"}

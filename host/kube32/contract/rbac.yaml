@@ -111,6 +111,7 @@ cluster_roles:
       - apiGroups: [kube32.io]
         resources: [checkpoints, checkpoints/status, devices, devices/status, modules, modules/status]
         verbs: [get, list, watch]
+      - {apiGroups: [kube32.io], resources: [devices/readings], verbs: [get]}
 
   system:discovery:
     rules:

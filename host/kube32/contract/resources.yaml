@@ -226,6 +226,7 @@ resources:
     openapi: io.kube32.v1.Device
     subresources:
       status: {verbs: [get, patch, update]}
+      readings: {verbs: [get], kind: PodProxyOptions}  # the driver's GET /, or with ?describe=true its GET /describe
     columns:
       - {name: Name, type: string, format: name, value: .metadata.name}
       - {name: Driver, type: string, value: .spec.driver}
@@ -763,9 +764,11 @@ names:
   ann_mqtt_publish: kube32.io/mqtt-publish       # topic filters that a pod is granted; of a Namespace, the most that its pods get
   ann_mqtt_subscribe: kube32.io/mqtt-subscribe
   ann_former_uids: kube32.io/former-uids         # of a pod that moved, the latest first: objects that it owns may still name them
-  ann_pinned_to: kube32.io/pinned-to             # of a Deployment's pod: the node that its template names
+  ann_pinned_to: kube32.io/pinned-to             # of a Deployment's pod or a rules pod: the only node on which it runs
   saved_state_prefix: kube32.io/state/           # in a Node's volumesInUse, before NAMESPACE/PLURAL/NAME/GENERATION
   ann_blobs: kube32.io/blobs                     # names of the node's blobs that a pod may open
+  ann_python_code: kube32.io/python-code         # the compiled program of a Python pod
+  ann_python_repl: kube32.io/python-repl         # the input that kube32-cli repl last gave it
   ann_tick_interval: kube32.io/tick-interval
   ann_execution_budget: kube32.io/execution-budget
   ann_wasm_stack: kube32.io/wasm-stack
@@ -800,6 +803,12 @@ names:
   ann_storage: kube32.io/storage
   label_device: kube32.io/device                 # of a Device's pod and Service
   label_driver: kube32.io/driver
+  label_project: kube32.io/project               # of the objects that kube32-cli deploy has made for a project
+  label_rules: kube32.io/rules                   # the name of the rules, on each of their objects
+  ann_rules_program: kube32.io/rules-program     # of a rules pod: the compiled rules, in base64
+  ann_rules_spec: kube32.io/rules-spec           # a hash of what cannot change in a running rules pod
+  rules_spec_key: spec                           # the ConfigMap that has this hash under this key owns the pod
+  finalizer_rules: kube32.io/rules-restart       # keeps a deleted rules pod until it is replaced
   device_topic_prefix: device.                   # and its name: the topic of a Device's readings
   label_trigger: kube32.io/trigger
   label_control_plane: node-role.kubernetes.io/control-plane

@@ -55,6 +55,7 @@ EventName: TypeAlias = Literal[
     "FailedCreate",
     "SuccessfulCreate",
     "DeviceUnhealthy",
+    "RulesRestarted",
     "DeviceHealthy",
     "SuccessfulDelete",
     "FailedDelete",
@@ -310,6 +311,10 @@ class Devices:
         """must have at most {limit} bytes, and no quote, backslash or control character"""
     def points(self) -> str:
         """must be two different numbers"""
+    def strapping(self, *, pin: object, effect: object) -> str:
+        """GPIO {pin} is a strapping pin: {effect}; use another pin if the part can pull it to that level"""
+    def cross_site(self) -> str:
+        """a Device takes no commands from the pages of other sites"""
     def no_node(self, *, name: object) -> str:
         """there is no node \"{name}\": see kubectl get nodes"""
     def name_taken(self, *, kind: object, name: object) -> str:
@@ -320,8 +325,14 @@ class Devices:
         """the driver pod is starting"""
     def invalid_report(self) -> str:
         """the driver's response to GET / is not a JSON object with a boolean \"ok\""""
+    def no_driver(self, *, name: object) -> str:
+        """device {name} has no driver pod"""
+    def state_invalid(self) -> str:
+        """the body is not a record of saved state"""
     def up_help(self) -> str:
         """Whether the driver of the Device has a reading."""
+    def rules_up_help(self) -> str:
+        """Whether the pod of the rules is Ready."""
     def reading_help(self) -> str:
         """The latest reading of the Device. True is 1, and false is 0."""
 

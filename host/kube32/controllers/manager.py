@@ -14,6 +14,7 @@ from kube32.controllers.checkpoint.replacement import Replacements
 from kube32.controllers.claims.binding import ClaimBinding
 from kube32.controllers.claims.keeper import ClaimKeeper
 from kube32.controllers.devices.controller import DeviceController
+from kube32.controllers.devices.rules import RulesController
 from kube32.controllers.disruption import DisruptionController
 from kube32.controllers.events_ttl import EventsTtl
 from kube32.controllers.evictions import Evictions
@@ -162,7 +163,9 @@ class Controllers:
             self._routes(watches),
         ]
         self._devices = DeviceController(client, watches, self._recorder(NAMES.event_component_devices))
-        work.append(self._devices)
+        summaries = watches["rules"] = Informer(client, "ConfigMap", label_selector=NAMES.label_rules)
+        about_rules = self._recorder(NAMES.event_component_devices)
+        work += [self._devices, RulesController(client, pods, summaries, about_rules)]
         for informer in watches.values():
             self._tasks.spawn(informer.run, name=f"watch {informer.kind}")
         await asyncio.gather(*(informer.synced.wait() for informer in watches.values()))

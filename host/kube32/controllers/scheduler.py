@@ -9,7 +9,7 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
-from kube32.contract import NAMES, text
+from kube32.contract import CONSTANTS, NAMES, text
 from kube32.controllers.bookings import Bookings
 from kube32.controllers.claims.binding import ClaimBinding
 from kube32.controllers.neighbours import wants_company
@@ -20,6 +20,7 @@ from kube32.formats.objects import (
     Key,
     Obj,
     condition,
+    controller_of,
     is_deleting,
     is_finished,
     is_true,
@@ -29,12 +30,14 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
+from kube32.formats.rule_sets import is_rules_pod
 from kube32.formats.times import now_rfc3339
 
 # If this many pods fit nowhere, they are not tried again for every single change.
 _CROWD = 100
 _CROWD_S = 1.0
 _CAPACITY_POLL_S = 3.0
+_VACANCY_POLL_S = 0.25
 
 
 def wants_node(pod: Obj) -> bool:
@@ -84,6 +87,8 @@ class Scheduler:
         self._tickets: dict[Key, str] = {}
         self._queue: WorkQueue[Key] = WorkQueue()
         self._unschedulable: set[Key] = set()
+        # For each deleted driver or rules pod: its node, and until when it keeps its place there.
+        self._vacated: dict[Key, tuple[str, float]] = {}
         self._crowd: asyncio.TimerHandle | None = None
         pods.subscribe(self._on_pod)
         nodes.subscribe(self._on_node)
@@ -91,6 +96,7 @@ class Scheduler:
 
     def _on_pod(self, kind: str, pod: Obj, old: Obj | None) -> None:
         key = key_of(pod)
+        self._note_vacancy(key, {} if kind == "DELETED" else pod, old or {})
         if old is not None and uid_of(old) != uid_of(pod):
             self._forget(key)  # it was replaced by a new pod of the same name
         if kind != "DELETED" and wants_node(pod):
@@ -104,6 +110,20 @@ class Scheduler:
         freed = old is not None and bool(node_of(old)) and not is_finished(old)
         if freed and (kind == "DELETED" or is_finished(pod) or node_of(old or {}) != node_of(pod)):
             self._push_unschedulable()
+
+    def _note_vacancy(self, key: Key, pod: Obj, old: Obj) -> None:
+        if node_of(pod):
+            self._vacated.pop(key, None)
+        elif node_of(old) and ((controller_of(old) or {}).get("kind") == "Device" or is_rules_pod(old)):
+            now = asyncio.get_running_loop().time()
+            self._vacated = {other: place for other, place in self._vacated.items() if place[1] > now}
+            self._vacated[key] = node_of(old), now + CONSTANTS.pod_place_kept_ms / 1000
+
+    def _would_displace(self, key: Key, pod: Obj, node: str) -> bool:
+        """Whether a pod that has been waiting would take the place of one that is being replaced."""
+        now = asyncio.get_running_loop().time()
+        kept = {other for other, (place, until) in self._vacated.items() if place == node and until > now}
+        return bool(kept and key not in self._vacated and condition(pod, "PodScheduled"))
 
     def _on_node(self, kind: str, node: Obj, old: Obj | None) -> None:
         if kind == "ADDED" or (kind == "MODIFIED" and (old is None or _offer(node) != _offer(old))):
@@ -175,6 +195,9 @@ class Scheduler:
             self._unschedulable.add(key)
             if not self._is_quiet(key, pod):
                 await self._explain(pod, placement.reason)
+            return
+        if self._would_displace(key, pod, placement.node):
+            self._queue.add_after(key, _VACANCY_POLL_S)
             return
         ticket = self._bookings.book(pod, placement.node)
         self._tickets[key] = ticket

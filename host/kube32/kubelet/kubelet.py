@@ -303,6 +303,7 @@ class Kubelet:
                 self._services, self.registry, lambda: self._options.memory_bytes - self._heap.used
             ),
             self._log,
+            self._states,
         )
         await self._server.start(self._host, self._port)
 

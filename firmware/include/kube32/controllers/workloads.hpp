@@ -14,6 +14,7 @@ void install_workloads(api::Cluster &cluster);
 void add_deployment_controller(api::Cluster &cluster);
 void add_daemon_set_controller(api::Cluster &cluster);
 void add_device_controller(api::Cluster &cluster);
+void add_rules_controller(api::Cluster &cluster);
 void add_job_controller(api::Cluster &cluster);
 void add_garbage_collector(api::Cluster &cluster);
 void add_namespace_controller(api::Cluster &cluster);

@@ -8,6 +8,15 @@
 
 namespace kube32::api {
 
+bool is_rules_pod(const Value &pod) {
+    return has_finalizer(pod, names::finalizer_rules);
+}
+
+bool awaits_restart(const Value &pod) {
+    return is_rules_pod(pod) && is_deleting(pod) && pod.at("metadata.finalizers").size() == 1 &&
+           pod.at("metadata.deletionGracePeriodSeconds").integer() == 0;
+}
+
 bool never_moves(const Value &pod) {
     return annotation(pod, names::ann_migration) == "Never";
 }

@@ -3,6 +3,7 @@
 #include "kube32/api/admission/metadata.hpp"
 #include "kube32/api/formats/checkpoints.hpp"
 #include "kube32/api/formats/needs.hpp"
+#include "kube32/api/formats/policies.hpp"
 #include "kube32/api/kinds/strategy.hpp"
 #include "kube32/api/nodes/liveness.hpp"
 #include "kube32/api/rbac.hpp"
@@ -146,6 +147,10 @@ Value replacement_of(const Value &pod, std::string_view node, const Value &annot
     merge_annotations(replaced, annotations);
     Value &meta = replaced.edit("metadata");
     meta.edit("annotations").set(names::ann_former_uids, join(uids, ","));
+    if (meta.erase("deletionTimestamp")) { // a restart: the new pod inherits nothing
+        meta.erase("deletionGracePeriodSeconds");
+        meta.edit("annotations").erase(names::ann_former_uids);
+    }
     meta.set("uid", new_uid());
     meta.set_or_erase("creationTimestamp", metadata::now());
     meta.set("generation", 1);
@@ -172,7 +177,7 @@ Failure bind_pod(Call &call, const Value &binding) {
 Failure replace_pod(Call &call, const Value &request, Value &replaced) {
     Value current;
     K32_TRY(read_pod(call, request["preconditions"], current));
-    if (is_deleting(current)) {
+    if (is_deleting(current) && !awaits_restart(current)) {
         return pod_conflict(call, say(text::migration::replace_deleting, call.name));
     }
     K32_TRY(check_run(call, current, request["preconditions"]));

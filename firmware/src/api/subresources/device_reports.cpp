@@ -3,11 +3,13 @@
 #include "kube32/api/device_reports.hpp"
 
 #include "forwarding.hpp"
+#include "proxy.hpp"
 #include "workload_handlers.hpp"
 
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/api_devices.hpp"
 #include "kube32/generated/messages_devices.hpp"
+#include "kube32/generated/names.hpp"
 
 #include <algorithm>
 
@@ -70,7 +72,38 @@ async::Task<void> sample_device(Cluster &cluster, Value device, DeviceSamples &s
     samples.add(device, report);
 }
 
+// Empty if the cluster has no rules.
+std::string rules_samples(const Cluster &cluster) {
+    std::string lines;
+    for (const Value &summary : cluster.list(Kind::ConfigMap)) {
+        if (const Value &name = labels_of(summary)[names::label_rules]) {
+            const Value pod = cluster.get(Kind::Pod, key_of(summary));
+            lines += cat("kube32_rules_up{namespace=\"", namespace_of(summary), "\",rules=\"", name,
+                         is_true(pod, "Ready") && !is_deleting(pod) ? "\"} 1\n" : "\"} 0\n");
+        }
+    }
+    return lines.empty() ? lines
+                         : cat("# HELP kube32_rules_up ", text::devices::rules_up_help,
+                               "\n# TYPE kube32_rules_up gauge\n", lines);
+}
+
 } // namespace
+
+// devices/readings: the two requests that operate nothing. The client chooses no path, query or body.
+async::Task<Answer> device_readings(Call &call) {
+    Value device;
+    K32_CO_TRY(call.method == "GET" ? call.existing(device) : method_not_allowed());
+    if (!device.at("status.podName")) {
+        co_return unavailable(say(text::devices::no_driver, call.name), 1);
+    }
+    call.rest = call.q("describe") == "true" ? "describe" : "";
+    call.query_part = {};
+    const std::string pod = cat(call.name, "-driver");
+    ProxiedRequest request(call);
+    co_await request.send_to_pod(pod);
+    Answer relayed = co_await request.relay();
+    co_return relayed;
+}
 
 async::Task<Value> read_device_report(Cluster &cluster, Value device) {
     Value report;
@@ -99,7 +132,7 @@ async::Task<Answer> device_metrics(Call &call) {
                      cat("# HELP kube32_device_up ", text::devices::up_help,
                          "\n# TYPE kube32_device_up gauge\n", samples.up, "# HELP kube32_device_reading ",
                          text::devices::reading_help, "\n# TYPE kube32_device_reading gauge\n",
-                         samples.readings));
+                         samples.readings, rules_samples(call.cluster)));
 }
 
 } // namespace kube32::api

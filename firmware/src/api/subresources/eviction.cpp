@@ -48,9 +48,9 @@ bool can_start_elsewhere(const Call &call, const Value &pod, const Value &node, 
            is_leaving(call, node);
 }
 
-// 409 if the pod would be lost for good because its worker was stopped: it returns with the worker.
+// 409 if no other node would start the pod, and its worker was stopped: it returns with the worker.
 Failure check_evicted_owner(const Call &call, const Value &pod, const Value &node, std::string_view why) {
-    return controller_of(pod) || !is_leaving(call, node)
+    return (controller_of(pod) && !is_rules_pod(pod)) || !is_leaving(call, node)
                ? Failure()
                : about_pod(call, 409, say(text::answers::stays_with_node, call.name, why, node_of(pod)));
 }

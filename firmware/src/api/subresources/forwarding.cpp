@@ -23,6 +23,7 @@ void serve_workloads(Cluster &cluster) {
     cluster.serve("topics", publish_event);
     cluster.serve("NodeMetrics", resource_metrics);
     cluster.serve("PodMetrics", resource_metrics);
+    cluster.serve("devices/readings", device_readings);
     cluster.serve("/metrics/devices", device_metrics);
 }
 

@@ -12,6 +12,7 @@ async::Task<Answer> pod_proxy(Call &call);
 async::Task<Answer> service_proxy(Call &call);
 async::Task<Answer> publish_event(Call &call);
 async::Task<Answer> resource_metrics(Call &call);
+async::Task<Answer> device_readings(Call &call);
 async::Task<Answer> device_metrics(Call &call);
 Answer deployment_scale(Call &call);
 

@@ -135,6 +135,8 @@ class DeviceController final : public Controller {
         }
         if (!topics.empty()) {
             pod.edit_at("metadata.annotations").set(names::ann_topics, topics);
+        }
+        if (devices::driver_of(owner).has("topics")) { // a message can name any Device
             pod.edit_at("spec.containers")
                 .edit_item(0)
                 ->set("securityContext", make_json("{capabilities:{add:['SERVICE_CALL']}}"));
@@ -248,11 +250,14 @@ class DeviceController final : public Controller {
         const std::string taken = conflict(owner, cluster.get(Kind::Service, key_of(owner)));
         const std::string message = cat(cause, cause.empty() || taken.empty() ? "" : "; ", taken);
         const Value status =
-            make_json("{phase:$,health:?,nodeName:?,podName:?,message:?}", phase, found["health"],
+            make_json("{phase:$,health:?,nodeName:?,podName:?,message:?,"
+                      "conditions:[{type:'Ready',status:$,observedGeneration:$}]}",
+                      phase, found["health"],
                       named   ? named
                       : bound ? bound
                               : owner.at("status.nodeName"),
-                      name_of(pod), message);
+                      name_of(pod), message, found.is("health", "Healthy") ? "True" : "False",
+                      owner.at("metadata.generation"));
         if (status == owner["status"]) {
             return {};
         }

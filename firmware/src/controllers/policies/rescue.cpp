@@ -87,8 +87,9 @@ class Rescue final : public PlacementController {
 
 } // namespace
 
+// Without a checkpoint, rules start as after a power cut.
 bool can_rescue(const Cluster &cluster, const Value &pod) {
-    return is_protected(pod) && !is_daemon_pod(pod) && latest_periodic(cluster, pod);
+    return is_protected(pod) && !is_daemon_pod(pod) && (is_rules_pod(pod) || latest_periodic(cluster, pod));
 }
 
 Failure rescue(Cluster &cluster, const Value &pod) {

@@ -13,6 +13,7 @@ void install_workloads(api::Cluster &cluster) {
     add_deployment_controller(cluster);
     add_daemon_set_controller(cluster);
     add_device_controller(cluster);
+    add_rules_controller(cluster);
     add_job_controller(cluster);
     add_route_controller(cluster);
 }

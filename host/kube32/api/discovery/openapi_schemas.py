@@ -179,6 +179,8 @@ def _type(kind: schemas.Type, todo: list[str], made: Obj) -> Obj:
     if kind.kind == "object":
         todo.append(kind.name)
         return reference(schemas.shapes()[kind.name].full_name)
+    if kind.item is not None and kind.kind != "list" and kind.item.name == "any":
+        return dict(scalars.OPENAPI["any"])  # as additionalProperties, kubectl would accept only objects
     if kind.item is not None:
         item = _type(kind.item, todo, made)
         if "$ref" in item:

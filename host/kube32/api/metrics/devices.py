@@ -7,10 +7,20 @@ from collections import defaultdict
 from kube32.api.cluster import Cluster
 from kube32.api.http import BodyCut, Request, Response
 from kube32.api.status import ApiFailure, method_not_allowed
-from kube32.contract import resource_of, text
+from kube32.contract import NAMES, resource_of, text
 from kube32.contract.devices import REPORTS
 from kube32.formats.devices import parse_report, readings_of
-from kube32.formats.objects import Obj, name_of, namespace_of, spec_of, status_of
+from kube32.formats.objects import (
+    Obj,
+    is_deleting,
+    is_true,
+    key_of,
+    labels_of,
+    name_of,
+    namespace_of,
+    spec_of,
+    status_of,
+)
 
 # Printable ASCII that needs no escape in a label.
 _PLAIN = re.compile(r"[ !#-\[\]-~]*")
@@ -36,7 +46,20 @@ async def handle(cluster: Cluster, request: Request) -> Response:
             for name, value in readings_of(report).items()
             if isinstance(value, int | float) and _PLAIN.fullmatch(name)
         ]
-    return Response(200, "".join(up + readings).encode(), {}, "text/plain; version=0.0.4")
+    return Response(200, "".join(up + readings + _rules(cluster)).encode(), {}, "text/plain; version=0.0.4")
+
+
+def _rules(cluster: Cluster) -> list[str]:
+    """Empty if the cluster has no rules."""
+    lines = []
+    for entry in cluster.store.scan(resource_of("ConfigMap").prefix)[0]:
+        if name := labels_of(entry.obj).get(NAMES.label_rules):
+            pod = cluster.store.get(resource_of("Pod").object_key(*key_of(entry.obj)))
+            is_up = pod is not None and is_true(pod.obj, "Ready") and not is_deleting(pod.obj)
+            lines.append(
+                f'kube32_rules_up{{namespace="{namespace_of(entry.obj)}",rules="{name}"}} {is_up:d}\n'
+            )
+    return lines and _family("kube32_rules_up", text.devices.rules_up_help()) + lines
 
 
 def _family(name: str, help_text: str) -> list[str]:

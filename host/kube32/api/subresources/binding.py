@@ -16,6 +16,7 @@ from kube32.api.verbs import writes
 from kube32.contract import NAMES, resource_of, text
 from kube32.formats.checkpoints import is_over, phase_of, was_drained
 from kube32.formats.objects import Obj, annotation, container_id, former_uids, key_of, node_of, spec_of
+from kube32.formats.rule_sets import awaits_restart
 from kube32.store import Entry
 
 _REPLACEMENT_FIELDS = ("apiVersion", "kind", "metadata", "preconditions", "nodeName", "annotations")
@@ -132,7 +133,7 @@ async def replace(call: Call) -> Response:
             preconditions.get("uid") or "",
             preconditions.get("resourceVersion") or "",
         )
-        if old["metadata"].get("deletionTimestamp"):
+        if old["metadata"].get("deletionTimestamp") and not awaits_restart(old):
             raise conflict(call.resource, name, text.migration.replace_deleting(pod=name))
         _check_run(call, old, preconditions.get("containerID"))
         _check_lost(call, old, preconditions.get("lostNode"))
@@ -229,6 +230,9 @@ def _replacement(pod: Obj, node: str, annotations: dict[str, str | None]) -> Obj
         **annotations,
         NAMES.ann_former_uids: ",".join([meta["uid"], *former_uids(pod)][:_FORMER_UIDS]),
     }
+    if meta.pop("deletionTimestamp", None):  # a restart: the new pod inherits nothing
+        meta.pop("deletionGracePeriodSeconds", None)
+        annotations[NAMES.ann_former_uids] = None
     meta["uid"] = metadata.new_uid()
     meta["creationTimestamp"] = metadata.now()
     meta["generation"] = 1

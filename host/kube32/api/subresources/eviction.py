@@ -44,6 +44,7 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
+from kube32.formats.rule_sets import is_rules_pod
 from kube32.formats.times import now_rfc3339
 
 _KIND, _VERSION = "Eviction", "policy/v1"
@@ -243,8 +244,8 @@ def _move(call: Call, pod: Obj, *, waits: bool) -> None:
 
 
 def _check_owner(call: Call, pod: Obj, cause: str) -> None:
-    """Raises ApiFailure 409 if the pod would be lost for good because a worker was stopped: it comes back with it."""
-    if controller_of(pod) is None and _is_leaving(call, pod):
+    """Raises ApiFailure 409 if no other node would start the pod, and its worker was stopped: it returns with it."""
+    if (controller_of(pod) is None or is_rules_pod(pod)) and _is_leaving(call, pod):
         why = text.answers.stays_with_node(pod=name_of(pod), cause=cause, node=node_of(pod))
         raise ApiFailure(409, why, details=object_details(call.resource, name_of(pod)))
 

@@ -9,11 +9,16 @@ readings: "the driver can calibrate {readings}"
 reading_name: "must have 1 to {limit} letters, digits or underscores"
 unit: "must have at most {limit} bytes, and no quote, backslash or control character"
 points: "must be two different numbers"
+strapping: "GPIO {pin} is a strapping pin: {effect}; use another pin if the part can pull it to that level"
+cross_site: "a Device takes no commands from the pages of other sites"
 no_node: 'there is no node "{name}": see kubectl get nodes'
 name_taken: 'the {kind} "{name}" exists and does not belong to this Device'
 replacing: "the driver pod is being replaced"
 starting: "the driver pod is starting"
 invalid_report: "the driver's response to GET / is not a JSON object with a boolean \"ok\""
+no_driver: "device {name} has no driver pod"
+state_invalid: "the body is not a record of saved state"
 # /metrics/devices.
 up_help: "Whether the driver of the Device has a reading."
+rules_up_help: "Whether the pod of the rules is Ready."
 reading_help: "The latest reading of the Device. True is 1, and false is 0."

@@ -105,10 +105,14 @@ types:
       nodeSelector: {type: "{string}", doc: "Node labels, instead of nodeName. The Device keeps its node while that matches."}
       i2c: {type: DeviceI2C, doc: Where an I2C part is connected.}
       pins: {type: "{int32}", doc: GPIO numbers by the driver's names for its pins.}
+      uart: {type: DeviceUART, doc: The serial port that the part is connected to. It needs a driver of your own.}
+      adc: {type: "{int32}", doc: "Analog inputs, GPIO 1 to 10, by the driver's names for them. They need a driver of your own."}
+      inputs: {type: "[string]", list: atomic, doc: "Devices whose readings a driver of your own uses. It gets their events, and may call Services."}
       intervalMs: {type: int32, doc: "Milliseconds between readings, 10 to 3600000. The default depends on the driver."}
       config: {type: "{any}", doc: "Settings of the driver: strings, numbers or booleans."}
       calibration: {type: "{DeviceCalibration}", doc: Corrections by the name of the reading.}
       image: {type: string, doc: A module to run instead of the built-in driver.}
+      python: {type: string, doc: "The compiled program, if image is the Python runtime. kube32-cli deploy sets both."}
       memory: {type: quantity, doc: "The driver's memory limit. Defaults to 3Ki for a built-in driver, and to 6Ki for your own."}
       activation: {type: string, enum: [Always, OnDemand], idle: drivers always run, idle_unless: Always, doc: Accepted for upstream manifests.}
       idleSeconds: {type: int32, idle: drivers always run, doc: Accepted for upstream manifests.}
@@ -120,6 +124,7 @@ types:
       offset: {type: number, doc: Added last.}
       name: {type: string, doc: Adds the result as a reading of this name.}
       unit: {type: string, doc: The unit of that reading.}
+      valid: {type: "[number]", doc: "The least and the greatest plausible value as measured. Outside them, the Device is Unhealthy."}
   DeviceI2C:
     doc: Where an I2C part is connected.
     fields:
@@ -128,6 +133,13 @@ types:
       sda: {type: int32, doc: "The GPIO of the data line, with scl. Defaults to the board's."}
       scl: {type: int32, doc: The GPIO of the clock line.}
       mux: {type: DeviceMux, doc: The PCA9548A multiplexer in front of the part.}
+  DeviceUART:
+    doc: A serial port with 8 data bits, no parity and 1 stop bit.
+    fields:
+      port: {type: int32, doc: 1 (default) or 2.}
+      tx: {type: int32, doc: "The GPIO that sends, with rx. Defaults to the board's."}
+      rx: {type: int32, doc: The GPIO that receives.}
+      baud: {type: int32, doc: "300 to 5000000. Defaults to 9600."}
   DeviceMux:
     doc: The PCA9548A multiplexer in front of a part.
     fields:
@@ -141,3 +153,10 @@ types:
       nodeName: {type: string, doc: The node of the driver.}
       podName: {type: string, doc: The driver pod.}
       message: {type: string, doc: "Why the Device is not Running, or Unhealthy."}
+      conditions: {type: "[DeviceCondition]", merge: type, doc: "Ready is True while the Device is Healthy."}
+  DeviceCondition:
+    doc: A condition of the Device.
+    fields:
+      type: {type: "string!", doc: Type of the condition.}
+      status: {type: "string!", doc: True or False.}
+      observedGeneration: {type: int64, doc: The generation that this condition describes.}

@@ -163,7 +163,9 @@ class DeviceController:
             "podName": pod and name_of(pod),
             "message": message,
         }
-        status = {name: value for name, value in fields.items() if value}
+        status: Obj = {name: value for name, value in fields.items() if value}
+        ready = {"type": "Ready", "status": str(health == "Healthy")}
+        status["conditions"] = [ready | {"observedGeneration": device["metadata"]["generation"]}]
         if status == status_of(device):
             return
         await self._client.update("Device", {**device, "status": status}, "status")
@@ -194,11 +196,12 @@ def _adapt_to_built_in(device: Obj, pod: Obj) -> None:
 
 
 def _connect_to_named_devices(device: Obj, pod: Obj) -> None:
-    """Lets a display call the Devices that its lines name, and subscribes it to their topics."""
+    """Subscribes a display to the Devices that its lines name. It may call any, because a message can name them too."""
     settings = spec_of(device).get("config", {}).values()
     names = sorted({name for setting in settings for name in _NAMED_DEVICE.findall(setting)})
     if topics := [NAMES.device_topic_prefix + name for name in names[: driver_of(device).get("topics", 0)]]:
         pod["metadata"]["annotations"][NAMES.ann_topics] = ",".join(topics)
+    if "topics" in driver_of(device):
         spec_of(pod)["containers"][0]["securityContext"] = {"capabilities": {"add": ["SERVICE_CALL"]}}
 
 

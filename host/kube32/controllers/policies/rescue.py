@@ -6,7 +6,7 @@ checkpoints and node loss" of the specification).
 - Their kubelet has restarted and asks for it: they go on where they are, or elsewhere if they were evicted meanwhile.
 
 A pod that no other node takes stays bound while it is tolerated there, since its node may come back with a newer state.
-One without such a checkpoint is evicted like any other pod.
+Without such a checkpoint, rules start as after a power cut, and any other pod is evicted as usual.
 """
 
 from http import HTTPStatus
@@ -39,6 +39,7 @@ from kube32.formats.objects import (
     uid_of,
 )
 from kube32.formats.policies import saved_every_s
+from kube32.formats.rule_sets import is_rules_pod
 
 _RETRY_MAX_S = 10.0
 
@@ -103,18 +104,19 @@ class Rescue:
                 await self._replace(pod, "" if self._is_evicted(pod) else node_of(pod))
             elif spec_of(pod).get("restartPolicy", "Always") == "Always":
                 await self._replace(pod, node_of(pod))  # else the kubelet ends it as the restart policy says
-        elif (latest := self._latest(pod)) is not None and not _is_daemon(pod):
-            place = await self._placer.elsewhere(pod, saved_footprint(latest), allow_cordoned=True)
+        elif self._can_start_elsewhere(pod):
+            footprint = saved_footprint(self._latest(pod) or {})
+            place = await self._placer.elsewhere(pod, footprint, allow_cordoned=True)
             if place.node is None:
                 raise NotYet(place.reason)
             await self.rescue(pod)
 
     async def rescue(self, pod: Obj) -> bool:
-        """Leaves a pod of a lost node to the scheduler, which restores it. Returns False if it has no checkpoint.
+        """Leaves a pod of a lost node to the scheduler, which restores it. Returns False if it cannot.
 
         Raises NotYet if its node is not lost after all.
         """
-        if saved_every_s(pod) is None or is_finished(pod) or _is_daemon(pod) or self._latest(pod) is None:
+        if saved_every_s(pod) is None or is_finished(pod) or not self._can_start_elsewhere(pod):
             return False
         await self._replace(pod, "", lost=True)
         return True
@@ -132,10 +134,13 @@ class Rescue:
             if not error.is_not_found:
                 raise
         else:
-            if name is None:
+            if name is None and not lost:
                 cause = text.statuses.no_checkpoint(node=node)
                 container = containers(pod)[0].get("name")
                 self._events.event(replaced, "StateLost", container=container, cause=cause)
+
+    def _can_start_elsewhere(self, pod: Obj) -> bool:
+        return not _is_daemon(pod) and (is_rules_pod(pod) or self._latest(pod) is not None)
 
     def _latest(self, pod: Obj) -> Obj | None:
         return latest_periodic(self._checkpoints.items.values(), key_of(pod))

@@ -6,6 +6,7 @@ import logging
 import os
 import ssl
 from collections.abc import Awaitable, Callable, Iterator
+from functools import partial
 from http import HTTPStatus
 from pathlib import Path
 from typing import Any, Protocol
@@ -32,9 +33,11 @@ from kube32.kubelet.endpoints.hardware import HardwareEndpoint
 from kube32.kubelet.endpoints.log import Followers, answer_logs
 from kube32.kubelet.endpoints.node_log import NodeLog
 from kube32.kubelet.endpoints.proxy import answer_proxy, read_body, refusal_if_superseded
+from kube32.kubelet.endpoints.saved_states import answer_states
 from kube32.kubelet.endpoints.stats import CountHeld, stats
 from kube32.kubelet.endpoints.storage import StorageEndpoint
 from kube32.kubelet.pods.registry import NotHere, Registry
+from kube32.kubelet.state.saved_states import SavedStates
 
 _LOG = logging.getLogger(__name__)
 # aiohttp's own: it takes a client that has left for an error. What fails here is told by _LOG.
@@ -120,6 +123,7 @@ class KubeletServer:
         capacity: CapacityEndpoint | None = None,
         hardware: HardwareEndpoint | None = None,
         node_log: NodeLog | None = None,
+        saved_states: SavedStates | None = None,
     ) -> None:
         self._node_log = node_log or NodeLog()
         self.port = 0
@@ -152,6 +156,8 @@ class KubeletServer:
             "stats": self._stats,
             "claims": self._claims,
         }
+        if saved_states is not None:
+            self._routes["savedStates"] = partial(answer_states, saved_states, limits)
         if capacity is not None:
             self._routes |= {"capacity": capacity.capacity, "footprint": capacity.footprint}
 

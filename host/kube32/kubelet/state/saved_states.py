@@ -6,37 +6,28 @@ The firmware's kubelet/saved_states.cpp uses the same format.
 
 import asyncio
 import errno
-import hashlib
 import logging
 import threading
 import time
 from collections.abc import Callable, Iterable
 from contextlib import suppress
-from dataclasses import dataclass
 from pathlib import Path
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import ABI, K32S, NAMES, Limits, text
+from kube32.formats import state_records
 from kube32.formats.disk import sync_directory, write_atomic
 from kube32.formats.k32s.own_sections import pack, unpack
 from kube32.formats.k32s.records import Buffer, section_too_large
 from kube32.formats.objects import Obj
+from kube32.formats.state_records import MAX_GENERATION, VALUE_BYTES, StateRecord
 from kube32.formats.text_files import read_bounded
 from kube32.formats.workloads import KINDS, NO_UID, Workload, workload_of
 
 _LOG = logging.getLogger(__name__)
 _ERRORS = ABI.errors
-_MAX_VALUE_BYTES = ABI.limits["state_bytes"]
-_MAX_GENERATION = 2**32 - 1
 # The scheduler does not place the pods of Devices and DaemonSets freely.
 _SCHEDULED = ("pods", "deployments", "jobs")
-
-
-@dataclass(frozen=True, slots=True)
-class _Record:
-    workload: Workload
-    generation: int
-    value: bytes
 
 
 class SavedStates:
@@ -77,7 +68,7 @@ class SavedStates:
                 return 0
             if not self._take_budget(workload, len(value)):
                 return _ERRORS["K32_ERR_AGAIN"]
-            return self._write(_Record(workload, self._generations.get(workload, 0), value))
+            return self._write(StateRecord(workload, self._generations.get(workload, 0), value))
 
     def section(self, pod: Obj) -> bytes | None:
         """The STATE section of the pod's snapshot, or None if it has no state. Raises OSError."""
@@ -91,14 +82,24 @@ class SavedStates:
         """Stores the state that came with a snapshot. Raises SnapshotRefused, or OSError if it may work later."""
         workload = workload_of(pod)
         for _, generation, node, value in unpack("STATE", section):
-            if len(value) > _MAX_VALUE_BYTES:
-                raise section_too_large(name="STATE", found=len(value), unit="bytes", limit=_MAX_VALUE_BYTES)
+            if len(value) > VALUE_BYTES:
+                raise section_too_large(name="STATE", found=len(value), unit="bytes", limit=VALUE_BYTES)
             with self._lock:
                 if node == self._node and self._read(workload) is not None:
                     continue  # the snapshot was taken here, so the file is at least as new
-                newest = min(max(generation, self._generations.get(workload, 0)) + 1, _MAX_GENERATION)
-                if self._write(_Record(workload, newest, bytes(value))):
+                newest = min(max(generation, self._generations.get(workload, 0)) + 1, MAX_GENERATION)
+                if self._write(StateRecord(workload, newest, bytes(value))):
                     raise OSError(text.statuses.state_unstored(limit=self._limits.node_saved_states))
+
+    def records(self) -> list[StateRecord]:
+        """The state of all workloads."""
+        with self._lock:
+            return list(self._read_all())
+
+    def put(self, record: StateRecord) -> int:
+        """Stores a record from another node or a backup. Returns 0, or an error of the pod ABI."""
+        with self._lock:
+            return self._write(record)
 
     async def collect(self, client: ApiClient, pods: Callable[[], Iterable[Obj]]) -> None:
         """Deletes the state of workloads that no longer exist. `pods` returns those of this node."""
@@ -126,19 +127,19 @@ class SavedStates:
         return True
 
     def _file(self, workload: Workload) -> Path:
-        return self._folder / hashlib.sha256(workload.path.encode()).hexdigest()[:32]
+        return self._folder / state_records.file_name(workload)
 
-    def _read(self, workload: Workload) -> _Record | None:
+    def _read(self, workload: Workload) -> StateRecord | None:
         record = _parse(self._file(workload))
         return record if record is not None and record.workload == workload else None
 
-    def _read_all(self) -> Iterable[_Record]:
+    def _read_all(self) -> Iterable[StateRecord]:
         for file in self._folder.glob("*"):
             with suppress(OSError):
                 if (record := _parse(file)) is not None and file == self._file(record.workload):
                     yield record
 
-    def _write(self, record: _Record) -> int:
+    def _write(self, record: StateRecord) -> int:
         workload = record.workload
         others = {w: generation for w, generation in self._generations.items() if w.path != workload.path}
         if len(others) >= self._limits.node_saved_states:
@@ -147,8 +148,7 @@ class SavedStates:
             if not self._folder.exists():
                 self._folder.mkdir(parents=True, mode=0o700)
                 sync_directory(self._folder.parent)
-            header = f"{workload.path} {workload.uid} {record.generation}\n"
-            write_atomic(self._file(workload), header.encode() + record.value)
+            write_atomic(self._file(workload), record.encoded())
         except OSError as error:
             _LOG.warning("cannot store the saved state of %s: %s", workload.path, error)
             return _ERRORS["K32_ERR_NOSPC" if error.errno == errno.ENOSPC else "K32_ERR_IO"]
@@ -168,14 +168,10 @@ class SavedStates:
                 self.on_listing()
 
 
-def _parse(file: Path) -> _Record | None:
+def _parse(file: Path) -> StateRecord | None:
     """None if the file is missing or damaged. Raises OSError."""
     try:
-        header, end, value = read_bounded(file, 2 * _MAX_VALUE_BYTES).partition(b"\n")
-        path, uid, generation = header.decode().split(" ")
-        _, plural, _ = path.split("/")
-        is_valid = end and plural in KINDS and 0 <= int(generation) <= _MAX_GENERATION
-        return _Record(Workload(path, uid), int(generation), value) if is_valid else None
+        return state_records.parse(read_bounded(file, state_records.RECORD_BYTES))
     except (FileNotFoundError, ValueError):
         return None
 

@@ -5,6 +5,10 @@
 
 namespace kube32::api {
 
+// Whether the ConfigMap of a rules file owns the pod.
+bool is_rules_pod(const Value &pod);
+// Whether it is a deleted rules pod that has stopped, and that no other finalizer keeps.
+bool awaits_restart(const Value &pod);
 bool never_moves(const Value &pod);
 bool moves_by_itself(const Value &pod);
 bool wants_fastest(const Value &pod);
