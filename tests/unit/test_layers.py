@@ -47,6 +47,7 @@ MAY_KNOW = {
     "ui": {"contract", "formats", "client"},
     "conformance": {"contract", "formats", "client"},
     "cli": {
+        "controllers",
         "mqtt",
         "backup",
         "conformance",

@@ -21,6 +21,7 @@ from kube32.cli.firmware_verbs import firmware
 from kube32.cli.journal_app import journal_app
 from kube32.cli.mqtt_verbs import mqtt
 from kube32.cli.output import PATH, InOrder, output_option, print_json, wants_json
+from kube32.cli.projects.verbs import projects, remove
 from kube32.cli.rules_verbs import rules
 from kube32.cli.testing.command import run_test
 from kube32.cli.ui import ui
@@ -341,6 +342,8 @@ def node_remove(context: click.Context, name: str, no_drain: bool, timeout: floa
 
 app.add_command(backup)
 app.add_command(board)
+app.add_command(projects)
+app.add_command(remove)
 app.add_command(devices)
 app.add_command(rules)
 app.add_command(mqtt)

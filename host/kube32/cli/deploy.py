@@ -20,7 +20,7 @@ from kube32.contract import K32S, NAMES, Resource, limits_for, resource_of
 from kube32.formats import yaml_io
 from kube32.formats.footprint import memory_limit, pool_overhead
 from kube32.formats.needs import amounts
-from kube32.formats.objects import Obj, node_of, status_of
+from kube32.formats.objects import Obj, labels_of, name_of, node_of, status_of
 from kube32.formats.template_hash import template_hash
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.sdk.errors import SdkError
@@ -249,12 +249,19 @@ async def _update_deployment(cluster: Cluster, plan: Plan) -> tuple[Obj, Obj]:
 
 
 async def _check(cluster: Cluster, plan: Plan) -> None:
-    """Refuses what would otherwise be found out halfway: a node that is not there, a port that another Service has."""
+    """Refuses what would otherwise be found out halfway: a missing node, a port in use, or a Device of a project."""
     if plan.flags.node:
         await cluster.check_node(plan.flags.node)
     for obj in plan.objects:
         if obj["kind"] == "Service":
             await validate(cluster, obj)
+        elif obj["kind"] == "Device":
+            namespace = obj["metadata"].get("namespace") or cluster.namespace
+            owner = labels_of(await cluster.client.find("Device", name_of(obj), namespace) or {})
+            if owner.get(NAMES.label_project) not in (None, labels_of(obj).get(NAMES.label_project)):
+                raise CliError(
+                    f"the Device {name_of(obj)} belongs to project {owner[NAMES.label_project]}; rename it", 1
+                )
 
 
 async def validate(cluster: Cluster, obj: Obj) -> None:

@@ -1,9 +1,11 @@
 """Reads a project's devices.yaml: specs by name, or Device manifests (docs/guide/projects.md)."""
 
+import os
 import re
 import reprlib
 import unicodedata
 from dataclasses import dataclass
+from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
@@ -12,7 +14,7 @@ import yaml
 from kube32.cli import device_settings
 from kube32.cli.errors import CliError
 from kube32.cli.testing import fields
-from kube32.contract import resource_of
+from kube32.contract import NAMES, resource_of
 from kube32.contract.data import load
 from kube32.formats import yaml_io
 from kube32.formats.names import is_dns_label
@@ -22,8 +24,10 @@ from kube32.formats.yaml_io.nodes import compose_all, error_at
 from kube32.rules.model import unknown
 from kube32.sdk import manifests
 from kube32.sdk.errors import SdkError
+from kube32.sdk.projects import DEVICES
 
 _FILE_BYTES = 1 << 18
+_NAME_CHARS = 63
 _TEXT_KEYS = re.compile(r"line\d|unit")
 _ZERO_PADDED = re.compile(r"[-+]?0[0-9]{1,18}")
 
@@ -60,8 +64,32 @@ def read(file: Path, *, is_project: bool = True) -> list[Entry]:
         raise CliError(str(error)) from None
 
 
+def project_name(folder: Path) -> str:
+    """The `name` in devices.yaml, or the project label of its first manifest, or else the folder's. Raises CliError."""
+    file = folder / DEVICES
+    try:
+        for root in compose_all(read_text(file, _FILE_BYTES))[:1] if file.exists() else ():
+            if given := _child(root, "name") or _child(root, "metadata", "labels", NAMES.label_project):
+                if not is_dns_label(name := fields.text(given, "name")):
+                    raise error_at(
+                        given, f'{reprlib.repr(name)} is not a name: use lowercase letters, digits and "-"'
+                    )
+                return name
+    except OSError as error:
+        raise CliError(f"{file}: {error.strerror}") from None
+    except TextError as error:
+        raise CliError(f"{file}:{error.line or 1}: {error.problem}") from None
+    written = folder.resolve().name
+    letters = "".join(c for c in unicodedata.normalize("NFKD", written) if not unicodedata.combining(c))
+    name = re.sub(r"[^a-z0-9]+", "-", letters.lower()).strip("-")
+    if len(name) > _NAME_CHARS or not name or any(c.isalnum() and not c.isascii() for c in letters):
+        # A hash keeps folders apart whose names would otherwise be the same.
+        name = f"{name[: _NAME_CHARS - 9] or 'project'}-{sha256(os.fsencode(written)).hexdigest()[:8]}"
+    return name
+
+
 def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
-    given = fields.mapping(root, file.name, ("devices", "node"))
+    given = fields.mapping(root, file.name, ("devices", "node", "name"))
     if "devices" not in given:
         raise error_at(root, 'the field "devices" is missing')
     home = {"nodeName": fields.text(given["node"], "node")} if "node" in given else {}
@@ -82,7 +110,7 @@ def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
             if key in known and not isinstance(yaml_io.value_of(known[key]), str):
                 raise error_at(known[key], f"{key} must be text; put it in quotes")
         for key in ("pins", "config", "i2c", "calibration"):
-            if key in known:
+            if key in known and yaml_io.value_of(known[key]) != {}:
                 fields.mapping(known[key], key)
         for reading, correction in known["calibration"].value if "calibration" in known else ():
             fields.mapping(

@@ -101,7 +101,12 @@ async def _read_all(cluster: Cluster, selection: Selection, *, must_exist: bool 
         async with turns[status_of(device).get("nodeName", "")], slots:
             return await _read(cluster, device)
 
-    return await asyncio.gather(*map(read, devices))
+    reads = [asyncio.create_task(read(device)) for device in devices]
+    try:
+        return await asyncio.gather(*reads)
+    finally:  # after a refusal, the others must not outlive the connection
+        for task in reads:
+            task.cancel()
 
 
 async def _read(cluster: Cluster, device: Obj) -> Obj:

@@ -167,6 +167,17 @@ def check(file: Path, output: str) -> None:
 @_pod_options
 @click.option("--replace", is_flag=True, help="Delete an existing pod of this name first. Its state is lost.")
 @click.option("--dry-run", is_flag=True, help="Print the manifests without applying them.")
+@click.option(
+    "--plan", is_flag=True, help="Without code: print what would change in the cluster, and change nothing."
+)
+@click.option(
+    "--prune",
+    is_flag=True,
+    help="Without code: delete the project's Devices and rules that its files no longer list.",
+)
+@click.option(
+    "--force", is_flag=True, help="Without code: also change or delete what another project owns or uses."
+)
 @output_option
 @click.pass_context
 def deploy(
@@ -184,11 +195,14 @@ def deploy(
     replace: bool,
     dry_run: bool,
     output: str,
+    plan: bool = False,
+    prune: bool = False,
+    force: bool = False,
 ) -> None:
     """Deploy a project or a module.
 
     A directory is deployed from its pod.yaml, which may also be a Device with its own driver.
-    One without code is deployed from its devices.yaml and rules.yaml.
+    One without code is deployed from its devices.yaml and rules.yaml, and --node moves it with its values.
     FILE.wasm updates the Deployment of the same name if there is
     one, and otherwise becomes a bare pod.
 
@@ -205,6 +219,10 @@ def deploy(
 
     if Project(source).has_only_devices:
         _deploy_devices(context, source, node, output, dry_run)
+    if plan or prune or force:
+        raise click.UsageError(
+            "--plan, --prune and --force apply only to a project with devices.yaml or rules.yaml"
+        )
 
     if dry_run:
 
@@ -230,9 +248,23 @@ def _deploy_devices(context: click.Context, folder: Path, node: str, output: str
     """Deploys a project without code, and exits."""
     from kube32.cli import device_project
     from kube32.cli.deploy import print_objects
+    from kube32.cli.projects import deploying
+    from kube32.cli.projects.plan import Options
+
+    options = Options(context.params["prune"], context.params["force"])
+    if dry_run and (context.params["plan"] or options != Options()):
+        raise click.UsageError("--dry-run does not contact the cluster; use --plan instead")
 
     def read() -> device_project.DeviceProject:
-        for option in context.params.keys() - {"source", "node", "output", "dry_run"}:
+        for option in context.params.keys() - {
+            "source",
+            "node",
+            "output",
+            "dry_run",
+            "plan",
+            "prune",
+            "force",
+        }:
             if context.get_parameter_source(option) is not click.core.ParameterSource.DEFAULT:
                 raise CliError(f"--{option} does not apply to a project with only Devices and rules")
         return device_project.read(folder, plain_name("Node", node))
@@ -244,7 +276,12 @@ def _deploy_devices(context: click.Context, folder: Path, node: str, output: str
 
     async def verb(cluster: Cluster) -> int:
         as_json, project = wants_json(output), read()
-        await device_project.deploy(cluster, project, quiet=as_json)
+        if context.params["plan"]:
+            await deploying.show(
+                cluster, await device_project.plan(cluster, project, options), as_json=as_json
+            )
+            return 0
+        await device_project.deploy(cluster, project, quiet=as_json, options=options)
         if as_json:
             print_objects(project.devices, as_json)
         else:

@@ -1,6 +1,7 @@
 """Waits until a Deployment or Device runs its newest pods, and says why when it does not."""
 
 import asyncio
+import math
 import re
 import sys
 import time
@@ -10,7 +11,7 @@ from contextlib import suppress
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
-from kube32.contract import text
+from kube32.contract import CONSTANTS, text
 from kube32.formats.objects import Obj, is_deleting, is_true, labels_of, node_of, status_of
 from kube32.formats.template_hash import template_hash
 
@@ -23,7 +24,9 @@ _MEMORY_S = 15
 _NO_CAPACITY = "NoCapacity"
 _TEMPLATE = "pod-template-hash"
 _GENERATION = "pod-template-generation"
-_REJECTED = "Rejected"
+_REJECTED, _FULL = "Rejected", "Full"
+# The scheduler keeps the place of a deleted driver for a moment.
+_PATIENCE_BY_REASON_S = {_REJECTED: _QUIET_S, _FULL: _QUIET_S + CONSTANTS.pod_place_kept_ms / 1000}
 HOPELESS = ("CrashLoopBackOff", "ErrImagePull", "ImagePullBackOff", "CreateContainerConfigError")
 # How nodes and the scheduler report that a pod does not fit.
 _NO_MEMORY = re.compile("bytes of memory left|largest free block|Insufficient memory|memory-pressure")
@@ -95,9 +98,7 @@ async def _dead_ends(cluster: Cluster, node: str, troubles: list[tuple[str, str]
             f"runs at most {status_of(await cluster.client.get('Node', node))['allocatable']['pods']} pods"
         )
     advice = "Delete a Device or a pod, use a constant instead of a number, or move a Device to another node"
-    return [
-        (_REJECTED, f"hint: node {node} {limit}, and each Device, number and rules file takes one. {advice}")
-    ]
+    return [(_FULL, f"hint: node {node} {limit}, and each Device, number and rules file takes one. {advice}")]
 
 
 def _unchanged(words: str, _: Obj) -> str:
@@ -110,7 +111,7 @@ async def _wait(subject: str, look: Callable[[], Awaitable[list[tuple[str, str]]
     while (troubles := await look()) is not None:
         waited = time.monotonic() - begun
         hopeless = any(
-            reason in (*HOPELESS, _NO_CAPACITY) or (reason == _REJECTED and waited > _QUIET_S)
+            reason in (*HOPELESS, _NO_CAPACITY) or waited > _PATIENCE_BY_REASON_S.get(reason, math.inf)
             for reason, _ in troubles
         )
         if waited > _QUIET_S or hopeless:

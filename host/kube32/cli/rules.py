@@ -8,9 +8,10 @@ from contextlib import suppress
 from http import HTTPStatus
 from pathlib import Path
 
-from kube32.cli import rollout, rules_files
+from kube32.cli import rollout
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
+from kube32.cli.projects.plan import rules_outcome
 from kube32.client import rules as remote
 from kube32.client.api import ApiError
 from kube32.contract import NAMES
@@ -19,14 +20,14 @@ from kube32.formats.objects import (
     annotation,
     is_deleting,
     is_finished,
+    is_true,
     labels_of,
     name_of,
     node_of,
-    uid_of,
 )
 from kube32.rules import LABEL, Compiled, RulesError, pod_name
 from kube32.rules.model import RuleSet, unknown
-from kube32.rules.objects import PROGRAM_ANNOTATION, SPEC_ANNOTATION, name_in
+from kube32.rules.objects import PROGRAM_ANNOTATION, name_in
 from kube32.rules.program import encode, id_of
 
 _MANAGER = "kube32-cli"
@@ -48,37 +49,25 @@ def _warn(message: str) -> None:
 
 async def apply(cluster: Cluster, file: Path, report: Callable[[str], None] = print) -> None:
     """Returns when the file's rules run. Raises CliError, ApiError."""
-    compiled = await rules_files.with_cluster(rules_files.read(file), file, cluster)
-    name = compiled.rule_set.name
-    summary, pod = [await _own(cluster, obj, name) for obj in (compiled.summary, compiled.pod)]
-    numbers = {name_of(each): each for each in await _labelled(cluster, "Device", name)}
-    changed = [each for each in compiled.numbers if not _has_spec(numbers.get(name_of(each)), each)]
-    for node in {each["spec"].get("nodeName") for each in changed} - {None}:
-        await cluster.check_node(node)
-    is_kept = pod is not None and _can_update(pod, compiled.pod)
-    for obj in [*changed, compiled.summary, *[compiled.pod] * (pod is None)]:
-        await cluster.client.apply(obj["kind"], obj, cluster.namespace, manager=_MANAGER, dry_run=True)
+    from kube32.cli.projects import deploying, plan, planning
 
-    for number in changed:
-        applied = await cluster.client.apply("Device", number, cluster.namespace, manager=_MANAGER)
-        report(f"device/{name_of(number)} {'configured' if name_of(number) in numbers else 'created'}")
-        numbers[name_of(number)] = applied
-    for number in compiled.numbers:  # an unchanged one may still be Pending
-        await rollout.wait_for_driver(cluster, numbers[name_of(number)])
-    if pod is not None and is_kept:
+    await deploying.carry_out(cluster, await planning.make(cluster, "", [], file, "", plan.Options()), report)
+
+
+async def run(cluster: Cluster, compiled: Compiled, earlier_pod: Obj, report: Callable[[str], None]) -> None:
+    """Starts or updates the pod, once the numbers run. `earlier_pod` is the one from before the command, or {}."""
+    name = compiled.rule_set.name
+    summary, pod = [await cluster.found(kind, pod_name(name)) or {} for kind in ("ConfigMap", "Pod")]
+    is_kept = rules_outcome(pod, compiled.pod) in ("configured", "unchanged")
+    if is_kept:
         await _update(cluster, compiled)
     else:
-        await _replace(cluster, pod, compiled)
+        await stop_for_restart(cluster, compiled)
     await cluster.client.apply("ConfigMap", compiled.summary, cluster.namespace, manager=_MANAGER)
-    status = await _running(cluster, compiled, _UPDATE_S if is_kept else _START_S)
-    for unused in numbers.keys() - compiled.rule_set.numbers.keys():
-        await cluster.client.delete("Device", unused, cluster.namespace)
-        report(f"device/{unused} deleted")
-
-    outcome = "created" if pod is None else "configured" if is_kept else "restarted"
-    if is_kept and annotation(pod or {}, PROGRAM_ANNOTATION) == annotation(compiled.pod, PROGRAM_ANNOTATION):
-        outcome = "unchanged"
-    report(f"rules/{name} {outcome}: {overview(compiled)}")
+    if not is_kept:
+        await cluster.client.apply("Pod", compiled.pod, cluster.namespace, manager=_MANAGER)
+    status = await _running(cluster, compiled, _UPDATE_S if is_kept and is_true(pod, "Ready") else _START_S)
+    report(f"rules/{name} {rules_outcome(earlier_pod, compiled.pod)}: {overview(compiled)}")
     _warn_about(compiled, status, summary)
     await _warn_about_rivals(cluster, compiled.rule_set)
 
@@ -106,48 +95,44 @@ def _warn_about(compiled: Compiled, status: Obj, earlier: Obj | None) -> None:
         )
 
 
-def _has_spec(current: Obj | None, wanted: Obj) -> bool:
-    # The API server stores settings as text.
-    spec = wanted["spec"] | {"config": {key: str(value) for key, value in wanted["spec"]["config"].items()}}
-    return current is not None and all(current["spec"].get(key) == value for key, value in spec.items())
-
-
-def _can_update(pod: Obj, wanted: Obj) -> bool:
-    is_same = annotation(pod, SPEC_ANNOTATION) == annotation(wanted, SPEC_ANNOTATION)
-    return is_same and not is_deleting(pod) and not is_finished(pod)
-
-
-async def _own(cluster: Cluster, obj: Obj, name: str) -> Obj | None:
-    current = await cluster.found(obj["kind"], name_of(obj))
-    if current is not None and labels_of(current).get(LABEL) != name:
-        kind = obj["kind"].lower()
-        raise CliError(f"{kind}/{name_of(obj)} exists and is not part of these rules; set another 'name'", 1)
-    return current
-
-
-async def _labelled(cluster: Cluster, kind: str, name: str) -> list[Obj]:
-    return (await cluster.client.list(kind, cluster.namespace, label_selector=f"{LABEL}={name}")).items
-
-
 async def _update(cluster: Cluster, compiled: Compiled) -> None:
     changes = {key: annotation(compiled.pod, key) for key in (PROGRAM_ANNOTATION, NAMES.ann_topics)}
-    patch = {"metadata": {"annotations": changes}}
+    patch = {"metadata": {"annotations": changes, "labels": labels_of(compiled.pod)}}
     await cluster.client.patch("Pod", name_of(compiled.pod), patch, cluster.namespace)
 
 
-async def _replace(cluster: Cluster, pod: Obj | None, compiled: Compiled) -> None:
-    if pod is not None:
-        await _delete_pod(cluster, pod)
-    await cluster.client.apply("Pod", compiled.pod, cluster.namespace, manager=_MANAGER)
+async def stop_for_restart(cluster: Cluster, compiled: Compiled) -> None:
+    """Deletes the pod. Outputs that it holds stay on for their time limit, within which the next pod renews them."""
+    await _delete_pod(cluster, compiled.rule_set.name, releases_outputs=False)
 
 
-async def _delete_pod(cluster: Cluster, pod: Obj) -> None:
-    name, deadline = name_of(pod), time.monotonic() + _START_S
-    await cluster.client.delete("Pod", name, cluster.namespace)
-    while (left := await cluster.found("Pod", name)) is not None and uid_of(left) == uid_of(pod):
+async def stop(cluster: Cluster, name: str) -> None:
+    """Deletes the pod and the summary of the rules with this name, but not their numbers."""
+    await _delete_pod(cluster, name, releases_outputs=True)
+    if await _part(cluster, "ConfigMap", name):
+        await cluster.client.delete("ConfigMap", pod_name(name), cluster.namespace)
+
+
+async def _part(cluster: Cluster, kind: str, name: str) -> Obj | None:
+    found = await cluster.found(kind, pod_name(name))
+    return found if labels_of(found or {}).get(LABEL) == name else None
+
+
+async def _delete_pod(cluster: Cluster, name: str, *, releases_outputs: bool) -> None:
+    if await _part(cluster, "ConfigMap", name):  # otherwise the control plane would replace the pod
+        patch = {"data": {NAMES.rules_spec_key: None}}
+        await cluster.client.patch("ConfigMap", pod_name(name), patch, cluster.namespace)
+    deadline = time.monotonic() + _START_S
+    while pod := await _part(cluster, "Pod", name):
+        if not is_deleting(pod):
+            # Without rules, it turns off what it holds. Otherwise the outputs' time limits do.
+            with suppress(ApiError, OSError):
+                if releases_outputs:
+                    await remote.load(cluster.client, pod, encode(RuleSet(name), {}))
+            await cluster.client.delete("Pod", name_of(pod), cluster.namespace)
         if time.monotonic() > deadline:
             raise CliError(
-                f"node {node_of(pod)} has not confirmed the end of pod {name}, so its rules may still run; "
+                f"node {node_of(pod)} has not confirmed the end of pod {name_of(pod)}, so its rules may still run; "
                 "repeat the command when the node is back, or remove the node",
                 1,
             )
@@ -194,15 +179,8 @@ async def delete(cluster: Cluster, written: str) -> None:
     names = sorted({labels_of(obj)[LABEL] for objects in found.values() for obj in objects})
     if name not in names:
         raise CliError(str(unknown("rules", name, names, f"namespace {cluster.namespace}")), 1)
-    for kind, objects in found.items():
-        for obj in [each for each in objects if labels_of(each)[LABEL] == name]:
-            if kind != "Pod":
-                await cluster.client.delete(kind, name_of(obj), cluster.namespace)
-                if kind == "Device":
-                    print(f"device/{name_of(obj)} deleted")
-            elif name_of(obj) == pod_name(name):  # a number's driver has the label too
-                # Without rules, it turns off what it holds. Otherwise the outputs' time limits do.
-                with suppress(ApiError, OSError):
-                    await remote.load(cluster.client, obj, encode(RuleSet(name), {}))
-                await _delete_pod(cluster, obj)
+    await stop(cluster, name)
+    for number in [each for each in found["Device"] if labels_of(each)[LABEL] == name]:
+        await cluster.client.delete("Device", name_of(number), cluster.namespace)
+        print(f"device/{name_of(number)} deleted")
     print(f"rules/{name} deleted")

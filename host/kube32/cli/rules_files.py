@@ -1,6 +1,7 @@
 """Compiles a rules file with the Devices of a cluster or of manifests. The functions raise CliError."""
 
 import re
+import sys
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -41,8 +42,13 @@ def with_manifests(text: str, file: Path, sources: Sequence[Path]) -> Compiled:
 
 
 async def with_cluster(text: str, file: Path, cluster: Cluster) -> Compiled:
-    """Asks the running drivers what they can do, if their manifests do not tell."""
+    """With the Devices of the namespace."""
     devices = (await cluster.client.list("Device", cluster.namespace)).items
+    return _compile(text, file, devices, await describe(cluster, devices, text))
+
+
+async def describe(cluster: Cluster, devices: list[Obj], text: str) -> dict[str, Obj]:
+    """Asks the running drivers that a file names what they can do, if their manifests do not tell."""
     words, descriptions = set(re.findall(r"[\w-]+", text)), {}
     for device in devices:
         spec = spec_of(device)
@@ -51,4 +57,10 @@ async def with_cluster(text: str, file: Path, cluster: Cluster) -> Compiled:
         if name_of(device) in words and not is_certain and status_of(device).get("phase") == "Running":
             with suppress(ApiError, OSError):
                 descriptions[name_of(device)] = await RemoteDevice(cluster.client, device).description()
-    return _compile(text, file, devices, descriptions)
+    return descriptions
+
+
+def warn(compiled: Compiled, file: Path) -> None:
+    """Prints the compiler's warnings."""
+    for line, message in getattr(compiled.rule_set, "warnings", ()):
+        print(f"kube32-cli: warning: {file}: line {line}: {message}", file=sys.stderr, flush=True)

@@ -7,13 +7,13 @@ import orjson
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import resource_of
 from kube32.formats.devices import parse_report
-from kube32.formats.objects import Obj, name_of, namespace_of, status_of
+from kube32.formats.objects import Obj, key_of, name_of, namespace_of, status_of
 
 _TIMEOUT_S = 10.0
 
 
 class RemoteDevice:
-    """The methods raise ApiError, or OSError if the cluster does not respond. They need access to pods/proxy."""
+    """The methods raise ApiError, or OSError if the cluster does not respond. Only `act` needs pods/proxy."""
 
     def __init__(self, client: ApiClient, device: Obj) -> None:
         self._client = client
@@ -63,6 +63,16 @@ class RemoteDevice:
         pod = status_of(self._device).get("podName") or f"{name_of(self._device)}-driver"
         target = f"{resource_of('Pod').object_path(namespace_of(self._device), pod, 'proxy')}/{path}"
         headers = {"Content-Type": "application/json"} if body else None
+        answer = await self._request(method, target, headers, body)
+        if method == "GET" and answer[0] == HTTPStatus.FORBIDDEN:
+            target = resource_of("Device").object_path(*key_of(self._device), "readings")
+            second = await self._request(method, target + "?describe=true" * bool(path))
+            return answer if second[0] == HTTPStatus.FORBIDDEN else second
+        return answer
+
+    async def _request(
+        self, method: str, target: str, headers: dict[str, str] | None = None, body: bytes | None = None
+    ) -> tuple[int, bytes]:
         response = await self._client.raw(method, target, headers=headers, body=body, timeout_s=_TIMEOUT_S)
         async with response:
             return response.status, await response.read()

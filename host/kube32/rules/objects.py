@@ -21,8 +21,8 @@ from kube32.rules.program import encode, id_of
 
 FILE_BYTES = 32 << 10
 MEMORY = "8Ki"
-PROGRAM_ANNOTATION = "kube32.io/rules-program"
-SPEC_ANNOTATION = "kube32.io/rules-spec"
+PROGRAM_ANNOTATION = NAMES.ann_rules_program
+SPEC_ANNOTATION = NAMES.ann_rules_spec
 """A hash of what cannot change in a running pod."""
 _DEFAULT_NAME = "rules"
 
@@ -86,9 +86,17 @@ def _located(path: Path, error: TextError) -> RulesError:
 
 
 def compile_text(
-    text: str, path: Path, devices: list[Obj], descriptions: Mapping[str, Obj] | None = None
+    text: str,
+    path: Path,
+    devices: list[Obj],
+    descriptions: Mapping[str, Obj] | None = None,
+    numbers_on: str = "",
+    default_node: str = "",
 ) -> Compiled:
-    """`descriptions` are those of running drivers, by the Device's name. Raises RulesError."""
+    """`descriptions` are those of running drivers, by the Device's name. Raises RulesError.
+
+    `numbers_on` is the node for all numbers, and `default_node` for those that would otherwise have none.
+    """
     by_name = {name_of(device): device for device in devices}
     catalog = {name: known(device, (descriptions or {}).get(name)) for name, device in by_name.items()}
     try:
@@ -98,33 +106,34 @@ def compile_text(
         for name in nodes:
             if labels_of(by_name[name]).get(LABEL) == rule_set.name:
                 raise TextError(f"the rules use {name}, which is no longer in 'numbers' and would be deleted")
-        home = next(filter(None, nodes.values()), "")
-        numbers = [_number(rule_set, name, by_name.get(name), home) for name in rule_set.numbers]
+        home = next(filter(None, nodes.values()), default_node)
+        numbers = [_number(rule_set, name, by_name.get(name), home, numbers_on) for name in rule_set.numbers]
     except TextError as error:
         raise _located(path, error) from None
     has_unplaced = "" in nodes.values()
     nodes |= {name_of(number): spec_of(number).get("nodeName", "") for number in numbers}
-    used = {nodes[name] for name in rule_set.devices}
+    used = {nodes[name] for name in rule_set.devices or rule_set.numbers}
     node = min(used) if len(used) == 1 else ""
     summary, pod = _summary(rule_set, program), _pod(rule_set, program, node)
+    summary["data"][NAMES.rules_spec_key] = pod["metadata"]["annotations"][SPEC_ANNOTATION]
     return Compiled(rule_set, program, node, numbers, summary, pod, has_unplaced and len(used - {""}) <= 1)
 
 
-def render(path: Path, devices: list[Obj]) -> list[Obj]:
+def render(path: Path, devices: list[Obj], numbers_on: str = "", default_node: str = "") -> list[Obj]:
     """The objects for a rules file and the manifests of its Devices. Needs no cluster. Raises RulesError."""
-    return compile_text(read_file(path), path, devices).objects
+    return compile_text(read_file(path), path, devices, None, numbers_on, default_node).objects
 
 
 def _metadata(rule_set: RuleSet, name: str) -> Obj:
     return {"name": name, "labels": {LABEL: rule_set.name}}
 
 
-def _number(rule_set: RuleSet, name: str, current: Obj | None, home: str) -> Obj:
-    """An existing number stays on its node, which stores its value."""
+def _number(rule_set: RuleSet, name: str, current: Obj | None, home: str, forced: str) -> Obj:
+    """Unless it is given a node, an existing number stays on the one that stores its value."""
     if current is not None and labels_of(current).get(LABEL) != rule_set.name:
         raise TextError(f"the Device {name} already exists; remove it from 'numbers', or choose another name")
     spec = rule_set.numbers[name]
-    node = spec.get("nodeName") or spec_of(current or {}).get("nodeName") or home
+    node = forced or spec.get("nodeName") or spec_of(current or {}).get("nodeName") or home
     spec = spec | ({"nodeName": node} if node else {})
     return {
         "apiVersion": "kube32.io/v1",
@@ -146,7 +155,10 @@ def _summary(rule_set: RuleSet, program: bytes) -> Obj:
 
 
 def _pod(rule_set: RuleSet, program: bytes, node: str) -> Obj:
-    """A bare pod, because only its annotations can change without a restart, and are stored for an offline start."""
+    """Not a Deployment: only a pod's annotations can change without a restart, and are stored for an offline start.
+
+    The control plane makes the summary its owner, and replaces it through the scheduler if it is deleted.
+    """
     path = PurePosixPath(PROGRAM_PATH)
     container = {
         "name": "rules",
@@ -158,7 +170,8 @@ def _pod(rule_set: RuleSet, program: bytes, node: str) -> Obj:
     }
     item = {"path": path.name, "fieldRef": {"fieldPath": f"metadata.annotations['{PROGRAM_ANNOTATION}']"}}
     spec = {
-        **({"nodeName": node} if node else {}),
+        **({"nodeName": node, "nodeSelector": {"kubernetes.io/hostname": node}} if node else {}),
+        "tolerations": [{"key": NAMES.taint_memory_pressure, "operator": "Exists", "effect": "NoSchedule"}],
         "enableServiceLinks": False,
         "containers": [container],
         "volumes": [{"name": "rules", "downwardAPI": {"items": [item]}}],
@@ -168,7 +181,11 @@ def _pod(rule_set: RuleSet, program: bytes, node: str) -> Obj:
     annotations = {
         NAMES.ann_tick_interval: "100ms",
         NAMES.ann_topics: ",".join(NAMES.device_topic_prefix + name for name in subscribed),
-        **({NAMES.ann_migration: "Never"} if node else {NAMES.ann_checkpoint_interval: "10s"}),
+        **(
+            {NAMES.ann_migration: "Never", NAMES.ann_pinned_to: node}
+            if node
+            else {NAMES.ann_checkpoint_interval: "10s"}
+        ),
         SPEC_ANNOTATION: sha256(json.dumps(spec).encode() + module()).hexdigest()[:12],
         PROGRAM_ANNOTATION: base64.b64encode(program).decode(),
         NAMES.ann_wasm_base64: base64.b64encode(module()).decode(),

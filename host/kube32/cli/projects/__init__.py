@@ -1,0 +1,1 @@
+"""A project as one thing: its plan, deployment, list and removal (docs/guide/projects.md)."""

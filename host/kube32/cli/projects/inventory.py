@@ -1,0 +1,87 @@
+"""What a cluster has now, read once before a command changes anything."""
+
+from dataclasses import dataclass
+from http import HTTPStatus
+
+from kube32.cli.cluster import Cluster
+from kube32.client.api import ApiError
+from kube32.contract import NAMES
+from kube32.formats.objects import Obj, is_deleting, is_true, key_of, labels_of, name_of, node_of, status_of
+from kube32.formats.rule_sets import LABEL
+from kube32.rules import pod_name
+
+
+@dataclass(frozen=True, slots=True)
+class Inventory:
+    """`summaries` are the ConfigMaps of rules, by the rules' name. `nodes` is None if the user may not read them.
+
+    `pods` are those of all namespaces, if the user may read them.
+    """
+
+    namespace: str
+    devices: dict[str, Obj]
+    summaries: dict[str, Obj]
+    pods: dict[tuple[str, str], Obj]
+    nodes: dict[str, Obj] | None
+
+    def driver(self, device: str) -> Obj:
+        """The pod of a Device; {} if it has none."""
+        return self.pods.get((self.namespace, f"{device}-driver"), {})
+
+    def rules_pod(self, rules: str) -> Obj:
+        """The pod of the rules with this name; {} if they have none."""
+        pod = self.pods.get((self.namespace, pod_name(rules)), {})
+        return pod if rules_of(pod) == rules else {}
+
+    def is_down(self, node: str) -> bool:
+        """Whether a node is known to be missing or not Ready."""
+        return bool(node) and self.nodes is not None and not is_true(self.nodes.get(node, {}), "Ready")
+
+    def rules_using(self, device: str) -> list[Obj]:
+        """The summaries of the rules that read or operate a Device."""
+        return [summary for summary in self.summaries.values() if device in names_in(summary, "devices")]
+
+
+async def read(cluster: Cluster) -> Inventory:
+    """Raises ApiError."""
+    client, namespace = cluster.client, cluster.namespace
+    devices = (await client.list("Device", namespace)).items
+    summaries = (await client.list("ConfigMap", namespace, label_selector=LABEL)).items
+    pods = await _if_allowed(cluster, "Pod") or (await client.list("Pod", namespace)).items
+    nodes = await _if_allowed(cluster, "Node")
+    return Inventory(
+        namespace,
+        {name_of(device): device for device in devices if not is_deleting(device)},
+        {rules_of(summary): summary for summary in summaries},
+        {key_of(pod): pod for pod in pods},
+        None if nodes is None else {name_of(node): node for node in nodes},
+    )
+
+
+async def _if_allowed(cluster: Cluster, kind: str) -> list[Obj] | None:
+    try:
+        return (await cluster.client.list(kind)).items
+    except ApiError as error:
+        if error.code != HTTPStatus.FORBIDDEN:
+            raise
+        return None
+
+
+def project_of(obj: Obj) -> str:
+    """The project that owns an object, or ""."""
+    return str(labels_of(obj).get(NAMES.label_project, ""))
+
+
+def rules_of(obj: Obj) -> str:
+    """The name of the rules that an object is part of, or ""."""
+    return str(labels_of(obj).get(LABEL, ""))
+
+
+def home_of(device: Obj) -> str:
+    """The node that a Device names or, with a selector, has been given."""
+    return node_of(device) or str(status_of(device).get("nodeName", ""))
+
+
+def names_in(summary: Obj, key: str) -> set[str]:
+    """The "devices" or the "outputs" of the rules with this summary."""
+    return set(filter(None, (summary.get("data") or {}).get(key, "").split(",")))

@@ -1,0 +1,99 @@
+"""What a deployment will change. Making a plan changes nothing."""
+
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from kube32.cli.projects.inventory import Inventory, home_of
+from kube32.formats.objects import Obj, annotation, is_deleting, is_finished, name_of, spec_of
+from kube32.rules import Compiled
+from kube32.rules.objects import PROGRAM_ANNOTATION, SPEC_ANNOTATION
+
+
+@dataclass(frozen=True, slots=True)
+class Options:
+    """`prune` deletes what the files no longer list. `force` allows changes to the objects of other projects."""
+
+    prune: bool = False
+    force: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Step:
+    """A Device or number of the files. `before` is {} if it is new, and `after` is what the API server would store.
+
+    `node` is "" if the scheduler will choose it. `place` is the file and line.
+    """
+
+    manifest: Obj
+    place: str
+    before: Obj
+    after: Obj
+    node: str
+    warnings: tuple[str, ...] = ()
+
+    @property
+    def name(self) -> str:
+        """The Device's name."""
+        return name_of(self.manifest)
+
+    @property
+    def restarts(self) -> bool:
+        """Whether it gets a new driver pod."""
+        return spec_of(self.before) != spec_of(self.after)
+
+    @property
+    def moves(self) -> bool:
+        """Whether it leaves its node."""
+        return home_of(self.before) not in ("", self.node)
+
+    @property
+    def outcome(self) -> str:
+        """created, moved, configured or unchanged."""
+        if not self.before or self.moves:
+            return "moved" if self.before else "created"
+        old, new = self.before["metadata"], self.after["metadata"]
+        is_same = all(old.get(key) == new.get(key) for key in ("labels", "annotations"))
+        return "unchanged" if is_same and not self.restarts else "configured"
+
+
+@dataclass(slots=True)
+class Plan:
+    """`project` is "" for a rules file that is applied by itself.
+
+    `text` is that of the file `rules_file`, and `node` the one for all its numbers, if the user has named one.
+    `deleted` and `deleted_rules` will be removed, and `unlisted` ("device/NAME", "rules/NAME") only with --prune.
+    With `deletes_first`, the new pods need the pins, slots or memory of those that are removed.
+    """
+
+    project: str
+    inventory: Inventory
+    steps: list[Step] = field(default_factory=list)
+    rules: Compiled | None = None
+    rules_file: Path = Path()
+    text: str = ""
+    node: str = ""
+    deleted: list[Obj] = field(default_factory=list)
+    deleted_rules: list[str] = field(default_factory=list)
+    unlisted: list[str] = field(default_factory=list)
+    deletes_first: bool = False
+
+    @property
+    def rules_pod(self) -> Obj:
+        """The pod that runs the file's rules now; {} if there is none."""
+        return self.inventory.rules_pod(self.rules.rule_set.name) if self.rules else {}
+
+    @property
+    def rules_outcome(self) -> str:
+        """created, restarted, configured or unchanged; "" without rules."""
+        return rules_outcome(self.rules_pod, self.rules.pod) if self.rules else ""
+
+
+def rules_outcome(pod: Obj, wanted: Obj) -> str:
+    """What it takes to make `pod`, which may be {}, the wanted one."""
+    if not pod:
+        return "created"
+    is_over = is_deleting(pod) or is_finished(pod)
+    if is_over or annotation(pod, SPEC_ANNOTATION) != annotation(wanted, SPEC_ANNOTATION):
+        return "restarted"
+    is_same = annotation(pod, PROGRAM_ANNOTATION) == annotation(wanted, PROGRAM_ANNOTATION)
+    return "unchanged" if is_same else "configured"

@@ -1,0 +1,118 @@
+"""The values that Devices keep on their node: setpoints, flags, totals and the state of other drivers."""
+
+import json
+from contextlib import suppress
+from dataclasses import dataclass
+from http import HTTPStatus
+
+from kube32.cli.cluster import Cluster
+from kube32.cli.errors import CliError
+from kube32.cli.projects.inventory import Inventory, home_of
+from kube32.cli.projects.plan import Step
+from kube32.client import saved_states
+from kube32.client.api import ApiError
+from kube32.client.devices import RemoteDevice
+from kube32.formats.devices import readings_of
+from kube32.formats.objects import Obj, name_of, spec_of, uid_of
+from kube32.formats.state_records import StateRecord
+from kube32.formats.workloads import Workload
+
+# For each built-in driver with a value: what it is called, and the action and member that set it.
+_KEPT = {
+    "number": ("value", "set", "value"),
+    "flag": ("value", "set", "on"),
+    "pulse-meter": ("total", "reset", "total"),
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Value:
+    """`noun` is "value", "total" or "saved state". `reading` is None if it cannot be read."""
+
+    device: Obj
+    noun: str
+    reading: object = None
+
+    def __str__(self) -> str:
+        return f"its {self.noun}" + ("" if self.reading is None else f" {json.dumps(self.reading)}")
+
+
+@dataclass(frozen=True, slots=True)
+class Transfer:
+    """How a value gets to a Device's new node: copied before its driver starts, or set afterwards.
+
+    It is lost if there is an `obstacle`.
+    """
+
+    value: Value
+    is_copied: bool = False
+    obstacle: str = ""
+
+
+async def value_of(cluster: Cluster, found: Inventory, device: Obj) -> Value | None:
+    """None if the Device keeps nothing."""
+    spec, is_down = spec_of(device), found.is_down(home_of(device))
+    if spec.get("image") or spec["driver"] not in _KEPT:
+        with suppress(ApiError, OSError):
+            if not spec.get("image") or not (is_down or await _record(cluster, device)):
+                return None
+        return Value(device, "saved state")
+    readings: Obj = {}
+    if not is_down:
+        with suppress(ApiError, OSError):
+            readings = readings_of(await RemoteDevice(cluster.client, device).report())
+    # A meter reports its rate, and then its total.
+    return Value(device, _KEPT[spec["driver"]][0], next(reversed(readings.values()), None))
+
+
+async def _record(cluster: Cluster, device: Obj) -> StateRecord | None:
+    workload = Workload(f"{cluster.namespace}/devices/{name_of(device)}", uid_of(device))
+    records = await saved_states.read(cluster.client, home_of(device))
+    return next((record for record in records if record.workload == workload), None)
+
+
+async def transfer_for(cluster: Cluster, found: Inventory, step: Step) -> Transfer | None:
+    """None unless a Device with a value moves. Changes nothing. Raises CliError if a Ready node does not respond."""
+    if not step.moves or (value := await value_of(cluster, found, step.before)) is None:
+        return None
+    source = home_of(step.before)
+    if spec_of(step.before)["driver"] != spec_of(step.after)["driver"]:
+        return Transfer(value, obstacle="its driver changes")
+    if found.is_down(source):
+        return Transfer(value, obstacle=f"node {source} is not Ready")
+    obstacle = "its nodeSelector matches several nodes"
+    try:
+        for node in (source, step.node) if step.node else ():
+            await saved_states.read(cluster.client, node)
+            obstacle = ""
+    except (ApiError, OSError) as error:
+        if not isinstance(error, ApiError) or error.code not in (HTTPStatus.NOT_FOUND, HTTPStatus.FORBIDDEN):
+            raise CliError(
+                f"the Device {step.name} cannot move with {value}, because node {node} is not responding; "
+                "try again, or wait until the node is NotReady to move without the value",
+                1,
+            ) from None
+        is_old = error.code == HTTPStatus.NOT_FOUND
+        obstacle = f"node {node} needs a firmware update" if is_old else "you may not use nodes/proxy"
+    return Transfer(value, is_copied=not obstacle, obstacle=obstacle if value.reading is None else "")
+
+
+async def copy(cluster: Cluster, step: Step) -> None:
+    """Call it just before the Device gets its new node, so that the driver starts with the value."""
+    if record := await _record(cluster, step.before):
+        await saved_states.write(cluster.client, step.node, record)
+
+
+async def put_back(cluster: Cluster, value: Value) -> None:
+    """Sets the value with an action of the running driver. Raises CliError."""
+    _, action, member = _KEPT[spec_of(value.device)["driver"]]
+    try:
+        report = await RemoteDevice(cluster.client, value.device).act(
+            {"action": action, member: value.reading}
+        )
+    except (ApiError, OSError) as error:
+        report = {"ok": False, "error": str(error)}
+    if not report["ok"]:
+        raise CliError(
+            f"the Device {name_of(value.device)} has moved without {value}: {report.get('error')}", 1
+        )

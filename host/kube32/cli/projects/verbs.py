@@ -1,0 +1,55 @@
+"""The commands `kube32-cli remove` and `kube32-cli projects`."""
+
+import sys
+
+import click
+
+from kube32.cli.cluster import Cluster, run_in_cluster
+from kube32.cli.errors import CliError
+from kube32.cli.output import output_option, wants_json
+
+
+@click.command()
+@click.argument("project", metavar="DIR|NAME")
+@click.option("-y", "--yes", is_flag=True, help="Do not ask for confirmation.")
+@click.option("--plan", is_flag=True, help="Print what would be deleted, and change nothing.")
+@click.option("--force", is_flag=True, help="Also delete Devices that the rules of other projects use.")
+@click.pass_context
+def remove(context: click.Context, project: str, yes: bool, plan: bool, force: bool) -> None:
+    """Turn a project's outputs off, and delete it from the cluster.
+
+    Its setpoints and totals are lost. The folder is not changed.
+    """
+    from kube32.cli.projects import removal
+
+    async def verb(cluster: Cluster) -> int:
+        found = await removal.find(cluster, project, force=force)
+        if plan or not yes:
+            for line in await removal.describe(cluster, found):
+                print(line.replace(" ", " would be ", 1), flush=True)
+            if plan:
+                return 0
+            if not sys.stdin.isatty():
+                raise CliError(
+                    f"nothing was removed; to remove project {found.project} without a terminal, add --yes"
+                )
+            if not click.confirm(f"Remove project {found.project}?"):
+                return 1
+        await removal.carry_out(cluster, found)
+        return 0
+
+    run_in_cluster(context.obj, verb)
+
+
+@click.command()
+@output_option
+@click.pass_context
+def projects(context: click.Context, output: str) -> None:
+    """List the projects of Devices and rules, with their status."""
+    from kube32.cli.projects import listing
+
+    async def verb(cluster: Cluster) -> int:
+        await listing.show(cluster, as_json=wants_json(output))
+        return 0
+
+    run_in_cluster(context.obj, verb)

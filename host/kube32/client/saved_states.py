@@ -1,0 +1,28 @@
+"""Reads and writes the saved state on a node. The functions raise ApiError or OSError, and need nodes/proxy."""
+
+from kube32.client.api import ApiClient
+from kube32.contract import KUBELET, resource_of
+from kube32.formats import state_records
+from kube32.formats.state_records import StateRecord
+
+_TIMEOUT_S = 20.0
+
+
+def _path(node: str) -> str:
+    return resource_of("Node").object_path("", node, "proxy") + KUBELET["savedStates"].path()
+
+
+async def read(client: ApiClient, node: str) -> list[StateRecord]:
+    """The state of all workloads. A node before 0.4.0 responds with 404."""
+    async with await client.raw("GET", _path(node), timeout_s=_TIMEOUT_S) as response:
+        await client.check(response)
+        try:
+            return state_records.split(await response.read())
+        except ValueError as error:
+            raise OSError(f"node {node}: {error}") from None
+
+
+async def write(client: ApiClient, node: str, record: StateRecord) -> None:
+    """Returns once the record is durable."""
+    async with await client.raw("PUT", _path(node), body=record.encoded(), timeout_s=_TIMEOUT_S) as response:
+        await client.check(response)

@@ -1,0 +1,232 @@
+"""A project is one thing: owners, plans, moves, removal, and the owner of the rules' pod."""
+
+import json
+import signal
+
+import pytest
+
+from tests.conftest import own_port
+from tests.e2e.support.desk import CORE, DEVICES
+from tests.e2e.support.devkit import devkit_program
+from tests.e2e.support.projects import House, house_with_two_boards, switch
+
+pytestmark = pytest.mark.both_control_planes
+HEATING = "numbers: {setpoint: {max: 30, initial: 21}}\nrules: [{while: setpoint > 25, then: boiler on}]\n"
+METER = {"driver": "pulse-meter", "pins": {"pin": 7}}
+
+
+@pytest.fixture(scope="module")
+def shared_house(tmp_path_factory, control_plane_kind):
+    with house_with_two_boards(tmp_path_factory.mktemp("house"), control_plane_kind, pods=5) as house:
+        yield house
+
+
+@pytest.fixture
+def house(shared_house):
+    yield shared_house
+    for path in (f"{CORE}/configmaps?labelSelector=kube32.io/rules", DEVICES, f"{CORE}/pods"):
+        shared_house.send("DELETE", path)
+    shared_house.wait(f"{CORE}/pods", lambda pods: not pods["items"])
+
+
+def heat(house, node="card", **more):
+    folder = house.write("heating", {"boiler": switch(4), **more}, HEATING)
+    house.cluster.cli("deploy", folder, "--node", node)
+    house.act("setpoint", action="set", value=28)
+    house.turns(node, 4, True)
+    return folder
+
+
+def test_a_second_project_cannot_take_the_first_apart(house):
+    cli, heating = house.cluster.cli, heat(house)
+    other = house.write("attic", {"boiler": switch(5)})
+    assert "boiler belongs to project heating" in house.refusal("deploy", other, "--node", "control")
+    house.write("attic", {"fan": switch(4)})
+    assert "used by boiler of project heating" in house.refusal("deploy", other, "--node", "card")
+    rules = "rules: [{while: setpoint > 25, then: fan on}]"
+    house.write("attic", {"fan": switch(4)}, rules)
+    for words in (("deploy", other, "--node", "control"), ("rules", "apply", f"{other}/rules.yaml")):
+        assert "rules/rules belongs to project heating" in house.refusal(*words)
+
+    house.write("attic", {"fan": switch(4)}, f"name: attic\n{rules}")
+    before = house.snapshot()
+    assert cli("deploy", other, "--node", "control", "--plan").splitlines() == [
+        "device/fan would be created",
+        "rules/attic would be created: 1 rule, on any node, with failover",
+    ]
+    assert house.snapshot() == before
+    cli("deploy", other, "--node", "control")
+    house.turns("control", 4, True)
+    listed = [line.split() for line in cli("projects").splitlines()[1:]]
+    assert [row[:4] for row in listed] == [
+        ["attic", "control", "1", "attic"],
+        ["heating", "card", "2", "rules"],
+    ]
+    assert "rules/attic of project attic uses it" in house.refusal("remove", heating, "--yes")
+    said = house.refusal("remove", other)
+    assert "device/fan would be deleted" in said and "add --yes" in said
+
+    kept = house.snapshot("heating")
+    assert cli("remove", "attic", "--yes") == "rules/attic deleted\ndevice/fan deleted\n"
+    assert not house.is_high("control", 4) and house.is_high("card", 4) and house.snapshot("heating") == kept
+    house.write("attic", {"boiler": switch(4)})
+    cli("deploy", other, "--force")
+    assert house.items(DEVICES)["boiler"]["metadata"]["labels"] == {"kube32.io/project": "attic"}
+
+
+def test_objects_without_an_owner_are_adopted_only_by_their_own_files(house):
+    cli, folder = house.cluster.cli, house.write("heating", {"boiler": switch(4), "air": METER}, HEATING)
+    released = json.loads(cli("deploy", folder, "--node", "card", "--dry-run", "-o", "json"))
+    for item in released["items"]:
+        del item["metadata"]["labels"]["kube32.io/project"]
+        item.get("data", {}).pop("spec", None)
+    assert "Warning" not in house.cluster.kubectl("create", "-f", "-", stdin=json.dumps(released), code=None)
+    house.cluster.kubectl("wait", "--for=condition=Ready", "device/boiler", "device/air", "device/setpoint")
+    house.act("setpoint", action="set", value=28)
+    other = house.write("attic", {"fan": switch(4)}, "rules: [{when: every 1h, then: fan on}]")
+    assert "rules/rules already runs for boiler, setpoint" in house.refusal(
+        "deploy", other, "--node", "control"
+    )
+    assert "device/setpoint would be deleted with its value 28" in cli("remove", folder, "--plan")
+
+    pods = {pod["metadata"]["uid"] for pod in house.items(f"{CORE}/pods").values()}
+    cli("deploy", folder)
+    assert {pod["metadata"]["uid"] for pod in house.items(f"{CORE}/pods").values()} == pods
+    assert [item["name"] for item in json.loads(cli("projects", "-o", "json"))["items"]] == ["heating"]
+
+
+def test_edits_fit_a_full_board_or_change_nothing(house):
+    cli, folder = house.cluster.cli, heat(house, lamp=switch(5), meter=METER)
+    devices = {"boiler": switch(4, **{"max-on-s": 600}), "lamp": switch(5), "meter": METER}
+    house.write("heating", devices | {"fan": switch(6)}, HEATING)
+    assert "node card runs at most 5 pods, and would need 6" in house.refusal("deploy", folder)
+
+    # A Device that waits for a slot does not get that of a driver which is being replaced.
+    house.create("waiting", "Pending", **switch(15))
+    house.wait(f"{DEVICES}/waiting", lambda device: "Too many pods" in device["status"].get("message", ""))
+    house.write("heating", devices, HEATING)
+    cli("deploy", folder)
+    assert house.items(DEVICES)["waiting"]["status"]["phase"] == "Pending"
+    house.send("DELETE", f"{DEVICES}/waiting")
+
+    house.act("lamp", action="set", on=True)
+    del devices["lamp"]
+    house.write("heating", devices, f"name: warm\n{HEATING}")
+    said = cli("deploy", folder, code=None)
+    assert (
+        "rules/rules deleted" in said and "no longer lists device/lamp" in said and house.is_high("card", 5)
+    )
+    assert house.readings("setpoint") == {"value": 28}
+    house.write(
+        "heating", devices | {"light": switch(5)}, f"name: warm\n{HEATING.replace('setpoint', 'goal')}"
+    )
+    assert "add --prune" in house.refusal("deploy", folder)
+    assert "device/setpoint deleted with its value 28" in cli("deploy", folder, "--prune")
+    assert house.items(DEVICES).keys() == {"boiler", "meter", "light", "goal"} and not house.is_high(
+        "card", 5
+    )
+
+
+def test_a_project_moves_with_its_values(house):
+    cli, folder = house.cluster.cli, heat(house, meter=METER)
+    house.act("meter", action="reset", total=12345)
+    for source, target, value in (("card", "control", 28), ("control", "card", 29)):
+        said = cli("deploy", folder, "--node", target)
+        assert f"device/setpoint moved from {source} to {target} with its value {value}" in said
+        assert f"rules/rules restarted: 1 rule, on node {target}, also offline" in said
+        assert (house.readings("setpoint")["value"], house.readings("meter")["energy_kwh"]) == (value, 12345)
+        assert house.is_high(target, 4) and not house.is_high(source, 4)
+        house.act("setpoint", action="set", value=29)
+
+
+def test_a_file_with_only_numbers_gets_the_projects_node(house):
+    folder = house.write("dial", {"lamp": switch(4)}, "numbers: {level: {max: 9}}")
+    house.cluster.cli("deploy", folder, "--node", "card")
+    assert {pod["spec"]["nodeName"] for pod in house.items(f"{CORE}/pods").values()} == {"card"}
+
+
+def test_the_rules_return_after_a_deletion_and_a_drain(house):
+    kubectl, _ = house.cluster.kubectl, heat(house)
+
+    def metric_becomes(value):
+        line = f'kube32_rules_up{{namespace="default",rules="rules"}} {value}\n'.encode()
+        house.cluster.until(str(line), lambda: line in house.cluster.http("GET", "/metrics/devices")[2])
+
+    kubectl("delete", "pod", "rules")
+    house.wait(f"{CORE}/pods/rules/proxy/", lambda status: status.get("ready"))
+    assert "RulesRestarted" in kubectl("get", "events", "--field-selector", "type=Warning")
+    try:
+        kubectl("drain", "card")
+        metric_becomes(0)
+        assert "rules/rules is not running" in house.cluster.cli("projects")
+    finally:
+        kubectl("uncordon", "card")
+    house.turns("card", 4, True)
+    metric_becomes(1)
+    kubectl("delete", "configmap", "rules")
+    house.wait(f"{CORE}/pods/rules", lambda status: status.get("code") == 404)
+
+
+def test_the_role_view_reads_devices_and_operates_none(house, tmp_path):
+    cli, access = house.cluster.cli, str(tmp_path / "guest.kubeconfig")
+    heat(house)
+    cli("user", "add", "guest", "--role", "view", "-o", access)
+    assert "value=28" in cli("--kubeconfig", access, "devices")
+    said = cli("--kubeconfig", access, "devices", "set", "setpoint", "5", code=1)
+    assert "forbidden" in said and len(said.splitlines()) == 1
+    assert house.send("POST", f"{DEVICES}/setpoint/readings", {"action": "set", "value": 5})[0] == 405
+    assert house.readings("setpoint") == {"value": 28}
+
+
+def test_rules_start_elsewhere_when_a_board_stays_dead_after_a_power_cut(own_cluster):
+    cluster, house, port = own_cluster, House(own_cluster), own_port()
+    cluster.long_leases = False
+
+    def start_control_plane():
+        return cluster.start(
+            "control", "--listen", f"127.0.0.1:{port}", "--hardware", "devkit", "--enable-flash"
+        )
+
+    control, card = start_control_plane(), house.add_board("card")
+    devices = {"boiler": switch(4) | {"nodeName": "control"}, "lamp": switch(5) | {"nodeName": "card"}}
+    rules = HEATING.replace("}}", ", node: card}}", 1).replace(
+        "while: setpoint > 25", "while: setpoint > 25, failsafe: on"
+    )
+    folder = house.write("heating", devices, rules)
+    cluster.cli("deploy", folder)
+    if house.items(f"{CORE}/pods")["rules"]["spec"]["nodeName"] != "card":
+        cluster.cli("move", "rules", "--to", "card")
+    card.stop(signal.SIGKILL)
+    house.send("DELETE", "/apis/kube32.io/v1/namespaces/default/checkpoints")  # a board has them only in RAM
+    control.stop(signal.SIGKILL)
+    start_control_plane()
+    house.turns("control", 4, True)
+
+    said = cluster.cli("deploy", folder, "--node", "control", code=None)
+    assert "device/setpoint will lose its value, because node card is not Ready" in said and "next:" in said
+    assert house.readings("setpoint") == {"value": 21}
+
+
+def test_a_devkit_runs_sixteen_devices_beside_its_rules(own_cluster, control_plane_kind):
+    options = ("--listen", f"127.0.0.1:{own_port()}", "--hardware", "devkit")
+    if control_plane_kind == "firmware":
+        own_cluster.start("control", "--control-plane", "--enable-flash", *options, program=devkit_program())
+    else:
+        own_cluster.start(
+            "control", "--profile", "board-psram", "--memory", "279Ki", "--pods", "20", *options
+        )
+    house, pins = House(own_cluster), (4, 5, 6, 7, 10, 11, 12, 13, 14, 15, 16, 17)
+    devices = {f"s{pin}": switch(pin) for pin in pins}
+    rules = {
+        "numbers": {f"n{n}": {"max": 9, "initial": 1} for n in range(4)},
+        "rules": [{"while": f"n{pin % 4} > 0", "then": f"s{pin} on"} for pin in pins],
+    }
+    folder = house.write("large", devices, json.dumps(rules))
+    own_cluster.cli("deploy", folder)
+    for pin in pins:
+        house.turns("control", pin, True)
+    house.write("large", devices | {"s4": switch(4) | {"memory": "140Ki"}}, json.dumps(rules))
+    assert "bytes of memory" in house.refusal("deploy", folder)
+    house.write("large", devices | {"s4": switch(18)}, json.dumps(rules))
+    own_cluster.cli("deploy", folder)
+    house.turns("control", 18, True)
