@@ -8,6 +8,7 @@ ready_paused: {reason: Paused, message: the machine is paused}
 ready_halted: {reason: Halted, message: the machine is off; its disk is kept}
 ready_powered_off: {reason: PoweredOff, message: "the machine is off; its local disk, if it had one, was deleted"}
 ready_stalled: {reason: Stalled, type: Warning, message: "the guest has stalled on node {node}: {error}; it resumes by itself once that is resolved"}
+storage_error: {reason: StorageError, type: Warning, message: "{error}"}
 ready_forced_off: {reason: ForcedOff, type: Warning, message: "the machine was forced off, and may have lost unsynced writes: {error}"}
 halt_waits_for_space: {message: "node {node} cannot halt the machine because the disk of its runtime is full ({error}); the halt stays pending and completes when space is freed"}
 waits_for_thaw: {message: "the machine will shut down when its snapshot has been taken"}

@@ -64,10 +64,12 @@ class BoundVolumes:
                 "remove spec.claimRef so that Kubernetes can bind the volume again"
             )
         claim = await self._reserve(machine, await add_finalizer(self._written, claim, NAMES.finalizer_disk))
-        login = {}
+        login: Obj = {}
         if "iscsi" in spec:
             target = spec["iscsi"]
             path = f"iscsi://{target['targetPortal']}/{quote(target['iqn'], safe=':')}/{target['lun']}"
+            if target.get("initiatorName"):
+                login["initiator_name"] = target["initiatorName"]
             if target.get("chapAuthSession"):
                 allowed = self._options.csi_secret_namespace
                 login["chap"] = await chap.credentials(self._client, target, namespace_of(claim), allowed)
@@ -100,7 +102,7 @@ class BoundVolumes:
             return "it is read-only, and machines need writable volumes"
         if "iscsi" in spec and not is_block(volume):
             return "an iSCSI volume needs volumeMode: Block"
-        for field in ("chapAuthDiscovery", "portals", "initiatorName"):
+        for field in ("chapAuthDiscovery", "portals"):
             if source.get(field):
                 return f"iscsi.{field} is not supported; use a PersistentVolume without it, or a CSI driver"
         node = await self._client.get("Node", self._options.node)

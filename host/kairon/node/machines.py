@@ -117,6 +117,8 @@ class Machines:
         self._failures: dict[str, tuple[Backoff, float]] = {}
         # Why a deleted VM was forced off, by uid, until the status has it. The runtime reports the cause only once.
         self._forced_off: dict[str, str] = {}
+        # The last storage error that was recorded as an Event, by the machine's name in the runtime.
+        self._storage_errors: dict[str, str] = {}
 
     async def run(self) -> None:
         """Works until cancelled."""
@@ -136,6 +138,7 @@ class Machines:
             try:
                 records = await self._context.runtime.all()
                 self._compare(records)
+                self._report_storage_errors(records)
                 await self._release_abandoned()
                 await self._strangers.look(records)
             except (RuntimeFault, ApiError, OSError) as error:
@@ -167,6 +170,15 @@ class Machines:
             if seen.get(name) != self._seen.get(name):
                 self._queue.add(key)
         self._seen = seen
+
+    def _report_storage_errors(self, records: list[Record]) -> None:
+        """An error may be over before any poll sees the guest stalled, so the runtime keeps the last one."""
+        errors = {record.name: record.storage_error for record in records if record.storage_error}
+        for machine in self._context.machines.items.values() if errors else ():
+            name = runtime_name(machine)
+            if name in errors and errors[name] != self._storage_errors.get(name):
+                self._context.events.record(machine, TEXTS["storage_error"], error=errors[name])
+        self._storage_errors = errors
 
     async def _look_at(self, key: Key) -> None:
         with self._context.health.look(MACHINE.kind):

@@ -52,6 +52,7 @@ class Record:
     cpu_model: str = ""
     stall: str = ""
     forced_off: str = ""
+    storage_error: str = ""
 
     @property
     def state(self) -> str:
@@ -72,6 +73,7 @@ class Record:
             request=request,
             stall=str(body.get("stall") or ""),
             forced_off=str(body.get("forced_off") or ""),
+            storage_error=str(body.get("storage_error") or ""),
             tap_name=str(body.get("tap_name") or ""),
             held=bool(body.get("migration")),
             session=str(arrived.get("session") or ""),

@@ -5,11 +5,9 @@ one file, whose space is freed with the last of them.
 """
 
 import asyncio
-import errno
 import fcntl
 import logging
 import os
-import shutil
 import threading
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
@@ -17,8 +15,8 @@ from pathlib import Path
 from typing import BinaryIO
 
 from kairon.kinds import files
-from kairon.runtime import disks
-from kairon.runtime.errors import NotOffered
+from kairon.runtime import disks, space
+from kairon.runtime.errors import NotOffered, RuntimeFault
 from kairon.runtime.records import Disk
 from kube32.formats.disk import atomic_file
 
@@ -77,7 +75,7 @@ def keep(digest: str, folder: Path, candidates: Iterable[Path] = ()) -> Path | N
             try:
                 _copy(image, copy, version)
                 return copy
-            except OSError as error:
+            except (OSError, RuntimeFault) as error:
                 _LOG.warning("cannot copy image %s, so do not replace it: %s", image, files.why(error))
                 if image.exists() and disks.version(image) == version:
                     return image
@@ -110,13 +108,8 @@ def _copy(image: Path, copy: Path, version: tuple[int, ...]) -> None:
         try:
             fcntl.ioctl(target, _FICLONE, source.fileno())
         except OSError:
-            # Filling the file system, even for a moment, would stall other guests.
-            if (
-                os.fstat(source.fileno()).st_blocks * 512 + disks.RESERVE
-                > shutil.disk_usage(copy.parent).free
-            ):
-                raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC), str(copy.parent)) from None
-            _copy_sparse(source, target)
+            with space.reserved(copy.parent, os.fstat(source.fileno()).st_blocks * 512, "the copy"):
+                _copy_sparse(source, target)
         if disks.version(image) != version:
             raise OSError("it changed while it was copied")
 

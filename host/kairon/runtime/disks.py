@@ -12,8 +12,6 @@ from kairon.runtime.errors import BadRequest, NoRoom, NotOffered, VmmFault
 from kairon.runtime.records import Disk
 
 _QCOW2 = b"QFI\xfb"
-# The bytes that a large write must leave free for running guests.
-RESERVE = 16 << 20
 _digests: dict[tuple[int, ...], str] = {}
 
 

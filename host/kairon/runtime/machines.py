@@ -223,7 +223,10 @@ class Machines:
     async def save(self, held: Held, tag: str) -> None:
         """Saves the VM's state, and records which hot-plugged hardware it contains."""
         async with self.changing(held):
-            await held.live.save(tag)
+            try:
+                await held.live.save(tag)
+            finally:
+                self.set_clock(held)
             held.offer_is_stale = True
             hardware = held.record.hardware
             held.record.saved_hardware[tag] = records.Plugged(
@@ -315,6 +318,10 @@ class Machines:
             self._spawn(_set_clock, held)
             held.record.wanted = "running"
             held.write()
+
+    def set_clock(self, held: Held) -> None:
+        """Sets the clock of a guest that has been paused, in the background."""
+        self._spawn(_set_clock, held)
 
     async def plug_vcpus(self, held: Held, more: int) -> int:
         """Adds vCPUs, up to `max_vcpus`. Returns the new total."""

@@ -337,6 +337,7 @@ class Migrations:
         elif held.guest is not None and held.guest.status not in ("stopped", "failed"):
             paused = held.record.wanted == "paused"
             await (self._machines.restart(held) if from_disk else held.guest.come_back(paused))
+            self._machines.set_clock(held)
         elif held.guest is not None:  # it has died meanwhile: the agent starts it as any other
             await held.guest.disconnect()
             held.record.error, held.guest = held.guest.error, None

@@ -8,13 +8,15 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Literal
 
-from pydantic import BaseModel, Field, ValidationError
+from pydantic import BaseModel, Field, SerializerFunctionWrapHandler, ValidationError, model_serializer
 
 from kairon.kinds import files
 from kairon.runtime.errors import RuntimeFault
 from kairon.runtime.request import Limits, Strict, VmRequest, wrong
 
 FILE = "vm.json"
+# QEMU allows 31 characters in the name of a block node, five of which are our prefix.
+_LONGEST_KEY = 26
 
 
 class Disk(Strict):
@@ -28,6 +30,13 @@ class Disk(Strict):
     format: Literal["qcow2", "raw"]
     size: int = 0
     base: str = ""
+    # Empty for the machines of earlier releases, whose hardware must not change.
+    serial: str = ""
+
+    @model_serializer(mode="wrap")
+    def _without_unused(self, serialize: SerializerFunctionWrapHandler) -> dict[str, Any]:
+        """Older runtimes refuse unknown fields."""
+        return {name: value for name, value in serialize(self).items() if value or name != "serial"}
 
     @property
     def is_iscsi(self) -> bool:
@@ -51,6 +60,15 @@ class Hardware(Strict):
     plugged_vcpus: int = 0
     plugged_memory_mib: list[int] = Field(default_factory=list)
     disks: list[Disk] = Field(default_factory=list)
+
+    def key(self, disk: Disk) -> str:
+        """What names a disk in QEMU and in file names: its own name, unless that is too long or taken."""
+        is_taken = disk.kind == "volume" and any(
+            d.name == disk.name and d.kind != "volume" for d in self.disks
+        )
+        return (
+            abbreviated(disk.name, _LONGEST_KEY) if is_taken or len(disk.name) > _LONGEST_KEY else disk.name
+        )
 
 
 class Plugged(Strict):
@@ -133,7 +151,8 @@ class Machine(BaseModel):
     def proofs(self) -> dict[str, Path]:
         """For each volume a file beside its disk, by which the target of a live migration sees that it is the same."""
         volumes = [disk for disk in self.hardware.disks if disk.kind == "volume" and not disk.is_iscsi]
-        return {disk.name: Path(disk.path).with_name(f".kairon-{self.id}-{disk.name}") for disk in volumes}
+        key = self.hardware.key
+        return {disk.name: Path(disk.path).with_name(f".kairon-{self.id}-{key(disk)}") for disk in volumes}
 
     def remove_proofs(self) -> None:
         """After a migration, however it ended."""
@@ -158,6 +177,11 @@ def new(request: VmRequest, backend: str) -> Machine:
         memory_mib=request.memory_mib,
     )
     return Machine(id=identity, created_at=now(), request=request, hardware=hardware)
+
+
+def abbreviated(name: str, length: int) -> str:
+    """The start of a name and eight digits of its SHA-256, in at most `length` characters."""
+    return f"{name[: length - 9]}-{hashlib.sha256(name.encode()).hexdigest()[:8]}"
 
 
 def now() -> str:

@@ -127,11 +127,14 @@ class Volume(Strict):
     claim: str = ""
     driver: str = ""
     chap: Chap | None = None
+    # QEMU derives one from the machine's UUID if it is None.
+    initiator_name: Annotated[str, Field(pattern=r"^[!-~]+$", max_length=223)] | None = None
 
     @model_validator(mode="after")
     def _fits(self) -> "Volume":
-        if self.chap is not None and not self.path.startswith("iscsi://"):
-            raise ValueError("chap requires an iscsi:// path")
+        for field in ("chap", "initiator_name"):
+            if getattr(self, field) is not None and not self.path.startswith("iscsi://"):
+                raise ValueError(f"{field} requires an iscsi:// path")
         return self
 
     @model_serializer(mode="wrap")

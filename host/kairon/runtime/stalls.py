@@ -5,6 +5,7 @@ import logging
 from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager, suppress
 
+from kairon.runtime import agent
 from kairon.runtime.errors import RuntimeFault
 from kairon.runtime.held import Held
 
@@ -36,6 +37,8 @@ class Stalls:
             _LOG.info("machine %s is no longer stalled, and is %s", held.record.request.name, held.status)
         finally:
             del self._tasks[held.record.id]
+        if held.guest is not None and held.status == "running" and held.record.request.qga.enabled:
+            await agent.set_clock(held.guest)
 
     def close(self) -> None:
         """The next daemon finds the stalled guests again."""

@@ -63,6 +63,13 @@ async def test_a_stalled_guest_is_not_ready_and_resumes_by_itself(live):
     assert (await live.world.reach("move", "Succeeded"))["status"]["effectiveStrategy"] == "live"
 
 
+async def test_a_storage_error_that_is_already_over_is_reported(live):
+    (held,) = live.a.daemon.machines
+    held.guest.storage_error = "cannot write volume data: Input/output error"
+    assert await warned(live.world, "StorageError") == held.guest.storage_error
+    assert live.world.phase("web") == "Running"
+
+
 async def test_a_stall_during_a_transfer_is_reported(live):
     live.a.fake.faults.ask("transfer stalls", 1)
     await live.world.migrate("web", "move", strategy="live")

@@ -12,7 +12,7 @@ from kairon.runtime.errors import BadRequest
 from kairon.runtime.qemu import cpus
 from kairon.runtime.qemu.host import PROGRAM, Host, emulated_tsc_khz
 from kairon.runtime.records import Disk, Machine
-from kairon.runtime.request import Chap
+from kairon.runtime.request import Chap, Volume
 
 _TLS_1_3 = "NORMAL:-VERS-ALL:+VERS-TLS1.3"
 # How much code QEMU keeps translated when it emulates, in MiB; its default is a quarter of the memory.
@@ -38,13 +38,14 @@ def command(
     if hardware.machine_type != MICROVM:
         words += ["-vga", "std", "-vnc", f"unix:{_quoted(folder / 'vnc.sock')}"]
     for disk in hardware.disks:
-        login = {}
-        if chap := logins(machine).get(disk.name):
+        key, login = hardware.key(disk), {}
+        if chap := logins(machine).get(key):
             # Every user of the host can read a command line.
-            file = _quoted(password_file(folder, disk.name))
-            words += ["-object", f"secret,id=chap-{disk.name},file={file}"]
-            login = {"user": chap.user, "password-secret": f"chap-{disk.name}"}
-        words += _disk(disk, _virtio(machine, "blk"), login)
+            words += ["-object", f"secret,id=chap-{key},file={_quoted(password_file(folder, key))}"]
+            login = {"user": chap.user, "password-secret": f"chap-{key}"}
+        if (volume := _volumes(machine).get(key)) and volume.initiator_name:
+            login["initiator-name"] = volume.initiator_name
+        words += _disk(disk, key, _virtio(machine, "blk"), login)
     words += _network(machine, host)
     words += _agents(machine, folder)
     words += ["-object", "rng-random,id=rng0,filename=/dev/urandom"]
@@ -62,9 +63,15 @@ def command(
     return words
 
 
+def _volumes(machine: Machine) -> dict[str, Volume]:
+    """The requested volumes by the key of their disk."""
+    hardware, named = machine.hardware, {volume.name: volume for volume in machine.request.volumes}
+    return {hardware.key(d): named[d.name] for d in hardware.disks if d.kind == "volume" and d.name in named}
+
+
 def logins(machine: Machine) -> dict[str, Chap]:
-    """The CHAP credentials by disk name."""
-    return {volume.name: volume.chap for volume in machine.request.volumes if volume.chap}
+    """The CHAP credentials by the key of their disk."""
+    return {key: volume.chap for key, volume in _volumes(machine).items() if volume.chap}
 
 
 def password_file(folder: Path, disk: str) -> Path:
@@ -174,26 +181,33 @@ def _protocol(disk: Disk) -> dict[str, object]:
     }
 
 
-def _disk(disk: Disk, driver: str, login: dict[str, str]) -> Iterator[str]:
+def _disk(disk: Disk, key: str, driver: str, login: dict[str, str]) -> Iterator[str]:
     only_read = disk.kind == "seed"
     file = {
         **_protocol(disk),
         **login,
-        "node-name": f"file-{disk.name}",
+        "node-name": f"file-{key}",
         "read-only": only_read,
         "discard": "unmap",
     }
     yield from ("-blockdev", json.dumps(file))
     layer = {
         "driver": disk.format,
-        "node-name": f"disk-{disk.name}",
-        "file": f"file-{disk.name}",
+        "node-name": f"disk-{key}",
+        "file": f"file-{key}",
         "read-only": only_read,
         "discard": "unmap",
     }
     yield from ("-blockdev", json.dumps(layer))
-    device = {"driver": driver, "id": f"drive-{disk.name}", "drive": f"disk-{disk.name}"}
-    yield from ("-device", json.dumps(device))
+    # A failed request stops the guest and is repeated. A guest that saw the error would drop its buffered writes.
+    device = {
+        "driver": driver,
+        "id": f"drive-{key}",
+        "drive": f"disk-{key}",
+        "werror": "stop",
+        "rerror": "stop",
+    }
+    yield from ("-device", json.dumps(device | ({"serial": disk.serial} if disk.serial else {})))
 
 
 def _network(machine: Machine, host: Host) -> Iterator[str]:

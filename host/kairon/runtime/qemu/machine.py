@@ -4,17 +4,19 @@ import asyncio
 import logging
 import time
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from kairon.kinds import files
-from kairon.runtime import bases
-from kairon.runtime.errors import NotOffered, VmmFault, disk_faults
-from kairon.runtime.qemu import command, microvm, process
+from kairon.runtime import bases, space
+from kairon.runtime.errors import Conflict, NotOffered, VmmFault, disk_faults
+from kairon.runtime.qemu import command, microvm, process, state_space
 from kairon.runtime.qemu.guest import Agent
 from kairon.runtime.qemu.host import Host
 from kairon.runtime.qemu.monitor import Monitor
 from kairon.runtime.qemu.states import RunState, run_state
+from kairon.runtime.qemu.storage import Storage
 from kairon.runtime.qemu.transfer import Transfer
 from kairon.runtime.records import Disk, Machine, Options
 from kairon.runtime.vmm import Changed, Progress
@@ -49,6 +51,8 @@ class QemuGuest:
         self._connecting = asyncio.Lock()
         self._stopping = False
         self._watcher: asyncio.Task[None] | None = None
+        self._storage = Storage(machine, self.monitor)
+        self._storage_watcher: asyncio.Task[None] | None = None
 
     @property
     def pid(self) -> int:
@@ -61,6 +65,10 @@ class QemuGuest:
     @property
     def progress(self) -> Progress | None:
         return self._transfer.progress if self._transfer else None
+
+    @property
+    def storage_error(self) -> str:
+        return self._storage.last_error
 
     # Its life.
 
@@ -105,6 +113,10 @@ class QemuGuest:
                 if socket.exists():
                     await self._greet(socket, limit_s)
                     self._watcher = asyncio.get_running_loop().create_task(self._watch())
+                    self._storage_watcher = self._storage_watcher or asyncio.create_task(
+                        self._storage.watch()
+                    )
+                    await self._storage.recall()
                     await self.look()
                     return
             with suppress(TimeoutError):
@@ -144,6 +156,8 @@ class QemuGuest:
             self._changed()
         if event == "SHUTDOWN":
             self._stopping = True
+        if event == "BLOCK_IO_ERROR":
+            self._storage.failed(data)
         if event == "JOB_STATUS_CHANGE":
             self._jobs.set()
         self._news.set()
@@ -161,7 +175,8 @@ class QemuGuest:
         return self.status
 
     async def _run_state(self) -> RunState:
-        state = run_state((await self.monitor.ask("query-status"))["status"])
+        name = (await self.monitor.ask("query-status"))["status"]
+        state = replace(run_state(name), cause=self._storage.cause) if name == "io-error" else run_state(name)
         if self.process.gone.is_set():
             return state
         if state.status == "failed":
@@ -248,16 +263,36 @@ class QemuGuest:
     async def disconnect(self) -> None:
         if self._transfer is not None:
             self._transfer.leave()
-        if self._watcher is not None:
-            self._watcher.cancel()
+        for watcher in (self._watcher, self._storage_watcher):
+            if watcher is not None:
+                watcher.cancel()
         await self.monitor.close()
         self.process.forget()
 
     # State under a name.
 
     async def save(self, tag: str) -> None:
-        disks = self._writable()
-        await self._job("snapshot-save", {"tag": tag, "vmstate": disks[0], "devices": disks})
+        nodes, hardware = self._writable(), self.machine.hardware
+        if tag in await self.snapshots():
+            raise Conflict(f"the saved state {tag} already exists: delete it, or use another tag")
+        try:
+            with state_space.reserved(Path(hardware.disks[0].path), state_space.estimate(hardware, self.pid)):
+                await self._job("snapshot-save", {"tag": tag, "vmstate": nodes[0], "devices": nodes})
+        except VmmFault:
+            try:
+                await self._release_state(nodes[0])
+            except VmmFault as error:
+                _LOG.error("cannot free the space of the failed save: %s", error)
+            raise
+
+    async def _release_state(self, node: str) -> None:
+        was_running = await self.look() == "running"
+        await self.monitor.ask("stop")
+        try:
+            await state_space.release(self.monitor, node, self.machine.hardware)
+        finally:
+            if was_running:
+                await self.resume()
 
     async def delete_snapshot(self, tag: str) -> None:
         await self._job("snapshot-delete", {"tag": tag, "devices": self._writable()})
@@ -275,14 +310,19 @@ class QemuGuest:
                 "the machine has no disk in which to save its state: "
                 "saving requires a machine that was created with a disk image"
             )
-        return [f"disk-{disk.name}" for disk in disks]
+        return [self._node(disk) for disk in disks]
+
+    def _node(self, disk: Disk) -> str:
+        return f"disk-{self.machine.hardware.key(disk)}"
 
     async def _job(self, name: str, arguments: dict[str, Any]) -> None:
-        await self.monitor.give(name, {"job-id": "state", **arguments})
+        # The monitor does not respond while QEMU writes the state.
+        await self.monitor.give(name, {"job-id": "state", **arguments}, _SNAPSHOT_S)
         async with asyncio.timeout(_SNAPSHOT_S):
             while True:
                 self._jobs.clear()
-                job = next(job for job in await self.monitor.ask("query-jobs") if job["id"] == "state")
+                jobs = await self.monitor.ask("query-jobs", limit_s=_SNAPSHOT_S)
+                job = next(job for job in jobs if job["id"] == "state")
                 if job["status"] == "concluded":
                     break
                 await self._jobs.wait()
@@ -296,18 +336,23 @@ class QemuGuest:
             raise VmmFault(f"{name}: {job['error']}{hint}")
 
     async def snapshots(self) -> list[str]:
-        names = [f"disk-{disk.name}" for disk in self.machine.hardware.disks if disk.kind != "seed"]
+        names = [self._node(disk) for disk in self.machine.hardware.disks if disk.kind != "seed"]
         for device in await self.monitor.ask("query-named-block-nodes", flat=True):
             if device["node-name"] in names:
                 return [one["name"] for one in device["image"].get("snapshots", [])]
         return []
 
     async def save_template(self, folder: Path) -> None:
-        await microvm.save_state(self.monitor, self.folder, folder / microvm.STATE)
-        await self.stop(0)
-        for disk in self.machine.hardware.disks:
-            await asyncio.to_thread(microvm.copy, Path(disk.path), folder)
-            await asyncio.to_thread(bases.keep, disk.base, folder)
+        hardware = self.machine.hardware
+        size = state_space.estimate(hardware, self.pid) + sum(
+            Path(d.path).stat().st_size for d in hardware.disks
+        )
+        with space.reserved(folder, size, "the template"):
+            await microvm.save_state(self.monitor, self.folder, folder / microvm.STATE)
+            await self.stop(0)
+            for disk in hardware.disks:
+                await asyncio.to_thread(microvm.copy, Path(disk.path), folder)
+                await asyncio.to_thread(bases.keep, disk.base, folder)
 
     # Inside and around the guest.
 
@@ -341,7 +386,7 @@ class QemuGuest:
             await self.monitor.give("device_add", dimm)
 
     async def resize(self, disk: Disk, size: int) -> None:
-        await self.monitor.give("block_resize", {"node-name": f"disk-{disk.name}", "size": size})
+        await self.monitor.give("block_resize", {"node-name": self._node(disk), "size": size})
 
     # Live migration.
 

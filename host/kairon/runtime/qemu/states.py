@@ -24,7 +24,7 @@ RUN_STATES = {
     "paused": RunState("paused"),
     "save-vm": RunState("paused"),
     "restore-vm": RunState("paused"),
-    # With the default error policy, only ENOSPC stops a guest.
+    # runtime/qemu/storage.py gives the cause of other errors.
     "io-error": RunState("paused", cause=DISK_FULL),
     # QEMU ignores `cont` in this state.
     "suspended": RunState("paused", "system_wakeup", "the guest has suspended itself"),

@@ -9,18 +9,20 @@ from pathlib import Path
 from typing import Any
 
 from kairon.runtime import bases, disks, seed
-from kairon.runtime.errors import NotOffered, RuntimeFault, VmmFault
+from kairon.runtime.errors import BadRequest, NotOffered, RuntimeFault, VmmFault
 from kairon.runtime.qemu import cpus, microvm, process, transfer
 from kairon.runtime.qemu import host as hosts
 from kairon.runtime.qemu.command import MICROVM, ODD_KIB, command, credentials, own_option
 from kairon.runtime.qemu.host import Host
 from kairon.runtime.qemu.machine import QemuGuest
 from kairon.runtime.qemu.monitor import Monitor
-from kairon.runtime.records import Disk, Machine
+from kairon.runtime.records import Disk, Machine, abbreviated
 from kairon.runtime.vmm import Changed, Guest, Template
 
 _LOG = logging.getLogger(__name__)
 _PORTS = 10
+# Of a virtio disk.
+_LONGEST_SERIAL = 20
 
 
 class Qemu:
@@ -86,7 +88,11 @@ class Qemu:
             image = self.host.image(request.image)
             hardware.disks.append(await disks.overlay("own", image, folder / "disk.qcow2"))
         for volume in request.volumes:
+            if sum(other.name == volume.name for other in request.volumes) > 1:
+                raise BadRequest(f"two volumes are named {volume.name}: rename one of them")
             found = Disk(name=volume.name, kind="volume", path=volume.path, format=volume.format)
+            fits = len(volume.name) <= _LONGEST_SERIAL
+            found.serial = volume.name if fits else abbreviated(volume.name, _LONGEST_SERIAL)
             hardware.disks.append(found)
         if request.cloud_init is not None or machine.static_network:
             path = folder / "seed.iso"
