@@ -75,7 +75,9 @@ jobs:
         with:
           python-version: "3.11"
       - run: make venv
+      # A step that times out fails, which the job tolerates. A job that times out is cancelled, and would block a release.
       - name: Install ESP-IDF with Espressif's compiler and QEMU
+        timeout-minutes: 25
         run: |
           sudo apt-get update
           sudo apt-get install -y ninja-build libgcrypt20 libglib2.0-0 libpixman-1-0 libsdl2-2.0-0 libslirp0
@@ -85,6 +87,7 @@ jobs:
           "$RUNNER_TEMP/esp-idf/install.sh" esp32s3
           python "$RUNNER_TEMP/esp-idf/tools/idf_tools.py" install qemu-xtensa
       - name: Compare the devkit's image with the simulator
+        timeout-minutes: 80
         run: |
           # shellcheck source=/dev/null
           . "$RUNNER_TEMP/esp-idf/export.sh"
