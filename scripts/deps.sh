@@ -85,7 +85,9 @@ fi
 if ! has_servers; then
     mkdir -p "$servers"
     cd "$servers"
-    apt-get download -qq -o APT::Sandbox::User="$(id -un)" docker-registry mosquitto prometheus tgt
+    # From Debian 13 on, promtool has a package of its own.
+    if apt-cache show promtool 2>/dev/null | grep -q '^Version:'; then promtool=promtool; else promtool=prometheus; fi
+    apt-get download -qq -o APT::Sandbox::User="$(id -un)" docker-registry mosquitto "$promtool" tgt
     libraries=$(dpkg-deb --field mosquitto_*.deb Depends)
     $sudo env DEBIAN_FRONTEND=noninteractive apt-get satisfy -y -qq --no-install-recommends "$libraries" >/dev/null
     for package in *.deb; do
