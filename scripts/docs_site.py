@@ -17,6 +17,8 @@ ROOT = Path(__file__).resolve().parents[1]
 CONTENTS = "docs/README.md"
 MARKER = ".kube32-site"
 _LINK = re.compile(r"^ *```.*?^ *```|\]\((?!\w+:)([^)#\s]+)", re.MULTILINE | re.DOTALL)
+_CODE_SPAN = re.compile(r"(`+).+?\1")
+_FENCE = re.compile(r"^ *```.*?^ *```", re.MULTILINE | re.DOTALL)
 _TITLED_LINK = re.compile(r"\[([^\]]+)\]\(([^)]+)\)")
 _THEME = {
     "font": False,  # or each visit loads one from a third party
@@ -59,6 +61,27 @@ def _as_page(source: str) -> str:
     return f"---\nsearch:\n  exclude: true\n---\n\n# `{source}`\n\n{body}\n"
 
 
+def for_python_markdown(text: str) -> str:
+    """Rewrites what GitHub reads differently: an escaped pipe in a table's code span, and a list item's continuation.
+
+    Python-Markdown would show the backslash, and keeps a block in its list item only if it is indented by four spaces.
+    """
+    fences = [match.span() for match in _FENCE.finditer(text)]
+    lines, offset, padding = [], 0, ""
+    for line in text.splitlines(keepends=True):
+        is_code = any(start < offset < end for start, end in fences)
+        offset += len(line)
+        if item := not is_code and re.match(r"(?:\d+\.|-) ", line):
+            padding = " " * (4 - item.end())
+        elif line.strip() and not line.startswith(" "):
+            padding = ""
+        if not is_code and line.lstrip().startswith("|"):
+            lines.append(_CODE_SPAN.sub(lambda span: span[0].replace("\\|", "|"), line))
+        else:
+            lines.append(padding + line if line.startswith(" ") else line)
+    return "".join(lines)
+
+
 def stage(source: str, folder: Path) -> None:
     """Copies a file into `folder`, with everything that it links to."""
     place, path = site_path(source), ROOT / source
@@ -78,7 +101,9 @@ def stage(source: str, folder: Path) -> None:
 
     text = path.read_text(encoding="utf-8") if source.endswith(".md") else _as_page(source)
     is_listing = path.is_file() and not source.endswith(".md")
-    (folder / place).write_text(text if is_listing else _LINK.sub(rewritten, text), encoding="utf-8")
+    if not is_listing:
+        text = for_python_markdown(_LINK.sub(rewritten, text))
+    (folder / place).write_text(text, encoding="utf-8")
     for target in linked:
         stage(target, folder)
 
