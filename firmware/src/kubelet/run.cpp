@@ -295,12 +295,14 @@ async::Task<void> Run::pause() {
     }
 }
 
-// Held events first, then ticks, then requests and events in turn.
+// Held events first, then ticks, then requests and events in turn. One of those goes between two ticks, so
+// that a tick which is always due cannot starve them.
 Run::Next Run::pick() const {
     if (first_events_ != 0 && !events_.empty()) {
         return Next::event;
     }
-    if (settings_.tick_ms != 0 && next_tick_ms_ <= loop_.now_ms()) {
+    const bool yields = has_just_ticked_ && !(requests_.empty() && events_.empty());
+    if (settings_.tick_ms != 0 && next_tick_ms_ <= loop_.now_ms() && !yields) {
         return Next::tick;
     }
     if (!requests_.empty() && !(events_turn_ && !events_.empty())) {
@@ -332,6 +334,7 @@ async::Task<Run::Progress> Run::finish(Progress progress) {
 
 async::Task<void> Run::serve_one(std::optional<Exit> &exit) {
     const Next next = pick();
+    has_just_ticked_ = next == Next::tick;
     Progress progress = Progress::done;
     slice_began_us_ = now_us();
     if (next == Next::event) {

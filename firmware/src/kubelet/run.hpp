@@ -268,6 +268,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     std::list<Event> events_;
     size_t first_events_ = 0; // held ones, which go before everything else
     bool events_turn_ = false;
+    bool has_just_ticked_ = false; // no other call has followed the last tick
     uint64_t next_tick_ms_ = 0;
     uint8_t holders_ = 0;
     std::optional<uint64_t> frozen_at_; // the wall clock in ms

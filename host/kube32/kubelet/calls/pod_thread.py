@@ -399,7 +399,7 @@ class PodThread:
         again_ms = self.instance.tick()
         self._call_ends()
         with self._lock:
-            self._backlog.ticks.ticked(time.monotonic(), again_ms)
+            self._backlog.ticked(time.monotonic(), again_ms)
 
     def _run_request(self) -> None:
         with self._lock:

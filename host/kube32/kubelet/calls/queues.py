@@ -123,7 +123,10 @@ class Ticks:
 
 
 class Backlog:
-    """All that waits, and which call is next: held events first, then ticks, then requests and events in turn."""
+    """All that waits, and which call is next: held events first, then ticks, then requests and events in turn.
+
+    One of those goes between two ticks, so that a tick which is always due cannot starve them.
+    """
 
     def __init__(self, held: Iterable[HeldEvent], tick_ms: int | None, limits: Limits) -> None:
         self.events = EventQueue(held, limits)
@@ -131,6 +134,7 @@ class Backlog:
         self._limits = limits
         self._requests: deque[Waiting] = deque()
         self._events_turn = False
+        self._has_just_ticked = False
 
     @property
     def full(self) -> bool:
@@ -147,20 +151,25 @@ class Backlog:
             self._requests.popleft()
         if self.events.come_first:
             return "event"
-        if self.ticks.due(now):
+        if self.ticks.due(now) and not (self._has_just_ticked and (self._requests or self.events)):
             return "tick"
         if self._requests and not (self.events and self._events_turn):
             return "request"
         return "event" if self.events else None
 
+    def ticked(self, now: float, again_ms: int | None = None) -> None:
+        """The tick that was picked is done. See `Ticks.ticked`."""
+        self._has_just_ticked = True
+        self.ticks.ticked(now, again_ms)
+
     def pop_event(self) -> HeldEvent:
         """Takes out the event that was picked. A request goes before the next one."""
-        self._events_turn = False
+        self._events_turn = self._has_just_ticked = False
         return self.events.pop()
 
     def pop_request(self) -> Waiting | None:
         """Takes out the request that was picked. An event goes before the next one."""
-        self._events_turn = True
+        self._events_turn, self._has_just_ticked = True, False
         return self._requests.popleft() if self._requests else None
 
     def pop_requests(self) -> "deque[Waiting]":

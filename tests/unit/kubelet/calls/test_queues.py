@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 
 from kube32.contract import LIMITS
 from kube32.formats.k32s import HeldEvent
-from kube32.kubelet.calls.queues import EventQueue, Ticks
+from kube32.kubelet.calls.queues import Backlog, EventQueue, Ticks
 
 
 def event(number: int) -> HeldEvent:
@@ -60,3 +60,17 @@ def test_no_event_is_lost_or_told_twice(waiting: int, before_seal: int, after_se
     assert queue.dropped == waiting + before_seal + after_seal - len(taken)
     queue.thaw()
     assert [queue.pop() for _ in range(len(queue))] == taken and not queue.come_first
+
+
+def test_a_tick_that_is_always_due_takes_turns_with_events() -> None:
+    backlog, calls = Backlog([], 10, LIMITS), []
+    backlog.ticks.start(0.0, at_once=True)
+    for number in range(2):
+        backlog.events.add(event(number), held=False)
+    for now in range(6):
+        calls.append(backlog.pick(now))
+        if calls[-1] == "tick":
+            backlog.ticked(now, again_ms=1)
+        else:
+            backlog.pop_event()
+    assert calls == ["tick", "event", "tick", "event", "tick", "tick"]
