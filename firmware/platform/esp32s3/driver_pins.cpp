@@ -14,6 +14,7 @@
 #include <hal/gpio_ll.h>
 
 #include <algorithm>
+#include <atomic>
 
 namespace kube32::board {
 
@@ -30,7 +31,7 @@ struct CountedPin {
     hardware::PulseCounter counter;
     uint32_t pin = 0;
 };
-std::array<CountedPin, hardware::pulse_counters> counted_pins;
+std::array<CountedPin, hardware::counter_units> counted_pins;
 portMUX_TYPE counter_lock = portMUX_INITIALIZER_UNLOCKED;
 
 IRAM_ATTR void on_edge(void *argument) {
@@ -81,13 +82,24 @@ class PinDriver final : public hardware::Pins {
             ledc_set_duty(channel.speed_mode, channel.channel, channel.duty);
             error = ledc_update_duty(channel.speed_mode, channel.channel);
         }
-        pwm_hz_[output] = error == ESP_OK ? hz : pwm_hz_[output];
+        if (error == ESP_OK) {
+            pwm_hz_[output] = hz;
+            pwm_pins_[output] = pin + 1;
+        }
         return abi_error(error);
     }
     void stop_pwm(uint32_t output, uint32_t pin) override {
         ledc_stop(LEDC_LOW_SPEED_MODE, ledc_channel_t(output), 0);
         esp_gpio_revoke(hardware::bit(pin)); // LEDC never ends its reservation
-        pwm_hz_[output] = 0;
+        pwm_hz_[output] = pwm_pins_[output] = 0;
+    }
+    void force(uint32_t pin, bool level) override {
+        gpio_set_level(gpio_num_t(pin), level);
+        for (uint32_t output = 0; output < hardware::pwm_outputs; output++) {
+            if (pwm_pins_[output] == pin + 1) {
+                ledc_stop(LEDC_LOW_SPEED_MODE, ledc_channel_t(output), level);
+            }
+        }
     }
 
     int32_t open_counter(uint32_t unit, uint32_t pin, bool active, uint32_t min_us) override {
@@ -146,12 +158,23 @@ class PinDriver final : public hardware::Pins {
 
   private:
     std::array<uint32_t, hardware::pwm_outputs> pwm_hz_{};
+    std::array<std::atomic<uint32_t>, hardware::pwm_outputs> pwm_pins_{}; // the pin plus 1, or 0
     adc_oneshot_unit_handle_t adc_ = nullptr;
     adc_cali_handle_t calibration_ = nullptr;
     bool has_tried_calibration_ = false, has_isr_service_ = false;
 };
 
 } // namespace
+
+// Not gpio_output_disable, which also takes a pin away from the PSRAM or the console.
+void disable_outputs(hardware::Bits pins) {
+    for (uint32_t pin = 0; pin < hardware::pin_count; pin++) {
+        if (hardware::contains(pins, pin)) {
+            gpio_ll_output_disable(&GPIO, pin);
+            gpio_ll_set_output_enable_ctrl(&GPIO, uint8_t(pin), false, false); // or PWM would keep driving it
+        }
+    }
+}
 
 hardware::Pins &pin_driver() {
     static PinDriver driver;

@@ -8,6 +8,9 @@
 
 namespace kube32::board {
 
+// Stops driving these pins. It changes nothing else, so it is safe before the board's type is known.
+void disable_outputs(hardware::Bits pins);
+
 hardware::Pins &pin_driver();
 hardware::I2cBus &i2c_driver();
 hardware::Serial &uart_driver();

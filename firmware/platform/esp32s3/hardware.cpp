@@ -7,10 +7,13 @@
 #include "node/peripherals.hpp"
 
 #include "kube32/generated/board.hpp"
+#include "kube32/generated/layouts.hpp"
 #include "kube32/hardware/card.hpp"
 #include "kube32/hardware/slow_calls.hpp"
 
 #include <esp_attr.h>
+#include <esp_system.h>
+#include <esp_timer.h>
 #include <freertos/FreeRTOS.h>
 #include <freertos/semphr.h>
 #include <freertos/task.h>
@@ -84,6 +87,19 @@ void serve_slow_calls(void *task) {
     }
 }
 
+// ESP-IDF's timer task runs on the other core than the node's, and above all other tasks but the radio's.
+[[maybe_unused]] void enforce_timeouts(hardware::Board &started) {
+    esp_timer_create_args_t arguments{};
+    arguments.callback = [](void *of) { static_cast<hardware::Board *>(of)->enforce_timeouts(); };
+    arguments.arg = &started;
+    arguments.skip_unhandled_events = true;
+    esp_timer_handle_t timer = nullptr;
+    if (esp_timer_create(&arguments, &timer) != ESP_OK ||
+        esp_timer_start_periodic(timer, 1000 * hardware::timeout_poll_ms) != ESP_OK) {
+        esp_system_abort("cannot start the timer of the outputs");
+    }
+}
+
 } // namespace
 
 extern "C" void *__real_heap_caps_aligned_alloc(size_t alignment, size_t size, uint32_t caps);
@@ -100,6 +116,14 @@ extern "C" IRAM_ATTR void *__wrap_heap_caps_aligned_alloc(size_t alignment, size
             return block;
         }
         vTaskDelay(pdMS_TO_TICKS(retry_ms));
+    }
+}
+
+void release_pins() {
+    if constexpr (has_pins) {
+        for (const hardware::Layout &layout : hardware::layouts) {
+            disable_outputs(layout.free);
+        }
     }
 }
 
@@ -126,6 +150,9 @@ hardware::Board &start_hardware(async::Loop &loop, node::Machine &machine, node:
     auto *made = new hardware::Board(loop, *layout, seam,
                                      [&machine, &commands] { return node::node_status(machine, commands); });
     commands.note_hardware(made);
+    if constexpr (has_pins) {
+        enforce_timeouts(*made);
+    }
     return *made;
 }
 

@@ -5,6 +5,9 @@
 
 namespace kube32::board {
 
+// A panic or a watchdog resets only the CPUs, so outputs stay on until this is called.
+void release_pins();
+
 // Call it once, on the node's task and before Wi-Fi fragments the heap.
 hardware::Board &start_hardware(async::Loop &loop, node::Machine &machine, node::Commands &commands);
 

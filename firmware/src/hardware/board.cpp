@@ -114,6 +114,10 @@ std::optional<int32_t> Board::battery_percent() const {
     return drivers_->battery_percent();
 }
 
+void Board::enforce_timeouts() {
+    drivers_->gpio.enforce_timeouts();
+}
+
 Error Board::claim(const Request &request, Bits preferred, std::unique_ptr<Claim> &into) {
     drivers_->self_test_task.close();
     return drivers_->claim(request, preferred, into);

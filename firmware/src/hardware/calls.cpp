@@ -52,8 +52,9 @@ int32_t Call::gpio() {
     if (!contains(held.outputs | (only_reads ? held.inputs : 0), pin)) {
         return denied;
     }
+    drivers.gpio.apply_timeout(pin);
     if (id == Id::esp32_gpio_read) {
-        return drivers.seam.pins->read(pin);
+        return drivers.gpio.read(pin);
     }
     if (id == Id::k32_gpio_load) {
         return drivers.saved_outputs.load(pin, held.holder);
@@ -62,6 +63,9 @@ int32_t Call::gpio() {
         return drivers.saved_outputs.save(pin, held.holder, int32_t(a[1]));
     }
     drivers.note_change();
+    if (id == Id::k32_gpio_timeout) {
+        return drivers.gpio.set_timeout(pin, a[1] != 0, a[2]);
+    }
     if (id == Id::k32_pwm_set) {
         return drivers.gpio.set_pwm(pin, a[1], a[2]);
     }
@@ -70,12 +74,15 @@ int32_t Call::gpio() {
         if (drivers.gpio.pwm(int32_t(pin)) != nullptr) {
             drivers.gpio.set_mode(pin, PinMode::output);
         }
-    } else if (a[1] <= uint32_t(PinMode::pull_down)) {
-        drivers.gpio.set_mode(pin, PinMode(a[1]));
-    } else {
+        return 0;
+    }
+    const uint32_t mode = a[1] % abi::K32_GPIO_DEBOUNCE_MS, debounce_ms = a[1] / abi::K32_GPIO_DEBOUNCE_MS;
+    if (mode > uint32_t(PinMode::pull_down) || debounce_ms > uint32_t(abi::K32_PULSE_MAX_FILTER_US) / 1000 ||
+        (debounce_ms != 0 && mode == uint32_t(PinMode::output))) {
         return invalid;
     }
-    return 0;
+    drivers.gpio.set_mode(pin, PinMode(mode));
+    return debounce_ms == 0 ? 0 : drivers.gpio.debounce(pin, debounce_ms * 1000);
 }
 
 CallResult Call::i2c(uint32_t out, uint32_t out_bytes, uint32_t in, uint32_t in_bytes) {
@@ -279,6 +286,7 @@ std::optional<int32_t> Claim::call(const wasm::DeviceCall &call, async::Task<int
     case Id::esp32_gpio_read:
     case Id::k32_gpio_load:
     case Id::k32_gpio_save:
+    case Id::k32_gpio_timeout:
     case Id::k32_pwm_set:
         return on.gpio();
     case Id::esp32_adc_read:

@@ -1,7 +1,22 @@
-// Modes, PWM outputs and pulse counters.
+// Modes, PWM outputs, timeouts, pulse counters and debounced inputs.
 #include "gpio.hpp"
 
+#include "kube32/platform/system.hpp"
+
 namespace kube32::hardware {
+
+namespace {
+
+// Rises by one with each accepted change of a counter of high pulses, and is odd while the level is high.
+uint32_t changes_of(const PulseCount &found) {
+    return 2 * uint32_t(found.count) - uint32_t(found.level);
+}
+
+uint32_t time_ms_of(const PulseCount &found) {
+    return uint32_t(found.times[2] / 1000);
+}
+
+} // namespace
 
 void drive(Pins &pins, int8_t pin, bool level) {
     pins.write(uint32_t(pin), level);
@@ -11,6 +26,7 @@ void drive(Pins &pins, int8_t pin, bool level) {
 void Gpio::reset(Bits pins) {
     for (uint32_t pin = 0; pin < pin_count; pin++) {
         if (contains(pins, pin)) {
+            timeouts_.cancel(pin);
             set_mode(pin,
                      contains(layout_.pulled_up | layout_.input, pin) ? PinMode::pull_up : PinMode::input);
             pins_->write(pin, false);
@@ -52,13 +68,46 @@ int32_t Gpio::set_pwm(uint32_t pin, uint32_t hz, uint32_t duty) {
     return error;
 }
 
-Gpio::Counter *Gpio::counter(int32_t pin) {
-    for (Counter &each : counters_) {
-        if (each.pin == pin) {
-            return &each;
+int32_t Gpio::set_timeout(uint32_t pin, bool level, uint32_t ms) {
+    if (ms > timeout_max_ms) {
+        return abi::K32_ERR_INVAL;
+    }
+    keep_level(pin, timeouts_.cancel(pin));
+    if (ms != 0) {
+        timeouts_.start(pin, level, platform::boot_ms() + ms);
+    }
+    return 0;
+}
+
+void Gpio::keep_level(uint32_t pin, std::optional<bool> level) {
+    if (level) {
+        pins_->write(pin, *level);
+        if (pwm(int32_t(pin)) != nullptr) {
+            set_mode(pin, PinMode::output);
+        }
+    }
+}
+
+void Gpio::enforce_timeouts() {
+    timeouts_.enforce(*pins_, platform::boot_ms());
+}
+
+Gpio::Counter *Gpio::counter(int32_t pin, uint32_t first, uint32_t end) {
+    for (uint32_t unit = first; unit < end; unit++) {
+        if (counters_[unit].pin == pin) {
+            return &counters_[unit];
         }
     }
     return nullptr;
+}
+
+int32_t Gpio::open(Counter *unused, uint32_t pin, bool active, uint32_t min_us) {
+    const int32_t error = unused == nullptr ? int32_t(abi::K32_ERR_BUSY)
+                                            : pins_->open_counter(unit_of(unused), pin, active, min_us);
+    if (error == 0) {
+        *unused = {int8_t(pin), active, min_us};
+    }
+    return error;
 }
 
 void Gpio::stop_counting(uint32_t pin) {
@@ -74,19 +123,45 @@ PulseCount Gpio::count_pulses(uint32_t pin, uint32_t level, uint32_t min_us) {
         return {abi::K32_ERR_INVAL, {}};
     }
     const bool active = level != 0;
-    Counter *used = counter(int32_t(pin));
+    Counter *used = counter(int32_t(pin), 0, pulse_counters);
     if (used == nullptr || used->active != active || used->min_us != min_us) {
         stop_counting(pin);
-        used = counter(-1);
-        const int32_t error =
-            used == nullptr ? int32_t(abi::K32_ERR_BUSY)
-                            : pins_->open_counter(uint32_t(used - counters_.data()), pin, active, min_us);
-        if (error != 0) {
+        used = counter(-1, 0, pulse_counters);
+        if (const int32_t error = open(used, pin, active, min_us)) {
             return {error, {}};
         }
-        *used = {int8_t(pin), active, min_us};
     }
-    return pins_->poll_counter(uint32_t(used - counters_.data()), pin);
+    return pins_->poll_counter(unit_of(used), pin);
+}
+
+int32_t Gpio::debounce(uint32_t pin, uint32_t min_us) {
+    Counter *used = counter(-1, pulse_counters);
+    const int32_t error = open(used, pin, true, min_us);
+    if (error == 0) {
+        const PulseCount found = pins_->poll_counter(unit_of(used), pin);
+        used->changes = changes_of(found);
+        used->caught_up_ms = time_ms_of(found);
+    }
+    return error;
+}
+
+bool Gpio::read(uint32_t pin) {
+    const bool level = pins_->read(pin);
+    Counter *used = counter(int32_t(pin), pulse_counters);
+    if (used == nullptr) {
+        return level;
+    }
+    // During a flood of edges no level lasts, so the previous one stands.
+    if (const PulseCount found = pins_->poll_counter(unit_of(used), pin); found.count >= 0) {
+        const uint32_t changes = changes_of(found), now_ms = time_ms_of(found);
+        if (changes - used->changes > 1 && now_ms - used->caught_up_ms <= debounce_backlog_us / 1000) {
+            used->changes++;
+        } else {
+            used->changes = changes;
+            used->caught_up_ms = now_ms;
+        }
+    }
+    return (used->changes & 1) != 0;
 }
 
 } // namespace kube32::hardware

@@ -1,7 +1,7 @@
-// The pins that pods hold: their modes, and which of them have a PWM output or count pulses.
+// The pins that pods hold: their modes, and which of them have a PWM output or a pulse counter.
 #pragma once
 
-#include "kube32/hardware/seam.hpp"
+#include "timeouts.hpp"
 
 namespace kube32::hardware {
 
@@ -13,7 +13,7 @@ class Gpio {
     };
 
     Gpio(const Layout &layout, Pins *pins) : layout_(layout), pins_(pins) {}
-    // Makes them inputs with a low latch.
+    // Makes them inputs with a low latch and no timeout.
     void reset(Bits pins);
     void set_mode(uint32_t pin, PinMode mode);
     PinMode mode(uint32_t pin) const { return modes_[pin]; }
@@ -21,21 +21,38 @@ class Gpio {
     Pwm *pwm(int32_t pin);
     // Starts to count, unless the pin already counts with these arguments.
     PulseCount count_pulses(uint32_t pin, uint32_t level, uint32_t min_us);
+    // Makes an input accept only levels that last `min_us`, until its mode is set again.
+    int32_t debounce(uint32_t pin, uint32_t min_us);
+    // The pin's level, or the next change of a debounced input.
+    bool read(uint32_t pin);
+    int32_t set_timeout(uint32_t pin, bool level, uint32_t ms);
+    // Takes over a level that a timeout has forced on the pin. Call it before the pin is changed or
+    // described.
+    void apply_timeout(uint32_t pin) { keep_level(pin, timeouts_.take_expired(pin)); }
+    // On another task.
+    void enforce_timeouts();
 
   private:
     struct Counter {
         int8_t pin = -1;
         bool active = false;
         uint32_t min_us = 0;
+        // Of a debounced input: the changes that `read` has returned, and when none was left. The lowest bit
+        // of `changes` is the level.
+        uint32_t changes = 0, caught_up_ms = 0;
     };
-    Counter *counter(int32_t pin);
+    Counter *counter(int32_t pin, uint32_t first = 0, uint32_t end = counter_units);
+    int32_t open(Counter *unused, uint32_t pin, bool active, uint32_t min_us);
+    uint32_t unit_of(const Counter *used) const { return uint32_t(used - counters_.data()); }
     void stop_counting(uint32_t pin);
+    void keep_level(uint32_t pin, std::optional<bool> level);
 
     const Layout &layout_;
     Pins *pins_;
     std::array<PinMode, pin_count> modes_{};
     std::array<Pwm, pwm_outputs> pwm_;
-    std::array<Counter, pulse_counters> counters_;
+    std::array<Counter, counter_units> counters_;
+    Timeouts timeouts_;
 };
 
 // Makes a pin an output without a glitch.

@@ -27,6 +27,7 @@ const char *peripheral_on(const Holding &holding, uint32_t pin) {
 void describe_pin(Drivers &drivers, uint32_t pin, JsonText &state) {
     state.json.begin_object();
     put_number(state, "pin", pin);
+    drivers.gpio.apply_timeout(pin);
     const Gpio::Pwm *pwm = drivers.gpio.pwm(int32_t(pin));
     const char *peripheral = nullptr;
     bool is_held = false;

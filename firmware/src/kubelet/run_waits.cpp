@@ -149,7 +149,7 @@ std::optional<int32_t> Run::call_device(const DeviceCall &call) {
     const std::optional<int32_t> result = settings_.claim->call(call, device_call_);
     const bool sets_pin = call.function == Id::esp32_gpio_set_mode || call.function == Id::esp32_gpio_write ||
                           call.function == Id::k32_pwm_set || call.function == Id::k32_onewire_transfer ||
-                          call.function == Id::k32_pulse_capture;
+                          call.function == Id::k32_pulse_capture || call.function == Id::k32_gpio_timeout;
     if (sets_pin && result.value_or(0) == 0 && !settings_.holds_outputs) {
         outputs_ |= hardware::bit(unit);
     }

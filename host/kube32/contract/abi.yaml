@@ -71,6 +71,7 @@ constants:
   K32_GPIO_OUTPUT: 1
   K32_GPIO_INPUT_PULLUP: 2
   K32_GPIO_INPUT_PULLDOWN: 3
+  K32_GPIO_DEBOUNCE_MS: 256
   K32_RMT_MAX_DURATIONS: 512
   K32_RMT_MAX_FRAME_US: 500000
   K32_RMT_RX_QUEUE_FRAMES: 8
@@ -350,11 +351,11 @@ functions:
   k32_camera_preview: {type: i(), group: device, grant: camera,
     doc: "Shows the camera's picture on the display."}
   esp32_gpio_set_mode: {type: i(ii), group: device, grant: gpio, params: "pin:i mode:i",
-    doc: "Makes a pin an input or an output, K32_GPIO_..."}
+    doc: "Makes a pin an input or an output, K32_GPIO_... Add N * K32_GPIO_DEBOUNCE_MS to an input's mode to accept only levels that last N ms, up to 1,000. That gives K32_ERR_BUSY beyond 8 pins, and K32_ERR_INVAL on nodes up to 0.3.0 and on upstream Kube32."}
   esp32_gpio_write: {type: i(ii), group: device, grant: gpio, params: "pin:i level:i",
     doc: "Sets an output."}
   esp32_gpio_read: {type: i(i), group: device, grant: gpio, params: "pin:i",
-    doc: "Level of a pin."}
+    doc: "Level of a pin. A debounced input records its changes by interrupt, and each call returns the next one. After 3 s without catching up, it skips to the current level."}
   esp32_adc_read: {type: i(i), group: device, grant: adc, params: "channel:i",
     doc: "Reads a 12-bit ADC sample."}
   esp32_i2c_write: {type: i(iiii), waits: true, group: device, grant: i2c, params: "bus:i address:u data:b len:u",
@@ -387,3 +388,5 @@ functions:
     doc: "Returns the number of pulses of a level (0 or 1) on an input since the first call, modulo 2^31. Pulses and gaps under min_us are ignored. Stores three 64-bit microsecond times: the starts of the last pulse and of the one before it (or 0), and now. esp32_gpio_set_mode or other arguments reset it. K32_ERR_BUSY beyond 4 pins; K32_ERR_IO if pulses were missed because of over 5,000 edges in 100 ms."}
   k32_pulse_capture: {type: i(iiiiii), extension: true, waits: true, group: device, grant: gpio, params: "pin:i start_us:u idle_us:u timeout_ms:u out:o cap:u",
     doc: "Pulls a pin low for start_us, if that is not 0, and records the times between its edges until none comes for idle_us. Stores up to cap 16-bit microsecond values, the start pulse first, and returns their count."}
+  k32_gpio_timeout: {type: i(iii), extension: true, group: device, grant: gpio, params: "pin:i level:i ms:u",
+    doc: "Has the node set an output to a level, and end its PWM, at most 0.1 s after ms have passed. This also happens if the pod or the node hangs. A further call replaces it, and an ms of 0 cancels it. The longest time is 24 days."}

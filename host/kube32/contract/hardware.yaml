@@ -7,6 +7,8 @@ names:
   counted_pins: K32_GPIO_PINS           # variable: the pins chosen for `esp32.io/gpio: N`
   counted_channels: K32_ADC_CHANNELS    # variable: the channels chosen for `esp32.io/adc: N`
   device_wiring: DEVICE_WIRING          # variable of a Device's driver: its bus, address and pins, for messages
+  device_abi: DEVICE_ABI                # variable of a Device's driver: `abi_level`, because calling an unknown import traps
+  reason_safe_boot: SafeBoot
   reason_waiting: HardwareInUse
   reason_refused: CapabilityAdmissionFailed
 
@@ -21,7 +23,12 @@ limits:
   pwm_min_hz: 10
   pwm_max_hz: 100000
   pwm_max_duty: 65535
+  abi_level: 4               # the node has the host functions of release 0.4
+  timeout_poll_ms: 90        # between a board's checks for k32_gpio_timeout
+  timeout_max_ms: 2073600000
   pulse_counters: 4          # pins that k32_pulse_count watches at once
+  debounced_inputs: 8        # in addition to those
+  debounce_backlog_us: 3000000  # a reader that lags for longer skips to the current level
   pulse_flood_edges: 5000    # more edges than this within pulse_flood_us stop a counter until it is read
   pulse_flood_us: 100000
   i2c_buses: 2

@@ -33,6 +33,8 @@ class Pin:
     reads: int = 0
     train: PulseTrain = field(default_factory=PulseTrain)
     counter: PulseCounter | None = None
+    timeout: tuple[int, bool] | None = None
+    """From k32_gpio_timeout: a time in microseconds, and the level that the output takes then."""
 
     @property
     def level(self) -> bool | None:
@@ -46,7 +48,11 @@ class Pin:
         return self.has_resistor or {"pull-up": True, "pull-down": False}.get(self.mode)
 
     def advance(self, now_us: int) -> None:
-        """Applies the edges of the pulse train until now, each with its exact time."""
+        """Applies a timeout that has passed, and the edges of the pulse train, each with its exact time."""
+        if self.timeout and now_us >= self.timeout[0]:
+            self.latch, self.timeout = self.timeout[1], None
+            if self.pwm:
+                self.mode, self.pwm = "output", None
         while (at_us := self.train.take_edge(now_us)) is not None:
             self._note_edge(at_us)
 
@@ -164,6 +170,7 @@ class Board:
     def set_mode(self, number: int, mode: str) -> None:
         """Also ends PWM and the counting of pulses."""
         pin = self.pins[number]
+        pin.advance(self.now_us)
         pin.mode, pin.pwm, pin.counter, pin.reads = mode, None, None, 0
         self.check_contention(number)
 
@@ -200,6 +207,7 @@ class Board:
 
     def _reset(self, numbers: Collection[int]) -> None:
         for number in self.pins.keys() & numbers:
+            self.pins[number].timeout = None
             self.set_mode(
                 number, "pull-up" if number in self.layout.pulled_up + self.layout.input else "input"
             )

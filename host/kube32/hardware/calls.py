@@ -12,7 +12,7 @@ from kube32.formats.hardware.screen import Screen
 from kube32.hardware.board import MODES, Board, Claim
 from kube32.hardware.errors import AGAIN, BUSY, DENIED, FAULT, INVALID, IO, NODEV, TIMEOUT
 from kube32.hardware.keys import ascii_of
-from kube32.hardware.pulses import PulseCounter
+from kube32.hardware.pulses import DebouncedInput, PulseCounter
 from kube32.hardware.sensors.single_wire import WireSensor, bits_of, bytes_of
 
 _RGB565 = 1
@@ -99,14 +99,30 @@ class Calls:
     def _esp32_gpio_set_mode(self, pin: int, mode: int) -> int:
         if pin not in self._held.outputs and (pin not in self._held.inputs or mode == MODES.index("output")):
             return DENIED
-        if mode >= len(MODES):
+        debounce_ms, mode = divmod(mode, ABI.constants["K32_GPIO_DEBOUNCE_MS"])
+        if (
+            mode >= len(MODES)
+            or 1000 * debounce_ms > ABI.constants["K32_PULSE_MAX_FILTER_US"]
+            or (debounce_ms and MODES[mode] == "output")
+        ):
             return INVALID
         self._board.set_mode(pin, MODES[mode])
-        return self._pin_changed(pin)
+        result = self._pin_changed(pin)
+        if debounce_ms:
+            if self._counters(DebouncedInput) >= HARDWARE_LIMITS.debounced_inputs:
+                return BUSY
+            now_us = self._board.now_us
+            level = self._level(pin, now_us)
+            self._board.pins[pin].counter = DebouncedInput(1000 * debounce_ms, level, now_us)
+        return result
+
+    def _counters(self, kind: type[PulseCounter]) -> int:
+        return sum(type(pin.counter) is kind for pin in self._board.pins.values())
 
     def _esp32_gpio_write(self, pin: int, level: int) -> int:
         if pin not in self._held.outputs:
             return DENIED
+        self._board.pins[pin].advance(self._board.now_us)
         self._board.pins[pin].latch = level != 0
         if self._board.pins[pin].pwm:
             self._board.set_mode(pin, "output")
@@ -115,8 +131,10 @@ class Calls:
     def _esp32_gpio_read(self, pin: int) -> int:
         if pin not in self._held.outputs and pin not in self._held.inputs:
             return DENIED
-        self._board.pins[pin].reads += 1
-        return self._level(pin, self._board.now_us)
+        state, now_us = self._board.pins[pin], self._board.now_us
+        state.reads += 1
+        level = self._level(pin, now_us)
+        return state.counter.read(level, now_us) if isinstance(state.counter, DebouncedInput) else level
 
     def _level(self, pin: int, now_us: int) -> bool:
         state = self._board.pins[pin]
@@ -138,11 +156,10 @@ class Calls:
             or state.pwm
         ):
             return INVALID
+        if isinstance(state.counter, DebouncedInput):
+            state.counter = None
         counter = state.counter
-        if (
-            not counter
-            and sum(bool(p.counter) for p in self._board.pins.values()) >= HARDWARE_LIMITS.pulse_counters
-        ):
+        if not counter and self._counters(PulseCounter) >= HARDWARE_LIMITS.pulse_counters:
             return BUSY
         level = self._level(pin, now_us)
         if not counter or (counter.active, counter.min_us) != (active, min_us):
@@ -165,8 +182,19 @@ class Calls:
             > HARDWARE_LIMITS.pwm_outputs
         ):
             return BUSY
+        self._board.pins[pin].advance(self._board.now_us)
         self._board.pins[pin].pwm = hz, duty
         self._board.pins[pin].counter = None
+        return self._pin_changed(pin)
+
+    def _k32_gpio_timeout(self, pin: int, level: int, ms: int) -> int:
+        if pin not in self._held.outputs:
+            return DENIED
+        if ms > HARDWARE_LIMITS.timeout_max_ms:
+            return INVALID
+        state, now_us = self._board.pins[pin], self._board.now_us
+        state.advance(now_us)
+        state.timeout = (now_us + 1000 * ms, level != 0) if ms else None
         return self._pin_changed(pin)
 
     def _k32_gpio_save(self, pin: int, value: int) -> int:

@@ -152,6 +152,7 @@ def test_the_abi_is_the_public_one_and_the_extensions() -> None:
     assert extensions == {
         "k32_adc_millivolts",
         "k32_gpio_load",
+        "k32_gpio_timeout",
         "k32_gpio_save",
         "k32_exit",
         "k32_fs_seek",

@@ -70,6 +70,10 @@ class Board {
     Simulation *simulation() const;
     std::optional<int32_t> battery_percent() const;
 
+    // Applies the deadlines of k32_gpio_timeout. Call it every `timeout_poll_ms`, on a task other than the
+    // node's.
+    void enforce_timeouts();
+
     // As `allocate`; it also starts the drivers.
     Error claim(const Request &request, Bits preferred, std::unique_ptr<Claim> &into);
 

@@ -23,7 +23,9 @@ class Pins {
     virtual void delay_us(uint32_t us) = 0;
     virtual int32_t set_pwm(uint32_t output, uint32_t pin, uint32_t hz, uint32_t duty) = 0;
     virtual void stop_pwm(uint32_t output, uint32_t pin) = 0;
-    // Passes every edge of an input to a new PulseCounter. `unit` is less than `pulse_counters`.
+    // Gives an output a steady level, also one with PWM. It is the only function that another task may call.
+    virtual void force(uint32_t pin, bool level) = 0;
+    // Passes every edge of an input to a new PulseCounter. `unit` is less than `counter_units`.
     virtual int32_t open_counter(uint32_t unit, uint32_t pin, bool active, uint32_t min_us) = 0;
     virtual void close_counter(uint32_t pin) = 0;
     virtual PulseCount poll_counter(uint32_t unit, uint32_t pin) = 0;

@@ -33,6 +33,8 @@ constexpr int ESP_INTR_FLAG_IRAM = 1 << 10;
 extern struct gpio_dev_t GPIO;
 int gpio_ll_get_level(gpio_dev_t *registers, uint32_t pin);
 void gpio_ll_intr_disable(gpio_dev_t *registers, uint32_t pin);
+void gpio_ll_output_disable(gpio_dev_t *registers, uint32_t pin);
+void gpio_ll_set_output_enable_ctrl(gpio_dev_t *registers, uint8_t pin, bool by_peripheral, bool is_inverted);
 
 // --- esp_private/esp_gpio_reserve.h
 uint64_t esp_gpio_revoke(uint64_t pins);

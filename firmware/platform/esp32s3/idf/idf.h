@@ -68,6 +68,14 @@ void esp_fill_random(void *into, size_t size);
 
 // --- esp_timer.h
 int64_t esp_timer_get_time();
+using esp_timer_handle_t = struct esp_timer *;
+struct esp_timer_create_args_t {
+    void (*callback)(void *argument);
+    void *arg;
+    bool skip_unhandled_events;
+};
+esp_err_t esp_timer_create(const esp_timer_create_args_t *arguments, esp_timer_handle_t *made);
+esp_err_t esp_timer_start_periodic(esp_timer_handle_t timer, uint64_t period_us);
 
 // --- esp_mac.h
 esp_err_t esp_efuse_mac_get_default(uint8_t *mac);
@@ -106,6 +114,7 @@ size_t heap_caps_get_total_size(uint32_t caps);
 size_t heap_caps_get_free_size(uint32_t caps);
 size_t heap_caps_get_minimum_free_size(uint32_t caps);
 size_t heap_caps_get_largest_free_block(uint32_t caps);
+void esp_heap_trace_alloc_hook(void *block, size_t size, uint32_t caps);
 
 // --- esp_psram.h
 bool esp_psram_is_initialized();
@@ -148,6 +157,8 @@ struct TaskStatus_t {
 TaskHandle_t xTaskGetCurrentTaskHandle();
 void taskYIELD();
 void vTaskDelay(TickType_t ticks);
+#define configMAX_PRIORITIES 25
+void vTaskPrioritySet(TaskHandle_t task, UBaseType_t priority);
 void vTaskGetInfo(TaskHandle_t task, TaskStatus_t *into, BaseType_t stack, eTaskState state);
 UBaseType_t uxTaskGetNumberOfTasks();
 UBaseType_t uxTaskGetSystemState(TaskStatus_t *into, UBaseType_t size, configRUN_TIME_COUNTER_TYPE *total);
@@ -281,18 +292,37 @@ char *esp_ip4addr_ntoa(const esp_ip4_addr_t *address, char *into, int size);
 // --- esp_netif_net_stack.h
 void *esp_netif_get_netif_impl(esp_netif_t *interface);
 
+// --- lwip/pbuf.h
+enum pbuf_layer { PBUF_RAW };
+enum pbuf_type { PBUF_REF };
+struct pbuf {
+    uint16_t tot_len;
+};
+struct pbuf_custom {
+    struct pbuf pbuf;
+    void (*custom_free_function)(struct pbuf *buffer);
+};
+pbuf *pbuf_alloced_custom(pbuf_layer layer, uint16_t length, pbuf_type type, pbuf_custom *buffer,
+                          void *payload, uint16_t payload_bytes);
+uint16_t pbuf_copy_partial(const pbuf *buffer, void *into, uint16_t length, uint16_t offset);
+uint8_t pbuf_free(pbuf *buffer);
+
 // --- lwip/netif.h
+using err_t = int8_t;
+enum { ERR_OK = 0, ERR_MEM = -1, ERR_INPROGRESS = -5 };
 struct netif {
     uint16_t mtu;
+    err_t (*input)(struct pbuf *frame, netif *interface);
 };
-using err_t = int8_t;
-enum { ERR_OK = 0, ERR_INPROGRESS = -5 };
 struct ip4_addr_t {
     uint32_t addr;
 };
 using ip_addr_t = ip4_addr_t;
 const ip4_addr_t *ip_2_ip4(const ip_addr_t *address);
 const ip4_addr_t *netif_ip4_gw(const netif *interface);
+
+// --- lwip/tcpip.h
+err_t tcpip_input(pbuf *frame, netif *interface);
 
 // --- lwip/sockets.h
 int lwip_poll(struct pollfd *sockets, unsigned long count, int timeout_ms);
@@ -350,10 +380,11 @@ esp_eth_mac_t *esp_eth_mac_new_openeth(const eth_mac_config_t *config);
 
 // --- esp_wifi.h
 struct wifi_init_config_t {
+    int static_rx_buf_num;
     int dynamic_rx_buf_num;
     int dynamic_tx_buf_num;
 };
-#define WIFI_INIT_CONFIG_DEFAULT() {32, 32}
+#define WIFI_INIT_CONFIG_DEFAULT() {4, 32, 32}
 constexpr esp_err_t ESP_ERR_WIFI_STATE = 0x3006;
 enum wifi_mode_t { WIFI_MODE_NULL, WIFI_MODE_STA };
 enum wifi_interface_t { WIFI_IF_STA };

@@ -34,7 +34,8 @@ Error SimulatedHardware::insert_card(async::Loop &loop, const std::string &folde
     return {};
 }
 
-Error SimulatedHardware::start(async::Loop &loop, CommandLine &line, Machine &machine, Commands &commands) {
+Error SimulatedHardware::start(async::Loop &loop, CommandLine &line, Machine &machine, Commands &commands,
+                               hardware::models::Wires::Probes *probes) {
     const std::string name = line.hardware.empty() ? machine.setting("board") : line.hardware;
     if (name.empty() && !line.hardware_file.empty()) {
         return Error(ErrorKind::argument, "--hardware-file needs --hardware");
@@ -56,6 +57,7 @@ Error SimulatedHardware::start(async::Loop &loop, CommandLine &line, Machine &ma
                                               words(text::hardware::unknown_board, hardware::layout_names()));
     }
     models_ = hardware::models::SimulatedBoard::make(loop, *wired);
+    models_->wires.probes = probes;
     {
         const heap::OffBoard of_the_model;
         if (const Error error = models_->parts.add_listed(line.i2c_parts)) {
@@ -70,6 +72,7 @@ Error SimulatedHardware::start(async::Loop &loop, CommandLine &line, Machine &ma
         loop, layout, models_->seam(), [&machine, &commands] { return node_status(machine, commands); },
         models_.get());
     commands.note_hardware(line.options.hardware = &*board_);
+    timeouts_.emplace(hardware::timeout_poll_ms, [this] { board_->enforce_timeouts(); });
     return !board::has_sd || layout.sd.spi < 0
                ? Error()
                : insert_card(loop, line.options.data_dir + "/card", line.options);

@@ -5,6 +5,7 @@
 #include "folder_card.hpp"
 #include "layout_file.hpp"
 #include "models/simulated_board.hpp"
+#include "timer_thread.hpp"
 
 #include "node/peripherals.hpp"
 
@@ -13,7 +14,8 @@ namespace kube32::node {
 class SimulatedHardware {
   public:
     // Sets `line.options.hardware`, unless neither the option nor K32_CMD:BOARD names a board.
-    Error start(async::Loop &loop, CommandLine &line, Machine &machine, Commands &commands);
+    Error start(async::Loop &loop, CommandLine &line, Machine &machine, Commands &commands,
+                hardware::models::Wires::Probes *probes = nullptr);
 
   private:
     Error insert_card(async::Loop &loop, const std::string &folder, Options &options);
@@ -23,6 +25,7 @@ class SimulatedHardware {
     std::optional<hardware::Board> board_;
     hardware::models::DriverMemory card_memory_ = hardware::models::driver_memory();
     std::optional<FolderCard> card_;
+    std::optional<TimerThread> timeouts_;
 };
 
 } // namespace kube32::node

@@ -8,8 +8,11 @@ from kube32.conformance import fault_steps, pods
 from kube32.conformance.board import Bench, on_each_board
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
-from kube32.contract import NAMES
+from kube32.contract import ABI, NAMES
+from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.objects import is_true, uid_of
+
+_HOUR_MS = 3_600_000
 
 
 async def _set(b: Bench, name: str, kind: str = "Pod", **members: Any) -> None:
@@ -60,6 +63,27 @@ async def commands_and_time_limits(b: Bench) -> None:
     await _await_level(b, pin, 1)
     await b.delete_device("lamp")
     await b.expect_pin(pin, mode="input")
+
+
+@on_each_board()
+async def pin_timeouts(b: Bench) -> None:
+    """The node ends an output that a pod has given a timeout, without a further call of that pod."""
+    await b.start("a", "esp32.io/gpio-1")
+    await b.expect(ABI.errors["K32_ERR_PERM"], "a", "k32_gpio_timeout", 2, 0, 100)
+    await b.expect(ABI.errors["K32_ERR_INVAL"], "a", "k32_gpio_timeout", 1, 0, -1)
+    await b.expect(0, "a", "k32_pwm_set", 1, 50, 4915)
+    await b.expect(0, "a", "k32_gpio_timeout", 1, 0, _HOUR_MS)
+    await b.expect_pin(1, mode="pwm")
+    for level in (1, 0):
+        await b.expect(0, "a", "k32_gpio_timeout", 1, level, 50)
+        await _await_level(b, 1, level)
+    await b.expect(0, "a", "esp32_gpio_write", 1, 1)
+    await b.expect_pin(1, mode="output", level=1)
+    await b.expect(0, "a", "k32_gpio_timeout", 1, 0, _HOUR_MS)
+    await b.expect(0, "a", "k32_gpio_timeout", 1, 0, 0)
+    await asyncio.sleep(3 * HARDWARE_LIMITS.timeout_poll_ms / 1000)  # for a cancellation that wrongly expires
+    await b.expect_pin(1, mode="output", level=1)
+    await b.delete("a")
 
 
 @on_each_board()

@@ -127,6 +127,26 @@ void Wires::set_mode(uint32_t pin, PinMode mode) {
     pins[pin].reads = 0;
     analog_ &= ~bit(pin);
     check_contention(pin);
+    update_probe(pin);
+}
+
+void Wires::update_probe(uint32_t pin) {
+    const Pin &state = pins[pin];
+    if (probes == nullptr) {
+        return;
+    }
+    if (state.duty) {
+        (*probes)[pin] = *state.duty == 0 ? '0' : *state.duty == pwm_max_duty ? '1' : 'p';
+    } else {
+        (*probes)[pin] = state.mode != PinMode::output ? '\0' : state.latch ? '1' : '0';
+    }
+}
+
+// The rest of the model belongs to the node's thread, which repeats the level before it next uses the pin.
+void Wires::force(uint32_t pin, bool level) {
+    if (probes != nullptr && (*probes)[pin] != 0) {
+        (*probes)[pin] = level ? '1' : '0';
+    }
 }
 
 void Wires::write(uint32_t pin, bool level) {
@@ -134,6 +154,9 @@ void Wires::write(uint32_t pin, bool level) {
     if (std::exchange(state.latch, level) != level && state.mode == PinMode::output) {
         settled_us = 0;
         state.rose_ms = level ? platform::boot_ms() : 0;
+    }
+    if (!state.duty) {
+        update_probe(pin);
     }
 }
 
@@ -155,7 +178,7 @@ bool Wires::read(uint32_t pin) {
     return found;
 }
 
-int32_t Wires::set_pwm(uint32_t output, uint32_t pin, uint32_t, uint32_t) {
+int32_t Wires::set_pwm(uint32_t output, uint32_t pin, uint32_t, uint32_t duty) {
     check_drivable(pin);
     if (!pwm_timers_.at(output)) {
         attach(int32_t(pin), "PWM");
@@ -163,11 +186,14 @@ int32_t Wires::set_pwm(uint32_t output, uint32_t pin, uint32_t, uint32_t) {
         warn("two pins share a PWM timer");
     }
     pwm_timers_[output] = pin;
+    pins[pin].duty = duty;
+    update_probe(pin);
     return 0;
 }
 
 void Wires::stop_pwm(uint32_t output, uint32_t pin) {
     pwm_timers_.at(output).reset();
+    pins.at(pin).duty.reset();
     attach(int32_t(pin), nullptr);
 }
 

@@ -6,6 +6,7 @@
 #include "kube32/hardware/seam.hpp"
 #include "kube32/hardware/simulation.hpp"
 
+#include <atomic>
 #include <memory>
 #include <set>
 
@@ -27,6 +28,7 @@ class Wires final : public Pins, public Thermometer {
     struct Pin {
         PinMode mode = PinMode::input;
         bool latch = false;
+        std::optional<uint32_t> duty; // of its PWM
         const char *peripheral = nullptr;
         std::optional<bool> outside; // the level that the user applies
         uint32_t reads = 0;          // since its mode was set
@@ -34,6 +36,9 @@ class Wires final : public Pins, public Thermometer {
         Train train;
         std::optional<PulseCounter> counter;
     };
+
+    // What a meter would show at each pin: 0 if the chip does not drive it, '0', '1', or 'p' for PWM.
+    using Probes = std::array<std::atomic<char>, pin_count>;
 
     explicit Wires(const Layout &wiring);
     void warn(std::string_view text);
@@ -54,6 +59,7 @@ class Wires final : public Pins, public Thermometer {
     void delay_us(uint32_t us) override { settled_us += us; }
     int32_t set_pwm(uint32_t output, uint32_t pin, uint32_t hz, uint32_t duty) override;
     void stop_pwm(uint32_t output, uint32_t pin) override;
+    void force(uint32_t pin, bool level) override;
     int32_t open_counter(uint32_t unit, uint32_t pin, bool active, uint32_t min_us) override;
     void close_counter(uint32_t pin) override { pins.at(pin).counter.reset(); }
     PulseCount poll_counter(uint32_t unit, uint32_t pin) override;
@@ -68,12 +74,14 @@ class Wires final : public Pins, public Thermometer {
     int32_t temperature = abi::chip_milli_degrees;
     uint32_t settled_us = 0; // waited since an output last changed
     KeysModel *keys = nullptr;
+    Probes *probes = nullptr; // an entry changes only when its pin is set
     std::set<std::string> warnings;
 
   private:
     void check_drivable(uint32_t pin);
     void note_edge(uint32_t pin, uint64_t at_us);
     bool sense(uint32_t pin);
+    void update_probe(uint32_t pin);
 
     Bits drivable_ = 0, analog_ = 0;
     std::array<std::optional<uint32_t>, 4> pwm_timers_;
