@@ -17,6 +17,7 @@
 #include "kube32/generated/messages_identity.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/mqtt/bridge.hpp"
+#include "kube32/net/mdns.hpp"
 
 namespace kube32::node {
 
@@ -99,8 +100,9 @@ void size_own_node(Options &options, size_t psram_bytes) {
 }
 
 struct ControlPlane::Serving {
-    Serving(ControlPlane &its_plane, api::Credentials &its_credentials, size_t psram_bytes)
-        : plane(its_plane), credentials(its_credentials),
+    Serving(ControlPlane &its_plane, api::Credentials &its_credentials, net::PipePort &its_pipe,
+            size_t psram_bytes)
+        : plane(its_plane), credentials(its_credentials), pipe(its_pipe),
           cluster(plane.loop_, plane.storage_.store(), &plane.storage_.journal(),
                   api::Capacity(psram_bytes)) {}
     ~Serving() { plane.serving_ = nullptr; }
@@ -112,6 +114,9 @@ struct ControlPlane::Serving {
             return error;
         }
         credentials.mdns_name = server.mdns_name;
+        if (!server.mdns_name.empty()) {
+            cluster.tasks.spawn(net::mdns::serve(plane.loop_, server.mdns_name, options.node_ip));
+        }
         install();
         api::set_api_server_endpoint(cluster, server.host == "0.0.0.0" ? options.node_ip : server.host,
                                      secure.port());
@@ -161,56 +166,67 @@ struct ControlPlane::Serving {
         }
     }
 
-    void connect_own_node(Options &options) {
-        options.server = url;
-        options.place.host = names::api_server_name;
-        options.place.port = secure.port();
-        options.place.pipe = &pipe;
-        options.is_plain = true;
-        options.secret = credentials.own_node_token();
-        options.kubelet_pipe = &credentials.own_kubelet;
-        options.port = options.port == 0 ? nominal_kubelet_port : options.port;
-        options.before_stop = [this] { return finish_moves(cluster, plane.machine_); };
-    }
-
     ControlPlane &plane;
     api::Credentials &credentials;
+    net::PipePort &pipe;
     api::Cluster cluster;
     api::ApiServer secure_api{cluster};
     api::ApiServer plaintext_api{cluster, true};
     net::SocketBudget budget{plane.loop_, limits::cluster_node_connections + limits::cluster_user_connections,
                              limits::cluster_user_connections};
-    net::PipePort pipe;
     net::Server secure{plane.loop_, secure_api, credentials.server_tls(), budget};
     net::Server plaintext{plane.loop_, plaintext_api, nullptr, budget};
     std::string url;
 };
 
-async::Task<Error> ControlPlane::run(Options options, ServerOptions server) {
-    commands_.note_name(options.name);
-    options.node_ip = options.node_ip.empty() ? machine_.address(options.place) : options.node_ip;
-    if (options.node_ip.empty()) {
-        co_return Error::of(ErrorKind::io, text::board::no_network);
+// What the own node needs from its start. The API server follows when there is an address, because the
+// certificates name it, and a chip's random numbers need its radio.
+struct ControlPlane::Life {
+    async::Task<Error> open(Options &options) {
+        serving.reset();
+        if (server.names_itself && net::mdns::is_reachable(options.node_ip)) {
+            server.mdns_name = hostname_of(options.name) + ".local";
+        }
+        Error error = co_await credentials.open(certificate_hosts(options, server));
+        if (!error) {
+            serving = std::make_unique<Serving>(plane, credentials, pipe, server.psram_bytes);
+            error = serving->start(options, server);
+            options.server = serving->url;
+            options.place.port = serving->secure.port();
+            options.secret = credentials.own_node_token();
+        }
+        if (error) {
+            serving.reset();
+        }
+        co_return error;
     }
+
+    void connect_own_node(Options &options) {
+        options.place.host = names::api_server_name;
+        options.place.port = server.port;
+        options.place.pipe = &pipe;
+        options.is_plain = true;
+        options.kubelet_pipe = &credentials.own_kubelet;
+        options.port = options.port == 0 ? nominal_kubelet_port : options.port;
+        options.open_cluster = [this](Options &own) { return open(own); };
+        options.before_stop = [this] { return finish_moves(serving->cluster, plane.machine_); };
+    }
+
+    ControlPlane &plane;
+    ServerOptions server;
+    api::Credentials credentials;
+    net::PipePort pipe{};
+    std::unique_ptr<Serving> serving{};
+};
+
+async::Task<Error> ControlPlane::run(Options options, ServerOptions server) {
     for (const std::string &fault : storage_.journal().faults()) {
         machine_.report("the journal is damaged: " + fault);
     }
-    api::Credentials credentials(loop_, options.data_dir, options.name);
-    Error error = co_await credentials.open(certificate_hosts(options, server));
-    if (error) {
-        co_return error;
-    }
-    {
-        Serving serving(*this, credentials, server.psram_bytes);
-        error = serving.start(options, server);
-        if (!error && server.runs_pods) {
-            serving.connect_own_node(options);
-            error = co_await work(loop_, std::move(options), machine_, commands_);
-        }
-        while (!error && machine_.stops() == 0 && !commands_.is_restart_wanted()) {
-            co_await loop_.sleep(stop_poll_ms);
-        }
-    }
+    Life life{*this, std::move(server), api::Credentials(loop_, options.data_dir, options.name)};
+    life.connect_own_node(options);
+    Error error = co_await work(loop_, std::move(options), machine_, commands_);
+    life.serving.reset();
     Error unflushed = storage_.journal().flush();
     co_return std::move(error ? error : unflushed);
 }

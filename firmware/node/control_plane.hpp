@@ -14,9 +14,9 @@ struct ServerOptions {
     std::optional<uint16_t> plain_port;
     // Further names in the certificate. The first one replaces the node's address in the URL.
     std::vector<std::string> advertise;
-    std::string mdns_name;  // also in the certificate, and given to joining workers
-    size_t psram_bytes = 0; // selects the cluster's limits; 0: the smallest
-    bool runs_pods = true;
+    std::string mdns_name;     // answered by mDNS, in the certificate, and given to joining workers
+    size_t psram_bytes = 0;    // selects the cluster's limits; 0: the smallest
+    bool names_itself = false; // `mdns_name` is derived from the node's name, where mDNS can work
     // Called once requests are accepted, before the own node starts. An error stops the control plane.
     std::function<Error()> on_serving;
     std::function<void()> on_join_token_rotated;
@@ -34,7 +34,8 @@ class ControlPlane final : public ControlPlaneStatus {
     ~ControlPlane() override { commands_.note_control_plane(nullptr); }
 
     // Serves until the machine is asked to stop or restart. `options` are those of the own node, whose
-    // `data_dir` must lead to the storage's files.
+    // `data_dir` must lead to the storage's files. Until the machine has an address, only the own node's
+    // stored pods run, as on a worker.
     async::Task<Error> run(Options options, ServerOptions server);
 
     bool is_serving() const { return serving_ != nullptr; }
@@ -53,6 +54,7 @@ class ControlPlane final : public ControlPlaneStatus {
 
   private:
     struct Serving;
+    struct Life;
 
     async::Loop &loop_;
     ControlPlaneStorage &storage_;

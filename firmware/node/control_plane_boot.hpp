@@ -1,5 +1,5 @@
-// A control plane that nobody starts by hand: it takes its options from the settings, waits for the network,
-// answers mDNS, and retries after a failure.
+// A control plane that nobody starts by hand: it takes its options from the settings, answers mDNS, and
+// retries after a failure.
 #pragma once
 
 #include "control_plane.hpp"

@@ -19,8 +19,9 @@ struct Options {
     std::string data_dir; // for its modules and credentials, and pods while it is stopped
     std::string node_ip;  // where the control plane reaches it; empty: at the machine's own address
     std::string listen = "0.0.0.0";
-    uint16_t port = 0;      // for the control plane's requests; 0: any
-    bool keeps_pods = true; // that are still here when it stops
+    uint16_t port = 0;         // for the control plane's requests; 0: any
+    bool keeps_pods = true;    // that are still here when it stops
+    bool is_safe_boot = false; // see kubelet::Options
     std::string ingress_host;
     uint16_t ingress_port = 0;
     bool any_ingress_port = false;    // if that one is in use
@@ -46,6 +47,8 @@ struct Options {
 
     // Only on the control plane's own node, which does not join: `secret` is its token.
     net::PipePort *kubelet_pipe = nullptr;
+    // Starts the API server once `node_ip` is set, and sets `server` and `secret`.
+    std::function<async::Task<Error>(Options &)> open_cluster;
     std::function<async::Task<void>()> before_stop;
 };
 

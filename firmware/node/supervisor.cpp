@@ -52,7 +52,9 @@ void Supervisor::tick() {
     if (has_console_ && (!is_safe_ || is_settled || network_.was_reconfigured())) {
         network_.tick(now_ms);
         has_started_network_ = true;
-        recover_link();
+        if (!is_safe_) { // a safe boot renews no Lease, and ends with a restart
+            recover_link();
+        }
     }
     if (time_between(uint64_t(heartbeat_s_) * 1000, now_ms) >= limits::board_stuck_ms) {
         system_.abort();

@@ -10,6 +10,7 @@
 #include "kube32/base/words.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_roles.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/platform/system.hpp"
 
@@ -21,6 +22,7 @@ namespace {
 
 constexpr uint32_t worker_look_ms = 50;
 constexpr uint32_t settings_look_ms = 500;
+constexpr uint32_t address_look_ms = 100;
 constexpr uint32_t first_retry_s = 1;
 constexpr uint32_t last_retry_s = 30;
 // Most requests end sooner than this, and a chip needs longer for a handshake.
@@ -28,6 +30,10 @@ constexpr uint32_t reuse_wait_ms = 250;
 
 bool is_over(const Machine &machine, const Commands &commands) {
     return machine.stops() > 0 || commands.is_restart_wanted();
+}
+
+std::string safe_boot_state() {
+    return words(text::board::safe, unsigned(limits::board_crashes));
 }
 
 // No answer came: it may come later.
@@ -80,6 +86,7 @@ kubelet::Options kubelet_options(const Options &options, std::string proof) {
     made.hardware = options.hardware;
     made.card = options.card;
     made.update_key = options.update_key;
+    made.is_safe_boot = options.is_safe_boot;
     return made;
 }
 
@@ -89,6 +96,9 @@ async::Task<void> run(async::Loop &loop, const Options &options, kubelet::Kubele
         if (name == "reset") {
             kubelet.set_reset_reason(std::move(value));
         }
+    }
+    if (options.is_safe_boot) { // it never becomes Ready
+        commands.note_state(safe_boot_state());
     }
     while (!kubelet.ready().is_set() && !is_over(machine, commands)) {
         co_await loop.sleep(worker_look_ms);
@@ -127,6 +137,14 @@ async::Task<void> shut_down(const Options &options, kubelet::Kubelet &kubelet, M
     co_await kubelet.stop();
 }
 
+// The credentials for a start before the join, if the node has pods that may run then.
+std::optional<Credentials> offline_credentials(const Options &options) {
+    if (options.is_safe_boot || !kubelet::Kubelet::has_resumable_pods(options.data_dir, options.name)) {
+        return std::nullopt;
+    }
+    return options.kubelet_pipe != nullptr ? Credentials() : stored_credentials(options);
+}
+
 // The kubelet and what must outlive it. It can start before the join, with stored credentials.
 class Agent {
   public:
@@ -152,8 +170,8 @@ class Agent {
 
     // Starts the pods that may run without the control plane, if there are any and they have not started.
     void resume(async::Loop &loop, const Options &options, Machine &machine, Commands &commands) {
-        const auto credentials = kubelet_ == nullptr ? stored_credentials(options) : std::nullopt;
-        if (!credentials || !kubelet::Kubelet::has_resumable_pods(options.data_dir, options.name)) {
+        const auto credentials = kubelet_ == nullptr ? offline_credentials(options) : std::nullopt;
+        if (!credentials) {
             return;
         }
         if (const Error error = start(loop, options, *credentials)) { // the join starts it again
@@ -166,11 +184,11 @@ class Agent {
         machine.report(words(text::statuses::resumed_offline, options.name));
     }
 
-    async::Task<Error> try_join(async::Loop &loop, const Options &options, Machine &machine,
-                                Credentials &into) {
+    async::Task<Error> try_join(async::Loop &loop, Options &options, Machine &machine, Credentials &into) {
         if (options.kubelet_pipe != nullptr) {
+            Error error = co_await options.open_cluster(options);
             into.token = options.secret;
-            co_return Error();
+            co_return error;
         }
         Error error = co_await join(loop, options, machine, uplink_, into);
         if (error) {
@@ -209,13 +227,16 @@ async::Task<void> resume_later(async::Loop &loop, const Options &options, Machin
     agent.resume(loop, options, machine, commands);
 }
 
-// Sets `options.node_ip`. Only a node with pods that need no control plane waits here for its network.
+// Sets `options.node_ip`. A worker waits here for its network only if it has pods that need none.
 async::Task<Error> find_address(async::Loop &loop, Options &options, Machine &machine, Commands &commands,
                                 Agent &agent) {
-    options.node_ip = options.node_ip.empty() ? machine.address(options.place) : options.node_ip;
-    const bool waits = options.node_ip.empty() && stored_credentials(options) &&
-                       kubelet::Kubelet::has_resumable_pods(options.data_dir, options.name);
-    for (std::string told; options.node_ip.empty(); options.node_ip = machine.address(options.place)) {
+    const bool is_own_node = options.kubelet_pipe != nullptr;
+    if (!is_own_node && !options.node_ip.empty()) {
+        co_return Error();
+    }
+    std::string address = machine.address(options.place);
+    const bool waits = address.empty() && (is_own_node || offline_credentials(options));
+    for (std::string told; address.empty(); address = machine.address(options.place)) {
         const Network *network = machine.network();
         const std::string problem = network != nullptr ? network->problem() : words(text::board::no_network);
         if (!waits || is_over(machine, commands)) {
@@ -223,14 +244,15 @@ async::Task<Error> find_address(async::Loop &loop, Options &options, Machine &ma
         }
         if (told != problem) {
             told = problem;
-            commands.note_state(problem);
+            commands.note_state(options.is_safe_boot ? safe_boot_state() : problem);
             machine.report(problem);
             if (network == nullptr || network->has_failed()) {
                 agent.resume(loop, options, machine, commands);
             }
         }
-        co_await loop.sleep(settings_look_ms);
+        co_await loop.sleep(address_look_ms);
     }
+    options.node_ip = options.node_ip.empty() ? address : options.node_ip;
     co_return Error();
 }
 
@@ -239,14 +261,16 @@ async::Task<Error> find_address(async::Loop &loop, Options &options, Machine &ma
 async::Task<Error> enter_cluster(async::Loop &loop, Options &options, Machine &machine, Commands &commands,
                                  Agent &agent) {
     async::Tasks timer(loop);
-    if (options.kubelet_pipe == nullptr) {
-        timer.spawn(resume_later(loop, options, machine, commands, agent));
-    }
+    timer.spawn(resume_later(loop, options, machine, commands, agent));
     Error error = co_await find_address(loop, options, machine, commands, agent);
     if (error) {
         co_return is_over(machine, commands) ? Error() : std::move(error);
     }
-    if (!commands.is_wrong_cluster()) { // programs poll for that reason, so it stays until a retry has ended
+    const bool is_own_node = options.kubelet_pipe != nullptr;
+    if (is_own_node) {
+        timer.close(); // its pods start with the API server
+        commands.note_state(words(text::roles::starting));
+    } else if (!commands.is_wrong_cluster()) { // programs poll for that reason until a retry has ended
         commands.note_state(words(text::board::joins, options.server));
     }
     Credentials credentials;
@@ -255,7 +279,7 @@ async::Task<Error> enter_cluster(async::Loop &loop, Options &options, Machine &m
         commands.note_state(words(text::board::joins, options.server));
     }
     timer.close();
-    if (is_away(error)) {
+    if (is_away(error) && !is_own_node) {
         agent.resume(loop, options, machine, commands);
     }
     const bool has_resumed = agent.running() != nullptr;
@@ -333,11 +357,10 @@ async::Task<void> work_supervised(async::Loop &loop, Options options, Machine &m
                                   const Supervisor &supervisor) {
     commands.note_state(words(text::board::no_network));
     if (supervisor.is_safe_boot()) {
-        const std::string why = words(text::board::safe, unsigned(limits::board_crashes));
-        commands.note_state(why);
-        machine.report(why);
+        commands.note_state(safe_boot_state());
+        machine.report(safe_boot_state());
     }
-    while ((supervisor.is_safe_boot() || !supervisor.has_started_network()) && !is_over(machine, commands)) {
+    while (!supervisor.has_started_network() && !is_over(machine, commands)) {
         co_await loop.sleep(worker_look_ms);
     }
     co_await work_by_settings(loop, std::move(options), machine, commands);

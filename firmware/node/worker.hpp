@@ -13,7 +13,7 @@ async::Task<Error> work(async::Loop &loop, Options options, Machine &machine, Co
 // do not say.
 async::Task<void> work_by_settings(async::Loop &loop, Options options, Machine &machine, Commands &commands);
 
-// The same on a chip: once the network driver has started, and not at all in a safe boot.
+// The same on a chip: once the network driver has started.
 async::Task<void> work_supervised(async::Loop &loop, Options options, Machine &machine, Commands &commands,
                                   const Supervisor &supervisor);
 

@@ -104,6 +104,8 @@ class Chip final : public node::Machine, node::Supervisor::System {
     uint64_t uptime_ms() const override { return platform::boot_ms(); }
     void log(std::string_view line) override { tell(line); }
     void abort() override {
+        // The other core's backtrace is taken at this task's priority, which must exceed a spinning task's.
+        vTaskPrioritySet(nullptr, configMAX_PRIORITIES - 1);
         esp_backtrace_print_all_tasks(32); // where it waits, and for whom
         esp_system_abort("the node's task is stuck");
     }
@@ -149,7 +151,7 @@ node::Options options() {
 async::Task<void> run_role(async::Loop &loop, node::Options &&told, Chip &chip, node::Commands &commands) {
     if constexpr (has_control_plane) {
         if (is_control_plane) {
-            return serve_cluster(loop, std::move(told), chip, commands, chip.supervisor().is_safe_boot());
+            return serve_cluster(loop, std::move(told), chip, commands);
         }
     }
     return node::work_supervised(loop, std::move(told), chip, commands, chip.supervisor());
@@ -187,6 +189,7 @@ void live(void *argument) {
     AppSlots slots;
     node::Updates updates(chip, slots, commands);
     node::Options told = options();
+    told.is_safe_boot = chip.supervisor().is_safe_boot();
     told.firmware = &updates;
     told.hardware = &start_hardware(loop, chip, commands);
     told.card = start_card(loop, *told.hardware);
@@ -214,6 +217,7 @@ void live(void *argument) {
 } // namespace
 
 void run() {
+    release_pins();
     open_console();
     tell_heap("start");
     open_settings();

@@ -52,7 +52,7 @@ void start_crypto_task() {
 }
 
 async::Task<void> serve_cluster(async::Loop &loop, node::Options options, node::Machine &machine,
-                                node::Commands &commands, bool is_safe_boot) {
+                                node::Commands &commands) {
     size_t psram = psram_bytes();
     const auto storage = co_await open_storage(loop, options.card, psram, machine);
     if (!storage) {
@@ -66,7 +66,6 @@ async::Task<void> serve_cluster(async::Loop &loop, node::Options options, node::
     }
     node::ServerOptions server;
     server.psram_bytes = psram;
-    server.runs_pods = !is_safe_boot;
     node::size_own_node(options, server.psram_bytes);
     options.ingress_host = server.host;
     options.ingress_port = ingress_port;

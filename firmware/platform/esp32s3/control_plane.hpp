@@ -10,6 +10,6 @@ void start_crypto_task();
 // Recovers the store, and serves until a restart is wanted. With an unreadable journal only the console
 // works.
 async::Task<void> serve_cluster(async::Loop &loop, node::Options options, node::Machine &machine,
-                                node::Commands &commands, bool is_safe_boot);
+                                node::Commands &commands);
 
 } // namespace kube32::board

@@ -77,7 +77,8 @@ void Drivers::start() {
         }
     };
     heap_before_ = platform::heap_used();
-    gpio.reset(layout.pulled_up | layout.input | bit(uint32_t(layout.infrared.pin)));
+    // A reset that leaves the power on also leaves the pins as they were.
+    gpio.reset(layout.free | layout.pulled_up | layout.input | bit(uint32_t(layout.infrared.pin)));
     if (layout.internal_i2c.sda >= 0) {
         check("internal I2C",
               seam.i2c->open(internal_bus,

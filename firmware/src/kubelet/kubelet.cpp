@@ -92,6 +92,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
         node_.hardware = options_.hardware;
         node_.stack = &stack_;
         node_.roster = &roster_;
+        node_.is_safe_boot = options_.is_safe_boot;
         memory::set_last_resort(end_largest, this);
         modules_.is_needed = [this](std::string_view digest) {
             return PodWorker::resumes_with(options_.folder, digest);
@@ -138,7 +139,9 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
             error = server_->open(options_.listen, options_.port);
             options_.port = server_->port();
         }
-        if (!error) {
+        if (!error && options_.is_safe_boot) {
+            roster_.begin();
+        } else if (!error) {
             tasks_.spawn(lease_.keep());
             tasks_.spawn(lease_.watch());
             tasks_.spawn(reporter_.keep(*server_));

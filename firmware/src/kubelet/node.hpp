@@ -32,6 +32,7 @@ struct Node {
     std::string reset_reason = {}; // only a chip has one
     wasm::Stack *stack = nullptr;  // which all pods share
     Roster *roster = nullptr;
+    bool is_safe_boot = false;
     Throttle starts = {};
     Throttle status_writes = {};
 };

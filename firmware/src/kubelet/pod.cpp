@@ -180,6 +180,10 @@ void PodWorker::start() {
 
 // Init containers run one after the other, then the others start; not in a pod that is restored.
 async::Task<void> PodWorker::live() {
+    if (node_.is_safe_boot) {
+        report_safe_boot();
+        co_return;
+    }
     if (node_.hardware != nullptr) {
         const bool is_granted = co_await claim_hardware();
         if (!is_granted) {

@@ -151,6 +151,7 @@ class PodWorker {
     Error try_claim();
     // Waits while another pod holds a pin. False: the pod has failed or is stopping.
     async::Task<bool> claim_hardware();
+    void report_safe_boot();
     bool is_misreported() const;
     void reconcile();
     async::Task<void> repair_status();

@@ -2,7 +2,9 @@
 // takes it while a container restarts.
 #include "pod.hpp"
 
+#include "kube32/base/words.hpp"
 #include "kube32/formats/sha256.hpp"
+#include "kube32/generated/messages.hpp"
 #include "kube32/hardware/board.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/system.hpp"
@@ -94,14 +96,25 @@ async::Task<bool> PodWorker::claim_hardware() {
     co_return false;
 }
 
+// A container that has completed keeps its status, or the next boot would run it again.
+void PodWorker::report_safe_boot() {
+    for (const auto &container : containers_) {
+        if (container->record().terminated.empty() || container->record().exit_code != 0) {
+            container->wait(hardware::reason_safe_boot,
+                            words(text::board::safe, unsigned(limits::board_crashes)));
+        }
+    }
+    changed();
+}
+
 void PodWorker::add_hardware_variables(Variables &into) const {
     if (claim_ == nullptr) {
         return;
     }
     const hardware::Allocation &held = claim_->allocation();
-    if (const std::string name(hardware::device_wiring);
-        into.contains("DEVICE_DRIVER") && !into.contains(name)) {
-        into[name] = wiring_of(held);
+    if (into.contains("DEVICE_DRIVER")) {
+        into.emplace(hardware::device_wiring, wiring_of(held));
+        into.emplace(hardware::device_abi, decimal(hardware::abi_level));
     }
     for (const auto &[name, numbers] : {std::pair(hardware::counted_pins, held.counted & held.outputs),
                                         {hardware::counted_channels, (held.counted & ~held.outputs) >> 1}}) {

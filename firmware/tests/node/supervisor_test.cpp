@@ -219,6 +219,9 @@ TEST_CASE("the radio starts after the console, and late in a safe boot") {
         CHECK(third.opens == 0);
         third.run(10);
         CHECK(third.wifi.state() == LinkState::up);
+        third.has_control_plane = false; // it renews no Lease
+        third.run(5 * limits::board_silence_ms / 1000);
+        CHECK(third.starts == 1);
         third.run(limits::board_safe_ms / 1000);
         CHECK(third.supervisor.wants_restart());
     }

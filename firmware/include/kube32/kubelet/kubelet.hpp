@@ -43,6 +43,9 @@ struct Options {
     // On the control plane's own node: it listens here instead of on `port`, and reads the API server's
     // module files.
     net::PipePort *pipe = nullptr;
+    // It starts no container, and only reports that in the status of its pods. It renews no Lease, so the
+    // pods that can fail over do.
+    bool is_safe_boot = false;
 };
 
 // What the console can be asked for, and what it answers: names and values.

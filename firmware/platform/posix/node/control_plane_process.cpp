@@ -3,7 +3,6 @@
 
 #include "../board.hpp"
 
-#include "kube32/async/tasks.hpp"
 #include "kube32/formats/base64.hpp"
 #include "kube32/generated/k32l_layout.hpp"
 #include "kube32/generated/messages.hpp"
@@ -11,7 +10,6 @@
 #include "kube32/generated/names.hpp"
 #include "kube32/json/value.hpp"
 #include "kube32/net/crypto_task.hpp"
-#include "kube32/net/mdns.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/heap.hpp"
 
@@ -200,10 +198,6 @@ async::Task<Error> ControlPlaneProcess::run(async::Loop &loop, Options options, 
             platform::print_error(cat("k32node: warning: ", error.text(), "\n"));
         }
     };
-    async::Tasks responder(loop);
-    if (!line_.server.mdns_name.empty()) {
-        responder.spawn(net::mdns::serve(loop, server.mdns_name, options.node_ip));
-    }
     CryptoThread crypto;
     ControlPlane plane(loop, **storage, machine, commands);
     plane_ = &plane;

@@ -1,5 +1,6 @@
 // k32node: the firmware of the boards as a node of a cluster, in a process.
 #include "../board.hpp"
+#include "chip_model.hpp"
 #include "command_line.hpp"
 #include "console.hpp"
 #include "control_plane_process.hpp"
@@ -40,6 +41,8 @@ namespace {
 
 using namespace kube32;
 
+constexpr uint32_t supervisor_ms = 100; // of the chip model; a chip takes a second
+
 volatile std::sig_atomic_t signals = 0;
 
 void on_signal(int) {
@@ -79,11 +82,12 @@ std::string own_address(const net::Place &place) {
 // Settings are files in the data folder.
 class Process final : public node::Machine {
   public:
-    Process(const node::CommandLine &line, const node::Loader &loader)
-        : control_plane(line), line_(line), loader_(loader) {}
+    Process(const node::CommandLine &line, const node::Loader &loader, node::ChipModel *model)
+        : control_plane(line), chip(model), line_(line), loader_(loader) {}
 
     node::ControlPlaneProcess control_plane;
     node::WorkerFlash worker_flash;
+    node::ChipModel *const chip; // null except in tests
 
     std::string setting(std::string_view name) const override {
         const std::string file = file_of(name);
@@ -97,7 +101,11 @@ class Process final : public node::Machine {
         platform::remove_file(file_of(name));
         return {};
     }
-    std::string address(const net::Place &control_plane) const override { return own_address(control_plane); }
+    std::string address(const net::Place &control_plane) const override {
+        const bool is_up = chip == nullptr || chip->network().state() == node::Network::State::up;
+        return is_up ? own_address(control_plane) : std::string();
+    }
+    node::Network *network() override { return chip != nullptr ? &chip->network() : nullptr; }
     kubelet::Facts facts(std::string_view command) const override {
         if (command != "TASKS") {
             return {};
@@ -183,6 +191,11 @@ async::Task<Error> run_worker(async::Loop &loop, const node::CommandLine &line, 
     }
     // After a power failure a node and its control plane come back in any order.
     options.is_patient = platform::exists(options.data_dir + "/credentials.json");
+    // Without settings a worker tries only once, so the model's Wi-Fi must have had its first attempt.
+    while (process.chip != nullptr && process.chip->network().state() == node::Network::State::connecting &&
+           signals == 0) {
+        co_await loop.sleep(supervisor_ms);
+    }
     if (line.is_told_on_console) {
         co_await node::work_by_settings(loop, std::move(options), process, commands);
     } else {
@@ -223,6 +236,11 @@ async::Task<void> live(async::Loop &loop, const node::CommandLine &line, Process
                        node::Commands &commands, node::Updates &updates, int &code) {
     async::Tasks background(loop);
     background.spawn(updates.judge(loop));
+    std::optional<node::TimerThread> supervisor;
+    if (process.chip != nullptr) {
+        background.spawn(process.chip->beat(loop, commands));
+        supervisor.emplace(supervisor_ms, [&process] { process.chip->supervise(); });
+    }
     commands.note_name(line.is_told_on_console ? node::name_of(process, line.options) : line.options.name);
     std::optional<node::Console> console;
     if (!line.console.empty()) {
@@ -277,10 +295,15 @@ int main(int count, char **words) {
         return fail(options.data_dir + " is in use by another k32node; choose another with --data-dir");
     }
     loader.start();
+    auto chip = node::ChipModel::open();
+    if (!chip) {
+        return fail(chip.error().text(), 2);
+    }
+    options.is_safe_boot = *chip != nullptr && (*chip)->is_safe_boot();
     int code = 0;
     bool starts_anew = false;
     {
-        Process process(line, loader);
+        Process process(line, loader, chip->get());
         node::Commands commands(process);
         commands.note_name(options.name);
         node::ProgramSlots slots(loader);
@@ -288,7 +311,8 @@ int main(int count, char **words) {
         options.firmware = &updates;
         async::Loop loop;
         node::SimulatedHardware simulated;
-        if (const Error error = simulated.start(loop, line, process, commands)) {
+        auto *const probes = process.chip != nullptr ? &process.chip->pins() : nullptr;
+        if (const Error error = simulated.start(loop, line, process, commands, probes)) {
             return fail(error.text(), 2);
         }
         loop.run(live(loop, line, process, commands, updates, code));

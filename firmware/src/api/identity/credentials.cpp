@@ -78,7 +78,7 @@ std::string_view Records::holder_of(std::string_view digest) const {
 
 Credentials::Credentials(async::Loop &loop, std::string folder, std::string own_node)
     : authority(loop), issuing(loop), own_kubelet{names::user_apiserver}, loop_(loop),
-      folder_(std::move(folder)), own_node_(std::move(own_node)), own_node_token_(new_token()) {}
+      folder_(std::move(folder)), own_node_(std::move(own_node)) {}
 
 std::string Credentials::new_token() {
     std::array<uint8_t, limits::join_token_bytes> bytes;
@@ -100,6 +100,7 @@ Error Credentials::load_tokens() {
 }
 
 async::Task<Error> Credentials::open(Value hosts) {
+    own_node_token_ = new_token(); // not earlier: a chip's random numbers need its radio
     Error error = co_await authority.open(folder_ + "/pki/ca.pem");
     error = error ? std::move(error) : load_tokens();
     error = error ? std::move(error) : nodes.load(folder_ + "/pki/nodes");

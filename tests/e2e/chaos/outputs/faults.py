@@ -8,9 +8,10 @@ from collections import Counter
 import wasmtime
 
 from kube32.contract import NAMES
+from kube32.contract.limits import CONSTANTS
 from tests.e2e.chaos.outputs.broker import CLUSTER, STATUS, URL
 from tests.e2e.chaos.outputs.commands import CALLER, MQTT, ROUTES, Commands, Route
-from tests.e2e.chaos.outputs.house import CONTROL, NODES, WORKERS
+from tests.e2e.chaos.outputs.house import BOARD, CONTROL, NODES, WORKERS
 from tests.e2e.chaos.outputs.model import FLOATING, Model
 from tests.e2e.support.asker import CALL_GRANT
 from tests.e2e.support.desk import CORE, DEVICES
@@ -20,6 +21,7 @@ from tests.support.waiting import poll
 OUTAGE_S = 600
 # After a burst, a board saves a switch's state only every 5 s.
 _SAVED_S = 7
+_LIMIT_S = 40  # of an output, and less than a hang lasts until the reset
 FAULTS = {}
 
 
@@ -272,9 +274,7 @@ class Run:
     def power_cut(self):
         """Of one node or all. Workers then work alone before the control plane is back."""
         nodes = self.chance.choice([*([node] for node in NODES), [*WORKERS, CONTROL]])
-        self.model.hold(
-            max(output.commanded_s for output in self.model.outputs) + _SAVED_S - time.monotonic()
-        )
+        self._await_saved_states()
         self.note(f"  of {', '.join(nodes)}")
         for node in nodes:
             self.house.power_off(node)
@@ -283,6 +283,102 @@ class Run:
         for node in nodes:
             self.house.await_ready(node)
             self.house.await_turn(node)
+
+    def _await_saved_states(self):
+        self.model.hold(
+            max(output.commanded_s for output in self.model.outputs) + _SAVED_S - time.monotonic()
+        )
+
+    def _choose_chip(self):
+        node = self.chance.choice(sorted(self.house.chips))
+        self.note(f"  of {node}")
+        self._await_saved_states()
+        return node, self.house.chips[node]
+
+    def _restarted_states(self, node):
+        return {one.name: one.state(one.restores and one.is_on) for one in self.model.on(node)}
+
+    def _await_restart(self, node, expected):
+        """The pins may keep their levels until they are released, and then float until their drivers start."""
+        for output in self.model.on(node):
+            output.possible |= {FLOATING}
+        self.model.await_at_chip(node, expected)
+        self.house.await_ready(node)
+        self.house.await_turn(node)
+
+    @fault(1)
+    def crash(self):
+        """A panic resets only a chip's CPUs."""
+        node, chip = self._choose_chip()
+        self.house.halt(node)
+        chip.crash(is_first=True)
+        self.house.power_on(node)
+        self._await_restart(node, self._restarted_states(node))
+
+    @fault(1)
+    def crash_loop(self):
+        """After three crashes in a row no driver starts, so the boot itself must release the pins."""
+        node, chip = self._choose_chip()
+        expected = self._restarted_states(node)
+        for count in range(CONSTANTS.board_crashes):
+            if count:
+                self._await_restart(node, expected)
+            self.house.halt(node)
+            chip.crash(is_first=count == 0)
+            self.house.power_on(node)
+        self.model.await_at_chip(node, dict.fromkeys(expected, FLOATING))
+        self.house.power_off(node)
+        self.house.power_on(node)
+        self._await_restart(node, expected)
+
+    @fault(2)
+    def hang(self):
+        """A time limit ends while the node's task hangs, and no other output changes until the reset."""
+        node, chip = self._choose_chip()
+        timed, process = self.chance.choice(self.model.on(node)), self.house.processes[node]
+        self.commands.ensure(timed, self.chance.choice(ROUTES), True, for_s=_LIMIT_S)
+        self._await_saved_states()
+        chip.hang()
+        self.house.clocks.advance(_LIMIT_S)
+        states = {one.name: one.state(one is not timed and one.is_on) for one in self.model.on(node)}
+        self.model.await_at_chip(node, states)
+        assert process.poll() is None, "the time limit ended only with the reset"
+        if self.chance.random() < 0.5:
+            chip.end_hang()
+            return
+        self.house.clocks.advance(CONSTANTS.board_stuck_ms / 1000)
+        process.wait(PATIENCE_S)
+        self.house.halt(node)
+        chip.crash(is_first=True)
+        self.house.power_on(node)
+        self._await_restart(node, self._restarted_states(node))
+
+    @fault(2)
+    def boot_without_network(self):
+        """The router returns later than a board, which is the control plane where that is the firmware."""
+        node = CONTROL if CONTROL in self.house.chips else BOARD
+        chip, expected = self.house.chips[node], self._restarted_states(node)
+        self._await_saved_states()
+        self.house.power_off(node)
+        chip.set_access_point(False)
+        self.house.network.drop(node)
+        self.house.power_on(node)
+        for output in self.model.on(node):
+            output.possible = {FLOATING}
+        self.model.await_at_chip(node, expected)
+        output, local = self.model.on(node)[0], Route("Ingress", node)
+        is_on = not output.is_on
+        poll("a local command", lambda: self.commands.attempt(output, local, is_on))
+        states = expected | {output.name: output.state(is_on)}
+        self.model.await_at_chip(node, states)
+        self.house.network.repair()
+        chip.set_access_point(True)
+
+        def has_joined():
+            assert self.model.at_chip(node) == states, "an output changed when the network returned"
+            return (self.house.folder / node / "ready.json").exists()
+
+        poll(f"{node} is Ready", has_joined)
 
     @fault(1)
     def control_plane_restart(self):

@@ -16,6 +16,7 @@ from kube32.contract import NAMES
 from tests.conftest import BIN, SimCluster, node_program
 from tests.e2e.chaos.outputs.broker import Broker
 from tests.e2e.chaos.outputs.network import Network, is_retransmitting, listening_ports
+from tests.e2e.support.chip import Chip
 from tests.e2e.support.clocks import Clocks, compile_preload
 from tests.patience import PATIENCE_S
 from tests.support.waiting import poll
@@ -42,6 +43,8 @@ class House:
         self.clocks = Clocks(folder / "clocks64.so", folder / "clocks")
         self.clocks.set()
         self.processes = {}
+        firmware_nodes = (CONTROL, BOARD) if self.is_firmware else (BOARD,)
+        self.chips = {node: Chip(folder / f"{node}.chip") for node in firmware_nodes}
         self.cluster = SimCluster(folder)
         self._environment = self.cluster.environment | ({"PYTHONPATH": f"{SOURCES}/host"} if SOURCES else {})
         self._api, self._kubelets, self._kubelet_context = None, {}, None
@@ -75,8 +78,9 @@ class House:
             words += ["--listen", f"{address}:6443"]
         else:
             words += ["--worker", "--kubeconfig", self.folder / CONTROL / "worker.kubeconfig"]
-        clocks = [f"LD_PRELOAD={self._preload(words[0])}", f"KUBE32_TEST_CLOCKS={self.clocks.file}"]
-        command = [*self.network.plug(node), "setpriv", "--pdeathsig=KILL", "env", *clocks, *words]
+        variables = [f"LD_PRELOAD={self._preload(words[0])}", f"KUBE32_TEST_CLOCKS={self.clocks.file}"]
+        variables += [f"KUBE32_CHIP={self.chips[node].file}"] if node in self.chips else []
+        command = [*self.network.plug(node), "setpriv", "--pdeathsig=KILL", "env", *variables, *words]
         with (self.folder / f"{node}.txt").open("ab") as log:
             self.processes[node] = subprocess.Popen(command, stdout=log, stderr=log, env=self._environment)
 
@@ -102,10 +106,16 @@ class House:
         poll(f"{node} is Ready", is_ready)
 
     def power_off(self, node, *, is_graceful=False):
-        process = self.processes.pop(node)
         if is_graceful:
-            process.send_signal(signal.SIGTERM)
-            process.wait(PATIENCE_S)
+            self.processes[node].send_signal(signal.SIGTERM)
+            self.processes[node].wait(PATIENCE_S)
+        self.halt(node)
+        if node in self.chips:
+            self.chips[node].lose_power()
+
+    def halt(self, node):
+        """Ends the node's program and its connections. A chip's pins keep their levels."""
+        process = self.processes.pop(node)
         self.network.unplug(node)
         process.kill()
         process.wait()

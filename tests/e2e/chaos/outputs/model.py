@@ -12,6 +12,7 @@ from kube32.formats.objects import is_true, name_of, status_of, uid_of
 from tests.e2e.chaos.outputs.house import BOARD, CONTROL, LAPTOP
 from tests.e2e.support.desk import CORE, DEVICES
 from tests.patience import PATIENCE_S
+from tests.support.waiting import poll
 
 FLOATING = frozenset()
 PAUSE_S = 0.5
@@ -86,6 +87,30 @@ class Model:
                 found[output.name] = state
                 self.samples += 1
         return found
+
+    def at_chip(self, node):
+        """The states of a firmware node's outputs, by name. It needs no response from the node."""
+        levels = self.house.chips[node].pins()
+        return {
+            one.name: frozenset((pin, levels[pin]) for pin in one.pins if pin in levels)
+            for one in self.on(node)
+        }
+
+    def await_at_chip(self, node, expected):
+        """Waits until the chip shows the `expected` states. Meanwhile it may show only possible ones."""
+
+        def is_reached():
+            states = self.at_chip(node)
+            for output in self.on(node):
+                allowed = output.possible | {expected[output.name]}
+                assert states[output.name] in allowed, (
+                    f"wrong pin: {output} has {_described(states[output.name])}"
+                )
+            return states == expected
+
+        poll(f"the pins of {node} are {expected}", is_reached)
+        for output in self.on(node):
+            output.possible = {expected[output.name]}
 
     def watch_pins(self, what, is_over):
         """Checks the pins until `is_over` is true of their states."""

@@ -18,8 +18,15 @@ SEED = int(os.environ.get("KUBE32_CHAOS_SEED", "1"))
 ONLY = os.environ.get("KUBE32_CHAOS_FAULTS", "").split()
 # Without SECONDS, each control plane gets the faults that no quicker test combines with it.
 SHORT = {
-    "simulator": ("packet_loss", "stall", "burst", "broker_wipe"),
-    "firmware": ("packet_loss", "stall", "outage_with_time_limits", "power_cut"),
+    "simulator": ("packet_loss", "stall", "burst", "broker_wipe", "crash_loop"),
+    "firmware": (
+        "packet_loss",
+        "stall",
+        "outage_with_time_limits",
+        "power_cut",
+        "hang",
+        "boot_without_network",
+    ),
 }
 
 

@@ -85,7 +85,7 @@ class Credentials {
     async::Loop &loop_;
     const std::string folder_;
     const std::string own_node_;
-    const std::string own_node_token_;
+    std::string own_node_token_;
     Value tokens_;
     std::unique_ptr<net::Tls> server_tls_;
     std::unique_ptr<net::Tls> kubelet_tls_;
