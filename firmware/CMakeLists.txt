@@ -187,6 +187,13 @@ if(KUBE32_MBEDTLS OR NOT KUBE32_CAPPED)
   compile_together(k32node)
   if(KUBE32_CAPPED)
     count_heap(k32node)
+    if(NOT KUBE32_SANITIZE)
+      target_sources(k32node PRIVATE platform/counted/wifi.cpp)
+      set_property(SOURCE platform/counted/wifi.cpp PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
+      target_compile_definitions(k32node PRIVATE KUBE32_WIFI_MODEL)
+      target_link_options(k32node PRIVATE
+        -Wl,--wrap=connect,--wrap=accept,--wrap=close,--wrap=poll,--wrap=recv,--wrap=send)
+    endif()
   else()
     target_sources(k32node PRIVATE ${UNCOUNTED} platform/common/new.cpp)
     # For releases: the same objects, with mbedTLS linked in. A static glibc could not safely load the host's name

@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from kube32.formats.boards import Board
 from kube32.formats.components import CONTROL_PLANE
 
-# Any image uses this MTU if it finds no PSRAM: a full frame needs 1.6 KB of contiguous heap.
+# Any image uses this MTU if it finds no PSRAM: a full frame would hold 1.6 KB of contiguous heap until it is read.
+# firmware/platform/esp32s3/wifi.cpp copies each frame out of the driver's buffer, which has that size anyway.
 SMALL_MTU = 576
 _SMALL_SEGMENT = SMALL_MTU - 40
 _FULL_SEGMENT = 1440

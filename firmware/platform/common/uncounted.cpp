@@ -7,6 +7,7 @@ Use use() {
     return {};
 }
 void begin_peak() {}
+void note_new(size_t) {}
 void limit(size_t) {}
 void fail_at(uint64_t, uint64_t) {}
 OffBoard::OffBoard() {}

@@ -2,6 +2,7 @@
 // place of the C library's, for the whole program: its C++ library calls them too.
 #include "kube32/platform/heap.hpp"
 
+#include "kube32/base/pod_pool.hpp"
 #include "kube32/generated/board_heap.hpp"
 #include "kube32/platform/files.hpp"
 #include "region.hpp"
@@ -40,7 +41,7 @@ struct Lock {
 };
 
 // All below is guarded by `mutex`.
-constinit Use now{};
+constinit Use now{0, 0, 0, 0, 0, 0, unlimited, 0};
 constinit size_t most = unlimited;
 constinit uint64_t fails_from = 0;
 constinit uint64_t fails_before = 0;
@@ -56,6 +57,13 @@ constinit bool begun = false; // what the libraries allocate before main is not 
 constinit thread_local int off_board = 0;
 constinit thread_local size_t off_board_from = unlimited;
 constinit thread_local int rare_failures = 0;
+constinit thread_local size_t checked_bytes = 0; // the last block that was asked about, until `new` takes it
+
+#ifdef KUBE32_WIFI_MODEL
+constexpr size_t frame_bytes = board::wifi_buffer_bytes; // wifi.cpp allocates from them
+#else
+constexpr size_t frame_bytes = 0;
+#endif
 
 // ESP-IDF's allocator aligns to 4, gives 12 at least and has 4 bytes in front of a block.
 constexpr size_t cost(size_t bytes) {
@@ -76,7 +84,16 @@ size_t limit_left() {
     return most == unlimited ? unlimited : most - std::min(most, now.live);
 }
 
+size_t gaps_bytes() {
+    size_t sum = 0;
+    for (const Region &region : regions) {
+        sum += region.gaps_bytes();
+    }
+    return sum;
+}
+
 void add(size_t bytes) {
+    now.least_free = std::min(now.least_free, gaps_bytes());
     now.live += cost(bytes);
     now.peak = std::max(now.peak, now.live);
     now.largest = std::max(now.largest, bytes);
@@ -226,6 +243,18 @@ void begin_peak() {
     now.largest = 0;
 }
 
+void note_new(size_t bytes) {
+    if (off_board != 0 || memory::pod_pool_free_bytes() == memory::pod_pool_bytes()) { // no pod is at risk
+        return;
+    }
+    if (bytes > checked_bytes + 1) { // a string has a terminator
+        const Lock lock;
+        now.largest_unchecked = std::max(now.largest_unchecked, bytes);
+    } else if (bytes >= checked_bytes) {
+        checked_bytes = 0;
+    }
+}
+
 void limit(size_t bytes) {
     const Lock lock;
     most = bytes;
@@ -275,14 +304,11 @@ uint64_t heap_largest_free() {
 
 size_t heap_free_bytes() {
     const heap::Lock lock;
-    size_t sum = 0;
-    for (const heap::Region &region : heap::regions) {
-        sum += region.gaps_bytes();
-    }
-    return std::min(heap::internal.is_open() ? sum : heap::unlimited, heap::limit_left());
+    return std::min(heap::internal.is_open() ? heap::gaps_bytes() : heap::unlimited, heap::limit_left());
 }
 
 bool heap_has_block(size_t bytes) {
+    heap::checked_bytes = bytes;
     const heap::Lock lock;
     const auto fits = [bytes](const heap::Region &region) { return region.find(bytes) != nullptr; };
     return bytes <= SIZE_MAX / 2 && heap::cost(bytes) <= heap::limit_left() &&
@@ -339,7 +365,7 @@ size_t malloc_usable_size(void *memory) {
 // In the place of main: the board begins here.
 int __wrap_main(int argc, char **argv) {
     for (size_t i = 0; i < std::size(board::internal_region_bytes) && board::internal_heap_bytes != 0; i++) {
-        regions[i].open(board::internal_region_bytes[i]);
+        regions[i].open(board::internal_region_bytes[i] + (i == 0 ? frame_bytes : 0));
     }
     if (board::external_heap_bytes != 0) {
         external.open(board::external_heap_bytes);

@@ -10,6 +10,7 @@
 #include <freertos/task.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstdlib>
 #include <vector>
 
@@ -20,6 +21,11 @@ namespace {
 constexpr uint32_t internal = MALLOC_CAP_INTERNAL | MALLOC_CAP_8BIT;
 constexpr uint32_t external = MALLOC_CAP_SPIRAM;
 
+// ESP-IDF's own minimum adds up those of the regions, which occur at different times.
+std::atomic<size_t> least_internal_bytes = SIZE_MAX;
+// At least this much can be allocated before there is a new minimum. It saves most calls of the hook the sum.
+std::atomic<int32_t> above_least_bytes = 0;
+
 std::string number(size_t value) {
     std::string text;
     Field(static_cast<unsigned long>(value)).append_to(text);
@@ -27,6 +33,19 @@ std::string number(size_t value) {
 }
 
 } // namespace
+
+// After each allocation, on any task.
+extern "C" void esp_heap_trace_alloc_hook(void *, size_t size, uint32_t) {
+    constexpr size_t most_overhead_bytes = 32;
+    if ((above_least_bytes -= int32_t(size + most_overhead_bytes)) >= 0) {
+        return;
+    }
+    const size_t free = heap_caps_get_free_size(internal);
+    size_t least = least_internal_bytes;
+    while (free < least && !least_internal_bytes.compare_exchange_weak(least, free)) {
+    }
+    above_least_bytes = int32_t(free - std::min(free, least));
+}
 
 namespace board {
 
@@ -52,7 +71,7 @@ size_t largest_internal_bytes() {
 
 kubelet::Facts heap_facts() {
     kubelet::Facts facts{{"internalFreeBytes", number(heap_caps_get_free_size(internal))},
-                         {"internalLeastFreeBytes", number(heap_caps_get_minimum_free_size(internal))},
+                         {"internalLeastFreeBytes", number(least_internal_bytes)},
                          {"internalLargestBytes", number(largest_internal_bytes())}};
     if (heap_caps_get_total_size(external) != 0) {
         facts.emplace_back("externalFreeBytes", number(free_external_bytes()));

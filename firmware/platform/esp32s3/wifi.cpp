@@ -14,8 +14,12 @@
 #include <freertos/task.h>
 #include <lwip/etharp.h>
 #include <lwip/netif.h>
+#include <lwip/pbuf.h>
+#include <lwip/tcpip.h>
 
 #include <algorithm>
+#include <atomic>
+#include <cstdlib>
 
 namespace kube32::board {
 
@@ -35,9 +39,52 @@ void on_wifi(void *argument, esp_event_base_t, int32_t event, void *data) {
     }
 }
 
+// A received frame, whose bytes follow. platform/counted/wifi.cpp models these.
+struct FrameCopy {
+    pbuf_custom buffer;
+    size_t block_bytes;
+};
+
+constexpr size_t segment_block_bytes = sizeof(FrameCopy) + 14 + small_mtu; // with the Ethernet header
+// Two unread sockets. Beyond that, short frames such as acknowledgments still get a little.
+constexpr size_t most_frame_bytes = 2 * tcp_mailbox * segment_block_bytes;
+constexpr size_t short_block_bytes = 128;
+constexpr size_t most_short_bytes = 8 * short_block_bytes;
+std::atomic<size_t> frame_bytes;
+
+void free_copy(pbuf *buffer) {
+    auto *copy = reinterpret_cast<FrameCopy *>(buffer);
+    frame_bytes -= copy->block_bytes;
+    std::free(copy);
+}
+
+// On the Wi-Fi task. The driver gives every frame above 500 bytes a buffer of 1,700, so lwIP gets a copy
+// instead. CONFIG_LWIP_L2_TO_L3_COPY would do that without a limit. After an error the caller frees `frame`.
+err_t receive_copy(pbuf *frame, netif *interface) {
+    const size_t block_bytes = sizeof(FrameCopy) + frame->tot_len;
+    const size_t most = most_frame_bytes + (block_bytes <= short_block_bytes ? most_short_bytes : 0);
+    auto *copy =
+        static_cast<FrameCopy *>(frame_bytes + block_bytes <= most ? std::malloc(block_bytes) : nullptr);
+    if (copy == nullptr) {
+        return ERR_MEM;
+    }
+    frame_bytes += block_bytes;
+    copy->block_bytes = block_bytes;
+    copy->buffer.custom_free_function = free_copy;
+    pbuf_copy_partial(frame, copy + 1, frame->tot_len, 0);
+    pbuf *buffer =
+        pbuf_alloced_custom(PBUF_RAW, frame->tot_len, PBUF_REF, &copy->buffer, copy + 1, frame->tot_len);
+    const err_t error = tcpip_input(buffer, interface);
+    pbuf_free(error == ERR_OK ? frame : buffer);
+    return error;
+}
+
+// ESP-IDF resets both fields whenever the driver starts.
 void on_address(void *, esp_event_base_t, int32_t, void *) {
     if (!platform::has_external_ram()) {
-        static_cast<netif *>(esp_netif_get_netif_impl(station))->mtu = small_mtu;
+        auto *interface = static_cast<netif *>(esp_netif_get_netif_impl(station));
+        interface->mtu = small_mtu;
+        interface->input = receive_copy;
     }
 }
 
@@ -84,7 +131,7 @@ class Wifi final : public node::NetworkDriver {
         station = station != nullptr ? station : esp_netif_create_default_wifi_sta();
         wifi_init_config_t config = WIFI_INIT_CONFIG_DEFAULT();
         if (!platform::has_external_ram()) {
-            config.dynamic_rx_buf_num = 2 * tcp_mailbox;
+            config.dynamic_rx_buf_num = config.static_rx_buf_num; // each is freed once it is copied
             config.dynamic_tx_buf_num = 12;
         }
         if (esp_wifi_init(&config) != ESP_OK) {

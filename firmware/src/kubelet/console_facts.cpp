@@ -6,6 +6,7 @@
 #include "kube32/generated/names.hpp"
 #include "kube32/hardware/board.hpp"
 #include "kube32/platform/files.hpp"
+#include "kube32/platform/heap.hpp"
 
 namespace kube32::kubelet {
 
@@ -66,6 +67,10 @@ Facts console_facts(std::string_view command, const Options &options, Registry &
             put("largestFreeBytes", number(largest));
             put("freeBytes", number(platform::heap_free_bytes()));
             put("podPoolOccupiedBytes", number(memory::pod_pool_occupied_bytes()));
+        }
+        if (const heap::Use use = heap::use(); use.largest_gap != 0) { // a counted heap
+            put("leastFreeBytes", number(use.least_free));
+            put("largestUncheckedBytes", number(use.largest_unchecked));
         }
     } else if (command == "POOL") {
         put("usedBytes", number(used));

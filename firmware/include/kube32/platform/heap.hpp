@@ -14,15 +14,18 @@
 namespace kube32::heap {
 
 struct Use {
-    size_t live;        // bytes, with what the allocator itself takes
-    size_t peak;        // the most since `begin_peak`
-    size_t blocks;      // that live
-    size_t largest;     // the largest block that was asked for since `begin_peak`
-    size_t largest_gap; // in a board's build: the largest piece that is free
-    uint64_t allocated; // how many allocations there were
+    size_t live;              // bytes, with what the allocator itself takes
+    size_t peak;              // the most since `begin_peak`
+    size_t blocks;            // that live
+    size_t largest;           // the largest block that was asked for since `begin_peak`
+    size_t largest_gap;       // in a board's build: the largest piece that is free
+    uint64_t allocated;       // how many allocations there were
+    size_t least_free;        // in a board's build: the least that was ever free
+    size_t largest_unchecked; // the largest `new` that no `memory::has_room` of its size preceded
 };
 Use use();
-void begin_peak(); // from what lives now
+void begin_peak();           // from what lives now
+void note_new(size_t bytes); // for `largest_unchecked`
 
 // Allocations that would make more than this live fail, beside those that the board has no room for
 // (boards/*.yaml).

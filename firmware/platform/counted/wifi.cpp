@@ -1,0 +1,225 @@
+// Charges the counted heap for the frames that the Wi-Fi driver and lwIP hold on a board without PSRAM. The
+// linker puts these functions around the node's socket calls.
+//
+// A received segment is charged until the node has read all of it, and a sent one until the next poll.
+#include "kube32/generated/board.hpp"
+#include "kube32/generated/board_heap.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdlib>
+#include <ctime>
+#include <mutex>
+#include <span>
+
+#include <poll.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+// NOLINTBEGIN(bugprone-reserved-identifier): the linker chooses these names
+extern "C" {
+int __real_connect(int, const sockaddr *, socklen_t);
+int __real_accept(int, sockaddr *, socklen_t *);
+int __real_close(int);
+int __real_poll(pollfd *, nfds_t, int);
+ssize_t __real_recv(int, void *, size_t, int);
+ssize_t __real_send(int, const void *, size_t, int);
+}
+
+namespace kube32::wifi_model {
+
+namespace {
+
+constexpr size_t segment_bytes = board::small_mtu - 40;
+constexpr size_t window_segments = board::tcp_mailbox;
+constexpr size_t most_received = 2 * window_segments; // of all sockets: see esp32s3/wifi.cpp
+constexpr size_t send_buffer_segments = 5760 / segment_bytes;
+constexpr size_t sent_block_bytes = segment_bytes + 96; // with its headers, pbuf and tcp_seg
+
+// The driver's buffer for a segment. Its own header and those of 802.11, IP and TCP count towards the limit.
+constexpr size_t driver_bytes(size_t payload_bytes) {
+    const size_t frame_bytes = payload_bytes + 130;
+    return frame_bytes > 500 ? 1700 : frame_bytes + 100;
+}
+
+// The copy that esp32s3/wifi.cpp gives to lwIP.
+constexpr size_t copy_bytes(size_t payload_bytes) {
+    return payload_bytes + 54 + 24;
+}
+
+struct Segment {
+    void *block;
+    size_t unread_bytes;
+};
+
+struct Connection {
+    int socket = -1;
+    size_t received_count = 0;
+    size_t sent_count = 0;
+    std::array<Segment, window_segments> received{};
+    std::array<void *, send_buffer_segments> sent{};
+};
+
+constinit std::mutex mutex;
+constinit std::array<Connection, 32> connections;
+constinit size_t received_total = 0;
+
+Connection *find(int socket) {
+    const auto found = std::ranges::find(connections, socket, &Connection::socket);
+    return found != connections.end() ? &*found : nullptr;
+}
+
+void track(int socket) {
+    int domain = 0, type = 0;
+    socklen_t size = sizeof domain;
+    getsockopt(socket, SOL_SOCKET, SO_DOMAIN, &domain, &size);
+    getsockopt(socket, SOL_SOCKET, SO_TYPE, &type, &size);
+    const std::lock_guard lock(mutex);
+    Connection *unused = find(-1);
+    if (board::wifi_buffer_bytes != 0 && domain == AF_INET && type == SOCK_STREAM && unused != nullptr) {
+        unused->socket = socket;
+    }
+}
+
+// Allocates the segments that have arrived. The chip would drop those that find no memory.
+void receive(Connection &connection) {
+    int queued = 0;
+    ioctl(connection.socket, FIONREAD, &queued);
+    auto arrived_bytes = size_t(queued);
+    for (const Segment &segment : std::span(connection.received).first(connection.received_count)) {
+        arrived_bytes -= std::min(arrived_bytes, segment.unread_bytes);
+    }
+    while (arrived_bytes != 0 && connection.received_count < window_segments &&
+           received_total < most_received) {
+        const size_t bytes = std::min(arrived_bytes, segment_bytes);
+        void *volatile frame = std::malloc(driver_bytes(bytes)); // the compiler must not remove the call
+        void *block = frame != nullptr ? std::malloc(copy_bytes(bytes)) : nullptr;
+        std::free(frame);
+        if (block == nullptr) {
+            return;
+        }
+        connection.received[connection.received_count++] = {block, bytes};
+        received_total++;
+        arrived_bytes -= bytes;
+    }
+}
+
+void consume(Connection &connection, size_t bytes) {
+    while (bytes != 0 && connection.received_count != 0) {
+        Segment &first = connection.received[0];
+        const size_t taken = std::min(bytes, first.unread_bytes);
+        bytes -= taken;
+        first.unread_bytes -= taken;
+        if (first.unread_bytes == 0) {
+            std::free(first.block);
+            std::shift_left(connection.received.begin(), connection.received.end(), 1);
+            connection.received_count--;
+            received_total--;
+        }
+    }
+}
+
+void acknowledge(Connection &connection) {
+    while (connection.sent_count != 0) {
+        std::free(connection.sent[--connection.sent_count]);
+    }
+}
+
+// Frames queue up because a chip is slower than its peers. KUBE32_CPU_SLOWDOWN=N sleeps for N times the CPU
+// time that this thread has used.
+void slow_down() {
+    static const char *const setting = std::getenv("KUBE32_CPU_SLOWDOWN");
+    static thread_local uint64_t paid_us = 0;
+    if (setting == nullptr) {
+        return;
+    }
+    const auto used_us = [] {
+        timespec used{};
+        clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+        return uint64_t(used.tv_sec) * 1000000 + uint64_t(used.tv_nsec) / 1000;
+    };
+    constexpr uint64_t least_us = 100;
+    if (const uint64_t owed_us = used_us() - paid_us; owed_us >= least_us) {
+        usleep(useconds_t(owed_us * std::strtoul(setting, nullptr, 10)));
+        paid_us = used_us();
+    }
+}
+
+void receive_all() {
+    const int error = errno;
+    slow_down();
+    const std::lock_guard lock(mutex);
+    for (Connection &connection : connections) {
+        if (connection.socket >= 0) {
+            receive(connection);
+        }
+    }
+    errno = error;
+}
+
+} // namespace
+
+extern "C" {
+
+int __wrap_connect(int socket, const sockaddr *address, socklen_t size) {
+    track(socket);
+    return __real_connect(socket, address, size);
+}
+
+int __wrap_accept(int listener, sockaddr *address, socklen_t *size) {
+    const int socket = __real_accept(listener, address, size);
+    if (socket >= 0) {
+        track(socket);
+    }
+    return socket;
+}
+
+int __wrap_close(int socket) {
+    {
+        const std::lock_guard lock(mutex);
+        if (Connection *connection = find(socket)) {
+            consume(*connection, SIZE_MAX);
+            acknowledge(*connection);
+            connection->socket = -1;
+        }
+    }
+    return __real_close(socket);
+}
+
+int __wrap_poll(pollfd *sockets, nfds_t count, int timeout_ms) {
+    receive_all();
+    {
+        const std::lock_guard lock(mutex);
+        std::ranges::for_each(connections, acknowledge);
+    }
+    return __real_poll(sockets, count, timeout_ms);
+}
+
+ssize_t __wrap_recv(int socket, void *into, size_t size, int flags) {
+    receive_all();
+    const ssize_t got = __real_recv(socket, into, size, flags);
+    const std::lock_guard lock(mutex);
+    if (Connection *connection = find(socket); connection != nullptr && got > 0 && (flags & MSG_PEEK) == 0) {
+        consume(*connection, size_t(got));
+    }
+    return got;
+}
+
+ssize_t __wrap_send(int socket, const void *data, size_t size, int flags) {
+    receive_all();
+    const ssize_t sent = __real_send(socket, data, size, flags);
+    const std::lock_guard lock(mutex);
+    Connection *connection = find(socket);
+    for (ssize_t left = sent;
+         connection != nullptr && left > 0 && connection->sent_count < send_buffer_segments;
+         left -= ssize_t(segment_bytes)) {
+        connection->sent[connection->sent_count++] = std::malloc(sent_block_bytes);
+    }
+    return sent;
+}
+}
+
+} // namespace kube32::wifi_model
+// NOLINTEND(bugprone-reserved-identifier)
