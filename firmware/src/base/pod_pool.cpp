@@ -3,7 +3,9 @@
 #include "kube32/base/pod_pool.hpp"
 
 #include "kube32/base/array.hpp"
+#include "kube32/base/assert.hpp"
 #include "kube32/base/memory.hpp"
+#include "kube32/platform/files.hpp"
 #include "kube32/platform/mutex.hpp"
 
 #include <algorithm>
@@ -31,7 +33,9 @@ struct Pool {
     // end of the program.
     Mutex *mutex = nullptr;
     LastResort last_resort = nullptr;
+    Promised promised = nullptr;
     void *last_resort_context = nullptr;
+    std::atomic<const void *> node_thread = nullptr; // the one that set the last resort
 
     static size_t units_of(size_t bytes) {
         return bytes / sizeof(Header) + (bytes % sizeof(Header) != 0) + 1;
@@ -44,6 +48,8 @@ struct Pool {
     }
     static bool is_movable(const Header *at) { return at->kind == Kind::memory && at->owner->pins_ == 0; }
     static void tell_owner(Header *at) { at->owner->data_ = reinterpret_cast<uint8_t *>(at + 1); }
+
+    bool may_move_memories() const { return node_thread == nullptr || node_thread == current_thread(); }
 
     bool contains(const void *block) const {
         const auto place = reinterpret_cast<uintptr_t>(block);
@@ -60,12 +66,14 @@ struct Pool {
     }
 
     void release(void *block) const {
+        KUBE32_ASSERT(header_of(block)->kind != Kind::gap);
         header_of(block)->kind = Kind::gap;
         join_gaps();
     }
 
     // Moves each memory down to the block before it.
     void compact() {
+        KUBE32_ASSERT(may_move_memories());
         needs_compaction = false;
         for (Header *at = begin; at != end; at = next(at)) {
             Header *after = next(at);
@@ -104,9 +112,8 @@ struct Pool {
         return nullptr;
     }
 
-    // From the end of the last gap that is large enough. Between memories it would obstruct their compaction.
-    void *take_high(size_t bytes, bool may_obstruct) const {
-        const size_t units = units_of(std::max<size_t>(bytes, 1));
+    // The last gap that is large enough. Between memories a record would obstruct their compaction.
+    Header *find_high(size_t units, bool may_obstruct) const {
         Header *found = nullptr;
         for (Header *at = begin; at != end; at = next(at)) {
             if (at->kind == Kind::gap && at->units >= units) {
@@ -115,6 +122,13 @@ struct Pool {
                 found = nullptr;
             }
         }
+        return found;
+    }
+
+    // From the end of that gap.
+    void *take_high(size_t bytes, bool may_obstruct) const {
+        const size_t units = units_of(std::max<size_t>(bytes, 1));
+        Header *const found = find_high(units, may_obstruct);
         if (found == nullptr) {
             return nullptr;
         }
@@ -129,6 +143,7 @@ struct Pool {
 
     // Enlarges a block where it is, by moving the memories after it up into the next gap.
     bool push_up(Header *own, size_t units) const {
+        KUBE32_ASSERT(may_move_memories());
         if (units <= own->units) {
             return true;
         }
@@ -259,9 +274,13 @@ bool LinearMemory::reserve(uint64_t bytes) {
         size_ = data_ == nullptr ? 0 : size_t(bytes);
         return data_ != nullptr;
     }
+    KUBE32_ASSERT(pins_ == 0);
+    // The kubelet admits a new memory by its container's precedence.
+    const uint64_t promised_bytes =
+        data_ != nullptr && pool.promised != nullptr ? pool.promised(pool.last_resort_context) : 0;
     const Guard guard(*pool.mutex);
     const size_t others_bytes = pool.charged_bytes - size_t(data_ == nullptr ? 0 : charge_of(size_));
-    if (!admits_pod(bytes, pool.budget_bytes - others_bytes, 0) ||
+    if (!admits_pod(bytes, pool.budget_bytes - others_bytes, promised_bytes) ||
         !pool.resize(*this, size_t(bytes) + padding_bytes)) {
         return false;
     }
@@ -280,6 +299,7 @@ void LinearMemory::release() {
 
 // A memory that is pinned nearly all the time would otherwise never move.
 void LinearMemory::unpin() {
+    KUBE32_ASSERT(pins_ != 0);
     if (--pins_ == 0 && pool.needs_compaction) {
         const Guard guard(*pool.mutex);
         pool.compact();
@@ -314,16 +334,31 @@ void *take_anywhere(size_t bytes) {
     return block;
 }
 
+bool has_block_anywhere(size_t bytes) {
+    if (platform::heap_has_block(bytes)) {
+        return true;
+    }
+    if (pool.begin == nullptr) {
+        return false;
+    }
+    const Guard guard(*pool.mutex);
+    return pool.find_high(Pool::units_of(bytes), true) != nullptr;
+}
+
+// Another thread must not take a pod's memory, because the node's thread may be running that pod.
 void *take_in_need(size_t bytes) {
     void *block = take_anywhere(bytes); // another task may have freed some of the heap meanwhile
-    while (block == nullptr && pool.last_resort != nullptr && pool.last_resort(pool.last_resort_context)) {
+    while (block == nullptr && pool.node_thread == current_thread() &&
+           pool.last_resort(pool.last_resort_context)) {
         block = take_anywhere(bytes);
     }
     return block;
 }
 
-void set_last_resort(LastResort give, void *context) {
+void set_last_resort(LastResort give, void *context, Promised promised) {
+    pool.node_thread = give != nullptr ? current_thread() : nullptr;
     pool.last_resort = give;
+    pool.promised = promised;
     pool.last_resort_context = context;
 }
 
@@ -338,7 +373,7 @@ void *ScratchAllocator::resize(void *block, size_t old_bytes, size_t bytes) {
     constexpr size_t small_bytes = 1024;
     const bool is_in_pool = pool.contains(block);
     void *moved = nullptr;
-    if (is_in_pool || (bytes > small_bytes && memory::prefers_pool(bytes))) {
+    if (is_in_pool || (bytes > small_bytes && pool.may_move_memories() && memory::prefers_pool(bytes))) {
         const Guard guard(*pool.mutex);
         if (is_in_pool && pool.push_up(Pool::header_of(block), Pool::units_of(bytes))) {
             return block;

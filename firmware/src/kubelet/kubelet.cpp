@@ -93,7 +93,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
         node_.stack = &stack_;
         node_.roster = &roster_;
         node_.is_safe_boot = options_.is_safe_boot;
-        memory::set_last_resort(end_largest, this);
+        memory::set_last_resort(end_largest, this, promised_bytes);
         modules_.is_needed = [this](std::string_view digest) {
             return PodWorker::resumes_with(options_.folder, digest);
         };
@@ -211,6 +211,10 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
             run->lose_memory();
         }
         return run != nullptr;
+    }
+
+    static uint64_t promised_bytes(void *state) {
+        return static_cast<State *>(state)->roster_.promised_bytes(Container::Precedence::has_hardware);
     }
 
     async::Task<void> send_event(std::string space, std::string uid, std::string topic, std::string payload,

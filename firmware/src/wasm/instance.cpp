@@ -3,6 +3,7 @@
 
 #include "ops.hpp"
 
+#include "kube32/base/assert.hpp"
 #include "kube32/base/pod_pool.hpp"
 #include "kube32/generated/messages.hpp"
 
@@ -204,6 +205,7 @@ Trap Instance::run(uint32_t function) {
     x.pc = entry_;
     x.trap = Trap::none;
     x.is_at_fault = false;
+    set_pinned(true); // the interpreter keeps its pointer across host functions
     x.memory = memory_.data();
     x.frame = stack_.data();
     x.records = first_record();
@@ -273,11 +275,12 @@ Error Instance::resume(uint64_t bits, std::span<Value> results, Trap &trap) {
     if (!paused_ || results.size() < module_->type_of(called_).results) {
         return Error(ErrorKind::argument, "no matching call is paused");
     }
-    set_pinned(false);
+    set_pinned(false); // it may have been in the way of others
     if (!claim_stack()) {
         trap = Trap::stack;
         return ended(trap, results);
     }
+    set_pinned(true);
     execution_->memory = memory_.data();
     execution_->result = bits;
     execution_->trap = Trap::none;
@@ -292,6 +295,7 @@ Error Instance::stop(Trap why) {
 
 // Why a call came back: its results, an Error, or that it is paused.
 Error Instance::ended(Trap trap, std::span<Value> results) {
+    KUBE32_ASSERT(!is_pinned_ || execution_->memory == memory_.data());
     paused_ = trap == Trap::paused;
     set_pinned(paused_ && host_->pins_memory());
     if (paused_) {
@@ -386,7 +390,10 @@ bool Instance::resize_memory(uint32_t pages, uint32_t keep) {
         if (bytes > plan_.most_bytes || bytes > 0xFFFFFFFFu) {
             return false;
         }
+        const bool was_pinned = is_pinned_;
+        set_pinned(false); // the interpreter reloads its pointer after memory.grow
         const bool fits = bytes <= memory_.size() || memory_.reserve(bytes);
+        set_pinned(was_pinned);
         x.memory = memory_.data(); // also a failure may have moved it
         if (!fits) {
             return false;

@@ -39,7 +39,7 @@ size_t pod_pool_occupied_bytes();
 size_t largest_for_pod();
 
 // A container's linear memory and its charge. Unless it is pinned, it may move whenever any linear memory is
-// created or enlarged, or scratch space is taken. For the node's thread only.
+// created, enlarged or unpinned, or scratch space is taken, as by parsing JSON. For the node's thread only.
 class LinearMemory {
   public:
     // Loads may read, but not use, this many bytes after the end.
@@ -51,7 +51,7 @@ class LinearMemory {
     ~LinearMemory() { release(); }
 
     // The first call gives zeroed memory. Later ones enlarge it, which needs a pool, and leave the new bytes
-    // undefined. False: nothing has changed.
+    // undefined. They leave promised memory alone, and it must not be pinned. False: nothing has changed.
     bool reserve(uint64_t bytes);
     void release();
     uint8_t *data() const { return data_; }
@@ -102,10 +102,14 @@ template <class Make> auto as_records(Make make) {
 // For a large buffer that is released soon: from the heap, or else from any gap of the pool. nullptr if there
 // is none.
 void *take_anywhere(size_t bytes);
-// The same for `new`, which then takes the memory of a pod. nullptr if no pod is left.
+// Whether `take_anywhere` would succeed now.
+bool has_block_anywhere(size_t bytes);
+// The same for `new`. On the thread that set the last resort, it then takes the memory of a pod.
 void *take_in_need(size_t bytes);
 // Takes a pod's memory away, without allocating; false if no pod is left.
 using LastResort = bool (*)(void *context);
-void set_last_resort(LastResort give, void *context);
+// The part of the budget that is promised to containers which have run here and will start again.
+using Promised = uint64_t (*)(void *context);
+void set_last_resort(LastResort give, void *context, Promised promised = nullptr);
 
 } // namespace kube32::memory
