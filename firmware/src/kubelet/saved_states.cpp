@@ -64,6 +64,16 @@ std::string read_state(const platform::KeptFile &kept, CarriedState &into) {
     return parse_state(as_text(kept.content()), into);
 }
 
+// The generation that the Node reports for a workload's path, or 0.
+uint32_t listed_generation(std::string_view listing, std::string_view path) {
+    const std::string start = std::string(names::saved_state_prefix).append(path).append("/");
+    const size_t at = listing.find(start);
+    if (at == std::string_view::npos) {
+        return 0;
+    }
+    return uint32_t(parse_integer(before_first(listing.substr(at + start.size()), '"')).value_or(0));
+}
+
 // Whether a pod of this node belongs to a workload that starts with this text.
 bool has_pod_of(const Registry &pods, std::string_view workload) {
     return std::ranges::any_of(pods.all(), [workload](const PodPtr &pod) {
@@ -114,13 +124,14 @@ int32_t SavedStates::load(const client::Object &pod, CarriedState &into) const {
     into = {};
     // A file that reads as empty lacked memory. "Not found" would make the pod overwrite it.
     const bool has_failed = file.empty() || (kept.content().empty() && platform::exists(file));
+    into.generation = has_failed ? listed_generation(listing_, before_first(workload, ' ')) : 0;
     return has_failed ? abi::K32_ERR_IO : abi::K32_ERR_NOENT;
 }
 
 int32_t SavedStates::save(const client::Object &pod, Bytes value) {
     CarriedState before;
-    const bool exists = load(pod, before) == 0;
-    if (exists && before.value == as_text(value)) {
+    const int32_t found = load(pod, before);
+    if (found == 0 && before.value == as_text(value)) {
         return 0;
     }
     std::string().swap(before.value);
@@ -134,7 +145,7 @@ int32_t SavedStates::save(const client::Object &pod, Bytes value) {
     }
     timers.budget_full_ms = full_ms;
     const int32_t error = write(workload_of(pod), before.generation, value);
-    if (!exists) {
+    if (found == abi::K32_ERR_NOENT) {
         list();
     }
     return error;
