@@ -1,8 +1,10 @@
 // Applies the thresholds of memory.hpp to the platform's heap.
 #include "kube32/base/memory.hpp"
 
+#include "kube32/base/pod_pool.hpp"
 #include "kube32/platform/files.hpp"
 
+#include <algorithm>
 #include <atomic>
 
 namespace kube32::memory {
@@ -11,8 +13,10 @@ namespace {
 
 std::atomic<size_t> reserve = 0;
 
-// Texts of up to this size grow without a check: the lowest threshold leaves space for them.
-constexpr size_t small_text = 2048;
+// A text of this size takes no more than other small objects do, even if its capacity doubles.
+constexpr size_t unchecked_text_bytes = 512;
+// The lowest threshold leaves space for these, so they need only a block.
+constexpr size_t small_text_bytes = 2048;
 
 } // namespace
 
@@ -30,11 +34,14 @@ bool has_room(Work work, size_t bytes) {
 
 bool has_room_for(std::string &text, size_t more) {
     const size_t wanted = text.size() + more;
-    if (wanted <= text.capacity() || wanted <= small_text) {
+    if (wanted <= text.capacity() || wanted <= unchecked_text_bytes) {
         return true;
     }
-    const size_t capacity = wanted + wanted / 4;
-    if (!has_room(Work::keeps, capacity)) {
+    const size_t capacity = wanted + (text.empty() ? 0 : std::max(wanted / 4, unchecked_text_bytes));
+    const bool is_admitted = wanted <= small_text_bytes || has_free(Work::keeps, capacity);
+    // The block includes the terminator.
+    if (!is_admitted || !(wanted <= ordinary_text_bytes ? has_block_anywhere(capacity + 1)
+                                                        : platform::heap_has_block(capacity + 1))) {
         return false;
     }
     // `text.reserve` would double the capacity, which is more than was checked.

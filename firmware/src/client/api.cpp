@@ -26,6 +26,8 @@ constexpr uint32_t answer_ms = 30000;
 constexpr uint16_t queue_slots = 2;
 // Without a response for this long, the requests in the slots may hang, and the others stop waiting.
 constexpr uint32_t queue_stall_ms = 2000;
+constexpr uint32_t memory_wait_ms = 2000;
+constexpr uint32_t memory_poll_ms = 20;
 
 ErrorCause cause_of(const Answer &refusal) {
     const JsonView status = refusal.object == nullptr ? JsonView() : refusal.object->whole();
@@ -53,7 +55,18 @@ ObjectPtr Object::read(std::string text, Owner owner) {
     }
     const size_t text_bytes = text.size();
     std::string().swap(text);
-    const Bytes tokens = packed.tokens();
+    return make(packed.tokens(), text_bytes, owner);
+}
+
+ObjectPtr Object::read_in_place(std::string_view text, Owner owner) {
+    PackedJson packed;
+    if (PackedJson::parse(text, packed) || !packed.root().is_object()) {
+        return nullptr;
+    }
+    return make(packed.tokens(), text.size(), owner);
+}
+
+ObjectPtr Object::make(Bytes tokens, size_t text_bytes, Owner owner) {
     auto made = std::make_shared<Object>();
     made->tokens_ = static_cast<uint8_t *>(owner == Owner::pod ? memory::take_record(tokens.size())
                                                                : std::malloc(tokens.size()));
@@ -96,6 +109,25 @@ std::string path_of(std::string_view group, std::string_view space, std::string_
     return path;
 }
 
+async::Task<bool> wait_for_room(async::Loop &loop, std::string &text, size_t more) {
+    for (uint32_t waited_ms = 0; !memory::has_room_for(text, more); waited_ms += memory_poll_ms) {
+        if (text.size() + more > memory::ordinary_text_bytes) {
+            co_return false;
+        }
+        if (waited_ms >= memory_wait_ms) { // it may tell of a deletion, so it takes the last of the reserve
+            std::string larger;
+            if (!memory::has_block_anywhere(memory::ordinary_text_bytes + 1)) {
+                co_return false;
+            }
+            larger.reserve(memory::ordinary_text_bytes);
+            text.swap(larger.append(text));
+            break;
+        }
+        co_await loop.sleep(memory_poll_ms);
+    }
+    co_return true;
+}
+
 Api::Api(async::Loop &loop, net::Place place, std::string token, std::string_view agent)
     : loop_(loop), client_(loop, std::move(place)), authorization_(token.empty() ? "" : "Bearer " + token),
       agent_(agent) {}
@@ -127,7 +159,8 @@ class Api::Slot {
     Slot(const Slot &) = delete;
     ~Slot() {
         // One that has overtaken hanging requests frees no slot.
-        if (--api_.slots_taken_ < queue_slots) {
+        api_.slots_taken_--;
+        if (api_.has_free_slot()) {
             api_.slot_freed_ms_ = api_.loop_.now_ms();
         }
         api_.slot_freed_.set();
@@ -136,6 +169,11 @@ class Api::Slot {
   private:
     Api &api_;
 };
+
+// A small board has only one slot: each request also comes back as a watch event, beside its response.
+bool Api::has_free_slot() const {
+    return slots_taken_ == 0 || (slots_taken_ < queue_slots && memory::has_free(memory::Work::prefers, 0));
+}
 
 bool Api::has_stalled_request() {
     period_++;
@@ -185,14 +223,18 @@ async::Task<Answer> Api::read(net::Response &response, bool is_kept) {
     while (got > 0) {
         got = co_await response.read(piece);
         if (got > 0 && is_wanted) {
-            if (text.size() + size_t(got) > limits::api_body_bytes ||
-                !memory::has_room_for(text, size_t(got))) {
+            const bool has_room = co_await wait_for_room(loop_, text, size_t(got));
+            if (!has_room || text.size() + size_t(got) > limits::api_body_bytes) {
                 break;
             }
             filter.append(std::span(piece).first(size_t(got)), text);
         }
     }
     answer.object = got == 0 && is_wanted ? Object::read(std::move(text)) : nullptr;
+    if (answer.ok() && is_kept && answer.object == nullptr) {
+        answer.why =
+            got < 0 ? "the response was cut off" : "the object does not fit in the node's free memory";
+    }
     if (!answer.ok()) {
         answer.why = answer.object == nullptr ? std::string() : (*answer.object)["message"].text();
         if (answer.why.empty()) {
@@ -206,7 +248,12 @@ async::Task<Answer> Api::read(net::Response &response, bool is_kept) {
 
 async::Task<Answer> Api::answer(std::string_view method, std::string path, std::string_view type,
                                 std::string body, bool is_kept, bool is_queued) {
-    while (is_queued && slots_taken_ >= queue_slots) {
+    if (body.empty() && method != "DELETE" && type.ends_with("json")) { // a checked JsonText has failed
+        Answer none;
+        none.why = text::statuses::no_memory_now.text;
+        co_return none;
+    }
+    while (is_queued && !has_free_slot()) {
         const uint64_t now_ms = loop_.now_ms(), stalled_ms = slot_freed_ms_ + queue_stall_ms;
         if (now_ms >= stalled_ms) {
             break;

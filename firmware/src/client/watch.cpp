@@ -2,7 +2,6 @@
 #include "kube32/client/watch.hpp"
 #include "kube32/base/node_log.hpp"
 
-#include "kube32/base/memory.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/platform/files.hpp"
 
@@ -13,8 +12,6 @@ namespace kube32::client {
 
 namespace {
 
-// A Pod of this size is never refused for memory: that would cost the connection, and a list of all pods.
-constexpr size_t usual_event_bytes = 4608;
 constexpr uint32_t watch_retry_ms = 1000;
 constexpr uint32_t watch_retry_max_ms = 16000;
 // A watch whose bookmark is this late is dead. Other requests may not notice: they can get a new connection.
@@ -129,8 +126,9 @@ async::Task<bool> Watch::next_line(net::Response &response, ManagedFieldsFilter 
         if (got <= 0) {
             co_return false;
         }
-        pending_.reserve(usual_event_bytes);
-        if (!memory::has_room_for(pending_, size_t(got))) {
+        // A refusal costs the connection, and a list of all pods.
+        const bool has_room = co_await wait_for_room(loop_, pending_, size_t(got));
+        if (!has_room) {
             // Resuming would replay this event even after its object is gone, so the next attempt lists.
             version_.clear();
             if (back_off_ms_ == 0) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "kube32/async/signal.hpp"
+#include "kube32/base/memory.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/wasm/pod_services.hpp"
 
@@ -53,7 +54,7 @@ class Call final : public wasm::Client {
         piece.clear();
     }
     bool is_abandoned() const { return abandoned_; }
-    bool has_room() const { return abandoned_ || piece.size() < limits::pod_response_ahead_bytes; }
+    bool has_room() const { return abandoned_ || piece.size() < ahead_bytes_; }
     void finish(Refused why) {
         refused = why;
         ended = true;
@@ -69,8 +70,13 @@ class Call final : public wasm::Client {
         if (abandoned_) {
             return -1;
         }
-        const size_t most = limits::pod_response_ahead_bytes;
-        const size_t taken = piece.size() < most ? std::min(data.size(), most - piece.size()) : 0;
+        const auto fitting = [&] {
+            return std::min(data.size(), ahead_bytes_ - std::min(ahead_bytes_, piece.size()));
+        };
+        if (!memory::has_room_for(piece, fitting())) { // the pod waits for its client more often instead
+            ahead_bytes_ = std::max(piece.capacity(), least_ahead_bytes);
+        }
+        const size_t taken = fitting();
         piece += as_text(data.first(taken));
         news.set();
         return int32_t(taken);
@@ -86,6 +92,9 @@ class Call final : public wasm::Client {
     }
 
   private:
+    static constexpr size_t least_ahead_bytes = 512;
+
+    size_t ahead_bytes_ = limits::pod_response_ahead_bytes;
     std::vector<wasm::RequestHeader> headers_;
     wasm::Request request_;
     bool abandoned_ = false;

@@ -22,6 +22,11 @@ namespace {
 // Of a value: here, for the snapshot, and where the pod finds it.
 constexpr size_t copies = 4;
 
+// The start of a message about an object that is too large for this node.
+std::string about(bool is_secret, const std::string &name) {
+    return (is_secret ? "secret \"" : "configmap \"") + name + "\": ";
+}
+
 std::string decoded(const std::string &base64) {
     std::string found(base64.size(), '\0');
     size_t size = 0;
@@ -44,7 +49,7 @@ async::Task<const ConfigSource::Keys *> ConfigSource::keys(bool is_secret, std::
         const client::Answer answer =
             co_await api_.get(client::path_of("v1", space_, is_secret ? "secrets" : "configmaps", name));
         if (!answer.is(404) && (!answer.ok() || answer.object == nullptr)) {
-            obstacle = config_obstacle(answer.why);
+            obstacle = config_obstacle(answer.ok() ? about(is_secret, name) + answer.why : answer.why);
             is_unanswered = answer.status == 0;
             found_.erase({is_secret, name});
             static const Keys none;
@@ -53,6 +58,7 @@ async::Task<const ConfigSource::Keys *> ConfigSource::keys(bool is_secret, std::
         const size_t bytes = copies * (answer.ok() ? answer.object->text_bytes() : 0);
         if (!memory::has_room(memory::Work::queues, bytes)) {
             obstacle = short_of(bytes, platform::heap_largest_free());
+            obstacle.message.insert(0, about(is_secret, name));
             found_.erase({is_secret, name});
             static const Keys none;
             co_return &none;

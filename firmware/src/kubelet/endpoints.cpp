@@ -13,6 +13,7 @@
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/hardware/board.hpp"
+#include "kube32/json/streamed.hpp"
 #include "kube32/json/text.hpp"
 #include "kube32/net/hmac.hpp"
 #include "kube32/platform/system.hpp"
@@ -282,11 +283,7 @@ async::Task<void> Endpoints::own_log(Request request) {
         platform::random(bytes);
         return hex(bytes);
     }();
-    if (!memory::has_room(memory::Work::keeps, 2 * node_log::lines().size())) {
-        co_await refuse_for_memory(request.exchange);
-        co_return;
-    }
-    JsonText text;
+    JsonText text(JsonText::checked);
     text.json.begin_object();
     text.put("boot", boot);
     text.put("reset", node_.reset_reason);
@@ -295,6 +292,10 @@ async::Task<void> Endpoints::own_log(Request request) {
     text.put("text", node_log::lines());
     text.json.end_object();
     const std::string body = text.take();
+    if (body.empty()) {
+        co_await refuse_for_memory(request.exchange);
+        co_return;
+    }
     co_await request.exchange.answer(200, json_type, body);
 }
 
@@ -373,9 +374,12 @@ async::Task<void> Endpoints::pods(Request request) {
     std::string_view before = R"({"kind":"PodList","apiVersion":"v1","metadata":{},"items":[)";
     bool is_read = true;
     for (const PodPtr &pod : registry_.all()) {
-        const std::string object = pod->pod()->text();
+        const std::optional<std::string> object = checked_json(pod->pod()->whole());
+        if (!object) { // the client sees that the body is cut off
+            co_return;
+        }
         is_read = is_read && co_await request.exchange.write(as_bytes(before));
-        is_read = is_read && co_await request.exchange.write(as_bytes(object));
+        is_read = is_read && co_await request.exchange.write(as_bytes(*object));
         before = ",";
     }
     co_await request.exchange.write(as_bytes(before.size() == 1 ? std::string_view() : before));
@@ -384,9 +388,8 @@ async::Task<void> Endpoints::pods(Request request) {
 }
 
 async::Task<void> Endpoints::stats(Request request) {
-    std::string text;
-    StringSink sink(text);
-    JsonWriter json(sink);
+    JsonText text(JsonText::checked);
+    JsonWriter &json = text.json;
     uint64_t memory = 0;
     json.begin_object();
     json.name("pods");
@@ -442,7 +445,12 @@ async::Task<void> Endpoints::stats(Request request) {
     json.name("monotonicMs");
     json.number(node_.loop.now_ms());
     json.end_object();
-    co_await request.exchange.answer(200, json_type, text);
+    const std::string body = text.take();
+    if (body.empty()) {
+        co_await refuse_for_memory(request.exchange);
+        co_return;
+    }
+    co_await request.exchange.answer(200, json_type, body);
 }
 
 } // namespace kube32::kubelet

@@ -156,7 +156,7 @@ async::Task<client::Answer> Events::write_one(const Event &event) {
         patch.json.end_object();
         const std::string path =
             client::path_of("v1", event.space, "events", event_name(event.name, again.suffix));
-        client::Answer answer = co_await api_.tell("PATCH", path, client::patch_type, patch.take());
+        client::Answer answer = co_await api_.tell("PATCH", path, client::patch_type, patch.take(), true);
         if (!answer.is(404)) {
             again.count -= answer.ok() ? 0 : 1;
             written_.push_back(again);
@@ -200,7 +200,7 @@ async::Task<client::Answer> Events::write_one(const Event &event) {
     whole.json.number(uint64_t(1));
     whole.json.end_object();
     client::Answer answer = co_await api_.tell("POST", client::path_of("v1", event.space, "events", ""),
-                                               client::json_type, whole.take());
+                                               client::json_type, whole.take(), true);
     if (answer.ok()) {
         if (written_.size() >= most_remembered) {
             written_.erase(written_.begin());

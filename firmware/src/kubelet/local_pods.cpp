@@ -101,7 +101,7 @@ async::Task<PodAnswer> LocalPods::ask(PodPtr pod, const proxy::PodRequest &reque
     call->target = request.target;
     call->headers = request.headers;
     const bool has_room = memory::has_room_for(call->body_in, request.body.size());
-    call->body_in = has_room ? request.body : std::string();
+    call->body_in.append(has_room ? std::string_view(request.body) : std::string_view());
     if (!has_room) {
         call->finish(Refused::busy);
     } else if (pod->run() == nullptr) {

@@ -195,6 +195,8 @@ Log::Reader::Reader(const Log &log, const LogQuery &query)
 }
 
 bool Log::Reader::next(std::string &text) {
+    const size_t piece_bytes = limits::pod_response_ahead_bytes / 4;
+    bool has_more = false;
     text.clear();
     if (ended_) {
         return false;
@@ -204,6 +206,10 @@ bool Log::Reader::next(std::string &text) {
         const Line line = log_.read(at);
         if (number < next_) {
             continue;
+        }
+        has_more = !text.empty() && text.size() + line.text.size() > piece_bytes;
+        if (has_more) {
+            break;
         }
         next_ = number + 1;
         if (query_.timestamps) {
@@ -215,7 +221,7 @@ bool Log::Reader::next(std::string &text) {
     }
     text.resize(size_t(std::min<uint64_t>(text.size(), left_)));
     left_ -= text.size();
-    ended_ = !query_.follow || log_.closed_ || left_ == 0;
+    ended_ = (!has_more && (!query_.follow || log_.closed_)) || left_ == 0;
     return true;
 }
 

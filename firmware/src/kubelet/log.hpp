@@ -61,7 +61,7 @@ class Log {
     class Reader {
       public:
         Reader(const Log &log, const LogQuery &query);
-        // The lines that have come since the last time; false when nothing more comes.
+        // The next few lines that have come; false when nothing more comes.
         bool next(std::string &text);
         bool has_ended() const { return ended_; }
 

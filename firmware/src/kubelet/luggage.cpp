@@ -4,6 +4,8 @@
 #include "files_reader.hpp"
 #include "words.hpp"
 
+#include "kube32/base/memory.hpp"
+#include "kube32/base/pod_pool.hpp"
 #include "kube32/formats/k32s.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
@@ -117,7 +119,10 @@ std::string log_section(const Luggage &luggage) {
     const auto add = [&content](const Log *log, uint8_t kind) {
         for (const LogLine &line :
              log == nullptr ? std::vector<LogLine>() : log->last(limits::k32s_log_bytes)) {
-            append_line(content, kind, line.unix_us, line.text);
+            constexpr size_t header_bytes = 13;
+            if (memory::has_room_for(content, header_bytes + line.text.size())) { // the state matters more
+                append_line(content, kind, line.unix_us, line.text);
+            }
         }
     };
     add(luggage.log, names::k32s_log_line);
@@ -128,18 +133,19 @@ std::string log_section(const Luggage &luggage) {
     return content;
 }
 
-// What a user would write to get the pod again.
+// What a user would write to get the pod again. Empty if memory is short.
 std::string pod_section(const client::Object &pod, const std::string &container) {
-    JsonText text;
+    JsonText text(JsonText::checked);
+    const auto copy = [&text](JsonView parent, std::string_view name) {
+        text.json.name(name);
+        parent[name] ? text.put_value(parent[name]) : text.json.text("{}");
+    };
     text.json.begin_object();
-    text.json.name("annotations");
-    text.json.text(pod["metadata"]["annotations"] ? pod["metadata"]["annotations"].json() : "{}");
+    copy(pod["metadata"], "annotations");
     text.put("container", container);
-    text.json.name("labels");
-    text.json.text(pod["metadata"]["labels"] ? pod["metadata"]["labels"].json() : "{}");
+    copy(pod["metadata"], "labels");
     text.put("name", pod.name());
-    text.json.name("spec");
-    text.json.text(pod["spec"].json());
+    copy(pod.whole(), "spec");
     text.json.end_object();
     return text.take();
 }
@@ -283,10 +289,19 @@ std::vector<std::string> Luggage::pack(Run &into, std::string &left, size_t &ove
         }
     }
     put(k32s::Own::LOG, {shared(log_section(*this))});
-    if (config_bytes(config) <= limits::k32s_config_bytes) {
-        put(k32s::Own::CONFIG, {shared(config_section(config))});
+    if (const size_t bytes = config_bytes(config); bytes <= limits::k32s_config_bytes) {
+        if (memory::has_block_anywhere(bytes + 1)) {
+            put(k32s::Own::CONFIG, {shared(config_section(config))});
+        } else {
+            blockers.emplace_back(text::statuses::no_memory_now.text);
+        }
     }
-    put(k32s::Own::POD, {shared(pod_section(pod, record.container))});
+    std::string pod_text = pod_section(pod, record.container);
+    if (pod_text.empty()) {
+        blockers.emplace_back(text::statuses::no_memory_now.text);
+    } else {
+        put(k32s::Own::POD, {shared(std::move(pod_text))});
+    }
     if (state != nullptr) {
         std::string content;
         append(content, names::k32s_state_value);

@@ -184,7 +184,7 @@ void write_status(JsonText &text, const client::ObjectPtr &before, const Options
 
 std::string node_at(const std::string &time, const client::ObjectPtr &before, const Options &options,
                     const NodeNow &now) {
-    JsonText text;
+    JsonText text(JsonText::checked);
     text.json.begin_object();
     text.put("apiVersion", "v1");
     text.put("kind", "Node");

@@ -6,6 +6,7 @@
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/json/streamed.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/system.hpp"
 
@@ -38,9 +39,8 @@ PodWorker::PodWorker(Node &node, client::ObjectPtr pod)
     clean_.set();
     unmark_resumable();
     if (platform::exists(hold_file())) {
-        const auto content = platform::read_file(hold_file());
         const client::ObjectPtr note =
-            content ? client::Object::read(std::string(as_text(*content))) : nullptr;
+            client::Object::read_in_place(as_text(platform::KeptFile(hold_file()).content()));
         if (note != nullptr) {
             hold = Hold{(*note)["checkpoint"].text(), (*note)["uid"].text()};
         }
@@ -226,12 +226,12 @@ void PodWorker::update(client::ObjectPtr pod) {
     tell_guarded();
     watch_deadline();
     if ((*pod_)["spec"]["readinessGates"] &&
-        (*pod_)["status"]["conditions"].json() != (*before)["status"]["conditions"].json()) {
+        json_hash((*pod_)["status"]["conditions"]) != json_hash((*before)["status"]["conditions"])) {
         changed();
     }
     const bool is_other =
-        (*pod_)["spec"].json() != (*before)["spec"].json() ||
-        (*pod_)["metadata"]["annotations"].json() != (*before)["metadata"]["annotations"].json();
+        json_hash((*pod_)["spec"]) != json_hash((*before)["spec"]) ||
+        json_hash((*pod_)["metadata"]["annotations"]) != json_hash((*before)["metadata"]["annotations"]);
     if ((*pod_)["metadata"]["deletionTimestamp"] && !is_stopping_) {
         is_stopping_ = true;
         tasks_.spawn(delete_gracefully());

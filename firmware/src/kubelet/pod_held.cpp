@@ -34,14 +34,17 @@ Error PodWorker::hold_on_disk(Hold checkpoint) {
 // The pod may be bound elsewhere by now, or come back under another uid: the next life of the node looks
 // before it does anything with the state.
 Error PodWorker::note_hold() {
-    JsonText text;
+    JsonText text(JsonText::checked);
     text.json.begin_object();
     text.put("checkpoint", hold->checkpoint);
     text.put("uid", hold->uid);
     text.json.name("pod");
-    text.json.text(pod_->text());
+    text.put_value(pod_->whole());
     text.json.end_object();
     const std::string note = text.take();
+    if (note.empty()) {
+        return Error::of(ErrorKind::memory, text::statuses::no_memory_now);
+    }
     Error error = platform::keep_file(hold_file(), as_bytes(note));
     if (error && node_.modules.make_room()) {
         error = platform::keep_file(hold_file(), as_bytes(note));
@@ -50,10 +53,8 @@ Error PodWorker::note_hold() {
 }
 
 client::ObjectPtr PodWorker::held_in(const std::string &folder) {
-    const std::string file = folder + "/held.json";
-    const auto content = platform::exists(file) ? platform::read_file(file)
-                                                : Result<std::vector<uint8_t>>(Error(ErrorKind::io, ""));
-    const client::ObjectPtr note = content ? client::Object::read(std::string(as_text(*content))) : nullptr;
+    const client::ObjectPtr note =
+        client::Object::read_in_place(as_text(platform::KeptFile(folder + "/held.json").content()));
     return note == nullptr ? nullptr : client::Object::read((*note)["pod"].json());
 }
 

@@ -7,6 +7,7 @@
 
 #include "kube32/base/node_log.hpp"
 #include "kube32/hardware/board.hpp"
+#include "kube32/json/streamed.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/system.hpp"
 
@@ -15,6 +16,8 @@
 namespace kube32::kubelet {
 
 namespace {
+
+constexpr uint32_t spec_retry_ms = 500;
 
 std::string resume_file(const std::string &folder) {
     return folder + "/resume.json";
@@ -28,7 +31,7 @@ client::ObjectPtr pod_in(const std::string &path) {
     const platform::KeptFile file(path);
     return file.content().size() > limits::api_body_bytes
                ? nullptr
-               : client::Object::read(std::string(as_text(file.content())), client::Object::Owner::pod);
+               : client::Object::read_in_place(as_text(file.content()), client::Object::Owner::pod);
 }
 
 // Whether the file has all of the pod that a start reads. The file is compared in place, without the heap.
@@ -38,9 +41,14 @@ bool is_stored_in(const std::string &path, const client::Object &pod) {
     const auto has = [stored](std::string_view name, JsonView parent) {
         std::string member = "\"";
         member.append(name).append("\":");
-        // A missing member must be missing in the file too, as after the removal of the last label.
-        return (stored.find(member + (parent[name] ? parent[name].json() : "{")) != stored.npos) ==
-               bool(parent[name]);
+        if (!parent[name]) { // it must be missing in the file too, as after the removal of the last label
+            return stored.find(member + "{") == stored.npos;
+        }
+        size_t at = stored.find(member);
+        while (at != stored.npos && !starts_with_json(stored.substr(at + member.size()), parent[name])) {
+            at = stored.find(member, at + 1);
+        }
+        return at != stored.npos;
     };
     return has("spec", pod.whole()) && has("annotations", pod["metadata"]) && has("labels", pod["metadata"]);
 }
@@ -77,7 +85,15 @@ void PodWorker::store_spec() {
     if (!starts_from_spec() || is_finished() || is_stopping() || is_away) {
         remove_spec();
     } else if ((*pod_)["status"]["phase"].is("Running") && !is_stored_in(file, *pod_)) {
-        if (const Error error = platform::keep_file(file, as_bytes(pod_->text()))) {
+        const auto retry = [](PodWorker &pod) -> async::Task<void> {
+            co_await pod.node_.loop.sleep(spec_retry_ms);
+            pod.store_spec();
+        };
+        const std::optional<std::string> text = checked_json(pod_->whole());
+        if (!text) {
+            remove_spec(); // it is out of date
+            tasks_.spawn(retry(*this));
+        } else if (const Error error = platform::keep_file(file, as_bytes(*text))) {
             node_log::print(error.text());
             platform::remove_file(file); // the pod will wait for the control plane
         }

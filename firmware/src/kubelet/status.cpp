@@ -119,6 +119,15 @@ std::string_view qos_class(const client::Object &pod) {
     return !anything ? "BestEffort" : guaranteed ? "Guaranteed" : "Burstable";
 }
 
+// kubectl shows an init container as Init:0/1 only if its reason is PodInitializing.
+std::string_view waiting_reason(const Record &record) {
+    constexpr std::string_view creating = text::reasons::container_creating.text;
+    if (!record.waiting.empty() && record.waiting != creating) {
+        return record.waiting;
+    }
+    return record.is_init ? text::reasons::pod_initializing.text : creating;
+}
+
 void write_container(JsonWriter &json, const Record &record) {
     json.begin_object();
     const std::array<std::pair<std::string_view, std::string_view>, 4> texts{
@@ -153,8 +162,7 @@ void write_container(JsonWriter &json, const Record &record) {
         json.name("waiting");
         json.begin_object();
         json.name("reason");
-        json.string(record.waiting.empty() ? text::reasons::container_creating.text
-                                           : std::string_view(record.waiting));
+        json.string(waiting_reason(record));
         if (!record.message.empty()) {
             json.name("message");
             json.string(record.message);
@@ -271,15 +279,15 @@ bool shows(JsonView shown, const Condition &condition) {
 
 bool shows(JsonView statuses, const std::vector<const Record *> &records) {
     return !any_of(records, [statuses](const Record &record) {
-        constexpr std::string_view creating = text::reasons::container_creating.text;
+        const std::string_view creating =
+            record.is_init ? text::reasons::pod_initializing.text : text::reasons::container_creating.text;
         const JsonView entry = find_entry(statuses, "name", record.container), state = entry["state"];
         const bool has_state =
             record.is_running() ? bool(state["running"])
             : !record.terminated.empty()
                 ? state["terminated"] && state["terminated"]["exitCode"].number() == record.exit_code
                 : (state["waiting"] || !entry) &&
-                      state["waiting"]["reason"].text(creating) ==
-                          (record.waiting.empty() ? creating : std::string_view(record.waiting));
+                      state["waiting"]["reason"].text(creating) == waiting_reason(record);
         return !has_state || entry["ready"].is("true") != (record.is_ready() && !record.is_frozen) ||
                entry["restartCount"].number() != int64_t(record.restarts) ||
                entry["containerID"].text() != record.container_id;
@@ -405,7 +413,7 @@ std::string pod_address(const std::string &uid) {
 
 std::string status_patch(const client::Object &pod, PodRecord &record, const std::string &node_ip,
                          bool with_version) {
-    JsonText whole;
+    JsonText whole(JsonText::checked);
     JsonWriter &json = whole.json;
     const auto put_addresses = [&json](std::string_view name, std::string_view address) {
         json.name(name);

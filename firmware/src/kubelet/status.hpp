@@ -69,7 +69,7 @@ struct PodRecord {
 };
 
 // {"metadata": ..., "status": ...}, a merge patch. `version`: only if the pod has not changed since.
-// It updates the record's transitions.
+// It updates the record's transitions. Empty if memory is short.
 std::string status_patch(const client::Object &pod, PodRecord &record, const std::string &node_ip,
                          bool with_version);
 

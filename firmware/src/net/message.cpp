@@ -2,6 +2,7 @@
 #include "kube32/net/message.hpp"
 
 #include "kube32/base/error.hpp"
+#include "kube32/base/memory.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -13,7 +14,7 @@ namespace {
 constexpr size_t first_fill = 1024;
 constexpr size_t longest_chunk_line = 256;
 constexpr int most_trailers = 16;
-// Small pieces go out together with the head or the marks around them.
+// Small pieces go out together with the head or the marks around them, if there is memory for the copy.
 constexpr size_t small_piece = 4096;
 
 std::string hex_number(uint64_t value) {
@@ -36,7 +37,11 @@ async::Task<bool> Reader::fill() {
     if (before >= most_head_) {
         co_return false;
     }
-    buffer_.resize(std::min(most_head_, std::max(first_fill, 2 * before)));
+    const size_t size = std::min(most_head_, std::max(first_fill, 2 * before));
+    if (!memory::has_room_for(buffer_, size - before)) {
+        co_return false;
+    }
+    buffer_.resize(size);
     const MutableBytes room(reinterpret_cast<uint8_t *>(buffer_.data()) + before, buffer_.size() - before);
     const int32_t got = co_await stream_.read(room);
     buffer_.resize(before + size_t(std::max<int32_t>(got, 0)));
@@ -63,6 +68,10 @@ async::Task<Reader::Found> Reader::head(std::string &text) {
             if (begin_ == 0 && end == buffer_.size()) {
                 text = std::exchange(buffer_, {});
             } else {
+                text.clear();
+                if (!memory::has_room_for(text, end)) {
+                    co_return Found::broken;
+                }
                 text = buffered().substr(0, end);
                 begin_ += end;
             }
@@ -230,10 +239,12 @@ async::Task<bool> Writer::write(Bytes piece) {
         before += hex_number(piece.size());
         before += line_end;
     }
-    if (piece.size() <= small_piece) {
-        before += as_text(piece);
-        before += chunked_ ? line_end : std::string_view();
-        const bool sent = co_await stream_.write(as_bytes(before));
+    std::string joined;
+    if (piece.size() <= small_piece &&
+        memory::has_room_for(joined, before.size() + piece.size() + line_end.size())) {
+        joined.append(before).append(as_text(piece)).append(chunked_ ? line_end : std::string_view());
+        std::string().swap(before);
+        const bool sent = co_await stream_.write(as_bytes(joined));
         co_return sent;
     }
     const bool begun = co_await stream_.write(as_bytes(before));

@@ -369,12 +369,15 @@ Error FlashFiles::move(std::string_view path, std::string_view to) {
 
 // Whether a file lies there. Two do while one gets another path.
 bool FlashFiles::is_named(const Place &place) const {
-    const std::vector<Found> all = below("");
-    return std::any_of(all.begin(), all.end(), [&](const Found &file) {
-        const auto record = log_.read(key_of(file.path));
+    const std::string start = key_of("") + "/";
+    bool is_found = false;
+    log_.each([&](const k32l::KeyIndex::Entry &entry) {
+        const std::string key = log_.key_of(entry);
+        const auto record = !is_found && key.starts_with(start) ? log_.read(key) : std::nullopt;
         const auto other = record ? place_of(*record) : std::nullopt;
-        return other && other->first == place.first;
+        is_found = is_found || (other && other->first == place.first);
     });
+    return is_found;
 }
 
 // Writes a new record for a path; the sectors of the old one are free then.

@@ -14,7 +14,11 @@ namespace {
 
 std::string whole_log(const kubelet::Log &log) {
     std::string text;
-    kubelet::Log::Reader(log, {}).next(text);
+    kubelet::Log::Reader reader(log, {});
+    for (std::string piece; reader.next(piece);) {
+        CHECK(piece.size() <= 1100);
+        text += piece;
+    }
     return text;
 }
 

@@ -31,6 +31,9 @@ bool has_free(Work work, size_t bytes);
 // Whether work may begin that takes `bytes` in one block.
 bool has_room(Work work, size_t bytes);
 
+// The size of an ordinary request or API object. A text up to this size may also use a gap of the pod pool.
+inline constexpr size_t ordinary_text_bytes = 4608;
+
 // Enlarges a text that may become large, so that `more` bytes can be appended. False: it must not grow.
 bool has_room_for(std::string &text, size_t more);
 

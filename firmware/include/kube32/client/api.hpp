@@ -21,6 +21,8 @@ class Object {
 
     // Nothing when the text is no JSON object, or memory is short.
     static std::shared_ptr<const Object> read(std::string text, Owner owner = Owner::node);
+    // The same for a text that stays its caller's, such as a file in flash.
+    static std::shared_ptr<const Object> read_in_place(std::string_view text, Owner owner = Owner::node);
     JsonView operator[](StringArg name) const { return whole()[name]; }
     JsonView whole() const { return JsonView(tokens_); }
     std::string text() const { return whole().json(); }
@@ -39,6 +41,8 @@ class Object {
     }
 
   private:
+    static std::shared_ptr<const Object> make(Bytes tokens, size_t text_bytes, Owner owner);
+
     uint8_t *tokens_ = nullptr;
     size_t text_bytes_ = 0;
 };
@@ -68,6 +72,9 @@ std::string path_of(std::string_view group, std::string_view space, std::string_
 std::optional<uint64_t> quantity(std::string_view text);
 // The same as it is: 0.5 for 500m.
 std::optional<double> amount(std::string_view text);
+
+// As `memory::has_room_for`, but a text of ordinary size waits a while for other work to release memory.
+async::Task<bool> wait_for_room(async::Loop &loop, std::string &text, size_t more);
 
 inline constexpr std::string_view json_type = "application/json";
 inline constexpr std::string_view patch_type = "application/merge-patch+json";
@@ -120,6 +127,7 @@ class Api {
   private:
     class Pending;
     class Slot;
+    bool has_free_slot() const;
     async::Task<Answer> answer(std::string_view method, std::string path, std::string_view type,
                                std::string body, bool is_kept, bool is_queued);
     async::Task<Answer> read(net::Response &response, bool is_kept);

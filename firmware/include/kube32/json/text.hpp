@@ -1,6 +1,7 @@
 // An object that is written into a text of its own.
 #pragma once
 
+#include "kube32/base/memory.hpp"
 #include "kube32/json/writer.hpp"
 
 #include <utility>
@@ -9,7 +10,12 @@ namespace kube32 {
 
 class JsonText {
   public:
-    JsonText() : sink_(text_), json(sink_) {}
+    // For a text that may become large. If memory is short, `take` returns an empty one.
+    static constexpr struct Checked {
+    } checked{};
+
+    JsonText() : json(sink_) {}
+    explicit JsonText(Checked /*checked*/) : JsonText() { sink_.is_checked = true; }
     // A member with a text.
     void put(StringArg name, StringArg value) {
         json.name(name);
@@ -20,11 +26,23 @@ class JsonText {
         json.name(name);
         json.begin_object();
     }
-    std::string take() { return std::move(text_); }
+    // A value that can `write` itself to a sink.
+    template <class Value> void put_value(const Value &value) {
+        json.text("");
+        value.write(sink_);
+    }
+    [[gnu::noinline]] std::string take() { return sink_.has_failed ? std::string() : std::move(sink_.text); }
 
   private:
-    std::string text_;
-    StringSink sink_;
+    struct Sink final : TextSink {
+        void put(std::string_view piece) override {
+            has_failed = has_failed || (is_checked && !memory::has_room_for(text, piece.size()));
+            text.append(has_failed ? std::string_view() : piece);
+        }
+        std::string text;
+        bool is_checked = false;
+        bool has_failed = false;
+    } sink_;
 
   public:
     JsonWriter json;
