@@ -4,6 +4,7 @@
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_devices.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/proxy/paths.hpp"
 
@@ -35,6 +36,19 @@ Headers for_pod(const net::Exchange &exchange) {
     }
     add("X-Forwarded-For", exchange.client_address());
     return found;
+}
+
+// Browsers send Sec-Fetch-Site only to https and to localhost. Elsewhere, Origin must name the Host.
+bool is_cross_site_command(const net::RequestHead &request) {
+    if (request.method == "GET" || request.method == "HEAD") {
+        return false;
+    }
+    if (const auto site = request.headers.find("sec-fetch-site")) {
+        return *site != "same-origin" && *site != "none";
+    }
+    const auto origin = request.headers.find("origin");
+    return origin &&
+           !net::same_name(origin->substr(origin->rfind('/') + 1), request.headers.find("host").value_or(""));
 }
 
 enum class Got : uint8_t { whole, too_large, too_much, late, broken };
@@ -144,6 +158,9 @@ async::Task<PodAnswer> Door::ask(net::Exchange &exchange) {
     const std::optional<ServicePort> port = choose(exchange, path, instead);
     if (!port) {
         co_return instead;
+    }
+    if (port->is_device && is_cross_site_command(exchange.request)) {
+        co_return in_words(403, text::devices::cross_site.text);
     }
     Room room(body_bytes_);
     const Got got = co_await read_body(loop_, exchange, room, request.body);

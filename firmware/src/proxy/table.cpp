@@ -22,6 +22,7 @@ ServicePort read(JsonView service, JsonView row) {
     port.node_port = port_of(row["nodePort"]);
     port.waits = row["waits"].is("true");
     port.is_sticky = service["sticky"].is("true");
+    port.is_device = service["device"].is("true");
     for (const JsonView endpoint : row["endpoints"]) {
         port.endpoints.push_back({endpoint["pod"].text(), endpoint["node"].text()});
     }

@@ -91,6 +91,9 @@ class Listener(HttpListener):
         if backend is None:
             words = text.routes.no_rule(host=host[:253], path=path[:200])
             return always(failed(failure_in_words(HTTPStatus.NOT_FOUND, words)))
+        port = self._forwarder.table.find(*backend)
+        if port and port.is_device and _is_cross_site_command(request):
+            return always(failed(failure_in_words(HTTPStatus.FORBIDDEN, text.devices.cross_site())))
         return partial(self._forward, *backend)
 
     async def _forward(self, namespace: str, service: str, port: int, request: PodRequest) -> PodAnswer:
@@ -115,6 +118,16 @@ def always(answer: PodAnswer) -> Send:
         return answer
 
     return send
+
+
+def _is_cross_site_command(request: Request) -> bool:
+    """Browsers send Sec-Fetch-Site only to https and to localhost. Elsewhere, Origin must name the Host."""
+    if request.method in ("GET", "HEAD"):
+        return False
+    if (site := request.headers.get("sec-fetch-site")) is not None:
+        return site not in ("same-origin", "none")
+    origin = request.headers.get("origin")
+    return origin is not None and origin.rpartition("/")[2].lower() != request.headers.get("host", "").lower()
 
 
 def _resolve(request: Request) -> str:

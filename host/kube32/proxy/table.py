@@ -33,7 +33,7 @@ class ServicePort:
     """A port of a Service. `node_port` is 0 if it has none. `waits`: one of the pods is frozen or moves.
 
     `sticky`: a client's requests all go to the same pod, while there is that pod. `address` is the Service's clusterIP,
-    "" if it has none.
+    "" if it has none. `is_device`: the Service selects the drivers of Devices.
     """
 
     namespace: str
@@ -45,6 +45,7 @@ class ServicePort:
     waits: bool = False
     sticky: bool = False
     address: str = ""
+    is_device: bool = False
 
     @property
     def key(self) -> tuple[str, str, int]:
@@ -120,6 +121,7 @@ def _ports(service: Obj) -> Iterator[ServicePort]:
             bool(row.get("waits")),
             bool(service.get("sticky")),
             _text(service.get("address", "")),
+            service.get("device") is True,
         )
 
 

@@ -25,6 +25,7 @@ struct ServicePort {
     bool waits = false;     // one of the pods is frozen or moves
     bool is_sticky = false; // a client's requests all go to the same pod, while there is that pod
     std::vector<Endpoint> endpoints;
+    bool is_device = false; // the Service selects the drivers of Devices
 
     bool is_pod() const { return port == 0; }
 };

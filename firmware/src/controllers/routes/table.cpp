@@ -82,8 +82,10 @@ class RouteWriter {
         if (spec.is("type", "ExternalName") || !spec["ports"].find("protocol", "TCP")) {
             return;
         }
-        write_item(make_json("{address:?,name:$,namespace:$,ports:[]}",
-                             spec.is("clusterIP", "None") ? Value::none() : spec["clusterIP"],
+        const bool is_device =
+            spec["selector"].has(names::label_device) || spec["selector"].has(names::label_driver);
+        write_item(make_json("{address:?,device:?,name:$,namespace:$,ports:[]}",
+                             spec.is("clusterIP", "None") ? Value::none() : spec["clusterIP"], is_device,
                              name_of(service), namespace_of(service)),
                    2);
         const std::vector<PodFacts> pods = pods_of_service(cluster_, service);

@@ -129,6 +129,8 @@ def _service(service: Obj, slices: list[Obj], late: _Late) -> Obj:
         row["address"] = address
     if spec_of(service).get("sessionAffinity") == "ClientIP":
         row["sticky"] = True
+    if {NAMES.label_device, NAMES.label_driver} & (spec_of(service).get("selector") or {}).keys():
+        row["device"] = True
     return row
 
 
