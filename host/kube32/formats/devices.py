@@ -3,7 +3,7 @@
 import orjson
 
 from kube32.contract import text
-from kube32.contract.devices import DEFAULTS, DRIVERS, REPORTS
+from kube32.contract.devices import DEFAULTS, DRIVERS, REPORTS, STRAPPING_PINS
 from kube32.formats.objects import Obj, spec_of
 
 FIRST_MUX_ADDRESS = "0x70"
@@ -31,6 +31,20 @@ def pin_resources(device: Obj) -> list[str]:
     first = driver.get("pin_range", [0])[0]
     return [
         f"{driver['pin_resource']}{number - first}" for number in spec_of(device).get("pins", {}).values()
+    ]
+
+
+def strapping_warnings(device: Obj) -> list[str]:
+    """A warning for each strapping pin that the Device uses. A push button on GPIO 0 is what boards have there."""
+    spec = spec_of(device)
+    i2c = spec.get("i2c", {})
+    pins = {*spec.get("pins", {}).values(), i2c.get("sda"), i2c.get("scl")}
+    if spec.get("driver") == "button" and "class" not in spec.get("config", {}):
+        pins.discard(0)
+    return [
+        text.devices.strapping(pin=pin, effect=effect)
+        for pin, effect in STRAPPING_PINS.items()
+        if int(pin) in pins
     ]
 
 

@@ -3,6 +3,7 @@
 
 #include "kube32/api/admission/modules.hpp"
 #include "kube32/api/formats/devices.hpp"
+#include "kube32/generated/api_devices.hpp"
 #include "kube32/generated/messages_devices.hpp"
 #include "kube32/generated/messages_egress.hpp"
 #include "kube32/generated/messages_hardware.hpp"
@@ -116,6 +117,15 @@ bool waits_for_own_pins(const Value &spec) {
     return !PackedJson::parse(text, json) && hardware::request_of(json.root()).needs_pins();
 }
 
+// A push button on GPIO 0 does not count, because that is what boards have there.
+bool uses_strapping_pin(const Value &spec, std::string_view pin) {
+    bool is_used = spec.at("i2c.sda").str() == pin || spec.at("i2c.scl").str() == pin;
+    for (const Value &each : spec["pins"]) {
+        is_used = is_used || each.str() == pin;
+    }
+    return is_used && !(pin == "0" && spec["driver"] == "button" && !spec["config"].has("class"));
+}
+
 IdleFinder::IdleFinder(const Resource &resource, const Value &object, const Value &known) : known_(known) {
     Problems unused;
     check_fields(shape_of(resource), Cursor(unused, object));
@@ -154,6 +164,13 @@ IdleFinder::IdleFinder(const Resource &resource, const Value &object, const Valu
     } else if (resource.id == Kind::Service && object.is("spec.type", "LoadBalancer") &&
                !object.at("spec.loadBalancerClass")) {
         warn(text::warnings::load_balancer);
+    }
+    if (resource.id == Kind::Device) {
+        for (const Member &pin : Value::wrap(devices::strapping_pins)) {
+            if (uses_strapping_pin(object["spec"], pin.key())) {
+                warn(say(text::devices::strapping, pin.key(), pin));
+            }
+        }
     }
 }
 

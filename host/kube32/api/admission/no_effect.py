@@ -11,7 +11,7 @@ from kube32.api.schema.schemas import Field, Type, dotted, shapes
 from kube32.contract import NAMES, Resource, text
 from kube32.contract.admission import LISTS
 from kube32.formats import legacy
-from kube32.formats.devices import driver_of, variable_name
+from kube32.formats.devices import driver_of, strapping_warnings, variable_name
 from kube32.formats.hardware.requests import request_of
 from kube32.formats.objects import Obj
 from kube32.formats.pins import is_pin
@@ -80,7 +80,7 @@ def warnings(resource: Resource, obj: Obj) -> list[str]:
         labels = (obj.get("metadata") or {}).get("labels") or ()
         found += [text.warnings.label(name=name) for name in labels if name.startswith(_POD_SECURITY)]
     if resource.kind == "Device":
-        found += _unused_settings(obj)
+        found += _unused_settings(obj) + strapping_warnings(obj)
     return found + _of_networks(resource.kind, obj)
 
 

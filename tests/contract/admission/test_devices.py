@@ -1,0 +1,37 @@
+"""Warnings and errors for the wiring and calibration of Devices, on both API servers."""
+
+import re
+
+import pytest
+
+from kube32.contract import resource_of
+
+DEVICES = resource_of("Device").collection_path("default")
+
+
+async def create(servers, **spec):
+    device = {"metadata": {"name": "part"}, "spec": {"nodeName": "desk", **spec}}
+    return await servers.compare("POST", f"{DEVICES}?dryRun=All", device)
+
+
+@pytest.mark.parametrize(
+    ("spec", "pins"),
+    [
+        ({"driver": "dht22", "pins": {"pin": 46}}, ["46"]),
+        ({"driver": "sht3x", "i2c": {"sda": 46, "scl": 45}}, ["45", "46"]),
+        ({"driver": "own", "image": "wasm://own", "pins": {"a": 4, "b": 45}}, ["45"]),
+        ({"driver": "button", "pins": {"pin": 0}, "config": {"class": "door"}}, ["0"]),
+        ({"driver": "button", "pins": {"pin": 0}}, []),
+        ({"driver": "switch", "pins": {"pin": 4}}, []),
+        ({"driver": "sht3x"}, []),
+    ],
+)
+async def test_a_strapping_pin_gets_a_warning(servers, spec, pins):
+    reply = await create(servers, **spec)
+    assert (reply.status, re.findall(r"GPIO (\d+) is a strapping pin", reply.warnings)) == (201, pins)
+
+
+@pytest.mark.parametrize(("valid", "status"), [([0.5, 3], 201), ([1], 422), ([1, 1], 422), ([1, 2, 3], 422)])
+async def test_a_valid_range_has_two_numbers(servers, valid, status):
+    calibration = {"voltage_v": {"valid": valid}}
+    assert (await create(servers, driver="analog", pins={"pin": 1}, calibration=calibration)).status == status
