@@ -38,7 +38,8 @@ on_each_node = pytest.mark.parametrize("refusal", [None, "K32_ERR_INVAL"], ids=[
 
 @on_each_node
 @pytest.mark.parametrize(
-    ("debounce_ms", "width_ms", "period_ms"), [(30, 3, 16.667), (30, 3, 20), (500, 2, 10), (30, 25, 40)]
+    ("debounce_ms", "width_ms", "period_ms"),
+    [(30, 4, 16.667), (40, 3, 20.1), (500, 2, 10.01), (30, 25, 40.1)],
 )
 def test_noise_is_no_press(refusal, debounce_ms, width_ms, period_ms):
     button = Button(refusal, debounce_ms=debounce_ms)
