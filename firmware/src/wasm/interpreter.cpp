@@ -102,6 +102,32 @@ K32_PLACE __attribute__((noinline, noclone)) Trap interpret(Execution *given,
                                                             [[maybe_unused]] OpCodes *codes) {
 #define JOINED(a, b, c, d) a##__##b##__##c##__##d
 #ifdef K32_BY_TABLE
+    [[maybe_unused]] const void *const *base;
+#else
+    const char *base;
+#endif
+    Machine m{};
+#ifdef __XTENSA__
+    Execution *const volatile on_stack = given;
+    m.execution = {&on_stack};
+#else
+    m.execution = given;
+#endif
+    goto start;
+
+#define AT(label)                                                                                            \
+    label:                                                                                                   \
+    RUN(label) GO();
+#define NONE
+#include "interpreter_rows.inc"
+
+#define K32_SEQUENCE(a, b, c, d) JOINED(a, b, c, d) : RUN(a) RUN(b) RUN(c) RUN(d) GO();
+#include "sequences.inc"
+
+    // The table follows the handlers, because GCC 14 checks each computed goto against every label whose
+    // address has been taken before it. With the table first, parsing this function takes minutes.
+start:
+#ifdef K32_BY_TABLE
     static const void *const labels[] = {
 #define AT(label) &&label,
 #define NONE &&unreachable,
@@ -109,7 +135,6 @@ K32_PLACE __attribute__((noinline, noclone)) Trap interpret(Execution *given,
 #define K32_SEQUENCE(a, b, c, d) &&JOINED(a, b, c, d),
 #include "sequences.inc"
     };
-    [[maybe_unused]] const void *const *base;
 #else
     // Constants: differences of labels are known when the program is linked, and lie in flash on a board.
 #pragma GCC diagnostic push
@@ -127,17 +152,8 @@ K32_PLACE __attribute__((noinline, noclone)) Trap interpret(Execution *given,
         *codes = {distances, uint16_t(static_cast<const char *>(&&exit) - start_of_code())};
         return Trap::none;
     }
-    const char *base;
 #endif
     RELOAD_BASE();
-
-    Machine m{};
-#ifdef __XTENSA__
-    Execution *const volatile on_stack = given;
-    m.execution = {&on_stack};
-#else
-    m.execution = given;
-#endif
     m.restore();
     // A resumed call finds the result of the host function that paused it in the accumulator.
     m.set_bits(given->result);
@@ -147,15 +163,6 @@ next:
     PROFILE(dispatch(*m.pc));
     goto *labels[*m.pc];
 #endif
-
-#define AT(label)                                                                                            \
-    label:                                                                                                   \
-    RUN(label) GO();
-#define NONE
-#include "interpreter_rows.inc"
-
-#define K32_SEQUENCE(a, b, c, d) JOINED(a, b, c, d) : RUN(a) RUN(b) RUN(c) RUN(d) GO();
-#include "sequences.inc"
 
 #ifdef K32_FAR
 far_ss:
