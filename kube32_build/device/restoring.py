@@ -84,7 +84,12 @@ def _prepare(loader: Loader, backup: Backup, name: str, choices: Choices) -> Pre
     before = loader.read(journal.offset, journal.size)
     if images.has_cluster(before) and not choices.replace:
         raise DeviceError(_HAS_CLUSTER, Exit.BOARD)
-    target = plan.Target((name,), plan.board_limits(loader.facts.psram_bytes or 0), journals.revision(before))
+    target = plan.Target(
+        (name,),
+        plan.board_limits(loader.facts.psram_bytes or 0),
+        journals.revision(before),
+        images.saved_states(before),
+    )
     # The board is in its loader now, so it does not count as a control plane that still runs.
     planned = plan.prepare(backup, target, choices)
     planned.notes.extend(_unreachable(backup, name))

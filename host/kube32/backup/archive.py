@@ -18,8 +18,10 @@ import orjson
 from kube32.backup import credentials
 from kube32.backup.model import FIRMWARE, SIMULATOR, SIMULATOR_LIMITS, Backup, BackupError, Source, typed
 from kube32.contract import CONSTANTS, RESOURCES
+from kube32.formats import state_records
 from kube32.formats.names import is_dns_subdomain
 from kube32.formats.objects import Obj
+from kube32.formats.state_records import StateRecord
 
 FORMAT, VERSION = "kube32-backup", 1
 DIGEST = re.compile(r"[0-9a-f]{64}")
@@ -41,12 +43,22 @@ def _module_member(digest: str) -> str:
     return f"modules/{digest}.wasm"
 
 
+def _states_member(node: str) -> str:
+    return f"states/{node}"
+
+
 class Writer:
     """Writes modules as they arrive, and the rest in `finish`. Without that call, the file is not a backup."""
 
     def __init__(self, archive: zipfile.ZipFile) -> None:
         self._archive = archive
         self.module_sizes: dict[str, int] = {}
+        self.states: dict[str, list[StateRecord]] = {}
+
+    def add_states(self, node: str, records: list[StateRecord]) -> None:
+        """Raises OSError."""
+        self._archive.writestr(_states_member(node), state_records.join(records))
+        self.states[node] = records
 
     def add_module(self, digest: str, data: bytes) -> None:
         """Raises OSError."""
@@ -67,6 +79,7 @@ class Writer:
             "revision": source.revision,
             "objects": len(objects),
             "modules": sorted(self.module_sizes),
+            "savedStates": list(self.states),
         }
         lines = (orjson.dumps({"key": key, "object": obj}) + b"\n" for key, obj in objects.items())
         self._archive.writestr(_OBJECTS, b"".join(lines))
@@ -186,7 +199,16 @@ def _read(archive: zipfile.ZipFile) -> Backup:
     if not all(isinstance(digest, str) and DIGEST.fullmatch(digest) for digest in digests):
         raise BackupError("the list of modules has an invalid digest")
     sizes = {digest: len(_module(archive, digest)) for digest in set(digests)}
-    return Backup(source, secrets, objects, dict(sorted(sizes.items())), partial(_module, archive))
+    nodes = typed(manifest.get("savedStates", []), list, "the list of nodes with saved state")
+    states = {node: _states(archive, node) for node in source.own_nodes if node in nodes}
+    return Backup(source, secrets, objects, dict(sorted(sizes.items())), partial(_module, archive), states)
+
+
+def _states(archive: zipfile.ZipFile, node: str) -> list[StateRecord]:
+    try:
+        return state_records.split(_member(archive, _states_member(node), _MOST_JSON_BYTES), is_strict=True)
+    except ValueError as error:
+        raise BackupError(f"the backup is damaged in {_states_member(node)}: {error}") from None
 
 
 def source_of(manifest: Obj) -> Source:

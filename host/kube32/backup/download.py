@@ -4,14 +4,15 @@ import asyncio
 import hashlib
 import re
 import time
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import IO
 
-from kube32.backup import archive, credentials
-from kube32.backup.model import Backup, BackupError, Source, listed, shown
+from kube32.backup import archive, credentials, states
+from kube32.backup.model import Backup, BackupError, Source, is_driver, listed, shown
 from kube32.contract import RESOURCES, STORED
 from kube32.formats.checkpoints import has_data, is_backup, is_open, is_periodic
 from kube32.formats.objects import Obj, has_started, is_finished, node_of, status_of
+from kube32.formats.state_records import StateRecord
 
 SILENCE_S = 60.0
 _HEAD = re.compile(rb"(\d{1,4}) (\d{1,9})\n")
@@ -51,8 +52,16 @@ class _Records:
             raise BackupError("the connection ended before the backup was complete") from None
 
 
-async def save(chunks: AsyncIterator[bytes], server: str, file: IO[bytes]) -> Backup:
-    """Writes the stream to `file`. The result cannot read modules. Raises BackupError, or OSError of the file."""
+async def save(
+    chunks: AsyncIterator[bytes],
+    server: str,
+    file: IO[bytes],
+    read_states: Callable[[str], Awaitable[list[StateRecord] | None]] | None = None,
+) -> Backup:
+    """Writes the stream to `file`. The result cannot read modules. Raises BackupError, or OSError of the file.
+
+    `read_states` returns the saved state of a node, or None if the node cannot send it.
+    """
     created = int(time.time())
     records = _Records(chunks)
     name, data = await records.next()
@@ -72,8 +81,11 @@ async def save(chunks: AsyncIterator[bytes], server: str, file: IO[bytes]) -> Ba
                 obj = archive.checked_object(name, archive.parsed(data, name))
                 if not (obj.get("kind") == "Checkpoint" and is_periodic(obj)):
                     objects[name] = obj
+        for node in source.own_nodes:
+            if read_states and (saved := await read_states(node)) is not None:
+                writer.add_states(node, saved)
         writer.finish(source, secrets, objects)
-    return Backup(source, secrets, objects, writer.module_sizes, lambda _: b"")
+    return Backup(source, secrets, objects, writer.module_sizes, lambda _: b"", writer.states)
 
 
 def _source(facts: Obj, server: str, created: int) -> Source:
@@ -101,7 +113,16 @@ def omissions(backup: Backup) -> list[str]:
         "these pods run on the control plane, and their memory is not included": [
             pod
             for pod in pods
-            if node_of(pod) in backup.source.own_nodes and has_started(pod) and not is_finished(pod)
+            if node_of(pod) in backup.source.own_nodes
+            and has_started(pod)
+            and not is_finished(pod)
+            and not is_driver(pod)
         ],
     }
-    return [f"{what}: {listed(map(shown, objects))}" for what, objects in found.items() if objects]
+    lines = [f"{what}: {listed(map(shown, objects))}" for what, objects in found.items() if objects]
+    if lost := states.missing(backup):
+        lines.append(
+            "the values of these Devices are not included; update the control plane, and back it up again: "
+            + ", ".join(lost)
+        )
+    return lines

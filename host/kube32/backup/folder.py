@@ -11,12 +11,14 @@ from contextlib import contextmanager, suppress
 from itertools import count
 from pathlib import Path
 
-from kube32.backup import images
+from kube32.backup import images, states
 from kube32.backup.model import BackupError
 from kube32.backup.plan import Plan
 from kube32.contract import K32L, NAMES
+from kube32.formats import state_records
 from kube32.formats.disk import sync_directory, write_atomic
 from kube32.formats.k32l import Geometry
+from kube32.formats.state_records import StateRecord
 from kube32.store.flash import FileFlash, FlashError
 from kube32.store.journal import open_log
 
@@ -49,6 +51,14 @@ def check(folder: Path, *, replace: bool) -> int:
         return images.next_revision((folder / _JOURNAL).read_bytes()) if (folder / _JOURNAL).exists() else 0
 
 
+def saved_states(folder: Path) -> tuple[StateRecord, ...]:
+    """The saved state that the control plane's own nodes have in a data directory. Raises BackupError."""
+    with _errors(folder):
+        files = [file.read_bytes() for file in folder.glob(f"node*/{states.FOLDER}/*")]
+        journal = (folder / _JOURNAL).read_bytes() if (folder / _JOURNAL).exists() else b""
+    return (*filter(None, map(state_records.parse, files)), *images.saved_states(journal))
+
+
 def contents(plan: Plan) -> dict[str, bytes]:
     """The files to write, except a simulator's journal and modules. Raises BackupError if they do not fit."""
     if not plan.target.is_board:
@@ -66,6 +76,7 @@ def install(folder: Path, plan: Plan, files: dict[str, bytes]) -> Path | None:
             shutil.rmtree(staged, ignore_errors=True)
             try:
                 _stage(staged, plan, files)
+                _write_states(folder, plan)
                 return _swap(folder)
             finally:
                 shutil.rmtree(staged, ignore_errors=True)
@@ -88,6 +99,18 @@ def _stage(staged: Path, plan: Plan, files: dict[str, bytes]) -> None:
         open_log(flash, limits).commit(plan.writes, plan.next_revision)
     finally:
         flash.close()
+
+
+def _write_states(folder: Path, plan: Plan) -> None:
+    """Into the folders of a simulator's nodes, which are not replaced."""
+    for number, records in enumerate(plan.states, 1):
+        is_first = number == 1 or number > len(plan.target.own_nodes)
+        node = folder / ("node" if is_first else f"node-{number}")
+        for record in records:
+            for each in (node, node / states.FOLDER):
+                each.mkdir(mode=0o700, exist_ok=True)
+                sync_directory(each.parent)
+            write_atomic(node / states.FOLDER / state_records.file_name(record.workload), record.encoded())
 
 
 def _swap(folder: Path) -> Path | None:

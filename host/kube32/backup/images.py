@@ -3,11 +3,14 @@
 import zlib
 from dataclasses import dataclass
 
+from kube32.backup import states
 from kube32.backup.credentials import CA_FILE
 from kube32.backup.model import BackupError
 from kube32.backup.plan import Plan, too_large
 from kube32.contract import K32L, k32l
+from kube32.formats import state_records
 from kube32.formats.k32l import FILES_PREFIX, Geometry, Scan, resolve, scan
+from kube32.formats.state_records import StateRecord
 from kube32.store.flash_log import LogFull, Write
 from kube32.store.flash_memory import MemoryFlash
 from kube32.store.journal import open_log
@@ -16,6 +19,7 @@ MODULES_BYTES = k32l.MODULES_PARTITION_BYTES
 _SECTOR = K32L.sector_bytes
 _BLANK = bytes([K32L.blank])
 _CA_KEY = FILES_PREFIX + CA_FILE.encode()
+_STATE_KEYS = FILES_PREFIX + states.FOLDER.encode() + b"/"
 _UNFINISHED = k32l.FILE_CONTENT + b"a restore was interrupted"
 
 
@@ -44,7 +48,7 @@ def build(plan: Plan, journal_bytes: int, modules_bytes: int) -> Images:
     space, records = bytearray(), {}
     for path, data in {**plan.files, **modules}.items():
         record = k32l.FILE_CONTENT + data
-        if len(data) > k32l.FILE_INLINE_BYTES:
+        if len(data) > k32l.FILE_INLINE_BYTES and not path.startswith(f"{states.FOLDER}/"):
             place = k32l.FILE_PLACE.pack(len(space) // _SECTOR, len(data), zlib.crc32(data))
             record = k32l.FILE_IN_PARTITION + place
             space += data + _BLANK * (-len(data) % _SECTOR)
@@ -81,6 +85,18 @@ def authority_sectors(journal: bytes) -> list[int]:
     """The offsets of the sectors with a CA. Without them, no worker trusts what is left of the journal."""
     records = (record for record in _scan(journal).records if record.key == _CA_KEY)
     return sorted({record.address // _SECTOR * _SECTOR % len(journal) for record in records})
+
+
+def saved_states(journal: bytes) -> tuple[StateRecord, ...]:
+    """The saved state in a board's journal."""
+    if not journal or len(journal) % _SECTOR or not (found := _scan(journal)).records:
+        return ()
+    values = (
+        found.value(record) for key, record in resolve(found).live.items() if key.startswith(_STATE_KEYS)
+    )
+    return tuple(
+        filter(None, (state_records.parse(value.removeprefix(k32l.FILE_CONTENT)) for value in values))
+    )
 
 
 def next_revision(journal: bytes) -> int:

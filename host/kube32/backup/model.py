@@ -1,11 +1,12 @@
 """What a backup holds, independent of the control plane that it came from."""
 
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 from kube32.contract import limits_for, resource_of
-from kube32.formats.objects import Obj, namespace_of
+from kube32.formats.objects import Obj, controller_of, namespace_of
+from kube32.formats.state_records import StateRecord
 
 SIMULATOR, FIRMWARE = "simulator", "firmware"
 SIMULATOR_LIMITS = limits_for("laptop")
@@ -37,13 +38,17 @@ class Source:
 
 @dataclass(frozen=True, slots=True)
 class Backup:
-    """`credentials` is described in credentials.py. `objects` are by store key, `module_sizes` by digest."""
+    """`credentials` is described in credentials.py. `objects` are by store key, `module_sizes` by digest.
+
+    `states` has the saved state of the control plane's own nodes, by node. Backups before 0.4.0 have none.
+    """
 
     source: Source
     credentials: Obj
     objects: dict[str, Obj]
     module_sizes: dict[str, int]
     read_module: Callable[[str], bytes]
+    states: dict[str, list[StateRecord]] = field(default_factory=dict)
 
     def of_kind(self, kind: str) -> dict[str, Obj]:
         """The objects of a built-in kind, by store key."""
@@ -56,6 +61,11 @@ def typed(value: Any, kind: type[T], what: str) -> T:
     if not isinstance(value, kind):
         raise BackupError(f"{what} is missing or invalid")
     return value
+
+
+def is_driver(pod: Obj) -> bool:
+    """Whether a Device owns the pod. It keeps what matters as saved state, so a restart loses nothing."""
+    return (controller_of(pod) or {}).get("kind") == "Device"
 
 
 def shown(obj: Obj) -> str:

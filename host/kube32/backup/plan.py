@@ -2,11 +2,11 @@
 
 import time
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from secrets import token_urlsafe
 
-from kube32.backup import credentials, survivors
-from kube32.backup.model import SIMULATOR_LIMITS, Backup, BackupError, counted, listed, shown
+from kube32.backup import credentials, states, survivors
+from kube32.backup.model import SIMULATOR_LIMITS, Backup, BackupError, counted, is_driver, listed, shown
 from kube32.backup.options import Choices
 from kube32.backup.rebinding import rebind
 from kube32.contract import CONSTANTS, NAMES, RESOURCES, STORED, Limits, limits_for, resource_of
@@ -14,6 +14,7 @@ from kube32.contract.rbac import builtin_bindings, builtin_roles
 from kube32.formats.cluster_limits import PROFILE, control_plane_limits
 from kube32.formats.k32l import FILES_PREFIX, stored_bytes
 from kube32.formats.objects import Obj, is_finished, name_of, node_of, spec_of, uid_of, version_of
+from kube32.formats.state_records import StateRecord
 from kube32.store.entry import encode
 from kube32.store.flash_log import Write
 
@@ -25,11 +26,15 @@ _ON_BOARDS = tuple({r.prefix for r in RESOURCES if r.storage == STORED and PROFI
 
 @dataclass(frozen=True, slots=True)
 class Target:
-    """The new control plane. `own_nodes` are the nodes inside it. `used_revision` is that of a cluster it replaces."""
+    """The new control plane. `own_nodes` are the nodes inside it.
+
+    `used_revision` and `kept_states` are the revision and the saved state of a cluster that it replaces.
+    """
 
     own_nodes: tuple[str, ...]
     limits: Limits
     used_revision: int = 0
+    kept_states: tuple[StateRecord, ...] = ()
 
     @property
     def is_board(self) -> bool:
@@ -39,7 +44,10 @@ class Target:
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """What to write. `files` are credentials by path, and `notes` lines for the user."""
+    """What to write. `files` are credentials, and a board's saved state, by path. `notes` are lines for the user.
+
+    `states` has the saved state for each node of a simulator.
+    """
 
     backup: Backup
     target: Target
@@ -47,6 +55,7 @@ class Plan:
     next_revision: int
     files: dict[str, bytes]
     notes: list[str]
+    states: list[list[StateRecord]] = field(default_factory=list)
 
 
 def board_limits(psram_bytes: int) -> Limits:
@@ -63,22 +72,29 @@ def prepare(backup: Backup, target: Target, choices: Choices) -> Plan:
         _check_board(backup, target)
     _check_sizes(backup, target.limits)
     files = (credentials.board_files if target.is_board else credentials.simulator_files)(backup.credentials)
+    saved = states.merged(backup, target.kept_states)
+    if target.is_board:
+        if (count := sum(map(len, saved))) > target.limits.node_saved_states:
+            raise too_large("workloads with saved state", count, target.limits.node_saved_states)
+        files, saved = files | states.board_files(saved), []
     _check_journal(_restamped(backup, target), files if target.is_board else {}, target.limits)
+    reports = {} if choices.offline else survivors.ask(backup)
+    notes += states.losses(backup, target.kept_states, reports)
     if not choices.offline:
-        notes += rebind(backup, survivors.ask(backup))
+        notes += rebind(backup, reports)
     own = [
         p
         for p in backup.of_kind("Pod").values()
-        if node_of(p) in backup.source.own_nodes and not is_finished(p)
+        if node_of(p) in backup.source.own_nodes and not is_finished(p) and not is_driver(p)
     ]
     if own:
         notes.append(
-            "warning: these pods ran on the control plane, and will start without state: "
+            "warning: these pods ran on the control plane, and will start without their memory: "
             + listed(map(shown, own))
         )
     writes = _restamped(backup, target)
     next_revision = (writes[-1].revision if writes else _first_revision(backup, target)) + 1
-    return Plan(backup, target, writes, next_revision, files, notes + _valid_credentials(backup))
+    return Plan(backup, target, writes, next_revision, files, notes + _valid_credentials(backup), saved)
 
 
 def _revoke(backup: Backup, names: tuple[str, ...]) -> list[str]:
@@ -131,8 +147,8 @@ def _hand_over_own_nodes(backup: Backup, target: Target) -> list[str]:
             )
         nodes[name]["status"] = {}
         metadata = nodes[name]["metadata"]
-        for field in ("labels", "annotations"):
-            metadata[field] = {k: v for k, v in (metadata.get(field) or {}).items() if "kube32.io/" not in k}
+        for part in ("labels", "annotations"):
+            metadata[part] = {k: v for k, v in (metadata.get(part) or {}).items() if "kube32.io/" not in k}
     left = [name for name in backup.source.own_nodes if name not in target.own_nodes and name in nodes]
     if not left:
         return []

@@ -43,7 +43,7 @@ def _print_warnings(lines: list[str]) -> None:
 @_file
 @click.pass_context
 def create(context: click.Context, file: str) -> None:
-    """Save the cluster's objects, credentials, CA and modules.
+    """Save the cluster's objects, credentials, CA and modules, and the control plane's saved state.
 
     FILE (- for stdout) is readable only by its owner, and replaces an existing file only once it is complete.
     It is not encrypted: whoever has it controls the cluster.
@@ -52,8 +52,19 @@ def create(context: click.Context, file: str) -> None:
 
     from kube32.backup import download, plan
     from kube32.cli.sinks import check, is_stdout, opened
+    from kube32.client import saved_states
+    from kube32.client.api import ApiError
+    from kube32.formats.state_records import StateRecord
 
     async def verb(cluster: Cluster) -> int:
+        async def read_states(node: str) -> list[StateRecord] | None:
+            try:
+                return await saved_states.read(cluster.client, node)
+            except (ApiError, OSError) as error:
+                if isinstance(error, ApiError) and error.is_not_found:  # a control plane before 0.4.0
+                    return None
+                raise BackupError(f"the saved state of node {node} cannot be read: {error}") from None
+
         check(file)
         if is_stdout(file) and sys.stdout.isatty():
             raise CliError("a backup is binary and contains secrets: redirect stdout, or give a file name")
@@ -65,7 +76,7 @@ def create(context: click.Context, file: str) -> None:
             await cluster.client.check(response)
             with _refusals("; no backup was written"):
                 async with opened(file) as output:
-                    saved = await download.save(response.chunks(), cluster.server, output)
+                    saved = await download.save(response.chunks(), cluster.server, output, read_states)
         _print_warnings(download.omissions(saved))
         line = f"{file}: saved cluster {saved.source.name} with {plan.summary(saved)}"
         print(line, file=sys.stderr if is_stdout(file) else sys.stdout)
@@ -91,10 +102,17 @@ def inspect(file: str, output: str) -> None:
             kinds = dict(sorted(Counter(str(obj.get("kind")) for obj in found.objects.values()).items()))
             created = f"{datetime.fromtimestamp(source.created, UTC):%Y-%m-%dT%H:%M:%SZ}"
             workers, users = (sorted(found.credentials[field]) for field in ("nodes", "users"))
+            saved = sorted(record.workload.path for records in found.states.values() for record in records)
             _print_warnings(download.omissions(found))
         facts = {"name": source.name, "controlPlane": source.control_plane, "server": source.server}
         if as_json:
-            more = {"workers": workers, "users": users, "objects": kinds, "modules": found.module_sizes}
+            more = {
+                "workers": workers,
+                "users": users,
+                "objects": kinds,
+                "modules": found.module_sizes,
+                "savedStates": saved,
+            }
             print_json({**facts, "created": created, **more})
             return 0
         print(f"cluster   {source.name} ({source.control_plane}) at {source.server}")
@@ -103,6 +121,8 @@ def inspect(file: str, output: str) -> None:
         print(f"users     {', '.join(users) or '<none>'}")
         print(f"objects   {', '.join(f'{count} {kind}' for kind, count in kinds.items())}")
         print(f"modules   {len(found.module_sizes)} ({sum(found.module_sizes.values())} bytes in total)")
+        if saved:
+            print(f"state     {', '.join(saved)}")
         return 0
 
     run_verb(verb)
@@ -141,7 +161,12 @@ def restore(
         with _refusals(), archive.opened(file) as found:
             used = folder.check(data_dir, replace=replace)
             own = startup.own_nodes(name or found.source.name, 1 if board else len(found.source.own_nodes))
-            target = plan.Target(own, plan.board_limits(psram_bytes) if board else SIMULATOR_LIMITS, used)
+            target = plan.Target(
+                own,
+                plan.board_limits(psram_bytes) if board else SIMULATOR_LIMITS,
+                used,
+                folder.saved_states(data_dir),
+            )
             planned = plan.prepare(found, target, Choices(replace, revoke, offline))
             kept = folder.install(data_dir, planned, folder.contents(planned))
         startup.report(planned, kept)

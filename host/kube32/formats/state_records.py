@@ -10,6 +10,8 @@ from kube32.formats.workloads import KINDS, Workload
 VALUE_BYTES = ABI.limits["state_bytes"]
 RECORD_BYTES = 2 * VALUE_BYTES
 MAX_GENERATION = 2**32 - 1
+VALUE_DRIVERS = {"number": "value", "flag": "value", "pulse-meter": "total"}
+"""The built-in drivers that save state, and what it is called."""
 _NAME = r"[a-z0-9][a-z0-9.-]*"
 _HEADER = re.compile(rf"({_NAME}/(?:{'|'.join(KINDS)})/{_NAME}) (-|{_NAME}) ([0-9]{{1,10}})\n".encode())
 _LENGTH = re.compile(rb"([0-9]{1,4})\n")
@@ -46,8 +48,8 @@ def join(records: list[StateRecord]) -> bytes:
     return b"".join(b"%d\n%b" % (len(data), data) for data in map(StateRecord.encoded, records))
 
 
-def split(data: bytes) -> list[StateRecord]:
-    """Reads what `join` wrote. It skips damaged records, as nodes do. Raises ValueError if any are missing."""
+def split(data: bytes, *, is_strict: bool = False) -> list[StateRecord]:
+    """Reads what `join` wrote. Unless `is_strict`, it skips damaged records, as nodes do. Raises ValueError."""
     records, at = [], 0
     while at < len(data):
         length = _LENGTH.match(data, at)
@@ -55,4 +57,6 @@ def split(data: bytes) -> list[StateRecord]:
             raise ValueError("the list of saved states is incomplete")
         if record := parse(data[length.end() : at]):
             records.append(record)
+        elif is_strict:
+            raise ValueError("a record of saved state is invalid")
     return records

@@ -49,12 +49,12 @@ def restore(cluster: ClusterFolder, record: Record, backup: Backup, choices: Cho
         raise StartError(
             f"--restore cannot be combined with {other[0]}; for a board's limits, use --control-plane devkit"
         )
-    used = folder.check(cluster.path, replace=choices.replace)
+    used, kept = folder.check(cluster.path, replace=choices.replace), folder.saved_states(cluster.path)
     if record.control_plane:
         psram_bytes = boards.read(record.control_plane, record.boards_folder).psram_bytes
-        target = plan.Target((cluster.name,), plan.board_limits(psram_bytes), used)
+        target = plan.Target((cluster.name,), plan.board_limits(psram_bytes), used, kept)
     else:
-        target = plan.Target(startup.own_nodes(cluster.name, record.nodes), SIMULATOR_LIMITS, used)
+        target = plan.Target(startup.own_nodes(cluster.name, record.nodes), SIMULATOR_LIMITS, used, kept)
     if backup.source.mdns_name and "--mdns" not in given:
         record.options = [*record.options, "--mdns", backup.source.mdns_name]
     planned = plan.prepare(backup, target, choices)

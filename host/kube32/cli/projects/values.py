@@ -14,15 +14,11 @@ from kube32.client.api import ApiError
 from kube32.client.devices import RemoteDevice
 from kube32.formats.devices import readings_of
 from kube32.formats.objects import Obj, name_of, spec_of, uid_of
-from kube32.formats.state_records import StateRecord
+from kube32.formats.state_records import VALUE_DRIVERS, StateRecord
 from kube32.formats.workloads import Workload
 
-# For each built-in driver with a value: what it is called, and the action and member that set it.
-_KEPT = {
-    "number": ("value", "set", "value"),
-    "flag": ("value", "set", "on"),
-    "pulse-meter": ("total", "reset", "total"),
-}
+# The action that sets the value of each of VALUE_DRIVERS, and its member.
+_SETTERS = {"number": ("set", "value"), "flag": ("set", "on"), "pulse-meter": ("reset", "total")}
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,7 +48,7 @@ class Transfer:
 async def value_of(cluster: Cluster, found: Inventory, device: Obj) -> Value | None:
     """None if the Device keeps nothing."""
     spec, is_down = spec_of(device), found.is_down(home_of(device))
-    if spec.get("image") or spec["driver"] not in _KEPT:
+    if spec.get("image") or spec["driver"] not in VALUE_DRIVERS:
         with suppress(ApiError, OSError):
             if not spec.get("image") or not (is_down or await _record(cluster, device)):
                 return None
@@ -62,12 +58,12 @@ async def value_of(cluster: Cluster, found: Inventory, device: Obj) -> Value | N
         with suppress(ApiError, OSError):
             readings = readings_of(await RemoteDevice(cluster.client, device).report())
     # A meter reports its rate, and then its total.
-    return Value(device, _KEPT[spec["driver"]][0], next(reversed(readings.values()), None))
+    return Value(device, VALUE_DRIVERS[spec["driver"]], next(reversed(readings.values()), None))
 
 
-async def _record(cluster: Cluster, device: Obj) -> StateRecord | None:
+async def _record(cluster: Cluster, device: Obj, node: str = "") -> StateRecord | None:
     workload = Workload(f"{cluster.namespace}/devices/{name_of(device)}", uid_of(device))
-    records = await saved_states.read(cluster.client, home_of(device))
+    records = await saved_states.read(cluster.client, node or home_of(device))
     return next((record for record in records if record.workload == workload), None)
 
 
@@ -79,7 +75,13 @@ async def transfer_for(cluster: Cluster, found: Inventory, step: Step) -> Transf
     if spec_of(step.before)["driver"] != spec_of(step.after)["driver"]:
         return Transfer(value, obstacle="its driver changes")
     if found.is_down(source):
-        return Transfer(value, obstacle=f"node {source} is not Ready")
+        obstacle = f"node {source} is not Ready"
+        with suppress(ApiError, OSError):
+            if step.node and await _record(cluster, step.before, step.node):
+                obstacle += (
+                    f"; it resumes from the one that node {step.node} has from a backup or an earlier stay"
+                )
+        return Transfer(value, obstacle=obstacle)
     obstacle = "its nodeSelector matches several nodes"
     try:
         for node in (source, step.node) if step.node else ():
@@ -105,7 +107,7 @@ async def copy(cluster: Cluster, step: Step) -> None:
 
 async def put_back(cluster: Cluster, value: Value) -> None:
     """Sets the value with an action of the running driver. Raises CliError."""
-    _, action, member = _KEPT[spec_of(value.device)["driver"]]
+    action, member = _SETTERS[spec_of(value.device)["driver"]]
     try:
         report = await RemoteDevice(cluster.client, value.device).act(
             {"action": action, member: value.reading}

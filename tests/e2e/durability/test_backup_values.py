@@ -1,0 +1,65 @@
+"""Setpoints and totals on a control plane's own node, through a backup and its restore."""
+
+import json
+import zipfile
+
+import pytest
+
+from tests.conftest import own_port
+from tests.e2e.support.projects import House
+
+pytestmark = pytest.mark.both_control_planes
+NUMBERS = "numbers: {setpoint: {max: 30, initial: 21}}"
+
+
+def as_released(source, target):
+    """A backup without saved state, as 0.3.0 writes it."""
+    with zipfile.ZipFile(source) as old, zipfile.ZipFile(target, "w") as new:
+        for name in old.namelist():
+            if name == "backup.json":
+                manifest = json.loads(old.read(name))
+                del manifest["savedStates"]
+                new.writestr(name, json.dumps(manifest))
+            elif not name.startswith("states/"):
+                new.writestr(name, old.read(name))
+    return str(target)
+
+
+def test_values_are_restored_or_named(own_cluster, control_plane_kind, tmp_path):
+    cluster, house, port = own_cluster, House(own_cluster), own_port()
+    folder, backup = cluster.folder / "control", str(tmp_path / "home.backup")
+    board = ("--control-plane", "devkit") * (control_plane_kind == "firmware")
+
+    def start():
+        options = ("--listen", f"127.0.0.1:{port}", "--hardware", "devkit", *["--enable-flash"] * bool(board))
+        return cluster.start("control", *options, keeps=True)
+
+    def restore(file, place, *options):
+        return cluster.cli("backup", "restore", file, "--data-dir", str(place), *board, *options, code=None)
+
+    def values():
+        return house.readings("setpoint")["value"], house.readings("meter")["energy_kwh"]
+
+    process, meter = start(), {"driver": "pulse-meter", "pins": {"pin": 7}}
+    cluster.cli("deploy", house.write("energy", {"meter": meter}, NUMBERS))
+    house.act("setpoint", action="set", value=30)
+    house.act("meter", action="reset", total=12345)
+    assert "Devices" not in cluster.cli("backup", "create", backup, code=None)
+    assert "default/devices/meter, default/devices/setpoint" in cluster.cli("backup", "inspect", backup)
+    house.act("meter", action="reset", total=12400)
+    house.create("later", driver="number", nodeSelector={"kubernetes.io/hostname": "control"})
+    house.act("later", action="set", value=7)
+    process.stop()
+
+    released = as_released(backup, tmp_path / "released.backup")
+    assert "which are reset: default/meter, default/setpoint" in restore(released, tmp_path / "other")
+    said = restore(released, folder, "--replace")
+    assert "starts: default/devices/later" in said and "reset" not in said
+    process = start()
+    assert values() == (30, 12400)
+    process.stop()
+
+    folder.rename(tmp_path / "dead")
+    assert "these Devices" not in restore(backup, folder)
+    start()
+    assert values() == (30, 12345)
