@@ -4,7 +4,7 @@ import asyncio
 import functools
 import re
 from collections.abc import Awaitable, Callable, Sequence
-from contextlib import aclosing
+from contextlib import aclosing, suppress
 from pathlib import Path
 from typing import Any
 
@@ -16,9 +16,11 @@ from kube32.cli.cluster import Cluster, run_in_cluster
 from kube32.cli.errors import CliError
 from kube32.cli.output import PATH, InOrder, output_option, pairs, print_json, wants_json
 from kube32.cli.words import plain_name
+from kube32.client.api import ApiError
 from kube32.client.board import RemoteBoard, part_screens
 from kube32.formats.disk import write_atomic
 from kube32.formats.duration import duration_ms
+from kube32.formats.objects import node_of, status_of
 
 
 @click.group(cls=InOrder)
@@ -135,16 +137,28 @@ async def pulse(
 
 
 @board.command("set")
-@click.argument("target", metavar="PART|adc|uart|chip")
+@click.argument("target", metavar="DEVICE|PART|adc|uart|chip")
 @click.argument("values", nargs=-1, required=True, metavar="NAME=VALUE...")
-@_on_board
-async def set_values(remote: RemoteBoard, target: str, values: Sequence[str]) -> None:
+@click.pass_context
+def set_values(context: click.Context, target: str, values: Sequence[str]) -> None:
     """Set what a sensor measures.
 
-    Examples: "bme688 temperature_c=30", "bme688 state=stuck" (ok, absent, slow or stuck), "adc 0=2048",
+    For a Device, give its reading: "air temperature_c=30", "soil moisture_pct=20" or "door open=true".
+    Other examples: "bme688 temperature_c=30", "bme688 state=stuck" (ok, absent, slow or stuck), "adc 0=2048",
     "rfid tag=04a1b2c3" (or none), "chip temperature_c=55", and "uart 1=hello", which sends text to the pod.
     """
-    await actions.set_values(remote, target, pairs(values, "set"))
+    from kube32.cli.projects.inputs import set_target
+
+    async def verb(cluster: Cluster) -> int:
+        node, devices = plain_name("Node", context.meta["node"]), {}
+        with suppress(ApiError):
+            device = await cluster.client.get("Device", target, cluster.namespace)
+            if node in (node_of(device), status_of(device).get("nodeName")):
+                devices[target] = device
+        await set_target(RemoteBoard(cluster.client, node), target, pairs(values, "set"), devices)
+        return 0
+
+    run_in_cluster(context.obj, verb)
 
 
 @board.command()

@@ -27,6 +27,8 @@ _NEXT_PORTS = 20
 _PREFIXES = ("kube32-sim: ", "k32node: ")
 _ESP_IDF_LOG = re.compile(r"[EWI] \(\d+\) ")  # of a board in QEMU
 # A worker logs this when its control plane has stopped first.
+# A driver keeps what matters as saved state.
+_DRIVER_RESTARTS = re.compile(r"cannot save pod \S+-driver, container driver, ")
 _LEASE_FAILED = text.backup.lease_failed(node="\0", cause="").partition("\0")[2]
 _OPTIONS = ("KUBE32_NAME", "KUBE32_DATA_DIR", "KUBE32_NETWORK", "KUBE32_TOKEN")
 
@@ -172,7 +174,12 @@ def _pass_on(cluster: ClusterFolder, begin: int, tell: Callable[[str], None]) ->
     end = said.rfind(b"\n") + 1
     for line in said[:end].decode("utf-8", "replace").splitlines():
         words = _plain(line)
-        is_noise = words == "stopping" or _ESP_IDF_LOG.match(words) or _LEASE_FAILED in words
+        is_noise = (
+            words == "stopping"
+            or _ESP_IDF_LOG.match(words)
+            or _LEASE_FAILED in words
+            or _DRIVER_RESTARTS.match(words)
+        )
         if words.strip() and not is_noise:
             tell(words)
     return begin + end

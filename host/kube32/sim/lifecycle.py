@@ -19,6 +19,7 @@ from kube32.sim.options import StartError, check_name, check_nodes, default_name
 from kube32.sim.startup import connect, invitation, start_cluster
 from kube32.sim.up import checked_options
 from kube32.sim.up import up as up
+from kube32.sim.wiring import plug_projects
 
 _FOLLOW_S = 0.1
 
@@ -142,6 +143,7 @@ def start(name: str, alone: bool = False) -> None:
         else:
             connect(cluster, record, target)
         start_boards(cluster)
+        plug_projects(cluster)
 
 
 @click.command()

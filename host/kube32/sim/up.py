@@ -14,6 +14,7 @@ from kube32.sim.exits import one_line_errors
 from kube32.sim.members import start_boards
 from kube32.sim.options import INGRESS_PORT, StartError, check_name, check_nodes, default_name
 from kube32.sim.startup import connect, start_cluster
+from kube32.sim.wiring import plug_projects
 
 _API = "127.0.0.1:6443"
 _INGRESS = f"127.0.0.1:{INGRESS_PORT}"
@@ -245,6 +246,8 @@ def up(
         if before and record.nodes < nodes_before:
             print(_left_out(cluster.name, record.nodes, nodes_before))
         start_boards(cluster, board, images, bool(plain))
+        if before or backup:
+            plug_projects(cluster)
 
 
 def _left_out(name: str, nodes: int, before: int) -> str:

@@ -11,6 +11,7 @@ from kube32.cli.projects import planning, removal, values
 from kube32.cli.projects.inventory import home_of, rules_of
 from kube32.cli.projects.plan import Plan, Step
 from kube32.cli.projects.values import Transfer
+from kube32.client import simulated_parts
 from kube32.formats.objects import name_of, node_of
 
 Report = Callable[[str], None]
@@ -78,12 +79,21 @@ async def show(cluster: Cluster, plan: Plan, *, as_json: bool) -> None:
 
 async def carry_out(cluster: Cluster, plan: Plan, report: Report) -> None:
     """Returns when everything runs. Raises CliError, ApiError."""
+    if scripted := [step.manifest for step in plan.steps if "python" in step.manifest["spec"]]:
+        from kube32.cli.python import installing  # slow to import
+
+        await installing.prepare(cluster, scripted)
     found, transfers = plan.inventory, await _transfers(cluster, plan)
     if plan.deletes_first:
         await _stop_old_rules(cluster, plan, report)
         await removal.delete_devices(cluster, found, plan.deleted, report)
     elif transfers and plan.rules_outcome == "restarted":  # they could change a value that has been copied
         await _stop_old_rules(cluster, plan, report)
+    if plan.plugs_parts:
+        wired = [step.after for step in plan.steps if not found.is_down(step.node)]
+        for node, parts in (await simulated_parts.plug_everywhere(cluster.client, wired)).items():
+            if parts:
+                report(f"simulated board {node}: plugged {', '.join(parts)}")
     applied = []
     # Numbers move first, because a second run would not know that they are to follow Devices that have moved.
     steps = sorted(plan.steps, key=lambda step: not (step.moves and rules_of(step.manifest)))

@@ -11,10 +11,14 @@ from kube32.rules.objects import PROGRAM_ANNOTATION, SPEC_ANNOTATION
 
 @dataclass(frozen=True, slots=True)
 class Options:
-    """`prune` deletes what the files no longer list. `force` allows changes to the objects of other projects."""
+    """`prune` deletes what the files no longer list. `force` allows changes to the objects of other projects.
+
+    With `plugs_parts`, a simulated board gets the parts that its Devices describe.
+    """
 
     prune: bool = False
     force: bool = False
+    plugs_parts: bool = True
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,6 +80,7 @@ class Plan:
     deleted_rules: list[str] = field(default_factory=list)
     unlisted: list[str] = field(default_factory=list)
     deletes_first: bool = False
+    plugs_parts: bool = True
 
     @property
     def rules_pod(self) -> Obj:

@@ -25,7 +25,7 @@ async def make(
     cluster: Cluster, project: str, entries: list[Entry], rules: Path | None, node: str, options: Options
 ) -> Plan:
     """`node` is "" or the one for everything. Raises CliError, ApiError."""
-    plan = Plan(project, await inventory.read(cluster), node=node)
+    plan = Plan(project, await inventory.read(cluster), node=node, plugs_parts=options.plugs_parts)
     _choose_nodes([entry.device for entry in entries], plan.inventory)
     for entry in entries:
         plan.steps.append(await _step(cluster, plan, entry))

@@ -12,6 +12,7 @@ import yaml
 
 from kube32.cli import board_actions as actions
 from kube32.cli.errors import CliError
+from kube32.cli.projects.inputs import BOOLEANS
 from kube32.cli.testing import device_steps, fields, screenshots, world
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.world import Clock, Mock
@@ -47,6 +48,14 @@ class Input:
 
     apply: Callable[[RemoteBoard], Awaitable[None]]
     is_wiring: bool = True
+    plugs: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Measure:
+    """The values that each part, input or Device is to measure."""
+
+    targets: dict[str, dict[str, str]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +90,20 @@ class Sleep:
     after: Input | None = None
 
 
-Action = Request | Input | Wait | Screenshot | Disruption | Sleep | Click | Operate | Expect | Clock | Mock
+Action = (
+    Request
+    | Input
+    | Measure
+    | Wait
+    | Screenshot
+    | Disruption
+    | Sleep
+    | Click
+    | Operate
+    | Expect
+    | Clock
+    | Mock
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,7 +136,9 @@ def read(file: Path, hardware: str = "cardputer") -> Plan:
             raise TextError("the file is empty; it needs a list named steps", 1)
         return _plan(root, file, hardware)
     except FileNotFoundError:
-        raise CliError(f"{file} does not exist; kube32-cli new creates a project with an example") from None
+        raise CliError(
+            f"{file} does not exist. Create it with a list of steps, such as: steps: [sleep: 1s, power-cut]"
+        ) from None
     except OSError as error:
         raise CliError(f"{file}: {error.strerror}") from None
     except TextError as error:
@@ -142,7 +166,7 @@ def _steps(node: yaml.Node, section: str, file: Path) -> list[Step]:
     for item, step in zip(node.value, steps, strict=True):
         action = step.action
         is_wiring = isinstance(action, Input) and action.is_wiring
-        if section == "setup" and not (is_wiring or isinstance(action, Clock | Mock)):
+        if section == "setup" and not (is_wiring or isinstance(action, Measure | Clock | Mock)):
             raise error_at(
                 item,
                 "setup runs before the pod starts, so it accepts only plug, unplug, set, pin, clock and mock steps",
@@ -249,17 +273,13 @@ def _set(node: yaml.Node, _: Path) -> tuple[str, Action]:
     }
     for target, values in targets.items():
         for name, value in values.items():
-            if target not in ("adc", "uart") and name not in ("state", "tag"):
+            if target not in ("adc", "uart") and name not in ("state", "tag") and value not in BOOLEANS:
                 actions.number_of(name, value)
-
-    async def apply(board: RemoteBoard) -> None:
-        for target, values in targets.items():
-            await actions.set_values(board, target, values)
 
     words = (
         f"{target} {name}={value}" for target, values in targets.items() for name, value in values.items()
     )
-    return " ".join(words), Input(apply)
+    return " ".join(words), Measure(targets)
 
 
 def _plug(node: yaml.Node, folder: Path) -> tuple[str, Action]:
@@ -267,7 +287,7 @@ def _plug(node: yaml.Node, folder: Path) -> tuple[str, Action]:
     if part.endswith(actions.PART_FILES):
         actions.read_part(folder / part)
         part = str(folder / part)
-    return name, Input(partial(actions.plug, part=part))
+    return name, Input(partial(actions.plug, part=part), plugs=True)
 
 
 def _unplug(node: yaml.Node, _: Path) -> tuple[str, Action]:

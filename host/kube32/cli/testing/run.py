@@ -14,7 +14,7 @@ from kube32.cli.nodes import invite
 from kube32.cli.source_lines import SourceLines
 from kube32.cli.testing import screenshots
 from kube32.cli.testing.cluster import NAME, WORKER, TemporaryCluster
-from kube32.cli.testing.plan import START, STOP, Disruption, Plan, Wait
+from kube32.cli.testing.plan import START, STOP, Disruption, Input, Plan, Wait
 from kube32.cli.testing.steps import Observation, Steps
 from kube32.cli.testing.subject import Subject, subject_of
 from kube32.cli.testing.world import Mock
@@ -100,6 +100,11 @@ class Run:
             zone=subject.zone,
         )
         try:
+            # A test that plugs parts itself may rely on their absence before that.
+            if not subject.has_code and not self.plan.first(
+                lambda action: isinstance(action, Input) and action.plugs
+            ):
+                await steps.plug_devices()
             await self._through(steps, subject, side.name)
         finally:
             await steps.close()

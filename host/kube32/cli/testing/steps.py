@@ -16,13 +16,26 @@ from kube32.cli.cluster import Cluster
 from kube32.cli.device_actions import action_of, usage_of
 from kube32.cli.devices import readings_text
 from kube32.cli.errors import CliError
+from kube32.cli.projects.inputs import set_target
 from kube32.cli.source_lines import SourceLines
 from kube32.cli.testing import screenshots
 from kube32.cli.testing.cluster import TemporaryCluster
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.offline import Bypass
-from kube32.cli.testing.plan import START, STOP, Action, Disruption, Input, Request, Screenshot, Sleep, Wait
+from kube32.cli.testing.plan import (
+    START,
+    STOP,
+    Action,
+    Disruption,
+    Input,
+    Measure,
+    Request,
+    Screenshot,
+    Sleep,
+    Wait,
+)
 from kube32.cli.testing.world import Clock, Mock
+from kube32.client import simulated_parts
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.board import RemoteBoard
 from kube32.client.devices import RemoteDevice
@@ -113,6 +126,8 @@ class Steps:
             case Input():
                 await self._until(lambda: self._input(action))
                 self._wiring += [action] * action.is_wiring
+            case Measure():
+                await self.run(Input(partial(self._measure, action)))
             case Wait():
                 await self._until(lambda: self._check(action))
             case Sleep(seconds, after):
@@ -227,6 +242,18 @@ class Steps:
         expected = " with ".join([f"status {request.status}", *([" and ".join(missing)] * bool(missing))])
         problem = f"expected {expected}, got {response}"
         raise NotYet(problem) if request.eventually else CliError(problem, 1)
+
+    async def _measure(self, action: Measure, board: RemoteBoard) -> None:
+        for target, values in action.targets.items():
+            await set_target(board, target, values, self.devices)
+
+    async def plug_devices(self) -> None:
+        """Connects the parts that the Devices describe."""
+
+        async def apply(board: RemoteBoard) -> None:
+            await simulated_parts.plug(board, self.devices.values())
+
+        await self.run(Input(apply))
 
     async def _input(self, action: Input) -> None:
         try:
