@@ -8,6 +8,7 @@ import click
 from click.core import ParameterSource
 
 from kube32 import __version__
+from kube32.cli.output import InSections
 from kube32.contract import paths
 from kube32.formats.components import CONTROL_PLANE
 from kube32.formats.terminal import escape_output
@@ -41,7 +42,23 @@ from kube32_build.signing import SigningKey
 _PATH = click.Path(path_type=Path)
 
 
-@click.group()
+@click.group(
+    cls=InSections,
+    sections={
+        "Everyday commands": (
+            "setup",
+            "doctor",
+            "boards",
+            "update",
+            "monitor",
+            "kubeconfig",
+            "restore",
+            "report",
+        ),
+        "Commands for single steps": ("build", "flash", "provision"),
+        "Commands for distributing firmware": ("image", "installer", "keygen", "sign", "release"),
+    },
+)
 @click.version_option(__version__, message="kube32-build %(version)s", help="Print the version.")
 @click.option(
     "--boards",

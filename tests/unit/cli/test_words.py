@@ -77,4 +77,6 @@ def test_a_bare_name_gets_the_kind_that_kubectl_needs(typed, hint):
 def test_no_summary_of_a_command_is_cut_off():
     for words in ([], ["backup"], ["board", "desk"], ["mqtt"], ["devices"], ["node"], ["user"]):
         shown = CliRunner().invoke(app, [*words, "--help"]).output
-        assert not [line for line in shown.partition("Commands:")[2].splitlines() if line.endswith("...")]
+        assert not [
+            line for line in shown.lower().partition("commands:")[2].splitlines() if line.endswith("...")
+        ]
