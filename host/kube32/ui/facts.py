@@ -118,6 +118,7 @@ def device_item(device: Obj) -> Item:
         "namespace": namespace_of(device),
         "name": name_of(device),
         "version": f"{uid_of(device)} {metadata_of(device).get('generation')}",
+        "project": labels_of(device).get(NAMES.label_project, ""),
         "driver": str(spec_of(device).get("driver") or ""),
         "node": str(status.get("nodeName") or ""),
         "phase": str(status.get("phase") or "Pending"),

@@ -78,7 +78,7 @@ class Readings:
             report = await remote.report()
         except ApiError as error:
             is_denied = error.code == HTTPStatus.FORBIDDEN
-            denied = "Reading a Device requires RBAC permission for pods/proxy."
+            denied = "Reading a Device requires RBAC permission for devices/readings or pods/proxy."
             return {}, denied if is_denied else error.message or str(error)
         except OSError:
             return {}, "The cluster or the Device's driver is not responding."

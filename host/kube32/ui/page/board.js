@@ -85,7 +85,7 @@ function drawCard(card, node, pods) {
     : [some(running.length, "pod")];
   write($(".facts", card), node.message || facts.filter(Boolean).join(" · "));
   $(".room", card).hidden = !known;
-  $(".room i", card).style.width = `${Math.min(100, (100 * used) / (node.memory || 1))}%`;
+  $(".room i", card).style.width = `${Math.min(100, 100 * Math.max(used / (node.memory || 1), running.length / (node.pods || Infinity)))}%`;
   const drivers = pods.filter(deviceOf).length;
   write($(".none", card), drivers ? some(drivers, "Device driver") : "no pods");
   $(".none", card).hidden = !drivers && pods.length > 0;

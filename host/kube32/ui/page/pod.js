@@ -31,7 +31,7 @@ export function drawPod() {
   if (!chosen) return;
   const pod = item("pod", chosen);
   write($("h2", panel), chosen.replace(/^default\//, ""));
-  $("form", panel).hidden = !pod || pod.ended || !cluster().may.move;
+  $("form", panel).hidden = !pod || pod.ended || !cluster().may.move || (pod.owner === "ConfigMap" && isBlocked());
   panel.dataset.look = pod ? lookOf(pod)[0] : "ended";
   if (!pod) {
     write($(".state", panel), "This pod was deleted.");
