@@ -1,0 +1,49 @@
+"""Reads and operates the Devices of the pod's namespace."""
+
+import json
+
+import requests
+
+if False:  # for editors
+    from collections.abc import Callable
+
+
+class Device:
+    """A Device by its name. The calls raise OSError if it is unreachable or unhealthy, or refuses an action."""
+
+    def __init__(self, name: str) -> None:
+        self.name = name
+
+    def _send(self, action: dict | None) -> dict[str, object]:
+        try:
+            response = requests.request("POST" if action else "GET", f"http://{self.name}/", json=action)
+            report = response.json()
+        except (OSError, ValueError) as error:
+            report = {"error": error}
+        if not report.get("ok"):
+            raise OSError(f"device {self.name}: {report.get('error')}")
+        return report["readings"]
+
+    def read(self) -> dict[str, object]:
+        """The latest readings, by name."""
+        return self._send(None)
+
+    def act(self, action: str, **members: object) -> dict[str, object]:
+        """Sends an action, and returns the readings after it."""
+        members["action"] = action
+        return self._send(members)
+
+    def set(self, **members: object) -> dict[str, object]:
+        """Sends the action `set`, such as set(on=True, for_s=60) or set(value=21.5)."""
+        return self.act("set", **members)
+
+    def on_reading(self, handler: Callable[[dict[str, object]], object]) -> Callable:
+        """Decorates a function that gets the readings whenever the Device publishes them."""
+        from kube32 import on
+
+        @on("device." + self.name)
+        def receive(topic: str, payload: bytes) -> object:
+            report = json.loads(payload)
+            return handler(report["readings"]) if report.get("ok") else None
+
+        return handler

@@ -1,0 +1,142 @@
+"""HTTP requests to the pod."""
+
+import json
+
+import _k32
+
+if False:  # for editors
+    from collections.abc import Callable
+
+_routes = []
+
+
+class _BadRequest(ValueError):
+    pass
+
+
+class Request:
+    """`headers` has lower-case names. A node passes Cookie, Content-Type, X-Request-Id and X-Forwarded-For."""
+
+    method: str
+    path: str
+    headers: dict[str, str]
+    body: bytes
+
+    def __init__(self, head: bytes, body: bytes) -> None:
+        lines = _text(head).split("\n")
+        self.method, _, target = lines.pop(0).partition(" ")
+        self.path, _, self._query = target.partition("?")
+        self.headers, self.body = {}, body
+        for line in lines:
+            name, _, value = line.partition(": ")
+            self.headers[name.lower()] = value
+
+    @property
+    def query(self) -> dict[str, str]:
+        """The parameters after the ? of the URL."""
+        return _forms().fields(self._query, "&")
+
+    @property
+    def cookies(self) -> dict[str, str]:
+        """The cookies, by name."""
+        return _forms().fields(self.headers.get("cookie", ""), ";")
+
+    @property
+    def text(self) -> str:
+        """The body, as UTF-8."""
+        return _text(self.body)
+
+    def form(self) -> dict[str, str]:
+        """The fields of a posted HTML form."""
+        return _forms().fields(self.text, "&")
+
+    def json(self) -> object:
+        """The body, parsed. If it is invalid and the handler does not catch ValueError, the client gets 400."""
+        try:
+            return json.loads(self.body)
+        except ValueError:
+            raise _BadRequest("the body is not JSON")
+
+
+class Response:
+    """The body is text, bytes, a generator of either, or a value that is sent as JSON."""
+
+    def __init__(
+        self,
+        body: object = "",
+        status: int = 200,
+        content_type: str = "",
+        headers: dict[str, str] | None = None,
+    ) -> None:
+        self.body, self.status, self.content_type, self.headers = body, status, content_type, headers or {}
+
+    def _send(self) -> None:
+        body, kind = self.body, "text/plain; charset=utf-8"
+        if isinstance(body, (bytes, bytearray)):
+            kind = "application/octet-stream"
+        elif not (isinstance(body, str) or hasattr(body, "send")):
+            body, kind = json.dumps(body), "application/json"
+        for name, value in self.headers.items():
+            _k32.resp_header(name, str(value))
+        _k32.resp_begin(self.status, self.content_type or kind)
+        for chunk in body if hasattr(body, "send") else (body,):
+            _k32.resp_write(chunk)
+
+
+def _text(data: bytes) -> str:
+    try:
+        return data.decode()
+    except UnicodeError:
+        raise _BadRequest("the request is not UTF-8")
+
+
+def _forms() -> object:
+    return __import__("kube32._forms", None, None, True)
+
+
+def _match(pattern: list[str], segments: list[str]) -> dict[str, str] | None:
+    values = {}
+    for wanted, given in zip(pattern, segments):
+        if wanted.startswith("<") and given:
+            values[wanted[1:-1]] = _forms().unquote(given)
+        elif wanted != given:
+            return None
+    return values if len(pattern) == len(segments) else None
+
+
+def _result(request: Request) -> object:
+    segments, refusal = request.path.split("/"), ("Not Found\n", 404)
+    for pattern, methods, handler in _routes:
+        if (values := _match(pattern, segments)) is not None:
+            if request.method in methods or (request.method == "HEAD" and "GET" in methods):
+                return handler(request, **values)
+            refusal = ("Method Not Allowed\n", 405)
+    return refusal
+
+
+def _handle(head: bytes, body: bytes) -> None:
+    try:
+        result = _result(Request(head, body))
+    except _BadRequest as error:
+        result = (f"{error}\n", 400)
+    if not isinstance(result, Response):
+        result = Response(
+            *(("", 204) if result is None else result if isinstance(result, tuple) else (result,))
+        )
+    result._send()
+
+
+def route(path: str, methods: tuple[str, ...] | list[str] = ("GET",)) -> Callable:
+    """Decorates a function that takes a Request, and each <name> of the path as a keyword argument.
+
+    It returns a Response, a body, a tuple of a body and a status, or None for status 204.
+    """
+    if not (isinstance(path, str) and path.startswith("/")):
+        raise ValueError('route() takes a path that starts with "/"')
+
+    def register(handler: Callable) -> Callable:
+        _routes.append((path.split("/"), methods, handler))
+        _k32.hook(0, _handle)
+        return handler
+
+    return register

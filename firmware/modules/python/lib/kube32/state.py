@@ -1,0 +1,41 @@
+"""One JSON value of up to 1 KiB in the node's flash. It survives power cuts and new deployments."""
+
+import json
+
+import _k32
+
+_unsaved = None
+
+
+def load(default: object = None) -> object:
+    """The last value that was saved, or the default."""
+    if _unsaved:
+        return json.loads(_unsaved)
+    data = bytearray(1024)
+    try:
+        return json.loads(data[: _k32.state_load(data)])
+    except OSError as error:
+        if error.errno != 2:  # ENOENT
+            raise
+    return default
+
+
+def save(value: object) -> bool:
+    """Returns True once the value is durable. At the flash's write limit it returns False, and retries by itself."""
+    global _unsaved
+    data = json.dumps(value, separators=(",", ":")).encode()
+    if len(data) > 1024:
+        raise ValueError(f"the state has {len(data)} bytes, and the limit is 1024")
+    is_waiting, _unsaved = _unsaved, data
+    return False if is_waiting else _write()
+
+
+def _write() -> bool:
+    global _unsaved
+    data, _unsaved = _unsaved, None
+    if _k32.state_save(data) is None:
+        from kube32 import after
+
+        _unsaved = data
+        after(2, _write)
+    return not _unsaved

@@ -1,0 +1,92 @@
+"""HTTP calls to Services and outside hosts. The node resolves names and does TLS."""
+
+import json as _json
+
+import _k32
+
+_CAUSES = {
+    2: "unknown host or Service, or no Ready pod",
+    7: "the response is larger than max_bytes",
+    22: "invalid method, URL or header",
+    71: "TLS failed",
+    129: "the certificate is not trusted",
+}
+
+
+class Response:
+    """The status and the body. The node passes no response headers."""
+
+    def __init__(self, status_code: int, content: bytes) -> None:
+        self.status_code = status_code
+        self.content = content
+        self.ok = status_code < 400
+
+    @property
+    def text(self) -> str:
+        """The body, as UTF-8."""
+        return self.content.decode()
+
+    def json(self) -> object:
+        """The body, parsed."""
+        return _json.loads(self.content)
+
+    def close(self) -> None:
+        """Does nothing, because the body has already been read."""
+
+
+def request(
+    method: str,
+    url: str,
+    data: str | bytes | None = None,
+    json: object = None,
+    headers: dict[str, str] | None = None,
+    auth: tuple[str, str] | None = None,
+    timeout: float = 5,
+    max_bytes: int = 2048,
+) -> Response:
+    """Blocks until the response has arrived. Raises OSError if there is none, or if its body exceeds max_bytes."""
+    fields = {}
+    if json is not None:
+        data, fields["Content-Type"] = _json.dumps(json), "application/json"
+    if auth:
+        from binascii import b2a_base64
+
+        fields["Authorization"] = "Basic " + b2a_base64(":".join(auth)).decode().strip()
+    fields.update(headers or {})
+    lines = ""
+    for name, value in fields.items():
+        line = f"{name}: {value}"
+        if "\r" in line or "\n" in line:
+            raise ValueError("a header must be one line")
+        lines += line + "\r\n"
+    body, length = bytearray(max_bytes), bytearray(4)
+    try:
+        status = _k32.http_call(method, url, lines, data or b"", body, length, round(timeout * 1000))
+    except OSError as error:
+        raise OSError(error.errno, _CAUSES[error.errno]) if error.errno in _CAUSES else error
+    return Response(status, bytes(memoryview(body)[: int.from_bytes(length, "little")]))
+
+
+def get(url: str, **options: object) -> Response:
+    """As `request`."""
+    return request("GET", url, **options)
+
+
+def post(url: str, **options: object) -> Response:
+    """As `request`."""
+    return request("POST", url, **options)
+
+
+def put(url: str, **options: object) -> Response:
+    """As `request`."""
+    return request("PUT", url, **options)
+
+
+def patch(url: str, **options: object) -> Response:
+    """As `request`."""
+    return request("PATCH", url, **options)
+
+
+def delete(url: str, **options: object) -> Response:
+    """As `request`."""
+    return request("DELETE", url, **options)

@@ -1,0 +1,44 @@
+"""What asyncio needs to wait. Objects such as a UART are polled through their ioctl method."""
+
+import sys
+
+import _k32
+
+POLLIN, POLLOUT, POLLERR, POLLHUP = 1, 4, 8, 16
+_POLL_REQUEST = 3
+_POLL_MS = 10
+
+
+class poll:
+    def __init__(self) -> None:
+        self._masks = {}
+
+    def register(self, stream: object, mask: int = 5) -> None:
+        self._masks[stream] = mask
+
+    modify = register
+
+    def unregister(self, stream: object) -> None:
+        self._masks.pop(stream, None)
+
+    def ipoll(self, ms: int = -1, flags: int = 0) -> list:
+        """Waits at most once. A handler of the pod ends the wait early."""
+        ready = []
+        for stream, mask in self._masks.items():
+            if events := stream.ioctl(_POLL_REQUEST, mask):
+                ready.append((stream, events))
+        # asyncio stops when no task sleeps and no stream is open, but a handler can still wake a task.
+        if (core := sys.modules.get("asyncio.core")) and _k32.hook():
+            core._io_queue.map[0] = (None, None, None)
+        if self._masks and not 0 <= ms < _POLL_MS:
+            ms = _POLL_MS
+        if not ready and _k32.sleep(ms, True):  # the VM suspends at this branch
+            pass
+        return ready
+
+    def poll(self, ms: int = -1) -> list:
+        start = _k32.ticks_ms()
+        while True:
+            left = -1 if ms < 0 else max(0, ms - _k32.ticks_diff(_k32.ticks_ms(), start))
+            if (ready := self.ipoll(left)) or not left:
+                return ready

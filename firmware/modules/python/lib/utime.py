@@ -1,0 +1,9 @@
+"""The name of `time` in older MicroPython code."""
+
+import sys
+
+sys.modules[__name__] = _module = __import__("time")
+
+
+def __getattr__(name: str) -> object:
+    return getattr(_module, name)

@@ -1,0 +1,168 @@
+// Imports compiled modules from two archives: the program, which is a file in base64, and the library, which
+// is a passive data segment. Neither takes the pod's memory. kube32/python/archive.py describes the format.
+#include <string.h>
+
+#include "lib/uzlib/uzlib.h"
+#include "py/builtin.h"
+#include "py/lexer.h"
+#include "py/mperrno.h"
+#include "py/reader.h"
+
+#include "port.h"
+
+// The build replaces this body with memory.init.
+__attribute__((noinline, export_name("py_read_library"))) void read_library(void *out, uint32_t at,
+                                                                            uint32_t size) {
+    __asm__ volatile("" : : "r"(out), "r"(at), "r"(size) : "memory");
+}
+
+enum { LIBRARY = -1, CHUNK_BYTES = 48, CHUNK_CHARS = CHUNK_BYTES / 3 * 4 };
+
+typedef struct {
+    int32_t file; // or LIBRARY
+    uint32_t at, loaded_chunk;
+    uint8_t chunk[CHUNK_CHARS];
+} Archive;
+
+static uint32_t base64_digit(uint8_t c) {
+    return c >= 'a' ? c - 'a' + 26 : c >= 'A' ? c - 'A' : c >= '0' ? c - '0' + 52 : c == '+' ? 62 : 63;
+}
+
+static void load_chunk(Archive *archive, uint32_t number) {
+    uint8_t *chunk = archive->chunk;
+    archive->loaded_chunk = number;
+    if (archive->file == LIBRARY) {
+        read_library(chunk, number * CHUNK_BYTES, CHUNK_BYTES);
+        return;
+    }
+    memset(chunk, 'A', CHUNK_CHARS); // zeros follow the end of the file
+    if (k32_fs_seek(archive->file, (int32_t)(number * CHUNK_CHARS), K32_SEEK_SET) >= 0) {
+        k32_fs_read(archive->file, chunk, CHUNK_CHARS);
+    }
+    uint32_t bits = 0;
+    for (uint32_t in = 0, out = 0; in < CHUNK_CHARS; in++) {
+        bits = bits << 6 | base64_digit(chunk[in]);
+        if (in % 4) {
+            chunk[out++] = bits >> (6 - in % 4 * 2);
+        }
+    }
+}
+
+static int next_byte(void *data) {
+    Archive *archive = data;
+    if (archive->at / CHUNK_BYTES != archive->loaded_chunk) {
+        load_chunk(archive, archive->at / CHUNK_BYTES);
+    }
+    return archive->chunk[archive->at++ % CHUNK_BYTES];
+}
+
+static uint32_t next_size(Archive *archive) {
+    const uint32_t low = next_byte(archive);
+    return low | next_byte(archive) << 8;
+}
+
+static void open_archive(Archive *archive, bool is_program) {
+    archive->file =
+        is_program ? k32_fs_open(PROGRAM_FILE, sizeof PROGRAM_FILE - 1, K32_FS_O_RDONLY) : LIBRARY;
+    if (is_program && archive->file < 0) {
+        mp_raise_OSError(-archive->file);
+    }
+    archive->at = PROGRAM_HEADER_BYTES;
+    archive->loaded_chunk = UINT32_MAX;
+}
+
+static void close_archive(Archive *archive) {
+    if (archive->file != LIBRARY) {
+        k32_fs_close(archive->file);
+    }
+}
+
+// Leaves the archive open. For a file, the next field is its unpacked size.
+static mp_import_stat_t find(Archive *archive, const char *path) {
+    const size_t length = strlen(path);
+    for (bool is_program = true;; is_program = false) {
+        open_archive(archive, is_program);
+        for (size_t name_length; (name_length = next_byte(archive)) != 0;) {
+            const uint32_t name_end = archive->at + name_length;
+            size_t same = 0;
+            while (same < length && same < name_length && next_byte(archive) == (uint8_t)path[same]) {
+                same++;
+            }
+            if (same == length && name_length > length && next_byte(archive) == '/') {
+                return MP_IMPORT_STAT_DIR;
+            }
+            archive->at = name_end;
+            const uint32_t packed_bytes = next_size(archive);
+            if (same == length && name_length == length) {
+                return MP_IMPORT_STAT_FILE;
+            }
+            archive->at += 2 + packed_bytes;
+        }
+        if (!is_program) {
+            return MP_IMPORT_STAT_NO_EXIST;
+        }
+        close_archive(archive);
+    }
+}
+
+mp_import_stat_t mp_import_stat(const char *path) {
+    const size_t length = strlen(path);
+    if (length > 3 && !strcmp(path + length - 3, ".py")) {
+        return MP_IMPORT_STAT_NO_EXIST;
+    }
+    Archive archive;
+    const mp_import_stat_t found = find(&archive, path);
+    close_archive(&archive);
+    return found;
+}
+
+void mp_reader_new_file(mp_reader_t *reader, qstr path) {
+    Archive archive;
+    const bool is_found = find(&archive, qstr_str(path)) == MP_IMPORT_STAT_FILE;
+    const uint32_t size = is_found ? next_size(&archive) : 0;
+    uzlib_uncomp_t *inflater = m_new_maybe(uzlib_uncomp_t, 1);
+    uint8_t *code = m_new_maybe(uint8_t, size);
+    bool is_read = false;
+    if (inflater && code) { // the collector has zeroed both
+        uzlib_uncompress_init(inflater, NULL, 0);
+        inflater->source_read_data = &archive;
+        inflater->source_read_cb = next_byte;
+        inflater->dest_start = inflater->dest = code;
+        inflater->dest_limit = code + size;
+        is_read = uzlib_uncompress(inflater) >= 0 && inflater->dest == code + size;
+    }
+    close_archive(&archive);
+    if (size && !(inflater && code)) {
+        m_malloc_fail(size);
+    }
+    m_del_obj(uzlib_uncomp_t, inflater);
+    if (!is_read) {
+        mp_raise_OSError(is_found ? MP_EIO : MP_ENOENT);
+    }
+    mp_reader_new_mem(reader, code, size, size);
+}
+
+// Archives have no source files.
+mp_lexer_t *mp_lexer_new_from_file(qstr path) {
+    (void)path;
+    mp_raise_OSError(MP_ENOENT);
+}
+
+unsigned program_flags(void) {
+    Archive archive;
+    open_archive(&archive, true);
+    archive.at = PROGRAM_FLAGS_AT;
+    const unsigned flags = next_byte(&archive);
+    close_archive(&archive);
+    return flags;
+}
+
+bool read_file_start(const char *path, char *out, size_t size) {
+    memset(out, 0, size);
+    const int32_t file = k32_fs_open(path, strlen(path), K32_FS_O_RDONLY);
+    if (file >= 0) {
+        k32_fs_read(file, out, size);
+        k32_fs_close(file);
+    }
+    return file >= 0;
+}

@@ -1,0 +1,1 @@
+// MicroPython includes this file. The port needs no declarations beyond those in py/mphal.h.

@@ -1,0 +1,302 @@
+// The exports that a node calls, and the one that compiles on the user's computer.
+#include <string.h>
+
+#include "py/compile.h"
+#include "py/cstack.h"
+#include "py/gc.h"
+#include "py/objfun.h"
+#include "py/objstr.h"
+#include "py/persistentcode.h"
+
+#include "port.h"
+
+extern char __heap_base, __stack_high;
+
+enum {
+    PAGE_BYTES = 65536,
+    TICK_MS = 100, // as in formats/python_pods.py
+    SLICE_MS = 100,
+    // Long enough that a program registers its handlers before it gets its first request.
+    FIRST_SLICE_MS = 2000,
+    REPL_ID_CHARS = 8,
+};
+
+MP_REGISTER_ROOT_POINTER(char *inbox);
+
+static uint32_t memory_end, flags;
+static char program_id[PROGRAM_ID_CHARS], repl_id[REPL_ID_CHARS];
+static int64_t files_due_ms;
+
+// The build has made each function store its live pointers on the C stack: see
+// kube32/python/builder/roots.py.
+__attribute__((noinline, export_name("py_collect"))) void gc_collect(void) {
+    void *volatile bottom = NULL;
+    gc_collect_start();
+    gc_collect_root((void **)&bottom, (MP_STATE_THREAD(stack_top) - (char *)&bottom) / sizeof(void *));
+    gc_collect_end();
+    close_dropped_files(false);
+}
+
+void nlr_jump_fail(void *exception) {
+    (void)exception;
+    __builtin_trap();
+}
+
+static void start_vm(char *stack_top, size_t stack_bytes, char *heap, char *heap_end) {
+    const size_t frame_bytes = MAX(2048, (heap_end - heap) / 32 & ~15);
+    memset(&mp_state_ctx, 0, sizeof mp_state_ctx);
+    mp_cstack_init_with_top(stack_top, stack_bytes);
+    mp_pystack_init(heap, heap + frame_bytes);
+    gc_init(heap + frame_bytes, heap_end);
+    mp_init();
+}
+
+static void exit_pod(int32_t code) {
+    flush_log();
+    if (flags & PROGRAM_SURVIVES_ERRORS) {
+        mp_printf(&mp_plat_print, "[python] the program has exited with code %d\n", (int)code);
+        memset(MP_STATE_VM(hooks), 0, sizeof MP_STATE_VM(hooks));
+        reset_schedule();
+    } else {
+        k32_exit(code);
+    }
+}
+
+// Logs an uncaught exception. SystemExit and, with `is_fatal`, any other end the pod.
+static void report(mp_obj_t exception, bool is_fatal) {
+    flush_log();
+    nlr_buf_t handler;
+    int32_t code = 1;
+    const bool is_exit = mp_obj_exception_match(exception, MP_OBJ_FROM_PTR(&mp_type_SystemExit));
+    if (nlr_push(&handler) == 0) { // printing can run out of memory
+        const mp_obj_t value = mp_obj_exception_get_value(exception);
+        if (is_exit && (value == mp_const_none || mp_obj_is_small_int(value))) {
+            code = value == mp_const_none ? 0 : MP_OBJ_SMALL_INT_VALUE(value);
+        } else {
+            mp_obj_print_exception(&mp_plat_print, exception);
+        }
+        if (mp_obj_exception_match(exception, MP_OBJ_FROM_PTR(&mp_type_MemoryError))) {
+            mp_printf(&mp_plat_print, "[python] the pod's memory limit is %dKi\n", (int)(memory_end / 1024));
+        }
+        nlr_pop();
+    }
+    if (is_exit || is_fatal) {
+        exit_pod(code);
+    }
+}
+
+// Returns false after an exception.
+static bool guarded(void (*work)(const void *), const void *argument, bool is_fatal) {
+    nlr_buf_t handler;
+    if (nlr_push(&handler)) {
+        report(handler.ret_val, is_fatal);
+        return false;
+    }
+    work(argument);
+    nlr_pop();
+    return true;
+}
+
+static void resume_main(const void *frame) {
+    run_main((mp_code_state_t *)frame);
+    if (!MP_STATE_VM(suspended_frame)) {
+        flush_log();
+        if (flags & PROGRAM_EXITS_AT_END) {
+            exit_pod(0);
+        }
+    }
+}
+
+static void start_main(const void *unused) {
+    (void)unused;
+    flags = program_flags();
+    mp_compiled_module_t module;
+    module.context = m_new_obj(mp_module_context_t);
+    module.context->module.globals = mp_globals_get();
+    mp_raw_code_load_file(qstr_from_str("main.mpy"), &module);
+    const mp_obj_t function = mp_make_function_from_proto_fun(module.rc, module.context, NULL);
+    mp_code_state_t *frame = mp_obj_fun_bc_prepare_codestate(function, 0, 0, NULL);
+    frame->prev = NULL;
+    resume_main(frame);
+}
+
+static void start_program(void) {
+    close_dropped_files(true);
+    start_vm(&__stack_high, (uintptr_t)&__stack_high, &__heap_base, (char *)NULL + memory_end);
+    reset_schedule();
+    begin_call(FIRST_SLICE_MS);
+    guarded(start_main, NULL, true);
+}
+
+K32_EXPORT("k32_init") int32_t k32_init(void) {
+    uint32_t used;
+    k32_mem_stats(&used, &memory_end);
+    const size_t pages = (memory_end + PAGE_BYTES - 1) / PAGE_BYTES;
+    if (pages > 1 && __builtin_wasm_memory_grow(0, pages - 1) == SIZE_MAX) {
+        memory_end = used;
+    }
+    read_file_start(REPL_FILE, repl_id, sizeof repl_id); // input for an earlier run is not repeated
+    read_file_start(PROGRAM_FILE, program_id, sizeof program_id);
+    if (!program_id[0]) {
+        static const char message[] = "[python] this pod has no program: deploy one with kube32-cli deploy";
+        k32_log(message, sizeof message - 1);
+        return 1;
+    }
+    start_program();
+    return 0;
+}
+
+K32_EXPORT("k32_alloc") char *k32_alloc(uint32_t size) {
+    MP_STATE_VM(inbox) = NULL;
+    MP_STATE_VM(inbox) = gc_alloc(size + 1, 0);
+    if (!MP_STATE_VM(inbox)) {
+        mp_printf(&mp_plat_print, "MemoryError: no memory for a request or event of %u bytes\n",
+                  (unsigned)size);
+    }
+    return MP_STATE_VM(inbox);
+}
+
+typedef struct {
+    uint32_t hook;
+    const char *head, *body;
+    size_t head_length, body_length;
+} Message;
+
+// The body reuses the buffer, because a large request would not fit twice.
+static void deliver(const void *argument) {
+    const Message *message = argument;
+    const mp_obj_t head = mp_obj_new_bytes((const byte *)message->head, message->head_length);
+    vstr_t body = {
+        .alloc = gc_nbytes(MP_STATE_VM(inbox)), .len = message->body_length, .buf = MP_STATE_VM(inbox)};
+    memmove(body.buf, message->body, body.len);
+    MP_STATE_VM(inbox) = NULL;
+    mp_call_function_2(MP_STATE_VM(hooks)[message->hook], head, mp_obj_new_bytes_from_vstr(&body));
+}
+
+static void call_hook(const void *hook) {
+    mp_call_function_0((mp_obj_t)hook);
+}
+
+static bool run_handler(void (*work)(const void *), const void *argument) {
+    begin_call(SLICE_MS);
+    const bool is_ok = guarded(work, argument, false);
+    wake_main();
+    return is_ok;
+}
+
+static void respond(int32_t status, const char *text) {
+    static const char type[] = "text/plain";
+    k32_resp_begin(status, type, sizeof type - 1);
+    k32_resp_write(text, strlen(text));
+}
+
+K32_EXPORT("k32_handle") int32_t k32_handle(const char *request, uint32_t length) {
+    size_t at = 0;
+    while (at < length && !(request[at] == '\n' && request[at + 1] == '\n')) {
+        at++;
+    }
+    const size_t body_at = MIN(at + 2, length);
+    const Message message = {HOOK_REQUEST, request, request + body_at, at, length - body_at};
+    if (!MP_STATE_VM(hooks)[HOOK_REQUEST]) {
+        respond(404, "The program has no @route\n");
+    } else if (!run_handler(deliver, &message)) {
+        respond(500, "Internal Server Error\n");
+    }
+    k32_resp_end();
+    return 0;
+}
+
+K32_EXPORT("k32_event")
+int32_t k32_event(const char *topic, uint32_t topic_length, const char *payload, uint32_t length) {
+    if (MP_STATE_VM(hooks)[HOOK_EVENT]) {
+        run_handler(deliver, &(Message){HOOK_EVENT, topic, payload, topic_length, length});
+    }
+    return 0;
+}
+
+K32_EXPORT("k32_restored") int32_t k32_restored(void) {
+    if (MP_STATE_VM(hooks)[HOOK_RESTORED]) {
+        run_handler(call_hook, MP_STATE_VM(hooks)[HOOK_RESTORED]);
+    }
+    return 0;
+}
+
+static void evaluate_input(const void *unused) {
+    (void)unused;
+    const mp_obj_t repl = mp_import_name(MP_QSTR__repl, mp_const_none, MP_OBJ_NEW_SMALL_INT(0));
+    mp_call_function_1(mp_load_attr(repl, MP_QSTR_run), MP_OBJ_FROM_PTR(&MP_STATE_VM(dict_main)));
+}
+
+// Updates `known` from the start of a file. Returns whether that is new and not empty.
+static bool has_changed(const char *path, char *known, size_t size) {
+    char now[PROGRAM_ID_CHARS];
+    if (!read_file_start(path, now, size) || !now[0] || !memcmp(now, known, size)) {
+        return false;
+    }
+    memcpy(known, now, size);
+    return true;
+}
+
+// Code arrives only in these two files, which are annotations of the pod.
+static void check_files(void) {
+    if (has_changed(PROGRAM_FILE, program_id, sizeof program_id)) {
+        flush_log();
+        mp_printf(&mp_plat_print, "[python] starting program %.8s\n", program_id);
+        start_program();
+    }
+    if (has_changed(REPL_FILE, repl_id, sizeof repl_id)) {
+        run_handler(evaluate_input, NULL);
+        flush_log();
+        mp_printf(&mp_plat_print, "[python] end of input %.8s\n", repl_id);
+    }
+}
+
+K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t unused) {
+    (void)unused;
+    const int64_t now = k32_time_ms();
+    if (now >= files_due_ms) {
+        files_due_ms = now + TICK_MS / 2;
+        check_files();
+    }
+    if (now >= timer_due_ms && MP_STATE_VM(hooks)[HOOK_TIMER]) {
+        timer_due_ms = NEVER;
+        run_handler(call_hook, MP_STATE_VM(hooks)[HOOK_TIMER]);
+    }
+    if (now >= main_due_ms && MP_STATE_VM(suspended_frame)) {
+        begin_call(SLICE_MS);
+        guarded(resume_main, MP_STATE_VM(suspended_frame), true);
+    }
+    return MIN(main_due_ms, timer_due_ms) - k32_time_ms() < TICK_MS;
+}
+
+// The build replaces this body with one that sets the stack pointer.
+__attribute__((noinline, export_name("py_set_stack"))) void set_stack(char *top) {
+    __asm__ volatile("" : : "r"(top) : "memory");
+}
+
+static void write_output(void *unused, const char *data, size_t length) {
+    (void)unused;
+    k32_resp_write(data, length);
+}
+
+static void compile_source(const void *argument) {
+    const Message *file = argument;
+    const qstr name = qstr_from_strn(file->head, file->head_length);
+    mp_parse_tree_t tree =
+        mp_parse(mp_lexer_new_from_str_len(name, file->body, file->body_length, 0), MP_PARSE_FILE_INPUT);
+    mp_compiled_module_t module;
+    module.context = m_new_obj(mp_module_context_t);
+    mp_compile_to_raw_code(&tree, name, false, &module);
+    mp_raw_code_save(&module, &(mp_print_t){NULL, write_output});
+}
+
+// Writes the compiled file with k32_resp_write, or logs the error and returns 1. The caller has placed a
+// stack between `name` and `heap`.
+K32_EXPORT("py_compile")
+int32_t py_compile(char *name, size_t name_length, size_t source_length, char *heap, char *heap_end,
+                   uint32_t optimization) {
+    const char *source = name + name_length;
+    start_vm(heap, heap - source - source_length, heap, heap_end);
+    MP_STATE_VM(mp_optimise_value) = optimization;
+    return !guarded(compile_source, &(Message){0, name, source, name_length, source_length}, false);
+}

@@ -1,0 +1,159 @@
+// The pod's log as sys.stdout, and its volumes as open().
+#include <string.h>
+
+#include "py/builtin.h"
+#include "py/gc.h"
+#include "py/mperrno.h"
+#include "py/mphal.h"
+#include "py/stream.h"
+
+#include "port.h"
+
+static char line[256];
+static size_t line_length;
+
+void flush_log(void) {
+    if (line_length) {
+        k32_log(line, line_length);
+        line_length = 0;
+    }
+}
+
+mp_uint_t mp_hal_stdout_tx_strn(const char *text, size_t length) {
+    for (size_t i = 0; i < length; i++) {
+        // A long line is split between two UTF-8 characters.
+        if (line_length == sizeof line ||
+            (line_length > sizeof line - 4 && (text[i] & 0xc0) != 0x80 && text[i] != '\n')) {
+            flush_log();
+        }
+        if (text[i] == '\n') {
+            k32_log(line, line_length);
+            line_length = 0;
+        } else {
+            line[line_length++] = text[i];
+        }
+    }
+    return length;
+}
+
+void mp_hal_stdout_tx_strn_cooked(const char *text, size_t length) {
+    mp_hal_stdout_tx_strn(text, length);
+}
+
+typedef struct _mp_dummy_t { // the name that py/modsys.c declares
+    mp_obj_base_t base;
+    int32_t descriptor;
+} File;
+
+enum { CLOSED = -1, LOG = -2, MOST_FILES = 4 };
+
+// By descriptor. The collector does not scan this table, so it keeps no file alive.
+static File *open_files[MOST_FILES];
+
+static mp_uint_t result_of(int32_t result, int *error) {
+    if (result < 0) {
+        *error = -result;
+        return MP_STREAM_ERROR;
+    }
+    return result;
+}
+
+static mp_uint_t file_read(mp_obj_t self, void *out, mp_uint_t size, int *error) {
+    const File *file = MP_OBJ_TO_PTR(self);
+    return file->descriptor == LOG ? 0 : result_of(k32_fs_read(file->descriptor, out, size), error);
+}
+
+static mp_uint_t file_write(mp_obj_t self, const void *data, mp_uint_t size, int *error) {
+    const File *file = MP_OBJ_TO_PTR(self);
+    return file->descriptor == LOG ? mp_hal_stdout_tx_strn(data, size)
+                                   : result_of(k32_fs_write(file->descriptor, data, size), error);
+}
+
+static mp_uint_t file_control(mp_obj_t self, mp_uint_t request, uintptr_t argument, int *error) {
+    File *file = MP_OBJ_TO_PTR(self);
+    if (request == MP_STREAM_SEEK) {
+        struct mp_stream_seek_t *seek = (struct mp_stream_seek_t *)argument;
+        seek->offset = k32_fs_seek(file->descriptor, seek->offset, seek->whence);
+        return result_of(seek->offset, error);
+    }
+    if (request == MP_STREAM_CLOSE && file->descriptor >= 0) {
+        const int32_t result = k32_fs_close(file->descriptor);
+        open_files[file->descriptor % MOST_FILES] = NULL;
+        file->descriptor = CLOSED;
+        return result_of(result, error);
+    }
+    return result_of(request == MP_STREAM_CLOSE || request == MP_STREAM_FLUSH ? 0 : -MP_EINVAL, error);
+}
+
+static const mp_rom_map_elem_t file_methods[] = {
+    {MP_ROM_QSTR(MP_QSTR_read), MP_ROM_PTR(&mp_stream_read_obj)},
+    {MP_ROM_QSTR(MP_QSTR_readinto), MP_ROM_PTR(&mp_stream_readinto_obj)},
+    {MP_ROM_QSTR(MP_QSTR_readline), MP_ROM_PTR(&mp_stream_unbuffered_readline_obj)},
+    {MP_ROM_QSTR(MP_QSTR_readlines), MP_ROM_PTR(&mp_stream_unbuffered_readlines_obj)},
+    {MP_ROM_QSTR(MP_QSTR_write), MP_ROM_PTR(&mp_stream_write_obj)},
+    {MP_ROM_QSTR(MP_QSTR_seek), MP_ROM_PTR(&mp_stream_seek_obj)},
+    {MP_ROM_QSTR(MP_QSTR_tell), MP_ROM_PTR(&mp_stream_tell_obj)},
+    {MP_ROM_QSTR(MP_QSTR_flush), MP_ROM_PTR(&mp_stream_flush_obj)},
+    {MP_ROM_QSTR(MP_QSTR_close), MP_ROM_PTR(&mp_stream_close_obj)},
+    {MP_ROM_QSTR(MP_QSTR___enter__), MP_ROM_PTR(&mp_identity_obj)},
+    {MP_ROM_QSTR(MP_QSTR___exit__), MP_ROM_PTR(&mp_stream___exit___obj)},
+};
+static MP_DEFINE_CONST_DICT(file_dict, file_methods);
+
+static const mp_stream_p_t binary_stream = {.read = file_read, .write = file_write, .ioctl = file_control};
+static const mp_stream_p_t text_stream = {
+    .read = file_read, .write = file_write, .ioctl = file_control, .is_text = true};
+
+static MP_DEFINE_CONST_OBJ_TYPE(binary_file_type, MP_QSTR_FileIO, MP_TYPE_FLAG_ITER_IS_STREAM, protocol,
+                                &binary_stream, locals_dict, &file_dict);
+static MP_DEFINE_CONST_OBJ_TYPE(text_file_type, MP_QSTR_TextIOWrapper, MP_TYPE_FLAG_ITER_IS_STREAM, protocol,
+                                &text_stream, locals_dict, &file_dict);
+
+File mp_sys_stdin_obj = {{&text_file_type}, LOG};
+File mp_sys_stdout_obj = {{&text_file_type}, LOG};
+File mp_sys_stderr_obj = {{&text_file_type}, LOG};
+
+void close_dropped_files(bool is_heap_gone) {
+    for (int32_t descriptor = 0; descriptor < MOST_FILES; descriptor++) {
+        if (open_files[descriptor] && (is_heap_gone || !gc_nbytes(open_files[descriptor]))) {
+            open_files[descriptor] = NULL;
+            k32_fs_close(descriptor);
+        }
+    }
+}
+
+static uint32_t flags_of(const char *mode) {
+    uint32_t flags = K32_FS_O_RDONLY;
+    if (strchr(mode, 'w')) {
+        flags = K32_FS_O_WRONLY | K32_FS_O_CREAT | K32_FS_O_TRUNC;
+    } else if (strchr(mode, 'a')) {
+        flags = K32_FS_O_WRONLY | K32_FS_O_CREAT | K32_FS_O_APPEND;
+    } else if (strchr(mode, 'x')) {
+        flags = K32_FS_O_WRONLY | K32_FS_O_CREAT | K32_FS_O_EXCL;
+    }
+    return strchr(mode, '+') ? (flags & ~K32_FS_O_WRONLY) | K32_FS_O_RDWR : flags;
+}
+
+mp_obj_t mp_builtin_open(size_t count, const mp_obj_t *positional, mp_map_t *keywords) {
+    static const mp_arg_t allowed[] = {
+        {MP_QSTR_file, MP_ARG_OBJ | MP_ARG_REQUIRED, {.u_rom_obj = MP_ROM_NONE}},
+        {MP_QSTR_mode, MP_ARG_OBJ, {.u_rom_obj = MP_ROM_QSTR(MP_QSTR_r)}},
+        {MP_QSTR_buffering, MP_ARG_INT, {.u_int = -1}},
+        {MP_QSTR_encoding, MP_ARG_OBJ, {.u_rom_obj = MP_ROM_NONE}},
+    };
+    mp_arg_val_t given[MP_ARRAY_SIZE(allowed)];
+    mp_arg_parse_all(count, positional, keywords, MP_ARRAY_SIZE(allowed), allowed, given);
+    const char *path = mp_obj_str_get_str(given[0].u_obj), *mode = mp_obj_str_get_str(given[1].u_obj);
+    File *file = mp_obj_malloc(File, strchr(mode, 'b') ? &binary_file_type : &text_file_type);
+    file->descriptor = k32_fs_open(path, strlen(path), flags_of(mode));
+    if (file->descriptor == K32_ERR_MFILE) { // closes the files that the program has dropped
+        gc_collect();
+        file->descriptor = k32_fs_open(path, strlen(path), flags_of(mode));
+    }
+    if (file->descriptor < 0) {
+        mp_raise_OSError_with_filename(-file->descriptor, path);
+    }
+    open_files[file->descriptor % MOST_FILES] = file;
+    return MP_OBJ_FROM_PTR(file);
+}
+MP_DEFINE_CONST_FUN_OBJ_KW(mp_builtin_open_obj, 1, mp_builtin_open);

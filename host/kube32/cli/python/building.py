@@ -1,0 +1,31 @@
+"""`build` for a Python project, which only needs checking."""
+
+from pathlib import Path
+
+from kube32.cli import manifests
+from kube32.cli.python import installing, pods
+from kube32.formats.objects import spec_of
+
+
+def show(folder: Path) -> None:
+    """Prints the program's size and what its pod will request. Raises CliError."""
+    plan = pods.planned(folder, "", manifests.PodFlags())
+    assert plan.script
+    plan.script.add_defaults(plan)
+    pod = manifests.pod_of(plan.main)
+    container = manifests.container_of(pod, plan.name) if pod else {}
+    resources = container.get("resources", {})
+    requested = {**resources.get("requests", {}), **resources.get("limits", {})}
+    lines = {
+        "modules": ", ".join(plan.script.program.modules),
+        "size": f"{len(installing.program_of(plan.main))} bytes, compiled and packed",
+        "memory": requested.pop("memory", spec_of(plan.main).get("memory")),
+        "requests": ", ".join(requested),
+        "capabilities": ", ".join(
+            container.get("securityContext", {}).get("capabilities", {}).get("add", ())
+        ),
+        "topics": manifests.topics_of(plan.main),
+    }
+    for name, value in lines.items():
+        if value:
+            print(f"{name:13} {value}")

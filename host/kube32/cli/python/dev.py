@@ -1,0 +1,163 @@
+"""`dev` for a project with Python: a saved file restarts the program inside its running pod."""
+
+import asyncio
+import copy
+import os
+import sys
+from contextlib import AsyncExitStack, suppress
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from kube32.cli import deploy, device_project, manifests
+from kube32.cli.cluster import Cluster
+from kube32.cli.errors import CliError
+from kube32.cli.pod_logs import PodLogs
+from kube32.cli.python import installing
+from kube32.client.api import ApiError
+from kube32.client.transport import TransportError
+from kube32.contract import NAMES
+from kube32.formats.objects import Obj, is_deleting, is_true, name_of
+from kube32.python import archive
+from kube32.sdk.projects import Project
+from kube32.sdk.sources import Sources
+
+_FAILURES = (CliError, ApiError, TransportError, TimeoutError)
+_RELOAD_S = 5.0
+
+
+@dataclass(frozen=True, slots=True)
+class _Version:
+    """The project at one time. `rest` is everything but the programs, which are by the name of their object."""
+
+    plan: deploy.Plan | None
+    devices: device_project.DeviceProject | None
+    programs: dict[str, str]
+    rest: list[Obj]
+
+
+class Loop:
+    """Deploys, then reloads or deploys again after each save."""
+
+    def __init__(
+        self, cluster: Cluster, folder: Path, stop: asyncio.Event, name: str, flags: manifests.PodFlags
+    ) -> None:
+        self._cluster, self._folder, self._stop, self._name, self._flags = cluster, folder, stop, name, flags
+        self._running: _Version | None = None
+        self._is_reloaded = False  # the pods have newer programs than their objects
+        self._followed: set[str] = set()
+        self._started: set[str] = set()
+        self._has_started = asyncio.Event()
+        self._logs = AsyncExitStack()
+
+    async def run(self) -> None:
+        """Never returns. Raises SdkError if the folder is deleted."""
+        async with self._logs:
+            sources = await asyncio.to_thread(Sources, self._folder)
+            await self._attempt()
+            _say("Watching for changes. Press Ctrl-C to exit.")
+            while True:
+                _say(f"{', '.join(await sources.next_save())} changed")
+                await self._attempt()
+
+    async def finish(self) -> None:
+        """Stores the last version in the objects, so that a replaced pod runs it too."""
+        if self._running is None:
+            return
+        print(end="\n" * sys.stdout.isatty())  # after the ^C that the terminal shows
+        try:
+            if self._is_reloaded:
+                await self._deploy(self._running, quiet=True)
+        except _FAILURES as error:
+            print(f"kube32-cli: {error}. Run kube32-cli deploy to store the last version.", file=sys.stderr)
+            return
+        _say(f"{', '.join(self._running.programs) or 'The project'} stays deployed with the last version.")
+
+    async def _attempt(self) -> None:
+        try:
+            version = await asyncio.to_thread(self._read)
+            await self._follow(version)
+            before = self._running
+            if before and before.rest == version.rest and await self._reload(before, version):
+                self._running, self._is_reloaded = version, True
+                return
+            self._running, self._is_reloaded = None, False
+            await self._deploy(version, quiet=before is not None)
+            self._running = version
+            if before:
+                _say("deployed again")
+        except _FAILURES as error:
+            if isinstance(error, TransportError | TimeoutError) and not self._followed:
+                raise
+            cause = str(error) or type(error).__name__
+            print(f"kube32-cli: {cause}. Save a file to try again.", file=sys.stderr, flush=True)
+
+    def _read(self) -> _Version:
+        plan = (
+            deploy.planned(self._folder, self._name, self._flags) if Project(self._folder).is_python else None
+        )
+        if plan is None and (self._name or self._flags != manifests.PodFlags(node=self._flags.node)):
+            raise CliError("only --node applies to a project with only Devices and rules")
+        devices = (
+            plan.script.devices
+            if plan and plan.script
+            else device_project.read(self._folder, self._flags.node)
+        )
+        objects = copy.deepcopy(plan.objects if plan else [])
+        objects += copy.deepcopy([*devices.devices, *devices.rule_objects()] if devices else [])
+        programs = {name_of(obj): code for obj in objects if (code := installing.program_of(obj))}
+        for obj in (obj for obj in objects if installing.program_of(obj)):
+            if pod := manifests.pod_of(obj):
+                del pod["metadata"]["annotations"][NAMES.ann_python_code]
+            else:
+                del obj["spec"]["python"]
+        if plan and (namespace := plan.main["metadata"].get("namespace")):
+            self._cluster = replace(self._cluster, namespace=namespace)
+        return _Version(plan, devices, programs, objects)
+
+    async def _follow(self, version: _Version) -> None:
+        def note(line: str, pod: Obj) -> str:
+            if line.startswith(archive.START_LINE):
+                self._started.add(f"{name_of(pod)} {line}")
+                self._has_started.set()
+            return f"{name_of(pod)}: {line}" if len(version.programs) > 1 else line
+
+        for name in version.programs.keys() - self._followed:
+            logs = await self._logs.enter_async_context(PodLogs(self._cluster, self._stop.set, note))
+            await logs.follow(name, self._cluster.namespace)
+            self._followed.add(name)
+
+    async def _deploy(self, version: _Version, *, quiet: bool) -> None:
+        if version.plan:
+            await deploy.deploy(self._cluster, copy.deepcopy(version.plan), replace=True, quiet=quiet)
+        elif version.devices:
+            await device_project.deploy(self._cluster, copy.deepcopy(version.devices), quiet=quiet)
+
+    async def _reload(self, before: _Version, version: _Version) -> bool:
+        """Returns False if a pod cannot take its program: it does not run, or is blocked."""
+        changed = {name: code for name, code in version.programs.items() if code != before.programs[name]}
+        if any(
+            len(code) > installing.SMALL_BOARD_PROGRAM_CHARS >= len(before.programs[name])
+            for name, code in changed.items()
+        ):
+            return False  # a deployment checks the node's limit
+        awaited = set()
+        for name, code in changed.items():
+            pods = [pod for pod in await installing.pods_of(self._cluster, name) if not is_deleting(pod)]
+            if not pods or not all(is_true(pod, "Ready") for pod in pods):
+                return False
+            code = archive.for_reload(code, os.urandom(8))
+            for pod in pods:
+                await installing.annotate(self._cluster, pod, NAMES.ann_python_code, code)
+                awaited.add(f"{name_of(pod)} {archive.START_LINE}{archive.id_of(code)}")
+        with suppress(TimeoutError):
+            async with asyncio.timeout(_RELOAD_S):
+                while not awaited <= self._started:
+                    self._has_started.clear()
+                    await self._has_started.wait()
+        if not changed:
+            _say("nothing was restarted: the code is unchanged")
+        return awaited <= self._started
+
+
+def _say(line: str) -> None:
+    print(line, flush=True)

@@ -1,0 +1,81 @@
+"""Turns a Device whose driver is a Python file into one that runs the Python runtime."""
+
+import re
+from pathlib import Path
+
+from kube32.cli import drivers
+from kube32.cli.errors import CliError
+from kube32.cli.python import installing
+from kube32.contract import NAMES
+from kube32.contract.devices import DRIVERS
+from kube32.formats.objects import Obj, name_of
+from kube32.python.needs import Needs
+from kube32.python.program import Program
+
+MEMORY = "60Ki"
+"""Two such Devices fit on a Cardputer."""
+_LABEL_CHARS = 56
+_ONLY_PODS = ("kube32.mqtt", "kube32.screen", "kube32.keyboard", "kube32.led", "kube32.tone", "kube32.route")
+
+
+def resolve(device: Obj, folder: Path) -> None:
+    """Completes the spec in place. Its driver names a file of the project. Raises CliError."""
+    driver = device["spec"]["driver"]
+    for field in ("image", "python"):
+        if field in device["spec"]:
+            raise CliError(f"{name_of(device)}: omit {field}, because the driver is {driver}")
+    if "\0" in driver or not (folder / driver).is_file():
+        raise CliError(f"{name_of(device)}: its driver {folder / driver} does not exist")
+    label = re.sub(r"[^a-z0-9]+", "-", Path(driver).stem.lower())[:_LABEL_CHARS].strip("-") or "script"
+    device["spec"]["driver"] = f"{label}-py" if label in DRIVERS else label
+    run_program(device, program := installing.read(folder / driver))
+    device["spec"].setdefault("memory", installing.default_memory(program, MEMORY))
+    drivers.settle_memory(device, name_of(device), installing.MINIMUM)
+
+
+def run_program(device: Obj, program: Program) -> None:
+    """Sets the image and the program, and adds the wiring that the program names. Raises CliError."""
+    spec, needs = device["spec"], program.needs
+    if "kube32.driver" not in needs.names:
+        raise CliError(
+            f"{program.file}: a driver needs @driver.readings or @driver.action, from kube32.driver", 1
+        )
+    other_topics = [topic for topic in needs.topics if not topic.startswith(NAMES.device_topic_prefix)]
+    unsupported = [name for name in _ONLY_PODS if name in needs.names]
+    if unsupported := [*unsupported, *(f"the topic {topic}" for topic in other_topics), *needs.paths]:
+        raise CliError(f"{program.file}: a Device cannot use {unsupported[0]}; do that in a pod", 1)
+    for field, kind in (("pins", dict), ("adc", dict), ("uart", dict), ("i2c", dict), ("inputs", list)):
+        if not isinstance(spec.get(field, kind()), kind):
+            raise CliError(f"{name_of(device)}: {field} must be a {'list' if kind is list else 'mapping'}")
+    spec["image"], spec["python"] = installing.image(), program.packed()
+    _add_wiring(device, needs, program.file)
+    named = needs.devices | {topic.removeprefix(NAMES.device_topic_prefix) for topic in needs.topics}
+    if "kube32.Device" in needs.names and not (named or spec.get("inputs")):
+        raise CliError(
+            f"{name_of(device)}: list the Devices that {program.file.name} reads in inputs: [NAME]"
+        )
+    # Only a Device with inputs may make calls.
+    if inputs := {*map(str, spec.get("inputs", ())), *named} or {
+        name_of(device) for _ in needs.grants & {"call"}
+    }:
+        spec["inputs"] = sorted(inputs)
+
+
+def _add_wiring(device: Obj, needs: Needs, file: Path) -> None:
+    spec = device["spec"]
+    for field, numbers in (("pins", needs.inputs | needs.outputs), ("adc", needs.analog)):
+        for number in sorted(numbers):
+            if number not in spec.get(field, {}).values():
+                spec.setdefault(field, {})[f"gpio{number}"] = number
+    if "i2c" not in spec and needs.names & {"kube32.driver.i2c", "machine.I2C", "machine.SoftI2C"}:
+        raise CliError(f"{name_of(device)}: {file.name} uses I2C, so the Device needs i2c: {{address: ...}}")
+    if "kube32.driver.uart" in needs.names:
+        spec.setdefault("uart", {})
+    for bus, settings in needs.buses.items():
+        field, _, number = bus.partition("-")
+        given = {key: value for key, value in settings.items() if key not in ("hz", "buffer")}
+        for key, value in {"port" if field == "uart" else "bus": int(number), **given}.items():
+            if spec.setdefault(field, {}).setdefault(key, value) != value:
+                raise CliError(
+                    f"{name_of(device)}: {field}.{key} is {spec[field][key]}, but {file.name} uses {value}"
+                )

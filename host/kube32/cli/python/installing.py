@@ -1,0 +1,181 @@
+"""Checks that a cluster can take a Python program, and gives it the runtime that all programs share."""
+
+import sys
+from collections.abc import Sequence
+from http import HTTPStatus
+from pathlib import Path
+
+import orjson
+
+from kube32.cli import manifests
+from kube32.cli.cluster import Cluster
+from kube32.cli.errors import CliError
+from kube32.cli.modules import push
+from kube32.client.api import ApiError
+from kube32.contract import NAMES, limits_for
+from kube32.formats.needs import amounts
+from kube32.formats.objects import Obj, annotation, controller_of, name_of, node_of, spec_of, status_of
+from kube32.formats.quantity import parse as parse_quantity
+from kube32.python import archive, program, runtime
+from kube32.python.program import Program
+from kube32.sdk.errors import SdkError
+from kube32.wasm.minimum import MinimumMemory
+
+PROGRAM_CHARS = 24 << 10
+"""A Deployment's template, and its previous one, must fit in one object of a board's control plane."""
+SMALL_BOARD_PROGRAM_CHARS = 4 << 10
+"""A board without PSRAM has several copies of the annotation in its heap."""
+MINIMUM = MinimumMemory(44 << 10, 64 << 10, "the Python runtime and a small heap", is_exact=False)
+_SMALL_CODE_BYTES = 7 << 10
+_USERS = ("Pod", "Deployment", "DaemonSet", "Job", "Device", "Checkpoint")
+# With its translated code, each takes about 700 KB of a board's flash, which must also hold the pods at a shutdown.
+_BOARD_RUNTIMES = 2
+
+
+def read(file: Path) -> Program:
+    """As program.read, and checks the size. Raises CliError."""
+    try:
+        found = program.read(file)
+    except SdkError as error:
+        raise CliError(str(error), error.code) from None
+    if (size := len(found.packed())) > PROGRAM_CHARS:
+        largest = max(found.modules, key=lambda name: len(found.modules[name]))
+        raise CliError(
+            f"{file}: the program takes {size} bytes with its modules, compiled and packed, and the limit is "
+            f"{PROGRAM_CHARS}; its largest module is {largest}",
+            1,
+        )
+    return found
+
+
+def default_memory(found: Program, small: str) -> str:
+    """`small`, unless the code alone would take much of that heap."""
+    return small if found.code_bytes <= _SMALL_CODE_BYTES else "128Ki"
+
+
+def image() -> str:
+    """The image of the runtime."""
+    return NAMES.image_prefix + runtime.runtime().name
+
+
+def program_of(obj: Obj) -> str:
+    """The packed program of a Device, a pod or a workload, or ""."""
+    if obj["kind"] == "Device":
+        return str(spec_of(obj).get("python") or "")
+    return annotation(manifests.pod_of(obj) or {}, NAMES.ann_python_code) or ""
+
+
+async def pods_of(cluster: Cluster, name: str) -> list[Obj]:
+    """The Python pod of this name, or those of the workload or Device."""
+    pods = (await cluster.client.list("Pod", cluster.namespace)).items
+    named = [pod for pod in pods if name in (name_of(pod), (controller_of(pod) or {}).get("name"))]
+    return [pod for pod in named if annotation(pod, NAMES.ann_python_code)]
+
+
+async def annotate(cluster: Cluster, pod: Obj, key: str, value: str | None) -> None:
+    """The only way in which code reaches a running pod. It needs the permission to patch the pod."""
+    await cluster.client.patch(
+        "Pod", name_of(pod), {"metadata": {"annotations": {key: value}}}, cluster.namespace
+    )
+
+
+async def prepare(cluster: Cluster, objects: Sequence[Obj]) -> None:
+    """To be called before the objects are applied. Raises CliError, and then has changed none of them."""
+    if not (scripted := [obj for obj in objects if program_of(obj)]):
+        return
+    nodes = await _listed(cluster, "Node") or []
+    for obj in scripted:
+        _check_size(obj, nodes)
+    await _install(cluster, nodes)
+    for obj in scripted:
+        await _undo_reload(cluster, obj)
+
+
+async def _listed(cluster: Cluster, kind: str) -> list[Obj] | None:
+    """In all namespaces. None if this user may not see them."""
+    try:
+        return (await cluster.client.list(kind)).items
+    except ApiError as error:
+        if error.code != HTTPStatus.FORBIDDEN:
+            raise
+        return None
+
+
+def _memory_of(node: Obj) -> int:
+    return amounts(status_of(node).get("allocatable")).get("memory", sys.maxsize)
+
+
+def _check_size(obj: Obj, nodes: list[Obj]) -> None:
+    if (size := len(program_of(obj))) <= SMALL_BOARD_PROGRAM_CHARS:
+        return
+    pod = manifests.pod_of(obj)
+    limits = manifests.container_of(pod, name_of(obj))["resources"]["limits"] if pod else spec_of(obj)
+    bound, most = node_of(pod or obj), limits_for("board").node_memory_bytes
+    for node in nodes:
+        is_candidate = (
+            name_of(node) == bound if bound else parse_quantity(str(limits["memory"])) <= _memory_of(node)
+        )
+        if is_candidate and _memory_of(node) <= most:
+            raise CliError(
+                f"{name_of(obj)}: the program takes {size} bytes, compiled and packed, and the limit on "
+                f"{name_of(node)}, a board without PSRAM, is {SMALL_BOARD_PROGRAM_CHARS}; shorten it, choose another "
+                "node, or keep it off such boards with a memory limit of 160Ki",
+                1,
+            )
+
+
+async def _install(cluster: Cluster, nodes: list[Obj]) -> None:
+    wanted = runtime.runtime()
+    modules = await _listed(cluster, "Module") or []
+    if any(name_of(m) == wanted.name and status_of(m).get("sha256") == wanted.digest for m in modules):
+        return
+    others = await _remove_unused(cluster, [name_of(m) for m in modules if _is_runtime(m, wanted.name)])
+    has_board = any(_memory_of(node) <= limits_for("board-psram").node_memory_bytes for node in nodes)
+    if has_board and len(others) >= _BOARD_RUNTIMES:
+        raise CliError(
+            f"nothing was changed: a board's flash holds {_BOARD_RUNTIMES} Python runtimes, and "
+            f"{' and '.join(others)} are in use; delete the workloads of one, and deploy them again",
+            1,
+        )
+    try:
+        await push(cluster, wanted.file, wanted.name)
+    except ApiError as error:
+        if error.code == HTTPStatus.FORBIDDEN:
+            advice = "ask an administrator to deploy any Python program once"
+        elif error.code in (HTTPStatus.INSUFFICIENT_STORAGE, HTTPStatus.REQUEST_ENTITY_TOO_LARGE):
+            await cluster.client.delete("Module", wanted.name)
+            advice = "delete what is unused of kubectl get modules"
+        else:
+            raise
+        raise CliError(
+            f"nothing was changed: the cluster cannot store the Python runtime ({len(wanted.data)} bytes): "
+            f"{error.message}; {advice}",
+            1,
+        ) from None
+
+
+def _is_runtime(module: Obj, other_than: str) -> bool:
+    digest = status_of(module).get("sha256")
+    return bool(digest) and name_of(module) == runtime.name_for(str(digest)) != other_than
+
+
+async def _remove_unused(cluster: Cluster, names: list[str]) -> list[str]:
+    """Deletes the runtimes that no object mentions, also in its history. Returns the others."""
+    users = [await _listed(cluster, kind) for kind in _USERS] if names else []
+    if None in users:
+        return names
+    mentioned = orjson.dumps(users).decode()
+    for name in names:
+        if name.removeprefix(runtime.NAME_PREFIX) not in mentioned:
+            await cluster.client.delete("Module", name)
+            print(f"module.kube32.io/{name} deleted: nothing uses this Python runtime", file=sys.stderr)
+    return [name for name in names if name.removeprefix(runtime.NAME_PREFIX) in mentioned]
+
+
+async def _undo_reload(cluster: Cluster, obj: Obj) -> None:
+    """`dev` changes only the pods. If it was killed, applying an unchanged object would leave them its program."""
+    current = await cluster.found(obj["kind"], name_of(obj))
+    if current is not None and program_of(current | {"kind": obj["kind"]}) == program_of(obj):
+        for pod in await pods_of(cluster, name_of(obj)):
+            if archive.flags_of(annotation(pod, NAMES.ann_python_code) or "") & archive.SURVIVES_ERRORS:
+                await annotate(cluster, pod, NAMES.ann_python_code, program_of(obj))

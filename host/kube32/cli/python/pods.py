@@ -1,0 +1,178 @@
+"""Deploys a folder with main.py: the objects that run it, with the permissions that its code needs."""
+
+import re
+import sys
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from kube32.cli import deploy, device_project, drivers, manifests
+from kube32.cli.cluster import Cluster
+from kube32.cli.errors import CliError
+from kube32.cli.modules import Needs, check_name, read_module
+from kube32.cli.projects.plan import Options
+from kube32.cli.python import devices, installing
+from kube32.contract import ABI, NAMES
+from kube32.formats import topics
+from kube32.formats.objects import Obj, name_of, spec_of
+from kube32.formats.python_pods import TICK, mount_program
+from kube32.python import archive, runtime
+from kube32.python.program import MAIN, Program
+from kube32.sdk.errors import SdkError
+from kube32.sdk.projects import MANIFEST, Project
+from kube32.wasm.minimum import MinimumMemory
+
+MEMORY = "64Ki"
+_MQTT = "mqtt."
+_TEMPORARY = "/tmp"
+
+
+@dataclass(slots=True)
+class Script:
+    """The Python part of a deploy.Plan. `devices` are those of a devices.yaml beside the program."""
+
+    program: Program
+    devices: device_project.DeviceProject | None
+    options: Options = field(default_factory=Options)
+    minimum: MinimumMemory = installing.MINIMUM
+
+    def fill(self, plan: deploy.Plan) -> None:
+        """Makes the plan's objects run the program. It is called again when earlier options are known."""
+        if plan.flags.embed:
+            raise CliError("--embed does not apply to Python: all programs share one runtime")
+        if (pod := manifests.pod_of(plan.main)) is None:
+            drivers.run_module(plan.main, plan.name, plan.info.digest, plan.flags)
+            devices.run_program(plan.main, self.program)
+            return
+        _run_program(pod, plan.name, self.program, plan.flags)
+        manifests.avoid_rolling_update(plan.main)
+        if plan.flags.port:
+            manifests.expose(plan.objects, pod, plan.name, plan.flags.port)
+
+    def add_defaults(self, plan: deploy.Plan) -> None:
+        """Sets what neither the manifest nor an option, also of an earlier deployment, has set."""
+        default = installing.default_memory(
+            self.program, devices.MEMORY if plan.main["kind"] == "Device" else MEMORY
+        )
+        if pod := manifests.pod_of(plan.main):
+            pod["metadata"]["annotations"].setdefault(NAMES.ann_tick_interval, TICK)
+            resources = manifests.container_of(pod, plan.name).setdefault("resources", {})
+            resources.setdefault("limits", {}).setdefault("memory", default)
+        else:
+            plan.main["spec"].setdefault("memory", default)
+
+    async def prepare(self, cluster: Cluster, plan: deploy.Plan, quiet: bool) -> None:
+        """Deploys what the program relies on: the runtime, and the project's Devices and rules."""
+        annotations = (manifests.pod_of(plan.main) or plan.main)["metadata"].get("annotations") or {}
+        for key, place in self.program.needs.unknown.items():
+            if key not in annotations and "inputs" not in spec_of(plan.main):
+                _warn(f"{place}: this topic is not a literal, so list it in the pod's annotation {key}")
+        await installing.prepare(cluster, [plan.main])
+        if self.devices:
+            await device_project.deploy(cluster, self.devices, quiet=quiet, options=self.options)
+
+
+def _warn(message: str) -> None:
+    print(f"kube32-cli: warning: {message}", file=sys.stderr, flush=True)
+
+
+def planned(folder: Path, name: str, flags: manifests.PodFlags) -> deploy.Plan:
+    """As deploy.planned. Without a pod.yaml, the program gets a Deployment, and a Service if it has a route."""
+    project, program = Project(folder), installing.read(folder / MAIN)
+    try:
+        objects = project.manifests
+    except SdkError as error:
+        raise CliError(str(error), error.code) from None
+    if objects and name:
+        raise CliError(f"{folder / MANIFEST} already sets the name: omit --name")
+    if not objects:
+        name = name or re.sub(r"[\s_.]+", "-", folder.resolve().name.lower())
+        objects = _default_objects(check_name(name), "kube32.route" in program.needs.names)
+    main = next(filter(manifests.pod_of, objects), None) or next(
+        filter(drivers.has_own_driver, objects), None
+    )
+    if main is None:
+        raise CliError(
+            f"{folder / MANIFEST}: no object is a Pod, a workload with a pod template, or a Device with spec.image"
+        )
+    if "kube32.driver" in program.needs.names and main["kind"] != "Device":
+        raise CliError(
+            f"{folder / MAIN} is a Device's driver: rename it, and name the file as a driver in devices.yaml"
+        )
+    script = Script(program, device_project.read(folder, flags.node) if project.has_devices else None)
+    file = runtime.runtime().file
+    plan = deploy.Plan(
+        check_name(name_of(main)), file, *read_module(file), flags, objects, main, False, script
+    )
+    script.fill(plan)
+    return plan
+
+
+def _default_objects(name: str, has_routes: bool) -> list[Obj]:
+    container = {"name": name, "ports": [{"name": "http", "containerPort": manifests.POD_PORT}]}
+    pod = {"enableServiceLinks": False, "containers": [container]}
+    template = {"metadata": {"labels": {"app": name}}, "spec": pod}
+    spec = {"selector": {"matchLabels": {"app": name}}, "template": template}
+    ports = [{"name": "http", "port": 80, "targetPort": "http"}]
+    service = {"type": "NodePort", "selector": {"app": name}, "ports": ports}
+    return [
+        {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec},
+        *[{"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": service}] * has_routes,
+    ]
+
+
+def _run_program(pod: Obj, name: str, program: Program, flags: manifests.PodFlags) -> None:
+    container, needs = manifests.container_of(pod, name), program.needs
+    annotations = pod.setdefault("metadata", {}).setdefault("annotations", {})
+    exits = pod["spec"].get("restartPolicy", "Always") != "Always"
+    container["image"] = installing.image()
+    annotations.pop(NAMES.ann_wasm_base64, None)
+    annotations[NAMES.ann_python_code] = program.packed(archive.EXITS_AT_END * exits)
+    mount_program(pod["spec"], container)
+    manifests.apply_flags(
+        pod, name, flags, Needs(tuple(ABI.grants[g] for g in sorted(needs.grants)), files=False)
+    )
+    _list_topics(annotations, NAMES.ann_topics, needs.topics)
+    subscribed = topics.topics_of(annotations)
+    _list_topics(
+        annotations, NAMES.ann_mqtt_subscribe, {t[len(_MQTT) :] for t in subscribed if t.startswith(_MQTT)}
+    )
+    _list_topics(annotations, NAMES.ann_mqtt_publish, needs.mqtt_topics)
+    _request_hardware(container, annotations, program)
+    if any(not path.startswith("/") for path in needs.paths):
+        manifests.add_claim(pod, name)
+    is_mounted = any(mount.get("mountPath") == _TEMPORARY for mount in container["volumeMounts"])
+    if any(path.startswith(f"{_TEMPORARY}/") for path in needs.paths) and not is_mounted:
+        pod["spec"]["volumes"].append({"name": "tmp", "emptyDir": {}})
+        container["volumeMounts"].append({"name": "tmp", "mountPath": _TEMPORARY})
+
+
+def _list_topics(annotations: Obj, key: str, wanted: set[str]) -> None:
+    listed = [topic.strip() for topic in str(annotations.get(key, "")).split(",") if topic.strip()]
+    if wanted:
+        annotations[key] = ",".join([*listed, *sorted(wanted - set(listed))])
+
+
+def _request_hardware(container: Obj, annotations: Obj, program: Program) -> None:
+    needs, resources = program.needs, container.setdefault("resources", {})
+    asked = {*resources.get("limits", ()), *resources.get("requests", ())}
+    wanted = [f"gpio-{pin}" for pin in sorted(needs.outputs)]
+    wanted += [f"gpio-input-{pin}" for pin in sorted(needs.inputs) if f"esp32.io/gpio-{pin}" not in asked]
+    wanted += [f"adc1-channel-{pin - 1}" for pin in sorted(needs.analog)]
+    for bus, settings in sorted(needs.buses.items()):
+        if bus.startswith("i2c") and NAMES.ann_i2c_device in annotations:
+            continue
+        resource = bus.replace("i2c-", "i2c-bus-")
+        wanted.append(resource)
+        if settings:
+            annotations.setdefault(f"kube32.io/{resource}", ",".join(f"{k}={v}" for k, v in settings.items()))
+    for resource in wanted:
+        if f"esp32.io/{resource}" not in asked:
+            resources.setdefault("requests", {})[f"esp32.io/{resource}"] = "1"
+    # So that UART() can refuse another speed than the port has.
+    for port in (1, 2):
+        baud, variable = (
+            re.search(r"baud=(\d+)", str(annotations.get(f"kube32.io/uart-{port}"))),
+            f"UART{port}_BAUD",
+        )
+        if baud and all(entry.get("name") != variable for entry in container.get("env", ())):
+            container.setdefault("env", []).append({"name": variable, "value": baud[1]})

@@ -1,0 +1,132 @@
+"""The subcommand `repl`. Input reaches the pod as an annotation, and output returns through its log."""
+
+import asyncio
+import codeop
+import secrets
+import signal
+import sys
+import time
+import warnings
+from contextlib import suppress
+
+import click
+
+from kube32.cli.cluster import Cluster, run_in_cluster
+from kube32.cli.errors import CliError
+from kube32.client.api import ApiError
+from kube32.contract import NAMES, resource_of
+from kube32.formats.objects import Obj, is_deleting, name_of, status_of
+
+_INPUT_BYTES = 2048
+_POLL_S = 0.05
+_TIMEOUT_S = 30
+
+
+@click.command()
+@click.argument("name", metavar="POD")
+@click.pass_context
+def repl(context: click.Context, name: str) -> None:
+    """Evaluate Python inside a running program.
+
+    POD is a Python pod, or the Deployment or Device that has one. Lines see the variables of the main program, which
+    keeps running. Their output is also in the pod's log. This needs the permissions to patch the pod and to read
+    its log. Ctrl-D exits. If the input is not a terminal, the first exception exits with 1.
+    """
+    run_in_cluster(context.obj, lambda cluster: _session(cluster, name))
+
+
+async def _pod(cluster: Cluster, name: str) -> Obj:
+    from kube32.cli.python.installing import pods_of
+
+    pods = [pod for pod in await pods_of(cluster, name) if not is_deleting(pod)]
+    running = [pod for pod in pods if status_of(pod).get("phase") == "Running"]
+    if not running:
+        cause = "its pod is not running" if pods else "there is no such Python pod, Deployment or Device"
+        raise CliError(f"{name}: {cause}; see kubectl get pods{cluster.namespace_option}", 1)
+    if len(running) > 1:
+        raise CliError(f"{name} has several pods; name one of {', '.join(map(name_of, running))}")
+    return running[0]
+
+
+async def _session(cluster: Cluster, name: str) -> int:
+    from kube32.cli.python.installing import annotate
+
+    pod, is_used = await _pod(cluster, name), False
+    if is_interactive := sys.stdin.isatty():
+        with suppress(ImportError):
+            import readline  # noqa: F401 - gives input() editing and a history
+        print(f"MicroPython in pod {name_of(pod)}. Ctrl-D exits, and the program keeps running.")
+    try:
+        while (source := _statement(is_interactive)) is not None:
+            if not source.strip():
+                continue
+            if len(source.encode()) > _INPUT_BYTES:
+                raise CliError(
+                    f"a statement can have at most {_INPUT_BYTES} bytes; put longer code in a module"
+                )
+            pod, number = await _pod(cluster, name), secrets.token_hex(4)  # a migration may rename the pod
+            await annotate(cluster, pod, NAMES.ann_python_repl, f"{number}\n{source}\n")
+            is_used = True
+            lines = await _output(cluster, pod, number)
+            print(
+                *(line for line in lines if not line.startswith('  File "_repl.py"')),
+                sep="\n",
+                end="\n" * bool(lines),
+            )
+            if not is_interactive and "Traceback (most recent call last):" in lines:
+                return 1
+    finally:
+        if is_used:
+            with suppress(ApiError):
+                await annotate(cluster, pod, NAMES.ann_python_repl, None)
+    return 0
+
+
+def _statement(is_interactive: bool) -> str | None:
+    """Reads until a statement is complete. None at the end of the input."""
+    lines: list[str] = []
+    sys.stdout.flush()
+    handler = signal.signal(
+        signal.SIGINT, signal.default_int_handler
+    )  # asyncio's would not interrupt input()
+    try:
+        while not lines or _is_incomplete("\n".join(lines)):
+            lines.append(input(("... " if lines else ">>> ") * is_interactive))
+    except EOFError:
+        print(end="\n" * is_interactive)
+        return "\n".join(lines) or None
+    except KeyboardInterrupt:
+        if not is_interactive:
+            raise
+        print()
+        return ""
+    finally:
+        signal.signal(signal.SIGINT, handler)
+    return "\n".join(lines).encode(errors="replace").decode()
+
+
+def _is_incomplete(source: str) -> bool:
+    try:
+        with warnings.catch_warnings(action="ignore"):
+            return codeop.compile_command(source) is None
+    except (SyntaxError, ValueError):  # the pod reports it
+        return False
+
+
+async def _output(cluster: Cluster, pod: Obj, number: str) -> list[str]:
+    """What the pod logs between the two lines that name this input."""
+    path = resource_of("Pod").object_path(cluster.namespace, name_of(pod), "log")
+    first, last = f"[python] input {number}", f"[python] end of input {number}"
+    deadline = time.monotonic() + _TIMEOUT_S
+    while time.monotonic() < deadline:
+        await asyncio.sleep(_POLL_S)
+        async with await cluster.client.raw("GET", path, query={"tailLines": "500"}) as response:
+            await cluster.client.check(response)
+            lines = (await response.read()).decode(errors="replace").splitlines()
+        if last in lines:
+            return lines[lines.index(first) + 1 if first in lines else 0 : lines.index(last)]
+    raise CliError(
+        f"pod {name_of(pod)} has not responded in {_TIMEOUT_S} s: it is blocked, has restarted, or has exceeded "
+        "its log's rate limit; see kubectl logs",
+        1,
+    )

@@ -1,0 +1,1 @@
+"""Python in pods: the MicroPython runtime, and the programs that it runs (docs/internals/python.md)."""

@@ -1,0 +1,140 @@
+"""Reads a Python program: its main file and the project's modules that it imports, compiled."""
+
+import ast
+import re
+import warnings
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+
+from kube32.formats.text_files import TextError, read_text
+from kube32.python import archive, runtime
+from kube32.python.needs import Needs, needs_of, nodes_of
+from kube32.sdk.errors import SdkError
+
+MAIN = "main.py"
+BUILT_IN = frozenset({
+    "array", "asyncio", "binascii", "builtins", "collections", "errno", "framebuf", "gc", "hashlib",
+    "heapq", "io", "json", "math", "micropython", "random", "re", "struct", "sys",
+})  # fmt: skip
+"""MicroPython's own modules. The library adds those in firmware/modules/python/lib."""
+_WITHOUT_ALIAS = {"builtins", "framebuf", "gc", "math", "micropython"}
+_SOURCE_BYTES = 1 << 18
+_NO_SOCKETS = "a pod has no sockets: use kube32.route, requests or kube32.mqtt"
+_ADVICE = {
+    **dict.fromkeys(
+        ("socket", "usocket", "ssl", "http", "urllib", "flask", "microdot", "umqtt"), _NO_SOCKETS
+    ),
+    **dict.fromkeys(("network", "ntptime"), "the node manages the network and the clock"),
+    **dict.fromkeys(("dht", "onewire", "ds18x20"), "use a built-in Device, and read it with kube32.Device"),
+    **dict.fromkeys(("_thread", "threading"), "a pod has no threads: use asyncio"),
+    **dict.fromkeys(
+        ("bluetooth", "esp", "esp32", "espnow", "neopixel"), "a pod has no access to this hardware"
+    ),
+}
+# The runtime has no machine code emitter, and this decorator only asks for speed.
+_NATIVE = re.compile(r"^[ \t]*@micropython\.native[ \t]*$", re.MULTILINE)
+
+
+@dataclass(frozen=True, slots=True)
+class Program:
+    """`modules` has the compiled code by the path from which the runtime imports it."""
+
+    file: Path
+    modules: dict[str, bytes]
+    needs: Needs
+
+    @property
+    def code_bytes(self) -> int:
+        """About what it takes of the pod's heap."""
+        return sum(map(len, self.modules.values()))
+
+    def packed(self, flags: int = 0) -> str:
+        """As archive.program."""
+        return archive.program(self.modules, flags)
+
+
+@cache
+def available() -> frozenset[str]:
+    """The top-level modules that every pod has. Most built-in ones also have a name with the prefix u."""
+    library = {path.stem for path in (runtime.OWN / "lib").iterdir()}
+    return frozenset({*BUILT_IN, *(f"u{name}" for name in BUILT_IN - _WITHOUT_ALIAS), *library, "__main__", "_k32"})
+
+
+def read(file: Path) -> Program:
+    """Other modules are beside the file, or in `lib` there. Raises SdkError with the file and the line."""
+    modules: dict[str, bytes] = {}
+    trees: dict[Path, ast.Module] = {}
+    pending: dict[str, Path | None] = {MAIN: file}
+    while pending:
+        path, source = pending.popitem()
+        if path in modules:
+            continue
+        if source is None:  # a package without __init__.py
+            modules[path] = runtime.compiler().compile(path, "")
+            continue
+        modules[path], trees[source] = _compiled(source, file.name if source == file else path)
+        package = path.split("/")[:-1]
+        for line, name, is_required in _imports(trees[source], package, source == file):
+            found = _located(file.parent, name)
+            if is_required and not found and name[0] not in available():
+                advice = _ADVICE.get(name[0], "copy a MicroPython version of it into the project")
+                raise SdkError(f"{source}:{line}: there is no module {name[0]}; {advice}", 1)
+            pending |= found
+    return Program(file, dict(sorted(modules.items())), needs_of(trees, file))
+
+
+def _compiled(file: Path, name: str) -> tuple[bytes, ast.Module]:
+    try:
+        text = _NATIVE.sub("", read_text(file, _SOURCE_BYTES).replace("\r\n", "\n"))
+        code = runtime.compiler().compile(name, text, str(file))
+        with warnings.catch_warnings(action="ignore"):
+            tree = ast.parse(text)
+    except OSError as error:
+        raise SdkError(f"{file}: {error.strerror}") from None
+    except TextError as error:
+        raise SdkError(f"{file}:{error.line or 1}: {error.problem}") from None
+    except SyntaxError as error:
+        raise SdkError(f"{file}:{error.lineno or 1}: SyntaxError: {error.msg}", 1) from None
+    except (ValueError, RecursionError, MemoryError) as error:
+        raise SdkError(f"{file}: cannot be parsed: {error}", 1) from None
+    if len(code) > archive.MODULE_BYTES:
+        raise SdkError(
+            f"{file} compiles to {len(code)} bytes, and the limit of a module is {archive.MODULE_BYTES}", 1
+        )
+    if len(name.encode()) > archive.PATH_BYTES:
+        raise SdkError(f"{file}: the path of a module can have at most {archive.PATH_BYTES} bytes")
+    return code, tree
+
+
+def _imports(tree: ast.Module, package: list[str], is_main: bool) -> Iterator[tuple[int, list[str], bool]]:
+    """The line, the dotted name, and whether the import always runs."""
+    for node in nodes_of(tree, is_main):
+        if isinstance(node, ast.Import):
+            yield from ((node.lineno, alias.name.split("."), node in tree.body) for alias in node.names)
+        elif isinstance(node, ast.ImportFrom):
+            base = package[: max(0, len(package) + 1 - node.level)] if node.level else []
+            base += node.module.split(".") if node.module else []
+            for alias in node.names:
+                yield node.lineno, [*base, alias.name], node in tree.body
+
+
+def _located(folder: Path, name: list[str]) -> dict[str, Path | None]:
+    """The project's files that an import runs: each package on the way, and the module."""
+    for root in (folder, folder / "lib"):
+        found: dict[str, Path | None] = {}
+        for length in range(1, len(name) + 1):
+            path = "/".join(name[:length])
+            if (root / path / "__init__.py").is_file():
+                found[f"{path}/__init__.py"] = root / path / "__init__.py"
+            elif (root / f"{path}.py").is_file():
+                found[f"{path}.py"] = root / f"{path}.py"
+                break
+            elif name[0] not in available() and any((root / path).glob("**/*.py")):
+                found[f"{path}/__init__.py"] = None
+            else:
+                break
+        if found:
+            return found
+    return {}

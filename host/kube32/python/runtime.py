@@ -1,0 +1,97 @@
+"""Finds the runtime's module. A release wheel includes it; any other installation builds it once."""
+
+import hashlib
+import sys
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+
+from kube32.contract import paths
+from kube32.formats.disk import write_atomic
+from kube32.python.compiling import Compiler
+from kube32.sdk.errors import SdkError
+
+OWN = paths.FIRMWARE / "modules" / "python"
+"""The port and the library."""
+MODULE, NOTICES = "micropython.wasm", "LICENSES.txt"
+PREBUILT = paths.ROOT / "python-runtime"
+"""Where kube32_build/bundling.py puts both files."""
+NAME_PREFIX = "python-"
+_DIGEST_CHARS = 12
+
+
+@dataclass(frozen=True, slots=True)
+class Runtime:
+    """`file` has the module, `data`."""
+
+    file: Path
+    data: bytes
+    digest: str
+
+    @property
+    def name(self) -> str:
+        """Its Module in a cluster. Each version has its own, so that older pods keep theirs."""
+        return name_for(self.digest)
+
+
+def name_for(digest: str) -> str:
+    """The name of the Module for a runtime with this SHA-256."""
+    return NAME_PREFIX + digest[:_DIGEST_CHARS]
+
+
+def cache_dir() -> Path:
+    """The folder for the source archive and for what is built from it."""
+    return paths.build_dir() / "python"
+
+
+@cache
+def runtime() -> Runtime:
+    """Raises SdkError if it must be built and cannot be."""
+    try:
+        file = PREBUILT / MODULE if (PREBUILT / MODULE).is_file() else _built()
+        data = file.read_bytes()
+    except OSError as error:
+        raise SdkError(f"cannot build the Python runtime: {error.filename}: {error.strerror}") from None
+    return Runtime(file, data, hashlib.sha256(data).hexdigest())
+
+
+@cache
+def compiler() -> Compiler:
+    """Raises SdkError, as `runtime` does."""
+    return Compiler(runtime().data, cache_dir() / "compiled")
+
+
+def _built() -> Path:
+    folder = cache_dir() / _inputs_digest()
+    if not (folder / MODULE).is_file():
+        from filelock import FileLock
+
+        from kube32.python.builder.assembly import build
+
+        cache_dir().mkdir(parents=True, exist_ok=True)
+        with FileLock(cache_dir() / "lock"):
+            if not (folder / MODULE).is_file():
+                module, notices = build(OWN, cache_dir(), _report)
+                folder.mkdir(exist_ok=True)
+                write_atomic(folder / NOTICES, notices.encode(), mode=0o644)
+                write_atomic(folder / MODULE, module, mode=0o644)
+    return folder / MODULE
+
+
+def _inputs_digest() -> str:
+    """Changes with the port, the library and the build's code, which pins the source and the compiler."""
+    package = Path(__file__).parent
+    files = [
+        *OWN.glob("port/*.[ch]"),
+        *OWN.glob("lib/**/*.py"),
+        *package.glob("builder/*.py"),
+        package / "archive.py",
+    ]
+    digest = hashlib.sha256()
+    for file in sorted(files):
+        digest.update(file.name.encode() + file.read_bytes())
+    return digest.hexdigest()[:_DIGEST_CHARS]
+
+
+def _report(step: str) -> None:
+    print(f"Building the Python runtime, once: {step}", file=sys.stderr, flush=True)
