@@ -307,10 +307,11 @@ async::Task<std::optional<Exit>> Container::surround(Run &run, Unpacked &had, Ob
     co_return std::nullopt;
 }
 
-// Looks now and then whether a mounted ConfigMap, Secret or field has changed.
+// Updates the mounted ConfigMaps, Secrets and fields periodically, and when the pod's annotations change.
 async::Task<void> Container::renew_files() {
     while (true) {
-        co_await node_.loop.sleep(uint32_t(limits::volume_refresh_ms));
+        co_await async::within(node_.loop, limits::volume_refresh_ms, until(nudged_));
+        nudged_.clear();
         ConfigSource source(node_.api, node_.tokens, pod_.space());
         co_await mounted_->renew(pod_.pod(), source, node_.facts);
         for (auto &[volume, files] : source.given.files) {

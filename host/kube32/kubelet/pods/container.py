@@ -134,8 +134,10 @@ class Container:
         return 0 if self.thread is None else self.thread.cpu_ns
 
     def nudge(self) -> None:
-        """The pod has changed: a start that waits is tried again."""
+        """The pod has changed: a start that waits is tried again, and the mounted fields are updated."""
         self._nudged.set()
+        if self.current is not None:
+            self.current.prepared.refresher.refresh_now()
 
     def renew(self) -> None:
         """Ends a run whose image the pod no longer names; the next one has the new image, whatever the restart
@@ -425,6 +427,8 @@ class Container:
             self.record.name_run(self._context.uid, run.digest, count)
         thread.start()
         run.prepared.refresher.start()
+        if self._nudged.is_set():  # during the start
+            run.prepared.refresher.refresh_now()
         return run
 
     async def _serve(self, run: Run) -> None:

@@ -1,6 +1,6 @@
 """Renews the configMap, secret, downwardAPI and projected volumes of a running container.
 
-Every `volume_refresh_ms` (jittered) it looks whether a volume would come out differently. What cannot be read now
+It compares them every `volume_refresh_ms` (jittered), and when the pod's annotations change. What cannot be read now
 stays as it is, and what is immutable is read once. Mounts with a subPath are not renewed, as in Kubernetes.
 """
 
@@ -9,6 +9,7 @@ import logging
 import random
 import shutil
 from collections.abc import Callable
+from contextlib import suppress
 
 from kube32.client.api import ApiError
 from kube32.client.tasks import Tasks
@@ -45,11 +46,16 @@ class Refresher:
         self._given = given
         self._period_s = limits.volume_refresh_ms / 1000
         self._tasks = Tasks()
+        self._is_due = asyncio.Event()
 
     def start(self) -> None:
         """Begins, if there is anything to renew."""
         if self._mounted:
             self._tasks.spawn(self._run)
+
+    def refresh_now(self) -> None:
+        """Starts the next round at once."""
+        self._is_due.set()
 
     def stop(self) -> None:
         """The run is over."""
@@ -57,7 +63,10 @@ class Refresher:
 
     async def _run(self) -> None:
         while True:
-            await asyncio.sleep(self._period_s * random.uniform(0.8, 1.2))
+            with suppress(TimeoutError):
+                async with asyncio.timeout(self._period_s * random.uniform(0.8, 1.2)):
+                    await self._is_due.wait()
+            self._is_due.clear()
             # One source for the round: volumes of the same Secret read it once.
             source = ConfigSource(self._context.node.client, self._context.key[0], self._fixed)
             for projected in self._mounted:
