@@ -71,6 +71,23 @@ void check_pair(const Cursor &part, const char *first, const char *second) {
     }
 }
 
+// The fields that no built-in driver uses.
+void check_own_driver(const Cursor &spec) {
+    for (const char *field : {"uart", "adc", "inputs", "python"}) {
+        if (spec->has(field) && !spec->at("image")) {
+            spec[field].forbidden(say(text::devices::not_used, spec->at("driver")));
+        }
+    }
+    check_pair(spec["uart"], "tx", "rx");
+    const Cursor inputs = spec["adc"];
+    const Value usable = Value::wrap(devices::drivers).at("analog.pin_range");
+    for (const Member &pin : *inputs) {
+        const Cursor entry = inputs.entry(pin.key());
+        entry.check(syntax::config_key, pin.key());
+        entry.check_between(int32_t(usable.item(0).integer()), int32_t(usable.item(1).integer()));
+    }
+}
+
 void check_i2c(const Cursor &i2c) {
     check_i2c_address(i2c, "0x08");
     check_i2c_address(i2c["mux"], devices::first_mux_address);
@@ -118,6 +135,7 @@ void check_calibration(const Cursor &spec) {
         check_pair(entry, "from", "to");
         check_points(entry["from"]);
         check_points(entry["to"]);
+        check_points(entry["valid"]);
         check_pair(entry, "name", "unit");
         if (name.exists() && check_reading_name(name, name->str())) {
             name.check_unique(taken);
@@ -164,6 +182,7 @@ void check_device(const Cursor &device, const Value &) {
     check_driver(spec);
     check_i2c(spec["i2c"].with(devices::i2c_of(*device)));
     check_device_numbers(spec);
+    check_own_driver(spec);
     for (const Member &setting : *config) {
         const Cursor entry = config.entry(setting.key());
         entry.check(syntax::config_key, setting.key());

@@ -51,6 +51,9 @@ Value driver_environment(const Value &device, const Value &i2c, const Value &int
         values.set(devices::variable_name("CALIBRATION_", reading.key()),
                    cat(entry["offset"], ",", from.item(0), ",", from.item(1), ",", to.item(0), ",",
                        to.item(1), ",", entry["name"], ",", entry["unit"]));
+        if (const Value &valid = entry["valid"]) {
+            values.set(devices::variable_name("VALID_", reading.key()), join(valid, ","));
+        }
     }
     Value variables = make_json("[{name:'NODE_NAME',valueFrom:{fieldRef:{fieldPath:'spec.nodeName'}}}]");
     for (const Member &value : values) {
@@ -61,6 +64,51 @@ Value driver_environment(const Value &device, const Value &i2c, const Value &int
         variables.push(make_json("{name:$,value:$}", value.key(), escaped));
     }
     return variables;
+}
+
+// Grants the serial port, the analog inputs and the other Devices that the spec names.
+void connect_own_driver(const Value &spec, Value &annotations, Value &container) {
+    const auto grant = [&](const std::string &resource, const std::string &variable, const Value &value) {
+        container.edit("resources").edit("limits").set(resource, "1");
+        container.edit("env").push(make_json("{name:$,value:$}", variable, cat(value)));
+    };
+    if (spec.has("uart")) {
+        Value uart = Value::wrap(R"({"port":1,"baud":9600})");
+        uart.update(spec["uart"]);
+        annotations.set(cat("kube32.io/uart-", uart["port"]),
+                        cat("baud=", uart["baud"],
+                            uart.has("tx") ? cat(",tx=", uart["tx"], ",rx=", uart["rx"]) : std::string()));
+        grant(cat("esp32.io/uart-", uart["port"]), cat("UART", uart["port"], "_BAUD"), uart["baud"]);
+    }
+    for (const Member &pin : spec["adc"]) {
+        grant(cat("esp32.io/adc1-channel-", Value(pin.integer() - 1)),
+              devices::variable_name("PIN_", pin.key()), pin);
+    }
+    std::string topics;
+    for (const Value &name : spec["inputs"]) {
+        topics += cat(topics.empty() ? "" : ",", names::device_topic_prefix, name);
+    }
+    if (!topics.empty()) {
+        annotations.set(names::ann_topics, topics);
+        container.set("securityContext", make_json("{capabilities:{add:['SERVICE_CALL']}}"));
+    }
+}
+
+Value annotation_file(const char *path, std::string_view annotation) {
+    return make_json("{path:$,fieldRef:{fieldPath:$}}", path,
+                     cat("metadata.annotations['", annotation, "']"));
+}
+
+// As formats/python_pods.py.
+void mount_program(const Value &program, Value &pod, Value &container) {
+    Value &annotations = pod.edit("metadata").edit("annotations");
+    annotations.set(names::ann_python_code, program);
+    annotations.set(names::ann_tick_interval, "100ms");
+    container.set("volumeMounts", make_json("[{name:'python',mountPath:'/python'}]"));
+    container.set("terminationMessagePolicy", "FallbackToLogsOnError");
+    pod.edit("spec").set("volumes", make_json("[{name:'python',downwardAPI:{items:[$,$]}}]",
+                                              annotation_file("code", names::ann_python_code),
+                                              annotation_file("repl", names::ann_python_repl)));
 }
 
 } // namespace
@@ -91,13 +139,19 @@ Value pod_of(const Value &device, const Value &last_node) {
     if (!selector || has_labels(labels_of(last_node), selector)) {
         selector.set("kubernetes.io/hostname", selector ? name_of(last_node) : spec.str("nodeName"));
     }
-    return make_json("{metadata:$,spec:{nodeSelector:$,enableServiceLinks:false,containers:[{name:'driver',"
-                     "image:$,ports:[{name:'http',containerPort:7000}],env:$,resources:{limits:$}}],"
-                     "tolerations:[{key:$,operator:'Exists',effect:'NoSchedule'}]}}",
-                     metadata, selector,
-                     spec["image"] ? cat(spec["image"]) : cat("wasm://embedded/driver-", spec["driver"]),
-                     driver_environment(device, i2c, interval_ms), driver_limits(spec, driver),
-                     names::taint_memory_pressure);
+    Value container = make_json(
+        "{name:'driver',image:$,ports:[{name:'http',containerPort:7000}],env:$,resources:{limits:$}}",
+        spec["image"] ? cat(spec["image"]) : cat("wasm://embedded/driver-", spec["driver"]),
+        driver_environment(device, i2c, interval_ms), driver_limits(spec, driver));
+    connect_own_driver(spec, annotations, container);
+    Value pod = make_json("{metadata:$,spec:{nodeSelector:$,enableServiceLinks:false,containers:[],"
+                          "tolerations:[{key:$,operator:'Exists',effect:'NoSchedule'}]}}",
+                          metadata, selector, names::taint_memory_pressure);
+    if (spec.has("python")) {
+        mount_program(spec["python"], pod, container);
+    }
+    pod.edit("spec").edit("containers").push(container);
+    return pod;
 }
 
 const char *state_of(const Value &pod, std::string_view &message) {

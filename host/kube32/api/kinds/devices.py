@@ -47,6 +47,7 @@ class DeviceStrategy(Strategy):
         _check_driver(spec, problems)
         _check_i2c(i2c_of(obj), problems)
         _check_numbers(spec, problems)
+        _check_own_driver(spec, problems)
         for key, value in spec.get("config", {}).items():
             problems.invalids(f"spec.config[{key}]", key, names.config_key(key))
             if not isinstance(value, str):
@@ -70,6 +71,17 @@ def _check_driver(spec: Obj, problems: Problems) -> None:
         problems.invalids("spec.driver", name, names.label(name))
     elif name:
         problems.invalid("spec.driver", name, text.devices.unknown_driver(drivers=", ".join(DRIVERS)))
+
+
+def _check_own_driver(spec: Obj, problems: Problems) -> None:
+    """The fields that no built-in driver uses."""
+    for field in ("uart", "adc", "inputs", "python"):
+        if field in spec and not spec.get("image"):
+            problems.forbidden(f"spec.{field}", text.devices.not_used(driver=spec.get("driver", "")))
+    _check_pair(spec.get("uart", {}), "spec.uart", ("tx", "rx"), problems)
+    for pin, number in spec.get("adc", {}).items():
+        problems.invalids(f"spec.adc[{pin}]", pin, names.config_key(pin))
+        problems.between(f"spec.adc[{pin}]", number, *DRIVERS["analog"]["pin_range"])
 
 
 def _check_i2c(i2c: Obj, problems: Problems) -> None:
@@ -102,7 +114,7 @@ def _check_calibration(spec: Obj, problems: Problems) -> None:
         elif not _READING.fullmatch(reading):
             problems.invalid(path, reading, name_rule)
         _check_pair(entry, path, ("from", "to"), problems)
-        for field in ("from", "to"):
+        for field in ("from", "to", "valid"):
             if field in entry and (len(points := entry[field]) != 2 or points[0] == points[1]):
                 problems.invalid(f"{path}.{field}", points, text.devices.points())
         _check_pair(entry, path, ("name", "unit"), problems)

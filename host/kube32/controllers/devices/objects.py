@@ -17,6 +17,7 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
+from kube32.formats.python_pods import TICK, mount_program
 
 GENERATION_LABEL = "pod-template-generation"
 _POD_PORT = 7000
@@ -69,7 +70,28 @@ def pod_of(device: Obj, last_node: Obj) -> Obj:
     # A driver is smaller than the threshold of memory pressure, and usually can run nowhere else.
     toleration = {"key": NAMES.taint_memory_pressure, "operator": "Exists", "effect": "NoSchedule"}
     pod = {"nodeSelector": selector, "enableServiceLinks": False, "containers": [container]}
+    _connect_own_driver(spec, metadata["annotations"], container)
+    if "python" in spec:
+        metadata["annotations"] |= {NAMES.ann_python_code: spec["python"], NAMES.ann_tick_interval: TICK}
+        mount_program(pod, container)
     return {"metadata": metadata, "spec": pod | {"tolerations": [toleration]}}
+
+
+def _connect_own_driver(spec: Obj, annotations: Obj, container: Obj) -> None:
+    """Grants the serial port, the analog inputs and the other Devices that the spec names."""
+    limits, variables = container["resources"]["limits"], container["env"]
+    if "uart" in spec:
+        uart = {"port": 1, "baud": 9600} | spec["uart"]
+        pins = ",tx={tx},rx={rx}".format(**uart) if "tx" in uart else ""
+        limits[f"esp32.io/uart-{uart['port']}"] = "1"
+        annotations[f"kube32.io/uart-{uart['port']}"] = f"baud={uart['baud']}{pins}"
+        variables.append({"name": f"UART{uart['port']}_BAUD", "value": str(uart["baud"])})
+    for name, pin in spec.get("adc", {}).items():
+        limits[f"esp32.io/adc1-channel-{pin - 1}"] = "1"
+        variables.append({"name": variable_name("PIN_", name), "value": str(pin)})
+    if inputs := spec.get("inputs"):
+        annotations[NAMES.ann_topics] = ",".join(NAMES.device_topic_prefix + name for name in inputs)
+        container["securityContext"] = {"capabilities": {"add": ["SERVICE_CALL"]}}
 
 
 def _limits(device: Obj) -> dict[str, str]:
@@ -95,6 +117,8 @@ def _environment(device: Obj, interval_ms: int) -> list[Obj]:
         numbers = [entry.get("offset", 0), *entry.get("from", (0, 1)), *entry.get("to", (0, 1))]
         fields = (orjson.dumps(numbers).decode()[1:-1], entry.get("name", ""), entry.get("unit", ""))
         values[variable_name("CALIBRATION_", reading)] = ",".join(fields)
+        if "valid" in entry:
+            values[variable_name("VALID_", reading)] = orjson.dumps(entry["valid"]).decode()[1:-1]
     node = {"name": "NODE_NAME", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}}
     # "$$" keeps the kubelet from expanding $(NAME) in a setting.
     return [node, *({"name": name, "value": str(value).replace("$", "$$")} for name, value in values.items())]
