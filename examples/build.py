@@ -16,6 +16,7 @@ from kube32_build.driver_header import driver_header
 
 from kube32.contract import devices
 from kube32.contract.hardware import LATIN1_FONT
+from kube32.formats.rule_reasons import Note
 from kube32.rules import format as rules_format
 from kube32.sdk.compilers import c_compiler
 from kube32.sdk.errors import SdkError
@@ -32,12 +33,13 @@ DRIVER_LINK = (*LINK[:-1], "stack-size=480", "--compress-relocations", "-O0")
 DRIVERS = {f"driver-{name}": name for name in devices.DRIVERS}
 RULES = "rules-engine"
 # tests/unit/rules/test_module.py checks that the stack is enough, and that the data fits the pod's limit.
-RULES_LINK = (*LINK[:-1], "stack-size=896", "--compress-relocations", "--export=__heap_base")
+RULES_LINK = (*LINK[:-1], "stack-size=512", "--compress-relocations", "--export=__heap_base")
 
 
 def rules_macros() -> list[str]:
     """The compiler's options that define the constants of the compiled form of rules."""
-    return [f"-D{name}={json.dumps(value)}" for name, value in vars(rules_format).items() if name.isupper()]
+    constants = vars(rules_format) | {f"NOTE_{note.name}": note.value for note in Note}
+    return [f"-D{name}={json.dumps(value)}" for name, value in constants.items() if name.isupper()]
 
 
 def names() -> list[str]:

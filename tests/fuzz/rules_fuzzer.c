@@ -16,7 +16,7 @@ static uint32_t copy(void *to, uint32_t capacity, Text from) {
 }
 
 static void check_output(const void *data, uint32_t length) {
-    static char sink[sizeof line];
+    static char sink[LINE_BYTES];
     if (length > sizeof sink)
         abort();
     memcpy(sink, data, length);
@@ -112,7 +112,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     memset(devices, 0, sizeof devices);
     memset(values, 0, sizeof values);
     memset(rules, 0, sizeof rules);
-    utc_minute = minute = previous_minute = is_posted = refused_id = file_check_at_ms = 0;
+    utc_minute = minute = previous_minute = is_posted = refused_id = file_check_at_ms = pause_ms = 0;
+    clock_offset_ms = is_estimate = 0;
     mounted = report = whole("");
     pod_ms = 1, wall_ms = 1774745940000, http_status = 200;
     for (int chunks = 0; size >= 3 && chunks < 24; chunks++) {

@@ -25,7 +25,8 @@ def chunk(operation, data=b"", then_ms=1):
 
 def report(**readings):
     readings = {"on": True, "pressed": False, "open": False, "value": 21, "humidity_pct": 7e1} | readings
-    return chunk(REPORT, json.dumps({"ok": True, "at": [{"a": '"'}], "readings": readings}).encode(), 4096)
+    members = {"ok": True, "at": [{"a": '"'}], "uptime_ms": 9000, "manual_at": readings["presses"]}
+    return chunk(REPORT, json.dumps(members | {"readings": readings}).encode(), 4096)
 
 
 def seeds():
@@ -42,7 +43,7 @@ def seeds():
                     chunk(STATUS, then_ms=8),
                     chunk(RESTORE, then_ms=64),
                     chunk(WAIT, then_ms=8192),
-                    chunk(REQUEST, b"GET /\nCookie: a\n\n"),
+                    chunk(REQUEST, b"GET /why\nCookie: a\n\n"),
                 ]
             )
 

@@ -5,20 +5,38 @@
 #include "clock.h"
 #include "devices.h"
 
-// In this order, "and" is the minimum and "or" the maximum.
-typedef enum { NO, UNKNOWN, YES } Truth;
+// In this order, "and" is the minimum and "or" the maximum. FAULT and STARTING are both unknown.
+typedef enum { NO, FAULT, STARTING, YES } Truth;
+
+static int is_unknown(Truth truth) {
+    return truth == FAULT || truth == STARTING;
+}
+
+static Truth negation(Truth truth) {
+    return is_unknown(truth) ? truth : YES - truth;
+}
+
+static Truth conjunction(Truth one, Truth other) {
+    return one < other ? one : other;
+}
+
+static uint32_t missing_reading(const Term *term) {
+    return values[term->left] == NO_VALUE ? term->left : term->right;
+}
 
 static Truth truth_of_term(const Term *term) {
     uint32_t op = term->op & TERM_OP;
     int holds;
     if (op >= OP_BETWEEN) {
         if (!minute)
-            return UNKNOWN;
+            return FAULT;
         holds = started_within(term, op == OP_AT ? minute - previous_minute : (uint32_t)term->value & 0xffff);
     } else {
         int64_t left = values[term->left], right = term->right == NONE ? 0 : values[term->right];
         if (left == NO_VALUE || right == NO_VALUE)
-            return UNKNOWN;
+            return devices[program.readings[missing_reading(term)].device].is_starting ? STARTING : FAULT;
+        if (left == NO_TEXT && program.readings[term->left].kind == READING_TEXT)
+            return NO;
         right += term->value;
         holds = op == OP_LESS   ? left < right
                 : op == OP_MORE ? left > right
@@ -27,16 +45,22 @@ static Truth truth_of_term(const Term *term) {
     return holds != !!(term->op & TERM_NOT) ? YES : NO;
 }
 
+// A bit for each alternative of the last condition. Those after the eighth share one.
+static uint8_t true_alternatives, false_alternatives;
+
 // A missing condition holds.
-static Truth truth_of(uint32_t first) {
+NOINLINE static Truth truth_of(uint32_t first) {
+    true_alternatives = first == NONE, false_alternatives = 0;
     if (first == NONE)
         return YES;
     Truth any = NO, all = YES;
+    uint32_t bit = 1;
     for (const Term *term = &program.terms[first];; term++) {
-        Truth truth = truth_of_term(term);
-        all = truth < all ? truth : all;
-        if (term->op & (TERM_OR | TERM_LAST))
-            any = all > any ? all : any, all = YES;
+        all = conjunction(all, truth_of_term(term));
+        if (term->op & (TERM_OR | TERM_LAST)) {
+            true_alternatives |= all == YES ? bit : 0, false_alternatives |= all == NO ? bit : 0;
+            any = all > any ? all : any, all = YES, bit <<= bit < 0x80;
+        }
         if (term->op & TERM_LAST)
             return any;
     }
@@ -44,7 +68,7 @@ static Truth truth_of(uint32_t first) {
 
 static void put_reading(uint32_t index) {
     const Reading *reading = &program.readings[index];
-    put(device_name(reading->device));
+    put_device("", reading->device);
     put(".");
     put(text(reading->name));
 }
@@ -66,20 +90,21 @@ static void put_term(const Term *term, Truth truth) {
     static const char signs[][2][5] = {{" < ", " >= "}, {" > ", " <= "}, {" == ", " != "}};
     uint32_t op = term->op & TERM_OP, is_negated = !!(term->op & TERM_NOT) != (truth == NO);
     if (op >= OP_BETWEEN) {
-        if (truth == UNKNOWN)
+        const int is_reached = op == OP_AT && truth == YES;
+        if (truth == FAULT)
             put("the clock is not set");
         else
-            put_time(op == OP_AT ? "at " : "it is ", op == OP_AT ? (uint32_t)term->value >> 16 : minute);
-    } else if (truth == UNKNOWN) {
-        put_reading(values[term->left] == NO_VALUE ? term->left : term->right);
+            put_time(is_reached ? "at " : "it is ", is_reached ? (uint32_t)term->value >> 16 : minute);
+    } else if (is_unknown(truth)) {
+        put_reading(missing_reading(term));
         put(" is unknown");
     } else if (op == OP_TRUE) {
         put(is_negated ? "not " : "");
         put_reading(term->left);
     } else if (program.readings[term->left].kind == READING_TEXT) {
         put_reading(term->left);
-        put(signs[op][is_negated]);
-        put(text(term->value));
+        put(values[term->left] == NO_TEXT ? " is " : signs[op][is_negated]);
+        put(values[term->left] == NO_TEXT ? "null" : text(term->value));
     } else {
         put_value(term->left);
         put(signs[op][is_negated]);

@@ -1,137 +1,35 @@
-// Reads and operates Devices through their Services. An event only prompts a read, so a lost, late or
-// repeated event cannot give a wrong value.
+// Reads the Devices. An event only prompts a read, so a lost, late or repeated event cannot give a wrong
+// value.
 #ifndef DEVICES_H
 #define DEVICES_H
 
-#include "state.h"
+#include "outputs.h"
+#include "pauses.h"
 
 enum {
-    TIMEOUT_MS = 2000,
-    RETRY_MS = 1000,
     // A driver that does not respond, as during its restart, keeps its last readings for this long.
     MAX_SILENCE_MS = 3000,
-    // Between reads of a Device. A button is read more often, and so is a Device whose events do not arrive.
-    POLL_MS = 5000,
+    // It is no fault if a driver takes this long to respond after the rules have started, or to get a
+    // reading.
+    MAX_DRIVER_START_MS = 15000,
+    MAX_SENSOR_START_MS = 45000,
+    // A button is read more often than POLL_MS, and so is a Device whose events do not arrive.
     BUTTON_POLL_MS = 2000,
     POLL_SPEEDUP = 8,
     // Presses that were not seen are replayed, unless they are too old or too many to be meant.
     MAX_PRESS_AGE_MS = 6000,
     MAX_PRESSES = 8,
-    DEFAULT_RENEWAL_MS = 20000,
+    // Over a longer time, two boards' clocks can drift apart by the length of a pause.
+    MAX_COMPARISON_MS = 600000,
 };
+// The value of a text reading that is null. It is neither equal nor unequal to a text.
+enum { NO_TEXT = -1 };
 
-typedef struct {
-    uint32_t poll_at_ms, renew_at_ms, read_at_ms, silent_since_ms;
-    uint16_t presses;
-    uint8_t new_presses, brightness;
-    // A Device that has not been tried yet is neither available nor down.
-    uint8_t was_tried : 1, is_available : 1, was_silent : 1, is_down : 1, has_events : 1, has_presses : 1;
-    // A held output is renewed before its time limit ends. An owed "off" is repeated until it is confirmed.
-    uint8_t is_on : 1, is_held : 1, owes_off : 1;
-} DeviceState;
-
-static DeviceState devices[MAX_DEVICES];
-static int64_t values[MAX_READINGS];
-
-static const char *device_name(uint32_t device) {
-    return text(program.devices[device].name);
-}
-
-// Sends what follows `body_at` in `line` as a POST, or a GET if nothing does. Returns the HTTP status or an
-// error. The response to a GET is in `inbox`, which a POST leaves as it is.
-NOINLINE static int32_t call(uint32_t device, uint32_t body_at, uint32_t *response_length) {
-    uint32_t url_at = line_length, body_length = url_at - body_at;
-    put("http://");
-    put(device_name(device));
-    put("/");
-    char unused;
-    int32_t status =
-        k32_http_call(body_length ? "POST" : "GET", body_length ? 4 : 3, line + url_at, line_length - url_at,
-                      "", 0, line + body_at, body_length, body_length ? &unused : inbox,
-                      body_length ? 1 : sizeof inbox, response_length, TIMEOUT_MS);
-    line_length = body_at;
-    return status == K32_ERR_TOOBIG && body_length ? k32_http_status() : status;
-}
-
-// Makes space for a command after the log line, and returns where its body starts.
-static uint32_t begin_command(void) {
-    if (line_length > MAX_LOG_BYTES)
-        log_line();
-    return line_length;
-}
-
-// Returns whether the driver has confirmed the command. A failure is added to the log line.
-NOINLINE static int send_command(uint32_t device, uint32_t body_at) {
-    uint32_t length;
-    int32_t status = call(device, body_at, &length);
-    devices[device].poll_at_ms = now_ms;
-    if (status != 200) {
-        put(line_length ? " (" : "(");
-        put(device_name(device));
-        put_number(status > 0 ? " failed with status " : " failed with error ", status);
-        put(")");
-    }
-    return status == 200;
-}
-
-NOINLINE static int turn_off(uint32_t device) {
-    DeviceState *state = &devices[device];
-    uint32_t body_at = begin_command();
-    put("{\"action\":\"set\",\"on\":false}");
-    state->is_held = 0;
-    state->owes_off = !send_command(device, body_at);
-    state->is_on &= state->owes_off;
-    state->renew_at_ms = now_ms + RETRY_MS;
-    return !state->owes_off;
-}
-
-static int are_interlocked(uint32_t device, uint32_t other) {
-    return other != device && program.devices[other].interlocks & program.devices[device].interlocks;
-}
-
-// Turns off what is interlocked with a Device, and returns whether all have confirmed it. Those that seem to
-// be off get the command too, because they may have been turned on since they were read.
-static int clear_interlocks(uint32_t device) {
-    int is_clear = 1;
-    for (uint32_t other = 0; other < program.header.devices; other++) {
-        if (!are_interlocked(device, other))
-            continue;
-        if (devices[other].is_on || !devices[other].is_available) {
-            put(" (interlock: ");
-            put(device_name(other));
-            put(devices[other].is_available ? " off)" : " is unavailable)");
-        }
-        is_clear &= devices[other].is_available && turn_off(other);
-    }
-    return is_clear;
-}
-
-// A held output gets a time limit, so that it turns off if the rules stop. Only a held "on" is repeated
-// after a failure: any other could come too late.
-NOINLINE static void turn_on(uint32_t device, uint32_t brightness, uint32_t limit_ms, int holds) {
-    DeviceState *state = &devices[device];
-    uint32_t lease_ms = program.devices[device].lease_s * 1000;
-    state->is_held = holds;
-    state->brightness = brightness;
-    state->renew_at_ms = now_ms + POLL_MS;
-    if (!clear_interlocks(device))
-        return;
-    uint32_t body_at = begin_command();
-    put("{\"action\":\"set\",\"on\":true");
-    if (brightness)
-        put_number(",\"brightness_pct\":", brightness);
-    if (holds ? lease_ms : limit_ms)
-        put_thousandths(",\"for_s\":", holds ? lease_ms : limit_ms);
-    put("}");
-    if (send_command(device, body_at)) {
-        state->is_on = 1, state->owes_off = 0;
-        state->renew_at_ms = now_ms + (lease_ms ? lease_ms / 3 : DEFAULT_RENEWAL_MS);
-    }
-}
-
-// A string becomes the number of the equal text in the program, and any other value NONE.
+// A string becomes the number of the equal text in the program, or NONE.
 static int64_t text_number_of(Text value) {
     uint32_t number = 0;
+    if (text_is(value, "null"))
+        return NO_TEXT;
     if (unwrap(&value, '"', '"'))
         for (const char *at = program.texts; at < program.end; at += text_length(at) + 1, number++)
             if (text_is(value, at))
@@ -139,124 +37,157 @@ static int64_t text_number_of(Text value) {
     return NONE;
 }
 
-// `readings` is empty if the Device is unavailable.
-static void store_readings(uint32_t device, Text readings) {
+// The report in `inbox`, and its "readings", which are empty if the Device has none.
+static Text report, readings;
+
+NOINLINE static int64_t number_in(const Text *object, const char *name) {
+    const int64_t value = thousandths_of(member_of(*object, name));
+    return value == NO_VALUE ? -1 : value / 1000;
+}
+
+// A driver whose readings lag, such as a meter's saved total, has the present ones under "live".
+NOINLINE static void store_readings(uint32_t device) {
     for (uint32_t i = 0; i < program.header.readings; i++) {
         const Reading *reading = &program.readings[i];
         if (reading->device != device)
             continue;
-        Text value = member_of(readings, text(reading->name));
-        values[i] = reading->kind == READING_HEALTH ? readings.length != 0
-                    : !value.length                 ? NO_VALUE
-                    : reading->kind == READING_TEXT ? text_number_of(value)
-                                                    : thousandths_of(value);
+        Text value = member_of(member_of(report, "live"), text(reading->name));
+        if (!value.length || !readings.length)
+            value = member_of(readings, text(reading->name));
+        values[i] = devices[device].is_starting       ? NO_VALUE
+                    : reading->kind == READING_HEALTH ? readings.length != 0
+                    : !value.length                   ? NO_VALUE
+                    : reading->kind == READING_TEXT   ? text_number_of(value)
+                                                      : thousandths_of(value);
     }
 }
 
 static void count_presses(DeviceState *state, int64_t count) {
-    uint16_t presses = count / 1000, added = presses - state->presses;
-    if (count != NO_VALUE && state->has_presses && added <= MAX_PRESSES &&
+    const uint16_t added = count - state->count;
+    if (count >= 0 && state->has_presses && added <= MAX_PRESSES &&
         now_ms - state->read_at_ms <= MAX_PRESS_AGE_MS && state->new_presses < MAX_PRESSES)
         state->new_presses += added;
-    state->presses = presses;
-    state->has_presses = count != NO_VALUE;
-    state->read_at_ms = now_ms;
+    state->has_presses = count >= 0;
+    if (count >= 0)
+        state->count = count;
 }
 
-// Somebody else has turned a Device on. As with a rule, the last one wins.
-static void enforce_interlocks(uint32_t device) {
-    for (uint32_t other = 0; other < program.header.devices; other++)
-        if (are_interlocked(device, other) && (devices[other].is_on || devices[other].is_held)) {
-            put("interlock: ");
-            put(device_name(device));
-            put(" was turned on: ");
-            put(device_name(other));
-            put(" off");
-            turn_off(other);
-            log_line();
-        }
+// A driver that restarts loses its level, so the rules that only set a state apply again, as after a power
+// cut.
+static void repeat_states(uint32_t device) {
+    for (uint32_t i = 0; i < program.header.rules; i++)
+        for (const Action *action = first_action(i); action; action = next_action(action))
+            if (has_flag(i, RULE_SETS_STATE) && action->device == device && kind_of(action) <= DO_ON &&
+                rules[i].edge == DONE)
+                rules[i].edge = WAITING, rules[i].was_evaluated = 0;
 }
 
-static void log_availability(uint32_t device, int32_t status) {
+// A change that the rules have not made replaces their commands. Holds and blocks take the output back.
+static void observe_output(uint32_t device, int64_t uptime_ms, int has_restarted) {
     DeviceState *state = &devices[device];
-    if (state->is_down != state->is_available)
+    const int64_t manual_at_ms = state->has_presses ? -1 : number_in(&report, "manual_at");
+    const uint8_t is_on = text_is(member_of(readings, "on"), "true");
+    const uint8_t brightness = manual_at_ms < 0 ? state->brightness : number_in(&readings, "brightness_pct");
+    const int is_new_command = manual_at_ms > 0 && (uint16_t)manual_at_ms != state->count;
+    const int differs = is_on != state->is_on || (is_on && brightness != state->brightness);
+    state->is_on = is_on, state->brightness = brightness;
+    state->has_control = manual_at_ms >= 0;
+    state->is_blocked = member_of(report, "blocked_by").length != 0;
+    state->is_manual = manual_at_ms > 0 && (uint64_t)(uptime_ms - manual_at_ms) < MAX_AGE_MS;
+    if (is_new_command || !state->was_tried)
+        state->manual_at_ms = now_ms - (uint32_t)(uptime_ms - manual_at_ms);
+    if (state->has_control)
+        state->count = manual_at_ms;
+    if (has_restarted || (state->sent_mode == BLOCK && state->has_control && !state->is_blocked))
+        state->renew_at_ms = now_ms;
+    if (!has_restarted && !is_new_command && (!differs || state->is_pending))
         return;
-    state->is_down = !state->is_available;
-    put(device_name(device));
-    if (state->is_available)
-        put(" is available");
-    else
-        put_number(status > 0 ? " is unavailable: no reading, status " : " is unavailable: error ", status);
-    log_line();
+    state->timed.rule = 0;
+    state->plain_mode = LEAVE;
+    if (is_new_command || state->sent_mode % BRIDGED == TIMED)
+        suspend_holds(device, 1);
+    if (is_on)
+        promote_device(device);
+    // The delay keeps two files that disagree from switching a relay at full speed.
+    if (state->sent_mode != HOLD)
+        state->renew_at_ms = now_ms;
+    else if (!is_due(state->renew_at_ms - RETRY_MS))
+        state->renew_at_ms = now_ms + RETRY_MS;
+    if (!is_renewed(state->sent_mode))
+        state->sent_mode = LEAVE;
 }
 
-// The "readings" of the report in `inbox`, or the empty text if it has none.
-static Text readings_in(int32_t status, uint32_t length) {
-    Text body = {inbox, status == 200 ? length : 0}, report = cut_json(&body, 0);
-    return text_is(member_of(report, "ok"), "true") ? member_of(report, "readings") : (Text){"", 0};
+// Compares the driver's clock with its last report. Returns whether it has restarted.
+static int follow_uptime(DeviceState *state, int64_t uptime_ms) {
+    const uint32_t uptime_ds = uptime_ms / 100, elapsed_ms = now_ms - state->read_at_ms;
+    const int has_restarted = uptime_ms >= 0 && uptime_ds < state->uptime_ds;
+    if (uptime_ms >= 0 && state->has_uptime && !has_restarted && elapsed_ms < MAX_COMPARISON_MS)
+        measure_pause((int64_t)(uptime_ds - state->uptime_ds) * 100 - elapsed_ms);
+    state->has_uptime = uptime_ms >= 0;
+    state->uptime_ds = uptime_ms >= 0 ? uptime_ds : 0;
+    return has_restarted;
 }
 
-// Reads the present state first, so that a lost event cannot reverse it.
-static void toggle(uint32_t device, uint32_t limit_ms) {
-    uint32_t length = 0;
-    int32_t status = call(device, begin_command(), &length);
-    Text on = member_of(readings_in(status, length), "on");
-    if (text_is(on, "true"))
-        turn_off(device);
-    else if (text_is(on, "false"))
-        turn_on(device, 0, limit_ms, 0);
-    else
-        put(" (skipped: it is unavailable)");
+// Decides whether a Device without a reading is starting or down. Returns 0 while it may keep its readings.
+static int classify_failure(DeviceState *state, int32_t status, uint32_t start_ms) {
+    enum { UNIT_MS = 16 };
+    if (!state->is_failing)
+        state->is_failing = 1, state->failing_since = start_ms / UNIT_MS;
+    const uint32_t age_ms = (uint16_t)(now_ms / UNIT_MS - state->failing_since) * UNIT_MS;
+    if (status < 0 && age_ms < MAX_SILENCE_MS && !state->is_down && !state->is_starting)
+        return 0;
+    state->is_starting = !state->is_down &&
+                         (status < 0 ? age_ms < MAX_DRIVER_START_MS && (!state->was_read || !state->was_tried)
+                                     : age_ms < MAX_SENSOR_START_MS &&
+                                           text_is(member_of(report, "error"), "\"no reading yet\""));
+    return 1;
 }
 
 NOINLINE static void poll(uint32_t device) {
     DeviceState *state = &devices[device];
-    uint32_t was_reached = state->is_available && !state->was_silent;
     uint32_t length = 0, start_ms = now_ms = k32_time_ms();
-    int32_t status = call(device, line_length, &length);
+    const int32_t status = call(device, "", 0, &length);
     now_ms = k32_time_ms();
-    if (!state->was_silent)
-        state->silent_since_ms = start_ms;
-    state->was_silent = status < 0 && !state->is_down && now_ms - state->silent_since_ms < MAX_SILENCE_MS;
-    state->poll_at_ms = now_ms + (state->was_silent ? RETRY_MS / 4 : RETRY_MS);
-    if (state->was_silent)
-        return;
-    Text readings = readings_in(status, length);
-    store_readings(device, readings);
-    if (!was_reached) // its driver may have restarted
-        state->renew_at_ms = now_ms;
-    state->was_tried = 1;
-    state->is_available = readings.length != 0;
-    log_availability(device, status);
-    if (!state->is_available) {
+    readings = (Text){inbox, status > 0 ? length : 0};
+    report = cut_json(&readings, 0);
+    readings = member_of(report, "readings");
+    if (status != 200 || !text_is(member_of(report, "ok"), "true"))
+        readings.length = 0;
+    if (readings.length) {
+        const int64_t uptime_ms = number_in(&report, "uptime_ms");
+        const int has_restarted = follow_uptime(state, uptime_ms);
+        if (state->is_failing && is_renewed(state->sent_mode))
+            state->renew_at_ms = now_ms;
+        if (has_restarted)
+            state->has_presses = 0, repeat_states(device), begin_resuming(0, 0);
+        count_presses(state, number_in(&readings, "presses"));
+        observe_output(device, uptime_ms, has_restarted);
+        state->is_failing = state->is_starting = 0, state->was_read = 1, state->read_at_ms = start_ms;
+        state->poll_at_ms =
+            now_ms + (state->has_presses ? BUTTON_POLL_MS : POLL_MS) / (state->has_events ? 1 : POLL_SPEEDUP);
+        // A renewal must not overwrite a manual command whose event was lost.
+        if (state->renew_at_ms - now_ms - 1 < state->poll_at_ms - now_ms)
+            state->poll_at_ms = state->renew_at_ms;
+    } else if (classify_failure(state, status, start_ms)) {
         // Calls block the other rules, so a Device that times out gets at most a tenth of the time.
-        state->poll_at_ms += 9 * (now_ms - start_ms);
+        state->poll_at_ms = now_ms + RETRY_MS + 9 * (now_ms - start_ms);
+    } else {
+        state->poll_at_ms = now_ms + RETRY_MS / 4;
         return;
     }
-    count_presses(state, thousandths_of(member_of(readings, "presses")));
-    state->poll_at_ms =
-        now_ms + (state->has_presses ? BUTTON_POLL_MS : POLL_MS) / (state->has_events ? 1 : POLL_SPEEDUP);
-    int was_on = state->is_on;
-    state->is_on = text_is(member_of(readings, "on"), "true");
-    if (state->is_on && !was_on)
-        enforce_interlocks(device);
-}
-
-// Repeats an owed "off", or renews a held "on".
-static void reconcile(uint32_t device) {
-    DeviceState *state = &devices[device];
-    if (!state->is_available || state->was_silent || !is_due(state->renew_at_ms))
-        return;
-    if (state->is_held || state->owes_off) {
-        if (state->is_on != state->is_held) {
-            put(device_name(device));
-            put(state->is_held ? " on again: a rule holds it" : " off: repeating the command");
-        }
-        if (state->is_held)
-            turn_on(device, state->brightness, 0, 1);
+    store_readings(device);
+    state->was_tried = 1;
+    state->is_available = readings.length != 0;
+    if (state->is_down != (!state->is_available && !state->is_starting)) {
+        state->is_down = !state->is_down;
+        flush();
+        put_device("", device);
+        if (state->is_available)
+            put(" is available");
         else
-            turn_off(device);
-        log_line();
+            put_number(status > 0 ? " is unavailable: no reading, status " : " is unavailable: error ",
+                       status);
+        flush();
     }
 }
 

@@ -4,74 +4,106 @@
 
 #include "rules.h"
 
-// Set by a new program. Its first evaluation shows which held outputs no rule needs any more.
-static int is_new;
-
-static void release(uint32_t device) {
-    put("its rule was removed: ");
-    put(device_name(device));
-    put(" off");
-    turn_off(device);
-    log_line();
+// Moves entry `from[i] - 1` of a table to `i`, without a copy of the table. An entry without a source is
+// cleared.
+NOINLINE static void rearrange(void *table, uint32_t size, uint8_t *from, uint32_t count) {
+    char *const bytes = table;
+    for (uint32_t i = 0; i < count; i++) {
+        for (uint32_t at = 0; from[i] && at < size; at++) {
+            char *const one = bytes + i * size + at, *const other = bytes + (from[i] - 1) * size + at;
+            const char byte = *one;
+            *one = *other, *other = byte;
+        }
+        for (uint32_t later = i + 1; from[i] && later < count; later++)
+            if (from[later] == i + 1)
+                from[later] = from[i];
+    }
+    for (uint32_t i = 0; i < count; i++)
+        if (!from[i])
+            __builtin_memset(bytes + i * size, 0, size);
 }
 
-NOINLINE static void carry_devices(const Program *next) {
-    DeviceState carried[MAX_DEVICES] = {0};
+// The position of `number` in `from`, counted from 1, or 0. NONE stays as it is.
+NOINLINE static uint8_t successor(const uint8_t *from, uint32_t count, uint32_t number) {
+    for (uint32_t i = 0; number && i < count; i++)
+        if (from[i] == number)
+            return i + 1;
+    return number == NONE ? NONE : 0;
+}
+
+// An unchanged rule keeps all its state. A changed one that has the same actions keeps its outputs and its
+// wait, and its `for` starts again.
+static void match_rules(const Program *next, uint8_t *from) {
+    for (int is_exact = 1; is_exact >= 0; is_exact--)
+        for (uint32_t i = 0; i < next->header.rules; i++)
+            for (uint32_t old = 0; old < program.header.rules && !from[i]; old++) {
+                const Rule *a = &next->rules[i], *b = &program.rules[old];
+                RuleState *state = &rules[old];
+                if (successor(from, MAX_RULES, old + 1) ||
+                    (is_exact ? a->key != b->key : a->actions_key != b->actions_key))
+                    continue;
+                from[i] = old + 1;
+                if (!is_exact) {
+                    state->was_evaluated = state->edge == TIMING && a->for_ms;
+                    state->armed = UINT8_MAX, state->edge = WAITING;
+                }
+            }
+}
+
+// A removed rule sends the "off" actions that it still owes, and has no further say.
+static void retire(uint32_t index) {
+    for (uint32_t device = 0; device < program.header.devices; device++)
+        withdraw(device, index + 1);
+    drop_sequence(index);
+    for (DeviceState *state = devices; state < devices + program.header.devices; state++)
+        if (state->plain.rule == index + 1)
+            state->plain.rule = 0;
+    __builtin_memset(&rules[index], 0, sizeof *rules);
+}
+
+// The Devices that stay are decided after the next evaluation, so that an output does not drop in between.
+NOINLINE static void carry_over(const Program *next) {
+    uint8_t rule_from[MAX_RULES] = {0}, device_from[MAX_DEVICES] = {0};
+    match_rules(next, rule_from);
+    for (uint32_t old = 0; old < program.header.rules; old++)
+        if (!successor(rule_from, MAX_RULES, old + 1))
+            retire(old);
+    decide();
     for (uint32_t old = 0; old < program.header.devices; old++) {
+        DeviceState *state = &devices[old];
         uint32_t i = 0;
         while (i < next->header.devices &&
                !text_is(whole(device_name(old)), text_in(next, next->devices[i].name)))
             i++;
         if (i < next->header.devices)
-            carried[i] = devices[old];
-        else if (devices[old].is_held || devices[old].owes_off)
-            release(old);
+            device_from[i] = old + 1;
+        else if (decisions[old].mode <= OFF)
+            apply(old);
+        state->plain.rule = successor(rule_from, MAX_RULES, state->plain.rule);
+        state->timed.rule = successor(rule_from, MAX_RULES, state->timed.rule);
+        state->sent.rule = successor(rule_from, MAX_RULES, state->sent.rule);
+        state->new_presses = 0;
     }
-    for (uint32_t i = 0; i < MAX_DEVICES; i++) {
-        devices[i] = carried[i];
-        devices[i].was_tried = devices[i].new_presses = 0;
-        devices[i].poll_at_ms = now_ms;
-    }
-}
-
-// An unchanged rule keeps all its state. A changed one that has the same actions keeps its phase and its
-// wait.
-NOINLINE static void carry_rules(const Program *next) {
-    RuleState carried[MAX_RULES] = {0};
-    uint64_t given = 0, taken = 0;
-    for (int is_exact = 1; is_exact >= 0; is_exact--)
-        for (uint32_t i = 0; i < next->header.rules; i++)
-            for (uint32_t old = 0; old < program.header.rules && !(given >> i & 1); old++) {
-                const Rule *a = &next->rules[i], *b = &program.rules[old];
-                if (taken >> old & 1 || (is_exact ? a->key != b->key : a->actions_key != b->actions_key))
-                    continue;
-                given |= 1ull << i, taken |= 1ull << old;
-                carried[i] = rules[old];
-                if (!is_exact)
-                    carried[i].edge = FRESH;
-                if (!is_exact && carried[i].phase == FAILED) // its failsafe may have changed
-                    carried[i].phase = UNSURE;
-            }
-    __builtin_memcpy(rules, carried, sizeof rules);
+    rearrange(rules, sizeof *rules, rule_from, MAX_RULES);
+    rearrange(devices, sizeof *devices, device_from, MAX_DEVICES);
 }
 
 // Takes the program from the start of `inbox`. Returns 0, and changes nothing, if it is invalid.
-static int load(uint32_t length) {
+NOINLINE static int load(uint32_t length) {
     Program next;
     if (!read_program(&next, inbox, length))
         return 0;
     if (next.header.id == program.header.id && program.end)
         return 1;
-    carry_devices(&next);
-    carry_rules(&next);
+    carry_over(&next);
     __builtin_memcpy(program_bytes, inbox, length);
     locate_tables(&program, program_bytes, length);
     minute = utc_minute ? local_minute(utc_minute) : 0; // the time zone may have changed
-    is_new = 1;
+    begin_resuming(0, 0);
     put_number("rules loaded: ", program.header.rules);
     if (program.header.uses_clock && !k32_unix_time_ms())
         put("; those with times wait until the clock is set");
-    log_line();
+    flush();
     return 1;
 }
 

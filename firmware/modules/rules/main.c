@@ -1,6 +1,7 @@
 // The pod that runs a rules file. Its program is in an annotation, which is mounted as a file. A node updates
 // that file only once a minute, so `kube32-cli rules apply` also posts the new program.
 #include "loading.h"
+#include "status.h"
 
 enum {
     FILE_CHECK_MS = 2000,
@@ -8,14 +9,11 @@ enum {
     FILE_DELAY_MS = 90000,
     // After this time in one call, the remaining Devices are read in the next.
     POLL_BUDGET_MS = 200,
-    // After a longer pause, the snapshot may be a checkpoint whose successor has already acted.
-    MAX_MIGRATION_MS = 3000,
-    // After a longer pause, the rest of a sequence would come as a surprise.
-    MAX_FAILOVER_MS = 300000,
 };
 
 static uint32_t file_check_at_ms, posted_at_ms, is_posted, refused_id;
-static int64_t last_run_unix_ms;
+// The wall clock minus the pod clock, or 0 without a wall clock.
+static int64_t clock_offset_ms;
 
 // Returns 0 if the file has an invalid program.
 static int follow_file(void) {
@@ -29,77 +27,58 @@ static int follow_file(void) {
         return 1;
     refused_id = id;
     put("the program in the annotation is invalid: apply the rules again");
-    log_line();
+    flush();
     return 0;
 }
 
-// No rule is evaluated before each Device has been tried once.
-static int is_ready(void) {
-    for (uint32_t device = 0; device < program.header.devices; device++)
-        if (!devices[device].was_tried)
-            return 0;
-    return 1;
+// Reads the clocks. Returns how much further the wall clock has advanced than the pod's, or -1 without one.
+NOINLINE static int64_t read_clocks(void) {
+    const int64_t pod_ms = k32_time_ms(), unix_ms = k32_unix_time_ms(), before = clock_offset_ms;
+    now_ms = pod_ms;
+    clock_offset_ms = unix_ms ? unix_ms - pod_ms : 0;
+    return unix_ms && before ? clock_offset_ms - before : -1;
 }
 
-static void run(void) {
+// A thaw has no entry point of its own, so each call looks for one.
+NOINLINE static void enter(void) {
+    const int64_t step_ms = read_clocks();
+    if (step_ms > MAX_MIGRATION_MS)
+        begin_resuming(step_ms, 1);
+}
+
+static int is_timer_due(void) {
+    for (uint32_t i = 0; i < program.header.rules; i++) {
+        const Action *wait = wait_of(i);
+        if ((wait && is_due(rules[i].at_ms + wait->value)) ||
+            (rules[i].edge == TIMING && is_due(rules[i].since_ms + program.rules[i].for_ms)))
+            return 1;
+    }
+    return 0;
+}
+
+NOINLINE static void run(void) {
     const uint32_t start_ms = now_ms, count = program.header.devices;
     static uint32_t turn;
+    // Without a wall clock, only a driver's clock shows a thaw. So one is read before a timer acts.
+    int needs_clock = !clock_offset_ms && is_timer_due();
     for (uint32_t i = 0; i < count && now_ms - start_ms < POLL_BUDGET_MS; i++) {
         turn = (turn + 1) % count;
-        if (is_due(devices[turn].poll_at_ms))
+        const int has_clock = devices[turn].has_uptime && !devices[turn].is_failing;
+        if (is_due(devices[turn].poll_at_ms) || (needs_clock && has_clock)) {
             poll(turn);
+            needs_clock &= !has_clock || devices[turn].is_failing;
+        }
     }
     if (!is_ready())
         return;
+    if (pause_ms > MAX_MIGRATION_MS)
+        forget_stale_events();
+    for (uint32_t i = 0; pause_ms > MAX_SEQUENCE_PAUSE_MS && i < program.header.rules; i++)
+        drop_sequence(i);
+    pause_ms = is_estimate = 0;
     replay_presses();
     evaluate();
-    for (uint32_t device = 0; device < count; device++) {
-        if (is_new && devices[device].is_held && !is_held_by_a_rule(device))
-            release(device);
-        reconcile(device);
-    }
-    is_new = 0;
-    last_run_unix_ms = k32_unix_time_ms();
-}
-
-static const char *state_name(uint32_t index) {
-    const RuleState *state = &rules[index];
-    const Rule *rule = &program.rules[index];
-    if (state->phase == ACTIVE)
-        return "active";
-    if (state->phase == FAILED || truth_of(rule->when) == UNKNOWN || truth_of(rule->condition) == UNKNOWN)
-        return "unknown";
-    return state->phase == BLOCKED ? "blocked" : state->step || state->edge == TIMING ? "waiting" : "idle";
-}
-
-static void answer_status(void) {
-    answer_begin(200, "application/json");
-    put_number("{\"id\":", program.header.id);
-    put(is_ready() && !is_new ? ",\"ready\":true" : ",\"ready\":false");
-    put(k32_unix_time_ms() ? ",\"clock\":true" : ",\"clock\":false");
-    put(",\"unavailable\":[");
-    for (uint32_t device = 0, count = 0; device < program.header.devices; device++)
-        if (!devices[device].is_available) {
-            put(count++ ? ",\"" : "\"");
-            put(device_name(device));
-            put("\"");
-            k32_resp_write(line, line_length);
-            line_length = 0;
-        }
-    put("],\"rules\":[");
-    for (uint32_t i = 0; i < program.header.rules; i++) {
-        put(i ? ",{\"state\":\"" : "{\"state\":\"");
-        put(is_ready() ? state_name(i) : "unknown");
-        put_number("\",\"fired\":", rules[i].fired);
-        put("}");
-        if (line_length > MAX_LOG_BYTES) {
-            k32_resp_write(line, line_length);
-            line_length = 0;
-        }
-    }
-    put("]}\n");
-    k32_resp_write(line, line_length);
-    line_length = 0;
+    is_resuming &= !is_ready();
 }
 
 static int32_t refuse(int32_t status, const char *reason) {
@@ -109,36 +88,22 @@ static int32_t refuse(int32_t status, const char *reason) {
 }
 
 K32_EXPORT("k32_init") int32_t k32_init(void) {
-    now_ms = k32_time_ms();
+    read_clocks();
     return !follow_file();
 }
 
+// The node has just written the file from the annotation, so it is newer than any posted program.
 K32_EXPORT("k32_restored") int32_t k32_restored(void) {
-    int64_t unix_ms = k32_unix_time_ms(), pause_ms = unix_ms - last_run_unix_ms;
-    int has_clock = unix_ms && last_run_unix_ms;
-    int is_stale = !has_clock || __builtin_llabs(pause_ms) > MAX_MIGRATION_MS;
-    file_check_at_ms = now_ms = k32_time_ms();
-    for (DeviceState *device = devices; device < devices + program.header.devices; device++) {
-        device->poll_at_ms = device->renew_at_ms = now_ms;
-        device->has_presses &= !is_stale;
-    }
-    for (RuleState *rule = rules; is_stale && rule < rules + program.header.rules; rule++) {
-        if (rule->edge == ARMED)
-            rule->edge = FRESH;
-        if (has_clock && pause_ms > MAX_FAILOVER_MS)
-            rule->step = 0;
-    }
-    if (is_stale) {
-        utc_minute = 0;
-        for (uint32_t i = 0; i < MAX_DEVICES; i++)
-            devices[i].was_tried = 0;
-    }
+    const int has_clock = clock_offset_ms && k32_unix_time_ms();
+    const int64_t step_ms = read_clocks();
+    begin_resuming(has_clock ? __builtin_llabs(step_ms) : MAX_SEQUENCE_PAUSE_MS + 1, !has_clock);
+    is_posted = 0, file_check_at_ms = now_ms;
     return 0;
 }
 
 K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     (void)argument;
-    now_ms = k32_time_ms();
+    enter();
     if (is_due(file_check_at_ms))
         follow_file();
     run();
@@ -154,12 +119,14 @@ int32_t k32_event(const char *topic, uint32_t length, const char *payload, uint3
     (void)payload, (void)payload_length;
     Text name = {topic, length};
     cut(&name, '.');
-    now_ms = k32_time_ms();
+    enter();
     for (uint32_t device = 0; device < program.header.devices; device++)
         if (text_is(name, device_name(device))) {
             devices[device].has_events = 1;
             devices[device].poll_at_ms = now_ms;
         }
+    if (is_due(file_check_at_ms))
+        follow_file();
     run();
     return 0;
 }
@@ -170,7 +137,8 @@ K32_EXPORT("k32_handle") int32_t k32_handle(const char *request, uint32_t length
     Text method = cut(&target, ' ');
     while (cut(&body, '\n').length) // the headers
         ;
-    now_ms = k32_time_ms();
+    enter();
+    const int with_reasons = text_is(target, "/why");
     if (!text_is(method, "GET")) {
         char uid[48];
         uid[variable("POD_UID", uid, sizeof uid - 1)] = 0;
@@ -183,6 +151,6 @@ K32_EXPORT("k32_handle") int32_t k32_handle(const char *request, uint32_t length
         is_posted = 1, posted_at_ms = now_ms;
         run();
     }
-    answer_status();
+    answer_status(with_reasons);
     return 200;
 }

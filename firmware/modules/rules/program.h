@@ -28,8 +28,8 @@ typedef struct {
     int32_t value;
 } Term;
 
-// `argument` is a brightness, the text to send, or the reading to add to. `value` is a duration in
-// milliseconds, or a number in thousandths.
+// `argument` is a brightness, the text to send, the reading to add to, or OFF_ENDS_OWN. `value` is a duration
+// in milliseconds, or a number in thousandths.
 typedef struct {
     uint8_t kind, device, argument, text;
     int32_t value;
@@ -117,7 +117,7 @@ static int read_program(Program *program, const char *bytes, uint32_t length) {
     }
     for (const Action *action = program->actions; action < program->actions + h.actions; action++) {
         uint32_t kind = action->kind & ACTION_KIND;
-        is_valid &= kind <= DO_WAIT && (kind == DO_WAIT || action->device < h.devices) &&
+        is_valid &= (kind == DO_WAIT || kind == DO_OVERRIDE || action->device < h.devices) &&
                     (kind == DO_ADD ? action->argument < h.readings : action->value >= 0);
     }
     for (uint32_t i = 0; i < h.devices; i++)

@@ -1,131 +1,12 @@
-// Decides which rules fire or change their phase, and runs their actions (docs/guide/rules.md).
+// Follows each rule's conditions, and turns its actions into requests (docs/guide/rules.md).
 #ifndef RULES_H
 #define RULES_H
 
 #include "conditions.h"
 
-// Where `when` stands. It is FRESH until it is first known, and TIMING while `for` runs.
-enum { FRESH, ARMED, TIMING, DONE };
-// The phase of a rule with `until` or `while`. While it is UNSURE, its outputs may be in either state.
-enum { UNSURE, IDLE, ACTIVE, BLOCKED, FAILED };
-
-typedef struct {
-    uint32_t since_ms, resume_at_ms;
-    uint16_t fired;
-    uint8_t step; // the number of the action after the current wait, or 0
-    uint8_t edge : 2, phase : 3;
-} RuleState;
-
-static RuleState rules[MAX_RULES];
-
 static void begin_line(uint32_t index) {
-    const char *name = text(program.rules[index].name);
-    if (*name)
-        put(name);
-    else
-        put_number("rule ", index + 1);
+    put_rule(index + 1);
     put(": ");
-}
-
-static void put_action(const char *before, const Action *action) {
-    put(before);
-    if ((action->kind & ACTION_KIND) != DO_WAIT) {
-        put(device_name(action->device));
-        put(" ");
-    }
-    put(text(action->text));
-}
-
-static void add_to_number(const Action *action) {
-    int64_t *value = &values[action->argument];
-    if (*value == NO_VALUE) {
-        put(" (skipped: it is unavailable)");
-        return;
-    }
-    uint32_t body_at = begin_command();
-    put_thousandths("{\"action\":\"set\",\"value\":", *value + action->value);
-    put("}");
-    if (send_command(action->device, body_at))
-        *value += action->value;
-}
-
-static void perform(const Action *action) {
-    uint32_t kind = action->kind & ACTION_KIND, device = action->device;
-    if (kind == DO_TOGGLE) {
-        toggle(device, action->value);
-    } else if (kind == DO_OFF) {
-        turn_off(device);
-    } else if (kind == DO_ADD) {
-        add_to_number(action);
-    } else if (kind == DO_SEND) {
-        uint32_t body_at = begin_command();
-        put(text(action->argument));
-        send_command(device, body_at);
-    } else {
-        turn_on(device, action->argument, action->value, 0);
-    }
-}
-
-// Runs the actions from the rule's step up to the next wait, and completes the log line.
-static void run_actions(uint32_t index) {
-    RuleState *state = &rules[index];
-    uint32_t first = program.rules[index].action, at = first + state->step;
-    state->step = 0;
-    for (const char *separator = ": "; at < program.header.actions; separator = ", ") {
-        const Action *action = &program.actions[at++];
-        put_action(separator, action);
-        if ((action->kind & ACTION_KIND) != DO_WAIT) {
-            perform(action);
-        } else if (!(action->kind & ACTION_LAST)) {
-            state->step = at - first;
-            state->resume_at_ms = now_ms + action->value;
-        }
-        if (state->step || action->kind & ACTION_LAST)
-            break;
-    }
-    log_line();
-}
-
-// Follows `when`. Returns whether it has now been true for the rule's `for`.
-static int has_lasted(uint32_t index, Truth when) {
-    const Rule *rule = &program.rules[index];
-    RuleState *state = &rules[index];
-    if (when != YES) {
-        if (when == NO || state->edge == TIMING)
-            state->edge = ARMED;
-        return 0;
-    }
-    if (state->edge == FRESH && !(rule->flags & RULE_FIRES_AT_START)) {
-        state->edge = DONE;
-        begin_line(index);
-        put_cause(rule->when);
-        put(": skipped, because that was already so at the start");
-        log_line();
-    }
-    if (state->edge <= ARMED)
-        state->edge = TIMING, state->since_ms = now_ms;
-    if (state->edge != TIMING || now_ms - state->since_ms < rule->for_ms)
-        return 0;
-    if (rule->flags & RULE_REPEATS) // without drift, and without making up for a pause
-        state->since_ms = now_ms - (now_ms - state->since_ms) % (rule->for_ms + !rule->for_ms);
-    else
-        state->edge = DONE;
-    return 1;
-}
-
-// Returns whether a rule without `until` fires.
-static int is_triggered(uint32_t index) {
-    const Rule *rule = &program.rules[index];
-    if (!has_lasted(index, truth_of(rule->when)))
-        return 0;
-    Truth condition = truth_of(rule->condition);
-    if (condition == UNKNOWN || (condition == NO && !(rule->flags & RULE_REPEATS))) {
-        begin_line(index);
-        put("skipped, because ");
-        put_cause(rule->condition);
-        log_line();
-    }
-    return condition == YES;
 }
 
 static void put_trigger(const Rule *rule) {
@@ -136,111 +17,304 @@ static void put_trigger(const Rule *rule) {
     }
 }
 
+// Follows `when`, which must be the condition that was evaluated last. Returns whether it has now been true
+// for the rule's `for`. It counts only if an alternative that is true was false before, so a reading that
+// merely returns fires nothing.
+static int has_lasted(uint32_t index, Truth when) {
+    const Rule *rule = &program.rules[index];
+    RuleState *state = &rules[index];
+    if (!state->was_evaluated)
+        state->armed = has_flag(index, RULE_FIRES_AT_START) ? UINT8_MAX : 0, state->outcome = 0;
+    state->was_evaluated = 1;
+    if (when != YES) {
+        state->armed |= state->edge == TIMING ? UINT8_MAX : false_alternatives;
+        state->edge = WAITING;
+        if (when == NO)
+            state->outcome = 0;
+        return 0;
+    }
+    const int is_armed = state->armed & true_alternatives || has_flag(index, RULE_HOLDS);
+    state->armed &= ~(true_alternatives | false_alternatives);
+    if (state->edge == WAITING) {
+        state->edge = is_armed ? TIMING : DONE, state->since_ms = now_ms;
+        if (!is_armed && !state->outcome) {
+            state->outcome = NOTE_MISSED;
+            begin_line(index);
+            put_cause(rule->when);
+            put(": skipped, because that was already so at the start");
+            flush();
+        }
+    }
+    if (state->edge != TIMING || now_ms - state->since_ms < rule->for_ms)
+        return 0;
+    if (rule->flags & RULE_REPEATS) // without drift, and without making up for a pause
+        state->since_ms = now_ms - (now_ms - state->since_ms) % (rule->for_ms + !rule->for_ms);
+    else
+        state->edge = DONE;
+    return 1;
+}
+
+// Rules without `until`
+
+static int is_triggered(uint32_t index) {
+    const Rule *rule = &program.rules[index];
+    if (!has_lasted(index, truth_of(rule->when)))
+        return 0;
+    Truth condition = truth_of(rule->condition);
+    rules[index].outcome = condition == YES ? NOTE_FIRED : NOTE_SKIPPED;
+    if (condition != YES && (condition != NO || !(rule->flags & RULE_REPEATS))) {
+        begin_line(index);
+        put("skipped, because ");
+        put_cause(rule->condition);
+        flush();
+    }
+    return condition == YES;
+}
+
+// For a `number` whose driver has no action "add".
+static void add_to_number(const Action *action) {
+    int64_t *value = &values[action->argument];
+    if (*value == NO_VALUE) {
+        put(" (skipped: it is unavailable)");
+        return;
+    }
+    const uint32_t body_at = begin_command();
+    put_thousandths("{\"action\":\"set\",\"value\":", *value + action->value);
+    put("}");
+    const int32_t status = send_command(action->device, body_at);
+    put_failure(action->device, status);
+    if (status == 200)
+        *value += action->value;
+}
+
+NOINLINE static void perform(uint32_t index, const Action *action, const char *separator) {
+    const uint32_t kind = kind_of(action), device = action->device;
+    const DeviceState *state = &devices[kind == DO_WAIT ? 0 : device];
+    put(separator);
+    if (kind != DO_WAIT) {
+        put(device_name(device));
+        put(" ");
+    }
+    put(text(action->text));
+    begin_command();
+    if (kind == DO_TOGGLE) // a lost event must not reverse it
+        poll(device);
+    if (kind == DO_ADD) {
+        add_to_number(action);
+    } else if (kind == DO_SEND) {
+        uint32_t length;
+        const Text body = whole(text(action->argument));
+        put_failure(device, body.length ? call(device, body.at, body.length, &length) : 200);
+    } else if (kind > DO_TOGGLE) {
+        return;
+    } else if (kind == DO_TOGGLE && state->is_failing) {
+        put(" (skipped: it is unavailable)");
+    } else if (override_left_ms(index, device)) {
+        put(" (skipped: overridden)");
+    } else if (kind == DO_ON) {
+        request_on(index, action, action->argument);
+    } else if (kind == DO_OFF) {
+        request_off(index, device, action->argument != OFF_ENDS_OWN);
+    } else if (state->timed.rule || state->plain_mode == PLAIN || (state->is_on && !state->is_requested)) {
+        request_off(index, device, 1);
+    } else {
+        request_on(index, action, 0);
+    }
+}
+
+// The sum of the waits that a sequence has completed.
+NOINLINE static uint32_t waited_ms(uint32_t index, const Action *end) {
+    uint32_t sum = 0;
+    for (const Action *action = first_action(index); action && action != end; action = next_action(action))
+        sum += kind_of(action) == DO_WAIT ? action->value : 0;
+    return sum;
+}
+
+// The wait that a sequence is in, or 0.
+NOINLINE static const Action *wait_of(uint32_t index) {
+    const uint32_t step = has_flag(index, RULE_HOLDS) ? 0 : rules[index].progress;
+    return step && program.rules[index].action + step < program.header.actions
+               ? first_action(index) + step - 1
+               : 0;
+}
+
+// Runs the actions up to the next wait, and completes the log line. A sequence that is dropped runs only its
+// remaining "off" actions.
+NOINLINE static void run_actions(uint32_t index, const Action *action, int is_dropped) {
+    RuleState *state = &rules[index];
+    const char *separator = ": ";
+    state->progress = 0;
+    state->at_ms = is_dropped ? state->at_ms : now_ms - waited_ms(index, 0);
+    for (; action && !state->progress; action = next_action(action)) {
+        if (is_dropped ? kind_of(action) != DO_OFF : kind_of(action) > DO_WAIT)
+            continue;
+        perform(index, action, separator);
+        separator = ", ";
+        if (kind_of(action) == DO_WAIT && next_action(action))
+            state->progress = action + 1 - first_action(index), state->at_ms = now_ms;
+    }
+    flush();
+}
+
+NOINLINE static void drop_sequence(uint32_t index) {
+    const Action *wait = wait_of(index);
+    if (wait) {
+        begin_line(index);
+        put("the rest is dropped");
+        run_actions(index, wait + 1, 1);
+    }
+}
+
+static void continue_sequence(uint32_t index) {
+    const Action *wait = wait_of(index);
+    if (!wait || !is_due(rules[index].at_ms + wait->value))
+        return;
+    if (is_due(rules[index].at_ms + wait->value + MAX_SEQUENCE_PAUSE_MS)) {
+        drop_sequence(index);
+        return;
+    }
+    begin_line(index);
+    put("after the wait");
+    run_actions(index, wait + 1, 0);
+}
+
+// Rules with `until`
+
+// The condition that explains the phase of the rule that `next_phase` saw last.
+static uint8_t deciding_condition;
+
+// A rule is active if `if` is true, `until` is false, and `when` is true or has been. A known condition can
+// decide that alone. Otherwise the failsafe applies, and the latch keeps its state.
 static uint32_t next_phase(uint32_t index) {
     const Rule *rule = &program.rules[index];
     RuleState *state = &rules[index];
-    Truth when = truth_of(rule->when), condition = truth_of(rule->condition);
-    Truth until = rule->until == NONE ? YES - when : truth_of(rule->until);
+    const Truth when = truth_of(rule->when);
     has_lasted(index, when);
-    if (when == UNKNOWN || until == UNKNOWN || condition == UNKNOWN)
-        return !(rule->flags & RULE_FAILSAFE_KEEP) ? FAILED : condition == NO ? BLOCKED : state->phase;
-    if (condition == NO)
-        return BLOCKED;
-    if (until == YES)
-        return IDLE;
-    if (when == YES && state->edge == DONE)
-        return ACTIVE;
-    return state->phase >= BLOCKED ? UNSURE : state->phase;
-}
-
-// Whether the output of an action is meant to be on in a phase. An "off" is undone by turning it on.
-static int is_on_in(uint32_t phase, const Rule *rule, const Action *action) {
-    if (phase == FAILED)
-        return rule->flags & RULE_FAILSAFE_ON;
-    return phase == ((action->kind & ACTION_KIND) == DO_OFF ? IDLE : ACTIVE);
-}
-
-static int is_held_by_a_rule(uint32_t device) {
-    for (uint32_t index = 0; index < program.header.rules; index++) {
-        const Rule *rule = &program.rules[index];
-        for (const Action *action = &program.actions[rule->action]; rule->flags & RULE_HOLDS; action++) {
-            if (action->device == device && !action->value && is_on_in(rules[index].phase, rule, action))
-                return 1;
-            if (action->kind & ACTION_LAST)
-                break;
-        }
+    const Truth guard = truth_of(rule->condition);
+    const Truth lasts = rule->until == NONE ? when : negation(truth_of(rule->until));
+    const Truth began = state->is_latched ? YES : when == YES && state->edge != DONE ? NO : when;
+    Truth is_active = conjunction(guard, conjunction(lasts, began));
+    if (is_active == NO && guard != YES && find_action(index, DO_OFF)) // which would be on while it is idle
+        is_active = guard;
+    deciding_condition = guard == is_active && guard != YES          ? rule->condition
+                         : lasts != is_active || rule->until == NONE ? rule->when
+                         : is_active == YES && when == YES           ? rule->when
+                                                                     : rule->until;
+    state->awaits_sensor = is_active == STARTING;
+    if (guard == NO || lasts == NO)
+        state->is_latched = 0, state->was_decided = guard != NO;
+    if (is_active == NO)
+        return guard == NO ? GUARDED : state->was_decided ? IDLE : UNSURE;
+    if (is_active == YES) {
+        // `for` also delays the return from a fault that has turned the outputs off, as a compressor needs.
+        const int rests = state->phase == FAILED && state->is_latched && !has_flag(index, RULE_FAILSAFE_ON) &&
+                          now_ms - state->since_ms < rule->for_ms;
+        state->is_latched = state->was_decided = 1;
+        return rests ? FAILED : ACTIVE;
     }
-    return 0;
+    state->since_ms = state->edge == TIMING ? state->since_ms : now_ms;
+    if (is_active == FAULT && !has_flag(index, RULE_FAILSAFE_KEEP))
+        return FAILED;
+    return state->phase == FAILED && has_flag(index, RULE_FAILSAFE_KEEP) ? UNSURE : state->phase;
 }
 
-static void put_phase_cause(const Rule *rule, uint32_t phase) {
-    if (phase == ACTIVE)
-        put_trigger(rule);
-    else if (phase == BLOCKED || truth_of(rule->condition) == UNKNOWN)
-        put_cause(rule->condition);
-    else if (phase == UNSURE)
-        put("the readings are back");
-    else
-        put_cause(rule->until == NONE || truth_of(rule->when) == UNKNOWN ? rule->when : rule->until);
+// Ends what somebody else has set, once a rule with `until` has a say again.
+static void reclaim(uint32_t index, uint32_t device) {
+    DeviceState *state = &devices[device];
+    if (state->plain_mode == LEAVE && !override_left_ms(index, device))
+        state->plain_mode = OFF, state->plain = (Command){index + 1, 0};
 }
 
-// Turns on what the new phase needs, and turns off what the rule has, or may have, turned on.
-static void enter_phase(uint32_t index, uint32_t before) {
-    const Rule *rule = &program.rules[index];
-    uint32_t phase = rules[index].phase, has_acted = 0;
-    begin_line(index);
-    put_phase_cause(rule, phase);
-    rules[index].fired += phase == ACTIVE;
-    for (const Action *action = &program.actions[rule->action];; action++) {
-        uint32_t device = action->device, turns_on = is_on_in(phase, rule, action);
-        int is_released = before == UNSURE || is_on_in(before, rule, action);
-        if ((action->kind & ACTION_KIND) <= DO_ON &&
-            (turns_on || phase == ACTIVE || (is_released && !is_held_by_a_rule(device)))) {
-            put(has_acted++ ? ", " : ": ");
-            put(device_name(device));
-            put(" ");
-            put(phase == ACTIVE ? text(action->text) : turns_on ? "on" : "off");
-            if (turns_on)
-                turn_on(device, action->argument, action->value, !action->value);
-            else
-                turn_off(device);
-        }
-        if (action->kind & ACTION_LAST)
-            break;
+// Logs an action whose wish has changed, unless another rule keeps its output on.
+static void announce(uint32_t index, const Action *action, uint32_t wish, uint32_t *count) {
+    const uint32_t is_block = kind_of(action) == DO_BLOCK;
+    devices[action->device].is_announced = 1;
+    decide();
+    if (!wish && !is_block && is_on_mode(decisions[action->device].mode))
+        return;
+    put((*count)++ ? ", " : ": ");
+    put_device(!is_block ? "" : wish ? "block " : "unblock ", action->device);
+    if (!is_block) {
+        put(" ");
+        put(rules[index].phase == ACTIVE ? text(action->text) : is_on_mode(wish) ? "on" : "off");
     }
-    if (has_acted || phase == FAILED)
-        log_line();
+}
+
+// A bit for each action that has a wish, and in the upper half for each that wishes for "on".
+NOINLINE static uint32_t wishes_of(uint32_t index) {
+    uint32_t found = 0;
+    for (const Action *action = first_action(index); action; action = next_action(action)) {
+        const uint32_t wish = wish_of(index, action);
+        found |= bit_of(index, action) * (is_on_mode(wish) ? 0x10001 : wish != LEAVE);
+    }
+    return found;
+}
+
+NOINLINE static void follow_hold(uint32_t index) {
+    RuleState *state = &rules[index];
+    const uint32_t before = state->phase, was_latched = state->is_latched, wished = wishes_of(index);
+    const uint32_t phase = state->phase = next_phase(index), changes = wished ^ wishes_of(index);
+    const uint32_t is_started = state->is_latched || (phase == FAILED && has_flag(index, RULE_FAILSAFE_ON));
+    const int fires = state->is_latched && !was_latched, resumes = was_latched && state->is_latched;
+    if (is_started && !state->is_started)
+        state->at_ms = now_ms;
+    if (fires || is_started != state->is_started)
+        state->progress = 0;
+    state->is_started = is_started;
+    state->fired += fires;
+    uint32_t count = 0;
+    if (changes || phase != before) {
+        begin_line(index);
+        if (fires)
+            put_trigger(&program.rules[index]);
+        else
+            put_cause(deciding_condition);
+    }
+    for (const Action *action = first_action(index); action; action = next_action(action)) {
+        if (kind_of(action) > DO_ON && kind_of(action) != DO_BLOCK)
+            continue;
+        DeviceState *output = &devices[action->device];
+        const uint32_t wish = wish_of(index, action), is_block = kind_of(action) == DO_BLOCK;
+        const int has_changed = changes & bit_of(index, action) * 0x10001 || (fires && wish) ||
+                                (before == UNSURE && phase != UNSURE && !is_block);
+        const int has_lapsed = output->is_manual && phase != UNSURE && find_action(index, DO_OVERRIDE);
+        if (is_block) // an earlier pod of these rules may have left it
+            output->has_blocked |= is_resuming && output->is_blocked;
+        else if (!wish && (has_changed || has_lapsed))
+            reclaim(index, action->device);
+        if (has_changed && is_on_mode(wish) && !resumes)
+            make_latest(index, action->device);
+        if (has_changed)
+            announce(index, action, wish, &count);
+    }
+    if (count || (phase == FAILED && before != FAILED))
+        flush();
     line_length = 0;
 }
 
-// All rules decide before any acts, so their order matters only if they disagree about an output.
+// All rules without `until` decide before any acts, and no output changes before all have made their
+// requests.
 NOINLINE static void evaluate(void) {
-    uint8_t before[MAX_RULES], acts[MAX_RULES];
-    const uint32_t count = program.header.rules;
+    uint64_t firing = 0;
     advance_clock();
-    for (uint32_t i = 0; i < count; i++) {
-        before[i] = rules[i].phase;
-        if (program.rules[i].flags & RULE_HOLDS) {
-            rules[i].phase = next_phase(i);
-            acts[i] = rules[i].phase != before[i];
-        } else {
-            acts[i] = is_triggered(i);
-        }
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        if (acts[i] && program.rules[i].flags & RULE_HOLDS) {
-            enter_phase(i, before[i]);
-        } else if (acts[i]) {
-            rules[i].fired++, rules[i].step = 0;
+    for (uint32_t i = 0; i < program.header.rules; i++)
+        if (!has_flag(i, RULE_HOLDS) && is_triggered(i))
+            firing |= 1ull << i;
+    for (uint32_t i = 0; i < program.header.rules; i++) {
+        if (now_ms - rules[i].at_ms > MAX_AGE_MS)
+            rules[i].at_ms = now_ms - MAX_AGE_MS;
+        if (has_flag(i, RULE_HOLDS)) {
+            follow_hold(i);
+        } else if (firing >> i & 1) {
+            rules[i].fired++;
             begin_line(i);
             put_trigger(&program.rules[i]);
-            run_actions(i);
-        } else if (rules[i].step && is_due(rules[i].resume_at_ms)) {
-            begin_line(i);
-            put("after the wait");
-            run_actions(i);
+            run_actions(i, first_action(i), 0);
+        } else {
+            continue_sequence(i);
         }
     }
+    settle();
 }
 
 // Shows the rules each press that a button has counted, also if it was over before the button was read.
@@ -249,13 +323,13 @@ static void replay_presses(void) {
         DeviceState *button = &devices[program.readings[i].device];
         if (program.readings[i].kind != READING_PRESS)
             continue;
-        int64_t present = values[i];
-        for (; button->new_presses; button->new_presses--)
+        const int64_t present = values[i];
+        for (uint32_t left = button->new_presses; left; left--)
             for (int is_pressed = 0; is_pressed <= 1; is_pressed++) {
                 values[i] = 1000 * is_pressed;
                 evaluate();
             }
-        values[i] = present;
+        values[i] = present, button->new_presses = 0;
     }
 }
 

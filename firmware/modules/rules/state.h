@@ -1,4 +1,5 @@
-// The running program, the buffers, and the text of log lines and commands.
+// The running program, the state of its rules and Devices, the buffers, and the text of log lines and
+// commands.
 #ifndef STATE_H
 #define STATE_H
 
@@ -8,10 +9,68 @@
 
 #define NOINLINE __attribute__((noinline))
 
+// What decides an output, in rising precedence. LEAVE keeps whatever somebody else has set.
+enum { LEAVE, OFF, PLAIN, HOLD, TIMED, KEEP_OFF, INTERLOCK, BLOCK };
+// A timed command with another "on" below it. Its limit is extended, so that the output stays on in between.
+enum { BRIDGED = 8 };
+
+// `rule` counts from 1. It is 0 for none, or for one that was removed. A brightness of 0 keeps the present
+// one.
+typedef struct {
+    uint8_t rule, brightness;
+} Command;
+
+typedef struct {
+    uint32_t poll_at_ms, read_at_ms, uptime_ds, renew_at_ms, timed_until_ms, manual_at_ms;
+    // `count` is the low bits of a button's presses, or of the time of an output's last manual command.
+    uint16_t count, failing_since;
+    // The last commands of rules without `until`, and the last decision.
+    Command plain, timed, sent;
+    uint8_t sent_mode, brightness, rank;
+    uint8_t new_presses : 5, plain_mode : 2, has_presses : 1;
+    // A Device that is failing stays available for a moment. One that is starting is not down.
+    uint8_t was_tried : 1, is_available : 1, is_failing : 1, is_starting : 1, is_down : 1;
+    uint8_t was_read : 1, has_events : 1, has_uptime : 1;
+    // `has_control`: the driver knows blocks, and tells manual commands from those of rules.
+    uint8_t is_on : 1, has_control : 1, is_manual : 1, is_blocked : 1, has_blocked : 1;
+    // A rule has given a command, or has logged a change, in this evaluation. A pending command is
+    // unconfirmed.
+    uint8_t is_requested : 1, is_announced : 1, is_pending : 1;
+} DeviceState;
+
+// Where `when` stands. It is TIMING while `for` runs.
+enum { WAITING, TIMING, DONE };
+// The phase of a rule with `until` or `while`. It is UNSURE until one of its conditions has been true,
+// GUARDED while `if` is false, and FAILED while its failsafe applies.
+enum { UNSURE, IDLE, ACTIVE, GUARDED, FAILED };
+
+typedef struct {
+    // When `for` began. When the rule last fired, or when its present wait began.
+    uint32_t since_ms, at_ms;
+    uint16_t fired;
+    // Of a sequence: the number of the action after the present wait, or 0. Of a rule with `until`: a bit for
+    // each action that another command has suspended.
+    uint16_t progress;
+    // `armed` has a bit for each alternative of `when` that has been false since it was last true.
+    uint8_t armed, rank;
+    uint8_t edge : 2, phase : 3, outcome : 2, was_evaluated : 1;
+    // The latch is set from `when` to `until`, and lasts through faults. `is_started`: its time limits run.
+    uint8_t is_latched : 1, is_started : 1, was_decided : 1, awaits_sensor : 1;
+} RuleState;
+
 static _Alignas(4) char program_bytes[MAX_PROGRAM_BYTES];
 static Program program;
-// Holds a request, an event, a report or a new program, one at a time.
-static _Alignas(4) char inbox[MAX_PROGRAM_BYTES + 256];
+static RuleState rules[MAX_RULES];
+static DeviceState devices[MAX_DEVICES];
+static int64_t values[MAX_READINGS];
+
+enum { LINE_BYTES = 320, MAX_LOG_BYTES = 200 };
+// Holds a request, an event, a report or a new program, one at a time. Only a request can reach into its end.
+static _Alignas(4) char inbox[MAX_PROGRAM_BYTES + LINE_BYTES];
+// The next line of the log, or part of a response. A command is built after its end, and removed again.
+static char *const line = inbox + MAX_PROGRAM_BYTES;
+static uint32_t line_length;
+static uint8_t is_answering;
 
 // The pod clock, which wraps after 49 days. No timer is longer than a week.
 static uint32_t now_ms;
@@ -24,18 +83,28 @@ static const char *text(uint32_t number) {
     return text_in(&program, number);
 }
 
+static const char *device_name(uint32_t device) {
+    return text(program.devices[device].name);
+}
+
 static Text whole(const char *string) {
     return (Text){string, text_length(string)};
 }
 
-// The next line of the log. A command's URL and body are built after its end, and removed again.
-static char line[416];
-static uint32_t line_length;
-enum { MAX_LOG_BYTES = 200 };
+NOINLINE static void flush(void) {
+    if (is_answering)
+        k32_resp_write(line, line_length);
+    else if (line_length)
+        k32_log(line, line_length);
+    line_length = 0;
+}
 
 NOINLINE static void put(const char *string) {
-    while (*string && line_length < sizeof line)
+    while (*string && line_length < LINE_BYTES) {
         line[line_length++] = *string++;
+        if (is_answering && line_length == LINE_BYTES)
+            flush();
+    }
 }
 
 NOINLINE static void put_number(const char *before, int64_t value) {
@@ -54,10 +123,26 @@ NOINLINE static void put_thousandths(const char *before, int64_t value) {
         put_number(unit == 100 ? "." : "", rest / unit);
 }
 
-NOINLINE static void log_line(void) {
-    if (line_length)
-        k32_log(line, line_length);
-    line_length = 0;
+NOINLINE static void put_device(const char *before, uint32_t device) {
+    put(before);
+    put(device_name(device));
+}
+
+// `number` counts from 1. NONE stands for an interlock.
+NOINLINE static void put_rule(uint32_t number) {
+    if (!number || number == NONE)
+        put(number ? "interlock" : "a removed rule");
+    else if (*text(program.rules[number - 1].name))
+        put(text(program.rules[number - 1].name));
+    else
+        put_number("rule ", number);
+}
+
+// Makes one of `count` ranks, which lie `stride` bytes apart, the highest. The others keep their order.
+NOINLINE static void promote(uint8_t *first, uint32_t stride, uint32_t count, uint32_t index) {
+    for (uint32_t i = 0; i < count; i++)
+        first[i * stride] -= first[i * stride] > first[index * stride];
+    first[index * stride] = UINT8_MAX;
 }
 
 #endif

@@ -9,9 +9,10 @@ from kube32.cli.devices import find
 from kube32.cli.errors import CliError
 from kube32.cli.output import pairs
 from kube32.client.devices import RemoteDevice
-from kube32.formats.devices import problem_of
+from kube32.formats.devices import problem_of, readings_of
 from kube32.formats.duration import duration_ms
 from kube32.formats.objects import Obj, status_of
+from kube32.formats.rule_reasons import duration_text
 
 _PERCENT = re.compile(r"([0-9]{1,9})%")
 _JSON_SCALAR = re.compile(r"true|false|null|-?(0|[1-9][0-9]{0,17})(\.[0-9]+)?")
@@ -33,6 +34,39 @@ async def _running(cluster: Cluster, name: str) -> RemoteDevice:
 async def description_of(cluster: Cluster, name: str) -> Obj:
     """As RemoteDevice.description. Raises CliError unless the Device is Running."""
     return await (await _running(cluster, name)).description()
+
+
+async def decider_of(cluster: Cluster, name: str) -> str:
+    """Who decides an output, or "" if its driver does not tell. Raises CliError unless the Device is Running."""
+    report = await (await _running(cluster, name)).report()
+    if not isinstance(manual_at := report.get("manual_at"), int):
+        return ""
+    state = "on" if readings_of(report).get("on") else "off"
+    if (rule := report.get("blocked_by")) is not None:
+        return f"{_rule(rule)} blocks it"
+    if (rule := report.get("held_by")) is not None:
+        return f"{_rule(rule)} holds it" + f" {state}" * (not manual_at)
+    if manual_at:
+        return (
+            f"a manual command turned it {state} {duration_text(report.get('uptime_ms', 0) - manual_at)} ago"
+        )
+    if (rule := report.get("set_by")) is not None:
+        return f"{_rule(rule)} turned it {state}"
+    return f"nobody: it is {state} since its driver started, or since a time limit ended"
+
+
+def hold_warning(name: str, report: Obj) -> str:
+    """What the response to a manual command says about a hold, or ""."""
+    if (rule := report.get("held_by")) is None:
+        return ""
+    return (
+        f"{_rule(rule)} holds {name}, and takes it back in a moment; give that rule an 'override', such as 1h"
+    )
+
+
+def _rule(name: object) -> str:
+    is_phrase = re.fullmatch(r"rule [0-9]+|a removed rule", str(name))
+    return str(name) if is_phrase else "an interlock" if name == "interlock" else f"the rule {name!r}"
 
 
 def reading_lines(description: Obj) -> list[str]:

@@ -68,18 +68,22 @@ def get(context: click.Context, /, **options: Any) -> None:
 @output_option
 @click.pass_context
 def describe(context: click.Context, name: str, output: str) -> None:
-    """List a Device's readings with their units, and its actions."""
-    from kube32.cli.device_actions import description_of, reading_lines, usage_of
+    """List a Device's readings with their units, its actions, and who decides an output."""
+    from kube32.cli.device_actions import decider_of, description_of, reading_lines, usage_of
 
     async def verb(cluster: Cluster) -> int:
         as_json = wants_json(output)
         description = await description_of(cluster, plain_name("Device", name))
+        is_output = "on" in description["actions"].get("set", {})
+        decider = await decider_of(cluster, plain_name("Device", name)) if is_output else ""
         if as_json:
-            print_json(description)
+            print_json(description | ({"decidedBy": decider} if decider else {}))
         else:
             readings = reading_lines(description)
             for title, lines in (("Readings:", readings), ("Actions:", usage_of(description["actions"]))):
                 print(title, *(lines or ["none"]), sep="\n  ")
+            if decider:
+                print("Decided by:", decider, sep="\n  ")
         return 0
 
     run_in_cluster(context.obj, verb)
@@ -108,7 +112,7 @@ def set_device(
     A percentage such as 40% turns a light on at that brightness. `describe` lists the other actions, such as
     `led r=0 g=32 b=0` for the LED of a weighing scale. Prints the new readings.
     """
-    from kube32.cli.device_actions import NUMBER, operate
+    from kube32.cli.device_actions import NUMBER, hold_warning, operate
     from kube32.cli.devices import readings_text
 
     for word in (name, action, *members):
@@ -125,6 +129,8 @@ def set_device(
             print_json(report)
         else:
             print(f"device/{device} {readings_text(report.get('readings'))}")
+        if warning := hold_warning(device, report):
+            click.echo(f"kube32-cli: warning: {warning}", err=True)
         return 0
 
     run_in_cluster(context.obj, verb)

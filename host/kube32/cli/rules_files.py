@@ -52,15 +52,22 @@ async def describe(cluster: Cluster, devices: list[Obj], text: str) -> dict[str,
     words, descriptions = set(re.findall(r"[\w-]+", text)), {}
     for device in devices:
         spec = spec_of(device)
-        # The switch and light of an earlier release have no time limit.
-        is_certain = not spec.get("image") and spec["driver"] in DRIVERS.keys() - {"switch", "light"}
+        # Those of earlier releases lack time limits, blocks or "add".
+        is_certain = not spec.get("image") and spec["driver"] in DRIVERS.keys() - {
+            "switch",
+            "light",
+            "number",
+        }
         if name_of(device) in words and not is_certain and status_of(device).get("phase") == "Running":
             with suppress(ApiError, OSError):
-                descriptions[name_of(device)] = await RemoteDevice(cluster.client, device).description()
+                remote = RemoteDevice(cluster.client, device)
+                found = descriptions[name_of(device)] = await remote.description()
+                if "on" in found["actions"].get("set", {}) and (report := await remote.report())["ok"]:
+                    found["has_control"] = "manual_at" in report
     return descriptions
 
 
 def warn(compiled: Compiled, file: Path) -> None:
     """Prints the compiler's warnings."""
-    for line, message in getattr(compiled.rule_set, "warnings", ()):
+    for line, message in compiled.rule_set.warnings:
         print(f"kube32-cli: warning: {file}: line {line}: {message}", file=sys.stderr, flush=True)

@@ -1,4 +1,4 @@
-"""Prints the rules of a namespace with their state."""
+"""Prints the rules of a namespace with their state and its reason."""
 
 import sys
 
@@ -6,8 +6,9 @@ from kube32.cli.cluster import Cluster
 from kube32.cli.output import print_json
 from kube32.client import rules as remote
 from kube32.formats.objects import name_of
+from kube32.formats.rule_reasons import duration_text
 
-_CLAUSES = ("when", "while", "for", "if", "until", "then", "failsafe")
+_CLAUSES = ("when", "while", "for", "if", "until", "then", "failsafe", "override")
 
 
 async def show(cluster: Cluster, *, as_json: bool) -> None:
@@ -23,17 +24,32 @@ async def show(cluster: Cluster, *, as_json: bool) -> None:
     if not items:
         print(f"No rules found in namespace {cluster.namespace}.", file=sys.stderr)
         return
-    table = [["NAME", "NODE", "RULE", "STATE", "FIRED", "DEFINITION"]]
+    table, reasons = [["NAME", "NODE", "RULE", "STATE", "FIRED", "LAST", "DEFINITION"]], [""]
     for item in items:
         for rule in item["rules"] or [{"name": "<none>", "state": "-", "fired": None}]:
             definition = " ".join(f"{clause} {rule[clause]}" for clause in _CLAUSES if clause in rule)
             fired = "-" if rule["fired"] is None else str(rule["fired"])
-            table.append(
-                [item["name"], item["node"] or "<none>", rule["name"], rule["state"], fired, definition]
+            last = (
+                "-"
+                if (age_s := rule.get("firedSecondsAgo")) is None
+                else f"{duration_text(1000 * age_s)} ago"
             )
+            row = [
+                item["name"],
+                item["node"] or "<none>",
+                rule["name"],
+                rule["state"],
+                fired,
+                last,
+                definition,
+            ]
+            table.append(row)
+            reasons.append(rule.get("reason", ""))
     widths = [max(map(len, column)) for column in zip(*table, strict=True)]
-    for row in table:
+    for row, reason in zip(table, reasons, strict=True):
         print("   ".join(map(str.ljust, row, widths)).rstrip())
+        if reason:
+            print(f"{'':{sum(widths[:3]) + 9}}because {reason}")
     for item in items:
         if item["message"]:
             print(f"rules/{item['name']}: {item['message']}", file=sys.stderr)

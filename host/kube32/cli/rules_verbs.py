@@ -26,8 +26,13 @@ def _compiled(target: Target, file: Path, devices: tuple[Path, ...]) -> "Compile
 
     text = rules_files.read(file)
     if devices:
-        return rules_files.with_manifests(text, file, devices)
-    return asyncio.run(connected(target, lambda cluster: rules_files.with_cluster(text, file, cluster)))
+        compiled = rules_files.with_manifests(text, file, devices)
+    else:
+        compiled = asyncio.run(
+            connected(target, lambda cluster: rules_files.with_cluster(text, file, cluster))
+        )
+    rules_files.warn(compiled, file)
+    return compiled
 
 
 @click.group(cls=InOrder)
@@ -60,7 +65,10 @@ def apply(context: click.Context, file: Path) -> None:
 @_devices_option
 @click.pass_context
 def check(context: click.Context, file: Path, devices: tuple[Path, ...]) -> None:
-    """Check a rules file against the Devices, and change nothing."""
+    """Check a rules file against the Devices, and change nothing.
+
+    Also warns of rules that are valid but unlikely to do what you mean.
+    """
     from kube32.cli.rules import overview
 
     def verb() -> int:
@@ -75,7 +83,7 @@ def check(context: click.Context, file: Path, devices: tuple[Path, ...]) -> None
 @output_option
 @click.pass_context
 def list_rules(context: click.Context, output: str) -> None:
-    """List the rules with their state, and how often each has fired."""
+    """List the rules with their state, its reason, and their last firing."""
     from kube32.cli import rules_list
 
     async def verb(cluster: Cluster) -> int:
@@ -85,13 +93,31 @@ def list_rules(context: click.Context, output: str) -> None:
     run_in_cluster(context.obj, verb)
 
 
+@rules.command("log")
+@click.argument("name", required=False, metavar="[NAME|FILE]")
+@click.option("-f", "--follow", is_flag=True, help="Keep printing new lines.")
+@click.pass_context
+def log(context: click.Context, name: str | None, follow: bool) -> None:
+    """Print what the rules have done and why, with local times.
+
+    Without a name, prints the logs of all rules in the namespace, in the order of their times.
+    """
+    from kube32.cli import rules_log
+
+    async def verb(cluster: Cluster) -> int:
+        await rules_log.show(cluster, name, follows=follow)
+        return 0
+
+    run_in_cluster(context.obj, verb)
+
+
 @rules.command("delete")
 @click.argument("name", metavar="NAME|FILE")
 @click.pass_context
 def delete(context: click.Context, name: str) -> None:
-    """Stop the rules of a file, and delete its numbers.
+    """Stop the rules of a file, and delete its numbers and flags.
 
-    Outputs that a rule holds on are turned off.
+    Outputs that a rule holds on are turned off, and its blocks end.
     """
     from kube32.cli import rules as rule_sets
 

@@ -60,7 +60,7 @@ async def followed_log(
 ) -> AsyncIterator[AsyncIterator[bytes]]:
     """Opens a container's log, which ends with the container. Raises ApiError if there is none.
 
-    `query` may have container, containerID and tailLines.
+    `query` may have container, containerID, tailLines and timestamps.
     """
     path = resource_of("Pod").object_path(quote(namespace, safe=""), quote(pod, safe=""), "log")
     async with await client.raw("GET", path, query=query | {"follow": "true"}, timeout_s=None) as response:
@@ -78,7 +78,7 @@ class _PolledLog:
 
     def __init__(self, client: ApiClient, pod: str, namespace: str, path: str, query: dict[str, str]) -> None:
         self._client, self._pod, self._namespace, self._path = client, pod, namespace, path
-        self._query = query | {"timestamps": "true"}
+        self._query, self._keeps_stamps = query | {"timestamps": "true"}, "timestamps" in query
         self._tail = self._query.pop("tailLines", None)
         self._last_ns = self._last_count = 0
         self._running = True
@@ -125,5 +125,5 @@ class _PolledLog:
             previous_ns, count = ns, count + 1 if ns == previous_ns else 1
             if (ns, count) > (self._last_ns, self._last_count):
                 self._last_ns, self._last_count = ns, count
-                found.append(text + b"\n")
+                found.append((line if self._keeps_stamps else text) + b"\n")
         return found

@@ -8,6 +8,7 @@ import orjson
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import resource_of
 from kube32.formats.objects import Obj, labels_of, name_of, namespace_of, node_of, uid_of
+from kube32.formats.rule_reasons import explained
 from kube32.formats.rule_sets import LABEL, SUMMARY_KEY
 
 _TIMEOUT_S = 10.0
@@ -29,7 +30,10 @@ async def summaries(client: ApiClient, namespace: str) -> list[Obj]:
 
 
 async def overview(client: ApiClient, summary: Obj, pod: Obj | None) -> Obj:
-    """The `name`, `node` and `rules` of one of `summaries`, with their states, and a `message` about any problem."""
+    """The `name`, `node` and `rules` of one of `summaries`, and a `message` about any problem.
+
+    Each rule has its `state` with a `reason`, how often it has `fired`, and `firedSecondsAgo`.
+    """
     data = summary.get("data") or {}
     found, message = {}, "its pod is gone; apply the file again"
     try:
@@ -38,7 +42,7 @@ async def overview(client: ApiClient, summary: Obj, pod: Obj | None) -> Obj:
         rules, pod, message = [], None, f"configmap/{name_of(summary)} is invalid; apply the file again"
     if pod is not None:
         try:
-            found = await status(client, pod)
+            found = await _send(client, pod, "GET", "why", None)
             missing = ", ".join(found["unavailable"])
             message = missing and f"no reading from {missing}"
             if not found["clock"] and data.get("timezone"):
@@ -50,11 +54,14 @@ async def overview(client: ApiClient, summary: Obj, pod: Obj | None) -> Obj:
                 raise
             message = f"cannot read the state from its pod: {error}"
     states = found.get("rules") or [{"state": "unknown", "fired": None}] * len(rules)
+    names, devices = [rule["name"] for rule in rules], data.get("devices", "").split(",")
     return {
         "name": labels_of(summary)[LABEL],
         "node": node_of(pod or {}),
         "message": message,
-        "rules": [rule | state for rule, state in zip(rules, states, strict=False)],
+        "rules": [
+            rule | explained(state, names, devices) for rule, state in zip(rules, states, strict=False)
+        ],
     }
 
 

@@ -21,6 +21,8 @@ def parse_actions(words: Words) -> list[Action]:
     """Reads all the words. Commas separate the actions."""
     actions = [_action(words)]
     while words.accept(","):
+        if is_number(words.next) and words.next not in words.devices:
+            raise RulesError("unexpected ',' in a number; write decimals as in 21.5")
         actions.append(_action(words))
     if words.next == "and":
         raise RulesError("separate actions with commas")
@@ -33,7 +35,9 @@ def _action(words: Words) -> Action:
     name = words.take("an action such as 'lamp on'")
     if name == "wait" and (name not in words.devices or words.next[:1].isdigit()):
         return Action(fmt.DO_WAIT, "", f"wait {words.next}", value=words.duration())
-    device = words.device(name, "wait")
+    if name == "block" and (name not in words.devices or words.next in words.devices):
+        return _block(words)
+    device = words.device(name, "wait", "block")
     verbs = _verbs(device)
     if not verbs:
         raise RulesError(f"{name} has no actions")
@@ -45,9 +49,18 @@ def _action(words: Words) -> Action:
         return _switch_action(words, device, verb)
     if verb in ("set", "add") and is_settable and "=" not in words.next:
         return _number_action(words, device, verb)
+    if verb == "block" and verb not in verbs:
+        raise RulesError(f"write 'block {name}'")
     if verb not in verbs and device.actions is not None:
         raise unknown("action", verb, verbs, name)
     return _other_action(words, device, verb)
+
+
+def _block(words: Words) -> Action:
+    device = words.device(words.take("a switch or light"))
+    if not device.takes("set", "on"):
+        raise RulesError(f"{device.name} is not a switch or light")
+    return Action(fmt.DO_BLOCK, device.name, "block")
 
 
 def _verbs(device: Known) -> list[str]:
@@ -84,6 +97,8 @@ def _switch_action(words: Words, device: Known, verb: str) -> Action:
 def _number_action(words: Words, device: Known, verb: str) -> Action:
     thousandths = words.number()
     value = thousandths / 1000 if thousandths % 1000 else thousandths // 1000
+    if verb == "add" and "add" in (device.actions or ()):  # the driver then stops at its limits
+        return Action(fmt.DO_SEND, device.name, f"add {value}", _body({"action": "add", "value": value}))
     if verb == "add":
         return Action(fmt.DO_ADD, device.name, f"add {value}", Reading(device.name, "value"), thousandths)
     least, most = device.setting("min", -math.inf), device.setting("max", math.inf)

@@ -18,6 +18,8 @@ class Known:
     config: Obj
     readings: Obj | None
     actions: Obj | None
+    has_control: bool = False
+    """Whether its driver enforces blocks, and tells manual commands from those of rules."""
 
     def takes(self, action: str, *members: str) -> bool:
         """Whether it has an action with these members. An unknown driver is assumed to."""
@@ -49,7 +51,9 @@ def known(device: Obj, description: Obj | None = None) -> Known:
     elif not spec.get("image") and spec["driver"] in DESCRIPTIONS:
         readings, actions = _built_in(spec)
     node = str(spec.get("nodeName") or _mapping(device.get("status")).get("nodeName") or "")
-    return Known(device["metadata"]["name"], node, spec["config"], readings, actions)
+    is_output = not spec.get("image") and spec["driver"] in ("switch", "light", "flag")
+    has_control = bool((description or {}).get("has_control", is_output))
+    return Known(device["metadata"]["name"], node, spec["config"], readings, actions, has_control)
 
 
 def _mapping(value: object) -> Obj:

@@ -24,6 +24,7 @@ _COMPARISONS = {
 _MIRRORED = {fmt.OP_LESS: fmt.OP_MORE, fmt.OP_MORE: fmt.OP_LESS, fmt.OP_EQUAL: fmt.OP_EQUAL}
 _TEXT_UNITS = ("uid", "text", "string")
 _HEALTHY = "healthy"
+NO_EXCLAMATION = "'!' does not negate; write 'not', as in 'not door.open'"
 
 
 def parse_condition(words: Words) -> Condition:
@@ -37,6 +38,8 @@ def parse_condition(words: Words) -> Condition:
         raise RulesError("write the duration as a field of its own, such as 'for: 5m'")
     if words.next == ",":
         raise RulesError("unexpected ','; join conditions with 'and' or 'or', and write decimals as in 21.5")
+    if words.next in ("°", "%"):
+        raise RulesError("write the number without a unit")
     words.end("and", "or")
     return tuple(map(tuple, alternatives))
 
@@ -45,6 +48,8 @@ def _term(words: Words) -> Term:
     is_negated = False
     while words.accept("not"):
         is_negated = not is_negated
+    if words.next == "!":
+        raise RulesError(NO_EXCLAMATION)
     if words.next == "(":
         raise RulesError("parentheses are not supported; 'and' binds more tightly than 'or'")
     if words.next == "every":
@@ -116,6 +121,8 @@ def _reading(words: Words) -> tuple[Reading, str | None]:
     readings = device.readings
     if not key and readings is not None and "value" in readings:
         key = "value"
+    if not key and readings is not None and [*readings] == ["on"]:  # a flag or a switch
+        key = "on"
     if not key:
         example = next(iter(readings or ()), _HEALTHY)
         raise RulesError(f"name a reading of {name}, as in {quoted(f'{name}.{example}')}")

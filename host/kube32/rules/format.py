@@ -12,12 +12,17 @@ NONE: Final = 255
 ZONE_START_MINUTE: Final = 28_401_120  # 2024-01-01T00:00Z
 
 RULE_HOLDS, RULE_REPEATS, RULE_FIRES_AT_START, RULE_FAILSAFE_ON, RULE_FAILSAFE_KEEP = 1, 2, 4, 8, 16
+# Its actions only set a state, so it fires again when a driver has lost that.
+RULE_SETS_STATE: Final = 32
 
 OP_LESS, OP_MORE, OP_EQUAL, OP_TRUE, OP_BETWEEN, OP_AT = range(6)
 # TERM_OR ends a conjunction, and TERM_LAST the condition.
 TERM_OP, TERM_NOT, TERM_OR, TERM_LAST = 7, 8, 16, 32
 
-DO_OFF, DO_ON, DO_TOGGLE, DO_SEND, DO_ADD, DO_WAIT = range(6)
+# DO_OVERRIDE comes last in a rule, and has the duration of its `override`.
+DO_OFF, DO_ON, DO_TOGGLE, DO_SEND, DO_ADD, DO_WAIT, DO_BLOCK, DO_OVERRIDE = range(8)
+# The argument of an `off` that ends an `on` of its own sequence, and so suspends no hold.
+OFF_ENDS_OWN: Final = 1
 ACTION_KIND, ACTION_LAST = 7, 8
 
 READING_NUMBER, READING_PRESS, READING_TEXT, READING_HEALTH = range(4)

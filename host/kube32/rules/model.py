@@ -91,6 +91,7 @@ class Rule:
     condition: Condition
     for_ms: int
     actions: tuple[Action, ...]
+    override_ms: int = field(default=0, repr=False)
 
     @property
     def terms(self) -> list[Term]:
@@ -106,13 +107,17 @@ class Rule:
 
 @dataclass(frozen=True, slots=True)
 class RuleSet:
-    """`numbers` has the spec of each Device that the file creates, with a nodeName only if the file gives one."""
+    """`numbers` has the spec of each number and flag that the file creates, with a nodeName only if it gives one.
+
+    `warnings` has a line and a message for each trap in the file.
+    """
 
     name: str
     zone: ZoneInfo | None = None
     numbers: dict[str, Obj] = field(default_factory=dict)
     interlocks: tuple[tuple[str, ...], ...] = ()
     rules: tuple[Rule, ...] = ()
+    warnings: tuple[tuple[int, str], ...] = ()
 
     @property
     def uses_clock(self) -> bool:

@@ -52,8 +52,11 @@ class _Encoder:
         self.actions = _Table[bytes]("actions")
 
     def rule(self, rule: Rule) -> bytes:
-        last = len(rule.actions) - 1
-        actions = [self._action(action, is_last=at == last) for at, action in enumerate(rule.actions)]
+        listed = [
+            *rule.actions,
+            *[Action(fmt.DO_OVERRIDE, "", "", 0, rule.override_ms)] * bool(rule.override_ms),
+        ]
+        actions = [self._action(action, is_last=at == len(listed)) for at, action in enumerate(listed, 1)]
         actions_key = _key((rule.actions, rule.flags & fmt.RULE_HOLDS), 2)
         conditions = map(self._condition, (rule.when, rule.until, rule.condition))
         name, first_action = self.texts.index(rule.name), self.actions.index(*actions)

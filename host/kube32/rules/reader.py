@@ -15,18 +15,22 @@ from kube32.formats.text_files import TextError
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.formats.yaml_io.scalars import NULL, PREFIX
 from kube32.rules import format as fmt
+from kube32.rules import meaning, traps
 from kube32.rules.actions import parse_actions
 from kube32.rules.catalog import Known, known
-from kube32.rules.conditions import parse_condition
+from kube32.rules.conditions import NO_EXCLAMATION, parse_condition
 from kube32.rules.model import Action, Condition, Rule, RulesError, RuleSet, quoted, unknown
 from kube32.rules.words import Words, duration
 
-_FILE_FIELDS = ("name", "timezone", "numbers", "interlocks", "rules")
-_RULE_FIELDS = ("name", "when", "while", "for", "until", "if", "then", "failsafe")
+_FILE_FIELDS = ("name", "timezone", "numbers", "flags", "interlocks", "rules")
+_RULE_FIELDS = ("name", "when", "while", "for", "until", "if", "then", "failsafe", "override")
+_FLAG_FIELDS = ("initial", "node")
 _NUMBER_FIELDS = ("min", "max", "step", "initial", "unit", "node")
 _FAILSAFES = {"off": 0, "on": fmt.RULE_FAILSAFE_ON, "keep": fmt.RULE_FAILSAFE_KEEP}
 _MAX_NAME, _MAX_TEXT, _MAX_ITEMS, _MAX_INTERLOCKS, _MAX_NUMBER = 40, 400, 32, 8, 1_000_000
 _LEAST_LEASE_S, _LEAST_PERIOD_MS = 3, 200
+# A rule with this long a `for` also fires for a condition that is true at the start.
+_SAFE_DELAY_MS = 60_000
 _UNIT = re.compile(rb'[^"\\]{1,15}')  # as the driver requires
 
 
@@ -56,6 +60,8 @@ def _mapping(node: yaml.Node, what: str, fields: Collection[str] | None = None) 
     found: dict[str, yaml.Node] = {}
     for key, value in node.value:
         name = _text(key, "a field name")
+        if name == "<<":
+            raise error_at(key, "merge keys (<<) are not supported; repeat the fields")
         if fields is not None and name not in fields:
             if node.flow_style and value.tag == NULL:
                 raise error_at(key, f"unexpected {quoted(name)}; inside braces, quote a text that has commas")
@@ -90,10 +96,47 @@ def _zone(node: yaml.Node) -> zoneinfo.ZoneInfo:
     raise error_at(node, str(unknown("time zone", name, zones)))
 
 
+def _flag(name: str, node: yaml.Node) -> Obj:
+    """The spec of its Device."""
+    fields = {} if node.tag == NULL else _mapping(node, f"the flag {name}", _FLAG_FIELDS)
+    initial = _text(fields["initial"], "initial") if "initial" in fields else "off"
+    if initial not in ("on", "off", "true", "false"):
+        raise error_at(fields["initial"], "initial must be on or off")
+    placement = {"nodeName": _text(fields["node"], "node")} if "node" in fields else {}
+    return {
+        "driver": "flag",
+        **placement,
+        "config": {"initial": "on" if initial in ("on", "true") else "off"},
+    }
+
+
+def _own_devices(fields: Mapping[str, yaml.Node]) -> dict[str, Obj]:
+    """The specs of the file's numbers and flags. Flags may be a list of names."""
+    found: dict[str, Obj] = {}
+    for key, spec_of in (("numbers", _number), ("flags", _flag)):
+        if (node := fields.get(key)) is None:
+            continue
+        if key == "flags" and isinstance(node, yaml.SequenceNode):
+            entries = [
+                (_text(item, "a flag"), yaml.ScalarNode(NULL, "", item.start_mark)) for item in node.value
+            ]
+        else:
+            entries = [*_mapping(node, f"'{key}'").items()]
+        for name, entry in entries:
+            if not is_dns_label(name) or not name[0].isalpha():
+                raise error_at(
+                    entry, f"{quoted(name)} is not a valid name: use lowercase letters, digits and '-'"
+                )
+            if name in found:
+                raise error_at(entry, f"{quoted(name)} is given twice")
+            found[name] = spec_of(name, entry)
+            if len(found) > fmt.MAX_DEVICES:
+                raise error_at(entry, f"there are more than {fmt.MAX_DEVICES} numbers and flags")
+    return found
+
+
 def _number(name: str, node: yaml.Node) -> Obj:
     """The spec of its Device."""
-    if not is_dns_label(name) or not name[0].isalpha():
-        raise error_at(node, f"{quoted(name)} is not a valid name: use lowercase letters, digits and '-'")
     fields = _mapping(node, f"the number {name}", _NUMBER_FIELDS)
     config: Obj = {"min": 0, "max": 100}
     for key in [key for key in _NUMBER_FIELDS[:4] if key in fields]:
@@ -135,8 +178,8 @@ def _interlock(node: yaml.Node, devices: Mapping[str, Known]) -> tuple[str, ...]
 
 
 class _RuleReader:
-    def __init__(self, node: yaml.Node, devices: Mapping[str, Known], rule_set: RuleSet) -> None:
-        self._node, self._devices, self._set = node, devices, rule_set
+    def __init__(self, node: yaml.Node, devices: Mapping[str, Known], rule_set: RuleSet, text: str) -> None:
+        self._node, self._devices, self._set, self._file = node, devices, rule_set, text
         self._fields = _mapping(node, "a rule", _RULE_FIELDS)
         self._holds = "until" in self._fields or "while" in self._fields
 
@@ -148,7 +191,10 @@ class _RuleReader:
         when = () if period_ms else self._condition(trigger)
         actions = self._actions()
         flags = self._failsafe() | fmt.RULE_HOLDS * self._holds | fmt.RULE_REPEATS * bool(period_ms)
-        if period_ms or self._holds or all(map(self._is_repeatable, actions)):
+        for_ms = period_ms or self._delay(when)
+        if not period_ms and not self._holds and all(map(self._is_repeatable, actions)):
+            flags |= fmt.RULE_SETS_STATE
+        if flags or for_ms >= _SAFE_DELAY_MS:
             flags |= fmt.RULE_FIRES_AT_START
         source: Obj = {"line": self._node.start_mark.line + 1}
         for key, node in fields.items():
@@ -156,11 +202,14 @@ class _RuleReader:
             source[key] = " ".join(joint.join(_text(item, key) for item in _items(node, key)).split())
         until, condition = self._condition("until"), self._condition("if")
         return Rule(
-            self._name(), source, flags, when, until, condition, period_ms or self._delay(when), actions
+            self._name(), source, flags, when, until, condition, for_ms, actions, self._override(actions)
         )
 
     def _check_fields(self) -> None:
         fields = self._fields
+        for key in ("when", "while", "until", "if"):  # YAML takes a leading '!' for a tag, and drops it
+            if key in fields and self._file.startswith("!", fields[key].start_mark.index):
+                raise error_at(fields[key], NO_EXCLAMATION)
         if "then" not in fields or not fields.keys() & {"when", "while"}:
             raise error_at(self._node, "a rule needs 'when' or 'while', and 'then'")
         if "while" in fields and (other := fields.get("when") or fields.get("until")):
@@ -170,9 +219,26 @@ class _RuleReader:
         if (node := self._fields.get("name")) is None:
             return ""
         name = _text(node, "name")
-        if len(name) > _MAX_NAME or not name.isprintable():
-            raise error_at(node, f"a rule's name has up to {_MAX_NAME} printable characters")
+        if hidden := [character for character in name if not character.isprintable()]:
+            raise error_at(node, f"a rule's name cannot have the invisible character U+{ord(hidden[0]):04X}")
+        if len(name) > _MAX_NAME:
+            raise error_at(node, f"a rule's name has up to {_MAX_NAME} characters")
         return name
+
+    def _override(self, actions: tuple[Action, ...]) -> int:
+        if (node := self._fields.get("override")) is None:
+            return 0
+        with _at(node):
+            outputs = [self._devices[action.device] for action in actions if action.kind <= fmt.DO_TOGGLE]
+            if not outputs:
+                raise RulesError("'override' needs an action on, off or toggle; nothing overrides a block")
+            for output in outputs:
+                if not output.has_control:
+                    raise RulesError(
+                        f"the driver of {output.name} cannot tell manual commands from those of rules; "
+                        f"to upgrade a built-in driver, run kubectl delete pod {output.name}-driver"
+                    )
+            return duration(_text(node, "'override'"))
 
     def _period(self) -> int:
         """That of `when: every ...`, or 0."""
@@ -234,17 +300,25 @@ class _RuleReader:
             with _at(item):
                 for action in parse_actions(Words(_text(item, "'then'"), self._devices)):
                     if self._holds:
-                        self._check_held(action)
+                        self._check_held(action, actions)
+                    elif action.kind == fmt.DO_BLOCK:
+                        raise RulesError("a block lasts as long as a condition; use 'while', or add 'until'")
                     self._check_interlocks(action, actions)
                     actions.append(action)
         if actions[-1].kind == fmt.DO_WAIT:
             raise error_at(item, "no action follows the last 'wait'")
         return tuple(actions)
 
-    def _check_held(self, action: Action) -> None:
+    def _check_held(self, action: Action, earlier: list[Action]) -> None:
+        if action.kind == fmt.DO_BLOCK:
+            if any(each.device == action.device and each.kind == fmt.DO_ON for each in earlier):
+                raise RulesError(f"the rule both blocks {action.device} and turns it on")
+            return
         if action.kind not in (fmt.DO_ON, fmt.DO_OFF):
             text = quoted(f"{action.device} {action.text}".strip())
-            raise RulesError(f"{text} cannot be undone; with 'until' or 'while', use on, off or a brightness")
+            raise RulesError(
+                f"{text} cannot be undone; with 'until' or 'while', use on, off, block or a brightness"
+            )
         if not action.value and self._devices[action.device].setting("max-on-s", 60) < _LEAST_LEASE_S:
             raise RulesError(f"{action.device} cannot be held on: its max-on-s is below {_LEAST_LEASE_S}")
 
@@ -269,7 +343,7 @@ def _fields_and_name(text: str, name: str) -> tuple[dict[str, yaml.Node], str]:
     if (root := yaml_io.compose(text)) is None:
         raise TextError("the file is empty; it needs a list 'rules'")
     fields = _mapping(root, "the file", _FILE_FIELDS)
-    if not fields.keys() & {"rules", "interlocks", "numbers"}:
+    if not fields.keys() & {"rules", "interlocks", "numbers", "flags"}:
         raise error_at(root, "the file needs a list 'rules'")
     if "name" in fields:
         name = _text(fields["name"], "name")
@@ -287,21 +361,29 @@ def name_of(text: str, default: str) -> str:
 
 
 def read(text: str, name: str, devices: Mapping[str, Known]) -> tuple[RuleSet, dict[str, Known]]:
-    """Returns the rules, and the Devices with the file's numbers. `name` is the default. Raises TextError."""
+    """Returns the rules, and the Devices with the file's own. `name` is the default. Raises TextError."""
     fields, name = _fields_and_name(text, name)
     rule_set, devices = (
         RuleSet(name, _zone(fields["timezone"]) if "timezone" in fields else None),
         dict(devices),
     )
-    if "numbers" in fields:
-        for key, node in _mapping(fields["numbers"], "'numbers'").items():
-            spec = rule_set.numbers[key] = _number(key, node)
-            devices[key] = known({"metadata": {"name": key}, "spec": spec})
-            if len(rule_set.numbers) > fmt.MAX_DEVICES:
-                raise error_at(node, f"there are more than {fmt.MAX_DEVICES} numbers")
-    if "interlocks" in fields:
-        groups = _list(fields["interlocks"], "'interlocks'", _MAX_INTERLOCKS)
-        rule_set = replace(rule_set, interlocks=tuple(_interlock(group, devices) for group in groups))
+    for key, spec in _own_devices(fields).items():
+        rule_set.numbers[key] = spec
+        devices[key] = known({"metadata": {"name": key}, "spec": spec})
+    groups = _list(fields["interlocks"], "'interlocks'", _MAX_INTERLOCKS) if "interlocks" in fields else []
+    rule_set = replace(rule_set, interlocks=tuple(_interlock(group, devices) for group in groups))
     nodes = _list(fields["rules"], "'rules'", fmt.MAX_RULES) if "rules" in fields else []
-    rules = tuple(_RuleReader(node, devices, rule_set).read() for node in nodes)
-    return replace(rule_set, rules=rules), devices
+    written = [_RuleReader(node, devices, rule_set, text).read() for node in nodes]
+    warnings = [
+        (node.start_mark.line + 1, warning)
+        for node, group in zip(groups, rule_set.interlocks, strict=True)
+        for warning in traps.in_interlock(group, devices)
+    ]
+    warnings += [
+        (rule.source["line"], each) for rule in written for each in traps.in_rule(rule, written, devices)
+    ]
+    rules = tuple(meaning.resolved(rule, written, devices) for rule in written)
+    for rule in rules:
+        if rule.override_ms and all(action.kind == fmt.DO_BLOCK for action in rule.actions):
+            raise TextError("this 'off' acts as a block, and nothing overrides a block", rule.source["line"])
+    return replace(rule_set, rules=rules, warnings=tuple(dict.fromkeys(sorted(warnings)))), devices

@@ -14,7 +14,7 @@ _WORD = re.compile(
 )
 _NUMBER = re.compile(r"[0-9]+(\.[0-9]+)?|\.[0-9]+")
 _LARGEST = 2_000_000
-_WEEK_MS = 7 * 86_400_000
+WEEK_MS = 7 * 86_400_000
 
 
 class Words:
@@ -93,6 +93,6 @@ def in_range(value: int) -> int:
 def duration(word: str) -> int:
     """Reads a duration, in milliseconds. Raises RulesError."""
     milliseconds = duration_ms(word)
-    if not milliseconds or milliseconds > _WEEK_MS:
+    if not milliseconds or milliseconds > WEEK_MS:
         raise RulesError(f"{quoted(word)} is not a duration from 1ms to 168h, such as 500ms, 5m or 1h30m")
     return milliseconds

@@ -48,8 +48,8 @@ class Readings:
             await asyncio.gather(*map(self._poll, nodes.values()))
             await asyncio.sleep(_INTERVAL_S if nodes else _INTERVAL_S / 10)
 
-    async def act(self, namespace: str, name: str, action: Obj) -> None:
-        """Sends an action and shows its result at once. Raises ApiError or OSError."""
+    async def act(self, namespace: str, name: str, action: Obj) -> Obj:
+        """Sends an action and shows its result at once. Returns who holds the output. Raises ApiError or OSError."""
         device = next(
             (d for d in self._feed.all("device") if (d["namespace"], d["name"]) == (namespace, name)), None
         )
@@ -61,6 +61,7 @@ class Readings:
             if not report["ok"]:
                 raise ApiError(HTTPStatus.BAD_GATEWAY, "BadGateway", problem_of(report))
             self._show(device, known, readings_of(report), "")
+        return {"heldBy": report.get("held_by")}
 
     async def _poll(self, devices: list[Item]) -> None:
         for device in devices:

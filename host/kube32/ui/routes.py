@@ -33,6 +33,7 @@ def routes(client: ApiClient, feed: Feed, actions: Actions) -> list[web.RouteDef
     async def log(request: web.Request) -> web.StreamResponse:
         name, namespace = request.match_info["name"], request.match_info["namespace"]
         query = {"tailLines": _LOG_LINES, "container": request.query.get("container", "")}
+        query["timestamps"] = "true" * ("timestamps" in request.query)
         async with followed_log(client, name, namespace, {k: v for k, v in query.items() if v}) as chunks:
             return await _stream(request, "text/plain", chunks)
 
@@ -51,8 +52,8 @@ def routes(client: ApiClient, feed: Feed, actions: Actions) -> list[web.RouteDef
         board = RemoteBoard(client, request.match_info["name"])
         await hardware.send_input(board, request.match_info["input"], (await _body(request)).get("value"))
 
-    async def operate_device(request: web.Request) -> None:
-        await actions.readings.act(
+    async def operate_device(request: web.Request) -> object:
+        return await actions.readings.act(
             request.match_info["namespace"], request.match_info["name"], await _body(request)
         )
 

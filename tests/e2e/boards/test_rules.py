@@ -1,7 +1,9 @@
 """`kube32-cli rules` with real drivers. Each control plane gets the other kind of node."""
 
 import json
+import re
 import signal
+import subprocess
 import time
 from contextlib import suppress
 from urllib.request import Request, urlopen
@@ -87,13 +89,15 @@ def test_rules_are_applied_edited_listed_and_deleted(desk, rules):
     click(desk)
     becomes(desk, RELAY, 0)
     assert desk.send("GET", f"{CORE}/pods/rules")[1]["metadata"]["uid"] == pod["metadata"]["uid"]
-    listed = " ".join(rules("list").splitlines()[2].split())
-    assert (
-        listed
-        == "rules card rule 2 active 1 when air.temperature_c > 35 until air.temperature_c < 27 then fan on"
+    assert re.search(
+        r"rules card rule 2 active 1 \w+ ago when air.temperature_c > 35 until air.temperature_c < 27 then fan on "
+        r"because air.temperature_c \([0-9.]+\) >= 27 ",
+        " ".join(rules("list").split()),
     )
-    log = desk.cluster.kubectl("logs", "rules")
-    assert "rule 1: button.pressed: relay toggle\n" in log
+    log = rules("log")
+    assert re.search(
+        r"^20\d\d-\d\d-\d\d \d\d:\d\d:\d\d  rule 1: button.pressed: relay toggle$", log, re.MULTILINE
+    )
     assert ") > 28: fan on\n" in log
     assert "fan off" not in log.partition("fan on")[2]
 
@@ -101,6 +105,40 @@ def test_rules_are_applied_edited_listed_and_deleted(desk, rules):
     assert desk.level(FAN) == 0
     assert json.loads(rules("list", None, "-o", "json")) == {"items": []}
     assert "has no rules 'rules'" in rules("delete", code=1)
+
+
+def test_a_flag_blocks_an_output_and_a_person_overrides_a_hold(desk, rules):
+    def devices(*words, **options):
+        return desk.cluster.cli("devices", *words, **options)
+
+    text = """
+flags: [holiday]
+rules:
+- {name: away, while: holiday, then: block relay}
+- {while: air.temperature_c < 25, then: relay on}
+- {name: cooling, while: air.temperature_c < 25, then: fan on, override: 1h}
+"""
+    rules("apply", text)
+    assert (desk.level(RELAY), desk.level(FAN)) == (1, 1)
+    done = subprocess.run(
+        [BIN / "kube32-cli", "devices", "set", "relay", "off"],
+        env=desk.cluster.environment,
+        capture_output=True,
+    )
+    assert b"warning: rule 2 holds relay, and takes it back" in done.stderr
+    devices("set", "fan", "off")
+    becomes(desk, RELAY, 1)
+    devices("set", "holiday", "on")
+    becomes(desk, RELAY, 0)
+    assert "device relay: blocked by away" in devices("set", "relay", "on", code=1)
+    assert devices("describe", "relay").endswith("Decided by:\n  the rule 'away' blocks it\n")
+    assert "a manual command turned it off" in devices("describe", "fan")
+    listed = json.loads(rules("list", None, "-o", "json"))["items"][0]["rules"]
+    assert [rule["state"] for rule in listed] == ["active", "overridden", "overridden"]
+    assert listed[1]["reason"].endswith("< 25; relay is blocked by away")
+    assert (desk.level(RELAY), desk.level(FAN)) == (0, 0)
+    rules("delete")
+    devices("set", "relay", "on")
 
 
 def test_rendered_manifests_run_with_kubectl(desk, rules):

@@ -236,6 +236,7 @@ async def test_devices_in_the_browser(own_cluster: SimCluster, tmp_path: Path) -
             await page.call("Input.insertText", text="24.5")
             await page.click('[data-device="default/limit"] form button')
             await page.reads("#rules", "fired 1 time")
+            await page.reads("#rules", "rule 1: air.temperature_c (25) > limit.value (24.5); it fired when")
             await page.until(f"document.querySelector('{lamp} [aria-checked=false]') !== null")
             assert desk.level(4) == 0
 

@@ -1,4 +1,4 @@
-"""Runs the rules module on a fake clock, with fake Devices."""
+"""Runs the rules module on a fake clock, with fake Devices. Their outputs, like those of 0.3.0, know no blocks."""
 
 import base64
 import json
@@ -64,12 +64,12 @@ rules:
   then: valve on for 10s, wait 5s, pump on
 - {when: reader.tag == "04a1b2", then: [setpoint add 0.5, scale tare]}
 - {when: not air.healthy, for: 1s, then: setpoint set 18}
-- {when: every 2s, if: air.humidity_pct >= 70, then: fan toggle for 1s}
+- {when: every 2s, if: air.humidity_pct >= 70, then: fan toggle for 1s, override: 1h}
 """
 
 
-def compiled(text, devices=DEVICES):
-    return compile_text(text, Path("rules.yaml"), devices)
+def compiled(text, devices=DEVICES, descriptions=None):
+    return compile_text(text, Path("rules.yaml"), devices, descriptions)
 
 
 @cache
@@ -84,6 +84,7 @@ class Fake:
     readings: dict
     fault: int | bytes = 0
     off_at: int = 0
+    started: int = 0
     received: list = field(default_factory=list)
 
 
@@ -140,6 +141,8 @@ class Rig:
             if "presses" in fake.readings:
                 fake.readings["presses"] = 0
         self.pause(seconds)
+        for fake in self.fakes.values():
+            fake.started = self.now
         self.start()
 
     def _deliver(self, data):
@@ -226,9 +229,12 @@ class Rig:
             if "on" in action:
                 self._switch(name, action["on"], action.get("for_s", 0))
             elif "value" in action:
-                fake.readings["value"] = action["value"]
+                fake.readings["value"] = action["value"] + fake.readings["value"] * (
+                    action["action"] == "add"
+                )
                 self.pending.append(name)
-        report = {"ok": False, "error": "silent"} if fake.fault else {"ok": True, "readings": fake.readings}
+        report = {"ok": True, "uptime_ms": self.now - fake.started, "readings": fake.readings}
+        report = {"ok": False, "error": "silent"} if fake.fault else report
         body = fake.fault if isinstance(fake.fault, bytes) else json.dumps(report).encode() + b"\n"
         self.http_status = 503 if fake.fault == 503 else 200
         self._write(a[10], 4, struct.pack("<I", self._write(a[8], a[9], body)))

@@ -5,7 +5,7 @@ import runpy
 from pathlib import Path
 
 import pytest
-from tests.unit.rules.rig import EVERYTHING, EXAMPLE, MEMORY_BYTES, Rig, compiled
+from tests.unit.rules.rig import DEVICES, EVERYTHING, EXAMPLE, MEMORY_BYTES, Rig, compiled, device
 
 from kube32.contract import ABI, LIMITS
 from kube32.formats.wasm_module import parse_module
@@ -89,7 +89,7 @@ def test_a_sequence_waits_and_starts_again_when_it_is_triggered_again():
     assert rig.states() == ["waiting"]
     rig.run(20)
     assert rig.changes == [(0, "lamp", True), (16, "lamp", False)]
-    assert rig.fakes["lamp"].received[0] == {"action": "set", "on": True, "brightness_pct": 40}
+    assert rig.fakes["lamp"].received[0] == {"action": "set", "on": True, "brightness_pct": 40, "for_s": 10}
     assert rig.fakes["scale"].received == [{"action": "led", "r": 1, "g": 2}]
     assert rig.log[-1] == "rule 1: after the wait: lamp off, scale led"
 
@@ -154,7 +154,7 @@ def test_another_rule_overrides_a_held_output_but_a_lost_state_is_restored():
     assert [(change[0], change[2]) for change in rig.changes] == [
         (0, True),
         (0, False),
-        (20, True),
+        (1, True),
         (30, False),
     ]
 
@@ -178,17 +178,17 @@ def test_an_interlock_also_follows_a_command_from_outside():
     rig.click()
     rig.set("fan", on=True)
     assert (rig.is_on("valve"), rig.is_on("fan")) == (False, True)
-    assert rig.log[-1] == "interlock: fan was turned on: valve off"
+    assert rig.log[-1] == "interlock: valve off, because of fan"
 
 
 def test_an_interlock_refuses_while_a_member_cannot_confirm_that_it_is_off():
     rig = Rig(INTERLOCKED)
     rig.set("pump", TIMEOUT)
     rig.click()
-    assert rig.log[-1] == "rule 1: button.pressed: valve toggle (pump failed with error -110)"
+    assert rig.log[-1] == "rule 1: valve on (pump failed with error -110)"
     rig.run(10)
     rig.click()
-    assert rig.log[-1] == "rule 1: button.pressed: valve toggle (interlock: pump is unavailable)"
+    assert rig.log[-1] == "rule 1: valve on (pump failed with error -19)"
     assert not rig.changes
 
 
@@ -243,7 +243,7 @@ def test_without_a_clock_only_rules_with_times_wait():
     }
     rig.set_clock("2026-06-01T05:59:50+02:00")
     rig.run(10)
-    assert rig.changes[2:] == [(1, "lamp", True), (10, "valve", True), (10, "lamp", False)]
+    assert rig.changes[2:] == [(1, "lamp", True), (10, "lamp", False), (10, "valve", True)]
 
 
 @pytest.mark.parametrize(
@@ -480,7 +480,7 @@ def test_an_edit_keeps_outputs_and_the_timers_of_unchanged_rules():
 def test_removing_a_rule_turns_off_what_it_holds(remaining):
     rig = Rig(THERMOSTAT, air=COLD)
     rig.apply(remaining)
-    assert (rig.is_on("heater"), "its rule was removed: heater off" in rig.log) == (False, True)
+    assert (rig.is_on("heater"), "a removed rule: heater off" in rig.log) == (False, True)
 
 
 def test_a_new_failsafe_applies_at_once_during_a_fault_and_otherwise_changes_nothing():
@@ -525,9 +525,10 @@ def test_an_invalid_or_unauthorized_program_changes_nothing():
 
 def test_a_program_that_adds_to_a_buttons_reading_cannot_prolong_a_press():
     rig = Rig("rules: []")
-    program = compiled(
-        "numbers: {setpoint: {}}\nrules: [{when: button.pressed, then: setpoint add -2}]"
-    ).program
+    released = {"level": {"readings": {"value": ""}, "actions": {"set": {"value": "number"}}}}
+    text = "rules: [{when: button.pressed, then: level add -2}]"
+    program = compiled(text, [*DEVICES, device("level", "number")], released).program
+    rig.fakes["level"] = rig.fakes["setpoint"]
     action = bytes([fmt.DO_ADD | fmt.ACTION_LAST, 1])
     assert program.count(action + b"\0") == 1
     rig.request("POST /uid", program.replace(action + b"\0", action + b"\1"))

@@ -234,7 +234,7 @@ def test_check_and_render_need_no_cluster(tmp_path):
 
     def run(*words):
         done = CliRunner().invoke(app, ["--kubeconfig", str(tmp_path / "none"), *map(str, words)])
-        return done.exit_code, done.output
+        return done.exit_code, done.stdout
 
     assert run("rules", "check", file, "--devices", devices) == (
         0,

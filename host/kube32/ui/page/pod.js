@@ -113,11 +113,15 @@ async function followLog() {
         [shown, where] = [run, pod.node];
         write($(".log-trouble", panel), "");
       };
-      const query = `container=${encodeURIComponent($("#container").value)}`;
+      const isDated = Boolean(item("rules", id));
+      const query = `container=${encodeURIComponent($("#container").value)}${isDated ? "&timestamps" : ""}`;
+      let rest = "";
       try {
         await read(`/api/pods/${path(pod.namespace, pod.name)}/log?${query}`, (text) => {
           begin();
-          put(text);
+          const lines = (rest + text).split("\n");
+          rest = isDated ? lines.pop() : "";
+          put(isDated ? lines.map(withLocalTime).join("") : text);
         }, mine.signal);
         begin();
       } catch (error) {
@@ -127,6 +131,13 @@ async function followLog() {
     }
     await new Promise((go) => setTimeout(go, pause));
   }
+}
+
+// A board without a clock counts from 1970.
+function withLocalTime(line) {
+  const [stamp, ...words] = line.split(" ");
+  const time = new Date(stamp);
+  return `${time.getFullYear() > 2000 ? `${time.toLocaleString()}  ` : ""}${words.join(" ")}\n`;
 }
 
 function drawContainers() {

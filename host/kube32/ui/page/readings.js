@@ -49,6 +49,7 @@ function newHeading(project, redraw) {
 
 function newCard(device, choose) {
   const send = (action) => act(`/api/devices/${path(device.namespace, device.name)}`, action)
+    .then(({ heldBy }) => heldBy && notice(`A rule holds ${device.name}`, [`"${heldBy}" takes it back in a moment, because it has no override.`]))
     .catch((error) => notice(`Could not send the command to ${device.name}`, [error.message]));
   const toggle = el("button", {
     type: "button", role: "switch", "aria-label": device.name,

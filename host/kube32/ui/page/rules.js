@@ -1,10 +1,10 @@
-// A card for each rules file, with the state of its rules.
+// A card for each rules file, with the state of its rules and the reasons.
 
 import { $, arrange, el, some, write } from "./dom.js";
 import { byName, cluster, item, items } from "./state.js";
 
-const CLAUSES = ["when", "while", "for", "if", "until", "then", "failsafe"];
-const LOOKS = new Map([["active", "good"], ["waiting", "busy"], ["blocked", "busy"], ["unknown", "bad"]]);
+const CLAUSES = ["when", "while", "for", "if", "until", "then", "failsafe", "override"];
+const LOOKS = new Map([["active", "good"], ["waiting", "busy"], ["blocked", "busy"], ["overridden", "busy"], ["unknown", "bad"]]);
 const cards = new Map();
 
 // `choose` opens the panel of a pod.
@@ -34,7 +34,13 @@ function drawCard(card, { namespace, name, node, message, rules }) {
   return card;
 }
 
-const newRow = () => el("li", {}, el("span", { class: "dot", "aria-hidden": "true" }), el("p"), el("span", { class: "state quiet" }));
+const newRow = () => el("li", {}, el("span", { class: "dot", "aria-hidden": "true" }), el("p"), el("span", { class: "state quiet" }),
+  el("p", { class: "reason quiet" }));
+
+function ago(seconds) {
+  const [unit, length] = [["day", 86400], ["hour", 3600], ["minute", 60]].find(([, each]) => seconds >= each) ?? [];
+  return unit ? `${some(Math.floor(seconds / length), unit)} ago` : "within the last minute";
+}
 
 function drawRule(row, rule) {
   const clauses = CLAUSES.filter((clause) => clause in rule);
@@ -42,8 +48,9 @@ function drawRule(row, rule) {
   if (text.textContent !== clauses.map((clause) => `${clause} ${rule[clause]} `).join("")) {
     text.replaceChildren(...clauses.flatMap((clause) => [el("span", { class: "quiet" }, clause), ` ${rule[clause]} `]));
   }
-  row.title = rule.name;
   row.dataset.look = LOOKS.get(rule.state) ?? "ended";
-  write($(".state", row), rule.fired ? `${rule.state} · fired ${some(rule.fired, "time")}` : rule.state);
+  const last = Number.isFinite(rule.firedSecondsAgo) ? `, ${ago(rule.firedSecondsAgo)}` : "";
+  write($(".state", row), rule.fired ? `${rule.state} · fired ${some(rule.fired, "time")}${last}` : rule.state);
+  write($(".reason", row), rule.reason ? `${rule.name}: ${rule.reason}` : rule.name);
   return row;
 }

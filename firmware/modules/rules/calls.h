@@ -1,0 +1,48 @@
+// Calls a Device through its Service.
+#ifndef CALLS_H
+#define CALLS_H
+
+#include "state.h"
+
+enum { TIMEOUT_MS = 2000, RETRY_MS = 1000, POLL_MS = 5000 };
+
+// Sends a POST, or a GET if the body is empty. Returns the HTTP status or an error. The response to a GET is
+// in `inbox`, which a POST leaves as it is.
+NOINLINE static int32_t call(uint32_t device, const char *body, uint32_t length, uint32_t *response_length) {
+    const uint32_t url_at = line_length;
+    put_device("http://", device);
+    put("/");
+    char unused;
+    int32_t status = k32_http_call(length ? "POST" : "GET", length ? 4 : 3, line + url_at,
+                                   line_length - url_at, "", 0, body, length, length ? &unused : inbox,
+                                   length ? 1 : MAX_PROGRAM_BYTES, response_length, TIMEOUT_MS);
+    line_length = url_at;
+    if (length)
+        devices[device].poll_at_ms = now_ms;
+    return status == K32_ERR_TOOBIG && length ? k32_http_status() : status;
+}
+
+// Makes space for a call after the log line, and returns where its body starts.
+static uint32_t begin_command(void) {
+    if (line_length > MAX_LOG_BYTES)
+        flush();
+    return line_length;
+}
+
+// Sends what follows `body_at` in `line`, and removes it.
+NOINLINE static int32_t send_command(uint32_t device, uint32_t body_at) {
+    uint32_t length;
+    const int32_t status = call(device, line + body_at, line_length - body_at, &length);
+    line_length = body_at;
+    return status;
+}
+
+NOINLINE static void put_failure(uint32_t device, int32_t status) {
+    if (status == 200)
+        return;
+    put_device(" (", device);
+    put_number(status > 0 ? " failed with status " : " failed with error ", status);
+    put(")");
+}
+
+#endif

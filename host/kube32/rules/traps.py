@@ -1,0 +1,100 @@
+"""Finds valid rules that are unlikely to do what their author means, and names the better form."""
+
+import json
+import re
+from collections.abc import Iterator, Mapping, Sequence
+
+from kube32.rules import format as fmt
+from kube32.rules.catalog import Known
+from kube32.rules.meaning import is_turned_on_by_another, time_until_off
+from kube32.rules.model import Action, Condition, Rule
+
+_PLACEHOLDER = re.compile(r"\{[a-z0-9-]+\.\w+[^}]*\}")
+_UPGRADE = (
+    "if it is a built-in driver of an earlier release, run kubectl delete pod {0}-driver and apply again"
+)
+
+
+def in_interlock(group: Sequence[str], devices: Mapping[str, Known]) -> Iterator[str]:
+    """The warnings for an interlock."""
+    for name in group:
+        if str(devices[name].config.get("restore")).lower() in ("on", "true", "1"):
+            yield (
+                f"{name} has 'restore', so it can come back on together with another member after a power cut; "
+                "remove that setting"
+            )
+
+
+def in_rule(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Known]) -> Iterator[str]:
+    """The warnings for one of `rules`, as they were written."""
+    yield from _in_conditions(rule, devices)
+    for at, action in enumerate(rule.actions):
+        if not action.device:
+            continue
+        device, holds = devices[action.device], bool(rule.flags & fmt.RULE_HOLDS)
+        yield from _in_held(action, rule, rules, device) if holds else _in_sent(action, device)
+        is_promised = not action.value and (holds or time_until_off(rule.actions, at))
+        if action.kind == fmt.DO_ON and is_promised and not device.lease_s:
+            yield (
+                f"the driver of {device.name} has no time limit, so it stays on if the rules stop; "
+                + _UPGRADE.format(device.name)
+            )
+
+
+def _has(condition: Condition, op: int) -> bool:
+    return any(term.op == op for terms in condition for term in terms)
+
+
+def _is_only(condition: Condition, op: int) -> bool:
+    return bool(condition) and all(term.op == op for terms in condition for term in terms)
+
+
+def _in_conditions(rule: Rule, devices: Mapping[str, Known]) -> Iterator[str]:
+    holds, kinds = rule.flags & fmt.RULE_HOLDS, [action.kind for action in rule.actions]
+    if _is_only(rule.when, fmt.OP_AT) and _is_only(rule.until, fmt.OP_AT):
+        start, end = (
+            "{:02}:{:02}".format(*divmod(int(c[0][0].value) >> 16, 60)) for c in (rule.when, rule.until)
+        )
+        yield f"a power cut in between ends this rule; write 'while: between {start} and {end}'"
+    if holds and _is_only(rule.when, fmt.OP_BETWEEN) and any(action.value for action in rule.actions):
+        yield "the time limit starts again after each power cut in this period; write 'when: at' with its start"
+    if not holds and "for" in rule.source and _has(rule.condition, fmt.OP_BETWEEN):
+        yield "'if' is checked only once, when 'for' ends; join the period to 'when' with 'and'"
+    if rule.condition and fmt.DO_WAIT in kinds:
+        later = [each.device for each in rule.actions[kinds.index(fmt.DO_WAIT) :] if each.kind == fmt.DO_ON]
+        if later:
+            yield f"'if' does not stop a sequence that has begun; add a 'while' rule with 'block {later[0]}'"
+    for terms in rule.when:
+        for term in terms:
+            if term.left and term.left.kind == fmt.READING_TEXT:
+                name, others = term.left.device, [each.left for each in terms if each.left]
+                is_guarded = any((each.device, each.name) == (name, "present") for each in others)
+                if "present" in (devices[name].readings or ()) and not is_guarded:
+                    yield f"{name}.{term.left.name} keeps its value, so it fires only once; add '{name}.present and'"
+
+
+def _in_held(action: Action, rule: Rule, rules: Sequence[Rule], device: Known) -> Iterator[str]:
+    name, blocks = device.name, action.kind == fmt.DO_BLOCK
+    if action.kind == fmt.DO_OFF:
+        blocks = is_turned_on_by_another(name, rule, rules)
+        yield (
+            f"'{name} off' acts as a block here, because another rule turns {name} on; write 'block {name}'"
+            if blocks
+            else f"this rule also turns {name} on while it is not active; to only keep it off, write 'block {name}'"
+        )
+    if blocks and not device.has_control:
+        yield (
+            f"the driver of {name} cannot refuse commands, so the block turns it off a moment after each; "
+            + _UPGRADE.format(name)
+        )
+
+
+def _in_sent(action: Action, device: Known) -> Iterator[str]:
+    body = json.loads(action.argument) if isinstance(action.argument, str) else {}
+    amount = action.value / 1000 if action.kind == fmt.DO_ADD else body.get("value")
+    if action.text.startswith("add ") and isinstance(amount, int | float) and device.config:
+        step = device.setting("step", 1)
+        if round(amount * 1000) % max(1, round(step * 1000)):
+            yield f"{amount:g} is not a multiple of the step of {device.name}, {step:g}; change one of them"
+    if body.get("action") == "show" and (found := _PLACEHOLDER.search(str(body.get("text")))):
+        yield f"'show' prints {found[0]} as it is written; put readings in the display's settings line1 to line8"

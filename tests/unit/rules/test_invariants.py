@@ -1,0 +1,58 @@
+"""The invariants of invariants.py, at the pins of the shipped modules, on generated rules and histories.
+
+KUBE32_RULES_CASES and KUBE32_RULES_SEED select the cases.
+"""
+
+import os
+import random
+from collections import Counter
+
+import pytest
+from tests.unit.rules import cases, world
+from tests.unit.rules.invariants import Observer, ViolationError
+from tests.unit.rules.rig import compiled
+
+from kube32.contract.devices import driver_module
+from kube32.rules import objects
+
+CASES, SEED = (
+    int(os.environ.get(f"KUBE32_RULES_{name}", value)) for name, value in (("CASES", 1000), ("SEED", 1))
+)
+HISTORIES_PER_FILE = 10
+
+
+@pytest.fixture(scope="module")
+def node(tmp_path_factory):
+    return world.build(tmp_path_factory.mktemp("world"))
+
+
+def violations(rig, count, *, is_released=False):
+    """The number of violations of each invariant, a report of each one's first, and the number of checked holds."""
+    found, reports, checks = Counter(), {}, 0
+    for file in range(count // HISTORIES_PER_FILE):
+        dice = random.Random(SEED * 1_000_000 + file)
+        versions = cases.versions(dice, is_released or file % 4 == 0)
+        rig.load([compiled(text).program for *_, text in versions])
+        for _ in range(HISTORIES_PER_FILE):
+            steps, has_clock, observer = cases.history(dice), dice.random() < 0.7, Observer(versions)
+            samples = rig.play(steps, has_clock)
+            try:
+                observer.watch(steps, samples)
+            except ViolationError as error:
+                found[error.invariant] += 1
+                rig.play(steps[: observer.at + 1], has_clock, with_log=True)
+                lines = [f"{error}, at {observer.now} s of file {file}; clock: {has_clock}"]
+                lines += [text for *_, text in versions[:2]] + [str(steps[: observer.at + 1]), rig.log]
+                reports[error.invariant] = min(
+                    "\n".join(lines), reports.get(error.invariant, "\n".join(lines)), key=len
+                )
+            checks += observer.checks
+    return found, reports, checks
+
+
+@pytest.mark.long
+def test_the_invariants_hold_at_the_pins(node):
+    rig = world.World(node, objects.module(), driver_module("switch"), driver_module("light"))
+    found, reports, checks = violations(rig, CASES, is_released=bool(os.environ.get("KUBE32_RULES_RELEASED")))
+    assert not found, "\n\n".join([str(found), *reports.values()])
+    assert checks > 3 * CASES

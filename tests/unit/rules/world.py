@@ -1,0 +1,81 @@
+"""Links the shipped rules module and output drivers to world.c, which plays a history and samples the pins."""
+
+import base64
+import struct
+from pathlib import Path
+
+import wasmtime
+
+from kube32.contract import ABI
+from kube32.sdk.compilers import c_compiler
+
+OUTPUTS, SENSORS = ("relay", "fan", "lamp"), ("air", "attic")
+FAULTY, STARTING = -1, -2
+SENSE, PRESS, COMMAND, EDIT, FREEZE, THAW, CHECKPOINT, FAILOVER, RESTART, POWER_CUT, DRIVER, MIGRATE = range(
+    12
+)
+_ENTRIES = ("k32_init", "k32_alloc", "k32_handle", "k32_tick", "k32_event", "k32_restored", "read", "write")
+_FIRST_SLOT, _MAX_STEPS = 8, 128
+_PROGRAM, _STEP = struct.Struct("<II2048s2752s"), struct.Struct("<bbbxi")
+_COPY = """(module (import "" "world" (memory $world 1)) (import "" "pod" (memory $pod 1))
+  (func (export "read") (param i32 i32 i32) (memory.copy $world $pod (local.get 0) (local.get 1) (local.get 2)))
+  (func (export "write") (param i32 i32 i32) (memory.copy $pod $world (local.get 0) (local.get 1) (local.get 2))))"""
+
+
+def build(folder):
+    options = [
+        "-O2",
+        "-mbulk-memory",
+        "-Wno-unused-parameter",
+        f"-DK32_ERR_TOOBIG={ABI.errors['K32_ERR_TOOBIG']}",
+    ]
+    c_compiler().build(
+        [Path(__file__).with_name("world.c")], folder / "world.wasm", [], options, ["--import-table"]
+    )
+    return (folder / "world.wasm").read_bytes()
+
+
+class World:
+    def __init__(self, world, rules, switch, light):
+        self.store = store = wasmtime.Store()
+        pods = (switch, switch, light, rules)
+        limits = wasmtime.Limits(_FIRST_SLOT + len(pods) * len(_ENTRIES), None)
+        table = wasmtime.Table(store, wasmtime.TableType(wasmtime.ValType.funcref(), limits), None)
+        self.exports = node = wasmtime.Instance(store, wasmtime.Module(store.engine, world), [table]).exports(
+            store
+        )
+        copy = wasmtime.Module(store.engine, _COPY)
+        for number, wasm in enumerate(pods):
+            module = wasmtime.Module(store.engine, wasm)
+            imports = [
+                node.get(each.name) or wasmtime.Func(store, each.type, None) for each in module.imports
+            ]
+            pod = wasmtime.Instance(store, module, imports).exports(store)
+            glue = wasmtime.Instance(store, copy, [node["memory"], pod["memory"]]).exports(store)
+            for slot, name in enumerate(_ENTRIES, _FIRST_SLOT + number * len(_ENTRIES)):
+                table.set(store, slot, pod.get(name) or glue.get(name))
+        self._play = node["play"]
+        whole = memoryview(node["memory"].get_buffer_ptr(store)).cast("B")
+        self._programs = whole[node["shared_memory"](store) :]
+        self._steps = self._programs[3 * _PROGRAM.size :]
+        self._samples = self._steps[8 * _MAX_STEPS :]
+
+    def load(self, programs):
+        for number, program in enumerate(programs):
+            file = base64.b64encode(program)
+            _PROGRAM.pack_into(self._programs, number * _PROGRAM.size, len(program), len(file), program, file)
+
+    def play(self, steps, has_clock, *, with_log=False):
+        """A step is (operation, target, value, seconds). Returns world.c's Sample for each."""
+        self._steps[: 8 * len(steps)] = b"".join([_STEP.pack(*step) for step in steps])
+        self._play(self.store, len(steps), has_clock, with_log)
+        samples = bytes(self._samples[: 8 * len(steps)])
+        return [
+            (samples[at : at + 3], samples[at + 3 : at + 6], samples[at + 6])
+            for at in range(0, len(samples), 8)
+        ]
+
+    @property
+    def log(self):
+        log = self._samples[8 * _MAX_STEPS :]
+        return bytes(log[4 : 4 + struct.unpack_from("<I", log)[0]]).decode()
