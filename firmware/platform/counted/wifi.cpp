@@ -2,6 +2,7 @@
 // linker puts these functions around the node's socket calls.
 //
 // A received segment is charged until the node has read all of it, and a sent one until the next poll.
+#include "kube32/base/memory.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/board_heap.hpp"
 
@@ -95,7 +96,9 @@ void receive(Connection &connection) {
            received_total < most_received) {
         const size_t bytes = std::min(arrived_bytes, segment_bytes);
         void *volatile frame = std::malloc(driver_bytes(bytes)); // the compiler must not remove the call
-        void *block = frame != nullptr ? std::malloc(copy_bytes(bytes)) : nullptr;
+        const bool is_admitted =
+            received_total < 2 || memory::has_free(memory::Work::queues, copy_bytes(bytes));
+        void *block = frame != nullptr && is_admitted ? std::malloc(copy_bytes(bytes)) : nullptr;
         std::free(frame);
         if (block == nullptr) {
             return;

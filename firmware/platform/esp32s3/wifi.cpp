@@ -3,6 +3,7 @@
 
 #include "settings.hpp"
 
+#include "kube32/base/memory.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/platform/external_ram.hpp"
 
@@ -48,6 +49,8 @@ struct FrameCopy {
 constexpr size_t segment_block_bytes = sizeof(FrameCopy) + 14 + small_mtu; // with the Ethernet header
 // Two unread sockets. Beyond that, short frames such as acknowledgments still get a little.
 constexpr size_t most_frame_bytes = 2 * tcp_mailbox * segment_block_bytes;
+// While the heap is short, TCP must retransmit the rest.
+constexpr size_t least_frame_bytes = 2 * segment_block_bytes;
 constexpr size_t short_block_bytes = 128;
 constexpr size_t most_short_bytes = 8 * short_block_bytes;
 std::atomic<size_t> frame_bytes;
@@ -62,7 +65,9 @@ void free_copy(pbuf *buffer) {
 // instead. CONFIG_LWIP_L2_TO_L3_COPY would do that without a limit. After an error the caller frees `frame`.
 err_t receive_copy(pbuf *frame, netif *interface) {
     const size_t block_bytes = sizeof(FrameCopy) + frame->tot_len;
-    const size_t most = most_frame_bytes + (block_bytes <= short_block_bytes ? most_short_bytes : 0);
+    const bool is_heap_short = !memory::has_free(memory::Work::queues, block_bytes);
+    const size_t most = (is_heap_short ? least_frame_bytes : most_frame_bytes) +
+                        (block_bytes <= short_block_bytes ? most_short_bytes : 0);
     auto *copy =
         static_cast<FrameCopy *>(frame_bytes + block_bytes <= most ? std::malloc(block_bytes) : nullptr);
     if (copy == nullptr) {

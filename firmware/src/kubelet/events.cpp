@@ -1,11 +1,12 @@
 // Events about pods and the node.
 #include "events.hpp"
 
-#include "status.hpp"
+#include "log.hpp"
 #include "words.hpp"
 
 #include "kube32/base/memory.hpp"
 #include "kube32/formats/sha256.hpp"
+#include "kube32/formats/strings.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/json/text.hpp"
@@ -26,10 +27,10 @@ constexpr uint32_t event_retry_ms = 500;
 constexpr uint32_t event_look_ms = 20;
 constexpr uint64_t similar_ms = 600000;
 
-std::string event_name(const std::string &object, uint64_t suffix) {
+std::string event_name(std::string_view object, uint64_t suffix) {
     std::array<char, 32> number{};
     std::to_chars(number.data(), &number.back(), suffix, 16);
-    return object.substr(0, 230) + '.' + number.data();
+    return std::string(object.substr(0, 230)) + '.' + number.data();
 }
 
 } // namespace
@@ -65,27 +66,22 @@ void Events::add(const client::Object &about, std::string part, std::string_view
         (memory::has_free(memory::Work::grows, 0) ? most_waiting : most_waiting_if_short)) {
         return;
     }
-    Event event;
-    event.kind = about["kind"].text("Pod"); // in a list they do not say it
-    event.space = about.namespace_();
-    if (event.space.empty()) {
-        event.space = "default"; // as for other objects without one
-    }
-    event.name = about.name();
-    event.uid = about.uid();
-    event.version = about["metadata"]["resourceVersion"].text();
-    event.subject = event.uid;
+    const std::string space = about.namespace_(), uid = about.uid();
+    std::string subject = uid;
     for (const std::string_view word : {std::string_view(part), reason, type}) {
-        event.subject += '\n';
-        event.subject += word;
+        subject += '\n';
+        subject += word;
     }
-    event.subject += '\n';
-    event.part = std::move(part);
-    event.reason = reason;
-    event.type = type;
-    event.is_combined = is_one_of_many(event.subject, message);
-    event.message = event.is_combined ? words(text::events_combined::message, message) : std::move(message);
-    event.time = now_text();
+    subject += '\n';
+    const bool is_combined = is_one_of_many(subject, message);
+    Event event{{}, reason, type, id_of(is_combined ? subject : subject + message), platform::unix_us()};
+    // Objects in a list have no kind, and the Events of those without a namespace are in "default".
+    for (const std::string &line : {about["kind"].text("Pod"), space.empty() ? "default" : space,
+                                    about.name(), uid, about["metadata"]["resourceVersion"].text(), part}) {
+        event.lines.append(line).append("\n");
+    }
+    event.lines += is_combined ? words(text::events_combined::message, message) : message;
+    event.lines.shrink_to_fit();
     waiting_.push_back(std::move(event));
     if (!is_writing_) {
         is_writing_ = true;
@@ -141,8 +137,13 @@ async::Task<void> Events::written() {
 }
 
 async::Task<client::Answer> Events::write_one(const Event &event) {
+    std::string_view message = event.lines;
+    const std::string_view kind = consume_until(message, '\n'), space = consume_until(message, '\n');
+    const std::string_view name = consume_until(message, '\n'), uid = consume_until(message, '\n');
+    const std::string_view version = consume_until(message, '\n'), part = consume_until(message, '\n');
+    const std::string time = time_text(event.unix_us, false);
     const auto known = std::find_if(written_.begin(), written_.end(),
-                                    [&](const Written &entry) { return entry.key == event.key(); });
+                                    [&](const Written &entry) { return entry.key == event.key; });
     if (known != written_.end()) {
         Written again = *known;
         written_.erase(known);
@@ -151,11 +152,10 @@ async::Task<client::Answer> Events::write_one(const Event &event) {
         patch.json.begin_object();
         patch.json.name("count");
         patch.json.number(again.count);
-        patch.put("message", event.message);
-        patch.put("lastTimestamp", event.time);
+        patch.put("message", message);
+        patch.put("lastTimestamp", time);
         patch.json.end_object();
-        const std::string path =
-            client::path_of("v1", event.space, "events", event_name(event.name, again.suffix));
+        const std::string path = client::path_of("v1", space, "events", event_name(name, again.suffix));
         client::Answer answer = co_await api_.tell("PATCH", path, client::patch_type, patch.take(), true);
         if (!answer.is(404)) {
             again.count -= answer.ok() ? 0 : 1;
@@ -169,24 +169,24 @@ async::Task<client::Answer> Events::write_one(const Event &event) {
     whole.put("apiVersion", "v1");
     whole.put("kind", "Event");
     whole.begin("metadata");
-    whole.put("name", event_name(event.name, suffix));
-    whole.put("namespace", event.space);
+    whole.put("name", event_name(name, suffix));
+    whole.put("namespace", space);
     whole.json.end_object();
     whole.begin("involvedObject");
     whole.put("apiVersion", "v1");
-    whole.put("kind", event.kind);
-    if (event.kind == "Pod") {
-        whole.put("namespace", event.space);
+    whole.put("kind", kind);
+    if (kind == "Pod") {
+        whole.put("namespace", space);
     }
-    whole.put("name", event.name);
-    whole.put("uid", event.uid);
-    whole.put("resourceVersion", event.version);
-    if (!event.part.empty()) {
-        whole.put("fieldPath", event.part);
+    whole.put("name", name);
+    whole.put("uid", uid);
+    whole.put("resourceVersion", version);
+    if (!part.empty()) {
+        whole.put("fieldPath", part);
     }
     whole.json.end_object();
     whole.put("reason", event.reason);
-    whole.put("message", event.message);
+    whole.put("message", message);
     whole.put("type", event.type);
     whole.begin("source");
     whole.put("component", names::event_component_kubelet);
@@ -194,18 +194,18 @@ async::Task<client::Answer> Events::write_one(const Event &event) {
     whole.json.end_object();
     whole.put("reportingComponent", names::event_component_kubelet);
     whole.put("reportingInstance", node_);
-    whole.put("firstTimestamp", event.time);
-    whole.put("lastTimestamp", event.time);
+    whole.put("firstTimestamp", time);
+    whole.put("lastTimestamp", time);
     whole.json.name("count");
     whole.json.number(uint64_t(1));
     whole.json.end_object();
-    client::Answer answer = co_await api_.tell("POST", client::path_of("v1", event.space, "events", ""),
+    client::Answer answer = co_await api_.tell("POST", client::path_of("v1", space, "events", ""),
                                                client::json_type, whole.take(), true);
     if (answer.ok()) {
         if (written_.size() >= most_remembered) {
             written_.erase(written_.begin());
         }
-        written_.push_back({event.key(), suffix});
+        written_.push_back({event.key, suffix});
     }
     co_return answer;
 }

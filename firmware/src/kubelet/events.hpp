@@ -39,20 +39,14 @@ class Events {
   private:
     // What is remembered is only compared: a number takes less than a text.
     static uint64_t id_of(const std::string &text);
+    // Dozens wait after a boot, so their texts share one block.
     struct Event {
-        std::string kind;    // of the object
-        std::string subject; // what it is about, reason and type
-        std::string space;
-        std::string name;
-        std::string uid;
-        std::string version;
-        std::string part;
+        // The object's kind, namespace, name, uid, version and part, each on a line; then the message.
+        std::string lines;
         std::string_view reason;
         std::string_view type;
-        std::string message;
-        std::string time;
-        bool is_combined = false;
-        uint64_t key() const { return is_combined ? id_of(subject) : id_of(subject + message); }
+        uint64_t key = 0;
+        uint64_t unix_us = 0;
     };
     // As in client-go: more messages than this, for one reason and within a time, become one Event.
     static constexpr size_t most_similar = 10;

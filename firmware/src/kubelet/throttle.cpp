@@ -15,7 +15,7 @@ constexpr uint32_t throttle_stall_ms = 2000;
 } // namespace
 
 async::Task<Throttle::Ticket> Throttle::enter(async::Loop &loop) {
-    while (!memory::has_free(memory::Work::grows, limits::tls_handshake_bytes)) {
+    while (!memory::has_free(memory::Work::prefers, 0)) {
         const bool is_idle = inside_ == 0;
         const bool is_stalled = loop.now_ms() - entered_ms_ >= throttle_stall_ms;
         const bool fits = memory::has_free(memory::Work::keeps, limits::tls_handshake_bytes);

@@ -1,6 +1,8 @@
 // Requests, and connections that serve several of them.
 #include "kube32/net/client.hpp"
 
+#include "work_ticket.hpp"
+
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/limits.hpp"
 
@@ -213,14 +215,22 @@ async::Task<bool> Client::receive(Response::Connection &connection, const Reques
 
 async::Task<Result<Response>> Client::ask(Request request) {
     while (true) {
+        WorkTicket ticket;
+        if (!ticket.take(loop_, WorkTicket::request_bytes)) {
+            co_await ticket.wait(loop_);
+        }
         std::unique_ptr<Response::Connection> connection = take_idle();
         if (!connection) {
+            ticket.release(); // a handshake takes its own
             auto connecting = place_.reuse_wait_ms != 0 ? reuse_or_connect() : connect();
             auto made = co_await connecting;
             if (!made) {
                 co_return made.take_error();
             }
             connection = std::move(*made);
+            if (!ticket.take(loop_, WorkTicket::request_bytes)) {
+                co_await ticket.wait(loop_);
+            }
         }
         const bool kept = connection->used;
         Response response(*this, std::move(connection));

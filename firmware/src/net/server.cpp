@@ -1,6 +1,8 @@
 // Connections, and what is said on them.
 #include "kube32/net/server.hpp"
 
+#include "work_ticket.hpp"
+
 #include "kube32/async/signal.hpp"
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/limits.hpp"
@@ -351,6 +353,10 @@ async::Task<bool> Server::serve_one(Stream &stream, Reader &reader, SocketBudget
         if (!comes) {
             co_return false;
         }
+    }
+    WorkTicket ticket;
+    if (!ticket.take(loop_, WorkTicket::request_bytes)) {
+        co_await ticket.wait(loop_);
     }
     std::string text;
     const auto found = co_await async::within(loop_, limits::api_read_stall_ms, reader.head(text));

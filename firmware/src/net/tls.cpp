@@ -4,6 +4,7 @@
 #include "handshake_gate.hpp"
 #include "tls_buffers.hpp"
 #include "tls_records.hpp"
+#include "work_ticket.hpp"
 
 #include "kube32/async/signal.hpp"
 #include "kube32/base/memory.hpp"
@@ -251,6 +252,10 @@ class Tls::Session final : public Stream {
                 co_return Error(ErrorKind::io, "TLS: another handshake is in progress")
                     .with_cause(ErrorCause::tls);
             }
+        }
+        WorkTicket ticket;
+        if (!ticket.take(loop_, size_t(limits::tls_handshake_bytes))) {
+            co_await ticket.wait(loop_);
         }
         // One that runs out of memory is wasted, and starves the others meanwhile.
         for (uint32_t waited_ms = 0;

@@ -1,0 +1,56 @@
+#include "work_ticket.hpp"
+
+#include "kube32/base/memory.hpp"
+#include "kube32/generated/limits.hpp"
+
+namespace kube32::net {
+
+namespace {
+
+// Work that lasts longer has allocated what it needs, and may be waiting for other work.
+constexpr uint64_t claim_ms = 1000;
+// Well below the timeouts of requests and of a Lease renewal.
+constexpr uint64_t longest_line_ms = 3000;
+constexpr uint32_t line_poll_ms = 5;
+
+// In the order of arrival. Such a board has one loop.
+async::Waiters tickets;
+
+} // namespace
+
+bool WorkTicket::take(async::Loop &loop, size_t bytes) {
+    if (limits::tls_full_records != 0) {
+        return true;
+    }
+    bytes_ = bytes;
+    claims_until_ms_ = 0;
+    tickets.add(*this);
+    return try_begin(loop.now_ms());
+}
+
+bool WorkTicket::try_begin(uint64_t now_ms) {
+    size_t claimed_bytes = 0;
+    bool is_ahead = true;
+    bool is_next = true;
+    tickets.each([&](async::Waiter &entry) {
+        const auto &other = static_cast<const WorkTicket &>(entry);
+        is_ahead = is_ahead && &other != this;
+        is_next = is_next && !(is_ahead && other.claims_until_ms_ == 0);
+        claimed_bytes += now_ms < other.claims_until_ms_ ? other.bytes_ : 0;
+    });
+    if (!is_next || (claimed_bytes != 0 && !memory::has_free(memory::Work::grows, claimed_bytes + bytes_))) {
+        return false;
+    }
+    claims_until_ms_ = now_ms + claim_ms;
+    return true;
+}
+
+async::Task<void> WorkTicket::wait(async::Loop &loop) {
+    const uint64_t until_ms = loop.now_ms() + longest_line_ms;
+    while (!try_begin(loop.now_ms()) && loop.now_ms() < until_ms) {
+        co_await loop.sleep(line_poll_ms);
+    }
+    claims_until_ms_ = loop.now_ms() + claim_ms;
+}
+
+} // namespace kube32::net

@@ -1,0 +1,29 @@
+// Bounds the requests and handshakes that a board without PSRAM has in flight (docs/internals/memory.md).
+//
+// A check of the free heap alone would admit many at once, because each allocates only later. So each claims
+// what it will need, and waits in line until that fits beside the claims of others.
+#pragma once
+
+#include "kube32/async/loop.hpp"
+
+namespace kube32::net {
+
+class WorkTicket final : async::Waiter {
+  public:
+    // What a request takes with its TLS records, frames and tasks.
+    static constexpr size_t request_bytes = 5120;
+
+    // Joins the line. False: the work must `wait` before it begins.
+    bool take(async::Loop &loop, size_t bytes);
+    async::Task<void> wait(async::Loop &loop);
+    // Its destruction does the same.
+    void release() { leave(); }
+
+  private:
+    bool try_begin(uint64_t now_ms);
+
+    size_t bytes_ = 0;
+    uint64_t claims_until_ms_ = 0; // 0 while it waits
+};
+
+} // namespace kube32::net
