@@ -2,6 +2,7 @@
 #include "services.hpp"
 
 #include "kube32/base/node_log.hpp"
+#include "kube32/json/streamed.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/system.hpp"
 
@@ -28,11 +29,10 @@ void Services::resume() {
 }
 
 Error Services::take_routes(std::string table) {
-    const auto content = [this] { return std::hash<std::string>()(table_.text()); };
-    const size_t before = content();
+    const uint64_t before = json_hash(table_.whole());
     Error error = table_.replace(std::move(table));
     if (!error) {
-        is_saved_ = is_saved_ && content() == before;
+        is_saved_ = is_saved_ && json_hash(table_.whole()) == before;
         forwarder_.forget();
         listeners_.follow();
     }
@@ -41,9 +41,9 @@ Error Services::take_routes(std::string table) {
 
 // Tables change with each pod that comes or goes: flash would not bear a write for each.
 void Services::save() {
-    if (!is_saved_) {
+    if (const auto text = is_saved_ ? std::nullopt : checked_json(table_.whole())) {
         is_saved_ = true;
-        if (const Error error = platform::keep_file(file_, as_bytes(table_.text()))) {
+        if (const Error error = platform::keep_file(file_, as_bytes(*text))) {
             node_log::print(error.text());
         }
     }
@@ -80,6 +80,7 @@ async::Task<int32_t> Services::ask(PodPtr pod, wasm::ServiceCall call, uint32_t 
     proxy::Caller caller;
     caller.space = pod->space();
     caller.name = pod->name();
+    caller.pod = pod->pod();
     const uint64_t end_ms = loop_.now_ms() + wait_ms;
     if (proxy::ServiceCalls::is_for_api_server(call, caller.space)) {
         caller.token = co_await tokens_.token(pod->pod());

@@ -36,13 +36,14 @@ class RouteTable {
     Error replace(std::string text);
     // As it came; empty before the first one.
     std::string text() const { return table_ == nullptr ? std::string() : table_->text(); }
+    JsonView whole() const { return table_ == nullptr ? JsonView() : table_->whole(); }
 
     // `port` 0: the first one. A clusterIP may stand for the Service's name, and then `space` is nothing.
     std::optional<ServicePort> find(std::string_view space, std::string_view service, uint16_t port) const;
     std::optional<ServicePort> of_node_port(uint16_t port) const;
     std::vector<uint16_t> node_ports() const;
-    // Whether the namespace has a NetworkPolicy for egress.
-    bool is_restricted(std::string_view space) const;
+    // Whether a NetworkPolicy for egress selects a pod with these labels.
+    bool is_restricted(std::string_view space, JsonView labels) const;
     // Whether the control plane skips the subscribers that a node has served itself.
     bool has_local_events() const { return has_local_events_; }
     // The Ingresses that are ours, with their rules.
