@@ -72,6 +72,14 @@ async::Task<PodAnswer> Forwarder::send(ServicePort port, const PodRequest &reque
 async::Task<PodAnswer> Forwarder::try_each(const ServicePort &port, const PodRequest &request,
                                            bool has_waited) {
     Fate fate = port.waits ? Fate::soon : Fate::missed;
+    // The table may be from a time when a Device's driver on this node was not Ready, such as a safe boot.
+    if (port.is_device && port.endpoints.empty() && !request.only) {
+        const std::string driver = port.service + "-driver";
+        PodAnswer answer = co_await local_.call(port.space, driver, request);
+        if (answer.is_answered() || answer.fate == Fate::lost || answer.fate == Fate::late) {
+            co_return answer;
+        }
+    }
     for (const Endpoint &endpoint : in_turn(port, request)) {
         if (request.only && std::count(request.only->begin(), request.only->end(), endpoint.pod) == 0) {
             continue;

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Callable
+from contextlib import suppress
 from zlib import crc32
 
 from kube32.contract import Limits, text
@@ -74,6 +75,10 @@ class Forwarder:
     async def _try_each(self, port: ServicePort, request: PodRequest, *, held: bool) -> Try[PodAnswer]:
         """Asks each pod until one responds. A request that was `held` meets others, so it waits for a busy pod too."""
         soon = port.waits
+        # The table may be from a time when a Device's driver on this node was not Ready.
+        if port.is_device and not port.endpoints and request.only is None:
+            with suppress(NotDelivered):
+                return Try(await self._local.call(port.namespace, f"{port.service}-driver", request))
         for endpoint in self._in_turn(port, request):
             try:
                 return Try(await self._ask(port.namespace, endpoint, request))

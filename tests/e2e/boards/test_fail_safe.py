@@ -13,7 +13,7 @@ from tests.conftest import node_program, own_port
 from tests.e2e.support.chip import Chip
 from tests.e2e.support.clocks import make_clocks
 from tests.e2e.support.desk import CORE, Desk
-from tests.patience import PATIENCE_S
+from tests.patience import PATIENCE, PATIENCE_S
 
 VALVE, HEATER, LAMP, FAN = 4, 5, 6, 7
 DEVICES = f"""devices:
@@ -54,6 +54,7 @@ class Board:
         (project / "rules.yaml").write_text(RULES)
         cluster.cli("deploy", str(project), "--node", "card")
         self.await_pins(IDLE)
+        self.await_stored_routes()
 
     def boot(self):
         with self.clocks.used(), pytest.MonkeyPatch.context() as patch:
@@ -88,9 +89,9 @@ class Board:
         with suppress(OSError):
             return self.desk.send("GET", f"{CORE}/pods")[1].get("items")
 
-    def await_stored_pods(self):
+    def await_stored_routes(self):
         """A clock step makes the node store its routes."""
-        self.cluster.kubectl("wait", "--for=condition=Ready", "pods", "--all")
+        self.cluster.kubectl("wait", "--for=condition=Ready", "pods", "--all", PATIENCE)
         self.clocks.advance(LIMITS.node_port_retry_ms / 1000)
         for _ in range(2):
             self.send("fan", on=False)
@@ -160,7 +161,6 @@ def test_time_limits_end_while_the_node_hangs(own_cluster):
 
 def test_a_control_plane_runs_its_devices_and_rules_without_a_network(own_cluster):
     board = Board(own_cluster, "control plane")
-    board.await_stored_pods()
     uids = {pod["metadata"]["uid"] for pod in board.pods()}
     board.process.stop(signal.SIGKILL)
     board.chip.lose_power()

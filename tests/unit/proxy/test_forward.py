@@ -2,8 +2,10 @@
 
 import asyncio
 
+import pytest
+
 from kube32.contract import LIMITS
-from kube32.proxy.forward import Forwarder
+from kube32.proxy.forward import Forwarder, NoAnswer
 from kube32.proxy.pods import NotDelivered, PodAnswer, PodRequest
 from kube32.proxy.table import Endpoint, RouteTable, ServicePort
 
@@ -30,3 +32,19 @@ async def test_time_in_a_pods_queue_does_not_count_as_held() -> None:
     forwarder = Forwarder("here", pods, pods, lambda: RouteTable((port,)), limits)
     answer = await forwarder.send("default", "web", 80, PodRequest("GET", "/", {}))
     assert (answer.status, answer.body) == (200, b"moved")
+
+
+async def test_a_local_driver_is_reached_although_the_table_lists_no_endpoint() -> None:
+    class Local:
+        async def call(self, namespace: str, pod: str, request: PodRequest) -> PodAnswer:
+            if pod != "pump-driver":
+                raise NotDelivered("not here", elsewhere=True)
+            return PodAnswer(200, [], b"pump")
+
+    ports = [ServicePort("default", name, "", 80, 0, (), is_device=True) for name in ("pump", "far")]
+    ports.append(ServicePort("other", "pump", "", 80, 0, ()))
+    forwarder = Forwarder("here", Local(), Local(), lambda: RouteTable(tuple(ports)), LIMITS)
+    assert (await forwarder.send("default", "pump", 80, PodRequest("GET", "/", {}))).body == b"pump"
+    for namespace, service in (("default", "far"), ("other", "pump")):
+        with pytest.raises(NoAnswer):
+            await forwarder.send(namespace, service, 80, PodRequest("GET", "/", {}))
