@@ -44,8 +44,9 @@ MAY_KNOW = {
     },
     "rules": {"contract", "formats"},
     "sdk": {"contract", "formats"},
+    "python": {"contract", "formats", "sdk", "wasm"},
     "ui": {"contract", "formats", "client"},
-    "conformance": {"contract", "formats", "client"},
+    "conformance": {"contract", "formats", "client", "rules"},
     "cli": {
         "controllers",
         "mqtt",
@@ -56,6 +57,7 @@ MAY_KNOW = {
         "store",
         "client",
         "wasm",
+        "python",
         "rules",
         "sdk",
         "ui",

@@ -20,8 +20,9 @@ from kube32.cli.find import find
 from kube32.cli.firmware_verbs import firmware
 from kube32.cli.journal_app import journal_app
 from kube32.cli.mqtt_verbs import mqtt
-from kube32.cli.output import PATH, InOrder, output_option, print_json, wants_json
+from kube32.cli.output import PATH, InSections, output_option, print_json, wants_json
 from kube32.cli.projects.verbs import projects, remove
+from kube32.cli.python.repl import repl
 from kube32.cli.rules_verbs import rules
 from kube32.cli.testing.command import run_test
 from kube32.cli.ui import ui
@@ -29,8 +30,24 @@ from kube32.cli.words import in_front, of_another, plain_name
 
 
 @click.group(
-    cls=InOrder,
-    help="Build, deploy, checkpoint and live-migrate WebAssembly pods. Uses the same kubeconfig as kubectl.",
+    cls=InSections,
+    sections={
+        "Everyday commands": (
+            "new",
+            "test",
+            "deploy",
+            "devices",
+            "rules",
+            "ui",
+            "projects",
+            "remove",
+            "mqtt",
+        ),
+        "Commands for your own code": ("dev", "repl", "build", "check", "push", "board"),
+        "Cluster commands": ("node", "user", "backup", "firmware", "find"),
+        "Migration commands": ("move", "checkpoint", "restore", "inspect"),
+    },
+    help="Deploy and operate Devices, rules and WebAssembly pods. Uses the same kubeconfig as kubectl.",
 )
 @click.option(
     "--kubeconfig", type=PATH, help="Path to the kubeconfig (default: $KUBECONFIG or ~/.kube/config)."
@@ -48,6 +65,7 @@ def app(context: click.Context, kubeconfig: Path | None, cluster: str, namespace
 
 for _verb in (pod_verbs.new, pod_verbs.build, pod_verbs.check, pod_verbs.deploy, pod_verbs.dev, run_test):
     app.add_command(_verb)
+app.add_command(repl)
 
 
 @app.command()

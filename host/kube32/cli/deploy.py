@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from dataclasses import replace as replaced
 from http import HTTPStatus
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from kube32.cli import drivers, earlier, manifests, memory, rollout
 from kube32.cli.cluster import Cluster
@@ -25,7 +26,10 @@ from kube32.formats.template_hash import template_hash
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import MANIFEST, Project
-from kube32.wasm.minimum import minimum_memory
+from kube32.wasm.minimum import MinimumMemory, minimum_memory
+
+if TYPE_CHECKING:
+    from kube32.cli.python.pods import Script
 
 _MANAGER = "kube32-cli"
 _MOMENT_S = 3.0
@@ -45,10 +49,21 @@ class Plan:
     objects: list[Obj]
     main: Obj
     from_file: bool
+    script: "Script | None" = None
+    """If the module is the Python runtime, the program that it is to run."""
+
+    @property
+    def minimum(self) -> MinimumMemory:
+        """The memory that the pod needs."""
+        return self.script.minimum if self.script else minimum_memory(self.data, self.info)
 
 
 def planned(source: Path, name: str, flags: manifests.PodFlags) -> Plan:
     """The objects for a module, or for a folder with one. Raises CliError."""
+    if Project(source).is_python:
+        from kube32.cli.python import pods
+
+        return pods.planned(source, name, flags)
     objects: list[Obj] = []
     file, shown = source, str(source)
     if source.is_dir():
@@ -91,6 +106,9 @@ def planned(source: Path, name: str, flags: manifests.PodFlags) -> Plan:
 
 def _fill(plan: Plan) -> None:
     """Has the objects run the module, with what it needs and the flags say."""
+    if plan.script:
+        plan.script.fill(plan)
+        return
     pod = manifests.pod_of(plan.main)
     if pod is None:
         drivers.run_module(plan.main, plan.name, plan.info.digest, plan.flags)
@@ -112,7 +130,9 @@ def _limit(plan: Plan, obj: Obj) -> int | None:
 
 
 def _check_memory(plan: Plan, obj: Obj) -> None:
-    minimum = minimum_memory(plan.data, plan.info)
+    minimum = plan.minimum
+    if plan.script:
+        plan.script.add_defaults(plan)
     if obj["kind"] == "Device":
         drivers.settle_memory(obj, plan.name, minimum)
     else:
@@ -126,7 +146,10 @@ def _argument(folder: Path) -> str:
 def show(plan: Plan, as_json: bool) -> None:
     """Prints the objects, as kubectl apply takes them. Raises CliError if their memory limit is too small."""
     _check_memory(plan, plan.main)
-    print_objects(plan.objects, as_json)
+    devices = plan.script.devices if plan.script else None
+    print_objects(
+        [*devices.devices, *devices.rule_objects(), *plan.objects] if devices else plan.objects, as_json
+    )
 
 
 def print_objects(objects: list[Obj], as_json: bool) -> None:
@@ -166,7 +189,7 @@ async def settle(
     """Waits until a Deployment or Device runs what was sent, and names the next command."""
     cluster = _home(cluster, plan)
     if done["kind"] == "Deployment":
-        advice = memory.fit_advice(_limit(plan, done), minimum_memory(plan.data, plan.info))
+        advice = memory.fit_advice(_limit(plan, done), plan.minimum)
         await rollout.wait(cluster, done["metadata"]["name"], advice, translate)
     elif done["kind"] == "Device":
         await rollout.wait_for_driver(cluster, done, translate)
@@ -189,11 +212,13 @@ async def send(cluster: Cluster, plan: Plan, replace: bool, quiet: bool) -> Depl
     manifests.avoid_rolling_update(plan.main, await _is_node_small(cluster, plan, plan.main))
     before: Obj | None
     afresh = new = False
+    if plan.script:
+        await plan.script.prepare(cluster, plan, quiet)
     if current is None and plan.main["kind"] == "Pod":
         afresh = await _make_room(cluster, plan.main["metadata"]["name"], replace)
-        if not plan.flags.embed:
+        if not (plan.flags.embed or plan.script):
             await push(cluster, plan.file, plan.name)
-    elif plan.main["kind"] == "Device":
+    elif plan.main["kind"] == "Device" and not plan.script:
         await push(cluster, plan.file, plan.name)
     done: Obj = {}
     for obj in plan.objects:
@@ -205,7 +230,7 @@ async def send(cluster: Cluster, plan: Plan, replace: bool, quiet: bool) -> Depl
             done, afresh, new = sent, afresh or _runs_other_pods(before, sent), before is None
         if not quiet:
             print(f"{_kind(sent)}/{sent['metadata']['name']} {_outcome(before, sent)}", flush=True)
-    if "k32_event" in plan.info.exports and not manifests.topics_of(done):
+    if "k32_event" in plan.info.exports and not (plan.script or manifests.topics_of(done)):
         print(
             f"kube32-cli: {plan.file} exports k32_event, but the pod gets no events: subscribe to topics "
             f"with --topics A,B, or in the pod's annotation {NAMES.ann_topics}",
@@ -300,7 +325,7 @@ async def _check_capacity(cluster: Cluster, plan: Plan, obj: Obj) -> None:
         if error.code != HTTPStatus.FORBIDDEN:
             raise
         return
-    advice = memory.fit_advice(_limit(plan, obj), minimum_memory(plan.data, plan.info))
+    advice = memory.fit_advice(_limit(plan, obj), plan.minimum)
     if not is_new:
         memory.check_capacity(pod, nodes.items, advice)
     elif shortage := memory.shortage(pod, nodes.items, advice):

@@ -10,6 +10,7 @@ from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.pod_logs import PodLogs
+from kube32.cli.python import dev as python_dev
 from kube32.cli.source_lines import SourceLines
 from kube32.client.api import ApiError
 from kube32.client.transport import TransportError
@@ -18,8 +19,6 @@ from kube32.sdk.build import build_stripped
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import MANIFEST, Project
 from kube32.sdk.sources import Sources
-
-_LOOK_S = 0.05
 
 
 async def dev(
@@ -31,7 +30,11 @@ async def dev(
     """
     if flags and flags.node:
         await cluster.check_node(flags.node)
-    loop = _Loop(cluster, folder, stop, name, flags or PodFlags())
+    loop: _Loop | python_dev.Loop
+    if Project(folder).is_python or (Project(folder).has_only_devices and Project(folder).python_drivers):
+        loop = python_dev.Loop(cluster, folder, stop, name, flags or PodFlags())
+    else:
+        loop = _Loop(cluster, folder, stop, name, flags or PodFlags())
     working, stopping = asyncio.ensure_future(loop.run()), asyncio.ensure_future(stop.wait())
     try:
         await asyncio.wait((working, stopping), return_when=asyncio.FIRST_COMPLETED)
@@ -43,7 +46,7 @@ async def dev(
         for task in (working, stopping):
             task.cancel()
         await asyncio.gather(working, stopping, return_exceptions=True)
-        loop.say_what_stays()
+        await loop.finish()
 
 
 class _Loop:
@@ -72,7 +75,7 @@ class _Loop:
                 built = await self._build()
                 changed = await asyncio.to_thread(sources.changed)
                 if not changed:
-                    changed = await (self._run_until_saved(sources) if built else _saved(sources))
+                    changed = await (self._run_until_saved(sources) if built else sources.next_save())
                 _say(f"{', '.join(changed)} changed")
 
     async def _build(self) -> bool:
@@ -92,7 +95,7 @@ class _Loop:
     async def _run_until_saved(self, sources: Sources) -> list[str]:
         """Runs the module, and returns what was saved next. It does not wait for pods that are outdated by then."""
         running = asyncio.ensure_future(self._run())
-        saving = asyncio.ensure_future(_saved(sources))
+        saving = asyncio.ensure_future(sources.next_save())
         try:
             await asyncio.wait((running, saving), return_when=asyncio.FIRST_COMPLETED)
             if running.done():
@@ -134,7 +137,7 @@ class _Loop:
     def _complain(self, what: str) -> None:
         print(f"kube32-cli: {what}. Save a source file to try again.", file=sys.stderr, flush=True)
 
-    def say_what_stays(self) -> None:
+    async def finish(self) -> None:
         """Says what goes on running, and how to delete it."""
         if self._running is None:
             return
@@ -145,17 +148,6 @@ class _Loop:
         space = "" if meta["namespace"] == "default" else f"-n {meta['namespace']} "
         state = "is still running" if self._has_started else "is deployed, but not running the last build"
         _say(f"{meta['name']} {state}. To delete it: kubectl {space}delete {what}")
-
-
-async def _saved(sources: Sources) -> list[str]:
-    """Waits for a save, and until all that is saved with it is there. Returns the files' names."""
-    changed: set[str] = set()
-    while True:
-        await asyncio.sleep(_LOOK_S)
-        now = await asyncio.to_thread(sources.changed)
-        if changed and not now:
-            return sorted(changed)
-        changed |= set(now)
 
 
 def _say(line: str) -> None:

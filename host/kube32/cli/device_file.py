@@ -52,16 +52,26 @@ def read(file: Path, *, is_project: bool = True) -> list[Entry]:
         if {"kind", "apiVersion"} & fields.mapping(documents[0], file.name).keys():
             found = _manifests(file) if is_project else _any_devices(file)
             _check_manifests(found, documents)
-            return found
+            return _with_programs(found, file.parent)
         if len(documents) > 1:
             raise error_at(documents[1], "expected one document, found a second")
-        return _short_form(documents[0], file)
+        return _with_programs(_short_form(documents[0], file), file.parent)
     except OSError as error:
         raise CliError(f"{file}: {error.strerror}") from None
     except TextError as error:
         raise CliError(f"{file}:{error.line or 1}: {error.problem}") from None
     except SdkError as error:
         raise CliError(str(error)) from None
+
+
+def _with_programs(entries: list[Entry], folder: Path) -> list[Entry]:
+    """Compiles the drivers that are Python files."""
+    for entry in entries:
+        if str(spec_of(entry.device).get("driver")).endswith(".py"):
+            from kube32.cli.python import devices  # slow to import
+
+            devices.resolve(entry.device, folder)
+    return entries
 
 
 def project_name(folder: Path) -> str:
@@ -79,6 +89,11 @@ def project_name(folder: Path) -> str:
         raise CliError(f"{file}: {error.strerror}") from None
     except TextError as error:
         raise CliError(f"{file}:{error.line or 1}: {error.problem}") from None
+    return name_for(folder)
+
+
+def name_for(folder: Path) -> str:
+    """A folder's name as a DNS label."""
     written = folder.resolve().name
     letters = "".join(c for c in unicodedata.normalize("NFKD", written) if not unicodedata.combining(c))
     name = re.sub(r"[^a-z0-9]+", "-", letters.lower()).strip("-")

@@ -77,6 +77,13 @@ def run_module(pod: Obj, name: str, data: bytes, info: ModuleInfo, flags: PodFla
     else:
         annotations[NAMES.ann_wasm_sha256] = info.digest
         container["image"] = f"{NAMES.image_prefix}{name}"
+    apply_flags(pod, name, flags, needs_of(info))
+
+
+def apply_flags(pod: Obj, name: str, flags: PodFlags, needs: Needs) -> None:
+    """Changes a pod or template in place, as the flags say, and requests what its code needs."""
+    container = container_of(pod, name)
+    annotations = pod.setdefault("metadata", {}).setdefault("annotations", {})
     if flags.topics:
         annotations[NAMES.ann_topics] = flags.topics
     if flags.tick:
@@ -94,7 +101,7 @@ def run_module(pod: Obj, name: str, data: bytes, info: ModuleInfo, flags: PodFla
         container.setdefault("resources", {}).setdefault("limits", {})["memory"] = flags.memory
     if flags.node:
         pod["spec"]["nodeName"] = flags.node
-    _grant(container, needs_of(info), flags.hardware or "", annotations)
+    _grant(container, needs, flags.hardware or "", annotations)
 
 
 def avoid_rolling_update(obj: Obj, is_node_small: bool = False) -> None:

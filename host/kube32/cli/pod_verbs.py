@@ -1,6 +1,7 @@
 """The verbs from nothing to a pod that runs: new, build, check, deploy, and dev. Each says which comes next."""
 
 import asyncio
+import dataclasses
 import shlex
 import signal
 from collections.abc import Callable, Sequence
@@ -15,7 +16,16 @@ from kube32.cli.errors import CliError
 from kube32.cli.output import PATH, output_option, pairs, print_json, wants_json
 from kube32.cli.words import plain_name
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import DEVICE_TEMPLATES, LANGUAGES, TEMPLATES, Project
+from kube32.sdk.projects import (
+    DEVICE_TEMPLATES,
+    EMPTY_TEMPLATE,
+    LANGUAGE_NAMES,
+    LANGUAGES,
+    PYTHON,
+    PYTHON_MAIN,
+    TEMPLATES,
+    Project,
+)
 
 _HERE = Path()
 
@@ -80,13 +90,14 @@ def _typed(verb: str, folder: Path) -> str:
 
 @click.command()
 @click.argument("folder", type=PATH, metavar="DIR")
-@click.option("--lang", default="", metavar="|".join(LANGUAGES), help="Source language of a pod.")
+@click.option("--lang", default="", metavar="|".join(LANGUAGE_NAMES), help="Source language of a pod.")
 @click.option(
     "--template",
     default="http",
     show_default=True,
     metavar="NAME",
-    help=f"Project template. With --lang: {', '.join(TEMPLATES)}. Without code: {', '.join(DEVICE_TEMPLATES)}.",
+    help=f"Project template. With --lang: {', '.join(TEMPLATES)}. "
+    f"Without code: {', '.join(DEVICE_TEMPLATES)}, {EMPTY_TEMPLATE}.",
 )
 def new(folder: Path, lang: str, template: str = "http") -> None:
     """Create a project in DIR.
@@ -101,9 +112,16 @@ def new(folder: Path, lang: str, template: str = "http") -> None:
             new_project(folder, lang, template)
         except SdkError as error:
             raise CliError(str(error), error.code) from None
+        if template == EMPTY_TEMPLATE:
+            print(f"{folder}: created a project without code. List its Devices in {folder / 'devices.yaml'}")
+            return 0
         if template in DEVICE_TEMPLATES:
             print(f"{folder}: created a project without code. Its wiring is in {folder / 'README.md'}")
             print(f"next: cd {shlex.quote(str(folder))} && kube32-cli test")
+            return 0
+        if lang == PYTHON:
+            print(f"{folder}: created a pod project in Python. Its source is {folder / PYTHON_MAIN}")
+            print(f"next: {_typed('deploy', folder)}")
             return 0
         kind = LANGUAGES[lang]
         print(f"{folder}: created a pod project in {kind.title}. Its source is {folder / kind.main}")
@@ -123,13 +141,21 @@ def new(folder: Path, lang: str, template: str = "http") -> None:
 def build(folder: Path, debug: bool) -> None:
     """Compile a project and validate the module.
 
-    DIR defaults to the current directory.
+    DIR defaults to the current directory. A Python project needs no build; this only checks it.
     """
     from kube32.cli import check as checks
     from kube32.sdk.build import build as build_module
 
     def verb() -> int:
         project = Project(folder)
+        if project.is_python:
+            from kube32.cli.python import building
+
+            if debug:
+                raise CliError("--debug does not apply to Python, whose tracebacks always have line numbers")
+            building.show(folder)
+            print(f"next: {_typed('deploy', folder)}")
+            return 0
         try:
             module = build_module(project, debug=debug)
         except SdkError as error:
@@ -202,6 +228,7 @@ def deploy(
     """Deploy a project or a module.
 
     A directory is deployed from its pod.yaml, which may also be a Device with its own driver.
+    One with main.py needs neither a pod.yaml nor a build.
     One without code is deployed from its devices.yaml and rules.yaml, and --node moves it with its values.
     FILE.wasm updates the Deployment of the same name if there is
     one, and otherwise becomes a bare pod.
@@ -219,9 +246,10 @@ def deploy(
 
     if Project(source).has_only_devices:
         _deploy_devices(context, source, node, output, dry_run)
-    if plan or prune or force:
+    if plan or ((prune or force) and not (Project(source).is_python and Project(source).has_devices)):
         raise click.UsageError(
-            "--plan, --prune and --force apply only to a project with devices.yaml or rules.yaml"
+            "--plan, --prune and --force apply only to a project with devices.yaml or rules.yaml, "
+            "and --plan only if it has no pod"
         )
 
     if dry_run:
@@ -234,9 +262,10 @@ def deploy(
 
     async def verb(cluster: Cluster) -> int:
         as_json = wants_json(output)
-        done = await deploying.deploy(
-            cluster, deploying.planned(source, plain_name("Pod", name), flags()), replace, quiet=as_json
-        )
+        planned = deploying.planned(source, plain_name("Pod", name), flags())
+        if planned.script:
+            planned.script.options = dataclasses.replace(planned.script.options, prune=prune, force=force)
+        done = await deploying.deploy(cluster, planned, replace, quiet=as_json)
         if as_json:
             print_json(done)
         return 0
@@ -271,6 +300,7 @@ def _deploy_devices(context: click.Context, folder: Path, node: str, output: str
 
     def show() -> int:
         project = read()
+        device_project.check_drivers(project)
         print_objects([*project.devices, *project.rule_objects()], wants_json(output))
         return 0
 
@@ -315,7 +345,7 @@ def dev(
 
     Follows the pod's log, and shows traps with their source lines. DIR defaults to the current directory. Each
     new build restarts the pod and discards its in-memory state; PVC data is kept. Ctrl-C exits and leaves the
-    pod running. The options are those of deploy.
+    pod running. The options are those of deploy. A Python program or driver restarts inside its running pod.
     """
     from kube32.cli import dev as developing
     from kube32.cli.manifests import PodFlags

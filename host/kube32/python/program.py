@@ -59,7 +59,9 @@ class Program:
 def available() -> frozenset[str]:
     """The top-level modules that every pod has. Most built-in ones also have a name with the prefix u."""
     library = {path.stem for path in (runtime.OWN / "lib").iterdir()}
-    return frozenset({*BUILT_IN, *(f"u{name}" for name in BUILT_IN - _WITHOUT_ALIAS), *library, "__main__", "_k32"})
+    return frozenset(
+        {*BUILT_IN, *(f"u{name}" for name in BUILT_IN - _WITHOUT_ALIAS), *library, "__main__", "_k32"}
+    )
 
 
 def read(file: Path) -> Program:

@@ -4,8 +4,18 @@ import re
 from pathlib import Path
 
 from kube32.contract import ABI, NAMES, paths
+from kube32.sdk import python_stubs
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import DEVICE_TEMPLATES, LANGUAGES, MANIFEST, TEMPLATES
+from kube32.sdk.projects import (
+    DEVICE_TEMPLATES,
+    EMPTY_TEMPLATE,
+    LANGUAGE_NAMES,
+    LANGUAGES,
+    MANIFEST,
+    PYTHON,
+    PYTHON_MAIN,
+    TEMPLATES,
+)
 from kube32.sdk.rendering import C_HELPERS, bindings, project_file
 
 _NAME = re.compile(r"[a-z]([a-z0-9-]{0,61}[a-z0-9])?")
@@ -23,8 +33,7 @@ _NEAREST = {
         "ts",
         "typescript",
     ): "The nearest is assemblyscript, which has TypeScript's syntax",
-    ("python", "py", "micropython"): "Python does not run in a pod. Devices and rules need no code: see the "
-    "templates in kube32-cli new --help. A Python program on a computer can use them through MQTT or the API",
+    ("py", "python3", "micropython"): "The nearest is python",
     ("go", "golang"): "A Go module built with GOOS=wasip1 GOARCH=wasm -buildmode=c-shared can be deployed as "
     "FILE.wasm, but is too large for a board",
     ("c++", "cpp"): "The nearest is c, whose header k32_app_abi.h also works in C++",
@@ -36,22 +45,22 @@ def new_project(folder: Path, language: str, template: str = "http") -> None:
 
     One of DEVICE_TEMPLATES takes the `language` "".
     """
-    if template not in (known := (*TEMPLATES, *DEVICE_TEMPLATES)):
+    if template not in (known := (*TEMPLATES, *DEVICE_TEMPLATES, EMPTY_TEMPLATE)):
         raise SdkError(f'--template "{template}": the templates are {", ".join(known)}')
-    if template in DEVICE_TEMPLATES:
+    if template in (*DEVICE_TEMPLATES, EMPTY_TEMPLATE):
         if language:
             raise SdkError(f"the template {template} has no source code: omit --lang")
         _write(folder, _example(template))
         return
     if not language:
         raise SdkError(
-            f"give --lang {'|'.join(LANGUAGES)}, or a template without code: --template {'|'.join(DEVICE_TEMPLATES)}"
+            f"give --lang {'|'.join(LANGUAGE_NAMES)}, "
+            f"or a template without code: --template {'|'.join(DEVICE_TEMPLATES)}"
         )
-    kind = LANGUAGES.get(language)
-    if kind is None:
+    if language not in LANGUAGE_NAMES:
         nearest = next((f". {hint}" for names, hint in _NEAREST.items() if language.lower() in names), "")
         raise SdkError(
-            f'--lang "{language}" is not supported; the languages are {", ".join(LANGUAGES)}{nearest}'
+            f'--lang "{language}" is not supported; the languages are {", ".join(LANGUAGE_NAMES)}{nearest}'
         )
     name = folder.resolve().name
     if not _NAME.fullmatch(name):
@@ -63,13 +72,35 @@ def new_project(folder: Path, language: str, template: str = "http") -> None:
         raise SdkError(
             f'the folder name "{name}" is too long for a Device: use at most {_DEVICE_NAME_LENGTH} characters'
         )
-    _write(folder, _files(name, language, template))
+    _write(folder, _python_files(name, template) if language == PYTHON else _files(name, language, template))
+
+
+def _python_files(name: str, template: str) -> dict[str, str]:
+    """Only a driver needs a manifest. That of the HTTP service is an example."""
+    folder = "" if template == "http" else f"{template}/"
+    sources = {
+        PYTHON_MAIN: f"python/{template}.py",
+        "README.md": "python/README.md",
+        "test.yaml": f"{folder}test.yaml",
+    }
+    if template in ("http", "driver"):
+        sources[MANIFEST] = folder + MANIFEST
+    if template in ("sensor", "driver"):
+        sources["thermometer.yaml"] = "thermometer.yaml"
+    facts = {"name": name, "template": template, "description": TEMPLATES[template], "has_framework": True}
+    files = {path: project_file(f"{source}.j2", **facts) for path, source in sources.items()}
+    return files | python_stubs.stubs() | {".gitignore": "/build/\n"}
 
 
 def _example(name: str) -> dict[str, str]:
+    if name == EMPTY_TEMPLATE:
+        files = {
+            file: project_file(f"empty/{file}.j2") for file in ("devices.yaml", "test.yaml", "README.md")
+        }
+        return files | {".gitignore": "/build/\n"}
     source = paths.ROOT / "examples" / name
-    files = (*source.glob("*.yaml"), source / "README.md")
-    return {file.name: file.read_text(encoding="utf-8") for file in files} | {".gitignore": "/build/\n"}
+    sources = (*source.glob("*.yaml"), source / "README.md")
+    return {file.name: file.read_text(encoding="utf-8") for file in sources} | {".gitignore": "/build/\n"}
 
 
 def _write(folder: Path, files: dict[str, str]) -> None:
@@ -78,7 +109,7 @@ def _write(folder: Path, files: dict[str, str]) -> None:
         if any(folder.iterdir()):
             raise SdkError(f"{folder} is not empty: give the name of a new folder")
         for path, text in files.items():
-            (folder / path).parent.mkdir(exist_ok=True)
+            (folder / path).parent.mkdir(parents=True, exist_ok=True)
             (folder / path).write_text(text, encoding="utf-8")
     except OSError as error:
         raise SdkError(f"{error.filename or folder}: {error.strerror}") from None

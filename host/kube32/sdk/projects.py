@@ -1,15 +1,24 @@
 """Folders with a pod's source: the languages, and what is in a folder."""
 
+import re
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from kube32.formats.text_files import TextError, read_text
 from kube32.sdk import manifests
 from kube32.sdk.errors import SdkError
 
 MANIFEST = "pod.yaml"
 DEVICES, RULES = "devices.yaml", "rules.yaml"
+PYTHON, PYTHON_MAIN = "python", "main.py"
+"""Python is not among LANGUAGES, because a project in it has no module of its own."""
 MISNAMED = {"devices.yml": DEVICES, "rules.yml": RULES}  # refused, so that they are not ignored
+_TEXT_BYTES = 1 << 18
+_POD_IMPORT = re.compile(
+    r"^(?:from (?:kube32|machine) import|import (?:kube32|machine)\b(?!\.))", re.MULTILINE
+)
+_PYTHON_DRIVER = re.compile(r"""^[^#\n]*\bdriver["']?:\s*["']?([^\n"',{}]*\.py)\b""", re.MULTILINE)
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,6 +54,8 @@ LANGUAGES = {
     "zig": Language("Zig", "main.zig", "kube32.zig", "/build/\n/.zig-cache/", ("main.zig",)),
 }
 
+LANGUAGE_NAMES = (*LANGUAGES, PYTHON)
+
 TEMPLATES = {
     "http": "It serves HTTP requests and counts its visitors.",
     "screen": "It draws on a Cardputer's screen and reads its keyboard.",
@@ -55,6 +66,7 @@ TEMPLATES = {
 
 DEVICE_TEMPLATES = ("garage-door", "sprinkler", "energy-meter", "plant-sensor", "oled-thermometer")
 """The projects without source code, by their folders in examples/."""
+EMPTY_TEMPLATE = "empty"
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,11 +76,36 @@ class Project:
     folder: Path
 
     @property
+    def has_devices(self) -> bool:
+        """Whether it has devices.yaml or rules.yaml."""
+        return any((self.folder / name).exists() for name in (DEVICES, RULES, *MISNAMED))
+
+    @property
+    def is_python(self) -> bool:
+        """Whether its pod is main.py. Beside Devices, that file could also be a driver or a tool for a computer."""
+        marks = (mark for kind in LANGUAGES.values() for mark in kind.marks)
+        if not (self.folder / PYTHON_MAIN).is_file() or any(any(self.folder.glob(mark)) for mark in marks):
+            return False
+        if not self.has_devices or (self.folder / MANIFEST).exists():
+            return True
+        return bool(self._finds(PYTHON_MAIN, _POD_IMPORT)) and PYTHON_MAIN not in self.python_drivers
+
+    @property
+    def python_drivers(self) -> list[str]:
+        """The Python files that devices.yaml names as drivers."""
+        return self._finds(DEVICES, _PYTHON_DRIVER)
+
+    def _finds(self, file: str, pattern: re.Pattern[str]) -> list[str]:
+        try:
+            return pattern.findall(read_text(self.folder / file, _TEXT_BYTES))
+        except (OSError, TextError):  # reported when the file is parsed
+            return []
+
+    @property
     def has_only_devices(self) -> bool:
         """Whether it has devices.yaml or rules.yaml, and neither a pod.yaml nor source code."""
         marks = (MANIFEST, *(mark for kind in LANGUAGES.values() for mark in kind.marks))
-        has_devices = any((self.folder / name).exists() for name in (DEVICES, RULES, *MISNAMED))
-        return has_devices and not any(any(self.folder.glob(mark)) for mark in marks)
+        return self.has_devices and not self.is_python and not any(any(self.folder.glob(m)) for m in marks)
 
     @property
     def language(self) -> str:
@@ -86,7 +123,7 @@ class Project:
                 f"{self.folder.resolve()} has only Devices and rules, which need no build: run kube32-cli deploy"
             )
         raise SdkError(
-            f"{self.folder.resolve()} has nothing to build: no *.c, Cargo.toml, asconfig.json or main.zig. "
+            f"{self.folder.resolve()} has nothing to build: no main.py, *.c, Cargo.toml, asconfig.json or main.zig. "
             "To create a project: kube32-cli new hello --lang c"
         )
 

@@ -4,6 +4,7 @@ By looking, not by events of the file system: a project is small, and events do 
 containers. What matters is the content, so that a build that writes its own files again causes no other build.
 """
 
+import asyncio
 import hashlib
 import os
 import stat
@@ -18,6 +19,7 @@ _BUILT = frozenset(line.strip("/") for kind in LANGUAGES.values() for line in ki
 _NOTES = ("Cargo.lock", "package-lock.json")
 # Of larger files only size and time are compared.
 _READ_BYTES = 1 << 24
+_POLL_S = 0.05
 
 
 class Sources:
@@ -45,6 +47,16 @@ class Sources:
         before, self._known = self._known, found
         names = before.keys() | found.keys()
         return sorted(n for n in names if before.get(n, ((), b""))[1] != found.get(n, ((), b""))[1])
+
+    async def next_save(self) -> list[str]:
+        """Waits for a save, and for the other files that are saved with it. Returns their names."""
+        changed: set[str] = set()
+        while True:
+            await asyncio.sleep(_POLL_S)
+            now = await asyncio.to_thread(self.changed)
+            if changed and not now:
+                return sorted(changed)
+            changed |= set(now)
 
     def _files(self) -> Iterator[Path]:
         if not self._folder.is_dir():

@@ -68,14 +68,19 @@ def run_test(
         if board and control_plane:
             raise CliError("give either --board or --control-plane")
         project, chosen = Project(folder), board or control_plane
-        steps = plan.read(folder / plan.FILE, "devkit" if project.has_only_devices else "cardputer")
+        steps = plan.read(
+            folder / plan.FILE,
+            "devkit"
+            if project.has_only_devices or (project.is_python and project.has_devices)
+            else "cardputer",
+        )
         steps = replace(steps, timeout_s=timeout or steps.timeout_s)
         hardware = (
             _hardware_of(chosen, "--board" if board else "--control-plane") if chosen else steps.hardware
         )
         lines, output = SourceLines(), folder / "build" / "test"
         try:
-            if not project.has_only_devices:
+            if not (project.has_only_devices or project.is_python):
                 lines.add(*build_stripped(project))
             for side in run.SIDES:
                 for stale in (output / side).glob("*.png"):

@@ -9,6 +9,7 @@ from zoneinfo import ZoneInfo
 from kube32.cli import deploy, device_project, manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
+from kube32.cli.projects.plan import Options
 from kube32.cli.source_lines import SourceLines
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.plan import Disruption, Plan, Request, Wait
@@ -31,6 +32,7 @@ class Subject:
 
     def check(self, plan: Plan) -> None:
         """Raises CliError for the first step that cannot apply."""
+        has_log = self.name or any("python" in spec_of(device) for device in self.devices.values())
         for step in plan.steps:
             action, problem = step.action, ""
             if isinstance(action, Click | Expect | Operate) and action.device:
@@ -43,7 +45,7 @@ class Subject:
                     problem = "click needs a GPIO number, or a Device with the driver button"
             elif not self.has_code and (isinstance(action, Request) or action == Disruption("migrate")):
                 problem = "this step needs a project with source code"
-            elif not self.name and isinstance(action, Wait) and action.kind == "log":
+            elif not has_log and isinstance(action, Wait) and action.kind == "log":
                 problem = "the project has no rules, and so no log"
             if problem:
                 raise CliError(f"{step.title}: {problem}")
@@ -65,6 +67,8 @@ def subject_of(folder: Path, node: str, lines: SourceLines) -> Subject:
     meta = workload.main["metadata"]
     namespace = meta.get("namespace") or "default"
     beside = [obj for obj in workload.objects if obj["metadata"].get("namespace", namespace) == namespace]
+    if workload.script and (project := workload.script.devices):
+        beside += [*project.devices, *project.rule_objects()]
     return Subject(meta["name"], namespace, _devices_in(beside), send, has_code=True)
 
 
@@ -76,7 +80,9 @@ def _devices_and_rules(folder: Path, node: str) -> Subject:
         next((name_of(obj) for obj in objects if obj["kind"] == "Pod"), ""),
         "default",
         _devices_in(objects),
-        lambda cluster: device_project.deploy(cluster, project, quiet=True),
+        lambda cluster: device_project.deploy(
+            cluster, project, quiet=True, options=Options(plugs_parts=False)
+        ),
         has_code=False,
         zone=ZoneInfo(zone) if zone else UTC,
     )
