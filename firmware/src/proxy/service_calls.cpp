@@ -159,7 +159,7 @@ async::Task<int32_t> ServiceCalls::ask(Caller caller, wasm::ServiceCall call, ui
     if (!port) {
         co_return abi::K32_ERR_NOENT;
     }
-    if (table_.is_restricted(caller.space)) {
+    if (table_.is_restricted(caller.space, (*caller.pod)["metadata"]["labels"])) {
         const int32_t refusal = co_await restrict_backends(api_, *port, request);
         if (refusal != 0) {
             co_return refusal;

@@ -14,6 +14,33 @@ uint16_t port_of(JsonView value) {
     return number > 0 && number < 65536 ? uint16_t(number) : 0;
 }
 
+bool lists(JsonView array, std::string_view text) {
+    for (const JsonView element : array) {
+        if (element.is(text)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool selects(JsonView selector, JsonView labels) {
+    for (const JsonView wanted : selector["matchLabels"]) {
+        const JsonView label = labels[wanted.name()];
+        if (!label || !label.is(wanted.text())) {
+            return false;
+        }
+    }
+    for (const JsonView rule : selector["matchExpressions"]) {
+        const JsonView label = labels[rule["key"].text()], test = rule["operator"];
+        const bool compares = test.is("In") || test.is("NotIn");
+        const bool is_found = label && (!compares || lists(rule["values"], label.text()));
+        if (is_found != (test.is("In") || test.is("Exists"))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 ServicePort read(JsonView service, JsonView row) {
     ServicePort port;
     port.space = service["namespace"].text();
@@ -78,13 +105,18 @@ std::optional<ServicePort> RouteTable::of_node_port(uint16_t port) const {
     return first([port](JsonView, JsonView row) { return port != 0 && port_of(row["nodePort"]) == port; });
 }
 
-bool RouteTable::is_restricted(std::string_view space) const {
-    for (const JsonView name : table_ == nullptr ? JsonView() : (*table_)["restricted"]) {
-        if (name.is(space)) {
+// A control plane before 0.4.0 sends no selectors, so each pod of the namespace has to ask.
+bool RouteTable::is_restricted(std::string_view space, JsonView labels) const {
+    if (table_ == nullptr || !lists((*table_)["restricted"], space)) {
+        return false;
+    }
+    const JsonView policies = (*table_)["policies"];
+    for (const JsonView policy : policies) {
+        if (policy["namespace"].is(space) && selects(policy["podSelector"], labels)) {
             return true;
         }
     }
-    return false;
+    return !policies;
 }
 
 std::vector<uint16_t> RouteTable::node_ports() const {

@@ -1,6 +1,6 @@
 """What a pod asks of a Service or of the API server."""
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from urllib.parse import urlsplit
 
@@ -14,6 +14,8 @@ class Caller:
     token: Callable[[], Awaitable[str]]
     # The node asks for the pod, in a lifecycle hook. NetworkPolicy does not apply, and only Services are reached.
     is_node: bool = False
+    # Returns the pod's present labels.
+    labels: Callable[[], Mapping[str, str]] = dict
 
 
 @dataclass(frozen=True, slots=True)

@@ -93,7 +93,8 @@ class ServiceCalls:
         headers = {k: v for k, v in call.headers if k.lower() in HEADERS.of_a_call}
         headers[NAMES.header_chain] = ",".join(filter(None, (call.chain, own_name)))
         only = None
-        if self._egress and not caller.is_node and caller.namespace in self._forwarder.table.restricted:
+        is_restricted = self._forwarder.table.is_restricted(caller.namespace, caller.labels())
+        if self._egress and not caller.is_node and is_restricted:
             only = await self._egress.allowed_backends(own_name, port)
         request = PodRequest(
             call.method, target, headers, call.body, client=own_name, near_first=True, only=only

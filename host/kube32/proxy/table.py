@@ -4,13 +4,14 @@ The control plane sends it to every node as JSON (PUT /routes of the kubelet). T
 listeners work after a restart, even without a control plane.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
 import orjson
 
+from kube32.formats.label_selectors import selects
 from kube32.formats.objects import Obj
 
 _PORTS = range(1, 65536)
@@ -75,6 +76,13 @@ class RouteTable:
     restricted: tuple[str, ...] = ()
     # Whether the control plane skips the subscribers that a node has served itself.
     local_events: bool = False
+    # The namespace and the pod selector of each such policy. A control plane before 0.4.0 sends none.
+    policies: tuple[tuple[str, Obj], ...] = ()
+
+    def is_restricted(self, namespace: str, labels: Mapping[str, str]) -> bool:
+        """Whether a NetworkPolicy for egress may select a pod with these labels."""
+        selected = (selects(selector, labels) for space, selector in self.policies if space == namespace)
+        return namespace in self.restricted and (not self.policies or any(selected))
 
     def find(self, namespace: str, service: str, port: int) -> ServicePort | None:
         """Returns a port of a Service, None if there is none."""
@@ -100,6 +108,7 @@ def parse(data: bytes) -> RouteTable:
             tuple(r for i in ingresses for r in _rules(i)),
             tuple(map(_text, found.get("restricted", ()))),
             found.get("localEvents") is True,
+            tuple((_text(each["namespace"]), {**each["podSelector"]}) for each in found.get("policies", ())),
         )
     except orjson.JSONDecodeError as error:
         raise TableError(f"the route table is not JSON: {error}") from None

@@ -16,6 +16,7 @@ from tests.unit.rules.rig import EXAMPLE
 
 pytestmark = pytest.mark.both_control_planes
 RELAY, FAN = 4, 5
+POLICIES = "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies"
 
 
 @pytest.fixture(scope="module")
@@ -199,6 +200,16 @@ def test_a_thermostat_keeps_its_setpoint_and_its_edit_through_a_power_cut_withou
         cluster.until("the heater", lambda: offline("heater-driver").get("readings") == {"on": is_on})
 
     node = start(wait=True)
+    others = [
+        {"key": "kube32.io/rules", "operator": "DoesNotExist"},
+        {"key": "app", "operator": "NotIn", "values": ["a"]},
+    ]
+    for name, selector in (
+        ("one", {"matchLabels": {"app": "other"}}),
+        ("most", {"matchExpressions": others}),
+    ):
+        policy = {"metadata": {"name": name}, "spec": {"podSelector": selector, "policyTypes": ["Egress"]}}
+        assert desk.send("POST", POLICIES, policy)[0] == 201  # neither selects the rules
     desk.create("heater", driver="switch", pins={"pin": RELAY})
     desk.reads(desk.create("air", driver="sht4x"), temperature_c=22, humidity_pct=45)
     text = "numbers: {setpoint: {min: 5, max: 30, initial: 20}}\nrules:\n- {while: %s, then: heater on}\n"

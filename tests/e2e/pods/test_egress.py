@@ -265,6 +265,16 @@ def test_egress_rules_select_peers_and_ports(pods, hosts):
         world.json("PATCH", f"{POLICIES}/p", {"spec": web})
         assert results(pods, hosts.plain.url) == results(pods, "http://web/hello") == {200}
         assert pods.cluster.kubectl("get", "netpol").split()[1:5] == ["POD-SELECTOR", "AGE", "p", "app=web"]
+        rules = [
+            {"key": "app", "operator": "In", "values": [*PODS]},
+            {"key": "x", "operator": "DoesNotExist"},
+        ]
+        world.json(
+            "PATCH",
+            f"{POLICIES}/p",
+            {"spec": {"podSelector": {"matchLabels": None, "matchExpressions": rules}}},
+        )
+        pods.cluster.until("the callers are selected", lambda: results(pods, "http://web/hello") == {-1})
     finally:
         world.json("DELETE", f"{POLICIES}/p")
 

@@ -11,6 +11,7 @@ struct Caller {
     std::string space;
     std::string name;
     std::string token; // of its ServiceAccount; empty: it has none
+    client::ObjectPtr pod;
 };
 
 class ServiceCalls {

@@ -150,13 +150,20 @@ Failure make_route_table(Cluster &cluster, std::string &into) {
     into = "{\"ingresses\":[";
     writer.write_all(Kind::Ingress);
     Value restricted;
+    std::string policies;
     for (const Value &policy : cluster.list(Kind::NetworkPolicy)) {
-        if (policy.at("spec.policyTypes").contains("Egress") && !restricted.contains(namespace_of(policy))) {
+        if (!policy.at("spec.policyTypes").contains("Egress")) {
+            continue;
+        }
+        if (!restricted.contains(namespace_of(policy))) {
             restricted.push(namespace_of(policy));
         }
+        const Value &selector = policy.at("spec.podSelector");
+        policies += cat(policies.empty() ? ",\"policies\":[" : ",", "{\"namespace\":\"", namespace_of(policy),
+                        "\",\"podSelector\":", selector ? "" : "{}", selector, "}");
     }
-    into +=
-        cat("],\"localEvents\":true", restricted ? ",\"restricted\":" : "", restricted, ",\"services\":[");
+    into += cat("],\"localEvents\":true", policies, restricted ? "],\"restricted\":" : "", restricted,
+                ",\"services\":[");
     writer.write_all(Kind::Service);
     into += "]}";
     return writer.lacks_memory ? out_of_memory() : Failure();

@@ -56,8 +56,12 @@ def make(cluster: Cluster) -> bytes:
             for i in served(cluster.ingresses, cluster.classes)
         ],
     }
-    if restricted := {namespace_of(policy) for policy in cluster.policies if restricts_egress(policy)}:
-        found["restricted"] = sorted(restricted)
+    if policies := sorted(filter(restricts_egress, cluster.policies), key=key_of):
+        found["restricted"] = sorted({*map(namespace_of, policies)})
+        found["policies"] = [
+            {"namespace": namespace_of(each), "podSelector": spec_of(each).get("podSelector") or {}}
+            for each in policies
+        ]
     return orjson.dumps(found, option=orjson.OPT_SORT_KEYS)
 
 

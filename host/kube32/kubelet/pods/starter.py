@@ -13,7 +13,7 @@ from kube32.formats.call_rules import interval_ms, rules_of
 from kube32.formats.grants import grants_of
 from kube32.formats.k32s import HeldEvent
 from kube32.formats.luggage import Config, SavedLog
-from kube32.formats.objects import Obj, annotation
+from kube32.formats.objects import Obj, annotation, labels_of
 from kube32.formats.quantity import whole_quantity
 from kube32.formats.service_call import Caller, ServiceCall
 from kube32.kubelet.calls.calls import RunSettings
@@ -197,7 +197,9 @@ class Starter:
         answer, loop, context = self._node.call_service, asyncio.get_running_loop(), self._context
         if answer is None:
             return None
-        caller = Caller(*context.key, lambda: context.tokens.mounted(context.pod))
+        caller = Caller(
+            *context.key, lambda: context.tokens.mounted(context.pod), labels=lambda: labels_of(context.pod)
+        )
         return lambda call: asyncio.run_coroutine_threadsafe(answer(caller, call), loop)
 
     def _instantiate(self, module: LoadedModule, services: HostServices, restore: bool) -> Instance:
