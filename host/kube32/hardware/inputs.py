@@ -13,6 +13,7 @@ from kube32.formats.hardware.parts import normalized
 from kube32.hardware.board import Board
 from kube32.hardware.errors import InputError, bad_input, no_input
 from kube32.hardware.keys import events_of
+from kube32.hardware.peers import Peer
 from kube32.hardware.pulses import PulseTrain
 
 _POLL_MS = 2
@@ -66,6 +67,12 @@ async def set_input(board: Board, path: str, body: bytes) -> None:
             board.milli_degrees = _number(path, body, -40000, 125000)
         elif kind == "uart" and number in board.uarts:
             board.uarts[number].receive(body)
+        elif kind in ("uart-peers", "i2c-peers") and 0 <= number < 128:
+            peers = board.uart_peers if kind == "uart-peers" else board.parts.peers
+            if body:
+                peers[number] = Peer(path, body)
+            else:
+                peers.pop(number, None)
         elif kind == "parts":
             _put_part(board, name, body)
         else:

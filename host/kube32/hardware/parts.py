@@ -12,6 +12,7 @@ from kube32.formats.hardware.parts import REGISTERS
 from kube32.formats.objects import Obj
 from kube32.hardware.errors import IO, NODEV, TIMEOUT, InputError, bad_input, no_input
 from kube32.hardware.mfrc522 import Mfrc522, Tag
+from kube32.hardware.peers import Peer
 from kube32.hardware.sensors.aht20 import Aht20
 from kube32.hardware.sensors.bh1750 import Bh1750
 from kube32.hardware.sensors.bosch import Bmx280
@@ -194,6 +195,7 @@ class Parts:
         self._free_pins = free_pins
         self._clock = clock
         self._parts: dict[str, _Table] = {}
+        self.peers: dict[int, Peer] = {}  # by address; one hides the part there
 
     def define(self, name: str, definition: Obj) -> None:
         """Adds or replaces a part from its normalized definition."""
@@ -245,6 +247,8 @@ class Parts:
 
     def transfer(self, address: int, data: bytes, count: int) -> bytes | int:
         """The bytes read, or an error of the pod ABI."""
+        if address in self.peers:
+            return self.peers[address].transfer(data, count)
         present = [part for part in self._parts.values() if part.state != "absent" and part.pin < 0]
         selections = [part.pointer for part in present if isinstance(part, _Multiplexer)]
         connected = [p for p in present if p.channel < 0 or any(bits >> p.channel & 1 for bits in selections)]

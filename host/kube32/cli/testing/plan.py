@@ -13,7 +13,7 @@ import yaml
 from kube32.cli import board_actions as actions
 from kube32.cli.errors import CliError
 from kube32.cli.projects.inputs import BOOLEANS
-from kube32.cli.testing import device_steps, fields, screenshots, world
+from kube32.cli.testing import device_steps, fields, peers, screenshots, world
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.world import Clock, Mock
 from kube32.client.board import RemoteBoard
@@ -169,7 +169,8 @@ def _steps(node: yaml.Node, section: str, file: Path) -> list[Step]:
         if section == "setup" and not (is_wiring or isinstance(action, Measure | Clock | Mock)):
             raise error_at(
                 item,
-                "setup runs before the pod starts, so it accepts only plug, unplug, set, pin, clock and mock steps",
+                "setup runs before the pod starts, so it accepts only plug, unplug, set, pin, clock and mock steps, "
+                "and the replies of uart and i2c",
             )
         if isinstance(action, Disruption):
             if is_stopped != (action.kind == START):
@@ -352,6 +353,10 @@ def _screenshot(node: yaml.Node, folder: Path) -> tuple[str, Action]:
     return name, Screenshot(name, expected, fields.flag(given.get("compare"), "compare", True))
 
 
+def _exchange(step: peers.Exchange) -> tuple[str, Action]:
+    return step.summary, Input(step.apply, step.is_wiring)
+
+
 _DISRUPTIONS = ("migrate", "restart", "power-cut", STOP, START)
 _READERS: dict[str, Callable[[yaml.Node, Path], tuple[str, Action]]] = {
     "request": _request,
@@ -369,4 +374,6 @@ _READERS: dict[str, Callable[[yaml.Node, Path], tuple[str, Action]]] = {
     "sleep": _sleep,
     "clock": world.read_clock,
     "mock": world.read_mock,
+    "uart": lambda node, folder: _exchange(peers.read_uart(node, folder)),
+    "i2c": lambda node, folder: _exchange(peers.read_i2c(node, folder)),
 }

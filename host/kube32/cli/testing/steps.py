@@ -172,9 +172,11 @@ class Steps:
     async def log_tail(self) -> list[str]:
         """The last lines of the pod's log, for the report of a failure."""
         with suppress(NotYet, ApiError, TransportError, TimeoutError):
-            pod = await self._pod()
-            lines = (await self._log(pod)).splitlines()[-_LOG_LINES:]
-            return [f"log: {self.lines.translate(line, pod)}" for line in lines]
+            return [
+                f"log: {self.lines.translate(line, pod)}"
+                for pod in await self._logging_pods()
+                for line in (await self._log(pod)).splitlines()[-_LOG_LINES:]
+            ]
         return []
 
     async def _until(self, attempt: Callable[[], Awaitable[T]], extra_s: float = 0) -> T:
@@ -264,9 +266,17 @@ class Steps:
                 raise NotYet(error.message) from None
             raise
 
+    async def _logging_pods(self) -> list[Obj]:
+        """The workload's pod or that of the rules, and the drivers that are written in Python."""
+        names = [
+            name for name, device in self.devices.items() if "python" in spec_of(device) and name != self.name
+        ]
+        drivers = [{"metadata": {"name": f"{name}-driver"}} for name in names]
+        return [await self._pod(), *drivers] if self.name else drivers
+
     async def _check(self, wait: Wait) -> None:
         if wait.kind == "log":
-            holds = wait.value in await self._log(await self._pod())
+            holds = any([wait.value in await self._log(pod) for pod in await self._logging_pods()])
         else:
             holds = await board_actions.holds(self._board, await self._board.state(), wait.kind, wait.value)
         if not holds:

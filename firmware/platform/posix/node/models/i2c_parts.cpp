@@ -5,6 +5,7 @@
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/json/packed.hpp"
+#include "kube32/platform/heap.hpp"
 
 #include <algorithm>
 #include <bit>
@@ -161,6 +162,10 @@ void Parts::Part::write(Bytes out) {
 }
 
 int32_t Parts::transfer(uint8_t address, Bytes out, MutableBytes in) {
+    if (const auto peer = peers.find(address); peer != peers.end()) {
+        const heap::OffBoard machine;
+        return peer->second.transfer(out, in) ? 0 : abi::K32_ERR_NODEV;
+    }
     Bits channels = 0;
     for (const auto &[name, part] : parts_) {
         channels |= part.model == "pca9548a" && part.state != "absent" ? part.pointer : 0;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "mfrc522.hpp"
+#include "peers.hpp"
 #include "sensor.hpp"
 #include "wires.hpp"
 
@@ -27,6 +28,7 @@ class Parts {
 
     // What kube32.io/i2c-scan defaults to. It is safe to scan a bus whose parts were listed.
     std::string default_scan;
+    Peers peers; // one hides the part at its address
 
   private:
     using Value = PartValue;

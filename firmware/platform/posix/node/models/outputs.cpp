@@ -218,6 +218,9 @@ int32_t SerialModel::write(uint32_t port, Bytes data) {
         enqueue(state.drained_ns, 10 * second_ns / state.settings.speed, uart_fifo_bytes, data.size());
     state.sent += as_text(data.first(count));
     state.sent.erase(0, state.sent.size() - std::min<size_t>(state.sent.size(), uart_buffer_bytes));
+    if (count != 0 && peers.contains(port)) {
+        receive(port, peers.at(port).reply_on_uart(state.sent));
+    }
     return int32_t(count);
 }
 

@@ -1,6 +1,7 @@
 // Models of what listens to RMT, I2S and the UARTs.
 #pragma once
 
+#include "peers.hpp"
 #include "wires.hpp"
 
 #include <map>
@@ -80,6 +81,8 @@ class SerialModel final : public Serial {
     bool has_overflowed(uint32_t port, uint32_t) override {
         return std::exchange(ports_.at(port).has_dropped, false);
     }
+
+    Peers peers;
 
   private:
     struct Port {

@@ -103,6 +103,19 @@ Error SimulatedBoard::input(std::string_view path, std::string_view body) {
     if (path == "temperature") {
         return set_number(wires.temperature, path, body, -40000, 125000);
     }
+    if ((kind == "uart-peers" || kind == "i2c-peers") && number < 128) {
+        Peers &peers = kind == "uart-peers" ? serial.peers : parts.peers;
+        const std::optional<Peer> peer = Peer::parse(body);
+        if (!peer) {
+            return Error::of(ErrorKind::argument, text::hardware::bad_input, path,
+                             "lines of REQUEST:REPLY in lower-case hex");
+        }
+        peers.erase(number);
+        if (!peer->is_empty()) {
+            peers.emplace(number, *peer);
+        }
+        return {};
+    }
     if (kind == "parts") {
         return parts.put(name, body);
     }

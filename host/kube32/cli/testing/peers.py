@@ -1,0 +1,89 @@
+"""The steps `uart` and `i2c`, which script the part at the other end."""
+
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+from pathlib import Path
+
+import yaml
+
+from kube32.cli.testing import fields
+from kube32.client.board import RemoteBoard
+from kube32.contract.hardware import HARDWARE_LIMITS
+from kube32.formats.yaml_io.nodes import error_at
+
+_SCRIPT_BYTES = 4096
+
+
+@dataclass(frozen=True, slots=True)
+class Exchange:
+    """What a step does to the board. Replies are wiring, and so apply again after a restart."""
+
+    summary: str
+    apply: Callable[[RemoteBoard], Awaitable[None]]
+    is_wiring: bool
+
+
+def read_uart(node: yaml.Node, _: Path) -> Exchange:
+    """Raises YamlError."""
+    given = fields.mapping(node, "uart", ("port", "replies", "send", "format"))
+    last = HARDWARE_LIMITS.uart_ports - 1
+    port = fields.whole(given["port"], "port", 1, last) if "port" in given else 1
+    if ("send" in given) == ("replies" in given):
+        raise error_at(node, "uart needs either replies or send")
+    if "replies" in given:
+        return _replies(given, "uart", port, f"port {port}")
+    data = _bytes(given["send"], given)
+
+    async def send(board: RemoteBoard) -> None:
+        await board.request("PUT", "uart", str(port), body=data)
+
+    return Exchange(f"{len(data)} bytes to port {port}", send, is_wiring=False)
+
+
+def read_i2c(node: yaml.Node, _: Path) -> Exchange:
+    """Raises YamlError."""
+    given = fields.mapping(node, "i2c", ("address", "replies", "format"))
+    if not given.keys() >= {"address", "replies"}:
+        raise error_at(
+            node, 'i2c needs an address and replies, such as {address: 0x44, replies: {"e0 00": "66 5c"}}'
+        )
+    try:
+        address = int(fields.text(given["address"], "address"), 0)
+    except ValueError:
+        address = 0
+    if not 0x08 <= address <= 0x77:
+        raise error_at(given["address"], "address must be 0x08 to 0x77")
+    return _replies(given, "i2c", address, f"{address:#04x}")
+
+
+def _replies(given: dict[str, yaml.Node], bus: str, number: int, summary: str) -> Exchange:
+    """An empty mapping disconnects the peer."""
+    node = given["replies"]
+    if not isinstance(node, yaml.MappingNode):
+        raise error_at(node, "replies must map each request to its reply")
+    pairs = [(_bytes(request, given), _bytes(reply, given)) for request, reply in node.value]
+    for (request, _), (key, _) in zip(pairs, node.value, strict=True):
+        if bus == "uart" and not 0 < len(request) <= HARDWARE_LIMITS.uart_buffer_bytes:
+            raise error_at(key, f"a request must have 1 to {HARDWARE_LIMITS.uart_buffer_bytes} bytes")
+        if [other for other, _ in pairs].count(request) > 1:
+            raise error_at(key, "this request has two replies")
+    script = "\n".join(f"{request.hex()}:{reply.hex()}" for request, reply in pairs).encode()
+    if len(script) > _SCRIPT_BYTES:
+        raise error_at(node, f"the requests and replies can have about {_SCRIPT_BYTES // 2} bytes together")
+
+    async def connect(board: RemoteBoard) -> None:
+        await board.request("PUT", f"{bus}-peers", str(number), body=script)
+
+    return Exchange(f"{summary} with {len(pairs)} replies", connect, is_wiring=True)
+
+
+def _bytes(node: yaml.Node, given: dict[str, yaml.Node]) -> bytes:
+    form = fields.text(given["format"], "format") if "format" in given else "hex"
+    if form not in ("hex", "text"):
+        raise error_at(given["format"], "format must be hex or text")
+    if not isinstance(node, yaml.ScalarNode):
+        raise error_at(node, f"expected bytes as {form}")
+    try:
+        return bytes.fromhex(node.value) if form == "hex" else str(node.value).encode()
+    except ValueError:
+        raise error_at(node, 'expected bytes in hex, such as "01 a4"; for text, add format: text') from None
