@@ -8,9 +8,9 @@ import click
 from click.core import ParameterSource
 
 from kube32 import __version__
-from kube32.cli.output import InSections
 from kube32.contract import paths
 from kube32.formats.components import CONTROL_PLANE
+from kube32.formats.help_sections import InSections
 from kube32.formats.terminal import escape_output
 from kube32_build import (
     abi,

@@ -43,7 +43,7 @@ def _print_warnings(lines: list[str]) -> None:
 @_file
 @click.pass_context
 def create(context: click.Context, file: str) -> None:
-    """Save the cluster's objects, credentials, CA and modules, and the control plane's saved state.
+    """Save the cluster's objects, credentials, modules and saved state.
 
     FILE (- for stdout) is readable only by its owner, and replaces an existing file only once it is complete.
     It is not encrypted: whoever has it controls the cluster.

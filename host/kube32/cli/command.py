@@ -20,13 +20,14 @@ from kube32.cli.find import find
 from kube32.cli.firmware_verbs import firmware
 from kube32.cli.journal_app import journal_app
 from kube32.cli.mqtt_verbs import mqtt
-from kube32.cli.output import PATH, InSections, output_option, print_json, wants_json
+from kube32.cli.output import PATH, output_option, print_json, wants_json
 from kube32.cli.projects.verbs import projects, remove
 from kube32.cli.python.repl import repl
 from kube32.cli.rules_verbs import rules
 from kube32.cli.testing.command import run_test
 from kube32.cli.ui import ui
 from kube32.cli.words import in_front, of_another, plain_name
+from kube32.formats.help_sections import InSections
 
 
 @click.group(

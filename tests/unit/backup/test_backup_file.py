@@ -117,6 +117,10 @@ def create(monkeypatch, file, sent, error=None):
 
         async def __aenter__(self):
             self.chunks = chunks
+            return self
+
+        async def read(self):
+            return b""  # the node has no saved state
 
         async def __aexit__(self, *_):
             pass
