@@ -103,6 +103,10 @@ class Scheduler final : public PlacementController {
             reason = say(text::scheduling::none, choice.nodes.size(), problem);
             return {};
         }
+        // A replaced pod keeps its slot, even if pods that name their node have overfilled it.
+        if (const std::string_view own = vacated_[key_of(pod)].str("node"); choice.nodes.has(own)) {
+            choice.nodes.edit(own).set_at("status.allocatable.pods", cat(cluster.capacity.pods));
+        }
         const Value checkpoint = awaited_checkpoint(cluster, pod);
         choice.volumes_on = claims::nodes(cluster, pod);
         // An evicted pod stays off the drained node even if it tolerates the cordon.

@@ -25,6 +25,7 @@ from kube32.formats.objects import (
     is_finished,
     is_true,
     key_of,
+    name_of,
     node_of,
     spec_of,
     status_of,
@@ -244,12 +245,20 @@ class Scheduler:
         self._push(key)
 
     def _choose(self, pod: Obj, unfit: Unfit | None = None, *, allow_cordoned: bool = True) -> Placement:
-        nodes = list(self._nodes.items.values())
+        nodes = [self._with_kept_slot(node, pod) for node in self._nodes.items.values()]
         problem = self._binding.problem(pod)
         if problem and nodes:
             return nowhere(len(nodes), problem)
         load, volumes_on = self._bookings.load, self._binding.nodes(pod)
         return choose(pod, nodes, load, volumes_on=volumes_on, allow_cordoned=allow_cordoned, unfit=unfit)
+
+    def _with_kept_slot(self, node: Obj, pod: Obj) -> Obj:
+        """A replaced pod keeps its slot, even if pods that name their node have overfilled it."""
+        place, until = self._vacated.get(key_of(pod), ("", 0.0))
+        if not place or place != name_of(node) or until < asyncio.get_running_loop().time():
+            return node
+        offered = status_of(node).get("allocatable", {}) | {"pods": str(len(self._pods.items) + 1)}
+        return node | {"status": status_of(node) | {"allocatable": offered}}
 
     async def _bind(self, pod: Obj, node: str) -> None:
         meta = pod["metadata"]

@@ -88,7 +88,7 @@ def test_a_full_budget_is_memory_pressure(cluster, world, node):
 
 
 @pytest.mark.parametrize("node", NODES)
-@pytest.mark.parametrize(("count", "memory"), [(SLOTS, "22Ki"), (4, "64Ki")])
+@pytest.mark.parametrize(("count", "memory"), [(SLOTS, "8Ki"), (10, "22Ki"), (4, "64Ki")])
 def test_the_scheduler_fills_the_budget_with_small_or_large_pods(world, node, count, memory):
     names = [f"pod{number}" for number in range(count)]
     toleration = {"key": "node.kubernetes.io/memory-pressure", "operator": "Exists"}

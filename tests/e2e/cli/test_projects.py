@@ -109,6 +109,12 @@ def test_edits_fit_a_full_board_or_change_nothing(house):
     assert house.items(DEVICES)["waiting"]["status"]["phase"] == "Pending"
     house.send("DELETE", f"{DEVICES}/waiting")
 
+    # Nor does it lose its slot to a pod that names the full node.
+    cli("deploy", "examples/counter/counter.wasm", "--node", "card")
+    house.cluster.kubectl("delete", "pod", "lamp-driver")
+    house.readings("lamp")
+    house.cluster.kubectl("delete", "pod", "counter")
+
     house.act("lamp", action="set", on=True)
     del devices["lamp"]
     house.write("heating", devices, f"name: warm\n{HEATING}")
@@ -137,6 +143,17 @@ def test_a_project_moves_with_its_values(house):
         assert (house.readings("setpoint")["value"], house.readings("meter")["energy_kwh"]) == (value, 12345)
         assert house.is_high(target, 4) and not house.is_high(source, 4)
         house.act("setpoint", action="set", value=29)
+
+
+def test_listed_devices_can_be_applied_again(house):
+    heat(house, lamp=switch(5, **{"max-on-s": 60}))
+    kubectl = house.cluster.kubectl
+    listed = json.loads(kubectl("get", "devices", "-o", "json"))
+    for device in listed["items"]:
+        del device["metadata"]["resourceVersion"]
+    assert "lamp configured" in kubectl("apply", "-f", "-", stdin=json.dumps(listed))
+    said = house.cluster.cli("node", "remove", "card", "--dry-run", code=None)
+    assert "the value of Device default/setpoint stays on node card" in said
 
 
 def test_a_file_with_only_numbers_gets_the_projects_node(house):
@@ -230,3 +247,23 @@ def test_a_devkit_runs_sixteen_devices_beside_its_rules(own_cluster, control_pla
     house.write("large", devices | {"s4": switch(18)}, json.dumps(rules))
     own_cluster.cli("deploy", folder)
     house.turns("control", 18, True)
+
+
+def test_a_simulated_board_plugs_its_devices_and_sets_their_readings(house):
+    soil = {"voltage_v": {"from": [2.8, 1.2], "to": [0, 100], "name": "moisture_pct"}}
+    devices = {
+        "air": {"driver": "sht4x", "intervalMs": 100, "i2c": {"mux": {"channel": 2}}},
+        "soil": {"driver": "analog", "intervalMs": 100, "pins": {"pin": 4}, "calibration": soil},
+        "door": {"driver": "button", "pins": {"pin": 5}, "config": {"class": "door"}},
+    }
+    assert "plugged pahub, sht4x" in house.cluster.cli(
+        "deploy", house.write("plants", devices), "--node", "card"
+    )
+    for name, reading, value in (
+        ("air", "temperature_c", 30),
+        ("soil", "moisture_pct", 20),
+        ("door", "open", True),
+    ):
+        house.cluster.cli("board", "card", "set", name, f"{reading}={json.dumps(value)}")
+        expected = pytest.approx(value, abs=0.1)
+        house.cluster.until(name, lambda n=name, r=reading, e=expected: house.readings(n)[r] == e)

@@ -105,7 +105,7 @@ class Soak:
         world = self.devkit.world
         world.push("small", bytes(wasmtime.wat2wasm(SMALL)))
         for number, name in enumerate(OWN_PODS):
-            world.pod_of("small", name, "control", memory="" if number < 2 else "8Ki")
+            world.pod_of("small", name, "control", memory="" if number < 2 else "1Ki")
         for number in range(CONSTANTS.cluster_pods - len(OWN_PODS) - REPLICAS * len(APPS)):
             world.pod_of("small", f"spare{number or ''}", WORKERS[0])
         for app in APPS:

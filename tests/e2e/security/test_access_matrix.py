@@ -83,6 +83,7 @@ RULES = {
     "checkpoints.kube32.io/data": {"get": "edit own", "update": "edit"},
     "devices.kube32.io": EDITABLE,
     "devices.kube32.io/status": STATUS,
+    "devices.kube32.io/readings": {"get": "view"},
     "deployments.apps": EDITABLE,
     "deployments.apps/status": STATUS,
     "deployments.apps/scale": {"get": "view", CHANGE: "edit"},
