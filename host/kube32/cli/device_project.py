@@ -10,8 +10,10 @@ from kube32.cli.errors import CliError
 from kube32.cli.projects import deploying, planning
 from kube32.cli.projects.plan import Options, Plan
 from kube32.cli.projects.planning import bind as bind
-from kube32.formats.objects import Obj, name_of, node_of
+from kube32.contract.devices import DRIVERS
+from kube32.formats.objects import Obj, name_of, node_of, spec_of
 from kube32.rules import RulesError, render
+from kube32.rules.model import unknown
 from kube32.sdk.projects import DEVICES, MISNAMED, RULES
 
 
@@ -53,6 +55,23 @@ def read(folder: Path, node: str = "") -> DeviceProject:
         if node:
             bind(device, node)
     return project
+
+
+def check_drivers(project: DeviceProject) -> None:
+    """Checks the names of drivers and pins, for a command that has no API server to ask. Raises CliError."""
+    for entry in project.entries:
+        spec, subject = spec_of(entry.device), f"{entry.place}: {name_of(entry.device)}"
+        if (driver := str(spec.get("driver"))) in DRIVERS:
+            wanted, pins = DRIVERS[driver].get("pins", []), spec.get("pins") or {}
+            if not isinstance(pins, dict) or pins.keys() != {*wanted}:
+                needs = (
+                    f"needs pins: {{{', '.join(f'{pin}: NUMBER' for pin in wanted)}}}"
+                    if wanted
+                    else "has no pins"
+                )
+                raise CliError(f"{subject}: the driver {driver} {needs}")
+        elif not spec.get("image"):
+            raise CliError(f"{subject}: {unknown('driver', driver, DRIVERS, 'Kube32')}")
 
 
 async def plan(cluster: Cluster, project: DeviceProject, options: Options) -> Plan:

@@ -33,6 +33,7 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
+from kube32.formats.state_records import VALUE_DRIVERS
 
 _POLL_S = 0.25
 _ADVICE = "try again, or accept the loss of state with --no-drain"
@@ -53,6 +54,7 @@ async def remove(cluster: Cluster, name: str, *, drain: bool, timeout_s: float, 
             await removal.release_pods()
         await cluster.check_node(name)
     await removal.warn_about_volumes()
+    await removal.warn_about_values()
     try:
         if node is not None and node.answers:
             try:
@@ -124,6 +126,15 @@ class _Removal:
                 _warn(
                     f"the data of PVC {_shown(claim)} remains on node {self._node}, "
                     "where the cluster can no longer use it"
+                )
+
+    async def warn_about_values(self) -> None:
+        for device in (await self._client.list("Device")).items:
+            noun = VALUE_DRIVERS.get(spec_of(device)["driver"])
+            if noun and status_of(device).get("nodeName") == self._node:
+                _warn(
+                    f"the {noun} of Device {_shown(device)} stays on node {self._node}; "
+                    "kube32-cli deploy --node moves it only while that node is Ready"
                 )
 
     async def preview_drain(self) -> None:

@@ -162,3 +162,36 @@ def test_a_yml_file_is_not_ignored(tmp_path, stems):
 def test_a_duration_without_its_option_suggests_it():
     done = run("devices", "set", "lawn", "on", "for", "5s")
     assert done.exit_code == 2 and "--for 5s" in done.output
+
+
+@pytest.mark.parametrize(
+    ("spec", "cause"),
+    [("{driver: bme680}", "did you mean 'bme688'"), ("{driver: switch}", "needs pins: {pin: NUMBER}")],
+)
+def test_a_dry_run_checks_drivers_and_pins(tmp_path, spec, cause):
+    (tmp_path / "devices.yaml").write_text(f"devices:\n  a: {spec}")
+    done = run("deploy", tmp_path, "--dry-run")
+    assert done.exit_code == 2 and "devices.yaml:2: a: " in done.output and cause in done.output
+
+
+@pytest.mark.parametrize(
+    ("folder", "text", "name"),
+    [
+        ("Gew\u00e4chs_haus 2", "", "gewachs-haus-2"),
+        ("\u6e29\u5ba4", "", "project-[0-9a-f]{8}"),
+        ("a" * 70, "", "a{54}-[0-9a-f]{8}"),
+        ("a", "name: garden\ndevices: {fan: {driver: switch}}", "garden"),
+        ("a", MANIFEST % ", labels: {kube32.io/project: garden}", "garden"),
+    ],
+)
+def test_a_project_is_named_by_its_file_or_its_folder(tmp_path, folder, text, name):
+    (tmp_path / folder).mkdir()
+    if text:
+        assert len(read(tmp_path / folder, text)) == 1
+    assert re.fullmatch(name, device_file.project_name(tmp_path / folder))
+
+
+def test_an_invalid_project_name_is_refused(tmp_path):
+    read(tmp_path, "devices: {a: {driver: aht20, config: {}}}\nname: My Garden")
+    with pytest.raises(CliError, match=":2: 'My Garden' is not a name"):
+        device_file.project_name(tmp_path)

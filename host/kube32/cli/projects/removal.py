@@ -45,13 +45,14 @@ async def find(cluster: Cluster, written: str, *, force: bool) -> Removal:
     found, folder = await inventory.read(cluster), Path(written)
     name = device_file.project_name(folder) if folder.is_dir() else written
     removal = Removal(name, found)
-    if folder.is_dir() and not Project(folder).has_only_devices:
-        await _add_manifests(cluster, removal, folder)
-    else:
+    has_code = folder.is_dir() and not Project(folder).has_only_devices
+    if not has_code or (Project(folder).is_python and Project(folder).has_devices):
         removal.rules = [key for key, summary in found.summaries.items() if project_of(summary) == name != ""]
         removal.devices = [device for device in found.devices.values() if project_of(device) == name != ""]
         if folder.is_dir() and not (removal.rules or removal.devices):
             _add_unowned(removal, folder)
+    if has_code:
+        await _add_manifests(cluster, removal, folder)
     if not (removal.rules or removal.devices or removal.others):
         names = sorted({*map(project_of, (*found.devices.values(), *found.summaries.values()))} - {""})
         raise CliError(str(unknown("project", name, names, f"namespace {cluster.namespace}")), 1)
@@ -84,9 +85,9 @@ async def _add_manifests(cluster: Cluster, removal: Removal, folder: Path) -> No
     try:
         project = Project(folder)
         wanted = [(obj["kind"], name_of(obj), obj["metadata"].get("namespace")) for obj in project.manifests]
-        if not wanted and project.language:
-            wanted = [(kind, project.name, None) for kind in ("Deployment", "Pod")]
-        wanted.append(("Service", project.name, wanted[0][2]))  # that of --port
+        if not wanted and (project.is_python or project.language):
+            wanted = [(kind, device_file.name_for(folder), None) for kind in ("Deployment", "Pod")]
+        wanted.append(("Service", *wanted[0][1:]))  # that of --port
     except SdkError as error:
         raise CliError(str(error), error.code) from None
     for kind, name, namespace in dict.fromkeys(wanted):
