@@ -217,7 +217,7 @@ CallResult Call::draw() {
             drawing.data = memory.bytes + a[4];
             drawing.palette = is_indexed ? memory.bytes + a[5] : nullptr;
         }
-        return output(drivers.display.draw(drawing));
+        return drivers.is_hidden(held) ? 0 : output(drivers.display.draw(drawing));
     }
     return abi::K32_ERR_NODEV;
 }
@@ -327,6 +327,9 @@ std::optional<int32_t> Claim::call(const wasm::DeviceCall &call, async::Task<int
     case Id::k32_key_read:
     case Id::k32_key_event:
         if constexpr (board::has_keyboard) {
+            if (!drivers_.may_read_key(holding_)) {
+                return abi::K32_ERR_AGAIN;
+            }
             return call.function == Id::k32_key_read ? drivers_.keyboard.pop()
                                                      : drivers_.keyboard.pop_event();
         }

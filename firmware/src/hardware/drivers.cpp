@@ -128,6 +128,7 @@ Error Drivers::claim(const Request &request, Bits preferred, std::unique_ptr<Cla
         holding.devices |= has(device) ? request.devices & bit(uint32_t(device)) : 0;
     }
     follow_holders();
+    follow_apps(holding);
     into = std::move(claim);
     return {};
 }
@@ -168,6 +169,7 @@ Error Drivers::open(const Holding &holding) {
 async::Task<void> Drivers::release(Holding &holding) {
     holding.devices = 0;
     follow_holders();
+    follow_apps(holding);
     if ((holding.buses & (bit(first_uart) - 1)) != 0) {
         co_await seam.slow->wait_idle(); // the pod's last transfer may still run
     }

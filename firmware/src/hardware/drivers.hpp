@@ -31,6 +31,10 @@ struct Drivers {
     async::Task<void> release(Holding &holding);
     std::optional<int32_t> battery_percent();
     void note_change();
+    // Whether it holds the keyboard, and another pod has the keys and the screen.
+    bool is_hidden(const Holding &holding) const;
+    // Call it before each read of a key. It also acts on the key that switches apps.
+    bool may_read_key(const Holding &reader);
 
     async::Loop &loop;
     const Layout &layout;
@@ -64,6 +68,11 @@ struct Drivers {
     Error opened(std::string_view driver, int32_t error);
     Bits shared_buses(const Holding &holding) const;
     void follow_holders();
+    void follow_apps(const Holding &changed_app);
+    void give_focus(const Holding *app);
+    const Holding *focus_ = nullptr;
+    uint64_t focus_read_ms_ = 0;
+    bool has_switched_ = false; // the first key in the queue is the one that gave `focus_` its turn
     Bits open_buses_ = 0;
     uint64_t heap_before_ = 0;
 };

@@ -36,6 +36,17 @@ void Keyboard::push(uint16_t event) {
     }
 }
 
+void Keyboard::skip_to(uint16_t event) {
+    uint32_t before = 0;
+    while (before < count_ && queue_[(first_ + before) % key_queue] != event) {
+        before++;
+    }
+    if (before < count_ || space() == 0) {
+        first_ += before;
+        count_ -= before;
+    }
+}
+
 int32_t Keyboard::pop_event() {
     if (count_ == 0) {
         return abi::K32_ERR_AGAIN;

@@ -20,6 +20,11 @@ class Keyboard {
     uint32_t space() const { return key_queue - count_; }
     // A full queue loses the new key.
     void push(uint16_t event);
+    void clear() { count_ = 0; }
+    // The next event; 0 if there is none.
+    uint16_t peek() const { return count_ != 0 ? queue_[first_ % key_queue] : 0; }
+    // Drops the events before this one. If the queue is full and lacks it, it drops all.
+    void skip_to(uint16_t event);
     // The results of k32_key_event and k32_key_read.
     int32_t pop_event();
     int32_t pop();

@@ -14,7 +14,9 @@ from kube32.formats.hardware.requests import Request
 from kube32.formats.hardware.screen import Screen
 from kube32.formats.objects import Obj
 from kube32.hardware.errors import NODEV, TIMEOUT
+from kube32.hardware.focus import Focus
 from kube32.hardware.parts import Parts
+from kube32.hardware.peers import Peer
 from kube32.hardware.pulses import PulseCounter, PulseTrain
 from kube32.hardware.saved_outputs import SavedOutputs
 
@@ -119,12 +121,14 @@ class Board:
         self.screen = Screen(*layout.parts.get("display", {}).get("size", (0, 0)))
         self.screen_version = 0
         self.keys: deque[int] = deque()
+        self.focus = Focus(self.keys, self._clear_screen)
         self.led: int | None = None  # until a pod sets it
         self.speaker = Speaker()
         self.parts = Parts(layout.free)
         self.default_scan = ""  # for a Node without the label kube32.io/i2c-scan
         self.open_mux = 0  # the address of a multiplexer that may still have a channel selected
         self.uarts: dict[int, Uart] = {}
+        self.uart_peers: dict[int, Peer] = {}
         self.infrared: Obj | None = None
         self.warnings: set[str] = set()
         self.change = 1
@@ -222,10 +226,9 @@ class Board:
             allocation = allocate(read_offer(self.layout.offer), held, request, preferred)
             claim = Claim(allocation, request.devices.intersection(self.layout.devices), saved)
             if "display" in claim.devices and not self.owners("display"):
-                self.screen = Screen(self.screen.width, self.screen.height)
-                self.screen_version += 1
-            if not self.owners("keyboard"):
-                self.keys.clear()
+                self._clear_screen()
+            if "keyboard" in claim.devices:
+                self.focus.add(allocation)
             self.uarts |= {
                 port: Uart(buffer_bytes=allocation.buses[f"uart-{port}"]["buffer"])
                 for port in range(HARDWARE_LIMITS.uart_ports)
@@ -234,6 +237,11 @@ class Board:
             self.claims.append(claim)
             self.note_change()
         return claim
+
+    def _clear_screen(self) -> None:
+        self.screen = Screen(self.screen.width, self.screen.height)
+        self.screen_version += 1
+        self.note_change()
 
     def reset_outputs(self, pins: Collection[int]) -> None:
         """Makes them inputs and ends their PWM. Their pod keeps them."""
@@ -245,6 +253,7 @@ class Board:
         """Its pins become inputs."""
         with self.lock:
             self.claims.remove(claim)
+            self.focus.remove(claim.allocation)
             self._reset(claim.allocation.pins)
             self.uarts = {
                 n: uart for n, uart in self.uarts.items() if f"uart-{n}" not in claim.allocation.buses

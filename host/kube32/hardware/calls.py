@@ -221,10 +221,12 @@ class Calls:
         return self._changed()
 
     def _k32_key_read(self) -> int:
-        return ascii_of(self._board.keys.popleft()) if self._board.keys else AGAIN
+        event = self._board.focus.read(self._held)
+        return AGAIN if event is None else ascii_of(event)
 
     def _k32_key_event(self) -> int:
-        return self._board.keys.popleft() if self._board.keys else AGAIN
+        event = self._board.focus.read(self._held)
+        return AGAIN if event is None else event
 
     # --- buses ---
 
@@ -268,6 +270,8 @@ class Calls:
         uart = self._board.uarts[port]
         self._sleep(10 * length / self._held.buses[f"uart-{port}"]["baud"])
         uart.sent = (uart.sent + self._memory.read(data, length))[-HARDWARE_LIMITS.uart_buffer_bytes :]
+        if length and port in self._board.uart_peers:
+            uart.receive(self._board.uart_peers[port].reply_on_uart(uart.sent))
         return self._changed(length)
 
     def _esp32_uart_read(self, port: int, out: int, length: int) -> int:
@@ -361,6 +365,8 @@ class Calls:
     # --- display ---
 
     def _screen(self) -> Screen:
+        if self._board.focus.is_hidden(self._held):
+            return Screen(0, 0)
         self._board.screen_version += 1
         self._board.note_change()
         return self._board.screen
