@@ -81,3 +81,19 @@ groups:
         annotations:
           summary: "The API server is returning internal errors"
           runbook: docs/guide/moves.md#kube32apierrors
+  - name: kube32-devices
+    rules:
+      - alert: Kube32DeviceUnhealthy
+        expr: kube32_device_up == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Device {{ $labels.namespace }}/{{ $labels.device }} has no reading"
+          runbook: docs/guide/monitoring.md#kube32deviceunhealthy
+      - alert: Kube32RulesStopped
+        expr: kube32_rules_up == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The rules {{ $labels.namespace }}/{{ $labels.rules }} are not running"
+          runbook: docs/guide/monitoring.md#kube32rulesstopped

@@ -1,15 +1,13 @@
 """docs/guide/thermostat.md as a newcomer types it, without hardware."""
 
-import os
 import re
-import subprocess
-import time
+from contextlib import closing
 
 import pytest
 
-from tests.conftest import BIN, ROOT, own_port
+from tests.conftest import ROOT, own_port
+from tests.e2e.support.shell import Shell
 from tests.e2e.support.transcripts import comparable
-from tests.patience import PATIENCE_S
 
 GUIDE = (ROOT / "docs/guide/thermostat.md").read_text(encoding="utf-8")
 # A reader repeats these until the cluster has caught up.
@@ -23,40 +21,11 @@ def session():
     return [(lines[0], lines[1:]) for lines in commands]
 
 
-class Shell:
-    def __init__(self, folder):
-        self.folder = folder
-        self.environment = {
-            **os.environ,
-            "HOME": str(folder),
-            "PATH": f"{BIN}{os.pathsep}{os.environ['PATH']}",
-        }
-        self.environment.pop("KUBECONFIG", None)
-
-    def run(self, command):
-        return subprocess.run(
-            ["bash", "-c", command],
-            env=self.environment,
-            cwd=self.folder,
-            capture_output=True,
-            text=True,
-            timeout=PATIENCE_S,
-        )
-
-    def until(self, command, holds):
-        deadline = time.monotonic() + PATIENCE_S
-        while not holds((done := self.run(command)).stdout):
-            assert time.monotonic() < deadline, f"{command}\n{done.stdout}{done.stderr}"
-            time.sleep(1)
-
-
 @pytest.fixture
 def shell(tmp_path):
     (tmp_path / "examples").symlink_to(ROOT / "examples")
-    shell = Shell(tmp_path)
-    yield shell
-    for lock in (tmp_path / ".kube32").glob("*/lock"):
-        assert shell.run(f"kube32-sim rm {lock.parent.name}").returncode == 0
+    with closing(Shell(tmp_path)) as made:
+        yield made
 
 
 @pytest.mark.nightly
