@@ -104,9 +104,9 @@ fuzz: $(VENV)/.test ## Property tests with new seeds, and libFuzzer (N, TIME)
 	$(PYTEST) --hypothesis-profile=search $(SIDE_BY_SIDE) -m hypothesis tests/unit
 	KUBE32_FUZZ_SECONDS=$(or $(TIME),600) $(PYTEST) tests/fuzz -s
 
-rules: $(VENV)/.test ## The rules module against its reference model, and libFuzzer on its input (N, SEED, TIME)
-	KUBE32_RULES_CASES=$(or $(N),2000) KUBE32_RULES_SEED=$(or $(SEED),$(shell date +%s)) KUBE32_FUZZ_SECONDS=$(or $(TIME),600) \
-		$(PYTEST) tests/unit/rules/test_model.py tests/fuzz/test_rules_fuzz.py -s --timeout 0
+rules: $(VENV)/.test ## The invariants of rules on generated cases, and libFuzzer on its input (N, SEED, TIME)
+	KUBE32_RULES_CASES=$(or $(N),100000) KUBE32_RULES_SEED=$(or $(SEED),$(shell date +%s)) KUBE32_FUZZ_SECONDS=$(or $(TIME),600) \
+		$(PYTEST) tests/unit/rules/test_invariants.py tests/fuzz/test_rules_fuzz.py -s --timeout 0
 
 home-assistant: $(VENV)/.test ## Devices in the real Home Assistant, which it installs; needs micromamba
 	KUBE32_HOME_ASSISTANT="$(HOME_ASSISTANT)" $(PYTEST) tests/home_assistant $(ARGS)

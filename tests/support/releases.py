@@ -27,7 +27,7 @@ class Release:
 
 
 @cache
-def release(commit):
+def release(commit, *, with_firmware=True):
     """The first call in a clone exports the commit and compiles its k32node, without optimization."""
     tree = paths.build_dir() / "releases" / commit
     program = tree / "build/native-unoptimized/k32node"
@@ -40,7 +40,7 @@ def release(commit):
             for name in _MAINS:
                 _write_command(tree, name)
             (tree / "exported").touch()
-        if not (tree / "built").exists():
+        if with_firmware and not (tree / "built").exists():
             need_native()
             options = ["--board", "native", "--variant", "unoptimized", "--target", "k32node"]
             subprocess.run([tree / "bin/build", "build", *options], check=True)

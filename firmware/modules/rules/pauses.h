@@ -50,8 +50,8 @@ static void forget_stale_events(void) {
     }
     for (uint32_t i = 0; i < program.header.rules; i++) {
         RuleState *state = &rules[i];
-        if (state->edge == WAITING && !has_flag(i, RULE_FIRES_AT_START))
-            state->was_evaluated = 0;
+        if (!has_flag(i, RULE_FIRES_AT_START))
+            state->armed = 0;
         if (!state->progress || has_flag(i, RULE_HOLDS) || pause_ms > MAX_SEQUENCE_PAUSE_MS)
             state->at_ms -= pause_ms;
     }

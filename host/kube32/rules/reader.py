@@ -310,9 +310,10 @@ class _RuleReader:
         return tuple(actions)
 
     def _check_held(self, action: Action, earlier: list[Action]) -> None:
+        kinds = {each.kind for each in (*earlier, action) if each.device == action.device}
+        if {fmt.DO_BLOCK, fmt.DO_ON} <= kinds:
+            raise RulesError(f"the rule both blocks {action.device} and turns it on")
         if action.kind == fmt.DO_BLOCK:
-            if any(each.device == action.device and each.kind == fmt.DO_ON for each in earlier):
-                raise RulesError(f"the rule both blocks {action.device} and turns it on")
             return
         if action.kind not in (fmt.DO_ON, fmt.DO_OFF):
             text = quoted(f"{action.device} {action.text}".strip())

@@ -1,7 +1,6 @@
 """Finds valid rules that are unlikely to do what their author means, and names the better form."""
 
 import json
-import re
 from collections.abc import Iterator, Mapping, Sequence
 
 from kube32.rules import format as fmt
@@ -9,7 +8,6 @@ from kube32.rules.catalog import Known
 from kube32.rules.meaning import is_turned_on_by_another, time_until_off
 from kube32.rules.model import Action, Condition, Rule
 
-_PLACEHOLDER = re.compile(r"\{[a-z0-9-]+\.\w+[^}]*\}")
 _UPGRADE = (
     "if it is a built-in driver of an earlier release, run kubectl delete pod {0}-driver and apply again"
 )
@@ -27,7 +25,7 @@ def in_interlock(group: Sequence[str], devices: Mapping[str, Known]) -> Iterator
 
 def in_rule(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Known]) -> Iterator[str]:
     """The warnings for one of `rules`, as they were written."""
-    yield from _in_conditions(rule, devices)
+    yield from _in_conditions(rule, rules, devices)
     for at, action in enumerate(rule.actions):
         if not action.device:
             continue
@@ -49,7 +47,7 @@ def _is_only(condition: Condition, op: int) -> bool:
     return bool(condition) and all(term.op == op for terms in condition for term in terms)
 
 
-def _in_conditions(rule: Rule, devices: Mapping[str, Known]) -> Iterator[str]:
+def _in_conditions(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Known]) -> Iterator[str]:
     holds, kinds = rule.flags & fmt.RULE_HOLDS, [action.kind for action in rule.actions]
     if _is_only(rule.when, fmt.OP_AT) and _is_only(rule.until, fmt.OP_AT):
         start, end = (
@@ -62,7 +60,8 @@ def _in_conditions(rule: Rule, devices: Mapping[str, Known]) -> Iterator[str]:
         yield "'if' is checked only once, when 'for' ends; join the period to 'when' with 'and'"
     if rule.condition and fmt.DO_WAIT in kinds:
         later = [each.device for each in rule.actions[kinds.index(fmt.DO_WAIT) :] if each.kind == fmt.DO_ON]
-        if later:
+        blocked = {each.device for other in rules for each in other.actions if each.kind == fmt.DO_BLOCK}
+        if later := [name for name in later if name not in blocked]:
             yield f"'if' does not stop a sequence that has begun; add a 'while' rule with 'block {later[0]}'"
     for terms in rule.when:
         for term in terms:
@@ -96,5 +95,3 @@ def _in_sent(action: Action, device: Known) -> Iterator[str]:
         step = device.setting("step", 1)
         if round(amount * 1000) % max(1, round(step * 1000)):
             yield f"{amount:g} is not a multiple of the step of {device.name}, {step:g}; change one of them"
-    if body.get("action") == "show" and (found := _PLACEHOLDER.search(str(body.get("text")))):
-        yield f"'show' prints {found[0]} as it is written; put readings in the display's settings line1 to line8"

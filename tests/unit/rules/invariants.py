@@ -98,12 +98,8 @@ class Observer:
         elif seen.began is None:
             seen.began = self.now - (late if active == YES and self.is_in_gap else 0)
             seen.may_be_suspended = self.turned_off_at[output] == self.now
-        if (
-            (seen.is_latched
-            and not was_latched)
-            or (seen.acts
-            and not seen.is_latched
-            and seen.latest < seen.began)
+        if (seen.is_latched and not was_latched) or (
+            seen.acts and not seen.is_latched and seen.latest < seen.began
         ):
             seen.latest = self.now - (late if active == YES and self.is_in_gap else 0)
         if verb == "on" and seconds and not seen.is_doubtful and seen.began is not None:

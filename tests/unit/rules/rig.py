@@ -31,6 +31,7 @@ DEVICES = [
     device("button", "button"),
     device("back-bell", "button"),
     device("door", "button", **{"class": "door"}),
+    device("pir", "button", **{"class": "motion"}),
     device("air", "sht4x"),
     device("attic", "sht4x", "roof"),
     device("reader", "rfid"),
@@ -97,7 +98,11 @@ class Rig:
         initial = {name: {"on": False} for name in (*SWITCHES, "pump", "lamp")}
         initial |= {name: {"pressed": False, "presses": 0} for name in ("button", "back-bell")}
         initial |= {name: {"temperature_c": 22.0, "humidity_pct": 45.0} for name in ("air", "attic")}
-        initial |= {"door": {"open": False}, "reader": {"tag": None, "present": False}}
+        initial |= {
+            "door": {"open": False},
+            "pir": {"detected": False},
+            "reader": {"tag": None, "present": False},
+        }
         initial |= {"scale": {"weight_g": 0}, "setpoint": {"value": 21}}
         self.fakes = {name: Fake(values | readings.get(name, {})) for name, values in initial.items()}
         self.set_clock(clock)

@@ -81,6 +81,26 @@ def refusal(text, devices=DEVICES):
         ("valve on", "pump on", "line 9: 5m exceeds the max-on-s of pump, which is 30"),
         ("valve on", "valve off", "line 9: 'off' has no time limit"),
         ("  then: valve", "\tthen: valve", "line 9: found a tab"),
+        ("button.pressed", "! door.open", "line 3: '!' does not negate; write 'not'"),
+        ("button.pressed", "!door.open", "line 3: '!' does not negate; write 'not'"),
+        (".pressed", ".pressed and !door.open", "line 3: '!' does not negate"),
+        ("> 28", "> 27.5 °C", "line 5: write the number without a unit"),
+        ("  then: fan on", "  <<: {then: fan on}", "line 7: merge keys (<<) are not supported"),
+        (
+            "fan on",
+            "fan on\n  name: a\u00a0b",
+            "line 8: a rule's name cannot have the invisible character U+00A0",
+        ),
+        ("relay toggle", "block relay", "line 4: a block lasts as long as a condition"),
+        ("fan on", "fan block", "line 7: write 'block fan'"),
+        ("fan on", "block air", "line 7: air is not a switch or light"),
+        ("fan on", "fan on, block fan", "line 7: the rule both blocks fan and turns it on"),
+        ("fan on", "block fan, fan on", "line 7: the rule both blocks fan and turns it on"),
+        ("fan on", "block fan\n  override: 1h", "line 8: 'override' needs an action on, off or toggle"),
+        ("fan on", "fan on\n  override: 1", "line 8: '1' is not a duration"),
+        ("rules:", "flags: [a, a]\nrules:", "line 2: 'a' is given twice"),
+        ("rules:", "flags: [A]\nrules:", "line 2: 'A' is not a valid name"),
+        ("rules:", "flags: {a: {initial: 2}}\nrules:", "line 2: initial must be on or off"),
         ("valve on for 5m", '"\\e[2J on"', "line 9: unknown Device '\\x1b'"),
     ],
 )
@@ -100,6 +120,7 @@ def test_a_mistake_names_its_line_and_the_nearest_word(right, wrong, message):
         ("setpoint - 0.5", "setpoint-0.5", "line 8: put spaces around the minus sign"),
         ("wait 5s, ", "", "line 14: valve and pump are interlocked"),
         ("set 18", "set 4", "line 16: 4 is outside the range of setpoint, 5 to 30"),
+        ("set 18", "set 20,5", "line 16: unexpected"),
         ("numbers:", "numbers:\n  attic: {}", "the Device attic already exists"),
     ],
 )
@@ -271,4 +292,4 @@ def test_check_promises_no_failover_for_devices_that_deploy_will_place(tmp_path,
 def test_the_examples_of_the_manual_compile():
     blocks = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/guide/rules.md").read_text(), re.DOTALL)
     devices = [*DEVICES, *(device(name, "switch") for name in ("lawn", "beds", "opener"))]
-    assert len([compiled(block, devices) for block in blocks]) >= 3
+    assert [compiled(block, devices).rule_set.warnings for block in blocks] == [()] * 7

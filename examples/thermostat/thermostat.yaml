@@ -1,0 +1,6 @@
+numbers:
+  setpoint: {min: 5, max: 30, step: 0.5, initial: 20, unit: C}
+rules:
+- when: air.temperature_c < setpoint - 0.5
+  until: air.temperature_c > setpoint + 0.5
+  then: heater on

@@ -1,0 +1,4 @@
+timeout: 15
+steps:
+  - click: up
+  - wait: {reading: level.value == 100}

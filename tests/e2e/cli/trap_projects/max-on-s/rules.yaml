@@ -1,0 +1,2 @@
+rules:
+- {while: door.open, then: heater on}

@@ -1,0 +1,3 @@
+rules:
+- while: ! door.open
+  then: fan on

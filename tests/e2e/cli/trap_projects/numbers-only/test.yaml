@@ -1,0 +1,2 @@
+steps:
+  - wait: {reading: dose.value == 0}

@@ -1,0 +1,4 @@
+steps:
+  - click: bell
+  - wait: {pin: 15=high}
+  - wait: {pin: 15=low}

@@ -1,0 +1,66 @@
+"""A cluster of 0.3.0, made by that release's simulator and CLI, is upgraded while its rules run."""
+
+from contextlib import closing
+
+import pytest
+
+from tests.conftest import BIN, SimCluster, node_program, own_port
+from tests.e2e.support.desk import CORE, HARDWARE, Desk
+from tests.support.releases import release
+
+HEATER = 4
+RULES = """
+numbers: {setpoint: {min: 5, max: 30, initial: 20}}
+rules:
+- {when: air.temperature_c < setpoint, until: air.temperature_c > setpoint + 1, then: heater on}
+"""
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("worker", ["simulator", "firmware"])
+def test_the_rules_keep_working_at_each_step(tmp_path, worker):
+    old, file = release("cc1eeec1", with_firmware=worker == "firmware"), tmp_path / "rules.yaml"
+    listen = ("--listen", f"127.0.0.1:{own_port()}", "--no-ingress")
+    with closing(SimCluster(tmp_path, control_plane_kind="simulator")) as cluster:
+        desk = Desk(cluster)
+
+        def start_card(program):
+            options = ("--kubeconfig", str(cluster.kubeconfig.with_name("worker.kubeconfig")), "--no-ingress")
+            board = ("--hardware", "devkit", "--sim-i2c", "sht4x")
+            cluster.start("card", "--worker", *options, *board, program=program, keeps=True)
+
+        def follows_the_temperature():
+            desk.wait(f"{CORE}/pods/rules/proxy/", lambda status: status.get("ready"))
+            for temperature, level in ((27, 0), (24, 1)):
+                desk.send("PUT", f"{HARDWARE}/parts/sht4x", {"temperature_c": temperature})
+                cluster.until(f"the heater is at {level}", lambda level=level: desk.level(HEATER) == level)
+
+        cluster.start("control", *listen, program=old.sim, keeps=True)
+        start_card(old.k32node if worker == "firmware" else old.sim)
+        desk.create("heater", driver="switch", pins={"pin": HEATER})
+        desk.reads(desk.create("air", driver="sht4x", intervalMs=200), temperature_c=22, humidity_pct=45)
+        file.write_text(RULES)
+        cluster.run(str(old.cli), "rules", "apply", str(file))
+        cluster.run(str(old.cli), "devices", "set", "setpoint", "25")
+        follows_the_temperature()
+
+        assert cluster.processes["control"].stop() == 0
+        cluster.start("control", *listen, keeps=True)
+        follows_the_temperature()
+        assert "active" in cluster.cli("rules", "list")
+
+        assert "restarted" in cluster.cli("rules", "apply", str(file))  # today's module on the old node
+        assert desk.level(HEATER) == 1
+        follows_the_temperature()
+        assert "because air.temperature_c" in cluster.cli("rules", "list")
+
+        assert cluster.processes["card"].stop() == 0
+        start_card(node_program() if worker == "firmware" else BIN / "kube32-sim")
+        follows_the_temperature()
+
+        file.write_text(RULES.replace("heater on", "heater on, override: 1h"))
+        assert "kubectl delete pod heater-driver" in cluster.cli("rules", "apply", str(file), code=2)
+        cluster.kubectl("delete", "pod", "heater-driver")
+        desk.wait(f"{CORE}/services/heater/proxy/", lambda report: report.get("held_by") == "rule 1")
+        assert "configured" in cluster.cli("rules", "apply", str(file))
+        follows_the_temperature()

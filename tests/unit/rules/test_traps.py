@@ -1,0 +1,72 @@
+"""The warnings of `rules check`."""
+
+from pathlib import Path
+
+import pytest
+from tests.unit.rules.rig import DEVICES, compiled, device
+
+from kube32.cli import rules_files
+from kube32.sdk.projects import DEVICE_TEMPLATES
+
+HEAD = "timezone: UTC\nnumbers: {level: {step: 1}}\nrules:\n- {when: pir.detected, then: heater on}\n"
+
+
+@pytest.mark.parametrize(
+    ("trap", "advice", "better"),
+    [
+        ("while: door.open, then: fan off", "also turns fan on while", "while: door.open, then: block fan"),
+        ("while: door.open, then: heater off", "acts as a block", "while: door.open, then: block heater"),
+        (
+            "when: at 18:00, until: at 23:05, then: lamp on",
+            "write 'while: between 18:00 and 23:05'",
+            "while: between 18:00 and 23:05, then: lamp on",
+        ),
+        (
+            "while: between 18:00 and 23:00, then: valve on for 4s",
+            "starts again after each power cut",
+            "when: at 18:00, then: valve on for 4s",
+        ),
+        (
+            "when: door.open, for: 10m, if: between 22:00 and 06:00, then: relay on for 1s",
+            "checked only once",
+            "when: door.open and between 22:00 and 06:00, for: 10m, then: relay on for 1s",
+        ),
+        (
+            "when: at 06:00, if: not door.open, then: [fan on for 4s, wait 4s, valve on for 4s]",
+            "add a 'while' rule with 'block valve'",
+            "when: at 06:00, if: not door.open, then: [fan on for 4s, wait 4s, valve on for 4s]}\n"
+            "- {while: door.open, then: block valve",
+        ),
+        (
+            'when: reader.tag == "04", then: relay on for 1s',
+            "add 'reader.present and'",
+            'when: reader.present and reader.tag == "04", then: relay on for 1s',
+        ),
+        (
+            "when: door.open, then: level add -0.5",
+            "-0.5 is not a multiple",
+            "when: door.open, then: level add -2",
+        ),
+    ],
+)
+def test_a_trap_gets_one_warning_with_its_line_and_the_better_form_gets_none(trap, advice, better):
+    ((line, message),) = compiled(f"{HEAD}- {{{trap}}}").rule_set.warnings
+    assert (line, advice in message) == (5, True)
+    assert compiled(f"{HEAD}- {{{better}}}").rule_set.warnings == ()
+
+
+def test_restore_in_an_interlock():
+    devices = [*DEVICES, device("up", "switch", restore=True)]
+    ((line, message),) = compiled("interlocks:\n- [fan, relay]\n- [up, fan]", devices).rule_set.warnings
+    assert (line, message.startswith("up has 'restore'")) == (3, True)
+
+
+@pytest.mark.parametrize("template", DEVICE_TEMPLATES)
+def test_the_templates_have_no_trap(template):
+    file = Path(__file__).parents[3] / "examples" / template / "rules.yaml"
+    if file.exists():
+        assert not rules_files.with_manifests(
+            file.read_text(), file, [file.with_name("devices.yaml")]
+        ).rule_set.warnings
+    else:
+        assert file.with_name("devices.yaml").exists()
