@@ -13,6 +13,7 @@ from tests.e2e.chaos.outputs.broker import CLUSTER, STATUS, URL
 from tests.e2e.chaos.outputs.commands import CALLER, MQTT, ROUTES, Commands, Route
 from tests.e2e.chaos.outputs.house import BOARD, CONTROL, NODES, WORKERS
 from tests.e2e.chaos.outputs.model import FLOATING, Model
+from tests.e2e.chaos.outputs.rules import Rules
 from tests.e2e.support.asker import CALL_GRANT
 from tests.e2e.support.desk import CORE, DEVICES
 from tests.patience import PATIENCE_S
@@ -46,7 +47,7 @@ def rounds(seed, names=()):
 class Run:
     def __init__(self, house, seed):
         self.house, self.model, self.chance = house, Model(house), random.Random(seed)
-        self.commands = Commands(house, self.model, self.note)
+        self.commands, self.rules = Commands(house, self.model, self.note), Rules(house, self.model)
         self.counts, self._began_s, self._last_note = Counter(), time.monotonic(), ""
 
     def note(self, text):
@@ -79,6 +80,7 @@ class Run:
         self._await_new_drivers(self.model.outputs)
         for node in WORKERS:
             self._create_caller(node)
+        self.rules.deploy()
         self.model.await_agreement()
 
     def _create_caller(self, node):
@@ -96,6 +98,7 @@ class Run:
 
     def play(self, name):
         self.note(name)
+        self.rules.set_flag(self.chance.choice(self.rules.pumps), self.chance.random() < 0.4)
         for output in self.chance.sample(self.model.outputs, 2):
             self._command(output)
         getattr(self, name)()
@@ -104,6 +107,7 @@ class Run:
             if output.is_on is None:
                 self._command(output)
         self.model.await_agreement()
+        self.rules.await_agreement()
         self.counts[name] += 1
 
     def _command(self, output, is_on=None, routes=ROUTES):
@@ -190,6 +194,8 @@ class Run:
                 advance(0.5)
         for _ in range(OUTAGE_S // 10):
             advance(10)
+        self.rules.await_level(self.rules.far, 0)  # its rules are paused, or lack a Device
+        self.rules.await_level(self.rules.near, int(not self.rules.near.is_dry))
         off = {output.name: output.state(False) for output in timed}
         self.model.watch_pins("the time limits expire", lambda states: off.items() <= states.items())
         for output in timed:
@@ -206,6 +212,20 @@ class Run:
 
     def _now_s(self):
         return time.monotonic() + self.house.clocks.monotonic_ahead_s
+
+    @fault(2)
+    def rules_edit(self):
+        """An edit ends a hold, which must not return when the rules' node then loses power."""
+        pump = self.chance.choice(self.rules.pumps)
+        self.rules.set_flag(pump, False)
+        self.rules.apply(pump, holds=False)
+        self.rules.await_level(pump, 0)
+        pump.must_be_off = True
+        self.power_cut([self.house.must("GET", f"{CORE}/pods/{pump.name}-rules")["spec"]["nodeName"]])
+        self.model.await_agreement()
+        self.model.hold(3)
+        pump.must_be_off = False
+        self.rules.apply(pump)
 
     @fault(1)
     def broker_restart(self):
@@ -271,9 +291,9 @@ class Run:
         self._create_caller(node)
 
     @fault(2)
-    def power_cut(self):
+    def power_cut(self, nodes=()):
         """Of one node or all. Workers then work alone before the control plane is back."""
-        nodes = self.chance.choice([*([node] for node in NODES), [*WORKERS, CONTROL]])
+        nodes = nodes or self.chance.choice([*([node] for node in NODES), [*WORKERS, CONTROL]])
         self._await_saved_states()
         self.note(f"  of {', '.join(nodes)}")
         for node in nodes:

@@ -68,6 +68,7 @@ class Model:
     def __init__(self, house):
         self.house, self.outputs = house, outputs()
         self.samples, self.longest_stale_s = 0, 0.0
+        self.on_levels = lambda node, levels: None
 
     def on(self, node):
         return [output for output in self.outputs if output.node == node]
@@ -78,6 +79,7 @@ class Model:
         for node in nodes or list(self.house.processes):
             if (levels := self.house.outputs(node)) is None:
                 continue
+            self.on_levels(node, levels)
             for output in self.on(node):
                 state = frozenset((pin, levels[pin]) for pin in output.pins if pin in levels)
                 assert state in output.possible, (
