@@ -142,6 +142,8 @@ def test_kube32_build_knows_the_contract_its_bindings_and_the_formats_alone() ->
     """Except for the two files that talk to a cluster, for update and setup."""
     for path in (ROOT / "kube32_build").rglob("*.py"):
         allowed = ["contract", "sdk", "formats", *(["cli"] if path.name == "updating.py" else [])]
+        if path.name == "release.py":
+            allowed += ["python"]  # the wheel includes its runtime
         if path.name == "kubernetes.py":
             allowed += ["api"]  # its PKI
         if path.name in (
