@@ -90,6 +90,16 @@ void fill(wasm::MemoryVolume &volume, const Files &files) {
     }
 }
 
+bool has_contents(wasm::MemoryVolume &volume, const Files &files) {
+    for (const auto &[path, content] : files) {
+        const std::string *found = volume.content(path);
+        if (found == nullptr || *found != content) {
+            return false;
+        }
+    }
+    return true;
+}
+
 } // namespace
 
 EmptyDirs empty_dirs_of(const client::Object &pod) {
@@ -185,14 +195,14 @@ async::Task<void> Mounted::mount(client::ObjectPtr pod, JsonView mount, JsonView
     wasm::Volume *whole = nullptr;
     const bool is_given = is_projected(volume);
     if (is_given) {
-        Files files = co_await files_of(pod, name, volume, source, node, obstacle);
+        const Files files = co_await files_of(pod, name, volume, source, node, obstacle);
         if (obstacle) {
             co_return;
         }
         auto made = std::make_unique<wasm::MemoryVolume>();
         fill(*made, files);
         if (below.empty()) {
-            projected_.push_back({name, made.get(), std::move(files)});
+            projected_.push_back({name, made.get(), files.size()});
         }
         whole = keep(std::move(made));
     } else if (const auto own = empty_dirs.find(name); own != empty_dirs.end()) {
@@ -233,10 +243,11 @@ async::Task<void> Mounted::renew(client::ObjectPtr pod, ConfigSource &source, No
                 continue;
             }
             Obstacle obstacle;
-            Files files = co_await files_of(pod, projected.name, volume, source, node, obstacle);
-            if (!obstacle && files != projected.files) {
+            const Files files = co_await files_of(pod, projected.name, volume, source, node, obstacle);
+            if (!obstacle &&
+                (files.size() != projected.file_count || !has_contents(*projected.volume, files))) {
                 fill(*projected.volume, files);
-                projected.files = std::move(files);
+                projected.file_count = files.size();
             }
         }
     }

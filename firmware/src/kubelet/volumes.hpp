@@ -43,7 +43,7 @@ class Mounted {
     struct Projected {
         std::string name;
         wasm::MemoryVolume *volume;
-        Files files;
+        size_t file_count;
     };
     wasm::Volume *keep(std::unique_ptr<wasm::Volume> volume);
     async::Task<void> mount(client::ObjectPtr pod, JsonView mount, JsonView volume, EmptyDirs &empty_dirs,
