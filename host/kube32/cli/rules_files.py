@@ -62,7 +62,12 @@ async def describe(cluster: Cluster, devices: list[Obj], text: str) -> dict[str,
             with suppress(ApiError, OSError):
                 remote = RemoteDevice(cluster.client, device)
                 found = descriptions[name_of(device)] = await remote.description()
-                if "on" in found["actions"].get("set", {}) and (report := await remote.report())["ok"]:
+                is_output = "on" in found["actions"].get("set", {})
+                if (
+                    is_output
+                    and words & {"block", "override", "off"}
+                    and (report := await remote.report())["ok"]
+                ):
                     found["has_control"] = "manual_at" in report
     return descriptions
 
