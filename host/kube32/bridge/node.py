@@ -20,6 +20,7 @@ from kube32.formats.needs import amounts
 from kube32.formats.objects import (
     Key,
     Obj,
+    is_deleting,
     is_finished,
     is_true,
     key_of,
@@ -41,6 +42,14 @@ _VERSION_S = 3600
 _UNMANAGED = {"kubernetes.azure.com/managed": "false"}
 # A site ignores ephemeral-storage on nodes that report none. Kubernetes would refuse every request for it.
 _UNLIMITED = {"ephemeral-storage": 1 << 40}
+
+
+def _is_closed(node: Obj) -> bool:
+    """Whether a node of the site takes no new pods."""
+    spec = spec_of(node)
+    return bool(spec.get("unschedulable")) or any(
+        taint["effect"] != "PreferNoSchedule" for taint in spec.get("taints") or ()
+    )
 
 
 class VirtualNode:
@@ -131,7 +140,8 @@ class VirtualNode:
         )
 
     def _on_change(self, _change: str, obj: Obj, _old: Obj | None) -> None:
-        if not self._clusters.site_owner.owns(obj):
+        host = self._nodes.get("", node_of(obj))
+        if not self._clusters.site_owner.owns(obj) or (host is not None and _is_closed(host)):
             self._queue.add(self._clusters.name)
 
     async def _beat(self, client: ApiClient) -> None:
@@ -210,20 +220,24 @@ class VirtualNode:
         return f"{self._server_version}+{suffix}" if self._server_version else site
 
     def _resources(self, orphaned: set[Key]) -> dict[str, dict[str, int]]:
-        """Allocatable is what the usable nodes offer, less the requests of the site's own and `orphaned` pods."""
-        capacity, free, usable = Counter[str](), Counter[str](), set()
+        """Allocatable is what the usable nodes offer, less the requests of the site's own and `orphaned` pods.
+
+        A tainted or cordoned node offers only what its copies hold, which Kubernetes counts for their pods.
+        """
+        capacity, free, usable, closed = Counter[str](), Counter[str](), set[str](), set[str]()
         for node in self._nodes.items.values():
             capacity.update(_UNLIMITED | amounts(status_of(node).get("capacity")))
-            tainted = any(
-                taint["effect"] != "PreferNoSchedule" for taint in spec_of(node).get("taints") or ()
-            )
-            if is_true(node, "Ready") and not tainted and not spec_of(node).get("unschedulable"):
+            if is_true(node, "Ready") and _is_closed(node):
+                closed.add(name_of(node))
+            elif is_true(node, "Ready"):
                 free.update(_UNLIMITED | allocatable(node))
                 usable.add(name_of(node))
         for pod in self._clusters.site_pods.items.values():
             is_unknown = key_of(pod) in orphaned or not self._clusters.site_owner.owns(pod)
             if node_of(pod) in usable and not is_finished(pod) and is_unknown:
                 free.subtract(requests(pod))
+            elif node_of(pod) in closed and not (is_finished(pod) or is_deleting(pod) or is_unknown):
+                free.update(requests(pod))
         return {"capacity": dict(capacity), "allocatable": {key: max(free[key], 0) for key in capacity}}
 
     def _conditions(self, known: list[Obj]) -> list[Obj]:

@@ -139,6 +139,26 @@ async def test_a_bare_orphan_is_not_allocatable_until_its_replacement_needs_the_
     assert await allocatable() == whole
 
 
+@pytest.mark.parametrize(
+    "spec", [{"unschedulable": True}, {"taints": [{"key": "example.com/full", "effect": "NoSchedule"}]}]
+)
+async def test_a_node_that_takes_no_new_pods_offers_what_its_copies_hold(pair, spec):
+    async def allocatable():
+        await asyncio.sleep(2)
+        found = (await pair.node())["status"]["allocatable"]
+        return found["cpu"], found["pods"]
+
+    await pair.start()
+    await pair.run("web-a", "web", resources={"requests": {"cpu": "500m"}})
+    await pair.site.client.patch("Node", "a", {"spec": spec})
+    await outage(pair, "web-a")
+    assert await allocatable() == ("500m", "1")
+    await pair.run("web-b", "web", resources={"requests": {"cpu": "500m"}})
+    assert await allocatable() == ("500m", "1")
+    await pair.upstream.client.delete("Pod", "web-b", "default")
+    assert await allocatable() == ("0", "0")
+
+
 async def test_a_pod_does_not_yield_to_a_replacement_of_lower_priority(pair):
     await pair.start()
     await pair.run("sts-0", "sts", **LARGE)
