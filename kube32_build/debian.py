@@ -68,9 +68,10 @@ def _lists(folder: Path, kind: str, release: str, architectures: str = "") -> li
     for below in ("lists/partial", "cache/archives/partial"):
         (folder / below).mkdir(parents=True)
     (folder / "status").touch()
-    (folder / "sources.list").write_text(
-        f"{kind} {_MIRROR} {release} main\n{kind} {_SECURITY} {release}-security main\n", encoding="utf-8"
-    )
+    sources = f"{kind} {_MIRROR} {release} main\n"
+    if not release.endswith("-backports"):  # backports have no security suite
+        sources += f"{kind} {_SECURITY} {release}-security main\n"
+    (folder / "sources.list").write_text(sources, encoding="utf-8")
     options = [
         "-o", f"Dir::Etc::sourcelist={folder / 'sources.list'}",
         "-o", "Dir::Etc::sourceparts=-",

@@ -46,6 +46,7 @@ class Daemon:
     options: list[str] = field(default_factory=list)
     process: subprocess.Popen[bytes] | None = None
     port: int = 0
+    environment: dict[str, str] | None = None
 
     def start(self) -> "Daemon":
         """Starts it and waits until it listens."""
@@ -63,7 +64,7 @@ class Daemon:
         ]
         command += ["--address", self.address, "--ready-file", str(ready), "--accelerator=tcg", *self.options]
         with (self.root / "log.txt").open("ab") as log:
-            self.process = subprocess.Popen(command, stdout=log, stderr=log)
+            self.process = subprocess.Popen(command, stdout=log, stderr=log, env=self.environment)
         until("the daemon listens", lambda: self._is_ready(ready))
         self.port = int(ready.read_text())
         return self

@@ -23,6 +23,10 @@ def missing_hardware(target: Obj, machine: Obj) -> str:
         return f"machine type {machine_type}"
     if accelerator and accelerator != target.get("accelerator", accelerator):
         return f"accelerator {accelerator}"
+    # Of a halted machine only the disks are sent.
+    vendor = status_of(machine).get("cpuVendor") if status_of(machine).get("phase") != "Halted" else ""
+    if vendor and vendor != target.get("cpuVendor", vendor):
+        return f"a running guest of CPU vendor {vendor}"
     return ""
 
 

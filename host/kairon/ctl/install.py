@@ -9,6 +9,7 @@ from urllib.parse import urlsplit
 
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
+from kairon.ctl.findings import BROKEN, findings
 from kairon.kinds import certificates, files
 from kairon.kinds.certificates import Pair
 from kairon.kinds.machine import ready_reason
@@ -201,13 +202,14 @@ async def doctor(cluster: Cluster) -> int:
         f"a controller is running ({holder})" if alive else "no controller is running",
         "start kairon-controller",
     )
-    agents = 0
+    running: dict[str, Obj] = {}
     for node in (await cluster.client.list("Node")).items:
         if labels_of(node).get(NAMES.label_capable) != "true":
             continue
         lease = leases.get(f"{NAMES.lease_node_prefix}{name_of(node)}")
         fresh = lease is not None and is_fresh(lease)
-        agents += fresh
+        if lease is not None and fresh:
+            running[name_of(node)] = lease
         say(
             fresh,
             f"node {name_of(node)} has {'a' if fresh else 'no'} running kairon-node agent",
@@ -219,12 +221,16 @@ async def doctor(cluster: Cluster) -> int:
                 f"node {name_of(node)} has no relay for consoles and exec",
                 "see the log of kairon-node on that host",
             )
+    agents = len(running)
     say(
         agents > 0,
         f"{agents} node{'s' * (agents != 1)} can run machines",
         f"start kairon-node on a node labelled {NAMES.label_capable}=true, "
         "or kairon-node --register on a host without a kubelet",
     )
+    for level, text in findings(running):
+        faults += level == BROKEN
+        print(f"{level:7}  {text}")
     # The exit code covers only Kairon's components, so a stalled guest does not change it.
     for machine in machines:
         if ready_reason(machine) == "Stalled":

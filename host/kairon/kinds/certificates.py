@@ -47,7 +47,8 @@ def node(name: str, addresses: list[str], of: Pair) -> Pair:
         _builder(name, str(issuer), key)
         .add_extension(x509.SubjectAlternativeName(names), critical=False)
         .add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
-        .add_extension(_usage(digital_signature=True), critical=True)
+        # If it is critical, many builds of QEMU demand key encipherment, which RFC 8813 forbids for this key type.
+        .add_extension(_usage(digital_signature=True), critical=False)
         .add_extension(x509.ExtendedKeyUsage(ends), critical=False)
         .add_extension(
             x509.AuthorityKeyIdentifier.from_issuer_public_key(signer.public_key()), critical=False

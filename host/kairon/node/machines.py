@@ -68,6 +68,7 @@ _VM_FIELDS = (
     "appliedResourceLimits",
     "machineType",
     "accelerator",
+    "cpuVendor",
     "pendingChanges",
 )
 _RESTART_FIRST_S = 10.0
@@ -465,6 +466,7 @@ class Machines:
         }
         if record.request:
             status |= {"machineType": record.machine_type or None, "accelerator": record.accelerator or None}
+            status["cpuVendor"] = record.cpu_vendor or None
             # It outlasts the VM, so that the next one gets the same model.
             status["cpuModel"] = record.cpu_model or None
             status["ownDisk"] = bool(record.request.get("image"))

@@ -53,6 +53,7 @@ class Record:
     stall: str = ""
     forced_off: str = ""
     storage_error: str = ""
+    cpu_vendor: str = ""
 
     @property
     def state(self) -> str:
@@ -74,6 +75,7 @@ class Record:
             stall=str(body.get("stall") or ""),
             forced_off=str(body.get("forced_off") or ""),
             storage_error=str(body.get("storage_error") or ""),
+            cpu_vendor=str(body.get("cpu_vendor") or ""),
             tap_name=str(body.get("tap_name") or ""),
             held=bool(body.get("migration")),
             session=str(arrived.get("session") or ""),

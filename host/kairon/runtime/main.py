@@ -21,7 +21,7 @@ from kairon.runtime.migrations import Migrations
 from kairon.runtime.network.taps import Taps
 from kairon.runtime.network.tools import drop_ambient_capabilities
 from kairon.runtime.network.uplink import Uplink
-from kairon.runtime.qemu.host import Certificates, Host
+from kairon.runtime.qemu.host import COMMON_MACHINE_TYPE, Certificates, Host
 from kairon.runtime.qemu.vmm import Qemu
 from kairon.runtime.vmm import Vmm
 
@@ -114,6 +114,14 @@ class Daemon:
     help="QEMU accelerator. auto uses KVM if a test guest runs with it, and otherwise emulation (tcg).",
 )
 @click.option(
+    "--machine-type",
+    default="",
+    show_default=False,
+    metavar="TYPE",
+    help="QEMU machine type of new machines, which every target of a live migration must support.  "
+    f"[default: {COMMON_MACHINE_TYPE}, or else this QEMU's newest]",
+)
+@click.option(
     "--address",
     default="127.0.0.1",
     help="IP address of this node on which forwarded guest ports and incoming migrations listen. "
@@ -192,6 +200,7 @@ def main(
     tap_uplink: str = "",
     tap_dns: Sequence[str] = (),
     cgroup_parent: Path | None = None,
+    machine_type: str = "",
 ) -> None:
     """Manage a node's QEMU processes.
 
@@ -212,6 +221,7 @@ def main(
         None if found is None else Certificates(*found),
         accelerator="" if accelerator == "auto" else accelerator,
         ports=_ports(migration_ports),
+        machine_type=machine_type,
     )
     daemon = Daemon(
         root, Fake() if vmm == "fake" else Qemu(host), listen, adapter_socket, token, uplink=uplink
@@ -223,6 +233,8 @@ def main(
             cgroup_parent,
         )
     try:
+        if machine_type and isinstance(daemon.vmm, Qemu):
+            daemon.vmm.machine_types()
         asyncio.run(_run(daemon, ready_file))
     except (RuntimeFault, OSError, ValueError) as error:
         raise click.ClickException(str(error)) from None

@@ -52,7 +52,9 @@ class Scripted:
         record = records.new(VmRequest(name="m", kernel="k"), "qemu")
         self.guest = guest = QemuGuest(record, folder, Host(), lambda: None)
         guest.monitor.ask = self.ask
-        guest.process = SimpleNamespace(gone=asyncio.Event(), kill=self.exit, forget=lambda: None)
+        guest.process = SimpleNamespace(
+            gone=asyncio.Event(), kill=self.exit, forget=lambda: None, exit_code=None
+        )
         self.state, self.full, self.pressed, self.has_run, self.is_clean = state, full, False, False, False
 
     def exit(self):

@@ -249,6 +249,7 @@ spec:
                 machineType: {type: string, description: "QEMU machine type, which the target of a live migration must support."}
                 cpuModel: {type: string, description: "Guest CPU model, which the target of a migration must support. It is kept while the machine is stopped."}
                 accelerator: {type: string, description: "QEMU accelerator: kvm or tcg. The target of a live migration must use the same one."}
+                cpuVendor: {type: string, description: "Vendor of the host's CPU, which a guest sees with KVM. The target of a live migration must have the same one."}
                 relay: {type: string, description: "Address and certificate fingerprint of the node's relay for console and exec."}
                 guestIP: {type: string, description: "IPv4 address of the guest. In mode user it is private to the machine."}
                 guestIPs: {type: array, items: {type: string}, description: "The address in status.guestIP, as a list."}

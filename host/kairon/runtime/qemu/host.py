@@ -28,6 +28,8 @@ ssbzSibBsu/6iGtCOGEoXJf//////////wIBAg==
 """
 # Both are x86-64-v2. Never `host`: the other end of a live migration may be another processor.
 _PROCESSORS = {"tcg": "x86-64-v2", "kvm": "Nehalem"}
+# That of the oldest supported QEMU, so that a new machine can migrate to any node.
+COMMON_MACHINE_TYPE = "pc-i440fx-7.2"
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,6 +65,8 @@ class Host:
     certificates: Certificates | None = None
     accelerator: str = ""
     ports: tuple[int, int] = (0, 0)
+    # Of new machines; COMMON_MACHINE_TYPE if empty.
+    machine_type: str = ""
 
     def image(self, name: str) -> Path:
         """A file below the node's folder of images. Raises NotOffered for any other."""
@@ -84,12 +88,29 @@ class Host:
 
 def accelerator() -> str:
     """kvm where it can be used, else tcg, which emulates."""
-    if not os.access("/dev/kvm", os.R_OK | os.W_OK):
-        return "tcg"
-    if reason := probe.failure(PROGRAM, "kvm", processor("kvm")):
+    return "tcg" if why_not_kvm() else "kvm"
+
+
+def why_not_kvm() -> str:
+    """Why guests must be emulated, or "" if a test guest runs with KVM. The reason is logged."""
+    if os.access("/dev/kvm", os.R_OK | os.W_OK):
+        reason = probe.failure(PROGRAM, "kvm", processor("kvm"))
+    elif Path("/dev/kvm").exists():
+        reason = "the runtime's user may not open /dev/kvm: add it to the group kvm"
+    else:
+        reason = (
+            "/dev/kvm does not exist: enable virtualization in the firmware, and load kvm_intel or kvm_amd"
+        )
+    if reason:
         _LOG.warning("KVM is unusable, so guests are emulated (override with --accelerator): %s", reason)
-        return "tcg"
-    return "kvm"
+    return reason
+
+
+@functools.cache
+def cpu_vendor() -> str:
+    """Such as GenuineIntel. With KVM a guest sees it, whatever its CPU model."""
+    found = re.search(r"^vendor_id\s*: (.+)", Path("/proc/cpuinfo").read_text(encoding="utf-8"), re.MULTILINE)
+    return found[1].strip() if found else ""
 
 
 def processor(accelerated_by: str) -> str:

@@ -11,9 +11,9 @@ from typing import Any
 from kairon.kinds import files
 from kairon.runtime import bases, space
 from kairon.runtime.errors import Conflict, NotOffered, VmmFault, disk_faults
-from kairon.runtime.qemu import command, microvm, process, state_space
+from kairon.runtime.qemu import command, microvm, process, state_space, tls
 from kairon.runtime.qemu.guest import Agent
-from kairon.runtime.qemu.host import Host
+from kairon.runtime.qemu.host import Host, cpu_vendor
 from kairon.runtime.qemu.monitor import Monitor
 from kairon.runtime.qemu.states import RunState, run_state
 from kairon.runtime.qemu.storage import Storage
@@ -69,6 +69,11 @@ class QemuGuest:
     @property
     def storage_error(self) -> str:
         return self._storage.last_error
+
+    @property
+    def cpu_vendor(self) -> str:
+        """The host's, if the guest sees it."""
+        return cpu_vendor() if self.machine.hardware.accelerator == "kvm" else ""
 
     # Its life.
 
@@ -137,7 +142,7 @@ class QemuGuest:
 
     def ended(self) -> None:
         """The process is gone."""
-        words = self._crash or process.last_words(self.folder / "qemu.log")
+        words = self._crash or process.cause_of_exit(self.folder / "qemu.log", self.process.exit_code)
         self.stall = ""
         self.status = "stopped" if self._stopping or not words else "failed"
         self.error = words if self.status == "failed" else ""
@@ -154,7 +159,7 @@ class QemuGuest:
         if event == "MIGRATION" and data.get("status") == "completed" and self.status == "receiving":
             self.status = "paused"  # it was started with -S
             self._changed()
-        if event == "SHUTDOWN":
+        if event == "SHUTDOWN" and data.get("reason") != "host-signal":
             self._stopping = True
         if event == "BLOCK_IO_ERROR":
             self._storage.failed(data)
@@ -391,6 +396,8 @@ class QemuGuest:
     # Live migration.
 
     async def send(self, endpoint: str, peer: str, options: Options) -> None:
+        if self.host.certificates is not None:
+            await tls.check(self.host.certificates, "source")
         if self._transfer is not None:
             self._transfer.leave()
         self._transfer = Transfer(self.monitor, self.folder, self.host, endpoint, peer, options)

@@ -1,5 +1,6 @@
 """Checks that an accelerator runs a guest. With nested virtualization, /dev/kvm may open and still be unusable."""
 
+import re
 import subprocess
 import tempfile
 
@@ -41,4 +42,8 @@ def failure(program: str, accelerator: str, cpu_model: str) -> str:
         return str(error)
     if done.returncode == _PASSED:
         return ""
-    return done.stderr.strip().rpartition("\n")[2] or f"{program} exited with status {done.returncode}"
+    missing = dict.fromkeys(re.findall(r"requested feature: \S*\.(\S+) \[", done.stderr))
+    cause = done.stderr.strip().rpartition("\n")[2].removeprefix(f"{program}: ")
+    return (cause or f"{program} exited with status {done.returncode}") + (
+        f": {cpu_model} needs {', '.join(missing)}" if missing else ""
+    )

@@ -5,7 +5,9 @@ import logging
 import os
 import re
 import select
+import signal
 import subprocess
+import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -15,6 +17,9 @@ from kairon.runtime.qemu import pidfd
 
 _LOG = logging.getLogger(__name__)
 _LOG_END = 600
+_LOG_READ = 1 << 14
+# What QEMU logged longer ago than this is not why it exited.
+_RECENT_S = 10.0
 _KILL_S = 20.0
 # What people cause and can mend, in words that do not need QEMU's source.
 _PLAINLY = (
@@ -39,6 +44,8 @@ class Process:
     def __init__(self, pid: int, started: int, ended: Callable[[], None], child: bool) -> None:
         self.pid, self.started = pid, started
         self.gone = asyncio.Event()
+        # As subprocess has it: negative for a signal. Only a parent learns it.
+        self.exit_code: int | None = None
         self._ended, self._child = ended, child
         try:
             self._handle = pidfd.open_process(pid)
@@ -52,7 +59,8 @@ class Process:
         self.forget()
         if self._child:
             with suppress(ChildProcessError):
-                os.waitpid(self.pid, os.WNOHANG)
+                pid, status = os.waitpid(self.pid, os.WNOHANG)
+                self.exit_code = os.waitstatus_to_exitcode(status) if pid else None
         self._tell()
 
     def _tell(self) -> None:
@@ -119,13 +127,30 @@ def _started(pid: int) -> int:
     return 0 if state in "ZX" else int(facts[18])
 
 
+def cause_of_exit(log: Path, exit_code: int | None) -> str:
+    """Why QEMU exited, or "" if nothing points to a failure."""
+    if exit_code == -signal.SIGKILL:
+        return "QEMU was killed by SIGKILL, perhaps because the host ran out of memory (see dmesg)"
+    words = ""
+    with suppress(OSError):
+        if (exit_code or 0) > 0 or time.time() - log.stat().st_mtime < _RECENT_S:
+            words = last_words(log)
+    if exit_code and exit_code < 0:
+        return (
+            f"QEMU was killed by signal {-exit_code} ({signal.strsignal(-exit_code)})"
+            + f": {words}" * bool(words)
+        )
+    return words or f"QEMU exited with status {exit_code}" * bool(exit_code)
+
+
 def last_words(log: Path) -> str:
-    """What QEMU said at its end."""
+    """The last lines of QEMU's log, without warnings."""
     try:
-        lines = log.read_bytes()[-_LOG_END:].decode(errors="replace").strip().splitlines()
+        lines = log.read_bytes()[-_LOG_READ:].decode(errors="replace").strip().splitlines()
     except OSError:
         return ""
-    text = "; ".join(line.removeprefix("qemu-system-x86_64: ") for line in lines[-3:])
+    errors = [line.removeprefix("qemu-system-x86_64: ") for line in lines if "warning: " not in line]
+    text = "; ".join(errors[-3:])[-_LOG_END:]
     for pattern, words in _PLAINLY:
         text = re.sub(pattern, words, text)
     return text

@@ -10,7 +10,7 @@ from typing import Any
 
 from kairon.runtime import bases, disks, seed
 from kairon.runtime.errors import BadRequest, NotOffered, RuntimeFault, VmmFault
-from kairon.runtime.qemu import cpus, microvm, process, transfer
+from kairon.runtime.qemu import cpus, microvm, process, tls, transfer
 from kairon.runtime.qemu import host as hosts
 from kairon.runtime.qemu.command import MICROVM, ODD_KIB, command, credentials, own_option
 from kairon.runtime.qemu.host import Host
@@ -32,7 +32,9 @@ class Qemu:
 
     def __init__(self, host: Host) -> None:
         self.host = host
-        self._accelerator = host.accelerator or hosts.accelerator()
+        forced = {"tcg": "kairon-runtime has --accelerator tcg", "kvm": ""}
+        self._why_emulated = forced[host.accelerator] if host.accelerator else hosts.why_not_kvm()
+        self._accelerator = "tcg" if self._why_emulated else "kvm"
         self._tasks: set[asyncio.Task[None]] = set()
 
     @functools.cached_property
@@ -55,12 +57,27 @@ class Qemu:
                     f"supported models: {', '.join(models)}"
                 )
 
+    def machine_types(self) -> list[str]:
+        """The supported types, starting with that of new machines. Raises NotOffered if --machine-type is unknown."""
+        known, wanted = hosts.machine_types(), self.host.machine_type
+        if wanted and not (wanted in known and wanted.startswith("pc-i440fx-")):
+            choices = ", ".join(name for name in known if name.startswith("pc-i440fx-"))
+            raise NotOffered(f"--machine-type {wanted} is not one of this QEMU's PC types: {choices}")
+        return sorted(known, key=lambda name: name != (wanted or hosts.COMMON_MACHINE_TYPE))
+
     def capabilities(self) -> dict[str, Any]:
         live = self.host.certificates is not None
-        return {
+        details = {
+            "emulationReason": self._why_emulated,
+            # An emulated guest has the vendor of its CPU model.
+            "cpuVendor": "" if self._why_emulated else hosts.cpu_vendor(),
+            "address": self.host.address,
+            "certificate": self.host.certificates and tls.describe(self.host.certificates),
+        }
+        return {name: value for name, value in details.items() if value} | {
             "apiVersion": "v1",
             "accelerator": self._accelerator,
-            "machineTypes": list(hosts.machine_types()),
+            "machineTypes": self.machine_types(),
             "cpuModels": self._cpu_models,
             "migration": [
                 {
@@ -82,7 +99,7 @@ class Qemu:
         await self._check_cpu_model(hardware.cpu_model)
         self._use_accelerator(machine)
         hardware.machine_type = (
-            MICROVM if request.sandbox else (await asyncio.to_thread(hosts.machine_types))[0]
+            MICROVM if request.sandbox else (await asyncio.to_thread(self.machine_types))[0]
         )
         if request.image:
             image = self.host.image(request.image)
@@ -210,6 +227,7 @@ class Qemu:
                 "this node has no certificates for live migration: create them with kaironctl certificate, "
                 "and restart kairon-runtime with --certificates DIR"
             )
+        await tls.check(self.host.certificates, "target")
         hardware = machine.hardware
         if hardware.machine_type not in await asyncio.to_thread(hosts.machine_types):
             raise NotOffered(
