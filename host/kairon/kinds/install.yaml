@@ -9,7 +9,15 @@
   kind: ClusterRole
   metadata: {name: kairon}
   rules:
-    - {apiGroups: [kairon.zyvor.dev], resources: ["*"], verbs: ["*"]}
+    - {apiGroups: [kairon.zyvor.dev], resources: [machines], verbs: [get, list, watch, patch, delete]}
+    - {apiGroups: [kairon.zyvor.dev], resources: [machinemigrations], verbs: [get, list, watch, create, patch, delete]}
+    - {apiGroups: [kairon.zyvor.dev], resources: [machinesnapshots], verbs: [get, list, watch, patch]}
+    - apiGroups: [kairon.zyvor.dev]
+      resources: [machinesnapshotrestores, machinequotas, machinedisruptionbudgets, machineinstancetypes, migrationpolicies, machinenetworkpolicies]
+      verbs: [list, watch]
+    - apiGroups: [kairon.zyvor.dev]
+      resources: [machines/status, machinemigrations/status, machinesnapshots/status, machinesnapshotrestores/status, machinequotas/status, machinedisruptionbudgets/status, machinenetworkpolicies/status]
+      verbs: [patch]
     - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch, create, patch]}
     - {apiGroups: [""], resources: [nodes/status], verbs: [patch]}
     - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, watch, create, patch]}
@@ -19,7 +27,7 @@
     - {apiGroups: [""], resources: [events], verbs: [create, patch]}
     - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch, create, update, patch]}
     - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots], verbs: [get, list, watch, create]}
-    - {apiGroups: [resource.k8s.io], resources: [resourceclaims], verbs: [get, list, watch]}
+    - {apiGroups: [resource.k8s.io], resources: [resourceclaims], verbs: [get]}
     - {apiGroups: [resource.k8s.io], resources: [resourceslices], verbs: [list]}
 - apiVersion: rbac.authorization.k8s.io/v1
   kind: ClusterRoleBinding

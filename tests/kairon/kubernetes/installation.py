@@ -95,7 +95,7 @@ class Installation(Fleet):
         )
         return self.kubeconfig_of(role, "default")
 
-    def workload(self, plural, name, node):
+    def workload(self, plural, name, node, *flags):
         pod = self.api(f"/apis/apps/v1/namespaces/kairon-system/{plural}/{name}")["spec"]["template"]["spec"]
         (container,) = pod["containers"]
         assert container["resources"].keys() == {"requests", "limits"}
@@ -104,7 +104,7 @@ class Installation(Fleet):
             for arg in container["args"]
         ]
         account = self.kubeconfig_of(pod["serviceAccountName"])
-        self.start(f"{name}-{node}", BIN / container["command"][0], *args, "--kubeconfig", account)
+        self.start(f"{name}-{node}", BIN / container["command"][0], *args, *flags, "--kubeconfig", account)
 
     def ctl(self, *arguments):
         return self.run("kaironctl", *arguments)
@@ -149,10 +149,10 @@ class Installation(Fleet):
 
 
 @contextmanager
-def installed(folder, subnet, kernel=None, **node_values):
+def installed(folder, subnet, kernel=None, server_flags=(), **node_values):
     """Guests are simulated without a `kernel`. Each test file has its own `subnet` of loopback."""
     try:
-        with Installation(folder, own_port) as kairon:
+        with Installation(folder, own_port, server_flags) as kairon:
             kairon.install(subnet, kernel, node_values)
             yield kairon
             lines = [line for name in kairon.processes for line in kairon.log(name).splitlines()]
