@@ -41,7 +41,7 @@ class Cluster:
         except ApiError as error:
             if not error.is_not_found:
                 raise
-            raise CtlError(await self._missing(kind, name)) from None
+            raise CtlError(await self._missing(kind, name), status=404) from None
 
     async def _missing(self, kind: Resource | str, name: str) -> str:
         try:
@@ -64,7 +64,7 @@ class Cluster:
             await self.client.get("Node", name)
         except ApiError as error:
             if error.is_not_found:
-                raise CtlError(f"node {name} not found: see kubectl get nodes") from None
+                raise CtlError(f"node {name} not found: see kubectl get nodes", status=404) from None
             # Who may not read nodes may still use them.
             if error.code != HTTPStatus.FORBIDDEN:
                 raise

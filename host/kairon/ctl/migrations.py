@@ -21,7 +21,8 @@ async def migrate(
     if spec.get("strategy") == "cold" and has_own_disk(found) and not discard_disk:
         raise CtlError(
             f"a cold migration deletes the local disk of machine {machine}: omit --strategy cold to "
-            "transfer the disk in a live migration, or add --discard-disk to accept its loss"
+            "transfer the disk in a live migration, or add --discard-disk to accept its loss",
+            status=409,
         )
     body = {
         "apiVersion": MIGRATION.api_version,
@@ -71,7 +72,8 @@ async def cancel(cluster: Cluster, name: str) -> None:
     if not is_cancellable(migration):
         raise CtlError(
             f"cannot cancel migration {name} in phase {phase_of(migration).name}: "
-            "once started, only a live migration in phase Starting or Running can be cancelled"
+            "once started, only a live migration in phase Starting or Running can be cancelled",
+            status=409,
         )
     await cluster.client.patch(MIGRATION, name, {"spec": {"cancel": True}}, cluster.namespace)
     print(
@@ -86,7 +88,8 @@ async def recover(cluster: Cluster, name: str, action: str, diagnosis: str, reas
     if phase_of(migration).name != "NeedsRecovery":
         raise CtlError(
             f"migration {name} is in phase {phase_of(migration).name}: "
-            "only a migration in phase NeedsRecovery can be recovered"
+            "only a migration in phase NeedsRecovery can be recovered",
+            status=409,
         )
     known = status_of(migration).get("recovery") or {}
     source, target = (status_of(migration).get(field) for field in ("sourceNode", "targetNode"))
@@ -108,7 +111,8 @@ async def recover(cluster: Cluster, name: str, action: str, diagnosis: str, reas
         raise CtlError(
             f"--diagnosis {diagnosis} does not match the current diagnosis, "
             f"{known.get('diagnosis') or 'Unknown'}: check that --action still applies, "
-            "then retry with the current diagnosis"
+            "then retry with the current diagnosis",
+            status=409,
         )
     recovery = {"action": action, "acknowledgedDiagnosis": diagnosis, "reason": reason}
     await cluster.client.patch(MIGRATION, name, {"spec": {"recovery": recovery}}, cluster.namespace)
@@ -138,7 +142,7 @@ async def evacuate(cluster: Cluster, node: str, wait_s: float) -> int:
         await cluster.client.patch("Node", node, patch)
     except ApiError as error:
         if error.is_not_found:
-            raise CtlError(f"node {node} not found: see kubectl get nodes") from None
+            raise CtlError(f"node {node} not found: see kubectl get nodes", status=404) from None
         raise
     print(
         f"node {node} is cordoned and being evacuated; to stop that, run kubectl uncordon {node} "

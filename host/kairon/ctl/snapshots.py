@@ -15,7 +15,7 @@ async def snapshot(cluster: Cluster, machine: str, name: str, class_name: str, w
     """Saves the volumes of a machine."""
     found = await cluster.machine(machine)
     if not attached_volumes(found):
-        raise CtlError(words("why_no_volumes", machine=machine))
+        raise CtlError(words("why_no_volumes", machine=machine), status=409)
     name = name or f"{machine}-{datetime.now(UTC):%Y%m%d-%H%M%S}"
     spec = {"machineName": machine, **({"volumeSnapshotClassName": class_name} if class_name else {})}
     return await _make(cluster, SNAPSHOT, name, spec, wait_s)

@@ -13,7 +13,7 @@ import aiohttp
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.kinds.machine import node_of
-from kairon.kinds.relay import EXEC_ROUTES, MACHINE_ROUTES
+from kairon.kinds.relay import EXEC_ROUTES, MACHINE_ROUTES, RELAY_OFF
 from kairon.kinds.tables import MACHINE, NAMES, words
 from kube32.client.api import ApiError
 from kube32.client.http import error_line
@@ -31,10 +31,15 @@ async def _relay_of(cluster: Cluster, node: str, machine: Obj) -> tuple[str, str
             raise
         # The users of one namespace cannot read Leases.
         relay = None if error.is_not_found else status_of(machine).get("relay")
+    if relay == RELAY_OFF:
+        raise CtlError(words("relay_disabled", node=node), status=403)
     place, _, fingerprint = (relay or "").partition(" ")
     if not fingerprint:
+        if not machine:
+            await cluster.check_node(node)
         raise CtlError(
-            f"the agent of node {node} is not running, or has not published its relay address: see kaironctl doctor"
+            f"the agent of node {node} is not running, or has not published its relay address: see kaironctl doctor",
+            status=502,
         )
     return place, fingerprint, annotation(lease, NAMES.ann_exec) == "admins"
 
@@ -46,7 +51,9 @@ async def session(
     """Yields a session that is good for one request, and the URL of machine `name`, or of `node`, at the relay."""
     machine = {} if node else await cluster.machine(name)
     if not (node := node or node_of(machine)):
-        raise CtlError(f"machine {name} is not scheduled to a node: see kaironctl get machines {name}")
+        raise CtlError(
+            f"machine {name} is not scheduled to a node: see kaironctl get machines {name}", status=409
+        )
     place, fingerprint, restricted = await _relay_of(cluster, node, machine)
     restricted = restricted and route in EXEC_ROUTES
     admin = admin or restricted
@@ -60,7 +67,7 @@ async def session(
         await write(hashlib.sha256(ticket.encode()).hexdigest())
     except ApiError as error:
         if restricted and error.code == HTTPStatus.FORBIDDEN:
-            raise CtlError(words("exec_for_admins", node=node)) from None
+            raise CtlError(words("exec_for_admins", node=node), status=403) from None
         raise
     try:
         async with aiohttp.ClientSession(
@@ -78,7 +85,8 @@ async def session(
         why = error_line(error)
         raise CtlError(
             f"the request to node {node} at {place} failed: {why}; check that its agent is running "
-            "(kaironctl doctor) and that this computer can reach that port (kairon-node --relay-port)"
+            "(kaironctl doctor) and that this computer can reach that port (kairon-node --relay-port)",
+            status=502,
         ) from None
 
 
@@ -104,9 +112,15 @@ async def request(
             if reason and response.status == HTTPStatus.SERVICE_UNAVAILABLE:
                 reason += "; retry, or check that qemu-guest-agent is running in the guest"
             raise CtlError(
-                reason or f"the node responded with HTTP {response.status}; its agent may need an upgrade"
+                reason or f"the node responded with HTTP {response.status}; its agent may need an upgrade",
+                status=_status(response.status),
             )
         yield response
+
+
+def _status(of_node: int) -> int:
+    """The dashboard's status for that of a node. A 401 is between the agent and its runtime, and not the user's."""
+    return of_node if of_node >= HTTPStatus.BAD_REQUEST and of_node not in (401, 500) else 502
 
 
 async def call(cluster: Cluster, method: str, route: str, name: str = "", **options: Any) -> Any:
@@ -126,7 +140,8 @@ async def websocket(
         except aiohttp.WSServerHandshakeError as error:
             reason = unquote(error.headers.get(NAMES.header_reason, "")) if error.headers else ""
             raise CtlError(
-                reason or f"cannot connect to machine {name}: the node responded with HTTP {error.status}"
+                reason or f"cannot connect to machine {name}: the node responded with HTTP {error.status}",
+                status=_status(error.status),
             ) from None
         async with socket:
             yield socket

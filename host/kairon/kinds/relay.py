@@ -20,6 +20,8 @@ class Route:
     needs_guest: bool = True
 
 
+# What an agent publishes in place of its relay's address, with --no-relay.
+RELAY_OFF = "off"
 NETWORK_VIEWS = ("effective", "stats", "flows", "drop-reasons")
 # What kairon-node --no-console and --exec govern. Whoever can write a guest's files can run commands in it.
 CONSOLE_ROUTES = ("console", "vnc")

@@ -37,6 +37,7 @@ class Options:
     console: bool = True
     # users, admins or off.
     exec_access: str = "users"
+    relay: bool = True
 
 
 @dataclass(frozen=True, slots=True)

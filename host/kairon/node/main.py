@@ -14,6 +14,7 @@ import click
 
 from kairon.kinds.certificates import KUBECONFIG, files_of
 from kairon.kinds.health import Health, Measured
+from kairon.kinds.relay import RELAY_OFF
 from kairon.kinds.tables import MACHINE, MIGRATION, NAMES
 from kairon.node import capabilities
 from kairon.node.context import Context, Options
@@ -81,7 +82,7 @@ class Agent:
         context, options = self.context, self.context.options
         self._expect_guests()
         context.told[NAMES.ann_exec] = options.exec_access
-        context.told[NAMES.ann_relay] = await self._relay.start()
+        context.told[NAMES.ann_relay] = await self._relay.start() if options.relay else RELAY_OFF
         if options.health_port:
             await context.health.serve(options.address, options.health_port)
         context.told[NAMES.ann_instance] = await take_name(context.client, options.node, options.state)
@@ -245,6 +246,11 @@ class Agent:
     default=0,
     help="Port of the relay for consoles, exec and diagnostics; 0 picks a free port.",
 )
+@click.option(
+    "--no-relay",
+    is_flag=True,
+    help="Disable the whole relay: consoles, logs, exec, saved states, diagnostics, images, templates and pools.",
+)
 @click.option("--vnc", is_flag=True, help="Allow VNC consoles through the relay.")
 @click.option("--no-console", is_flag=True, help="Disable the serial console relay.")
 @click.option(
@@ -303,6 +309,7 @@ def main(
     no_sandbox_proxy: bool = False,
     no_console: bool = False,
     exec_access: str = "users",
+    no_relay: bool = False,
 ) -> None:
     """Run the Machines assigned to this node through kairon-runtime.
 
@@ -311,6 +318,8 @@ def main(
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s")
     if vnc and no_console:
         raise click.UsageError("--vnc cannot be combined with --no-console")
+    if no_relay and (vnc or relay_port):
+        raise click.UsageError("--no-relay cannot be combined with --vnc or --relay-port")
     given = (migration_ca, migration_cert, migration_key)
     folder = certificates or root / "certificates"
     if kubeconfig is None and (folder / KUBECONFIG).exists():
@@ -339,6 +348,7 @@ def main(
         sandbox_proxy=not no_sandbox_proxy,
         console=not no_console,
         exec_access=exec_access,
+        relay=not no_relay,
         csi_drivers=drivers,
         csi_secret_namespace=third_party_csi_secret_namespace,
     )

@@ -8,23 +8,17 @@ no secret is shared outside the API server.
 import asyncio
 import hashlib
 import hmac
-import ssl
-import tempfile
 from collections.abc import Awaitable, Callable
-from datetime import UTC, datetime, timedelta
 from functools import partial
 from http import HTTPStatus
 from urllib.parse import quote
 
 import orjson
 from aiohttp import web
-from cryptography import x509
-from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec
-from cryptography.x509.oid import NameOID
 
 from kairon.kinds.machine import runtime_name
 from kairon.kinds.relay import CONSOLE_ROUTES, EXEC_ROUTES, MACHINE_ROUTES, NODE_ROUTES, Route, stream_body
+from kairon.kinds.self_signed import self_signed
 from kairon.kinds.tables import MACHINE, NAMES, words
 from kairon.kinds.websockets import Socket as Socket
 from kairon.kinds.websockets import splice
@@ -67,7 +61,7 @@ class Relay:
             app.router.add_route(route.method, f"/node/{route.name}", partial(self._of_node, route))
         self._runner = web.AppRunner(app, access_log=None, shutdown_timeout=1, handler_cancellation=True)
         await self._runner.setup()
-        context, fingerprint = await asyncio.to_thread(_certificate, self._context.node)
+        context, fingerprint = await asyncio.to_thread(self_signed, self._context.node)
         options = self._context.options
         await web.TCPSite(self._runner, options.address, options.relay_port, ssl_context=context).start()
         host = f"[{options.address}]" if ":" in options.address else options.address
@@ -259,34 +253,3 @@ async def _faults(request: web.Request, handler: Handler) -> web.StreamResponse:
         return _told(error.status, error)
     except (ApiError, OSError, orjson.JSONDecodeError) as error:
         return _told(502, error)
-
-
-def _certificate(node: str) -> tuple[ssl.SSLContext, str]:
-    """Makes a certificate for as long as this process lives. Returns it for a server, and its SHA-256."""
-    key = ec.generate_private_key(ec.SECP256R1())
-    name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, node[:64])])
-    now = datetime.now(UTC)
-    certificate = (
-        x509.CertificateBuilder()
-        .subject_name(name)
-        .issuer_name(name)
-        .public_key(key.public_key())
-        .serial_number(x509.random_serial_number())
-        .not_valid_before(now - timedelta(days=3650))
-        .not_valid_after(now + timedelta(days=3650))
-        .sign(key, hashes.SHA256())
-    )
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    # ssl reads keys from files only. This one is readable by its owner alone, and deleted at once.
-    with tempfile.NamedTemporaryFile(suffix=".pem") as file:
-        file.write(certificate.public_bytes(serialization.Encoding.PEM))
-        file.write(
-            key.private_bytes(
-                serialization.Encoding.PEM,
-                serialization.PrivateFormat.PKCS8,
-                serialization.NoEncryption(),
-            )
-        )
-        file.flush()
-        context.load_cert_chain(file.name)
-    return context, certificate.fingerprint(hashes.SHA256()).hex()

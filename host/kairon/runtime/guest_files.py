@@ -1,12 +1,13 @@
 """Reads and writes files in a guest, in pieces, through its agent."""
 
 import base64
+import re
 import secrets
 from collections.abc import AsyncGenerator, AsyncIterable, AsyncIterator
 from contextlib import asynccontextmanager, suppress
 
 from kairon.runtime import agent
-from kairon.runtime.errors import RuntimeFault, VmmFault
+from kairon.runtime.errors import Conflict, NotFound, RuntimeFault, VmmFault
 from kairon.runtime.vmm import Channel
 
 PIECE_BYTES = 256 * 1024
@@ -16,11 +17,22 @@ if [ -L "$1" ] || { [ -e "$1" ] && [ ! -f "$1" ]; }; then echo "not a regular fi
 if [ -f "$1" ]; then cp -p "$1" "$2"; else : >"$2"; fi"""
 
 
+def _refusal(text: str) -> VmmFault:
+    """The guest's own refusal, which a retry does not change. Agent and shell report its cause only as text."""
+    error = VmmFault(text)
+    error.status = NotFound.status if re.search("No such file|[Nn]onexistent", text) else Conflict.status
+    return error
+
+
 @asynccontextmanager
 async def _opened(channel: Channel, path: str, mode: str) -> AsyncIterator[dict[str, object]]:
-    file = {
-        "handle": await channel.ask_agent("guest-file-open", {"path": path, "mode": mode}, agent.PATIENCE_S)
-    }
+    try:
+        handle = await channel.ask_agent("guest-file-open", {"path": path, "mode": mode}, agent.PATIENCE_S)
+    except VmmFault as error:
+        if "rejected" not in str(error):
+            raise
+        raise _refusal(str(error)) from None
+    file = {"handle": handle}
     try:
         yield file
     finally:
@@ -47,7 +59,7 @@ async def write(channel: Channel, path: str, content: AsyncIterable[bytes]) -> N
     async def shell(script: str) -> None:
         result = await agent.run(channel, "/bin/sh", ["-c", script, "sh", path, draft], agent.Limits(300, 30))
         if result["exit_code"]:
-            raise VmmFault(f"cannot write {path}: {result['stderr'].replace(draft, path).strip()}")
+            raise _refusal(f"cannot write {path}: {result['stderr'].replace(draft, path).strip()}")
 
     try:
         await shell(_PREPARE)

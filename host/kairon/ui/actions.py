@@ -20,7 +20,8 @@ async def perform(cluster: Cluster, action: str, name: str, form: Mapping[str, s
             if action == "stop" and not form["discard"] and has_own_disk(await cluster.machine(name)):
                 raise CtlError(
                     f"machine {name} was not stopped, because that deletes its local disk: "
-                    "use Halt to keep the disk, or reload the page and confirm Stop"
+                    "use Halt to keep the disk, or reload the page and confirm Stop",
+                    status=409,
                 )
             await cluster.client.patch(
                 MACHINE, name, {"spec": {"powerState": _POWER[action]}}, cluster.namespace

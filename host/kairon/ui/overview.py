@@ -78,6 +78,8 @@ async def _list(cluster: Cluster, everywhere: bool, kind: Resource | str, row: C
             kind, "" if everywhere else cluster.namespace, label_selector=selector
         )
     except ApiError as error:
+        if error.code == HTTPStatus.UNAUTHORIZED:
+            raise
         if everywhere and error.code == HTTPStatus.FORBIDDEN:
             return await _list(cluster, False, kind, row)
         return {

@@ -26,13 +26,18 @@ from kube32.ui.rights import may
 
 _PAGES = (Path(__file__).with_name("page"), Path(gate.__file__).with_name("page"))
 _CONNECT_S = 60
+# dashboard.js goes to the sign-in page when it reads this.
+SIGNED_OUT = "sign in first"
 _NETWORK_VIEW = "/api/v1/machines/{namespace}/{name}/network-{view:" + "|".join(NETWORK_VIEWS) + "}"
 
 
 class Dashboard:
     """The handlers. With `everywhere` it shows all namespaces."""
 
-    def __init__(self, cluster: Cluster, *, everywhere: bool, consoles: bool) -> None:
+    def __init__(
+        self, cluster: Cluster, *, everywhere: bool, consoles: bool, signed_in: bool = False
+    ) -> None:
+        self._signed_in = signed_in
         self._cluster = cluster
         self._everywhere = everywhere
         self._consoles = consoles
@@ -42,23 +47,38 @@ class Dashboard:
 
     def application(self, access: gate.Gate) -> web.Application:
         """Returns the application behind `access`."""
-        app = web.Application(middlewares=[access.check, _errors])
+        app = web.Application(middlewares=[access.check, errors])
+        app.add_routes(self.api_routes())
+        self.add_pages(app)
+        app.on_cleanup.append(lambda _: self.close())
+        return app
+
+    def api_routes(self) -> list[web.RouteDef]:
+        """The routes that act with this dashboard's credentials, always in the same order."""
+        return [
+            web.post("/api/overview", self._overview),
+            web.post("/api/{action}", self._act),
+            web.get(_NETWORK_VIEW, self._network),
+            web.get("/socket/{token}", self._socket),
+            *OperationsApi(self._cluster).routes(),
+            *SandboxApi(self._cluster).routes(),
+        ]
+
+    def add_pages(self, app: web.Application, *, sign_in: bool = False) -> None:
+        """Adds the static files, and the security headers of all responses."""
         app.add_routes(
             [
                 web.get("/", _file),
-                web.get(r"/{name:[a-z]+\.(css|js|svg)}", _file),
+                web.get(r"/{name:[a-z-]+\.(css|js|svg)}", _file),
                 web.get(r"/libraries/{path:@[a-z]+(/[\w-]+)+\.(css|m?js)}", _library),
-                web.post("/api/overview", self._overview),
-                web.post("/api/{action}", self._act),
-                web.get(_NETWORK_VIEW, self._network),
-                web.get("/socket/{token}", self._socket),
-                *OperationsApi(self._cluster).routes(),
-                *SandboxApi(self._cluster).routes(),
+                *([web.get("/sign-in", _sign_in_page)] if sign_in else []),
             ]
         )
         app.on_response_prepare.extend([gate.add_headers, self._allow_consoles])
-        app.on_cleanup.append(lambda _: self._tasks.close())
-        return app
+
+    async def close(self) -> None:
+        """Closes the consoles that no browser has connected to."""
+        await self._tasks.close()
 
     async def _allow_consoles(self, _: web.Request, response: web.StreamResponse) -> None:
         """xterm.js creates style elements, and noVNC decodes images from data: URLs."""
@@ -72,7 +92,8 @@ class Dashboard:
         if self._admin is None:
             self._admin = await may(self._cluster.client, "patch", "Node")
         lists = await overview(self._cluster, self._everywhere)
-        return web.json_response({"lists": lists, "admin": self._admin, "server": self._cluster.server})
+        about = {"admin": self._admin, "server": self._cluster.server, "signedIn": self._signed_in}
+        return web.json_response({"lists": lists, **about})
 
     async def _act(self, request: web.Request) -> web.Response:
         body, action = await request.json(), request.match_info["action"]
@@ -115,10 +136,13 @@ class Dashboard:
 
 
 @web.middleware
-async def _errors(request: web.Request, handler: gate.Handler) -> web.StreamResponse:
+async def errors(request: web.Request, handler: gate.Handler) -> web.StreamResponse:
+    """Turns an expected failure into its status and one line of text."""
     try:
         return await handler(request)
-    except (ApiError, CtlError, OSError, ValueError) as error:
+    except CtlError as error:
+        return web.Response(status=error.status, text=error_text(error))
+    except (ApiError, OSError, ValueError) as error:
         status = error.code if isinstance(error, ApiError) else 502 if isinstance(error, OSError) else 400
         return web.Response(status=status, text=error_text(error))
 
@@ -126,6 +150,10 @@ async def _errors(request: web.Request, handler: gate.Handler) -> web.StreamResp
 async def _file(request: web.Request) -> web.FileResponse:
     own, shared = (folder / request.match_info.get("name", "index.html") for folder in _PAGES)
     return web.FileResponse(own if own.is_file() else shared)
+
+
+async def _sign_in_page(_: web.Request) -> web.FileResponse:
+    return web.FileResponse(_PAGES[0] / "sign-in.html")
 
 
 async def _library(request: web.Request) -> web.FileResponse:

@@ -100,6 +100,12 @@ class HttpTransport(Transport):
         """The URL of the API server."""
         return self._base if isinstance(self._base, str) else self._base()
 
+    def with_token(self, token: str) -> "HttpTransport":
+        """Another transport to this server. It shares the TLS settings, including any client certificate."""
+        return HttpTransport(
+            self._base, ssl_context=self._ssl, token=token, server_hostname=self._server_hostname
+        )
+
     def _open(self) -> aiohttp.ClientSession:
         if self._session is None or self._session.closed:
             # No limit on connections, since every watch holds one. Bodies are not decoded, since some are passed on.

@@ -14,6 +14,8 @@ from kairon.kinds.relay import MACHINE_ROUTES, NODE_ROUTES
 from kairon.kinds.tables import NETWORK_POLICY, read
 from kube32.client.api import ApiError
 from kube32.client.connect import connect
+from tests.conftest import own_port
+from tests.e2e.support.browser import browser
 from tests.kairon.kubernetes import csi_driver
 from tests.kairon.kubernetes.dashboard import dashboard, press, shows
 from tests.kairon.kubernetes.installation import CORE, KAIRON, installed
@@ -304,8 +306,55 @@ def test_a_csi_volume_is_released_before_it_is_attached_elsewhere(kairon, tmp_pa
 
 def test_the_relay_can_be_restricted(kairon):
     def flags(values):
-        return re.findall(r"--no-console|--exec=\w+", kairon.helm("template", f"--set=image=x{values}"))
+        return re.findall(
+            r"--no-console|--no-relay|--exec=\w+", kairon.helm("template", f"--set=image=x{values}")
+        )
 
     assert flags("") == []
     assert flags(",relay.console=false,relay.exec=admins") == ["--no-console", "--exec=admins"]
     assert flags(",relay.exec=false") == ["--exec=off"]
+    assert flags(",relay.enabled=false") == ["--no-relay"]
+
+
+@pytest.mark.nightly
+async def test_the_dashboard_of_the_chart_gives_each_user_their_own_permissions(kairon, tmp_path):
+    async def sign_in(token):
+        await page.reads("h1", "Sign in")
+        await page.until("document.readyState === 'complete'")
+        await page.run(f"document.querySelector('[name=token]').value = {json.dumps(token)}")
+        await page.click("[type=submit]")
+
+    def token_of(account):
+        kairon.run("kubectl", "create", "serviceaccount", f"ui-{account}")
+        binding = ("--clusterrole", account, f"--serviceaccount=default:ui-{account}")
+        kairon.run("kubectl", "create", "rolebinding", f"ui-{account}", *binding)
+        return kairon.run("kubectl", "create", "token", f"ui-{account}").strip()
+
+    assert "kairon-ui" not in kairon.helm("template", "--set=image=x")
+    kairon.helm("upgrade", "--reuse-values", "--set=ui.enabled=true")
+    assert (
+        kairon.api("/api/v1/namespaces/kairon-system/services/kairon-ui")["spec"]["ports"][0]["targetPort"]
+        == 8443
+    )
+    port = own_port()
+    kairon.workload("deployments", "kairon-ui", "a", f"--listen=127.0.0.1:{port}")
+    kairon.until("it listens", lambda: "can sign in" in kairon.log("kairon-ui-a"))
+    kairon.machine("shared")
+    kairon.reach("shared", "Running")
+    async with browser(tmp_path) as page:
+        await page.open("about:blank")
+        await page.call("Security.setIgnoreCertificateErrors", ignore=True)
+        await page.open(f"https://127.0.0.1:{port}/")
+        await sign_in("wrong")
+        await page.reads("[role=alert]", "Kubernetes rejected the token")
+        await page.picture(tmp_path / "sign-in.png")
+        await sign_in(token_of("view"))
+        await press(page, "shared", "pause")
+        await page.reads("#notices", "ui-view")
+        await page.picture(tmp_path / "signed-in.png")
+        await page.click("#sign-out")
+        await sign_in(token_of("edit"))
+        await press(page, "shared", "pause")
+        await page.reads("[data-name=shared]", "Paused")
+        kairon.run("kubectl", "delete", "serviceaccount", "ui-edit")
+        await page.reads("h1", "Sign in")

@@ -5,7 +5,7 @@ import os
 import pytest
 from tests.unit.kairon.world import World
 
-from kairon.ctl import relay, tickets
+from kairon.ctl import install, relay, tickets
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.kinds.relay import MACHINE_ROUTES, NODE_ROUTES
@@ -111,6 +111,16 @@ async def test_consoles_and_exec_can_be_turned_off_for_admins_too(cluster):
         if route.name in ("console", "vnc", "exec", "agent", "files"):
             with pytest.raises(CtlError, match=r"are disabled on node a.* --(no-console|exec)"):
                 await tickets.call(cluster, route.method.replace("WS", "GET"), route.name, "m", admin=True)
+
+
+@pytest.mark.parametrize("cluster", [{"relay": False}], indirect=True)
+async def test_the_whole_relay_can_be_turned_off(cluster, capsys):
+    assert (await cluster.machine("m"))["status"]["relay"] == "off"
+    for holder in ({"name": "m"}, {"node": "a"}):
+        with pytest.raises(CtlError, match=r"relay of node a is disabled.* --no-relay"):
+            await tickets.call(cluster, "GET", "logs", **holder)
+    await install.doctor(cluster)
+    assert "relay" not in capsys.readouterr().out
 
 
 @pytest.mark.parametrize("cluster", [{"exec_access": "admins"}], indirect=True)

@@ -24,6 +24,7 @@ from kairon.ctl.cluster import Cluster
 from kairon.node.runtime import Runtime, RuntimeFault
 from kairon.runtime import guest_files
 from kairon.runtime.cgroups import Groups
+from kairon.runtime.errors import VmmFault
 from kairon.runtime.fake import Fake, FakeGuest
 from kairon.runtime.main import Daemon
 from kairon.ui.server import Dashboard
@@ -135,7 +136,7 @@ async def test_a_machine_claims_a_member_on_the_node_with_the_pool(site):
     await site.restart()
     assert not members & await site.filled(2)
     await site.pool(1)
-    assert "in use by pool warm" in await site.api("DELETE", "nodes/b/templates/base", status=400)
+    assert "in use by pool warm" in await site.api("DELETE", "nodes/b/templates/base", status=409)
     assert await site.api("DELETE", "nodes/b/pools/warm") == []
     assert await site.api("DELETE", "nodes/b/templates/base") == []
     await site.world.reach("large", "Running")
@@ -188,18 +189,18 @@ async def test_invalid_requests_name_the_cause_and_take_no_member(site):
     ):
         with pytest.raises(RuntimeFault, match=cause):
             await site.runtime.create(COPY | fields)
-    for method, route, body, cause in (
-        ("POST", "templates", TEMPLATE, "already exists"),
-        ("POST", "templates", TEMPLATE | {"name": "../x"}, "name: "),
-        ("DELETE", "templates/..%2Fvms", None, "name: "),
-        ("DELETE", "pools/none", None, "no pool none"),
-        ("POST", "pools", {"name": "p", "template": "none", "size": 1}, "no template none"),
-        ("POST", "pools", {"name": "p", "template": "base", "size": -1}, "size: "),
+    for method, route, body, status, cause in (
+        ("POST", "templates", TEMPLATE, 409, "already exists"),
+        ("POST", "templates", TEMPLATE | {"name": "../x"}, 400, "name: "),
+        ("DELETE", "templates/..%2Fvms", None, 400, "name: "),
+        ("DELETE", "pools/none", None, 404, "no pool none"),
+        ("POST", "pools", {"name": "p", "template": "none", "size": 1}, 404, "no template none"),
+        ("POST", "pools", {"name": "p", "template": "base", "size": -1}, 400, "size: "),
     ):
-        assert cause in await site.api(method, f"nodes/b/{route}", body, 400)
+        assert cause in await site.api(method, f"nodes/b/{route}", body, status)
     await site.api("POST", "nodes/b/templates", TEMPLATE | {"name": "huge", "memory_mib": 16 << 20})
     assert "would need" in await site.api(
-        "POST", "nodes/b/pools", {"name": "p", "template": "huge", "size": 9}, 400
+        "POST", "nodes/b/pools", {"name": "p", "template": "huge", "size": 9}, 507
     )
     assert site.unclaimed() == members
 
@@ -207,7 +208,7 @@ async def test_invalid_requests_name_the_cause_and_take_no_member(site):
 async def test_failures_leave_nothing_behind_and_damaged_files_can_be_replaced(site):
     daemon = site.daemons["b"]
     daemon.vmm.faults.ask("agent silent", 2)
-    assert "qemu-guest-agent" in await site.api("POST", "nodes/b/templates", TEMPLATE | {"name": "t"}, 400)
+    assert "qemu-guest-agent" in await site.api("POST", "nodes/b/templates", TEMPLATE | {"name": "t"}, 502)
     with pytest.raises(RuntimeFault, match="is not responding"):
         await site.runtime.create(COPY)
     assert [path.name for path in daemon.root.glob("*/*")] == ["base"]
@@ -254,15 +255,18 @@ async def test_the_proxy(site, monkeypatch):
         )
         assert not {"Cookie", KEY_HEADER} & set(seen[0].headers)
 
-        assert "httpProxyPorts" in await site.api("GET", f"{PROXY}/22/", status=400)
+        assert "httpProxyPorts" in await site.api("GET", f"{PROXY}/22/", status=403)
         async with site.request("GET", f"{PROXY}/80/", headers={KEY_HEADER: "wrong"}) as answer:
             assert answer.status == 403
         await site.world.change("s", sandbox={"httpProxyPorts": []})
-        assert "httpProxyPorts" in await site.api("GET", f"{PROXY}/80/", status=400)
-        for node, ports, cause in (("a", [80], "--no-sandbox-proxy"), ("b", [], "is not a sandbox")):
+        assert "httpProxyPorts" in await site.api("GET", f"{PROXY}/80/", status=403)
+        for node, ports, status, cause in (
+            ("a", [80], 403, "--no-sandbox-proxy"),
+            ("b", [], 409, "is not a sandbox"),
+        ):
             await site.create(node, "64Mi", kernel="disk.img", node=node, http_ports=ports)
             await site.world.reach(node, "Running")
-            assert cause in await site.api("GET", f"machines/default/{node}/sandbox-http/80/", status=400)
+            assert cause in await site.api("GET", f"machines/default/{node}/sandbox-http/80/", status=status)
     assert len(seen) == 2
 
 
@@ -301,6 +305,28 @@ async def test_the_api_for_diagnostics_and_guest_files(site, monkeypatch):
         assert (response.content_type, await response.read()) == ("application/octet-stream", content)
     assert "exactly one parameter" in await site.api("GET", f"{file}&mode=600", status=400)
     assert "absolute path" in await site.api("GET", "machines/default/m/files?path=a", status=400)
+
+
+async def test_a_script_can_tell_from_the_status_whether_to_retry(site, monkeypatch):
+    async def ask_agent(guest, command, arguments, *_):
+        cause = "No such file or directory" if arguments["path"] == "/none" else "Permission denied"
+        raise VmmFault(f"the guest agent rejected {command}: failed to open file: {cause}")
+
+    monkeypatch.setattr(FakeGuest, "ask_agent", ask_agent)
+    await site.world.machine("m", nodeName="a")
+    await site.world.machine("off", powerState="Stopped")
+    await site.world.reach("m", "Running")
+    for method, path, status in (
+        ("GET", "machines/default/none/cpuset", 404),
+        ("GET", "machines/default/m/files?path=/none", 404),
+        ("GET", "machines/default/m/files?path=/secret", 409),
+        ("GET", "nodes/none/catalog", 404),
+        ("DELETE", "nodes/a/catalog/none", 404),
+        ("GET", "machines/default/off/cpuset", 409),
+    ):
+        await site.api(method, path, status=status)
+    await site.world.agents["a"].stop()
+    assert "kaironctl doctor" in await site.api("GET", "machines/default/m/cpuset", status=502)
 
 
 async def test_the_api_for_the_catalog(site):

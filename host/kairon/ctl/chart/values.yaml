@@ -29,6 +29,8 @@ node:
 console: {enabled: false}
 
 relay:
+  # Without it, the agents serve no consoles, logs, exec, saved states, diagnostics, images, templates or pools.
+  enabled: true
   # Allows serial consoles.
   console: true
   # Who may run commands and copy files in guests: users, admins or "off".
@@ -53,6 +55,16 @@ storage:
   enabled: false
   # For a cluster without a CSI snapshot controller.
   installSnapshotCRD: false
+  resources: {requests: {cpu: 10m, memory: 64Mi}, limits: {cpu: "1", memory: 256Mi}}
+
+# The dashboard. Users sign in with their own Kubernetes token. Sessions are in memory, so it has one replica.
+ui:
+  enabled: false
+  # A kubernetes.io/tls Secret in kairon-system. Without it, the certificate is self-signed.
+  tlsSecret: ""
+  serviceType: ClusterIP
+  # Needs an image that was built with --build-arg CONSOLES=yes.
+  consoles: false
   resources: {requests: {cpu: 10m, memory: 64Mi}, limits: {cpu: "1", memory: 256Mi}}
 
 # A PrometheusRule and a PodMonitor, for the Prometheus Operator.

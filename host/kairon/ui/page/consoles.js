@@ -32,7 +32,7 @@ async function vnc(screen, url, report) {
 }
 
 export async function openConsole(action, row, label) {
-  const url = `ws://${location.host}${await send(action, row)}`;
+  const url = `${location.origin.replace("http", "ws")}${await send(action, row)}`;
   const screen = el("div", { class: "guest-screen" }), status = el("p", { role: "status" }, "Connecting");
   const dialog = sheet(`${label}: ${row.name}`, status, screen);
   const disconnect = await (action === "vnc" ? vnc : text)(screen, url, (state) => write(status, state));

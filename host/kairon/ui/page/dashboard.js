@@ -83,6 +83,7 @@ function draw() {
   const before = drawn;
   drawn = new Map();
   write($("#server"), cluster.server);
+  $("#sign-out").hidden = !cluster.signedIn;
   for (const [list, { rows, error }] of Object.entries(cluster.lists)) {
     write($(`[data-list=${list}] > p`), error || (rows.length ? "" : `No ${list}.`));
     arrange($(`[data-list=${list}] > ul`), rows.map(({ progress, ...row }) => {
@@ -99,9 +100,11 @@ async function refresh() {
     if (!cluster || !document.hidden) cluster = await act("/api/overview");
     draw();
   } catch (error) {
+    if (error.message === "sign in first") location.replace("/sign-in");
     write($("#server"), `Cannot refresh this page: ${error.message}`);
   }
   setTimeout(refresh, REFRESH_MS);
 }
 
+$("#sign-out").addEventListener("click", () => act("/api/sign-out").finally(() => location.replace("/sign-in")));
 refresh();

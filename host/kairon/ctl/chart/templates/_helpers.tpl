@@ -22,7 +22,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: {{ $kind }}, name: {{ quote
 subjects: [{kind: ServiceAccount, name: {{ $account }}, namespace: kairon-system}]
 {{- end }}
 
-{{/* An account and its workload. `paths` are host directories, mounted at the same place. */}}
+{{/* An account and its workload. `paths` are host directories, mounted at the same place, and `secret` is mounted at /secret. */}}
 {{- define "kairon.workload" }}
 {{- $name := printf "kairon-%s" .program }}
 {{- $own := get .values .program }}
@@ -63,9 +63,12 @@ spec:
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
           resources: {{ toJson $own.resources }}
           {{- with .port }}
-          ports: [{name: health, containerPort: {{ . }}}]
-          livenessProbe: {httpGet: {path: /healthz, port: health}, timeoutSeconds: 5, failureThreshold: 6}
-          readinessProbe: {httpGet: {path: /readyz, port: health}, timeoutSeconds: 5}
+          {{- /* The PodMonitor scrapes the ports named health. */}}
+          {{- $port := ternary "https" "health" (eq $.program "ui") }}
+          {{- $scheme := ternary "HTTPS" "HTTP" (eq $.program "ui") }}
+          ports: [{name: {{ $port }}, containerPort: {{ . }}}]
+          livenessProbe: {httpGet: {path: /healthz, port: {{ $port }}, scheme: {{ $scheme }}}, timeoutSeconds: 5, failureThreshold: 6}
+          readinessProbe: {httpGet: {path: /readyz, port: {{ $port }}, scheme: {{ $scheme }}}, timeoutSeconds: 5}
           {{- end }}
           securityContext:
             runAsUser: {{ ternary 10032 (int .values.uid) (empty $paths) }}
@@ -75,11 +78,17 @@ spec:
             seccompProfile: {type: RuntimeDefault}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
+            {{- if .secret }}
+            - {name: secret, mountPath: /secret, readOnly: true}
+            {{- end }}
             {{- range $index, $path := $paths }}
             - {name: host-{{ $index }}, mountPath: {{ quote $path }}, mountPropagation: HostToContainer}
             {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
+        {{- with .secret }}
+        - {name: secret, secret: {secretName: {{ quote . }}}}
+        {{- end }}
         {{- range $index, $path := $paths }}
         - {name: host-{{ $index }}, hostPath: {path: {{ quote $path }}, type: Directory}}
         {{- end }}

@@ -8,13 +8,18 @@
   (print "--state=" ($state | default "/tmp/state"))
   (print "--runtime=" $node.runtime)
   (print "--runtime-token=" $node.root "/token")
-  (print "--relay-port=" $node.relayPort)
   (print "--health-port=" $node.healthPort)
 }}
 {{- with $node.claims }}{{ $args = append $args (print "--claims=" .) }}{{ end }}
 {{- if .Values.console.enabled }}{{ $args = append $args "--vnc" }}{{ end }}
 {{- /* helm upgrade --reuse-values leaves new values unset, and YAML reads an unquoted off as false. */}}
 {{- $relay := .Values.relay | default dict }}
+{{- if dig "enabled" true $relay }}
+  {{- $args = append $args (print "--relay-port=" $node.relayPort) }}
+{{- else }}
+  {{- if .Values.console.enabled }}{{ fail "console.enabled needs relay.enabled" }}{{ end }}
+  {{- $args = append $args "--no-relay" }}
+{{- end }}
 {{- if not (dig "console" true $relay) }}
   {{- if .Values.console.enabled }}{{ fail "console.enabled needs relay.console" }}{{ end }}
   {{- $args = append $args "--no-console" }}
