@@ -68,7 +68,7 @@ def get(context: click.Context, /, **options: Any) -> None:
 @output_option
 @click.pass_context
 def describe(context: click.Context, name: str, output: str) -> None:
-    """List a Device's readings with their units, its actions, and who decides an output."""
+    """List a Device's readings and actions, and who decides an output."""
     from kube32.cli.device_actions import decider_of, description_of, reading_lines, usage_of
 
     async def verb(cluster: Cluster) -> int:

@@ -462,15 +462,15 @@ fork_into(app)
 def run() -> None:
     """Does what was typed."""
     typed = sys.argv[1] if len(sys.argv) > 1 else ""
+    command = shlex.join(["kube32-cli", *sys.argv[1:]])
     if typed in _ELSEWHERE:
         print(
             f'kube32-sim: unknown command "{typed}"; use kube32-sim {_ELSEWHERE[typed]}, '
-            "or see kube32-sim --help",
+            "or see kube32-sim --help" + f". For a project, run: {command}" * (typed in _OF_CLI),
             file=sys.stderr,
         )
         raise SystemExit(2)
     if typed in _OF_CLI:
-        command = shlex.join(["kube32-cli", *sys.argv[1:]])
         print(f"kube32-sim: {typed} is a command of kube32-cli; run: {command}", file=sys.stderr)
         raise SystemExit(2)
     app()
