@@ -23,7 +23,11 @@ help-campaigns: ## List the long test campaigns
 deps: ## Install the system packages of the full test suite (the only target that does)
 	@scripts/deps.sh
 
-venv: $(VENV)/.demo ## Install the commands and kubectl in .venv
+venv: $(VENV)/.python ## Install the commands and kubectl in .venv
+
+$(VENV)/.python: pyproject.toml constraints.txt scripts/venv.sh
+	@scripts/venv.sh demo boards python
+	@touch $@ $(VENV)/.demo
 
 $(VENV)/.demo: pyproject.toml constraints.txt scripts/venv.sh
 	@scripts/venv.sh demo boards
@@ -31,7 +35,7 @@ $(VENV)/.demo: pyproject.toml constraints.txt scripts/venv.sh
 
 $(VENV)/.test: pyproject.toml constraints.txt scripts/venv.sh
 	@scripts/venv.sh demo boards kairon test
-	@touch $@ $(VENV)/.demo
+	@touch $@ $(VENV)/.demo $(VENV)/.python
 
 $(VENV)/.bench: $(VENV)/.test scripts/wasm3.sh
 	@scripts/wasm3.sh
@@ -103,7 +107,7 @@ $(VENV)/.docs: pyproject.toml constraints.txt scripts/venv.sh
 	@scripts/venv.sh docs
 	@touch $@
 
-release: $(VENV)/.demo ## Build the wheel, container image and checksums in build/release
+release: $(VENV)/.python ## Build the wheel, container image and checksums in build/release
 	$(BIN)/kube32-build release
 
 lint: $(VENV)/.test ## Check formatting, style and types

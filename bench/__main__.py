@@ -31,6 +31,7 @@ from bench import (
     memory,
     move,
     mqtt,
+    python,
     qemu,
     requests,
     rules,
@@ -65,6 +66,7 @@ BENCHES: dict[str, Callable[[], Path]] = {
     "memory": lambda: asyncio.run(memory.run()),
     "dev": lambda: asyncio.run(dev.run()),
     "machines": lambda: asyncio.run(machines.run()),
+    "python": python.run,
     "qemu": lambda: asyncio.run(qemu.run()),
 }
 

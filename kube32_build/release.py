@@ -12,6 +12,8 @@ import sys
 import tempfile
 from pathlib import Path
 
+from kube32.python import runtime
+from kube32.sdk.errors import SdkError
 from kube32_build import image
 from kube32_build.archives import CHECKSUMS as CHECKSUMS
 from kube32_build.build import ROOT, BuildError, alone, run
@@ -45,6 +47,7 @@ def make_wheel(folder: Path) -> Path:
                 shutil.copytree(ROOT / name, sources / name, ignore=ignored)
             else:
                 shutil.copy(ROOT / name, sources)
+        _add_python_runtime(sources)
         _same_modes(sources)
         environment = {**os.environ, "SOURCE_DATE_EPOCH": str(epoch())}
         command = [
@@ -60,6 +63,14 @@ def make_wheel(folder: Path) -> Path:
         wheel = next(made.glob("*.whl"))
         folder.mkdir(parents=True, exist_ok=True)
         return Path(shutil.copy(wheel, folder / wheel.name))
+
+
+def _add_python_runtime(sources: Path) -> None:
+    """A wheel that pip builds from a checkout lacks it, because that build has no compiler."""
+    try:
+        shutil.copytree(runtime.runtime().file.parent, sources / runtime.PREBUILT.name)
+    except SdkError as error:
+        raise BuildError(str(error)) from None
 
 
 def _same_modes(folder: Path) -> None:

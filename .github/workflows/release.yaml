@@ -46,7 +46,8 @@ jobs:
         with:
           python-version: "3.11"
       - run: make test
-      - run: .venv/bin/python -m pip wheel --no-deps --wheel-dir dist .
+      - name: Build the wheel, with the Python runtime
+        run: .venv/bin/python -c 'import pathlib, kube32_build.release as r; r.make_wheel(pathlib.Path("dist"))'
       - uses: actions/download-artifact@v5
         with:
           pattern: kube32-*

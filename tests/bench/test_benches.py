@@ -29,6 +29,11 @@ def test_snapshot() -> None:
 
 
 @pytest.mark.nightly
+def test_python() -> None:
+    outcome("python").has_or_skips("valgrind", "calls", "geomean, other programs", "size of the runtime")
+
+
+@pytest.mark.nightly
 def test_move() -> None:
     chart = FIGURES / "move.svg"
     chart.unlink(missing_ok=True)

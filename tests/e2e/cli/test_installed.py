@@ -127,6 +127,15 @@ def user(tmp_path: Path, venv: Path) -> Iterator[Elsewhere]:
     ]
 
 
+@pytest.mark.skipif(bool(os.environ.get("KUBE32_TEST_VENV")), reason="only a release wheel includes it")
+def test_the_wheel_has_the_python_runtime_and_its_licences(user: Elsewhere, venv: Path) -> None:
+    (folder,) = venv.glob("lib/*/site-packages/kube32/bundled/python-runtime")
+    assert "Damien P. George" in (folder / "LICENSES.txt").read_text()
+    user.types("kube32-cli new hello --lang python")
+    assert "compiled and packed" in str(user.types("kube32-cli build hello"))
+    assert not list(user.folder.rglob("micropython*")), "nothing was downloaded or built"
+
+
 @pytest.fixture
 def k32node() -> Path:
     """The checkout's build, which saves minutes: another test shows that the wheel has the same sources."""

@@ -1,0 +1,132 @@
+"""Bench "python": x86-64 instructions of Python in the firmware's interpreter, relative to native MicroPython.
+
+Both run the same compiled file with the same heap, and the count of an empty program is subtracted. The native
+program is Debian 13's build of the same version. The profiles are kept in build/bench/python.
+"""
+
+import shutil
+import statistics
+from pathlib import Path
+from urllib.parse import quote, unquote
+
+from kube32_build import debian
+from kube32_build.build import BuildError, build
+
+from bench.callgrind import Profile
+from bench.harness import OUTPUT, Report, sized
+from bench.programs import BenchFailed, output
+from kube32.python import archive, runtime
+from kube32.python.builder import source
+
+MEMORY_BYTES = 256 << 10
+HEAP_BYTES = 212 << 10  # what that leaves beside the runtime's data and stacks
+AIM = 5.0
+_FOLDER = OUTPUT / "python"
+_SUITE = "tests/perf_bench/"
+# From MicroPython's own suite. The runtime was tuned on bench/python_programs and the first of these only.
+_TUNED_ON = "misc_pystone"
+_PARAMETERS = {
+    _TUNED_ON: "(300,)",
+    "bm_chaos": "(0.25, 50, 50, 50, 50, 1234)",
+    "bm_fannkuch": "(6,)",
+    "bm_float": "(2, 250)",
+    "bm_hexiom": "(1, 10, DESCENDING, Done.FIRST_STRATEGY)",
+    "bm_nqueens": "(1, 6)",
+    "bm_pidigits": "(1, 65)",
+    "bm_wordcount": "(8,)",
+    "misc_aes": "(2, 32)",
+    "misc_raytrace": "(6, 6, 2)",
+}
+
+
+def run() -> Path:
+    """Measures, prints the table, returns the JSON's path."""
+    report = Report(
+        "python", "Instructions of Python pods on the firmware's interpreter, relative to native MicroPython"
+    )
+    if shutil.which("valgrind") is None:
+        print("no figures of valgrind: it is not installed; run `make deps`")
+        return report.finish()
+    try:
+        native = _native()
+    except BuildError as missing:
+        print(f"no figures of MicroPython: {missing}")
+        return report.finish()
+    core = build("native", target="k32core") / "k32core"
+    empty = _counts("empty", "", core, native)
+    for title, programs in _programs().items():
+        ratios = []
+        for name, text in sized(list(programs.items()), list(programs.items())[:1]):
+            ours, theirs = (
+                count - base for count, base in zip(_counts(name, text, core, native), empty, strict=True)
+            )
+            ratios.append(ours / theirs)
+            report.add(name, ratios[-1], "x", note=f"of {theirs / 1e6:.1f} million")
+        report.add(f"geomean, {title}", statistics.geometric_mean(ratios), "x", aim=AIM)
+    report.add("size of the runtime", len(runtime.runtime().data), "bytes")
+    return report.finish()
+
+
+def _programs() -> dict[str, dict[str, str]]:
+    files = source.files_of(source.archive(runtime.cache_dir()), [_SUITE])
+    suite = {
+        name: files[f"{_SUITE}{name}.py"].decode() + f"\nbm_setup({parameters})[0]()\nprint('done')\n"
+        for name, parameters in _PARAMETERS.items()
+    }
+    own = sorted(Path(__file__).with_name("python_programs").glob("*.py"))
+    tuned = {file.stem: file.read_text(encoding="utf-8") for file in own} | {_TUNED_ON: suite.pop(_TUNED_ON)}
+    return {"programs that it was tuned on": tuned, "other programs": suite}
+
+
+def _native() -> list[str]:
+    """The command. It brings the C library of its Debian release. Raises BuildError."""
+    root = runtime.cache_dir() / "native" / "root"
+    if not (root / "usr/bin/micropython").exists():
+        debian.unpack(
+            ["micropython", "libc6", "libffi8", "libmbedtls21", "libmbedcrypto16", "libmbedx509-7"],
+            "trixie",
+            root.parent,
+        )
+    loader = next(root.glob("usr/lib/*-linux-gnu*/ld-linux*.so.*"))
+    command = [str(loader), "--library-path", str(loader.parent), str(root / "usr/bin/micropython")]
+    if source.VERSION not in (version := output([*command, "--version"])):
+        raise BuildError(f"Debian has {version.strip()}, not {source.VERSION}")
+    return [*command, "-X", f"heapsize={HEAP_BYTES}"]
+
+
+def session(folder: Path, programs: list[str], memory_bytes: int) -> Path:
+    """Writes a script for `k32core script` that starts each packed program in a new pod, and prints its log."""
+    module, script = folder / "runtime.wasm", folder / "session.txt"
+    # A session has only the volume /data.
+    module.write_bytes(runtime.runtime().data.replace(b"/python/code", b"/data/py-cod"))
+    start = f"module {quote(str(module))} pod memory={memory_bytes}"
+    lines = (f"{start}\nput py-cod {quote(program)}\nbegin\nsaid\n" for program in programs)
+    script.write_text("".join(lines), encoding="utf-8")
+    return script
+
+
+def logs_of(printed: str) -> list[list[str]]:
+    """The log of each pod, from the output of such a script."""
+    said = [line.split()[2::2] for line in printed.splitlines() if line.startswith("said")]
+    return [["" if word == "%" else unquote(word) for word in words] for words in said]
+
+
+def _counts(name: str, text: str, core: Path, native: list[str]) -> tuple[int, int]:
+    """Ours and theirs."""
+    _FOLDER.mkdir(parents=True, exist_ok=True)
+    code = runtime.compiler().compile("main.py", text)
+    (_FOLDER / "program.mpy").write_bytes(code)
+    script = session(_FOLDER, [archive.program({"main.py": code})], MEMORY_BYTES)
+    ours, printed = _count(f"{name}.pod", [str(core), "script", str(script)])
+    theirs, expected = _count(f"{name}.native", [*native, "-m", "program"])
+    if logs_of(printed) != [expected.splitlines()]:
+        raise BenchFailed(f"{name} prints {logs_of(printed)} in a pod, and {expected!r} natively")
+    return ours, theirs
+
+
+def _count(name: str, command: list[str]) -> tuple[int, str]:
+    profile = _FOLDER / f"{name}.out"
+    printed = output(
+        ["valgrind", "--tool=callgrind", f"--callgrind-out-file={profile}", *command], folder=_FOLDER
+    )
+    return Profile.read(profile).total, printed
