@@ -305,6 +305,8 @@ class _RuleReader:
                         raise RulesError("a block lasts as long as a condition; use 'while', or add 'until'")
                     self._check_interlocks(action, actions)
                     actions.append(action)
+                    if len(actions) >= fmt.NONE:
+                        raise RulesError(f"the rule exceeds {fmt.MAX_PROGRAM_BYTES} bytes when compiled")
         if actions[-1].kind == fmt.DO_WAIT:
             raise error_at(item, "no action follows the last 'wait'")
         return tuple(actions)

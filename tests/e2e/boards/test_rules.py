@@ -157,7 +157,7 @@ def test_rules_for_two_nodes_migrate_with_their_timers(desk, rules, request):
     desk.send("POST", DEVICES, {"metadata": {"name": "chip"}, "spec": spec})
     request.addfinalizer(lambda: desk.send("DELETE", f"{DEVICES}/chip"))
     desk.reads(f"{CORE}/services/chip/proxy/", temperature_c=40)
-    text = "rules:\n- when: button.pressed\n  then: relay on, wait 5s, relay off\n"
+    text = "rules:\n- when: button.pressed\n  then: relay on, wait 5s, relay toggle\n"
     rules("apply", text)
     text += "- {while: chip.temperature_c > 30, then: fan on}\n"
     assert rules("apply", text) == "rules/rules restarted: 2 rules, on any node, with failover\n"
@@ -247,7 +247,7 @@ def test_rules_fail_over_with_a_running_timer(own_cluster, tmp_path):
     )
     desk.reads(f"{CORE}/services/chip/proxy/", temperature_c=40)
     file.write_text(
-        "rules:\n- {when: button.pressed, then: [relay toggle, wait 25s, relay off]}\n"
+        "rules:\n- {when: button.pressed, then: [relay toggle, wait 25s, relay toggle]}\n"
         "- {while: chip.temperature_c > 30, then: fan on}\n"
     )
     cluster.cli("rules", "apply", str(file))

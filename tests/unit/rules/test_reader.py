@@ -159,6 +159,13 @@ def test_limits_name_the_first_rule_that_exceeds_them():
     assert refusal(file(19, "s{n} on"), many).startswith("line 17: the rules exceed 16 Devices")
 
 
+def test_actions_that_aliases_multiply_are_refused_at_the_first_rule():
+    text = (
+        f"rules:\n- &rule {{when: door.open, then: [&many '{', '.join(['fan on'] * 50)}'{', *many' * 31}]}}\n"
+    )
+    assert refusal(text + "- *rule\n" * 47) == "line 2: the rule exceeds 2048 bytes when compiled"
+
+
 BOMB = "".join(
     f"{b}: &{b} [{f'*{a},' * 9 if a else 'x'}]\n" for a, b in zip(["", *"abcdefgh"], "abcdefghi", strict=True)
 )

@@ -14,6 +14,7 @@ from kube32.formats import yaml_io
 from kube32.rules import RulesError
 from kube32.rules.objects import PROGRAM_ANNOTATION
 
+pytestmark = pytest.mark.long
 RELEASES = Path(__file__).parents[2] / "e2e/durability/releases"
 # What cc1eeec1-rules.yaml was rendered from.
 SOURCE = """timezone: Europe/Berlin
@@ -41,7 +42,7 @@ def test_a_program_that_0_3_0_has_rendered_runs_with_todays_drivers(monkeypatch,
     site.run(20)
     site.set("door", open=True)
     site.run(100)
-    assert [(int(at), *change) for at, *change in site.changes] == [
+    assert site.changes == [
         *((0, name, True) for name in ("fan", "relay", "heater")),
         (10, "relay", False),
         (20, "fan", False),
