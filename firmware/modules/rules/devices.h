@@ -9,8 +9,7 @@
 enum {
     // A driver that does not respond, as during its restart, keeps its last readings for this long.
     MAX_SILENCE_MS = 3000,
-    // It is no fault if a driver takes this long to respond after the rules have started, or to get a
-    // reading.
+    // It is no fault if a driver takes this long to start or to be replaced, or a sensor to get a reading.
     MAX_DRIVER_START_MS = 15000,
     MAX_SENSOR_START_MS = 45000,
     // A button is read more often than POLL_MS, and so is a Device whose events do not arrive.
@@ -137,7 +136,8 @@ static int classify_failure(DeviceState *state, int32_t status, uint32_t start_m
     if (status < 0 && age_ms < MAX_SILENCE_MS && !state->is_down && !state->is_starting)
         return 0;
     state->is_starting = !state->is_down &&
-                         (status < 0 ? age_ms < MAX_DRIVER_START_MS && (!state->was_read || !state->was_tried)
+                         (status < 0 ? age_ms < MAX_DRIVER_START_MS &&
+                                           (!state->was_read || !state->was_tried || status == K32_ERR_NOENT)
                                      : age_ms < MAX_SENSOR_START_MS &&
                                            text_is(member_of(report, "error"), "\"no reading yet\""));
     return 1;
@@ -146,12 +146,15 @@ static int classify_failure(DeviceState *state, int32_t status, uint32_t start_m
 NOINLINE static void poll(uint32_t device) {
     DeviceState *state = &devices[device];
     uint32_t length = 0, start_ms = now_ms = k32_time_ms();
-    const int32_t status = call(device, "", 0, &length);
+    int32_t status = call(device, "", 0, &length);
     now_ms = k32_time_ms();
     readings = (Text){inbox, status > 0 ? length : 0};
     report = cut_json(&readings, 0);
     readings = member_of(report, "readings");
-    if (status != 200 || !text_is(member_of(report, "ok"), "true"))
+    const Text ok = member_of(report, "ok");
+    if (status == 503 && !ok.length) // the node's own response, while the driver's pod starts
+        status = K32_ERR_NOENT;
+    if (status != 200 || !text_is(ok, "true"))
         readings.length = 0;
     if (readings.length) {
         const int64_t uptime_ms = number_in(&report, "uptime_ms");

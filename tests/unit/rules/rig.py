@@ -16,6 +16,7 @@ from kube32.rules import compile_text, objects
 
 ENGINE = wasmtime.Engine()
 MEMORY_BYTES = int(quantity.parse(objects.MEMORY))
+FROZEN, STARTING = b'{"error":"unavailable"}', b'{"ok":false,"error":"no reading yet"}'
 SWITCHES = ("relay", "fan", "valve", "heater")
 
 
@@ -241,7 +242,7 @@ class Rig:
         report = {"ok": True, "uptime_ms": self.now - fake.started, "readings": fake.readings}
         report = {"ok": False, "error": "silent"} if fake.fault else report
         body = fake.fault if isinstance(fake.fault, bytes) else json.dumps(report).encode() + b"\n"
-        self.http_status = 503 if fake.fault == 503 else 200
+        self.http_status = 503 if fake.fault in (503, FROZEN, STARTING) else 200
         self._write(a[10], 4, struct.pack("<I", self._write(a[8], a[9], body)))
         return ABI.errors["K32_ERR_TOOBIG"] if len(body) > a[9] else self.http_status
 

@@ -4,12 +4,12 @@ import re
 from pathlib import Path
 
 import pytest
+from tests.unit.rules.rig import FROZEN, STARTING
 from tests.unit.rules.site import Site
 
 from kube32.contract import ABI
 
 GUIDE = (Path(__file__).parents[3] / "docs/guide/rules.md").read_text()
-STARTING = b'{"ok":false,"error":"no reading yet"}'
 COLD = {"temperature_c": 2}
 FROST = "while: air.temperature_c < 5, then: heater on"
 
@@ -207,6 +207,18 @@ def test_a_sensor_that_is_starting_has_no_fault_until_its_time_is_up():
     assert site.reasons()[1] == "unknown: air.temperature_c is unknown; a sensor is starting"
     site.run(7)
     assert (site.level("relay"), site.level("heater")) == (100, 100)
+
+
+@pytest.mark.parametrize("absent", [FROZEN, ABI.errors["K32_ERR_NOENT"]])
+def test_a_sensors_driver_that_is_replaced_is_no_fault_and_one_that_is_gone_is(absent):
+    site = Site(rules("when: not air.healthy, then: relay on", FROST), air=COLD)
+    for fault, seconds in ((absent, 10), (STARTING, 10), (0, 1)):
+        site.set("air", fault)
+        site.run(seconds)
+    assert site.changes == [(0, "heater", True)]
+    site.set("air", absent)
+    site.run(21)
+    assert (site.level("relay"), site.level("heater")) == (100, 0)
 
 
 def test_each_press_fires_while_the_other_side_of_an_or_is_unknown():
