@@ -77,7 +77,7 @@ async::Task<int32_t> call_outside(client::Api &api, const PodRequest &request, u
 async::Task<int32_t> restrict_backends(client::Api &api, const ServicePort &port, PodRequest &request) {
     std::string path =
         egress_path(request) + "&service=" + port.space + "/" + port.service + "&port=" + decimal(port.port);
-    const client::Answer verdict = co_await api.create(std::move(path), {});
+    const client::Answer verdict = co_await api.ask("POST", std::move(path), {}, {});
     if (!verdict.ok() || verdict.object == nullptr) {
         co_return gateway_error(verdict.status);
     }
