@@ -5,6 +5,7 @@
 #include "words.hpp"
 
 #include "kube32/base/memory.hpp"
+#include "kube32/base/pod_pool.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
@@ -185,26 +186,51 @@ async::Task<std::string> ConfigSource::token(client::ObjectPtr pod, JsonView wan
 
 // --- the environment
 
-std::string expanded(std::string_view value, const Variables &known) {
-    std::string text;
+namespace {
+
+// Passes the pieces of the expanded value to `put`.
+template <class Put> void expand(std::string_view value, const Variables &known, Put put) {
     while (!value.empty()) {
         const size_t dollar = std::min(value.find('$'), value.size());
-        text += value.substr(0, dollar);
+        put(value.substr(0, dollar));
         value.remove_prefix(dollar);
         const size_t end = value.substr(0, 2) == "$(" ? value.find(')') : value.npos;
         const auto found =
             end == value.npos ? known.end() : known.find(std::string(value.substr(2, end - 2)));
         if (value.substr(0, 2) == "$$") {
-            text += '$';
+            put("$");
             value.remove_prefix(2);
         } else if (found != known.end()) {
-            text += found->second;
+            put(found->second);
             value.remove_prefix(end + 1);
         } else if (!value.empty()) {
-            text += value[0];
+            put(value.substr(0, 1));
             value.remove_prefix(1);
         }
     }
+}
+
+size_t expanded_bytes(std::string_view value, const Variables &known) {
+    size_t bytes = 0;
+    expand(value, known, [&bytes](std::string_view piece) { bytes += piece.size(); });
+    return bytes;
+}
+
+// Whether a start may make a text of this size.
+bool fits_text(size_t bytes, Obstacle &obstacle) {
+    if (!obstacle &&
+        !(memory::has_free(memory::Work::keeps, bytes) && memory::has_block_anywhere(bytes + 1))) {
+        obstacle = short_of(bytes, platform::heap_largest_free());
+    }
+    return !obstacle;
+}
+
+} // namespace
+
+std::string expanded(std::string_view value, const Variables &known) {
+    std::string text;
+    text.reserve(expanded_bytes(value, known));
+    expand(value, known, [&text](std::string_view piece) { text += piece; });
     return text;
 }
 
@@ -237,7 +263,11 @@ async::Task<Variables> environment_of(client::ObjectPtr pod, JsonView container,
         const std::string name = entry["name"].text();
         const JsonView origin = entry["valueFrom"];
         if (!origin) {
-            found[name] = expanded(entry["value"].text(), found);
+            // References can double a value's size with each variable.
+            const std::string value = entry["value"].text();
+            if (fits_text(expanded_bytes(value, found), obstacle)) {
+                found[name] = expanded(value, found);
+            }
         } else if (const JsonView field = origin["fieldRef"]) {
             found[name] = field_of(*pod, field["fieldPath"].text(), node, obstacle);
         } else if (const JsonView resource = origin["resourceFieldRef"]) {
@@ -254,6 +284,17 @@ async::Task<Variables> environment_of(client::ObjectPtr pod, JsonView container,
             co_return found;
         }
     }
+    // The run keeps a copy of the variables in one block, and the arguments.
+    size_t bytes = 0;
+    for (const auto &[name, value] : found) {
+        bytes += name.size() + value.size();
+    }
+    for (const std::string_view field : {"command", "args"}) {
+        for (const JsonView word : container[field]) {
+            bytes += expanded_bytes(word.text(), found);
+        }
+    }
+    fits_text(bytes, obstacle);
     co_return found;
 }
 

@@ -350,12 +350,14 @@ async::Task<std::optional<Exit>> Container::fill(Run &run, Unpacked &had, Obstac
         failed = co_await fetch(run, pod_.pod()->annotation(names::ann_restore_from), obstacle);
     }
     if (!failed && !obstacle && !is_cut_off_) {
-        if (const Error error = unpack(run, had)) {
+        if (const Error error = unpack(run, had); error.kind() == ErrorKind::memory) {
+            obstacle = {Obstacle::Kind::memory, std::string(error.text()), false, {}};
+        } else if (error) {
             failed = not_restored(error.text(), error.cause());
         }
     }
     SavedStates *states = node_.surroundings.saved_states();
-    if (!failed && had.state && states != nullptr &&
+    if (!failed && !obstacle && had.state && states != nullptr &&
         states->restore(*pod_.pod(), *had.state, node_.facts.name) != 0) {
         obstacle =
             config_obstacle(words(text::statuses::state_unstored, unsigned(limits::node_saved_states)));

@@ -172,11 +172,13 @@ std::string Log::tail(size_t lines, size_t bytes) const {
     uint64_t rest = next_ - first_;
     for (size_t at = 0; at < lines_.size(); rest--) {
         if (const Line line = read(at); rest <= lines) {
-            text += text.empty() ? "" : "\n";
-            text += line.text;
+            if (memory::has_room_for(text, 1 + line.text.size())) {
+                text.append(text.empty() ? "" : "\n").append(line.text);
+                text.erase(0, text.size() - std::min(text.size(), bytes));
+            }
         }
     }
-    return text.size() > bytes ? text.substr(text.size() - bytes) : text;
+    return text;
 }
 
 Log::Reader::Reader(const Log &log, const LogQuery &query)

@@ -154,7 +154,10 @@ Error unpack_config(Entries &entries, Config &config) {
     while (entries.more()) {
         const uint64_t kind = entries.number(1);
         const std::string_view name = entries.take(entries.number(2));
-        const std::string content(entries.take(entries.number(4)));
+        const std::string_view content = entries.take(entries.number(4));
+        if (!memory::has_block_anywhere(content.size() + 1)) {
+            return Error::of(ErrorKind::memory, text::statuses::no_memory_now);
+        }
         if (kind == names::k32s_config_file) {
             std::string volume;
             std::string below;

@@ -1,5 +1,6 @@
 // Where the URLs of pods point.
 #include "kube32/proxy/service_calls.hpp"
+#include "kube32/base/memory.hpp"
 
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/names.hpp"
@@ -109,7 +110,10 @@ async::Task<int32_t> ServiceCalls::ask_api_server(Caller caller, wasm::ServiceCa
     }
     PodRequest request;
     request.method = call.method;
-    request.body = as_text(call.body);
+    if (!memory::has_room_for(request.body, call.body.size())) {
+        co_return abi::K32_ERR_NOMEM;
+    }
+    request.body += as_text(call.body);
     request.headers = read_headers(call.headers, is_for_servers);
     const bool has_own = std::any_of(request.headers.begin(), request.headers.end(), [](const auto &header) {
         return net::same_name(header.first, "authorization");
@@ -136,7 +140,10 @@ async::Task<int32_t> ServiceCalls::ask(Caller caller, wasm::ServiceCall call, ui
     }
     PodRequest request;
     request.method = call.method;
-    request.body = as_text(call.body);
+    if (!memory::has_room_for(request.body, call.body.size())) {
+        co_return abi::K32_ERR_NOMEM;
+    }
+    request.body += as_text(call.body);
     request.client = caller.space + "/" + caller.name;
     if (is_outside(table_, url.host, caller.space)) {
         request.target = call.url;
