@@ -38,10 +38,12 @@ bool has_room_for(std::string &text, size_t more) {
         return true;
     }
     const size_t capacity = wanted + (text.empty() ? 0 : std::max(wanted / 4, unchecked_text_bytes));
-    const bool is_admitted = wanted <= small_text_bytes || has_free(Work::keeps, capacity);
-    // The block includes the terminator.
-    if (!is_admitted || !(wanted <= ordinary_text_bytes ? has_block_anywhere(capacity + 1)
-                                                        : platform::heap_has_block(capacity + 1))) {
+    // A large text may still be refused in the end, and must not starve other work meanwhile.
+    const bool fits = wanted > ordinary_text_bytes
+                          ? has_room(Work::queues, capacity + 1)
+                          : (wanted <= small_text_bytes || has_free(Work::keeps, capacity)) &&
+                                has_block_anywhere(capacity + 1);
+    if (!fits) {
         return false;
     }
     // `text.reserve` would double the capacity, which is more than was checked.

@@ -240,8 +240,10 @@ async::Task<bool> Writer::write(Bytes piece) {
         before += line_end;
     }
     std::string joined;
-    if (piece.size() <= small_piece &&
-        memory::has_room_for(joined, before.size() + piece.size() + line_end.size())) {
+    const size_t joined_bytes = before.size() + piece.size() + line_end.size();
+    const bool is_copy_cheap =
+        joined_bytes <= first_fill || memory::has_free(memory::Work::grows, joined_bytes);
+    if (piece.size() <= small_piece && is_copy_cheap && memory::has_room_for(joined, joined_bytes)) {
         joined.append(before).append(as_text(piece)).append(chunked_ ? line_end : std::string_view());
         std::string().swap(before);
         const bool sent = co_await stream_.write(as_bytes(joined));

@@ -322,6 +322,11 @@ class Tls::Session final : public Stream {
     async::Task<bool> write(Bytes data) override {
         co_await loop_.fair_turn();
         while (!data.empty()) {
+            // A record is held twice until it is sent, so earlier ones get time to be acknowledged.
+            if (has_small_records() &&
+                !memory::has_free(memory::Work::queues, 2 * limits::tls_record_bytes)) {
+                co_await loop_.sleep(heap_poll_ms);
+            }
             const int sent = context_->write(data);
             if (sent > 0) {
                 data = data.subspan(size_t(sent));
