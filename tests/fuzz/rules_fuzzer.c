@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static Text mounted, unread, report;
+static Text mounted, unread, response;
 static int64_t pod_ms, wall_ms;
 static int32_t http_status;
 
@@ -78,8 +78,8 @@ int32_t k32_http_call(const char *method, uint32_t method_length, const char *ur
     check_output(body, body_length);
     if (memchr(url, '.', url_length)) // an outside host
         abort();
-    *answer_length = copy(answer, capacity, report);
-    return http_status > 0 && report.length > capacity ? K32_ERR_TOOBIG : http_status;
+    *answer_length = copy(answer, capacity, response);
+    return http_status > 0 && response.length > capacity ? K32_ERR_TOOBIG : http_status;
 }
 
 // The module's own buffers hide a read past the input, so the parsers also get a copy of the exact size.
@@ -114,7 +114,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     memset(rules, 0, sizeof rules);
     utc_minute = minute = previous_minute = is_posted = refused_id = file_check_at_ms = pause_ms = 0;
     clock_offset_ms = is_estimate = 0;
-    mounted = report = whole("");
+    mounted = response = whole("");
     pod_ms = 1, wall_ms = 1774745940000, http_status = 200;
     for (int chunks = 0; size >= 3 && chunks < 24; chunks++) {
         uint32_t length = data[1] | data[2] << 8;
@@ -131,7 +131,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
             k32_init();
             break;
         case 2:
-            report = chunk;
+            response = chunk;
             break;
         case 3:
         case 4:
