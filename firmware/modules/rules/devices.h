@@ -71,16 +71,6 @@ static void count_presses(DeviceState *state, int64_t count) {
         state->count = count;
 }
 
-// A driver that restarts loses its level, so the rules that only set a state apply again, as after a power
-// cut.
-static void repeat_states(uint32_t device) {
-    for (uint32_t i = 0; i < program.header.rules; i++)
-        for (const Action *action = first_action(i); action; action = next_action(action))
-            if (has_flag(i, RULE_SETS_STATE) && action->device == device && kind_of(action) <= DO_ON &&
-                rules[i].edge == DONE)
-                rules[i].edge = WAITING, rules[i].was_evaluated = 0;
-}
-
 // A change that the rules have not made replaces their commands. Holds and blocks take the output back.
 static void observe_output(uint32_t device, int64_t uptime_ms, int has_restarted) {
     DeviceState *state = &devices[device];

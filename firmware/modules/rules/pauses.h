@@ -47,6 +47,11 @@ static void forget_stale_events(void) {
         state->was_read &= state->is_available;
         state->timed_until_ms -= pause_ms;
         state->renew_at_ms -= pause_ms;
+        // A command that a block has kept back may have been cancelled meanwhile, without a trace.
+        if (!state->is_on)
+            state->timed.rule = 0;
+        if (!state->is_on && state->plain_mode == PLAIN)
+            state->plain_mode = OFF, repeat_states(state - devices);
     }
     for (uint32_t i = 0; i < program.header.rules; i++) {
         RuleState *state = &rules[i];

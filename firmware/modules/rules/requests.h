@@ -78,6 +78,15 @@ NOINLINE static void suspend_holds(uint32_t device, int only_timed) {
                 rules[i].progress |= bit_of(i, action);
 }
 
+// After an output has lost its level, the rules that only set a state apply again, as after a power cut.
+NOINLINE static void repeat_states(uint32_t device) {
+    for (uint32_t i = 0; i < program.header.rules; i++)
+        for (const Action *action = first_action(i); action; action = next_action(action))
+            if (has_flag(i, RULE_SETS_STATE) && action->device == device && kind_of(action) <= DO_ON &&
+                rules[i].edge == DONE)
+                rules[i].edge = WAITING, rules[i].was_evaluated = 0;
+}
+
 static void promote_device(uint32_t device) {
     promote((uint8_t *)devices + __builtin_offsetof(DeviceState, rank), sizeof *devices, MAX_DEVICES, device);
 }

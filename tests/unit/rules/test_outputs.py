@@ -271,6 +271,20 @@ def test_a_press_while_the_pod_is_frozen_fires_nothing_and_a_long_pause_drops_a_
     assert site.level("relay") == 100
 
 
+def test_a_pause_drops_a_blocked_command_but_not_a_state():
+    text = rules(
+        "when: button.pressed, then: fan toggle",
+        "when: air.temperature_c > 20, then: valve on",
+        "while: door.open, then: [block fan, block valve]",
+    )
+    site = Site(text, door={"open": True})
+    site.click()
+    site.fakes["door"].readings["open"] = False
+    site.freeze(30)
+    site.run(1)
+    assert (site.level("fan"), site.level("valve")) == (0, 100)
+
+
 @pytest.mark.parametrize("edited", ["[valve on, wait 11m, valve off]", "fan on"])
 def test_an_edit_during_a_sequence_sends_its_off(edited):
     site = Site(rules("when: button.pressed, then: [valve on, wait 10m, valve off]"))
