@@ -160,7 +160,7 @@ Failure make_route_table(Cluster &cluster, std::string &into) {
         }
         const Value &selector = policy.at("spec.podSelector");
         policies += cat(policies.empty() ? ",\"policies\":[" : ",", "{\"namespace\":\"", namespace_of(policy),
-                        "\",\"podSelector\":", selector ? "" : "{}", selector, "}");
+                        "\",\"podSelector\":", selector ? cat(selector) : cat("{}"), "}");
     }
     into += cat("],\"localEvents\":true", policies, restricted ? "],\"restricted\":" : "", restricted,
                 ",\"services\":[");
