@@ -223,6 +223,9 @@ async::Task<Error> ControlPlane::run(Options options, ServerOptions server) {
     for (const std::string &fault : storage_.journal().faults()) {
         machine_.report("the journal is damaged: " + fault);
     }
+    if (options.is_safe_boot) {
+        machine_.report(say(text::board::safe, unsigned(limits::board_crashes)));
+    }
     Life life{*this, std::move(server), api::Credentials(loop_, options.data_dir, options.name)};
     life.connect_own_node(options);
     Error error = co_await work(loop_, std::move(options), machine_, commands_);
