@@ -31,6 +31,27 @@ TEST_CASE("a status that is sent again before the watch shows it keeps its trans
     CHECK(ready_since() != "2026-01-01T00:00:00Z");
 }
 
+TEST_CASE("an init container that is being created waits as PodInitializing, which needs no repair") {
+    using namespace kube32;
+    const auto pod = client::Object::read(R"({"metadata":{"name":"a","uid":"1"},"spec":{},"status":{}})");
+    kubelet::Record init, container;
+    init.container = "first";
+    init.is_init = true;
+    kubelet::PodRecord record;
+    record.init_containers = {&init};
+    record.containers = {&container};
+    CHECK(kubelet::is_reported(*pod, record, "127.0.0.1"));
+    for (const auto &[waits, shown] : {std::pair("", "PodInitializing"),
+                                       {"ContainerCreating", "PodInitializing"},
+                                       {"CrashLoopBackOff", "CrashLoopBackOff"}}) {
+        init.wait(waits);
+        const auto patch = client::Object::read(kubelet::status_patch(*pod, record, "127.0.0.1", false));
+        const JsonView entry = *(*patch)["status"]["initContainerStatuses"].begin();
+        CHECK(entry["state"]["waiting"]["reason"].text() == shown);
+        CHECK(kubelet::is_reported(*patch, record, "127.0.0.1"));
+    }
+}
+
 TEST_CASE("a pod's status names the cause that keeps its container from starting") {
     using namespace kube32;
     const auto pod = client::Object::read(R"({"metadata":{"name":"a","uid":"1"},"spec":{},"status":{}})");
