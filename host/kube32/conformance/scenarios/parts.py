@@ -79,7 +79,7 @@ async def debounced_input(b: Bench) -> None:
     for count, pin in enumerate(more, 2):
         result = BUSY if count > HARDWARE_LIMITS.debounced_inputs else 0
         await b.expect(result, "a", "esp32_gpio_set_mode", pin, _PULL_UP + per_ms)
-    await b.expect(0, "a", "k32_pulse_count", 1, 0, 1000, BUFFER)
+    b.s.expect("a counter beside them", await b.call("a", "k32_pulse_count", 1, 0, 1000, BUFFER), 0)
 
 
 async def _start(b: Bench, driver: str, **spec: Any) -> None:
