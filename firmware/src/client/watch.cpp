@@ -1,6 +1,8 @@
 // Lists and watches.
 #include "kube32/client/watch.hpp"
+#include "kube32/base/memory.hpp"
 #include "kube32/base/node_log.hpp"
+#include "kube32/base/pod_pool.hpp"
 
 #include "kube32/generated/limits.hpp"
 #include "kube32/platform/files.hpp"
@@ -111,6 +113,19 @@ async::Task<void> Watch::follow() {
     }
 }
 
+// A pod with a Python program is larger than an ordinary object. Growing in steps would split the heap's
+// largest free block, until the last step no longer fits.
+static void reserve_for_large_object(std::string &text, size_t more) {
+    constexpr size_t capacity = 2 * memory::ordinary_text_bytes;
+    if (text.size() + more > std::max(text.capacity(), memory::ordinary_text_bytes) &&
+        text.capacity() < capacity && memory::has_free(memory::Work::queues, capacity) &&
+        memory::has_block_anywhere(capacity + 1)) {
+        std::string larger;
+        larger.reserve(capacity);
+        text.swap(larger += text);
+    }
+}
+
 async::Task<bool> Watch::next_line(net::Response &response, ManagedFieldsFilter &filter, std::string &line) {
     std::array<uint8_t, 512> piece;
     bool has_line = true; // perhaps
@@ -126,6 +141,7 @@ async::Task<bool> Watch::next_line(net::Response &response, ManagedFieldsFilter 
         if (got <= 0) {
             co_return false;
         }
+        reserve_for_large_object(pending_, size_t(got));
         // A refusal costs the connection, and a list of all pods.
         const bool has_room = co_await wait_for_room(loop_, pending_, size_t(got));
         if (!has_room) {
