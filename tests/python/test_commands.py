@@ -130,6 +130,7 @@ def older_runtime(padding):
     return module.encoded()
 
 
+@pytest.mark.nightly
 def test_an_older_runtime_stays_while_it_is_used(own_cluster, tmp_path):
     own_cluster.control_plane()
     own_cluster.board("board", "--profile", "board")

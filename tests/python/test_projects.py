@@ -1,4 +1,4 @@
-"""`kube32-cli test` on the templates and the examples. Most runs are in the nightly tier."""
+"""`kube32-cli test` on the templates, the examples and scripted parts."""
 
 import os
 import shutil
@@ -43,10 +43,6 @@ PEERS = {
 }
 
 
-def mostly_nightly(names, *always):
-    return [name if name in always else pytest.param(name, marks=pytest.mark.nightly) for name in names]
-
-
 def passes(folder, *options):
     command = [BIN / "kube32-cli", "test", folder, "--timeout", str(PATIENCE_S), *options]
     environment = {name: value for name, value in os.environ.items() if name != "KUBE32_K32NODE"}
@@ -54,16 +50,16 @@ def passes(folder, *options):
     assert done.returncode == 0 and "firmware   ok     test.yaml" in done.stdout, done.stdout + done.stderr
 
 
-@pytest.mark.parametrize("template", mostly_nightly(TEMPLATES, "screen"))
+@pytest.mark.nightly
+@pytest.mark.parametrize("template", TEMPLATES)
 def test_a_template_passes_on_a_cardputer(tmp_path, template):
     cardputer()
     new_project(tmp_path / "app", "python", template)
     passes(tmp_path / "app", "--board", "cardputer")
 
 
-@pytest.mark.parametrize(
-    "name", mostly_nightly(sorted(path.parent.name for path in EXAMPLES.glob("*/test.yaml")), "co2-sensor")
-)
+@pytest.mark.nightly
+@pytest.mark.parametrize("name", sorted(path.parent.name for path in EXAMPLES.glob("*/test.yaml")))
 def test_an_example_passes_on_a_devkit(tmp_path, name):
     devkit_program()
     assert all(len(file.read_text().splitlines()) < 60 for file in (EXAMPLES / name).glob("*.py"))
@@ -77,4 +73,4 @@ def test_an_example_passes_on_a_devkit(tmp_path, name):
 
 def test_scripted_peers(tmp_path):
     devkit_program()
-    passes(write(tmp_path / "peers", PEERS), "--board", "devkit")
+    passes(write(tmp_path / "peers", PEERS), "--control-plane", "devkit")

@@ -22,7 +22,7 @@ from kube32.sdk.projects import Project
 from kube32.sdk.sources import Sources
 
 _FAILURES = (CliError, ApiError, TransportError, TimeoutError)
-_RELOAD_S = 5.0
+_RELOAD_S = 10.0
 
 
 @dataclass(frozen=True, slots=True)

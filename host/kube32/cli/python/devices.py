@@ -12,8 +12,6 @@ from kube32.formats.objects import Obj, name_of
 from kube32.python.needs import Needs
 from kube32.python.program import Program
 
-MEMORY = "60Ki"
-"""Two such Devices fit on a Cardputer."""
 _LABEL_CHARS = 56
 _ONLY_PODS = ("kube32.mqtt", "kube32.screen", "kube32.keyboard", "kube32.led", "kube32.tone", "kube32.route")
 
@@ -29,7 +27,7 @@ def resolve(device: Obj, folder: Path) -> None:
     label = re.sub(r"[^a-z0-9]+", "-", Path(driver).stem.lower())[:_LABEL_CHARS].strip("-") or "script"
     device["spec"]["driver"] = f"{label}-py" if label in DRIVERS else label
     run_program(device, program := installing.read(folder / driver))
-    device["spec"].setdefault("memory", installing.default_memory(program, MEMORY))
+    device["spec"].setdefault("memory", installing.default_memory(program, is_device=True))
     drivers.settle_memory(device, name_of(device), installing.MINIMUM)
 
 

@@ -25,8 +25,7 @@ PROGRAM_CHARS = 24 << 10
 """A Deployment's template, and its previous one, must fit in one object of a board's control plane."""
 SMALL_BOARD_PROGRAM_CHARS = 4 << 10
 """A board without PSRAM has several copies of the annotation in its heap."""
-MINIMUM = MinimumMemory(44 << 10, 64 << 10, "the Python runtime and a small heap", is_exact=False)
-_SMALL_CODE_BYTES = 7 << 10
+MINIMUM = MinimumMemory(48 << 10, 64 << 10, "the Python runtime and a small heap", is_exact=False)
 _USERS = ("Pod", "Deployment", "DaemonSet", "Job", "Device", "Checkpoint")
 # With its translated code, each takes about 700 KB of a board's flash, which must also hold the pods at a shutdown.
 _BOARD_RUNTIMES = 2
@@ -48,9 +47,11 @@ def read(file: Path) -> Program:
     return found
 
 
-def default_memory(found: Program, small: str) -> str:
-    """`small`, unless the code alone would take much of that heap."""
-    return small if found.code_bytes <= _SMALL_CODE_BYTES else "128Ki"
+def default_memory(found: Program, *, is_device: bool) -> str:
+    """Loaded code takes about twice its size, and a driver also loads 9 KiB of the library."""
+    if is_device and found.code_bytes <= 1536:
+        return "60Ki"  # two of these fit on a Cardputer
+    return "64Ki" if found.code_bytes <= (3584 if is_device else 4608) else "128Ki"
 
 
 def image() -> str:

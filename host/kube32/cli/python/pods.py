@@ -21,7 +21,6 @@ from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import MANIFEST, Project
 from kube32.wasm.minimum import MinimumMemory
 
-MEMORY = "64Ki"
 _MQTT = "mqtt."
 _TEMPORARY = "/tmp"
 
@@ -50,9 +49,7 @@ class Script:
 
     def add_defaults(self, plan: deploy.Plan) -> None:
         """Sets what neither the manifest nor an option, also of an earlier deployment, has set."""
-        default = installing.default_memory(
-            self.program, devices.MEMORY if plan.main["kind"] == "Device" else MEMORY
-        )
+        default = installing.default_memory(self.program, is_device=plan.main["kind"] == "Device")
         if pod := manifests.pod_of(plan.main):
             pod["metadata"]["annotations"].setdefault(NAMES.ann_tick_interval, TICK)
             resources = manifests.container_of(pod, plan.name).setdefault("resources", {})

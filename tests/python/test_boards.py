@@ -1,0 +1,92 @@
+"""Python in the counted heaps of a devkit and a Cardputer."""
+
+import random
+import signal
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+
+from kube32.cli.python.installing import SMALL_BOARD_PROGRAM_CHARS
+from kube32.python import program
+from tests.conftest import SimCluster
+from tests.e2e.support import cardputer, tiny
+from tests.e2e.support.devkit import devkit_program
+from tests.e2e.support.newcomer import Newcomer
+from tests.e2e.support.parties import CONTROL, Parties
+from tests.python.cluster import TASKS, ask, pod_of, write
+
+DEVICES = """
+    devices:
+      air: {driver: chip-temp, intervalMs: 1000}
+      lamp: {driver: switch, pins: {pin: 1}}
+      door: {driver: button, pins: {pin: 2}}
+"""
+
+
+def test_suspended_tasks_migrate_in_all_directions(tmp_path):
+    sizes = {CONTROL: ("--plain", "127.0.0.1:0")}
+    with closing(
+        Parties(SimCluster(tmp_path), ("laptop",), firmware=devkit_program(), sizes=sizes)
+    ) as parties:
+        parties.start()
+        cluster = parties.cluster
+        tiny.start(cluster, "tiny")
+        cluster.kubectl("cordon", "laptop", "tiny")
+        cluster.cli("deploy", write(tmp_path / "tasks", {"main.py": TASKS}))
+        cluster.kubectl("uncordon", "laptop", "tiny")
+        before = ask(cluster, "tasks")
+        for restores, node in enumerate(("laptop", "tiny", CONTROL, "tiny", "laptop", CONTROL), 1):
+            cluster.until(
+                "no memory pressure", lambda node=node: cardputer.has_no_pressure(parties.world, node)
+            )
+            parties.world.moved(pod_of(cluster, "tasks")["metadata"]["name"], node)
+            assert pod_of(cluster, "tasks")["spec"]["nodeName"] == node
+            last = ask(cluster, "tasks")
+            assert (
+                last["restores"] == restores
+                and last["turns"] >= before["turns"]
+                and last["rings"] >= before["rings"]
+            )
+
+            def has_progressed(last=last):
+                now = ask(cluster, "tasks")
+                return now["turns"] > last["turns"] and now["rings"] > last["rings"] and now
+
+            before = cluster.until("both tasks run", has_progressed)
+
+
+@pytest.mark.parametrize(("reloads", "cuts"), [(2, 1), pytest.param(50, 20, marks=pytest.mark.nightly)])
+def test_a_cardputer_runs_a_screen_app_beside_three_devices(tmp_path, reloads, cuts):
+    folder = tmp_path / "panel"
+    source = Path(__file__).with_name("panel_app.py").read_text()
+    assert len(source.splitlines()) >= 100
+    # Random data makes the program as large as deploy allows on this board.
+    padding = random.Random(1).randbytes(SMALL_BOARD_PROGRAM_CHARS * 3 // 4 - 1650)
+    write(folder, {"main.py": f"PADDING = {padding!r}\n{source}", "devices.yaml": DEVICES})
+    assert 0.9 < len(program.read(folder / "main.py").packed()) / SMALL_BOARD_PROGRAM_CHARS < 1
+
+    def works(version):
+        for text in (f"Panel {version}.", "air: 40.0 C", "lamp: off", "door: open"):
+            cluster.cli("board", "tiny", "wait", "text", text, "--timeout", "120")
+
+    with closing(SimCluster(tmp_path, long_leases=True)) as cluster:
+        cluster.control_plane()
+        cardputer.provision(cluster, "tiny")
+        board = cardputer.boot(cluster, "tiny", "--hardware", "cardputer", keeps=True)
+        with Newcomer(cluster, folder).develops("--node", "tiny") as dev:
+            dev.until("Watching for changes")
+            works(0)
+            uid = pod_of(cluster, "panel")["metadata"]["uid"]
+            for version in range(1, reloads + 1):
+                dev.save(f"VERSION = {version - 1}\n", f"VERSION = {version}\n", "main.py")
+                dev.until(f"version {version} runs")
+            works(reloads)
+            assert pod_of(cluster, "panel")["metadata"]["uid"] == uid
+            cluster.cli("board", "tiny", "press", "Right", "Right")
+            dev.until("saved 22")
+        for _ in range(cuts):
+            board.stop(signal.SIGKILL)
+            board = cardputer.boot(cluster, "tiny", "--hardware", "cardputer", keeps=True)
+            works(reloads)
+            cluster.cli("board", "tiny", "wait", "text", "limit: 22 C")
