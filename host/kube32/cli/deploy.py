@@ -188,6 +188,12 @@ async def settle(
 ) -> None:
     """Waits until a Deployment or Device runs what was sent, and names the next command."""
     cluster = _home(cluster, plan)
+    if done["kind"] == "Deployment" and done["spec"].get("replicas") == 0:
+        start = f"kubectl scale{cluster.namespace_option} deployment/{name_of(done)} --replicas=1"
+        print(
+            f"kube32-cli: warning: it is scaled to zero, so nothing runs. To start it: {start}",
+            file=sys.stderr,
+        )
     if done["kind"] == "Deployment":
         advice = memory.fit_advice(_limit(plan, done), plan.minimum)
         await rollout.wait(cluster, done["metadata"]["name"], advice, translate)

@@ -4,7 +4,11 @@ import json
 import signal
 
 import pytest
+from click.testing import CliRunner
 
+from kube32.cli.command import app
+from kube32.client import saved_states
+from kube32.client.api import ApiError
 from tests.conftest import own_port
 from tests.e2e.support.desk import CORE, DEVICES
 from tests.e2e.support.devkit import devkit_program
@@ -89,6 +93,11 @@ def test_objects_without_an_owner_are_adopted_only_by_their_own_files(house):
     )
     assert "device/setpoint would be deleted with its value 28" in cli("remove", folder, "--plan")
 
+    house.write("heating", {"boiler": switch(4), "air": METER}, f"name: warm\n{HEATING}")
+    said = cli("deploy", folder, "--plan")
+    assert "rules/rules would be deleted" in said and "device/setpoint would be configured" in said
+    house.write("heating", {"boiler": switch(4), "air": METER}, HEATING)
+
     pods = {pod["metadata"]["uid"] for pod in house.items(f"{CORE}/pods").values()}
     cli("deploy", folder)
     assert {pod["metadata"]["uid"] for pod in house.items(f"{CORE}/pods").values()} == pods
@@ -143,6 +152,19 @@ def test_a_project_moves_with_its_values(house):
         assert (house.readings("setpoint")["value"], house.readings("meter")["energy_kwh"]) == (value, 12345)
         assert house.is_high(target, 4) and not house.is_high(source, 4)
         house.act("setpoint", action="set", value=29)
+
+
+def test_values_are_set_after_a_move_from_an_older_board(house, monkeypatch):
+    async def unknown_path(client, node):
+        raise ApiError(404, "NotFound", "no such path")
+
+    folder = heat(house, meter=METER)
+    house.act("meter", action="reset", total=12345)
+    monkeypatch.setattr(saved_states, "read", unknown_path)
+    words = ["--kubeconfig", str(house.cluster.kubeconfig), "deploy", folder, "--node", "control"]
+    done = CliRunner().invoke(app, words)
+    assert done.exit_code == 0 and "device/meter gets its total 12345 only once it runs" in done.output
+    assert (house.readings("setpoint")["value"], house.readings("meter")["energy_kwh"]) == (28, 12345)
 
 
 def test_listed_devices_can_be_applied_again(house):
@@ -250,7 +272,7 @@ def test_a_devkit_runs_sixteen_devices_beside_its_rules(own_cluster, control_pla
 
 
 def test_a_simulated_board_plugs_its_devices_and_sets_their_readings(house):
-    soil = {"voltage_v": {"from": [2.8, 1.2], "to": [0, 100], "name": "moisture_pct"}}
+    soil = {"voltage_v": {"from": [2.8, 1.2], "to": [0, 100], "name": "moisture_pct", "unit": "%"}}
     devices = {
         "air": {"driver": "sht4x", "intervalMs": 100, "i2c": {"mux": {"channel": 2}}},
         "soil": {"driver": "analog", "intervalMs": 100, "pins": {"pin": 4}, "calibration": soil},

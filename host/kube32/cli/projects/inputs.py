@@ -30,7 +30,8 @@ async def set_readings(board: RemoteBoard, device: Obj, values: Mapping[str, str
         reading = next(iter(described.readings or ()))
         if measured.keys() != {reading} or measured[reading] not in BOOLEANS:
             raise CliError(f"{name}: give {reading}=true or {reading}=false")
-        is_high = BOOLEANS[measured[reading]] == (described.config.get("active") == "high")
+        is_closed = BOOLEANS[measured[reading]] != (reading == "open")
+        is_high = is_closed == (described.config.get("active") == "high")
         await actions.drive_pin(board, spec["pins"]["pin"], "high" if is_high else "low")
     elif driver == "analog":
         raise CliError(f"{name}: give one of its readings: {', '.join(described.readings or ())}")

@@ -1,6 +1,7 @@
 """Compares a project's files with the cluster, and refuses what could not be completed."""
 
 import copy
+import re
 from http import HTTPStatus
 from pathlib import Path
 
@@ -16,7 +17,7 @@ from kube32.contract import NAMES, text
 from kube32.formats.objects import Obj, annotation, labels_of, name_of, node_of, spec_of
 from kube32.rules import LABEL, Compiled, RulesError, compile_text, pod_name
 from kube32.rules.objects import name_in
-from kube32.sdk.projects import DEVICES
+from kube32.sdk.projects import DEVICES, RULES
 
 MANAGER = "kube32-cli"
 
@@ -120,6 +121,7 @@ def _node_for(device: Obj, before: Obj, nodes: dict[str, Obj] | None) -> str:
 
 async def _add_rules(cluster: Cluster, plan: Plan, name: str, file: Path, options: Options) -> None:
     plan.rules_file, plan.text = file, rules_files.read(file)
+    _adopt_unnamed_rules(plan, name)
     devices = _as_the_rules_see_them(plan, name, options)
     changed = {step.name for step in plan.steps if step.restarts}
     running = [device for key, device in plan.inventory.devices.items() if key not in changed]
@@ -135,6 +137,19 @@ async def _add_rules(cluster: Cluster, plan: Plan, name: str, file: Path, option
             raise CliError(f"{taken} exists and is not part of these rules; set another 'name'", 1)
         if current is None or obj is plan.rules.summary:
             await _validate(cluster, obj)
+
+
+def _adopt_unnamed_rules(plan: Plan, name: str) -> None:
+    """Rules without an owner are an earlier version of the file if they have its default name and its numbers."""
+    found, default = plan.inventory, Path(RULES).stem
+    summary = found.summaries.get(default)
+    if not plan.project or summary is None or name in found.summaries or project_of(summary):
+        return
+    numbers = [device for device in found.devices.values() if rules_of(device) == default]
+    is_related = not owners.is_unrelated(summary, {step.name for step in plan.steps})
+    if is_related and set(map(name_of, numbers)) & set(re.findall(r"([\w-]+)[\"']?\s*:", plan.text)):
+        for obj in (summary, *numbers):
+            label(obj, plan.project)
 
 
 async def _validate(cluster: Cluster, obj: Obj) -> None:
