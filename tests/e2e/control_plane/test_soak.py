@@ -18,6 +18,7 @@ from kube32.contract import CONSTANTS
 from tests.api_requests import TABLE, encoded
 from tests.e2e.support.devkit import CONFIG_MAPS, devkit_program
 from tests.e2e.support.tiny import SMALL
+from tests.wat import serves
 
 SECONDS = float(os.environ.get("KUBE32_SOAK_SECONDS", "0"))
 ROUND_S = 5
@@ -103,9 +104,9 @@ class Soak:
 
     def fill(self):
         world = self.devkit.world
-        world.push("small", bytes(wasmtime.wat2wasm(SMALL)))
+        world.push("small", bytes(wasmtime.wat2wasm(SMALL.replace(serves(room=0x1000), serves(room=0x100)))))
         for number, name in enumerate(OWN_PODS):
-            world.pod_of("small", name, "control", memory="" if number < 2 else "1Ki")
+            world.pod_of("small", name, "control", memory="" if number == 0 else "3584")
         for number in range(CONSTANTS.cluster_pods - len(OWN_PODS) - REPLICAS * len(APPS)):
             world.pod_of("small", f"spare{number or ''}", WORKERS[0])
         for app in APPS:
