@@ -87,18 +87,19 @@ static void observe_output(uint32_t device, int64_t uptime_ms, int has_restarted
         state->manual_at_ms = now_ms - (uint32_t)(uptime_ms - manual_at_ms);
     if (state->has_control)
         state->count = manual_at_ms;
-    if (has_restarted || (state->sent_mode == BLOCK && state->has_control && !state->is_blocked))
+    if (state->sent_mode == BLOCK && state->has_control && !state->is_blocked)
         state->renew_at_ms = now_ms;
     if (!has_restarted && !is_new_command && (!differs || state->is_pending))
         return;
     state->timed.rule = 0;
     state->plain_mode = LEAVE;
-    if (is_new_command || state->sent_mode % BRIDGED == TIMED)
+    const int has_expired = state->sent_mode == TIMED && is_due(state->renew_at_ms - RETRY_MS);
+    if (is_new_command || (state->sent_mode % BRIDGED == TIMED && !has_expired))
         suspend_holds(device, 1);
     if (is_on)
         promote_device(device);
     // The delay keeps two files that disagree from switching a relay at full speed.
-    if (state->sent_mode != HOLD)
+    if (state->sent_mode != HOLD || has_restarted)
         state->renew_at_ms = now_ms;
     else if (!is_due(state->renew_at_ms - RETRY_MS))
         state->renew_at_ms = now_ms + RETRY_MS;

@@ -241,6 +241,15 @@ def test_a_short_fault_restarts_no_time_limit_and_loses_no_hysteresis():
     assert site.levels("relay", 7, 1) == [0, 100]
 
 
+def test_the_end_of_another_timed_command_does_not_end_a_hold_that_waits_for_its_sensor():
+    site = Site(rules(f"{FROST} for 1m", "when: button.pressed, then: heater on for 2s"), air=COLD)
+    site.set("air", 503)
+    site.click()
+    site.run(5)
+    site.set("air")
+    assert site.level("heater") == 100
+
+
 def test_a_live_total_outranks_the_saved_one():
     site = Site(rules("while: scale.weight_g >= 15, then: valve on"))
     site.set("scale", b'{"ok":true,"readings":{"weight_g":0},"live":{"weight_g":16}}')
