@@ -1,6 +1,7 @@
 """The invariants of invariants.py, at the pins of the shipped modules, on generated rules and histories.
 
-KUBE32_RULES_CASES and KUBE32_RULES_SEED select the cases.
+KUBE32_RULES_CASES and KUBE32_RULES_SEED select the cases. With KUBE32_RULES_RELEASED=1 they use only the words of
+0.3.0, so that the test can run on that release, where each invariant fails.
 """
 
 import os
