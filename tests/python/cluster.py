@@ -4,6 +4,8 @@ import json
 import textwrap
 
 from kube32.formats.objects import is_deleting, is_true
+from kube32.python import runtime
+from kube32.python.builder.binary import Module
 
 TASKS = """
     import asyncio
@@ -61,3 +63,10 @@ def ask(cluster, service):
         return status == 200 and [json.loads(body)]
 
     return cluster.until(f"{service} responds", attempt)[0]
+
+
+def older_runtime(padding):
+    """The same code with another digest, as another release would have it."""
+    module = Module(runtime.runtime().data)
+    module.add_passive_data(padding)
+    return module.encoded()

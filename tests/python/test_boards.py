@@ -11,10 +11,10 @@ from kube32.cli.python.installing import SMALL_BOARD_PROGRAM_CHARS
 from kube32.python import program
 from tests.conftest import SimCluster
 from tests.e2e.support import cardputer, tiny
-from tests.e2e.support.devkit import devkit_program
+from tests.e2e.support.devkit import Devkit, devkit_program
 from tests.e2e.support.newcomer import Newcomer
 from tests.e2e.support.parties import CONTROL, Parties
-from tests.python.cluster import TASKS, ask, pod_of, write
+from tests.python.cluster import TASKS, ask, older_runtime, pod_of, write
 
 DEVICES = """
     devices:
@@ -90,3 +90,22 @@ def test_a_cardputer_runs_a_screen_app_beside_three_devices(tmp_path, reloads, c
             board = cardputer.boot(cluster, "tiny", "--hardware", "cardputer", keeps=True)
             works(reloads)
             cluster.cli("board", "tiny", "wait", "text", "limit: 22 C")
+
+
+@pytest.mark.nightly
+def test_full_flash_is_refused_and_the_pods_are_still_saved(tmp_path):
+    with closing(Devkit(tmp_path)) as devkit:
+        board = devkit.boot(program=devkit_program())
+        for name in ("one", "two"):
+            (tmp_path / f"{name}.wasm").write_bytes(older_runtime(name.encode() * 1000))
+            devkit.cli("push", str(tmp_path / f"{name}.wasm"))
+        folder = write(tmp_path / "tasks", {"main.py": TASKS})
+        assert "flash has no space for the Python runtime" in devkit.cli("deploy", folder, code=1)
+        assert not devkit.get("deployments")["items"]
+        devkit.kubectl("delete", "module", "two")
+        names = ("a", "b", "c")
+        for name in names:
+            devkit.cli("deploy", folder, "--name", name)
+        board.stop()
+        devkit.boot(program=devkit_program())
+        assert [ask(devkit, name)["restores"] for name in names] == [1, 1, 1]

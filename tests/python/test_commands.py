@@ -7,10 +7,9 @@ import pytest
 
 from kube32.contract import NAMES
 from kube32.python import runtime
-from kube32.python.builder.binary import Module
 from tests.conftest import SimCluster
 from tests.e2e.support.newcomer import Newcomer
-from tests.python.cluster import ask, pod_of, write
+from tests.python.cluster import ask, older_runtime, pod_of, write
 
 COUNTER = """
     import time
@@ -123,11 +122,20 @@ def test_a_large_program_is_kept_off_a_small_board(desk, tmp_path):
     desk.kubectl("delete", "deployment", "large")
 
 
-def older_runtime(padding):
-    """The same code with another digest, as another release would have it."""
-    module = Module(runtime.runtime().data)
-    module.add_passive_data(padding)
-    return module.encoded()
+@pytest.mark.nightly
+def test_dev_reloads_a_driver(desk, tmp_path):
+    driver = "from kube32 import driver\ndriver.readings(n='')(lambda: {'n': 1})\n"
+    write(tmp_path / "part", {"devices.yaml": "devices: {part: {driver: part.py}}", "part.py": driver})
+    with Newcomer(desk, tmp_path / "part").develops() as dev:
+        dev.until("Watching for changes")
+        dev.save("'n': 1", "'n': 2", "part.py")
+        dev.until("starting program")
+        assert ask(desk, "part")["readings"] == {"n": 2}
+        assert desk.cli("repl", "part", stdin="driver.setting('unset', 7)\n") == "7\n"
+        dev.interrupt()
+        assert dev.ended() == 0
+    assert ask(desk, "part")["readings"] == {"n": 2}
+    desk.kubectl("delete", "device", "part")
 
 
 @pytest.mark.nightly

@@ -16,18 +16,29 @@ from tests.python.cluster import write
 
 EXAMPLES = ROOT / "examples" / "python"
 PEERS = {
-    "devices.yaml": "devices: {part: {driver: part.py, i2c: {address: 0x44}, uart: {}, intervalMs: 200}}",
+    "devices.yaml": """
+        devices:
+          chip: {driver: chip-temp}
+          part: {driver: part.py, i2c: {address: 0x44}, uart: {}, adc: {probe: 1}, memory: 128Ki, intervalMs: 200}
+    """,
+    "rules.yaml": "rules: [{when: part.value > 300, then: part on}]",
     "part.py": """
-        from kube32 import driver
+        from kube32 import Device, driver
+        from machine import ADC
         i2c, address = driver.i2c()
-        uart, line = driver.uart(timeout=0), ""
+        uart, probe = driver.uart(timeout=0), ADC(driver.pin("probe"))
+        known = {"length": 0, "on": False, "chip_c": 0}
 
-        @driver.readings(value="", length="")
+        @driver.readings(value="", length="", on="bool", raw="", chip_c="C")
         def read():
-            global line
-            line = uart.readline() or line
+            if line := uart.readline():
+                known.update(length=len(line), chip_c=Device("chip").read()["temperature_c"])
             i2c.writeto(address, b"\\xe0\\x00")
-            return {"value": int.from_bytes(i2c.readfrom(address, 2), "big"), "length": len(line)}
+            return dict(known, value=int.from_bytes(i2c.readfrom(address, 2), "big"), raw=probe.read())
+
+        @driver.action("set", on=bool)
+        def switch(on):
+            known["on"] = on
     """,
     "test.yaml": """
         setup: [i2c: {address: 0x44, replies: {"e0 00": "01 02"}}]
@@ -35,8 +46,12 @@ PEERS = {
           - wait: {reading: part.value == 258}
           - uart: {send: "abc\\n", format: text}
           - wait: {reading: part.length == 4}
+          - wait: {reading: part.chip_c == 40}
+          - set: {adc: {0: 1234}}
+          - wait: {reading: part.raw == 1234}
           - i2c: {address: 0x44, replies: {"e0": "01"}}
           - wait: {reading: part.value == 511}
+          - wait: {reading: part.on == true}
           - i2c: {address: 0x44, replies: {}}
           - wait: {log: ENODEV}
     """,
@@ -71,6 +86,6 @@ def test_an_example_passes_on_a_devkit(tmp_path, name):
     )
 
 
-def test_scripted_peers(tmp_path):
+def test_a_driver_with_scripted_parts_and_a_rule(tmp_path):
     devkit_program()
     passes(write(tmp_path / "peers", PEERS), "--control-plane", "devkit")

@@ -35,3 +35,17 @@ async def test_a_strapping_pin_gets_a_warning(servers, spec, pins):
 async def test_a_valid_range_has_two_numbers(servers, valid, status):
     calibration = {"voltage_v": {"valid": valid}}
     assert (await create(servers, driver="analog", pins={"pin": 1}, calibration=calibration)).status == status
+
+
+@pytest.mark.parametrize(
+    ("spec", "status"),
+    [
+        ({"uart": {"port": 2, "tx": 17, "rx": 18, "baud": 2400}, "adc": {"a": 1}, "inputs": ["air"]}, 201),
+        ({"uart": {"tx": 17}}, 422),
+        ({"uart": {"port": 0, "baud": 1}}, 422),
+        ({"adc": {"a b": 11}}, 422),
+        ({"driver": "chip-temp", "image": "", "uart": {}, "python": "AAAA"}, 422),
+    ],
+)
+async def test_the_fields_of_an_own_driver(servers, spec, status):
+    assert (await create(servers, **{"driver": "own", "image": "wasm://own"} | spec)).status == status

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from kube32.python import runtime
 from tests.conftest import BIN, ROOT
 from tests.e2e.support.transcripts import comparable
 from tests.patience import PATIENCE_S
@@ -41,6 +42,7 @@ def home(tmp_path: Path) -> Iterator[tuple[Path, dict[str, str]]]:
 
 def test_the_session_of_the_readme(home: tuple[Path, dict[str, str]]) -> None:
     folder, environment = home
+    runtime.runtime()  # built first, because each command has a time limit
     commands = session()
     assert len(commands) > 8
     assert re.findall(r"visitor (\d+)", str(commands)) == ["1", "2", "3"], "start, migration, restart"

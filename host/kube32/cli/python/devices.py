@@ -70,9 +70,9 @@ def _add_wiring(device: Obj, needs: Needs, file: Path) -> None:
     if "kube32.driver.uart" in needs.names:
         spec.setdefault("uart", {})
     for bus, settings in needs.buses.items():
-        field, _, number = bus.partition("-")
+        field, _, index = bus.partition("-")
         given = {key: value for key, value in settings.items() if key not in ("hz", "buffer")}
-        for key, value in {"port" if field == "uart" else "bus": int(number), **given}.items():
+        for key, value in {"port" if field == "uart" else "bus": int(index), **given}.items():
             if spec.setdefault(field, {}).setdefault(key, value) != value:
                 raise CliError(
                     f"{name_of(device)}: {field}.{key} is {spec[field][key]}, but {file.name} uses {value}"

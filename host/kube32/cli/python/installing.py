@@ -14,7 +14,16 @@ from kube32.cli.modules import push
 from kube32.client.api import ApiError
 from kube32.contract import NAMES, limits_for
 from kube32.formats.needs import amounts
-from kube32.formats.objects import Obj, annotation, controller_of, name_of, node_of, spec_of, status_of
+from kube32.formats.objects import (
+    Obj,
+    annotation,
+    controller_of,
+    labels_of,
+    name_of,
+    node_of,
+    spec_of,
+    status_of,
+)
 from kube32.formats.quantity import parse as parse_quantity
 from kube32.python import archive, program, runtime
 from kube32.python.program import Program
@@ -29,6 +38,8 @@ MINIMUM = MinimumMemory(48 << 10, 64 << 10, "the Python runtime and a small heap
 _USERS = ("Pod", "Deployment", "DaemonSet", "Job", "Device", "Checkpoint")
 # With its translated code, each takes about 700 KB of a board's flash, which must also hold the pods at a shutdown.
 _BOARD_RUNTIMES = 2
+# A board's control plane stores every module. With their translated code, this much leaves flash for its pods.
+_BOARD_MODULE_BYTES = 768 << 10
 
 
 def read(file: Path) -> Program:
@@ -130,14 +141,10 @@ async def _install(cluster: Cluster, nodes: list[Obj]) -> None:
     modules = await _listed(cluster, "Module") or []
     if any(name_of(m) == wanted.name and status_of(m).get("sha256") == wanted.digest for m in modules):
         return
-    others = await _remove_unused(cluster, [name_of(m) for m in modules if _is_runtime(m, wanted.name)])
-    has_board = any(_memory_of(node) <= limits_for("board-psram").node_memory_bytes for node in nodes)
-    if has_board and len(others) >= _BOARD_RUNTIMES:
-        raise CliError(
-            f"nothing was changed: a board's flash holds {_BOARD_RUNTIMES} Python runtimes, and "
-            f"{' and '.join(others)} are in use; delete the workloads of one, and deploy them again",
-            1,
-        )
+    runtimes = [name_of(module) for module in modules if _is_runtime(module, wanted.name)]
+    others = await _remove_unused(cluster, runtimes)
+    kept = [module for module in modules if name_of(module) in others or name_of(module) not in runtimes]
+    _check_flash(nodes, others, sum(status_of(module).get("sizeBytes", 0) for module in kept))
     try:
         await push(cluster, wanted.file, wanted.name)
     except ApiError as error:
@@ -153,6 +160,27 @@ async def _install(cluster: Cluster, nodes: list[Obj]) -> None:
             f"{error.message}; {advice}",
             1,
         ) from None
+
+
+def _check_flash(nodes: list[Obj], runtimes: list[str], module_bytes: int) -> None:
+    """Refuses a further runtime that would leave a board no flash to save its pods in."""
+    boards = [node for node in nodes if _memory_of(node) <= limits_for("board-psram").node_memory_bytes]
+    if boards and len(runtimes) >= _BOARD_RUNTIMES:
+        raise CliError(
+            f"nothing was changed: a board's flash holds {_BOARD_RUNTIMES} Python runtimes, and "
+            f"{' and '.join(runtimes)} are in use; delete the workloads of one, and deploy them again",
+            1,
+        )
+    size = len(runtime.runtime().data)
+    if (
+        any(NAMES.label_control_plane in labels_of(node) for node in boards)
+        and module_bytes + size > _BOARD_MODULE_BYTES
+    ):
+        raise CliError(
+            f"nothing was changed: the control plane's flash has no space for the Python runtime ({size} bytes), "
+            f"because modules take {module_bytes} of {_BOARD_MODULE_BYTES} bytes; see kubectl get modules",
+            1,
+        )
 
 
 def _is_runtime(module: Obj, other_than: str) -> bool:
