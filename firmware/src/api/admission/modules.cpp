@@ -183,9 +183,11 @@ void check_modules(const Cursor &pod) {
     const Cursor annotations = pod["metadata.annotations"],
                  module = annotations.entry(names::ann_wasm_base64);
     if (!module.exists()) {
-        for (const Value &container : all_containers(*pod)) {
-            if (container.str("image").starts_with(names::image_inline)) {
-                return module.required(say(text::module_refusals::inline_missing, container["image"]));
+        for (const char *list : container_lists) { // the request's memory does not cover a copy of them
+            for (const Value &container : pod->at(list)) {
+                if (container.str("image").starts_with(names::image_inline)) {
+                    return module.required(say(text::module_refusals::inline_missing, container["image"]));
+                }
             }
         }
     } else if (inline_digest(*pod).empty()) {
