@@ -25,6 +25,8 @@ DEPLOYS = int(os.environ.get("KUBE32_FULL_DEPLOYS", "8"))
 SEED = int(os.environ.get("KUBE32_FULL_SEED", "1"))
 LIMITS = limits_for("board")
 SPARE_BYTES = 24 << 10
+LEAST_BYTES = 8 << 10
+LARGEST_TASK_FRAME_BYTES = 2560
 RELAY_PIN = 3
 WIRING = {
     "switch": {"pins": {"pin": RELAY_PIN}, "config": {"restore": "true"}},
@@ -165,8 +167,15 @@ def has_spare_heap(board):
     board.cluster.until("24 KiB of the heap are free", lambda: board.heap()["freeBytes"] >= SPARE_BYTES)
 
 
+def has_never_been_short(board):
+    """Since its boot."""
+    heap = board.heap()
+    assert heap["leastFreeBytes"] >= LEAST_BYTES
+    assert heap["largestUncheckedBytes"] <= LARGEST_TASK_FRAME_BYTES
+
+
 def test_seven_devices_run_beside_an_app_of_64_kib_and_the_board_still_takes_commands_and_an_update(
-    board, tmp_path
+    board, tmp_path, monkeypatch
 ):
     board.deploy("app", large(20_000), "64Ki")
     for driver in WIRING:
@@ -179,17 +188,43 @@ def test_seven_devices_run_beside_an_app_of_64_kib_and_the_board_still_takes_com
         board.following(logs)
         board.toggle_relay()
         board.leave_and_return("app")
+        has_never_been_short(board)
         said = board.cluster.run(
             str(BIN / "kube32-build"), "update", board.name, "--image", str(tmp_path / "image")
         )
     assert "is verified" in said
     board.check()
+    monkeypatch.setenv("KUBE32_CPU_SLOWDOWN", "20")  # as on a chip, requests and frames queue after a boot
     for number in range(DEPLOYS // 4):
         board.remove("app")
         board.deploy("app", large(20_000, number + 1), "64Ki")
         board.restart(signal.SIGKILL)
         board.toggle_relay()
+        has_never_been_short(board)
     has_spare_heap(board)
+
+
+def test_a_configuration_that_does_not_fit_names_the_cause_and_harms_no_other_pod(board):
+    board.deploy("app", large(3_000), "64Ki")
+    causes = {}
+    for kib, cause in {12: "the node's largest free block has", 60: "the object does not fit"}.items():
+        name = f"kib-{kib}"
+        board.world.json(
+            "POST", f"{CORE}/configmaps", {"metadata": {"name": name}, "data": {"a": "x" * (kib << 10)}}
+        )
+        mount = {"volumeMounts": [{"name": "v", "mountPath": "/v"}]}
+        causes[name] = f'configmap "{name}": {cause}', mount, [{"name": "v", "configMap": {"name": name}}]
+    doubling = [{"name": f"V{n}", "value": f"$(V{n - 1})$(V{n - 1})"} for n in range(1, 30)]
+    causes["doubling"] = "the node's largest free block has", {"env": doubling}, []
+    for name, (cause, fields, volumes) in causes.items():
+        container = {"name": "main", "image": "app", "resources": {"limits": {"memory": "8Ki"}}, **fields}
+        spec = {"nodeName": board.name, "containers": [container], "volumes": volumes}
+        board.world.json("POST", PODS, {"metadata": {"name": name}, "spec": spec})
+        assert cause in board.cluster.until(
+            "it names a cause", lambda name=name: board.waiting(name).get("message")
+        )
+        board.delete(name)
+    board.ask("app")
 
 
 def test_a_board_reports_its_status_although_its_node_does_not_fit_in_the_heap(board):
