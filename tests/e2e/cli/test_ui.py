@@ -244,6 +244,14 @@ async def test_devices_in_the_browser(own_cluster: SimCluster, tmp_path: Path) -
             await page.reads("#outcome", "cannot migrate: it is the driver of a Device")
             await page.click("#pod .main")
             await page.press("Escape")
+            own_cluster.kubectl("label", "device", "lamp", "kube32.io/project=attic")
+            await page.reads("#devices > ul", "attic")
+            assert (
+                await page.run("document.querySelector('#devices > ul > li + li').dataset.device")
+                == "default/lamp"
+            )
+            await page.click('[data-project="attic"] button')
+            await page.until(f"document.querySelector('{lamp}') === null")
             await page.size(390, 800)
             assert await page.run("document.documentElement.scrollWidth") <= 390
             assert await page.run(OVERFLOWING) == []
