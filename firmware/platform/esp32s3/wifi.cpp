@@ -49,8 +49,8 @@ struct FrameCopy {
 constexpr size_t segment_block_bytes = sizeof(FrameCopy) + 14 + small_mtu; // with the Ethernet header
 // Two unread sockets. Beyond that, short frames such as acknowledgments still get a little.
 constexpr size_t most_frame_bytes = 2 * tcp_mailbox * segment_block_bytes;
-// While the heap is short, TCP must retransmit the rest.
-constexpr size_t least_frame_bytes = 2 * segment_block_bytes;
+// While the heap is short, TCP must retransmit the rest. One unread socket must not block all others.
+constexpr size_t least_frame_bytes = (tcp_mailbox + 2) * segment_block_bytes;
 constexpr size_t short_block_bytes = 128;
 constexpr size_t most_short_bytes = 8 * short_block_bytes;
 std::atomic<size_t> frame_bytes;

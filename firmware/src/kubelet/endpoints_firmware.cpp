@@ -1,6 +1,7 @@
 // GET and PUT /firmware: what runs, and an image for the other slot. No more than a piece of it is in memory.
 #include "endpoints.hpp"
 
+#include "../net/work_ticket.hpp"
 #include "query.hpp"
 #include "words.hpp"
 
@@ -22,7 +23,9 @@ namespace kube32::kubelet {
 
 namespace {
 
-constexpr size_t piece_bytes = 4096; // a sector of flash
+constexpr size_t piece_bytes = 4096;       // a sector of flash
+constexpr size_t small_piece_bytes = 1024; // without PSRAM, where the slot's own buffer has a sector
+constexpr uint32_t piece_yield_ms = 100;
 constexpr size_t challenge_bytes = 16;
 constexpr size_t most_version_chars = 32;
 
@@ -181,7 +184,7 @@ async::Task<Error> Endpoints::write_firmware(net::Exchange &exchange, const Imag
             }
         }
     } draft;
-    std::vector<uint8_t> piece(piece_bytes);
+    std::vector<uint8_t> piece(limits::tls_full_records == 0 ? small_piece_bytes : piece_bytes);
     size_t filled = 0;
     uint64_t found = 0;
     while (found < size) {
@@ -208,7 +211,8 @@ async::Task<Error> Endpoints::write_firmware(net::Exchange &exchange, const Imag
             co_return error;
         }
         filled = 0;
-        co_await node_.loop.turn_of_others(); // the Lease is renewed meanwhile, and pods answer
+        // With only one turn for each erase, requests would last for seconds, pile up and open connections.
+        co_await net::WorkTicket::yield_to_others(node_.loop, piece_yield_ms);
     }
     draft.firmware = nullptr;
     co_return firmware.finish();

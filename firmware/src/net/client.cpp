@@ -124,10 +124,11 @@ std::unique_ptr<Response::Connection> Client::take_idle() {
 async::Task<Result<std::unique_ptr<Response::Connection>>> Client::reuse_or_connect() {
     const async::Turn::Taken turn = co_await connecting_.take();
     const auto wait = [](async::Signal &signal) -> async::Task<void> { co_await signal.wait(); };
-    constexpr uint32_t short_heap_factor = 4; // a further connection would take what others need
-    const bool is_short = !memory::has_free(memory::Work::grows, limits::tls_handshake_bytes);
-    const uint64_t until_ms =
-        loop_.now_ms() + uint64_t(place_.reuse_wait_ms) * (is_short ? short_heap_factor : 1);
+    // A further connection would take what others need. The longest wait still lets a Lease renewal succeed.
+    const uint32_t factor = memory::has_free(memory::Work::grows, limits::tls_handshake_bytes)    ? 1
+                            : memory::has_free(memory::Work::queues, limits::tls_handshake_bytes) ? 4
+                                                                                                  : 12;
+    const uint64_t until_ms = loop_.now_ms() + uint64_t(place_.reuse_wait_ms) * factor;
     for (uint64_t now_ms; idle_.empty() && (now_ms = loop_.now_ms()) < until_ms;) {
         has_idle_.clear();
         co_await async::within(loop_, until_ms - now_ms, wait(has_idle_));

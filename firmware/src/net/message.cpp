@@ -67,6 +67,9 @@ async::Task<Reader::Found> Reader::head(std::string &text) {
         if (const size_t end = head_end(buffered())) {
             if (begin_ == 0 && end == buffer_.size()) {
                 text = std::exchange(buffer_, {});
+                if (end <= first_fill / 2) { // a watch or a followed log keeps its head for long
+                    text.shrink_to_fit();
+                }
             } else {
                 text.clear();
                 if (!memory::has_room_for(text, end)) {

@@ -53,4 +53,19 @@ async::Task<void> WorkTicket::wait(async::Loop &loop) {
     claims_until_ms_ = loop.now_ms() + claim_ms;
 }
 
+async::Task<void> WorkTicket::yield_to_others(async::Loop &loop, uint32_t most_ms) {
+    co_await loop.turn_of_others();
+    for (const uint64_t until_ms = loop.now_ms() + most_ms; loop.now_ms() < until_ms;) {
+        bool is_busy = false;
+        tickets.each([&is_busy, now_ms = loop.now_ms()](async::Waiter &entry) {
+            const uint64_t claims_until_ms = static_cast<const WorkTicket &>(entry).claims_until_ms_;
+            is_busy = is_busy || claims_until_ms == 0 || now_ms < claims_until_ms;
+        });
+        if (!is_busy) {
+            break;
+        }
+        co_await loop.sleep(line_poll_ms);
+    }
+}
+
 } // namespace kube32::net

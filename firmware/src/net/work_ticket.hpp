@@ -19,6 +19,10 @@ class WorkTicket final : async::Waiter {
     // Its destruction does the same.
     void release() { leave(); }
 
+    // For bulk work between two steps that block the loop: waits until the line is idle, for at most
+    // `most_ms`.
+    static async::Task<void> yield_to_others(async::Loop &loop, uint32_t most_ms);
+
   private:
     bool try_begin(uint64_t now_ms);
 
