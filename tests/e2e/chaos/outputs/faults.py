@@ -319,11 +319,15 @@ class Run:
         return {one.name: one.state(one.restores and one.is_on) for one in self.model.on(node)}
 
     def _await_restart(self, node, expected):
-        """The pins may keep their levels until they are released, and then float until their drivers start."""
-        for output in self.model.on(node):
-            output.possible |= {FLOATING}
-        self.model.await_at_chip(node, expected)
-        self.house.await_ready(node)
+        """The pins may keep their levels until they are released, and then float until their drivers start.
+
+        The first match can be the levels from before the crash. Once the node is Ready, it has released those.
+        """
+        for _ in range(2):
+            for output in self.model.on(node):
+                output.possible |= {FLOATING}
+            self.model.await_at_chip(node, expected)
+            self.house.await_ready(node)
         self.house.await_turn(node)
 
     @fault(1)
