@@ -4,6 +4,7 @@ import asyncio
 import json
 import os
 import signal
+from pathlib import Path
 
 import aiohttp
 import pytest
@@ -55,12 +56,24 @@ def test_a_machine_whose_qemu_is_killed_says_so_and_starts_again(pair: Pair) -> 
     identity = pair.run()
     os.kill(pair.source.ask("GET", f"/vms/{identity}")["pid"], signal.SIGKILL)
     until("the end is seen", lambda: pair.source.ask("GET", f"/vms/{identity}")["status"] != "running")
+    assert "killed by SIGKILL" in pair.source.machine()["error"]
     assert pair.source.ask("POST", f"/vms/{identity}/start")["status"] == "running"
 
 
 def test_the_accelerator_probe_runs_a_guest_and_detects_missing_cpu_features(kernel):
     assert probe.failure(host.PROGRAM, "tcg", "qemu64") == ""
-    assert "support requested features" in probe.failure(host.PROGRAM, "tcg", "qemu64,+avx512f")
+    failure = probe.failure(host.PROGRAM, "tcg", "qemu64,+avx512f,+avx512bw")
+    assert "support requested features" in failure and failure.endswith("needs avx512f, avx512bw")
+
+
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGABRT])
+def test_the_signal_that_ends_qemu_is_named_and_warnings_are_not(pair, number):
+    record = pair.source.ask("POST", "/vms", pair.body(volumes=[]), 201)
+    with Path(record["workspace"], "qemu.log").open("a") as log:
+        log.write("qemu-system-x86_64: warning: TSC frequency mismatch\n")
+    os.kill(record["pid"], number)
+    error = until("the failure", lambda: pair.source.machine()["error"])
+    assert f"signal {number:d}" in error and "TSC" not in error
 
 
 def test_a_halted_machine_boots_with_the_accelerator_that_its_node_has_now(pair):
