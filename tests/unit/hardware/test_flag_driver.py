@@ -1,7 +1,7 @@
 """The driver `flag`, with the node's state store as a variable."""
 
 import pytest
-from tests.unit.hardware.test_number_driver import Number
+from tests.unit.hardware.stored import Number
 
 ON, OFF, TOGGLE = {"action": "set", "on": True}, {"action": "set", "on": False}, {"action": "toggle"}
 

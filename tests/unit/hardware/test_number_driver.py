@@ -1,38 +1,10 @@
 """The driver `number`, with the node's state store as a variable."""
 
 import pytest
-from tests.unit.hardware.rig import Rig, Running
+from tests.unit.hardware.stored import Number, Starting
 
 SET = {"action": "set"}
 RANGE = {"min": -5, "max": 30.2, "step": 0.5}
-
-
-class Stored:
-    def __init__(self, driver, state=b"", error=0, **config):
-        self.state, self.error = state, error
-        super().__init__(driver, **config)
-
-    def host(self, name, signature):
-        def save(pointer, length):
-            if not self.error:
-                self.state = self.read(pointer, length)
-            return self.error
-
-        def load(pointer, capacity):
-            if self.error:
-                return self.error
-            self.write(pointer, self.state[:capacity])
-            return len(self.state) or -2
-
-        return {"k32_state_save": save, "k32_state_load": load}.get(name) or super().host(name, signature)
-
-
-class Number(Stored, Running):
-    pass
-
-
-class Starting(Stored, Rig):
-    pass
 
 
 def test_the_description_has_the_unit_and_the_range():
