@@ -81,7 +81,7 @@ void Events::add(const client::Object &about, std::string part, std::string_view
         event.lines.append(line).append("\n");
     }
     event.lines += is_combined ? words(text::events_combined::message, message) : message;
-    event.lines.shrink_to_fit();
+    std::string(event.lines).swap(event.lines); // without exceptions, shrink_to_fit does nothing
     waiting_.push_back(std::move(event));
     if (!is_writing_) {
         is_writing_ = true;

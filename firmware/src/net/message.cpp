@@ -65,11 +65,9 @@ async::Task<Reader::Found> Reader::head(std::string &text) {
             begin_ += 2;
         }
         if (const size_t end = head_end(buffered())) {
-            if (begin_ == 0 && end == buffer_.size()) {
+            // A short head is copied, because a watch or a followed log would keep the whole buffer for long.
+            if (begin_ == 0 && end == buffer_.size() && end > first_fill / 2) {
                 text = std::exchange(buffer_, {});
-                if (end <= first_fill / 2) { // a watch or a followed log keeps its head for long
-                    text.shrink_to_fit();
-                }
             } else {
                 text.clear();
                 if (!memory::has_room_for(text, end)) {
@@ -77,6 +75,7 @@ async::Task<Reader::Found> Reader::head(std::string &text) {
                 }
                 text = buffered().substr(0, end);
                 begin_ += end;
+                rest();
             }
             co_return Found::head;
         }
@@ -97,6 +96,9 @@ async::Task<int32_t> Reader::piece(MutableBytes into, uint64_t most) {
     if (!held.empty()) {
         std::memcpy(into.data(), held.data(), held.size());
         begin_ += held.size();
+        if (framing_.kind == Framing::Kind::length) { // the rest of it bypasses the buffer
+            rest();
+        }
         co_return int32_t(held.size());
     }
     const int32_t got = co_await stream_.read(into);
