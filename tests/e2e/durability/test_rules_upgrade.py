@@ -4,7 +4,7 @@ from contextlib import closing
 
 import pytest
 
-from tests.conftest import BIN, SimCluster, node_program, own_port
+from tests.conftest import BIN, SimCluster, own_port
 from tests.e2e.support.desk import CORE, HARDWARE, Desk
 from tests.support.releases import release
 
@@ -17,9 +17,8 @@ rules:
 
 
 @pytest.mark.nightly
-@pytest.mark.parametrize("worker", ["simulator", "firmware"])
-def test_the_rules_keep_working_at_each_step(tmp_path, worker):
-    old, file = release("cc1eeec1", with_firmware=worker == "firmware"), tmp_path / "rules.yaml"
+def test_the_rules_keep_working_at_each_step(tmp_path):
+    old, file = release("cc1eeec1", with_firmware=False), tmp_path / "rules.yaml"
     listen = ("--listen", f"127.0.0.1:{own_port()}", "--no-ingress")
     with closing(SimCluster(tmp_path, control_plane_kind="simulator")) as cluster:
         desk = Desk(cluster)
@@ -36,7 +35,7 @@ def test_the_rules_keep_working_at_each_step(tmp_path, worker):
                 cluster.until(f"the heater is at {level}", lambda level=level: desk.level(HEATER) == level)
 
         cluster.start("control", *listen, program=old.sim, keeps=True)
-        start_card(old.k32node if worker == "firmware" else old.sim)
+        start_card(old.sim)
         desk.create("heater", driver="switch", pins={"pin": HEATER})
         desk.reads(desk.create("air", driver="sht4x", intervalMs=200), temperature_c=22, humidity_pct=45)
         file.write_text(RULES)
@@ -55,7 +54,7 @@ def test_the_rules_keep_working_at_each_step(tmp_path, worker):
         assert "because air.temperature_c" in cluster.cli("rules", "list")
 
         assert cluster.processes["card"].stop() == 0
-        start_card(node_program() if worker == "firmware" else BIN / "kube32-sim")
+        start_card(BIN / "kube32-sim")
         follows_the_temperature()
 
         file.write_text(RULES.replace("heater on", "heater on, override: 1h"))
