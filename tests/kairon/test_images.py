@@ -6,7 +6,7 @@ import subprocess
 import pytest
 
 from tests.kairon.daemons import NAME, until
-from tests.kairon.test_transfer import commit, send
+from tests.kairon.transfers import commit, content, send
 
 OLD, NEW = b"\1" * (1 << 20), b"\2" * (1 << 20)
 
@@ -27,13 +27,6 @@ def create(pair, name=NAME):
 
 def halt(node, identity):
     node.ask("POST", f"/vms/{identity}/stop?timeout_seconds=0")
-
-
-def content(node, name=NAME):
-    """What the guest reads."""
-    raw = node.root / "content"
-    subprocess.run(["qemu-img", "convert", "-U", node.machine(name)["disk"], raw], check=True)
-    return raw.read_bytes()
 
 
 def rename_over(image):

@@ -21,7 +21,7 @@ from kairon.runtime.qemu.vmm import Qemu
 from kairon.runtime.request import VmRequest
 from tests.conftest import own_port
 from tests.kairon.daemons import answers, until
-from tests.kairon.test_transfer import commit, send
+from tests.kairon.transfers import commit, send
 
 TARGET, INITIATOR = "iqn.2026-01.com.example:disk", "iqn.2026-01.com.example:web"
 

@@ -8,7 +8,7 @@ import pytest
 from kube32_build.fleet import BIN, is_ready
 
 from kairon.kinds.tables import read
-from tests.kairon.kubernetes import csi_driver, test_chart
+from tests.kairon.kubernetes import csi_driver, scenarios
 from tests.kairon.kubernetes.installation import CORE, KAIRON, installed
 
 pytestmark = pytest.mark.nightly
@@ -138,11 +138,9 @@ def test_every_granted_verb_is_used_and_every_used_one_granted(tmp_path_factory)
     }
     with installed(folder, 44, server_flags=flags, **values) as kairon:
         for scenario in (
-            test_chart.test_drain_waits_for_the_migration_and_a_quota_holds,
-            test_chart.test_a_network_policy_is_mirrored_for_cilium,
-            lambda _: test_chart.test_a_csi_volume_is_released_before_it_is_attached_elsewhere(
-                kairon, tmp_path_factory.mktemp("csi")
-            ),
+            scenarios.drain_under_a_quota,
+            scenarios.mirror_a_policy_for_cilium,
+            lambda _: scenarios.move_a_csi_volume(kairon, tmp_path_factory.mktemp("csi")),
             snapshots_and_migrations,
             lambda _: bound_volumes_and_devices(kairon, tmp_path_factory.mktemp("host")),
             register_a_node,
