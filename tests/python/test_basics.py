@@ -17,12 +17,10 @@ def test_micropythons_basic_tests(collects_always):
     failed = {}
     for name, text in basics.sources().items():
         pod = Pod(COLLECTING.format(text) if collects_always else text, memory=128 << 10, is_indented=False)
-        if "".join(pod.log) != basics.expected(name):
+        if "".join(pod.log) != basics.expected(name) or pod.log == ["SKIP"]:
             failed[name] = pod.log[-3:]
-    # exec() gives this one the __file__ that it needs.
-    excused = basics.NOT_PASSING.keys() - {"sys_path.py"} if collects_always else basics.NOT_PASSING.keys()
-    assert {name: failed[name] for name in failed.keys() - excused} == {}
-    assert failed.keys() == excused
+    assert {name: log for name, log in failed.items() if name not in basics.NOT_PASSING} == {}
+    assert failed.keys() == basics.NOT_PASSING.keys()
     assert (len(basics.sources()), len(failed) <= 20) == (540, True)
 
 
