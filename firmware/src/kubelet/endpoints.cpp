@@ -27,6 +27,8 @@ namespace {
 
 // A node's CPU time counts from the start of the program. On Linux, the monotonic clock starts earlier.
 const uint64_t started_ns = platform::monotonic_ns();
+constexpr std::string_view update_note =
+    "[kube32] the stream ends, because the node is receiving an OTA update\n";
 
 } // namespace
 
@@ -269,6 +271,12 @@ async::Task<void> Endpoints::logs(Request request) {
         const bool sent = co_await request.exchange.write(as_bytes(text));
         if (!sent) {
             co_return;
+        }
+        // Without PSRAM, an update needs the memory of this connection. The node restarts after it anyway.
+        if (query.follow && text.empty() && uploads_.use_count() > 1 && limits::tls_full_records == 0) {
+            request.exchange.close_after();
+            co_await request.exchange.write(as_bytes(update_note));
+            break;
         }
         if (!reader.has_ended() && text.empty()) {
             co_await log->news.wait();

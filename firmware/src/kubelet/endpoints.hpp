@@ -83,6 +83,7 @@ class Endpoints final : public net::Handler {
     const std::string update_key_;
     std::string challenge_; // for the next image
     uint64_t least_generation_ = 0;
+    const std::shared_ptr<const char> uploads_ = std::make_shared<char>(); // each OTA upload holds a copy
     const std::shared_ptr<const char> log_followers_ = std::make_shared<char>(); // each holds a copy
 };
 

@@ -184,6 +184,14 @@ async::Task<Error> Endpoints::write_firmware(net::Exchange &exchange, const Imag
             }
         }
     } draft;
+    const std::shared_ptr<const char> upload = uploads_;
+    for (const PodPtr &pod : registry_.all()) { // followed logs may have to end
+        for (const auto &container : pod->containers()) {
+            if (const std::shared_ptr<Log> log = container->log()) {
+                log->news.set();
+            }
+        }
+    }
     std::vector<uint8_t> piece(limits::tls_full_records == 0 ? small_piece_bytes : piece_bytes);
     size_t filled = 0;
     uint64_t found = 0;

@@ -134,18 +134,20 @@ class FullBoard(Board):
         self.world.json("PATCH", "/api/v1/nodes/control", {"spec": {"unschedulable": value}})
 
     def following(self, stack):
-        """Follows as many logs as the node allows. It refuses the next."""
-        for _ in range(LIMITS.node_followed_logs):
+        """Follows as many logs as the node allows, and returns their responses. It refuses the next."""
+        streams = [
             self.cluster.until("a follower is admitted", lambda: self._follows(stack))
+            for _ in range(LIMITS.node_followed_logs)
+        ]
         status, _, body = self.cluster.http("GET", f"{PODS}/switch-driver/log?follow=true")
         assert status == 503 and b"already streams 2 logs" in body, body
+        return streams
 
     def _follows(self, stack):
         try:
-            stack.enter_context(followed_log(self.cluster, "switch-driver"))
+            return stack.enter_context(followed_log(self.cluster, "switch-driver"))
         except AssertionError:  # the node has not noticed yet that an earlier one has left
-            return False
-        return True
+            return None
 
 
 @pytest.fixture
@@ -185,13 +187,14 @@ def test_seven_devices_run_beside_an_app_of_64_kib_and_the_board_still_takes_com
     version = f"v9{__version__[1:]}".encode()
     (tmp_path / "image").write_bytes(cardputer().read_bytes().replace(f"v{__version__}".encode(), version))
     with ExitStack() as logs:
-        board.following(logs)
+        streams = board.following(logs)
         board.toggle_relay()
         board.leave_and_return("app")
         has_never_been_short(board)
         said = board.cluster.run(
             str(BIN / "kube32-build"), "update", board.name, "--image", str(tmp_path / "image")
         )
+        assert all(stream.read().endswith(b"is receiving an OTA update\n") for stream in streams)
     assert "is verified" in said
     board.check()
     monkeypatch.setenv("KUBE32_CPU_SLOWDOWN", "20")  # as on a chip, requests and frames queue after a boot

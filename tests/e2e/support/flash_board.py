@@ -68,4 +68,4 @@ def followed_log(cluster, pod):
         )
         with connection.getresponse() as response:
             assert response.status == 200, response.read()
-            yield
+            yield response
