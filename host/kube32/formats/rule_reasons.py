@@ -45,7 +45,8 @@ _NOTES = {
 
 def duration_text(milliseconds: float) -> str:
     """The two largest units, as in 1h5m."""
-    left, parts = max(0, round(milliseconds / 1000)), []
+    left = max(0, round(milliseconds / 1000))
+    parts: list[str] = []
     for unit, seconds in (("d", 86400), ("h", 3600), ("m", 60), ("s", 1)):
         count, left = divmod(left, seconds)
         if count or parts:

@@ -116,6 +116,7 @@ def _own_devices(fields: Mapping[str, yaml.Node]) -> dict[str, Obj]:
     for key, spec_of in (("numbers", _number), ("flags", _flag)):
         if (node := fields.get(key)) is None:
             continue
+        entries: list[tuple[str, yaml.Node]]
         if key == "flags" and isinstance(node, yaml.SequenceNode):
             entries = [
                 (_text(item, "a flag"), yaml.ScalarNode(NULL, "", item.start_mark)) for item in node.value
