@@ -69,7 +69,7 @@ stacks:
     - kube32::wasm::FunctionTranslator::fail 128
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::append 32
+    - std::__cxx11::basic_string::push_back 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -95,7 +95,7 @@ stacks:
     - kube32::wasm::{anonymous}::out_of_memory_trap 96
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::append 32
+    - std::__cxx11::basic_string::push_back 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -108,18 +108,18 @@ stacks:
   reading a snapshot:
     from:
     - kube32::SnapshotReader::feed
-    bytes: 1264
+    bytes: 1280
     path:
-    - kube32::SnapshotReader::feed 80
+    - kube32::SnapshotReader::feed 96
     - kube32::SnapshotReader::step 64
     - kube32::SnapshotReader::read_section_header 96
     - kube32::SnapshotReader::end_section 48
-    - kube32::SnapshotReader::read_events 144
+    - kube32::SnapshotReader::read_channels 144
     - kube32::SnapshotReader::take_text 144
     - kube32::SnapshotReader::too_many 160
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::append 32
+    - std::__cxx11::basic_string::push_back 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -139,18 +139,20 @@ stacks:
     - kube32::{anonymous}::compress 320
     - kube32::{anonymous}::rounds 32
 code:
-  base: 5765
-  formats: 39466
-  json: 12213
-  storage: 87267
-  wasm: 128999
+  base: 6120
+  formats: 39566
+  json: 13056
+  storage: 87937
+  wasm: 129203
 static_ram:
-  base: 2104
+  base: 2112
 functions:
   base/delta kube32::apply_delta: 740
-  base/memory kube32::memory::has_room_for: 448
+  base/memory kube32::memory::has_room_for: 504
   base/node_log kube32::node_log::add: 363
   base/node_log kube32::node_log::kept: 2064
+  base/pod_pool kube32::ScratchAllocator::resize: 290
+  base/pod_pool kube32::memory::LinearMemory::reserve: 284
   formats/k32l kube32::k32l::Body::text[abi:cxx11]: 269
   formats/k32l kube32::k32l::Geometry::end_of: 272
   formats/k32l kube32::k32l::Placement::extent: 368
@@ -174,14 +176,14 @@ functions:
   formats/k32l_scan std::deque::_M_push_back_aux: 273
   formats/k32s_reader kube32::SnapshotReader::SnapshotReader: 276
   formats/k32s_reader kube32::SnapshotReader::begin_section: 372
-  formats/k32s_reader kube32::SnapshotReader::check_header: 412
+  formats/k32s_reader kube32::SnapshotReader::check_header: 432
   formats/k32s_reader kube32::SnapshotReader::check_length: 303
   formats/k32s_reader kube32::SnapshotReader::check_missing: 270
   formats/k32s_reader kube32::SnapshotReader::read_header: 510
   formats/k32s_sections kube32::SnapshotReader::read_channels: 422
   formats/k32s_sections kube32::SnapshotReader::read_events: 380
   formats/k32s_sections kube32::SnapshotReader::read_globals: 623
-  formats/k32s_sections kube32::SnapshotReader::read_table: 633
+  formats/k32s_sections kube32::SnapshotReader::read_table: 637
   formats/k32s_sections kube32::SnapshotReader::take_text: 306
   formats/k32s_writer kube32::SnapshotWriter::emit: 1271
   formats/quantity kube32::Quantity::parse: 1212
@@ -198,7 +200,7 @@ functions:
   json/edits kube32::copy_edited: 280
   json/json kube32::Json::members_by_name: 281
   json/json kube32::Json::same: 719
-  json/packed kube32::PackedJson::parse: 618
+  json/packed kube32::PackedJson::parse: 622
   json/packed kube32::Packer::put_string: 259
   json/parser kube32::Json::Parser::inside: 266
   json/parser kube32::Json::Parser::scalar: 377
@@ -217,21 +219,21 @@ functions:
   storage/event_ring kube32::EventRing::append: 273
   storage/event_ring kube32::EventRing::lose: 363
   storage/flash_files kube32::FlashFiles::FlashFiles: 676
-  storage/flash_files kube32::FlashFiles::below: 386
+  storage/flash_files kube32::FlashFiles::below: 389
   storage/flash_files kube32::FlashFiles::entries: 479
-  storage/flash_files kube32::FlashFiles::flush: 363
-  storage/flash_files kube32::FlashFiles::hold: 383
-  storage/flash_files kube32::FlashFiles::is_named: 325
-  storage/flash_files kube32::FlashFiles::keep: 368
+  storage/flash_files kube32::FlashFiles::flush: 378
+  storage/flash_files kube32::FlashFiles::hold: 382
+  storage/flash_files kube32::FlashFiles::is_named: 286
+  storage/flash_files kube32::FlashFiles::keep: 388
   storage/flash_files kube32::FlashFiles::largest_gap: 298
   storage/flash_files kube32::FlashFiles::move: 280
-  storage/flash_files kube32::FlashFiles::note: 299
+  storage/flash_files kube32::FlashFiles::note: 293
   storage/flash_files kube32::FlashFiles::read: 287
   storage/flash_files kube32::FlashFiles::release: 296
-  storage/flash_files std::vector::_M_realloc_insert: 672
+  storage/flash_files std::vector::_M_realloc_insert: 668
   storage/flash_log kube32::FlashLog::Batch::~Batch: 260
   storage/flash_log kube32::FlashLog::FlashLog: 1346
-  storage/flash_log kube32::FlashLog::append: 270
+  storage/flash_log kube32::FlashLog::append: 275
   storage/flash_log kube32::FlashLog::append_in_parts: 346
   storage/flash_log kube32::FlashLog::check: 387
   storage/flash_log kube32::FlashLog::commit: 625
@@ -251,10 +253,10 @@ functions:
   storage/flash_log_index std::vector::_M_fill_insert: 296
   storage/flash_log_index std::vector::_M_realloc_insert: 371
   storage/flash_log_reclaim kube32::FlashLog::is_changed: 288
-  storage/flash_log_reclaim kube32::FlashLog::make_room: 279
+  storage/flash_log_reclaim kube32::FlashLog::make_room: 291
   storage/flash_log_reclaim kube32::FlashLog::reclaim: 791
   storage/flash_log_reclaim kube32::FlashLog::reclaim_some: 482
-  storage/flash_log_reclaim kube32::FlashLog::work_ahead: 762
+  storage/flash_log_reclaim kube32::FlashLog::work_ahead: 748
   storage/flash_log_reclaim std::__cxx11::basic_string::basic_string: 280
   storage/flash_log_reclaim std::vector::_M_realloc_insert: 383
   storage/flash_memory kube32::MemoryFlash::MemoryFlash: 352
@@ -277,27 +279,26 @@ functions:
   storage/journal std::vector::_M_realloc_insert: 382
   storage/log_writer kube32::LogWriter::open: 289
   storage/log_writer kube32::LogWriter::put: 379
-  storage/log_writer kube32::LogWriter::write: 352
+  storage/log_writer kube32::LogWriter::write: 358
   storage/persist_policy kube32::classify: 1297
   storage/recovery kube32::Recovered::Recovered: 386
   storage/recovery kube32::Recovery::lay_out: 382
-  storage/recovery kube32::Recovery::run: 4645
+  storage/recovery kube32::Recovery::run: 4673
   storage/recovery kube32::around: 287
   storage/recovery kube32::recover: 407
-  storage/recovery std::deque::deque: 278
-  storage/recovery std::uninitialized_copy: 454
+  storage/recovery std::deque::deque: 1116
   storage/ring_room kube32::RingRoom::RingRoom: 856
   storage/store kube32::RadixTree::take: 384
   storage/store kube32::RadixTree::walk: 473
   storage/store kube32::Store::Store: 526
-  storage/store kube32::Store::check_room: 310
-  storage/store kube32::Store::draft: 334
+  storage/store kube32::Store::check_room: 331
+  storage/store kube32::Store::draft: 342
   storage/store kube32::Store::load: 678
   storage/store kube32::Store::put_extended: 675
   storage/store kube32::Store::remove: 509
-  storage/store kube32::Store::replace: 740
+  storage/store kube32::Store::replace: 741
   storage/store kube32::Store::rescue: 282
-  storage/store kube32::Store::take_out: 425
+  storage/store kube32::Store::take_out: 428
   storage/store kube32::Store::~Store: 602
   storage/store std::vector::_M_realloc_insert: 314
   storage/store_readers kube32::Store::scan: 503
@@ -325,19 +326,19 @@ functions:
   wasm/far kube32::wasm::far: 2349
   wasm/files kube32::wasm::FileTable::open: 371
   wasm/files kube32::wasm::FileTable::resolve: 604
-  wasm/instance kube32::wasm::Instance::call: 302
+  wasm/instance kube32::wasm::Instance::call: 306
   wasm/instance kube32::wasm::Instance::ended: 359
-  wasm/instance kube32::wasm::Instance::make: 776
+  wasm/instance kube32::wasm::Instance::make: 796
   wasm/instance kube32::wasm::plan_memory: 359
   wasm/instance std::__cxx11::basic_string::_M_replace: 323
-  wasm/interpreter kube32::wasm::interpret: 48671
-  wasm/loader kube32::wasm::Loader::Loader: 322
-  wasm/loader kube32::wasm::Loader::finish: 584
+  wasm/interpreter kube32::wasm::interpret: 48655
+  wasm/loader kube32::wasm::Loader::Loader: 328
+  wasm/loader kube32::wasm::Loader::finish: 588
   wasm/loader kube32::wasm::Loader::next_section: 496
   wasm/loader kube32::wasm::Loader::preamble: 705
   wasm/loader kube32::wasm::Loader::section: 287
   wasm/loader kube32::wasm::Module::~Module: 294
-  wasm/loader_code kube32::wasm::Loader::body: 655
+  wasm/loader_code kube32::wasm::Loader::body: 659
   wasm/loader_code kube32::wasm::Loader::data: 583
   wasm/loader_code kube32::wasm::Loader::elements: 615
   wasm/loader_code kube32::wasm::Loader::pass_on_code: 288
@@ -351,9 +352,9 @@ functions:
   wasm/memory_volume kube32::wasm::MemoryVolume::list: 302
   wasm/memory_volume kube32::wasm::MemoryVolume::put: 308
   wasm/memory_volume std::vector::_M_realloc_insert: 531
-  wasm/places kube32::wasm::places_of: 1343
+  wasm/places kube32::wasm::places_of: 1347
   wasm/sequences kube32::wasm::Emitter::assign_handlers: 354
-  wasm/state kube32::wasm::StateExpectation::StateExpectation: 784
+  wasm/state kube32::wasm::StateExpectation::StateExpectation: 792
   wasm/symbols kube32::wasm::SymbolParser::item: 605
   wasm/symbols kube32::wasm::demangled[abi:cxx11]: 373
   wasm/translator kube32::wasm::FunctionTranslator::instruction: 701
