@@ -1,12 +1,14 @@
 """k32_state_save and k32_state_load: the value belongs to the workload, not to a pod or a node."""
 
 import struct
+from dataclasses import replace
 
+from kube32.client import saved_states
 from kube32.conformance import fault_steps, pods
 from kube32.conformance.helpers import migrate
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
-from kube32.contract import ABI
+from kube32.contract import ABI, KUBELET
 from kube32.formats.objects import is_deleting, is_true, name_of
 
 _NO_STATE = (ABI.errors["K32_ERR_NOENT"], 0)
@@ -47,6 +49,23 @@ async def belongs_to_the_workload(s: Session) -> None:
     await s.gone("Pod", pod)
     pod = await _deploy(s, "first", s.nodes[0])
     s.expect("state of a new workload of the same name", await _state(s, pod), _NO_STATE)
+
+
+@scenario("Deployment", on_node=True, pods=1)
+async def read_and_replaced_through_the_node(s: Session) -> None:
+    """Backups and `deploy --node` copy it this way."""
+    pod = await _deploy(s, "copied", s.nodes[0])
+    await _state(s, pod, "POST")
+    (record,) = [
+        found
+        for found in await saved_states.read(s.side.client, s.nodes[0])
+        if found.workload.path.startswith(f"{s.namespace}/") and found.workload.path.endswith("/copied")
+    ]
+    s.expect("the value on the node", record.value, struct.pack("<i", 1))
+    await saved_states.write(s.side.client, s.nodes[0], replace(record, value=struct.pack("<i", 41)))
+    path = s.path("Node", s.nodes[0], "proxy") + KUBELET["savedStates"].path()
+    await s.compare("a damaged record", 400, "PUT", path, b"no record")
+    s.expect("state after it was replaced", await _state(s, pod), (4, 41))
 
 
 @scenario("Deployment", nodes=2, pods=1)
