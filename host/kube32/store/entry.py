@@ -1,7 +1,7 @@
 """What the store keeps for an object, and what it tells of a change.
 
 Objects are kept as JSON bytes with `metadata.resourceVersion` in them; the parsed form is made when it is
-first asked for and stays beside them.
+first asked for and stays beside them until it is dropped.
 """
 
 from dataclasses import dataclass, field
@@ -28,6 +28,10 @@ class Entry:
             object.__setattr__(self, "_parsed", parsed)
         return parsed
 
+    def drop_parsed(self) -> None:
+        """Frees the parsed form, which is several times as large as the JSON. `obj` parses it again."""
+        object.__setattr__(self, "_parsed", None)
+
 
 @dataclass(frozen=True, slots=True)
 class Change:
@@ -48,7 +52,8 @@ def encode(obj: dict[str, Any], revision: int) -> bytes:
     cannot hold.
     """
     metadata = {**(obj.get("metadata") or {}), "resourceVersion": str(revision)}
-    return orjson.dumps({**obj, "metadata": metadata})
+    # orjson's result keeps its whole work buffer, several times its length, so the store keeps a copy.
+    return memoryview(orjson.dumps({**obj, "metadata": metadata})).tobytes()
 
 
 def restamp(entry: Entry, revision: int) -> Entry:

@@ -12,6 +12,8 @@ from typing import Any
 from kube32.store.entry import Change, Entry, restamp
 
 Match = Callable[[dict[str, Any]], bool]
+# Watches that keep up read only the newest records. The others hold just the JSON, which the capacity counts.
+_PARSED_RECORDS = 256
 
 
 def resource_of_key(key: str) -> str:
@@ -44,6 +46,14 @@ class Record:
         if change.type != "DELETED" and match(change.entry.obj):
             return "MODIFIED" if before else "ADDED", change.entry
         return ("DELETED", self._last_seen()) if before else None
+
+    def shrink(self) -> None:
+        """Frees the parsed forms of the states that only the ring keeps."""
+        self._left = None
+        if self.change.old is not None:
+            self.change.old.drop_parsed()
+        if self.change.type == "DELETED":
+            self.change.entry.drop_parsed()
 
     def _last_seen(self) -> Entry:
         """Returns the old object with the change's revision, for watches that no longer match it."""
@@ -80,6 +90,8 @@ class EventRing:
         else:
             records.append(record)
             self._bytes += record.size
+            if len(records) > _PARSED_RECORDS:
+                records[-_PARSED_RECORDS - 1].shrink()
         while len(records) > self.size or self._bytes > self._capacity:
             oldest = records.popleft()
             self._bytes -= oldest.size

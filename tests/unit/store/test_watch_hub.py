@@ -2,6 +2,7 @@
 
 import asyncio
 import threading
+import tracemalloc
 from collections.abc import AsyncIterator
 from typing import Any
 
@@ -446,3 +447,20 @@ async def test_a_watch_on_a_closed_hub_ends_after_what_is_there_and_holds_no_pla
     for stream in (open_before, opened_after):
         assert [event async for event in stream] == []
     assert hub.stream_count == 0
+
+
+def test_the_history_takes_little_more_memory_than_its_limit_counts(store: Store) -> None:
+    limits = LIMITS.replace(watch_ring_events=100_000, watch_ring_bytes=4 << 20)
+    hub = WatchHub(store, limits)
+    labels = {f"label-{number}": f"value-{number}" for number in range(80)}
+    tracemalloc.start()
+    try:
+        for number in range(2500):
+            entry = store.put(f"{PODS}default/x", {"metadata": {"labels": labels}, "spec": {"n": number}})
+            assert entry.obj["spec"]["n"] == number  # as a controller does
+        used = tracemalloc.get_traced_memory()[0]
+    finally:
+        tracemalloc.stop()
+    assert limits.watch_ring_bytes < used < 2.5 * limits.watch_ring_bytes
+    resumed = watch(hub, since=entry.revision - 1000, match=lambda o: o["spec"]["n"] == 1600)
+    assert [event.type for event in drain(resumed)] == ["ADDED", "DELETED"]
