@@ -134,6 +134,8 @@ class EventRecorder:
                 await self._write_once(key, event)
                 return
             except ApiError as error:
+                if error.has_cause("NamespaceTerminating"):  # expected while its pods are deleted
+                    return
                 if not error.is_temporary:
                     raise
                 await backoff.wait(min(error.retry_after_s, _RETRY_MAX_S))

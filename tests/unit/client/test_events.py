@@ -3,6 +3,7 @@
 import asyncio
 from typing import Any
 
+import orjson
 import pytest
 from tests.unit.client.scripted import Answer, Scripted, status
 
@@ -119,3 +120,12 @@ async def test_many_messages_for_one_reason_become_one_event_that_shows_the_last
         (4, f"{combined} 13"),
         (2, None),
     ]
+
+
+@pytest.mark.parametrize(("cause", "warnings"), [("NamespaceTerminating", 0), ("Other", 1)])
+async def test_a_refusal_is_logged_unless_the_namespace_is_terminating(caplog, cause, warnings) -> None:
+    body = {"kind": "Status", "code": 403, "reason": "Forbidden", "details": {"causes": [{"reason": cause}]}}
+    events, transport = recorder(Answer(403, [orjson.dumps(body)]))
+    events.event(POD, "Failed", cause="any")
+    await events.close()
+    assert (len(transport.sent), len(caplog.records)) == (1, warnings)
