@@ -9,8 +9,7 @@ _META = "#/components/schemas/io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta"
 _FIELDS: dict[str, Obj] = {
     "apiVersion": {
         "type": "string",
-        "description": "Version of the object's schema. Servers convert recognized schemas to the latest "
-        "internal value, and may reject unrecognized values.",
+        "description": "APIVersion defines the API group and version of the object's schema.",
     },
     "kind": {"type": "string", "description": "The kind of the object, in CamelCase. Cannot be updated."},
     "metadata": {"allOf": [{"$ref": _META}], "description": "Standard object's metadata."},

@@ -95,7 +95,7 @@ def version_info() -> Obj:
         "major": match[1],
         "minor": match[2],
         "gitVersion": f"{offered}+kube32.{kube32.__version__}",
-        "gitCommit": "",
+        "gitCommit": "0" * 40,  # Git's null ID: clients expect a hash, and builds do not depend on the commit
         "gitTreeState": "clean",
         "buildDate": "1970-01-01T00:00:00Z",
         "goVersion": "",

@@ -24,7 +24,7 @@ types:
     doc: Standard object metadata.
     fields:
       annotations: {type: "{string}", doc: Keys and values for tools. Kube32 uses the prefix kube32.io/.}
-      creationTimestamp: {type: time, doc: "When the object was created, RFC 3339 in UTC; null when the server's clock was unset. A migration resets it."}
+      creationTimestamp: {type: time, doc: "CreationTimestamp is a timestamp of the object's creation, RFC 3339 in UTC; null when the server's clock was unset. A migration resets it."}
       deletionGracePeriodSeconds: {type: int64, doc: Seconds from the deletion request to deletionTimestamp.}
       deletionTimestamp: {type: time, doc: When the object will be deleted. Set by the server at a graceful deletion.}
       finalizers: {type: "[string]", list: set, doc: The object is not deleted until this list is empty.}
