@@ -15,6 +15,9 @@ from kube32.cli.output import PATH
 from kube32.client.kubeconfig import KubeconfigError
 from kube32.formats.disk import write_atomic
 
+CLUSTERS = "kube32.conformance.clusters"
+"""The key in click's `Context.meta` under which `make conformance` passes `suite.Options.clusters`."""
+
 
 @click.command()
 @click.option(
@@ -113,6 +116,7 @@ def conformance(
         scenarios,
         fault,
         fault_seed,
+        context.meta.get(CLUSTERS, ()),
     )
 
     def verb() -> int:

@@ -6,19 +6,23 @@ from functools import partial
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from kube32.conformance.errors import CannotRun
 from kube32.conformance.fault_cluster import FaultCluster
 from kube32.conformance.side import Node, Side, connected
 from kube32.conformance.simulator import NodeProcess
 from kube32.contract import NAMES
+from kube32.formats import boards
 from kube32.formats.objects import annotation, spec_of, status_of
 from kube32.formats.quantity import parse as parse_quantity
+
+INGRESS = ("--ingress", "127.0.0.1:0")
 
 
 @asynccontextmanager
 async def reference_for(tested: Side, folder: Path) -> AsyncIterator[Side]:
     """Yields the running reference. Raises CannotRun."""
     first, *workers = tested.nodes
-    options = [*_node_options(first), "--ingress", "127.0.0.1:0"]
+    options = _node_options(first)
     if tested.limits.profile != "laptop":
         options.append("--enable-flash")
     if tested.psram_bytes:
@@ -72,9 +76,9 @@ def _node_options(node: Node) -> list[str]:
     if not limits.node_memory_virtual:  # the Node's figure lacks one pod's overhead, and is rounded down
         memory = max(memory, node.capacity["freeBytes"] + sum(node.capacity["pods"].values()))
     options = ["--profile", limits.profile, "--memory", str(memory)]
-    options += ["--cpu", offered["cpu"], "--pods", offered["pods"]]
-    if node.built_in_board:
-        options += ["--hardware", node.built_in_board]
+    options += ["--cpu", offered["cpu"], "--pods", offered["pods"], *INGRESS]
+    if board := node.built_in_board or _custom_board(node):
+        options += ["--hardware", board]
     for name, amount in offered.items():
         if name.startswith((NAMES.resource_hardware_prefix, NAMES.resource_esp32_prefix)) and amount != "0":
             options += ["--resource", f"{name}={amount}"]
@@ -82,6 +86,22 @@ def _node_options(node: Node) -> list[str]:
         if name in NAMES.grant_capabilities:
             options += ["--capability", name]
     return options
+
+
+def _custom_board(node: Node) -> str:
+    """The node's board among those of KUBE32_BOARDS. Prints a note if it is missing. Raises CannotRun."""
+    if not node.hardware:
+        return ""
+    try:
+        board = node.board_among(boards.layouts(boards.user_folder()))
+    except boards.BoardError as error:
+        raise CannotRun(str(error)) from None
+    if not board:
+        print(
+            f"Note: the reference's node {node.name} has no pins, because no board file matches its board "
+            f"{node.hardware['board']!r}. Set {boards.VARIABLE} to the folder with that file."
+        )
+    return board
 
 
 async def _copy_unavailable_nodes(tested: Side, reference: Side) -> None:

@@ -6,6 +6,7 @@ import traceback
 from collections.abc import Awaitable, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import Any
 
 from kube32.client.api import ApiError
 from kube32.conformance import own
@@ -15,6 +16,15 @@ from kube32.conformance.scenario import Scenario
 from kube32.conformance.session import Session, Settings, manifest
 from kube32.conformance.side import Side
 from kube32.formats.objects import is_true, name_of, spec_of
+
+
+@dataclass(frozen=True, slots=True)
+class Recording:
+    """What the reference observed in the scenario with this number."""
+
+    number: int
+    observations: dict[str, Any]
+    optional: set[str]
 
 
 @dataclass(slots=True)
@@ -30,6 +40,7 @@ class Result:
     error: CannotRun | None = None
     routes: set[str] = field(default_factory=set)
     """Those that it has reached on either cluster."""
+    reference: Recording | None = None
 
 
 async def run_scenario(scenario: Scenario, sides: Sequence[Side], settings: Settings, number: int) -> Result:
@@ -44,7 +55,7 @@ async def run_scenario(scenario: Scenario, sides: Sequence[Side], settings: Sett
     try:
         async with asyncio.TaskGroup() as group:
             for session in sessions:
-                group.create_task(_run_steps(scenario, session, result))
+                group.create_task(run_steps(scenario, session, result))
     finally:
         await uninterrupted(asyncio.gather(*(_clean_up(scenario, session) for session in sessions)))
     if result.error:
@@ -52,7 +63,8 @@ async def run_scenario(scenario: Scenario, sides: Sequence[Side], settings: Sett
     for session in sessions:
         result.problems += [f"{session.side.label} cluster: {failure}" for failure in session.failures]
     if len(sessions) == 2 and not result.skipped:
-        _compare(sessions[0], sessions[1], result)
+        compare_sessions(sessions[0], sessions[1], result)
+        result.reference = Recording(number, sessions[1].observations, sessions[1].optional)
     result.seconds = time.monotonic() - started
     result.routes = {route for side in sides for route in side.reached}
     return result
@@ -87,7 +99,8 @@ async def _await_memory(session: Session) -> None:
         await session.until("memory pressure on the nodes to clear", under_pressure, usable.isdisjoint)
 
 
-async def _run_steps(scenario: Scenario, session: Session, result: Result) -> None:
+async def run_steps(scenario: Scenario, session: Session, result: Result) -> None:
+    """Runs the scenario on one cluster, without its cleanup."""
     try:
         session.folder.mkdir(parents=True)
         await uninterrupted(session.create("Namespace", session.namespace))
@@ -120,7 +133,8 @@ async def _clean_up(scenario: Scenario, session: Session) -> None:
         session.failures.append(f"cleanup of {session.namespace}: {_described(error, scenario)}")
 
 
-def _compare(tested: Session, reference: Session, result: Result) -> None:
+def compare_sessions(tested: Session, reference: Session, result: Result) -> None:
+    """Adds the differences between their observations to `result`."""
     pairs = list(zip(tested.side.nodes, reference.side.nodes, strict=False))
     nodes = {ours.name: theirs.name for ours, theirs in pairs}
     tests_firmware = any(ours.is_firmware and not theirs.is_firmware for ours, theirs in pairs)

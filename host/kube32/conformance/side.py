@@ -1,6 +1,6 @@
 """One of the two compared clusters: its connection, and its nodes and API resources at the start of the run."""
 
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from functools import cache
@@ -12,6 +12,7 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import ClusterAccess, load_kubeconfig
 from kube32.conformance.errors import CannotRun
 from kube32.conformance.routes import RecordingTransport
+from kube32.conformance.simulator import SIMULATOR
 from kube32.contract import K32S, NAMES, PROFILES, RESOURCES, Limits, limits_for
 from kube32.formats import boards
 from kube32.formats.cluster_limits import PROFILE, control_plane_limits
@@ -34,8 +35,12 @@ class Node:
 
     @property
     def built_in_board(self) -> str:
-        """The name under which kube32-sim simulates the same hardware; "" if there is none."""
-        layout = _layouts().get(self.hardware["board"]) if self.hardware else None
+        """The shipped board that has the same hardware; "" if there is none."""
+        return self.board_among(_layouts())
+
+    def board_among(self, layouts: Mapping[str, Layout]) -> str:
+        """The name of its board if that is among `layouts` with the same pins, or an empty string."""
+        layout = layouts.get(self.hardware["board"]) if self.hardware else None
         return layout.name if layout and layout.offer == annotation(self.obj, NAMES.ann_hardware) else ""
 
     @property
@@ -97,6 +102,8 @@ class Side:
     """Causes a fault. It takes an action of --fault and the names of nodes."""
     reached: set[str] = field(default_factory=set)
     """The routes of the contract that the current scenario's requests have reached."""
+    worker_program: Sequence[str] = SIMULATOR
+    """The command of a temporary worker on this computer that runs the tested implementation, if there is one."""
 
     @property
     def limits(self) -> Limits:

@@ -6,8 +6,8 @@ import secrets
 import shlex
 import signal
 import tempfile
-from collections.abc import Sequence
-from contextlib import AsyncExitStack, suppress
+from collections.abc import Awaitable, Callable, Sequence
+from contextlib import AbstractAsyncContextManager, AsyncExitStack, nullcontext, suppress
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -20,6 +20,21 @@ from kube32.conformance.runner import Result, check_usable, remove_modules, run_
 from kube32.conformance.scenario import Scenario, all_scenarios
 from kube32.conformance.session import Settings
 from kube32.conformance.side import Side, connected
+from kube32.conformance.simulator import SIMULATOR
+
+
+@dataclass(frozen=True, slots=True)
+class Cluster:
+    """A cluster to test. `finished` gets the result of each scenario that ran on it."""
+
+    kubeconfig: Path | None
+    context: str = ""
+    power_cycle: Callable[[], Awaitable[None]] | None = None
+    worker_program: Sequence[str] = SIMULATOR
+    finished: Callable[[Result], None] | None = None
+
+
+Starter = Callable[[], AbstractAsyncContextManager[Cluster]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,6 +53,8 @@ class Options:
     scenarios: Sequence[Path] = ()
     fault: str = ""
     fault_seed: int | None = None
+    clusters: Sequence[Starter] = ()
+    """Equal temporary clusters that share the scenarios, in place of `kubeconfig` and `power_cycle`."""
 
 
 def matching(options: Options) -> list[Scenario]:
@@ -57,7 +74,7 @@ def missing_flag(scenario: Scenario, options: Options) -> str:
     """The option without which the scenario is not run; "" if none is missing."""
     if scenario.fault and not options.fault:
         return "--fault"
-    if scenario.power_cycle and not options.power_cycle:
+    if scenario.power_cycle and not (options.power_cycle or options.clusters):
         return "--power-cycle"
     return "--disruptive" if scenario.disruptive and not options.disruptive else ""
 
@@ -71,34 +88,85 @@ async def run(options: Options, results: list[Result]) -> None:
         raise CannotRun(f"the selected scenarios need {flags}")
     if any(one.kubectl for one in chosen):
         find_kubectl()
-    async with AsyncExitStack() as stack:
-        folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kube32-conformance-")))
-        settings = Settings(
-            f"conformance-{secrets.token_hex(3)}", folder, options.timeout_s, options.disruptive
-        )
-        sides = await _connect(options, settings, stack)
-        applicable = [one for one in chosen if one.applies_to(sides[0])]
-        if not applicable:
-            raise CannotRun("none of the selected scenarios applies to this cluster's profile and nodes")
-        for side in sides:
-            stack.push_async_callback(_finish, side, settings)
-        for number, scenario in enumerate(applicable, 1):
-            print(f"[{number}/{len(applicable)}] {scenario.name} ... ", end="", flush=True)
-            able = [side for side in sides if _takes_part(side, scenario)]
-            result = await run_scenario(scenario, able, settings, number)
-            if options.strict and options.against is None and len(able) < len(sides):
-                result.problems.append(
-                    "not compared, which fails with --strict: the reference cluster cannot run this scenario"
-                )
-            if options.strict and result.skipped and not scenario.may_skip:
-                result.problems.append(f"skipped with --strict: {result.skipped}")
-            results.append(result)
-            print(report.verdict(result), flush=True)
-            for side in sides if result.problems else ():
-                await check_usable(side, settings)
+    starters = options.clusters or [partial(nullcontext, _named_cluster(options))]
+    starters = starters[: 1 if options.against else len(chosen)]
+    queue = _Queue(options, chosen, results, is_shared=len(starters) > 1)
+    # Not a TaskGroup, which would not pass on the second Ctrl-C.
+    for error in await asyncio.gather(*map(queue.serve, starters), return_exceptions=True):
+        if error is not None:
+            raise error
     if flags:
         print(f"Scenarios not selected because they need {flags}: {len(named) - len(chosen)}")
     print(report.summary(results))
+
+
+def _named_cluster(options: Options) -> Cluster:
+    power_cycle = (
+        partial(_power_cycle, options.power_cycle, options.timeout_s) if options.power_cycle else None
+    )
+    program = os.environ.get("KUBE32_NODE_PROGRAM")
+    return Cluster(options.kubeconfig, options.context, power_cycle, [program] if program else SIMULATOR)
+
+
+class _Queue:
+    """The scenarios that have not started. Each cluster runs one at a time, so that a board's limits hold."""
+
+    def __init__(
+        self, options: Options, chosen: list[Scenario], results: list[Result], is_shared: bool
+    ) -> None:
+        self._options, self._chosen, self._results, self._is_shared = options, chosen, results, is_shared
+        self._waiting: list[tuple[int, Scenario]] = []
+        self._total = 0
+        self._has_failed = False
+
+    async def serve(self, start: Starter) -> None:
+        """Runs scenarios on one cluster and its reference. An error also ends the run on the other clusters."""
+        options = self._options
+        try:
+            async with AsyncExitStack() as stack:
+                cluster = await stack.enter_async_context(start())
+                folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kube32-conformance-")))
+                name = f"conformance-{secrets.token_hex(3)}"
+                settings = Settings(name, folder, options.timeout_s, options.disruptive)
+                sides = await _connect(options, cluster, settings, stack)
+                if not self._total:
+                    self._fill(sides)
+                for side in sides:
+                    stack.push_async_callback(_finish, side, settings)
+                while self._waiting and not self._has_failed:
+                    result = await self._run_next(sides, settings)
+                    if cluster.finished:
+                        cluster.finished(result)
+                    for side in sides if result.problems else ():
+                        await check_usable(side, settings)
+        except BaseException:
+            self._has_failed = True
+            raise
+
+    def _fill(self, sides: Sequence[Side]) -> None:
+        for side in sides:
+            _introduce(side)
+        self._waiting = list(enumerate((one for one in self._chosen if one.applies_to(sides[0])), 1))
+        self._total = len(self._waiting)
+        if not self._total:
+            raise CannotRun("none of the selected scenarios applies to this cluster's profile and nodes")
+
+    async def _run_next(self, sides: Sequence[Side], settings: Settings) -> Result:
+        number, scenario = self._waiting.pop(0)
+        title = f"[{number}/{self._total}] {scenario.name} ... "
+        if not self._is_shared:
+            print(title, end="", flush=True)
+        able = [side for side in sides if _takes_part(side, scenario)]
+        result = await run_scenario(scenario, able, settings, number)
+        if self._options.strict and self._options.against is None and len(able) < len(sides):
+            result.problems.append(
+                "not compared, which fails with --strict: the reference cluster cannot run this scenario"
+            )
+        if self._options.strict and result.skipped and not scenario.may_skip:
+            result.problems.append(f"skipped with --strict: {result.skipped}")
+        self._results.append(result)
+        print(title * self._is_shared + report.verdict(result), flush=True)
+        return result
 
 
 def _takes_part(side: Side, scenario: Scenario) -> bool:
@@ -112,8 +180,10 @@ async def _finish(side: Side, settings: Settings) -> None:
     await uninterrupted(remove_modules(side, settings))
 
 
-async def _connect(options: Options, settings: Settings, stack: AsyncExitStack) -> tuple[Side, Side]:
-    tested = await stack.enter_async_context(connected("tested", options.kubeconfig, options.context))
+async def _connect(
+    options: Options, cluster: Cluster, settings: Settings, stack: AsyncExitStack
+) -> tuple[Side, Side]:
+    tested = await stack.enter_async_context(connected("tested", cluster.kubeconfig, cluster.context))
     await check_usable(tested, settings)
     names = [node.name for node in tested.schedulable]
     if options.node and options.node not in names:
@@ -121,11 +191,9 @@ async def _connect(options: Options, settings: Settings, stack: AsyncExitStack) 
             f'--node "{options.node}" is not a Ready, schedulable node; '
             f"the valid nodes are {', '.join(names) or 'none'}"
         )
-    if options.power_cycle:
-        tested.power_cycle = partial(_power_cycle, options.power_cycle, options.timeout_s)
+    tested.power_cycle, tested.worker_program = cluster.power_cycle, cluster.worker_program
     if options.fault:
         tested.inject = partial(_inject, options.fault, options.timeout_s)
-    _introduce(tested)
     if options.against is None:
         reference = await stack.enter_async_context(reference_for(tested, settings.folder / "nodes"))
     else:
@@ -138,7 +206,6 @@ async def _connect(options: Options, settings: Settings, stack: AsyncExitStack) 
     if options.node and reference.schedulable:
         role = min(names.index(options.node), len(reference.schedulable) - 1)
         tested.subject, reference.subject = options.node, reference.schedulable[role].name
-    _introduce(reference)
     return tested, reference
 
 

@@ -8,7 +8,7 @@ import pytest
 from kube32.conformance import report
 from kube32.conformance.compare import Difference, accepted_reason, differences
 from kube32.conformance.normalize import Normalizer, without_numbers
-from kube32.conformance.runner import Result, _compare
+from kube32.conformance.runner import Result, compare_sessions
 from kube32.conformance.samples import SAMPLES, variations
 from kube32.conformance.scenario import all_scenarios
 from kube32.conformance.scenarios.kubectl import DOCUMENTED
@@ -103,5 +103,5 @@ def test_only_an_optional_observation_may_be_missing(tmp_path, optional, values,
     sessions = [Session(Side(label, None, None, None), settings, "n") for label in "ab"]
     for session, value in zip(sessions, values, strict=False):
         session.observe("step", value, optional=optional)
-    _compare(*sessions, result)
+    compare_sessions(*sessions, result)
     assert len(result.problems) == problems
