@@ -10,6 +10,7 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from kube32.contract import paths
+from kube32.system import needs_unix
 from kube32_build import boards, debian, firmware, pypi_tools
 from kube32_build.steps import BuildError as BuildError
 from kube32_build.steps import alone as alone
@@ -93,6 +94,8 @@ def build(
         raise BuildError(f"{facts.id} needs the Xtensa cross-compiler, so it has no host build")
     if sys.platform != "linux" and target in ("all", "k32node"):
         raise BuildError("k32node needs Linux; to build for a real board, run `kube32-build build BOARD`")
+    if refusal := needs_unix(target):
+        raise BuildError(refusal)
     capped = facts.chip != "host"
     if variant != "zig":
         need_native(variant)

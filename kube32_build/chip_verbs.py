@@ -7,6 +7,8 @@ from typing import Any
 
 import click
 
+from kube32.system import needs_unix
+from kube32.system.shell import pip_install
 from kube32_build import boards, build, chosen, failing, images, listing, project, signing_commands
 from kube32_build.boards import Board
 from kube32_build.signing import SigningKey
@@ -27,6 +29,8 @@ def render_board(board: Board, output: Path | None, link: bool) -> None:
     """
     place = output or project.render_folder(board)
     with failing.told():
+        if link and (refusal := needs_unix("--link")):
+            raise failing.failed(refusal)
         for note in project.write(board, place, link):
             print(f"kube32-build: {note}", file=sys.stderr)
     print(place)
@@ -94,9 +98,7 @@ def show_sizes(board: Board, source: Path | None, against: Path | None, as_json:
     try:
         from kube32_build import esp_sizes
     except ModuleNotFoundError as error:
-        raise failing.failed(
-            f"{error.name} is missing: {sys.executable} -m pip install 'kube32[boards]'"
-        ) from None
+        raise failing.failed(f"{error.name} is missing: {pip_install('kube32[boards]')}") from None
     if not board.is_esp:
         raise failing.failed(
             f"{board.id} has no flash to measure. Name an ESP32 board, or omit the "

@@ -169,7 +169,7 @@ def write(board: boards.Board, folder: Path) -> None:
     for name, content in render(board).items():
         path = target / name
         if not path.exists() or path.read_text(encoding="utf-8") != content:
-            path.write_text(content, encoding="utf-8")
+            path.write_text(content, encoding="utf-8", newline="\n")
 
 
 def fields(layout: list[dict[str, str]]) -> list[Place]:

@@ -7,7 +7,7 @@ from pathlib import Path
 import click
 from click.core import ParameterSource
 
-from kube32 import __version__
+from kube32 import __version__, system
 from kube32.contract import paths
 from kube32.formats.components import CONTROL_PLANE
 from kube32.formats.help_sections import InSections
@@ -86,7 +86,7 @@ def render_abi(output: Path | None) -> None:
         sys.stdout.write(header)
         return
     try:
-        output.write_text(header, encoding="utf-8")
+        output.write_text(header, encoding="utf-8", newline="\n")
     except OSError as error:
         raise failing.failed(f"{output}: cannot be written: {error.strerror}") from None
 
@@ -155,6 +155,7 @@ def build_firmware(
         chosen_board = chip_board or board or build.described("native")
         if chosen_board.id == xtensa.BOARD:
             _refuse_key(xtensa.BOARD)
+            _need_linux(f"the build for {xtensa.BOARD}")
             print(xtensa.build())
         elif chip_board and chip_board.is_esp:
             if (variant, target) != ("release", "all"):
@@ -184,6 +185,7 @@ def set_up_toolchain() -> None:
 
     It is unpacked from Debian packages and targets the ESP32-S3 instruction set.
     """
+    _need_linux("toolchain")
     with failing.told():
         print(toolchain.set_up(again=True))
 
@@ -201,6 +203,7 @@ def emulate_core(arguments: Sequence[str], count: bool) -> None:
 
     It has access to local files. `emulate help` lists its subcommands.
     """
+    _need_linux("emulate")
     with failing.told():
         code = emulate.run(list(arguments), count=count)
     raise SystemExit(code)
@@ -239,6 +242,7 @@ def show_sizes(
         click.echo(
             "kube32-build: warning: --from, --against and --json have no effect without BOARD", err=True
         )
+    _need_linux("size without a BOARD")
     with failing.told():
         _show_core(accept)
 
@@ -316,10 +320,16 @@ def show_partitions(
 )
 def make_release(output: Path) -> None:
     """Build the wheel, the container image and their checksums."""
+    _need_linux("release")
     _need_checkout("release")
     with failing.told():
         for file in release.make(output):
             print(f"{file.stat().st_size / 1e6:8.1f} MB  {file}")
+
+
+def _need_linux(what: str) -> None:
+    if refusal := system.needs_linux(what):
+        raise failing.failed(refusal)
 
 
 def _need_checkout(command: str) -> None:

@@ -14,6 +14,8 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 
 from kube32.formats.disk import write_atomic
 from kube32.formats.text_files import TextError, encoding_of, read_bounded
+from kube32.system.files import open_fd
+from kube32.system.shell import pip_install
 from kube32_build import firmware_signature
 from kube32_build.boards import Board
 from kube32_build.steps import BuildError
@@ -38,7 +40,7 @@ def create_key(path: Path) -> None:
         serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
     )
     try:
-        os.close(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))
+        os.close(open_fd(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL))
     except FileExistsError:
         raise BuildError(
             f"{path} exists and was not replaced, because boards may depend on it; choose another file name"
@@ -53,7 +55,7 @@ def create_key(path: Path) -> None:
 def load_key(path: Path) -> SigningKey:
     """Checks a key file, so that a mistake shows before a long build. Raises BuildError."""
     if find_spec("espsecure") is None:
-        raise BuildError(f"signing needs espsecure: {sys.executable} -m pip install 'kube32[boards]'")
+        raise BuildError(f"signing needs espsecure: {pip_install('kube32[boards]')}")
     if not path.is_file():
         raise BuildError(f"the signing key {path} is not a file; kube32-build keygen creates one")
     try:

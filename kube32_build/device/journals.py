@@ -7,6 +7,7 @@ from pathlib import Path
 
 from kube32.contract import K32L
 from kube32.formats.k32l import Geometry, resolve, scan
+from kube32.system.files import open_fd
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.loader import Loader, Progress
 from kube32_build.device.old_storage import NoFileSystem, read_file
@@ -113,7 +114,7 @@ def save(image: bytes, mac: str) -> Path:
 def write_file(path: Path, image: bytes) -> None:
     """Writes a journal to a new file, for its owner alone: it may hold Secrets. Raises DeviceError."""
     try:
-        with os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
+        with os.fdopen(open_fd(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL), "wb") as file:
             file.write(image)
     except OSError as error:
         raise DeviceError(f"{path} cannot be written: {error.strerror}", Exit.INPUT) from None

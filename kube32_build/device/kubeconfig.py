@@ -2,7 +2,6 @@
 
 import asyncio
 import hashlib
-import shlex
 import ssl
 import time
 from base64 import b64decode
@@ -15,6 +14,7 @@ from kube32.client.api import ApiError
 from kube32.client.kubeconfig import KubeconfigError, render_kubeconfig
 from kube32.client.kubeconfig_file import check_change, file_to_change, put_context
 from kube32.contract import NAMES
+from kube32.system import shell
 from kube32_build.device import provisioning
 from kube32_build.device.console import Console, opened
 from kube32_build.device.errors import DeviceError, Exit
@@ -82,7 +82,7 @@ def install(port: Port, target: Path) -> Access:
 
 def summary(access: Access, target: Path) -> str:
     """What to tell the user after `install`."""
-    usage = f"To use it: export KUBECONFIG={shlex.quote(str(target))}"
+    usage = f"To use it: {shell.set_variable('KUBECONFIG', target)}"
     if target == file_to_change(None):
         usage = f"Switched kubectl to context {access.context} in {target}."
     return f"Cluster {access.node} runs at {access.server}.\n{usage}"

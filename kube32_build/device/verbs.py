@@ -18,6 +18,7 @@ import click
 
 from kube32.formats.firmware_image import MAX_BYTES
 from kube32.formats.text_files import TextError, read_bounded
+from kube32.system import shell
 from kube32_build import chosen, images, project, signing_commands
 from kube32_build.boards import Board
 from kube32_build.build import BuildError
@@ -28,7 +29,7 @@ from kube32_build.parts import FLASH_JSON
 from kube32_build.signing import SigningKey
 
 _PATH = click.Path(path_type=Path)
-_NEEDED = f"{sys.executable} -m pip install 'kube32[boards]'"
+_NEEDED = shell.pip_install("kube32[boards]")
 _INVITATION_CHARS = 1 << 16
 psram_option = click.option(
     "--ignore-psram", is_flag=True, help="Skip the PSRAM check, for a board with a separate PSRAM chip."
@@ -60,7 +61,7 @@ def with_port(verb: Callable[..., None]) -> Callable[..., None]:
         "path",
         default="",
         metavar="PORT",
-        help="Serial port, such as /dev/ttyACM0 (default: the only connected board).",
+        help=f"Serial port, such as {shell.EXAMPLE_PORT} (default: the only connected board).",
     )
     @click.option("--mac", default="", metavar="MAC", help="Select the board by MAC address.")
     @wraps(verb)

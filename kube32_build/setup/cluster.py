@@ -159,9 +159,7 @@ class CurrentCluster:
 
 def _find_local(context: str, server: str) -> _Local | None:
     """The background cluster behind a context; without a context, the one that `kube32-sim up` would start."""
-    if sys.platform == "win32":
-        return None
-    from kube32.sim import plaintext  # these are Unix only
+    from kube32.sim import plaintext
     from kube32.sim.clusters import ClusterFolder, all_clusters
     from kube32.sim.options import StartError, default_name, parse_listen
 

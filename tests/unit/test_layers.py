@@ -12,6 +12,7 @@ HOST = ROOT / "host" / "kube32"
 KAIRON = ROOT / "host" / "kairon"
 MAY_KNOW = {
     "_compat": {"contract", "formats", "store", "wasm"},
+    "system": set(),
     "contract": set(),
     "formats": {"contract"},
     "egress": {"contract", "formats"},
@@ -113,7 +114,7 @@ def test_a_room_knows_only_the_rooms_below_it(room: str) -> None:
                 parts[0] == "kube32"
                 and len(parts) > 1
                 and parts[1] != room
-                and parts[1] not in MAY_KNOW[room]
+                and parts[1] not in {"system", *MAY_KNOW[room]}
             ):
                 faults.append(f"{path}:{line}: {room} knows {module}")
     assert not faults, "\n".join(faults)
@@ -141,7 +142,7 @@ def test_every_room_of_kairon_stands_in_the_rule() -> None:
 def test_kube32_build_knows_the_contract_its_bindings_and_the_formats_alone() -> None:
     """Except for the two files that talk to a cluster, for update and setup."""
     for path in (ROOT / "kube32_build").rglob("*.py"):
-        allowed = ["contract", "sdk", "formats", *(["cli"] if path.name == "updating.py" else [])]
+        allowed = ["system", "contract", "sdk", "formats", *(["cli"] if path.name == "updating.py" else [])]
         if path.name == "release.py":
             allowed += ["python"]  # the wheel includes its runtime
         if path.name == "kubernetes.py":

@@ -3,7 +3,6 @@
 The new files are staged first. While they change places with the old ones, a marker keeps both programs from starting.
 """
 
-import fcntl
 import os
 import shutil
 from collections.abc import Iterator
@@ -21,6 +20,9 @@ from kube32.formats.k32l import Geometry
 from kube32.formats.state_records import StateRecord
 from kube32.store.flash import FileFlash, FlashError
 from kube32.store.journal import open_log
+from kube32.system.files import lock, make_private_folder, open_fd
+from kube32.system.files import replace as rename
+from kube32.system.names import join
 
 _JOURNAL, _MODULES = "kube32/store/journal.img", "kube32/store/modules.img"
 # The control plane's state. That of its nodes stays: PVC data, and pods that were saved at a stop.
@@ -71,7 +73,7 @@ def install(folder: Path, plan: Plan, files: dict[str, bytes]) -> Path | None:
     """Writes the cluster, and returns where the replaced one is kept, if any. Raises BackupError."""
     staged = folder / _STAGED
     with _errors(folder):
-        folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+        make_private_folder(folder)
         with _locked(folder):
             shutil.rmtree(staged, ignore_errors=True)
             try:
@@ -88,11 +90,11 @@ def _stage(staged: Path, plan: Plan, files: dict[str, bytes]) -> None:
         (staged / name).mkdir(mode=0o700)
     sync_directory(staged / "kube32")
     for name, data in files.items():
-        write_atomic(staged / name, data)
+        write_atomic(join(staged, name.split("/")), data)
     if plan.target.is_board:
         return
     for digest in plan.backup.module_sizes:
-        write_atomic(staged / "modules" / f"{digest}.wasm", plan.backup.read_module(digest))
+        write_atomic(join(staged, ("modules", f"{digest}.wasm")), plan.backup.read_module(digest))
     limits = plan.target.limits
     flash = FileFlash.open(staged / _JOURNAL, Geometry(limits.journal_bytes // K32L.sector_bytes))
     try:
@@ -124,7 +126,7 @@ def _swap(folder: Path) -> Path | None:
         _move(folder, replaced)
         if any(replaced.iterdir()):
             kept = next(path for n in count(1) if not (path := folder / f"before-restore-{n}").exists())
-            replaced.rename(kept)
+            rename(replaced, kept)
         else:
             replaced.rmdir()
         sync_directory(folder)
@@ -140,17 +142,17 @@ def _swap(folder: Path) -> Path | None:
 def _move(source: Path, target: Path) -> None:
     for name in _STATE:
         if (source / name).exists():
-            (source / name).rename(target / name)
+            rename(source / name, target / name)
     sync_directory(target)
     sync_directory(source)
 
 
 @contextmanager
 def _locked(folder: Path) -> Iterator[None]:
-    descriptor = os.open(folder / "lock", os.O_RDWR | os.O_CREAT, 0o600)
+    descriptor = open_fd(folder / "lock", os.O_RDWR | os.O_CREAT)
     try:
         try:
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            lock(descriptor)
         except BlockingIOError:
             raise BackupError(f"{folder} is in use: stop its control plane first") from None
         yield

@@ -2,7 +2,6 @@
 
 import asyncio
 import ssl
-from datetime import UTC, datetime
 from http import HTTPStatus
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -19,6 +18,7 @@ from kube32.client.http import HttpTransport
 from kube32.contract import CONSTANTS, KUBELET, NAMES
 from kube32.formats.hosts import https_url
 from kube32.formats.objects import Obj, name_of, status_of
+from kube32.system.clocks import utc
 
 _ANSWER_S = 20.0
 _MOST_BYTES = 16 << 20
@@ -103,8 +103,8 @@ def api_server_context(secrets: Obj) -> ssl.SSLContext:
         .issuer_name(ca.subject)
         .public_key(key.public_key())
         .serial_number(x509.random_serial_number())
-        .not_valid_before(datetime.fromtimestamp(CONSTANTS.certificate_not_before_s, UTC))
-        .not_valid_after(datetime.fromtimestamp(CONSTANTS.certificate_not_after_s, UTC))
+        .not_valid_before(utc(CONSTANTS.certificate_not_before_s))
+        .not_valid_after(utc(CONSTANTS.certificate_not_after_s))
         .add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.CLIENT_AUTH]), critical=False)
         .sign(ca_key, hashes.SHA256())
     )

@@ -19,6 +19,7 @@ from kube32.cli.output import PATH
 from kube32.client.kubeconfig import load_kubeconfig
 from kube32.contract import LIMITS
 from kube32.formats.names import is_dns_label
+from kube32.system.loop import on_signal
 
 _FOR_MANIFESTS = ("name", "to", "print_manifests", "allow_namespace")
 
@@ -203,8 +204,7 @@ def bridge(
                 provider_id,
             )
             work = asyncio.create_task(run(upstream, site.client, options, started))
-            with suppress(NotImplementedError):  # Windows
-                asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, work.cancel)
+            on_signal(signal.SIGTERM, work.cancel)
             with suppress(asyncio.CancelledError):
                 await work
         except BridgeError as error:

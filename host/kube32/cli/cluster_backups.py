@@ -1,6 +1,5 @@
 """The subcommands of kube32-cli backup."""
 
-import shlex
 import sys
 from collections import Counter
 from collections.abc import Iterator
@@ -17,6 +16,7 @@ from kube32.cli.cluster import Cluster, run_in_cluster, run_verb
 from kube32.cli.errors import CliError
 from kube32.cli.output import PATH, InOrder, output_option, print_json, wants_json
 from kube32.contract import BACKUP_PATH, CONSTANTS
+from kube32.system import shell
 
 _file = click.argument("file", metavar="FILE")
 
@@ -172,7 +172,7 @@ def restore(
         startup.report(planned, kept)
         program = ["k32node", "--control-plane"] if board else ["kube32-sim"]
         words = [*program, "--data-dir", str(data_dir), *startup.flags(planned)]
-        print(f"To start it: {shlex.join([*words, *(['--psram', str(psram_bytes)] if psram_bytes else [])])}")
+        print(f"To start it: {shell.join([*words, *(['--psram', str(psram_bytes)] if psram_bytes else [])])}")
         return 0
 
     run_verb(verb)

@@ -2,7 +2,6 @@
 
 import asyncio
 import copy
-import shlex
 import sys
 from contextlib import suppress
 from dataclasses import dataclass
@@ -26,6 +25,7 @@ from kube32.formats.template_hash import template_hash
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import MANIFEST, Project
+from kube32.system import shell
 from kube32.wasm.minimum import MinimumMemory, minimum_memory
 
 if TYPE_CHECKING:
@@ -140,7 +140,7 @@ def _check_memory(plan: Plan, obj: Obj) -> None:
 
 
 def _argument(folder: Path) -> str:
-    return "" if folder == Path() else f" {shlex.quote(str(folder))}"
+    return "" if folder == Path() else f" {shell.quote(str(folder))}"
 
 
 def show(plan: Plan, as_json: bool) -> None:

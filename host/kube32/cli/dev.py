@@ -1,7 +1,6 @@
 """The verb dev: a project is built and runs, and does so again whenever one of its files is saved."""
 
 import asyncio
-import shlex
 import sys
 from pathlib import Path
 
@@ -19,6 +18,7 @@ from kube32.sdk.build import build_stripped
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import MANIFEST, Project
 from kube32.sdk.sources import Sources
+from kube32.system import shell
 
 
 async def dev(
@@ -142,7 +142,7 @@ class _Loop:
         if self._running is None:
             return
         meta, file = self._running["metadata"], self._folder / MANIFEST
-        what = f"-f {shlex.quote(str(file))}" if file.exists() else " ".join(self._sent)
+        what = f"-f {shell.quote(str(file))}" if file.exists() else " ".join(self._sent)
         if sys.stdout.isatty():
             print()  # after the ^C that the terminal shows
         space = "" if meta["namespace"] == "default" else f"-n {meta['namespace']} "

@@ -1,6 +1,5 @@
 """What one `deploy` was told by options, the next one need not be told again. An annotation of the object keeps it."""
 
-import shlex
 from dataclasses import replace
 from typing import Any
 
@@ -9,6 +8,7 @@ import orjson
 from kube32.cli.manifests import PodFlags, container_of, env_names, pod_of
 from kube32.contract import NAMES
 from kube32.formats.objects import Obj, annotation, metadata_of
+from kube32.system import shell
 
 _KEPT: dict[str, type] = {
     "env": dict,
@@ -72,5 +72,5 @@ def _unsaid(key: str, value: Any, obj: Obj, name: str, flags: PodFlags) -> Any:
 
 def _typed(key: str, value: Any) -> str:
     if key == "env":
-        return " ".join(f"--env {shlex.quote(f'{variable}={text}')}" for variable, text in value.items())
-    return f"--{key} {shlex.quote(str(value))}"
+        return " ".join(f"--env {shell.quote(f'{variable}={text}')}" for variable, text in value.items())
+    return f"--{key} {shell.quote(str(value))}"

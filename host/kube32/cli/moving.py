@@ -13,6 +13,7 @@ from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
 from kube32.formats.checkpoints import is_open
 from kube32.formats.objects import Obj, name_of, spec_of, status_of
+from kube32.system import loop
 
 _INTERRUPTED = 130
 
@@ -114,17 +115,14 @@ async def _wants_to_cancel(
     """Asks. A second Ctrl-C leaves; the end of the move answers the question, too."""
     question = f"\nCancel the migration of pod {pod}? It will resume on its source node. [y/N] "
     print(question, end="", file=sys.stderr, flush=True)
-    loop, line = asyncio.get_running_loop(), asyncio.Event()
-    loop.add_reader(sys.stdin, line.set)
-    answered = asyncio.create_task(line.wait())
+    answered = asyncio.create_task(loop.input_ready())
     again = asyncio.create_task(pressed.wait())
     try:
-        await asyncio.wait({following, answered, again}, return_when=asyncio.FIRST_COMPLETED)
+        done, _ = await asyncio.wait({following, answered, again}, return_when=asyncio.FIRST_COMPLETED)
     finally:
-        loop.remove_reader(sys.stdin)
         answered.cancel()
         again.cancel()
-    if line.is_set():
+    if answered in done:
         return sys.stdin.readline().strip().lower() in ("y", "yes")
     print(file=sys.stderr)
     if pressed.is_set():
@@ -150,12 +148,10 @@ async def _either(following: "asyncio.Task[Obj]", pressed: asyncio.Event) -> boo
 
 @contextmanager
 def _ctrl_c() -> Iterator[asyncio.Event]:
-    """Sets the event at each Ctrl-C, instead of ending the program. Where that cannot be had, it ends as usual."""
-    loop, pressed = asyncio.get_running_loop(), asyncio.Event()
-    with suppress(NotImplementedError):
-        loop.add_signal_handler(signal.SIGINT, pressed.set)
+    """Sets the event at each Ctrl-C, instead of ending the program."""
+    pressed = asyncio.Event()
+    loop.on_signal(signal.SIGINT, pressed.set)
     try:
         yield pressed
     finally:
-        with suppress(NotImplementedError):
-            loop.remove_signal_handler(signal.SIGINT)
+        loop.forget_signal(signal.SIGINT)

@@ -2,10 +2,8 @@
 
 import asyncio
 import dataclasses
-import shlex
 import signal
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -26,6 +24,7 @@ from kube32.sdk.projects import (
     TEMPLATES,
     Project,
 )
+from kube32.system import loop, shell
 
 _HERE = Path()
 
@@ -85,7 +84,7 @@ def _pod_options(command: Callable[..., None]) -> Callable[..., None]:
 
 def _typed(verb: str, folder: Path) -> str:
     """The command that does `verb` in a folder, as short as it can be."""
-    return f"kube32-cli {verb}" + ("" if folder == _HERE else f" {shlex.quote(str(folder))}")
+    return f"kube32-cli {verb}" + ("" if folder == _HERE else f" {shell.quote(folder)}")
 
 
 @click.command()
@@ -117,7 +116,7 @@ def new(folder: Path, lang: str, template: str = "http") -> None:
             return 0
         if template in DEVICE_TEMPLATES:
             print(f"{folder}: created a project without code. Its wiring is in {folder / 'README.md'}")
-            print(f"next: cd {shlex.quote(str(folder))} && kube32-cli test")
+            print(f"next: {shell.in_folder(folder, 'kube32-cli test')}")
             return 0
         if lang == PYTHON:
             print(f"{folder}: created a pod project in Python. Its source is {folder / PYTHON_MAIN}")
@@ -125,7 +124,7 @@ def new(folder: Path, lang: str, template: str = "http") -> None:
             return 0
         kind = LANGUAGES[lang]
         print(f"{folder}: created a pod project in {kind.title}. Its source is {folder / kind.main}")
-        print(f"next: cd {shlex.quote(str(folder))} && kube32-cli build")
+        print(f"next: {shell.in_folder(folder, 'kube32-cli build')}")
         return 0
 
     run_verb(verb)
@@ -357,8 +356,7 @@ def dev(
         )
         stop = asyncio.Event()
         for number in (signal.SIGINT, signal.SIGTERM):
-            with suppress(NotImplementedError):  # Windows, where Ctrl-C interrupts
-                asyncio.get_running_loop().add_signal_handler(number, stop.set)
+            loop.on_signal(number, stop.set)
         await developing.dev(cluster, folder, stop, plain_name("Pod", name), flags)
         return 0
 

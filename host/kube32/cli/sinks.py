@@ -12,6 +12,7 @@ from typing import BinaryIO
 
 from kube32.cli.errors import CliError
 from kube32.formats.disk import atomic_file
+from kube32.system import files
 
 _POLL_S = 0.05
 
@@ -83,11 +84,11 @@ async def _open_special(target: str) -> int:
     """Opens a pipe once it has a reader. An open that waits itself could not be interrupted."""
     while True:
         try:
-            fd = os.open(target, os.O_WRONLY | os.O_NONBLOCK)
+            fd = files.open_fd(target, os.O_WRONLY | files.O_NONBLOCK)
         except OSError as error:
             if error.errno != errno.ENXIO:
                 raise
             await asyncio.sleep(_POLL_S)
         else:
-            os.set_blocking(fd, True)
+            files.set_blocking(fd)
             return fd

@@ -1,16 +1,14 @@
 """The verb ui: serves a page that shows the cluster, and opens it in the browser."""
 
 import asyncio
-import os
 import signal
-import sys
 import webbrowser
-from contextlib import suppress
 
 import click
 
 from kube32.cli.cluster import Cluster, run_in_cluster
 from kube32.cli.errors import CliError
+from kube32.system import loop, shell, sockets
 
 _LARGEST_PORT = 65535
 
@@ -33,11 +31,10 @@ def ui(context: click.Context, port: int, no_browser: bool) -> None:
         try:
             sock = listen(port)
         except OSError as error:
-            raise CliError(f"--port {port}: {os.strerror(error.errno or 0)}; choose another port") from None
+            raise CliError(f"--port {port}: {sockets.cause(error)}; choose another port") from None
         stop = asyncio.Event()
         for number in (signal.SIGINT, signal.SIGTERM):
-            with suppress(NotImplementedError):  # Windows, where Ctrl-C interrupts
-                asyncio.get_running_loop().add_signal_handler(number, stop.set)
+            loop.on_signal(number, stop.set)
         about = {"name": cluster.context, "user": cluster.user, "server": cluster.server}
         server = UiServer(cluster.client)
         with sock:
@@ -48,7 +45,7 @@ def ui(context: click.Context, port: int, no_browser: bool) -> None:
                     "Press Ctrl-C to exit.",
                     flush=True,
                 )
-                if not no_browser and _has_screen():
+                if not no_browser and shell.has_screen():
                     await asyncio.to_thread(webbrowser.open, server.address)
                 await stop.wait()
             finally:
@@ -56,8 +53,3 @@ def ui(context: click.Context, port: int, no_browser: bool) -> None:
         return 0
 
     run_in_cluster(context.obj, verb)
-
-
-def _has_screen() -> bool:
-    """Whether a browser would have a window. Without one, webbrowser starts a browser in this terminal."""
-    return sys.platform != "linux" or any(os.environ.get(name) for name in ("DISPLAY", "WAYLAND_DISPLAY"))

@@ -25,6 +25,7 @@ from kube32.formats.disk import write_atomic
 from kube32.formats.hosts import https_url, is_loopback
 from kube32.formats.objects import Obj
 from kube32.formats.text_files import TextError
+from kube32.system import shell
 
 PATH = "/apis/kube32.io/v1/users"
 _GROUPS_OF: dict[str, str] = {"view": NAMES.group_view, "cluster-admin": NAMES.group_masters}
@@ -74,7 +75,7 @@ async def add(cluster: Cluster, flags: UserFlags) -> list[str]:
     _write(path, config)
     replaced = issued.get("replaced")
     done = "replaced (the old one no longer works)" if replaced else "issued"
-    return [f"user {flags.name}: credential {done}; {_rights(flags)}", f"export KUBECONFIG={path}"]
+    return [f"user {flags.name}: credential {done}; {_rights(flags)}", shell.set_variable("KUBECONFIG", path)]
 
 
 async def listed(cluster: Cluster) -> list[Obj]:

@@ -1,9 +1,8 @@
 """What users of kubectl are used to type: pod/NAME for a name, and -n behind the verb."""
 
-import shlex
-
 from kube32.cli.errors import CliError
 from kube32.contract import resource_of
+from kube32.system import shell
 
 _OF_KUBECTL = (
     "get",
@@ -50,15 +49,15 @@ def of_another(words: list[str]) -> str:
     if at is None or any(not word.startswith("-") for word in words[:at:2]):
         return ""
     if words[at] in _OF_SIM:
-        return f"{words[at]} is a command of kube32-sim; run: kube32-sim {shlex.join(words[at:])}"
-    instead = f"{words[at]} is a command of kubectl; run: kubectl {shlex.join(words)}"
+        return f"{words[at]} is a command of kube32-sim; run: kube32-sim {shell.join(words[at:])}"
+    instead = f"{words[at]} is a command of kubectl; run: kubectl {shell.join(words)}"
     verb, *arguments = words[at:]
     names = [word for word in arguments if not word.startswith("-")]
     if verb not in ("logs", "delete") or len(names) != 1 or "/" in names[0] or _is_kind(names[0]):
         return instead
     # A deployed project is a Deployment, and a deployed module a bare pod.
     project, pod = (
-        shlex.join(["kubectl", *words[:at], verb, *(f"{kind}/{w}" if w in names else w for w in arguments)])
+        shell.join(["kubectl", *words[:at], verb, *(f"{kind}/{w}" if w in names else w for w in arguments)])
         for kind in ("deployment", "pod")
     )
     if verb == "delete" and {"-f", "--filename", "-l", "--all"} & set(arguments):

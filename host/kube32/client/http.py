@@ -1,6 +1,5 @@
 """The Transport over HTTP and HTTPS. Connections are kept and shared, bodies are streamed both ways."""
 
-import os
 import socket
 import ssl
 from collections.abc import AsyncIterator, Callable, Mapping
@@ -13,6 +12,7 @@ from kube32.client.transport import Body, ClientResponse, ConnectFailed, Query, 
 from kube32.contract import CONSTANTS
 from kube32.formats.abandoned_requests import ResettingResponse
 from kube32.formats.urls import exact_url
+from kube32.system import sockets
 
 _CONNECT_TIMEOUT_S = 10
 
@@ -21,25 +21,14 @@ def error_line(error: BaseException) -> str:
     """Returns in one line, for people, why a request of aiohttp has failed."""
     if isinstance(error, aiohttp.ClientConnectorError) and not isinstance(error, aiohttp.ClientSSLError):
         # "Connection refused" is all that a user needs of it. asyncio puts other words into strerror.
-        cause = error.os_error
-        known = os.strerror(cause.errno) if cause.errno and cause.errno > 0 else cause.strerror
-        return known or str(error)
+        return sockets.cause(error.os_error) or str(error)
     return (str(error) or type(error).__name__).replace("\n", " ")
 
 
 def watch_socket(sock: socket.socket) -> None:
     """Has the kernel notice a peer that vanished in half the time after which a node counts as lost."""
     seconds = CONSTANTS.node_lost_ms // 2000
-    sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
-    for name, value in (
-        ("TCP_KEEPIDLE", seconds // 2),
-        ("TCP_KEEPALIVE", seconds // 2),
-        ("TCP_KEEPINTVL", max(1, seconds // 5)),
-        ("TCP_KEEPCNT", 2),
-        ("TCP_USER_TIMEOUT", seconds * 1000),
-    ):
-        if hasattr(socket, name):
-            sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)
+    sockets.keep_alive(sock, seconds // 2, max(1, seconds // 5), 2, seconds * 1000)
 
 
 class HttpResponse(ClientResponse):

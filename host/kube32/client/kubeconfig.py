@@ -17,6 +17,7 @@ from kube32.formats.objects import Obj
 from kube32.formats.text_files import TextError, decode, read_bounded, read_text
 from kube32.formats.yaml_io.nodes import LOADER
 from kube32.formats.yaml_io.writer import Dumper
+from kube32.system.files import open_fd
 
 _DEFAULT = Path("~/.kube/config")
 # Public names; this module uses them through yaml_io.
@@ -276,10 +277,11 @@ def _ssl_context(cluster: _Entry, user: _Entry) -> ssl.SSLContext:
 
 def _load_pair(context: ssl.SSLContext, certificate: bytes, key: bytes) -> None:
     # ssl reads keys from files only. This one is readable by its owner alone, and deleted at once.
-    with tempfile.NamedTemporaryFile(suffix=".pem") as file:
-        file.write(certificate.rstrip() + b"\n" + key)
-        file.flush()
-        context.load_cert_chain(file.name, password="")
+    with tempfile.TemporaryDirectory() as folder:
+        path = Path(folder, "pair.pem")
+        with open(path, "xb", opener=open_fd) as file:
+            file.write(certificate.rstrip() + b"\n" + key)
+        context.load_cert_chain(path, password="")
 
 
 def render_kubeconfig(

@@ -17,6 +17,7 @@ from kube32.client.kubeconfig import KubeconfigError
 from kube32.formats import yaml_io
 from kube32.formats.disk import write_atomic
 from kube32.formats.text_files import TextError, read_text
+from kube32.system import files
 
 _LOCK_S = 10.0
 _LOOK_S = 0.05
@@ -134,7 +135,7 @@ def _locked(path: Path) -> Iterator[None]:
     lock = path.with_name(path.name + ".lock")
     end = time.monotonic() + _LOCK_S
     try:
-        path.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
+        files.make_private_folder(path.parent)
         while True:
             try:
                 os.close(os.open(lock, os.O_CREAT | os.O_EXCL, 0o600))
@@ -153,7 +154,7 @@ def _locked(path: Path) -> Iterator[None]:
         yield
     finally:
         with suppress(OSError):
-            lock.unlink()
+            files.remove(lock)
 
 
 def _cannot(path: Path, cause: str) -> KubeconfigError:
@@ -179,7 +180,7 @@ def _write(path: Path, root: MappingNode) -> None:
     target = Path(os.path.realpath(path))
     try:
         text = yaml_io.serialize(root)
-        write_atomic(target, text.encode(), mode=target.stat().st_mode & 0o777 if target.exists() else 0o600)
+        write_atomic(target, text.encode(), mode=files.mode_of(target) if target.exists() else 0o600)
     except OSError as error:
         raise _cannot(path, error.strerror or str(error)) from None
 

@@ -9,6 +9,7 @@ from urllib.parse import urlsplit
 import orjson
 
 from kube32.formats.service_call import ServiceCall
+from kube32.system.files import read_shared
 
 
 def mocked(call: ServiceCall) -> tuple[int, bytes] | None:
@@ -16,7 +17,7 @@ def mocked(call: ServiceCall) -> tuple[int, bytes] | None:
     if not (file := os.environ.get("KUBE32_MOCKS")):
         return None
     try:
-        mocks = orjson.loads(Path(file).read_bytes())
+        mocks = orjson.loads(read_shared(Path(file)))
     except FileNotFoundError:
         return None
     asked, response = urlsplit(call.url), None

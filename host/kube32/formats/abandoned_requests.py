@@ -2,14 +2,12 @@
 
 import asyncio
 import socket
-import struct
-import sys
 from contextlib import suppress
 
 import aiohttp
 from aiohttp.connector import Connection
 
-_NO_LINGER = struct.pack("HH" if sys.platform == "win32" else "ii", 1, 0)
+from kube32.system.sockets import NO_LINGER
 
 
 def was_reset(transport: asyncio.BaseTransport | None) -> bool:
@@ -42,6 +40,6 @@ class ResettingResponse(aiohttp.ClientResponse):
             if transport is not None and not transport.is_closing():
                 with suppress(OSError):
                     sock = transport.get_extra_info("socket")
-                    sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _NO_LINGER)
+                    sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, NO_LINGER)
                 transport.abort()
             raise

@@ -7,7 +7,9 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import BinaryIO
 
-_PRIVATE = 0o600
+from kube32.system import files
+
+_PRIVATE = files.PRIVATE
 _SHORT = frozenset((errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.EAGAIN, errno.EINTR))
 
 
@@ -23,24 +25,13 @@ def is_full(error: OSError) -> bool:
 
 def sync_directory(directory: Path) -> None:
     """Makes created, renamed and deleted files in a directory durable. Raises OSError."""
-    if os.name == "nt":  # Windows cannot open a directory
-        return
-    descriptor = os.open(directory, os.O_RDONLY)
-    try:
-        os.fsync(descriptor)
-    finally:
-        os.close(descriptor)
+    files.sync_directory(directory)
 
 
 def commit_file(draft: Path, path: Path) -> None:
     """Renames a complete file to `path`, replacing any older one. Durable on return. Raises OSError."""
-    # Windows syncs only files that are open for writing.
-    descriptor = os.open(draft, os.O_RDWR if os.name == "nt" else os.O_RDONLY)
-    try:
-        os.fsync(descriptor)
-    finally:
-        os.close(descriptor)
-    draft.replace(path)
+    files.sync_file(draft)
+    files.replace(draft, path)
     sync_directory(path.parent)
 
 
@@ -52,14 +43,14 @@ def atomic_file(path: Path, *, mode: int = _PRIVATE, durable: bool = True) -> It
     """
     draft = path.with_name(f".{path.name[:40]}.{os.urandom(6).hex()}.part")
     try:
-        with _create(draft) as file:
+        with _create(draft) if mode == _PRIVATE else _create(draft, mode) as file:
             yield file
         if mode != _PRIVATE:
             draft.chmod(mode)
         if durable:
             commit_file(draft, path)
         else:
-            draft.replace(path)
+            files.replace(draft, path)
     except BaseException:
         with suppress(OSError):
             draft.unlink()
@@ -76,5 +67,5 @@ def write_atomic(path: Path, data: bytes, *, mode: int = _PRIVATE, durable: bool
         raise
 
 
-def _create(path: Path) -> BinaryIO:
-    return open(path, "xb", opener=lambda name, flags: os.open(name, flags, _PRIVATE))
+def _create(path: Path, mode: int = _PRIVATE) -> BinaryIO:
+    return open(path, "xb", opener=lambda name, flags: files.open_fd(name, flags, mode))

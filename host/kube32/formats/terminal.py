@@ -11,6 +11,8 @@ import sys
 from collections.abc import Iterable
 from typing import Any, TextIO
 
+from kube32.system.shell import prepare_streams
+
 # C0 except tab and line ends, DEL and C1. The surrogates stand for undecodable bytes in the range of C1.
 # The bidirectional embeddings, overrides and isolates would reorder the text after them.
 _CONTROL = re.compile("[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\udc80-\udc9f]|\r(?!\n)")
@@ -58,6 +60,7 @@ def escape_output() -> None:
 
     Each command calls this first, and whoever replaces a stream calls it again.
     """
+    prepare_streams()
     for name in ("stdout", "stderr"):
         if (stream := getattr(sys, name)) is not None:
             setattr(sys, name, _EscapingStream(unescaped(stream)))

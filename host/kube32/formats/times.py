@@ -3,9 +3,10 @@
 import math
 import re
 import time
-from datetime import UTC, datetime
+from datetime import datetime
 
 from kube32.contract import CONSTANTS
+from kube32.system.clocks import utc
 
 _SECOND = 1_000_000_000
 _WITHOUT_ZONE = len("2026-01-02T03:04:05")
@@ -20,7 +21,7 @@ _FORM = re.compile(
 def _written(unix_ns: int, digits: int) -> str:
     seconds, rest = divmod(unix_ns, _SECOND)
     fraction = f".{rest:09d}"[: digits + 1] if digits else ""
-    return f"{datetime.fromtimestamp(seconds, UTC).isoformat()[:_WITHOUT_ZONE]}{fraction}Z"
+    return f"{utc(seconds).isoformat()[:_WITHOUT_ZONE]}{fraction}Z"
 
 
 def rfc3339(unix_s: float) -> str:

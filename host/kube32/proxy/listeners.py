@@ -2,7 +2,6 @@
 
 import asyncio
 import logging
-import os
 from pathlib import Path
 
 from kube32.client.tasks import Tasks
@@ -14,6 +13,7 @@ from kube32.proxy.matching import match
 from kube32.proxy.pods import Pods
 from kube32.proxy.serving import Listener
 from kube32.proxy.table import RouteTable, ServicePort, TableError, parse
+from kube32.system import sockets
 
 _LOG = logging.getLogger(__name__)
 
@@ -137,7 +137,7 @@ class Listeners:
         try:
             await listener.start()
         except OSError as error:
-            cause = os.strerror(error.errno) if error.errno else str(error)
+            cause = sockets.cause(error)
             if port not in self._refused:
                 _LOG.info("%s", text.routes.port_taken(host=self._host, port=port, cause=cause))
             self._refused[port] = cause

@@ -72,7 +72,7 @@ def _c(folder: Path, target: Path) -> None:
         header = Path(scratch) / LANGUAGES["c"].abi
         header.parent.mkdir()
         for name in (C_HEADER, C_HELPERS):
-            header.with_name(name).write_text(bindings(name), encoding="utf-8")
+            header.with_name(name).write_text(bindings(name), encoding="utf-8", newline="\n")
         includes = [folder, folder / "include", Path(scratch)]
         sources = sorted(folder.glob("*.c"))
         if compiler.needs_libc(sources, includes):

@@ -16,6 +16,7 @@ from functools import cache
 from pathlib import Path
 
 from kube32.sdk.errors import SdkError
+from kube32.system.shell import pip_install
 
 RUST_TARGET = "wasm32-unknown-unknown"
 # Before Rust 1.78 the target had the second name.
@@ -140,10 +141,14 @@ def c_compiler() -> CCompiler:
     for suffix in ("", *(f"-{version}" for version in range(24, 13, -1))):
         compiler, linker = shutil.which(f"clang{suffix}"), shutil.which(f"wasm-ld{suffix}")
         if compiler and linker:
-            probe = [compiler, *_CLANG, "-x", "c", "-c", "-o", "/dev/null", "-"]
+            probe = [compiler, *_CLANG, "-x", "c", "-c", "-o", os.devnull, "-"]
             if subprocess.run(probe, input=b"int probe;", capture_output=True, check=False).returncode == 0:
                 return CCompiler((compiler, *_CLANG), (linker,))
     found = zig("C")
+    if (package := importlib.util.find_spec("ziglang")) and package.origin:
+        # Its clang alone. Unlike `zig cc`, that needs no cache, whose locks do not work under Wine.
+        headers = Path(package.origin).with_name("lib") / "include"
+        return CCompiler((*found, "clang", *_CLANG, "-isystem", str(headers)), (*found, "wasm-ld"))
     return CCompiler(
         (*found, "cc", "-target", "wasm32-freestanding", f"-mcpu={_FEATURES}"), (*found, "wasm-ld")
     )
@@ -155,9 +160,7 @@ def zig(language: str = "Zig") -> tuple[str, ...]:
         return sys.executable, "-m", "ziglang"
     if found := shutil.which("zig"):
         return (found,)
-    raise SdkError(
-        f"no compiler for {language} was found. Install one with: {sys.executable} -m pip install ziglang"
-    )
+    raise SdkError(f"no compiler for {language} was found. Install one with: {pip_install('ziglang')}")
 
 
 def build_zig(source: Path, target: Path, exports: Sequence[str] | None = None) -> None:

@@ -110,7 +110,7 @@ def _write(folder: Path, files: dict[str, str]) -> None:
             raise SdkError(f"{folder} is not empty: give the name of a new folder")
         for path, text in files.items():
             (folder / path).parent.mkdir(parents=True, exist_ok=True)
-            (folder / path).write_text(text, encoding="utf-8")
+            (folder / path).write_text(text, encoding="utf-8", newline="\n")
     except OSError as error:
         raise SdkError(f"{error.filename or folder}: {error.strerror}") from None
 

@@ -3,6 +3,8 @@
 import ipaddress
 import socket
 
+from kube32.system.sockets import bind_as_server
+
 # Kept for documentation: nobody has them. They lie behind the default route, and nothing is sent to them.
 _FAR = ("192.0.2.1", "2001:db8::1")
 _ANY_PORT = 9
@@ -49,10 +51,8 @@ def is_free(host: str, port: int) -> bool:
     """Whether a listener can have host:port."""
     family = socket.AF_INET6 if ":" in host else socket.AF_INET
     with socket.socket(family) as probe:
-        # As servers do: a port whose last connections have just ended is free.
-        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         try:
-            probe.bind((host, port))
+            bind_as_server(probe, (host, port))
         except OSError:
             return False
     return True

@@ -2,7 +2,6 @@
 
 import os
 import re
-import shutil
 import signal
 import time
 from collections.abc import Callable, Mapping
@@ -15,6 +14,7 @@ from kube32.sim.addresses import is_free
 from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.options import LARGEST_PORT, StartError, parse_listen, prepare_data_dir
 from kube32.sim.spawn import Process, spawn
+from kube32.system import files, processes, shell
 
 _LOOK_S = 0.02
 _STOP_S = 90.0
@@ -46,7 +46,7 @@ def start(cluster: ClusterFolder, record: Record, then: Callable[[], None] = lam
         _start(cluster, record, then)
     except BaseException:
         if new:
-            shutil.rmtree(cluster.path, ignore_errors=True)
+            files.remove_tree(cluster.path)
         else:
             cluster.write(before)
         raise
@@ -75,8 +75,8 @@ def _launch(cluster: ClusterFolder, record: Record) -> tuple[Process, int]:
     """Returns the new process, and the size that its log had before."""
     with suppress(FileNotFoundError):
         if cluster.log.stat().st_size > _LOG_BYTES:
-            cluster.log.replace(cluster.log.with_name("log.1.txt"))
-    cluster.ready_file.unlink(missing_ok=True)
+            files.replace(cluster.log, cluster.log.with_name("log.1.txt"))
+    files.remove(cluster.ready_file)
     with cluster.log.open("ab") as log:
         begin = log.tell()
         start_it = qemu.spawn if record.qemu_image else boards.spawn if record.board else _spawn
@@ -96,7 +96,7 @@ def _start(cluster: ClusterFolder, record: Record, then: Callable[[], None]) -> 
         then()
     except BaseException:
         if process.poll() is None:
-            process.terminate()
+            processes.signal_child(process, signal.SIGTERM)
             process.wait()
         raise
 
@@ -143,7 +143,7 @@ def stop(cluster: ClusterFolder, tell: Callable[[str], None], *, saves: bool = T
         )
     begin = cluster.log.stat().st_size if cluster.log.exists() else 0
     try:
-        os.kill(pid, signal.SIGTERM if saves else signal.SIGKILL)
+        processes.send_signal(pid, signal.SIGTERM if saves else processes.KILL)
     except ProcessLookupError:
         return False
     except PermissionError:
@@ -154,12 +154,12 @@ def stop(cluster: ClusterFolder, tell: Callable[[str], None], *, saves: bool = T
     while cluster.pid() == pid:
         if time.monotonic() > end:
             raise StartError(
-                f"cluster {cluster.name} did not stop; kill -9 {pid} terminates it without saving its pods"
+                f"cluster {cluster.name} did not stop; {shell.kill(pid)} terminates it without saving its pods"
             )
         time.sleep(_LOOK_S)
         begin = _pass_on(cluster, begin, tell)
     _pass_on(cluster, begin, tell)
-    cluster.ready_file.unlink(missing_ok=True)
+    files.remove(cluster.ready_file)
     return True
 
 

@@ -6,10 +6,10 @@ import signal
 import subprocess
 import sys
 from collections.abc import Mapping
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
+from kube32 import system
 from kube32.contract import NAMES, limits_for, paths
 from kube32.formats import boards, firmware_image
 from kube32.formats.disk import write_atomic
@@ -18,6 +18,7 @@ from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.options import StartError
 from kube32.sim.process import DataDirLock
 from kube32.sim.spawn import Process
+from kube32.system import processes
 
 CLONE = Path(__file__).resolve().parents[3]  # kept for compatibility; use kube32.contract.paths
 PROGRAM_VARIABLE = "KUBE32_K32NODE"
@@ -116,6 +117,7 @@ def program(*, fresh: bool = False) -> Path:
 
     Raises StartError, which says what is missing.
     """
+    _need_linux()
     if named := os.environ.get(PROGRAM_VARIABLE):
         return _prebuilt(Path(named).expanduser().absolute())
     try:
@@ -126,6 +128,7 @@ def program(*, fresh: bool = False) -> Path:
 
 def model(board: str, folder: str = "", *, fresh: bool = False) -> Model:
     """The k32node that is closest to a board: a 32-bit build with its heap, or else `program`. Raises StartError."""
+    _need_linux()
     facts = read(board, folder)
     if not facts.is_esp:
         return Model(program(fresh=fresh))
@@ -141,6 +144,11 @@ def model(board: str, folder: str = "", *, fresh: bool = False) -> Model:
             cause = f"the 32-bit build failed: {' '.join(str(error).split())}"
     heap = f"its heap is not modeled, so a pod that runs here may not fit the chip ({cause})"
     return Model(program(fresh=fresh), (heap, *gaps))
+
+
+def _need_linux() -> None:
+    if refusal := system.needs_linux("k32node, which runs the firmware for --board and --control-plane,"):
+        raise StartError(refusal)
 
 
 def _built(board: str, folder: str, *, fresh: bool) -> Path:
@@ -160,8 +168,7 @@ def _built(board: str, folder: str, *, fresh: bool) -> Path:
         try:
             output, errors = _said(build, _QUIET_S if found.exists() else 0)
         except BaseException:  # also the compilers that it has started
-            with suppress(ProcessLookupError):
-                os.killpg(build.pid, signal.SIGTERM)
+            processes.signal_group(build.pid, signal.SIGTERM)
             raise
     if build.returncode != 0 or not found.exists():
         said = (errors or output).strip().removeprefix("kube32-build: ")

@@ -1,9 +1,7 @@
 """Clusters of this user as they lie in ~/.kube32: which there are, whether they run, and how they were started."""
 
-import fcntl
 import json
 import os
-import shutil
 import sys
 import time
 from collections.abc import Callable, Iterator
@@ -15,6 +13,7 @@ from typing import Any
 from kube32.client.kubeconfig import KubeconfigError, server_of
 from kube32.sim.options import StartError, default_data_dir, prepare_data_dir
 from kube32.sim.process import DataDirLock, write_private
+from kube32.system import files
 
 _PID_BYTES = 32
 _PID_AGAIN_S = 0.05
@@ -126,7 +125,7 @@ class ClusterFolder:
     def facts(self) -> dict[str, Any]:
         """What the ready file says, {} if there is none."""
         try:
-            found = json.loads(self.ready_file.read_bytes())
+            found = json.loads(files.read_shared(self.ready_file))
         except (OSError, ValueError):
             return {}
         return found if isinstance(found, dict) else {}
@@ -135,7 +134,7 @@ class ClusterFolder:
     def record(self) -> Record | None:
         """How it was started, None if it never was by `up`. Raises StartError if that cannot be read."""
         try:
-            return Record(**json.loads(self._record.read_bytes()))
+            return Record(**json.loads(files.read_shared(self._record)))
         except FileNotFoundError:
             return None
         except (OSError, ValueError, TypeError) as error:
@@ -153,11 +152,11 @@ class ClusterFolder:
     def remove(self) -> None:
         """Deletes the folder with everything in it. Raises StartError if a process uses it, OSError."""
         gone = self.path.with_name(f".{self.name}.removed")
-        with DataDirLock(self.path):
-            shutil.rmtree(gone, ignore_errors=True)
+        with DataDirLock(self.path) as lock:
+            files.remove_tree(gone)
             # Renamed first: what is deleted halfway is no cluster any more.
-            self.path.rename(gone)
-        shutil.rmtree(gone)
+            files.rename_locked_folder(self.path, gone, lock.release)
+        files.remove_tree(gone, ignore_errors=False)
 
 
 @contextmanager
@@ -165,13 +164,13 @@ def changing() -> Iterator[None]:
     """One command at a time starts, stops or removes clusters of this user."""
     folder = default_data_dir("x").parent
     prepare_data_dir(folder, "", "clusters are stored here: make it writable, or set KUBE32_HOME")
-    fd = os.open(folder, os.O_RDONLY)
+    fd = files.open_folder_lock(folder)
     try:
         try:
-            fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            files.lock(fd)
         except BlockingIOError:
             print("kube32-sim: waiting for another kube32-sim command to finish", file=sys.stderr, flush=True)
-            fcntl.flock(fd, fcntl.LOCK_EX)
+            files.lock(fd, wait=True)
         yield
     finally:
         os.close(fd)
@@ -195,14 +194,14 @@ def process_of(data_dir: Path) -> int | None:
 
 def _holder(lock: Path) -> int | None:
     try:
-        fd = os.open(lock, os.O_RDONLY)
+        fd = files.open_fd(lock, os.O_RDONLY)
     except OSError:
         return None
     try:
-        fcntl.flock(fd, fcntl.LOCK_SH | fcntl.LOCK_NB)
+        files.lock(fd, shared=True)
         return None
     except OSError:
-        number = os.pread(fd, _PID_BYTES, 0).strip()
+        number = files.read_at(fd, _PID_BYTES, 0).strip()
         return int(number) if number.isdigit() else 0
     finally:
         os.close(fd)

@@ -1,6 +1,5 @@
 """The command kube32-sim."""
 
-import shlex
 import sys
 from collections.abc import Sequence
 from pathlib import Path
@@ -32,6 +31,7 @@ from kube32.sim.options import (
 )
 from kube32.sim.process import run_process, used_data_dir
 from kube32.sim.spawn import fork_into
+from kube32.system import files, shell
 
 _PATH = click.Path(path_type=Path)
 
@@ -428,7 +428,7 @@ def app(
         with used_data_dir(options.data_dir):
             await run_it(options, offers)
             if ready_file is not None:
-                ready_file.unlink(missing_ok=True)  # one that is left tells that the process was killed
+                files.remove(ready_file)  # one that is left tells that the process was killed
 
     run_process(main)
 
@@ -462,7 +462,7 @@ fork_into(app)
 def run() -> None:
     """Does what was typed."""
     typed = sys.argv[1] if len(sys.argv) > 1 else ""
-    command = shlex.join(["kube32-cli", *sys.argv[1:]])
+    command = shell.join(["kube32-cli", *sys.argv[1:]])
     if typed in _ELSEWHERE:
         print(
             f'kube32-sim: unknown command "{typed}"; use kube32-sim {_ELSEWHERE[typed]}, '

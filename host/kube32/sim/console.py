@@ -13,6 +13,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Protocol
 
+from kube32 import system
 from kube32.contract import Limits, text
 from kube32.sim.options import StartError
 
@@ -144,6 +145,8 @@ class Console:
 
     async def start(self) -> None:
         """Begins to answer."""
+        if refusal := system.needs_unix("--console"):
+            raise StartError(refusal)
         try:
             if self._path.exists() and stat.S_ISCHR(self._path.stat().st_mode):
                 device = _Device(self._path, self._patience_s)

@@ -3,7 +3,6 @@
 import asyncio
 import errno
 import ipaddress
-import shlex
 from contextlib import AsyncExitStack, suppress
 from dataclasses import asdict
 from http import HTTPStatus
@@ -38,6 +37,7 @@ from kube32.sim.process import StopSignal, write_private, write_ready_file
 from kube32.sim.stopping import moves_end, saving_pods
 from kube32.sim.whereabouts import follow, settle
 from kube32.store import Store
+from kube32.system import shell
 from kube32.wasm import Engine, interp_mops
 
 _CALLS = 60
@@ -104,7 +104,7 @@ async def _run_nodes(
     url = _url(options, port)
     kubeconfig = _write_kubeconfigs(options, credentials, url)
     credentials.on_join_token_rotated = lambda: _write_kubeconfigs(options, credentials, url)
-    print(f"kube32-sim: serving {url}; export KUBECONFIG={shlex.quote(kubeconfig)}", flush=True)
+    print(f"kube32-sim: serving {url}; {shell.set_variable('KUBECONFIG', kubeconfig)}", flush=True)
     if nodes[0].ingress:
         print(f"kube32-sim: Ingresses are at http://{nodes[0].ingress}", flush=True)
     invitation = _invitation(options, credentials, port)

@@ -5,7 +5,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from types import FrameType
 
-_SIGNALS = (signal.SIGTERM, signal.SIGHUP)
+from kube32.system.processes import HANGUP
+
+_SIGNALS = (signal.SIGTERM, HANGUP)
 
 
 def _end(number: int, _: FrameType | None) -> None:

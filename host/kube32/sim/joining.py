@@ -20,6 +20,7 @@ from kube32.formats.hosts import https_url, is_loopback
 from kube32.formats.join_secrets import NO_END, ca_fingerprint, join_secret
 from kube32.sim.addresses import ANYWHERE, own_addresses
 from kube32.sim.options import StartError
+from kube32.system.sockets import error_number
 
 API_PORT = 6443
 DEFAULT_TTL = "24h"
@@ -88,10 +89,10 @@ def why_silent(server: str, error: BaseException) -> str:
     """Why a control plane cannot be reached, and what to do about it."""
     parts = urlsplit(server)
     cause = error
-    while cause.__cause__ is not None and getattr(cause, "errno", None) is None:
+    while cause.__cause__ is not None and error_number(cause) is None:
         cause = cause.__cause__
     cause = getattr(cause, "os_error", cause)  # aiohttp wraps what the system has said
-    number = getattr(cause, "errno", None)
+    number = error_number(cause)
     if isinstance(cause, socket.gaierror):
         return f"{parts.hostname}: cannot resolve this name; use the IP address"
     if is_untrusted(error):

@@ -8,6 +8,7 @@ from contextlib import asynccontextmanager, suppress
 
 from kube32.client import mdns
 from kube32.sim.options import StartError
+from kube32.system.sockets import bind_shared
 
 
 @asynccontextmanager
@@ -37,9 +38,7 @@ async def answering(name: str, address: Callable[[], str]) -> AsyncIterator[None
 def _listen(udp: socket.socket, group: tuple[str, int], own: str) -> None:
     udp.setblocking(False)
     # The port is shared with the system's own responder.
-    udp.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    udp.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
-    udp.bind(group)
+    bind_shared(udp, group)
     if ipaddress.ip_address(group[0]).is_multicast:
         membership = socket.inet_aton(group[0]) + socket.inet_aton(own)
         udp.setsockopt(socket.IPPROTO_IP, socket.IP_ADD_MEMBERSHIP, membership)

@@ -11,6 +11,7 @@ from pathlib import Path
 from kube32.contract import CONSTANTS, Limits
 from kube32.formats.names import is_dns_subdomain
 from kube32.formats.quantity import parse as parse_quantity
+from kube32.system.files import make_private_folder
 
 LARGEST_PORT = 65535
 _LAPTOP = "laptop"
@@ -219,7 +220,7 @@ def check_host(flag: str, value: str) -> str:
 def prepare_data_dir(path: Path, flag: str = "--data-dir ", advice: str = "choose another directory") -> None:
     """Makes the data directory, mode 0700. Raises StartError, with `flag` and `advice`, if it cannot be written."""
     try:
-        path.mkdir(parents=True, exist_ok=True, mode=0o700)
+        make_private_folder(path)
     except OSError as error:
         raise StartError(f"{flag}{path}: {error.strerror}; {advice}") from None
     if not path.is_dir() or not os.access(path, os.W_OK | os.X_OK):

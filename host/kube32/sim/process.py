@@ -1,17 +1,14 @@
 """What every kube32-sim process needs around its work: data directory lock, ready file, signals, event loop."""
 
 import asyncio
-import ctypes
-import fcntl
 import io
 import os
-import resource
-import shutil
 import signal
 import sys
 import time
 from collections.abc import Callable, Coroutine, Iterator
 from contextlib import contextmanager, suppress
+from functools import partial
 from pathlib import Path
 from types import TracebackType
 from typing import Any, Self
@@ -21,10 +18,10 @@ import orjson
 from kube32.formats.disk import is_full, write_atomic
 from kube32.formats.terminal import escape_output
 from kube32.sim.options import StartError, prepare_data_dir
+from kube32.system import files, loop
+from kube32.system.processes import allow_many_connections as allow_many_connections
+from kube32.system.processes import keep_heap_small as keep_heap_small
 
-# malloc.h of glibc
-_M_TRIM_THRESHOLD = -1
-_M_MMAP_THRESHOLD = -3
 _LOCK_TRIES = 5
 _LOCK_AGAIN_S = 0.02
 
@@ -38,7 +35,7 @@ class DataDirLock:
 
     def __enter__(self) -> Self:
         try:
-            self._fd = os.open(self._path, os.O_RDWR | os.O_CREAT, 0o600)
+            self._fd = files.open_fd(self._path, os.O_RDWR | os.O_CREAT)
         except OSError as error:
             raise StartError(f"{self._path}: {error.strerror}; choose another --data-dir") from None
         if not self._take():
@@ -63,13 +60,13 @@ class DataDirLock:
         """Says which process holds it."""
         with suppress(OSError):  # only a full disk keeps it from that
             os.ftruncate(self._fd, 0)
-            os.pwrite(self._fd, f"{pid}\n".encode(), 0)
+            files.write_at(self._fd, f"{pid}\n".encode(), 0)
 
     def _take(self) -> bool:
         """Takes the lock; False if another process holds it. Who only looks whether one does, holds it for a moment."""
         for _ in range(_LOCK_TRIES):
             try:
-                fcntl.flock(self._fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                files.lock(self._fd)
                 return True
             except OSError:
                 time.sleep(_LOCK_AGAIN_S)
@@ -78,7 +75,13 @@ class DataDirLock:
     def __exit__(
         self, kind: type[BaseException] | None, value: BaseException | None, trace: TracebackType | None
     ) -> None:
-        os.close(self._fd)
+        self.release()
+
+    def release(self) -> None:
+        """Unlocks, unless that is done."""
+        if self._fd >= 0:
+            os.close(self._fd)
+            self._fd = -1
 
 
 @contextmanager
@@ -95,7 +98,7 @@ def used_data_dir(path: Path) -> Iterator[None]:
     except BaseException:
         # Both are written once the process serves, or has joined.
         if new and not any((path / name).exists() for name in ("kubeconfig", "node/credentials.json")):
-            shutil.rmtree(path, ignore_errors=True)
+            files.remove_tree(path)
         raise
 
 
@@ -131,9 +134,8 @@ class StopSignal:
 
     def __init__(self) -> None:
         self._came = asyncio.Event()
-        loop = asyncio.get_running_loop()
         for number in (signal.SIGINT, signal.SIGTERM):
-            loop.add_signal_handler(number, self._on_signal, number)
+            loop.on_signal(number, partial(self._on_signal, number))
 
     def _on_signal(self, number: signal.Signals) -> None:
         if self._came.is_set() and number == signal.SIGINT:
@@ -158,26 +160,6 @@ class StopSignal:
             waiting.cancel()
 
 
-def keep_heap_small() -> None:
-    """Makes glibc return large blocks at once. Its own adaptive thresholds keep megabytes of freed bodies.
-
-    4 MiB stay: the system takes longer to clear the pages of a streamed body than the body takes in all else.
-    """
-    try:
-        mallopt = ctypes.CDLL(None).mallopt
-    except (OSError, AttributeError):
-        return
-    mallopt(_M_MMAP_THRESHOLD, 128 * 1024)
-    mallopt(_M_TRIM_THRESHOLD, 4 * 1024 * 1024)
-
-
-def allow_many_connections() -> None:
-    """Raises the soft limit of open files to the hard one: many shells begin with 1,024, and each watch needs one."""
-    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
-    with suppress(ValueError, OSError):
-        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-
-
 class _Log(io.FileIO):
     """A stream to a file that may lie on a full disk: what finds no room there is dropped."""
 
@@ -195,7 +177,9 @@ def speak_patiently() -> None:
     """Keeps a process, and the state of its pods, from ending because there is no room for what it says."""
     for name in ("stdout", "stderr"):
         file = io.BufferedWriter(_Log(getattr(sys, name).fileno(), "wb", closefd=False))
-        stream = io.TextIOWrapper(file, encoding="utf-8", errors="backslashreplace", line_buffering=True)
+        stream = io.TextIOWrapper(
+            file, encoding="utf-8", errors="backslashreplace", newline="\n", line_buffering=True
+        )
         setattr(sys, name, stream)
     escape_output()
 
@@ -209,13 +193,7 @@ def run_process(main: Callable[[], Coroutine[Any, Any, None]]) -> None:
     keep_heap_small()
     allow_many_connections()
     try:
-        import uvloop
-
-        runner: Callable[[Coroutine[Any, Any, None]], None] = uvloop.run
-    except ImportError:
-        runner = asyncio.run
-    try:
-        runner(main())
+        loop.run(main(), uvloop=True)
     except StartError as error:
         print(f"kube32-sim: {error}", file=sys.stderr)
         raise SystemExit(2) from None

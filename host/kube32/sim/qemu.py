@@ -10,6 +10,7 @@ from urllib.parse import urlsplit
 
 import orjson
 
+from kube32 import system
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import load_kubeconfig
 from kube32.contract import JOIN_PATH
@@ -31,8 +32,8 @@ _REQUEST_S = 120
 
 def build(board: str) -> str:
     """Checks that QEMU can run the board, builds its image, and returns that folder. Raises StartError."""
-    if sys.platform != "linux":
-        raise StartError("--qemu needs Linux")
+    if refusal := system.needs_linux("--qemu"):
+        raise StartError(refusal)
     done = subprocess.run([*_COMMAND, "prepare", board], stdout=subprocess.PIPE, text=True, check=False)
     if done.returncode != 0:
         raise StartError(

@@ -5,7 +5,6 @@ callers start a new Python, and so do other systems, whose libraries do not surv
 """
 
 import os
-import signal
 import subprocess
 import sys
 import traceback
@@ -18,6 +17,7 @@ import click
 
 from kube32.formats.terminal import escape_output
 from kube32.sim import interrupts
+from kube32.system import processes
 
 
 class Process(Protocol):
@@ -31,7 +31,7 @@ class Process(Protocol):
         ...
 
     def terminate(self) -> None:
-        """Asks it to end."""
+        """Sends SIGTERM; on Windows, kills it."""
 
     def wait(self) -> int:
         """Waits for its end; returns the exit code."""
@@ -50,47 +50,23 @@ def fork_into(command: click.Command) -> None:
 def spawn(arguments: Sequence[str], folder: Path, log: int, environment: Mapping[str, str]) -> Process:
     """Runs `kube32-sim ARGUMENTS` in a folder. It writes to the open file `log`, and outlives this process."""
     # A fork keeps this command's arguments, where every user of the computer would see a join token.
-    if sys.platform == "linux" and _command is not None and "KUBE32_TOKEN" not in environment:
+    if processes.CAN_FORK and _command is not None and "KUBE32_TOKEN" not in environment:
         sys.stdout.flush()
         sys.stderr.flush()
-        pid = os.fork()
-        return _Forked(pid) if pid else _run(_command, arguments, folder, log, environment)
+        pid = processes.fork()
+        return processes.Forked(pid) if pid else _run(_command, arguments, folder, log, environment)
+    # -P: modules in the current folder are not Kube32's.
+    command = [sys.executable, "-P", "-m", "kube32.sim", *arguments]
+    command, environment = processes.without_launcher(command, environment)
     return subprocess.Popen(
-        # -P: modules in the current folder are not Kube32's.
-        [sys.executable, "-P", "-m", "kube32.sim", *arguments],
+        command,
         stdin=subprocess.DEVNULL,
         stdout=log,
         stderr=log,
         cwd=folder,
         env=environment,
-        start_new_session=True,
+        **processes.DETACHED,
     )
-
-
-class _Forked:
-    """A process that was forked from this one."""
-
-    def __init__(self, pid: int) -> None:
-        self.pid = pid
-        self.returncode: int | None = None
-
-    def poll(self) -> int | None:
-        return self._look(os.WNOHANG)
-
-    def terminate(self) -> None:
-        os.kill(self.pid, signal.SIGTERM)
-
-    def wait(self) -> int:
-        code = self._look(0)
-        assert code is not None
-        return code
-
-    def _look(self, options: int) -> int | None:
-        if self.returncode is None:
-            found, status = os.waitpid(self.pid, options)
-            if found:
-                self.returncode = os.waitstatus_to_exitcode(status)
-        return self.returncode
 
 
 def _run(
@@ -100,7 +76,6 @@ def _run(
     code: object = 1
     try:
         interrupts.forget()
-        os.setsid()
         _take_streams(log)
         os.chdir(folder)
         os.environ.clear()

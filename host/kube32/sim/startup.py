@@ -1,6 +1,5 @@
 """Starts a background control plane, and writes its kubectl context."""
 
-import shlex
 import sys
 from collections import Counter
 from collections.abc import Sequence
@@ -12,6 +11,7 @@ from kube32.sim import background, plaintext
 from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.joining import DEFAULT_TTL, Invitation, JoinToken
 from kube32.sim.options import StartError, parse_listen
+from kube32.system import shell
 
 STATE_LOST = (
     "was not shut down cleanly, so the state of its pods was not saved. Pods that ran on this node restart, or "
@@ -87,7 +87,7 @@ def _tell(cluster: ClusterFolder, record: Record, target: Path, boards: Sequence
     if target == file_to_change(None):
         print(f"Switched kubectl to context {cluster.context} in {target}.")
     else:
-        print(f"To use it: export KUBECONFIG={shlex.quote(str(target))}")
+        print(f"To use it: {shell.set_variable('KUBECONFIG', target)}")
     for line in invitation(cluster):
         print(line)
 

@@ -10,6 +10,7 @@ from typing import Protocol
 from kube32.contract import K32L
 from kube32.formats.disk import atomic_file
 from kube32.formats.k32l import Geometry
+from kube32.system import files
 
 _BLANK = bytes([K32L.blank])
 _CREATE_BYTES = 1 << 20
@@ -72,7 +73,7 @@ class FileFlash:
         try:
             if not read_only and not path.exists():
                 _create(path, geometry.size)
-            fd = os.open(path, os.O_RDONLY if read_only else os.O_RDWR | os.O_DSYNC)
+            fd = files.open_fd(path, os.O_RDONLY if read_only else os.O_RDWR | files.O_DURABLE)
         except OSError as error:
             raise FlashError(f"{path}: {_cause(error)}") from None
         try:
@@ -104,7 +105,7 @@ class FileFlash:
 
     def _read(self, offset: int, length: int) -> bytes:
         try:
-            data = os.pread(self._fd, length, offset)
+            data = files.read_at(self._fd, length, offset)
         except OSError as error:
             raise FlashError(f"{self._path}: {_cause(error)}") from None
         if len(data) != length:
@@ -135,16 +136,11 @@ class FileFlash:
         self._check()
         try:
             for offset, data in self._pieces:
-                self._write(offset, data)
+                files.write_durably(self._fd, data, offset)
         except OSError as error:
             self._failure = FlashError(f"{self._path}: {_cause(error)}")
             raise self._failure from None
         self._pieces.clear()
-
-    def _write(self, offset: int, data: bytearray) -> None:
-        written = os.pwrite(self._fd, data, offset)
-        while written < len(data):
-            written += os.pwrite(self._fd, memoryview(data)[written:], offset + written)
 
     def close(self) -> None:
         """Closes the file, which frees its lock. What was not synced is dropped."""
@@ -165,10 +161,8 @@ def _create(path: Path, size: int) -> None:
 
 
 def _lock(fd: int, path: Path) -> None:
-    import fcntl  # Unix only, and firmware builds import this module on Windows too
-
     try:
-        fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        files.lock(fd)
     except OSError as error:
         if error.errno in (errno.EACCES, errno.EAGAIN):
             raise FlashError(f"{path} is in use by another process") from None

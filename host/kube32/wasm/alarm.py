@@ -10,6 +10,7 @@ from typing import Any
 
 import wasmtime
 
+from kube32 import system
 from kube32.wasm.borrowed import epoch_counter
 
 ALARM_NS = 5_000_000
@@ -64,7 +65,7 @@ class Alarm:
 
 def make_alarm(engine: wasmtime.Engine) -> Alarm | None:
     """An alarm for an engine; None where the system has none."""
-    if sys.platform != "linux" or sys.maxsize < 1 << 32:
+    if system.NAME != "linux" or sys.maxsize < 1 << 32:
         return None
     library = ctypes.PyDLL(None)
     if not hasattr(library, "timer_create"):  # a C library from before 2021 has it elsewhere

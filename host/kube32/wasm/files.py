@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
 from kube32.contract import ABI, Limits, text
+from kube32.system.files import read_into, write_at
 from kube32.wasm.mounts import Mount, MountTable, NoRoom, NoSuchPath, Place, Room
 
 __all__ = ["FileTable", "Mount"]
@@ -99,7 +100,7 @@ class FileTable:
             return _BADF
 
         def read() -> int:
-            count = os.preadv(file.fd, [into], file.position) if len(into) else 0
+            count = read_into(file.fd, into, file.position) if len(into) else 0
             file.position += count
             return count
 
@@ -150,13 +151,8 @@ class FileTable:
         found: list[str] = []
 
         def read() -> int:
-            directory = self._mounts.resolve(path).open(os.O_RDONLY | os.O_DIRECTORY, 0)
-            try:
-                with os.scandir(directory) as entries:
-                    for entry in entries:
-                        found.append(f"{entry.name}/" if entry.is_dir(follow_symlinks=False) else entry.name)
-            finally:
-                os.close(directory)
+            entries = self._mounts.resolve(path).entries()
+            found.extend(f"{name}/" if is_folder else name for name, is_folder in entries)
             return 0
 
         return self._guarded(read) or sorted(found)
@@ -252,7 +248,7 @@ def _write(file: _File, data: memoryview) -> int:
         return 0
     file.room.resize(size, max(size, end))
     try:
-        written = os.pwritev(file.fd, [data], start)
+        written = write_at(file.fd, data, start)
     except OSError:
         file.room.resize(max(size, end), size)
         raise

@@ -7,6 +7,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
+from kube32.system import confined
+from kube32.system.names import shown
+
 
 class NoSuchPath(Exception):
     """The path is outside every mount, or `..` would leave one."""
@@ -60,56 +63,28 @@ class Place:
     names: tuple[str, ...]
 
     def open(self, flags: int, mode: int) -> int:
-        """An OS descriptor. Directories on the way are opened one by one; none of the names may be a symlink."""
-        flags |= os.O_NOFOLLOW | os.O_CLOEXEC | os.O_NONBLOCK
-        if not self.names:
-            return os.open(self.room.mount.source, flags, mode)
-        parent = self._parent()
-        try:
-            return os.open(self.names[-1], flags, mode, dir_fd=parent)
-        finally:
-            os.close(parent)
+        """An OS descriptor. None of the names may be a symlink."""
+        return confined.open_fd(self.room.mount.source, self.names, flags, mode)
+
+    def entries(self) -> list[tuple[str, bool]]:
+        """The names in a directory, each with whether it is a directory."""
+        return confined.entries(self.room.mount.source, self.names)
 
     def stat(self) -> os.stat_result:
         """What is there, a symlink itself."""
-        if not self.names:
-            return os.lstat(self.room.mount.source)
-        parent = self._parent()
-        try:
-            return os.stat(self.names[-1], dir_fd=parent, follow_symlinks=False)
-        finally:
-            os.close(parent)
+        return confined.status(self.room.mount.source, self.names)
 
     def remove(self) -> None:
         """Removes a file."""
         if not self.names:
             raise IsADirectoryError
-        parent = self._parent()
-        try:
-            os.unlink(self.names[-1], dir_fd=parent)
-        finally:
-            os.close(parent)
+        confined.remove(self.room.mount.source, self.names)
 
     def remove_directory(self) -> None:
         """Removes an empty directory below the mount."""
         if not self.names:
             raise PermissionError(errno.EINVAL, "the mount itself")
-        parent = self._parent()
-        try:
-            os.rmdir(self.names[-1], dir_fd=parent)
-        finally:
-            os.close(parent)
-
-    def _parent(self) -> int:
-        flags = os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC
-        parent = os.open(self.room.mount.source, flags)
-        for name in self.names[:-1]:
-            try:
-                below = os.open(name, flags | os.O_NOFOLLOW, dir_fd=parent)
-            finally:
-                os.close(parent)
-            parent = below
-        return parent
+        confined.remove(self.room.mount.source, self.names, folder=True)
 
 
 class Room:
@@ -119,7 +94,7 @@ class Room:
         self.mount = mount
         files = Quota(None if mount.quota is None else files_limit)
         self._quotas = mount.shared or VolumeQuotas(Quota(mount.quota), files, Quota(), mount.source)
-        self._below = mount.source.relative_to(self._quotas.root)
+        self._below = tuple(map(shown, mount.source.relative_to(self._quotas.root).parts))
         if mount.shared is None and mount.quota is not None:
             self._count(mount.source)
 
@@ -136,7 +111,7 @@ class Room:
         self._charge(-size, -1, -self._entry_bytes(names))
 
     def _entry_bytes(self, names: tuple[str, ...]) -> int:
-        return self._quotas.entry_bytes + len(os.fsencode(self._below.joinpath(*names)))
+        return self._quotas.entry_bytes + len(os.fsencode("/".join((*self._below, *names)) or "."))
 
     def _charge(self, content: int, files: int, entry: int) -> None:
         quotas = self._quotas
@@ -151,12 +126,10 @@ class Room:
             if source.is_file():
                 self._quotas.files.used, self._quotas.content.used = 1, source.stat().st_size
             return
-        for _, _, names, fd in os.fwalk(source):
-            for name in names:
-                found = os.stat(name, dir_fd=fd, follow_symlinks=False)
-                if stat.S_ISREG(found.st_mode):
-                    self._quotas.files.used += 1
-                    self._quotas.content.used += found.st_size
+        for found in confined.walk(source, ignore_errors=True):
+            if stat.S_ISREG(found.status.st_mode):
+                self._quotas.files.used += 1
+                self._quotas.content.used += found.status.st_size
 
 
 class MountTable:

@@ -34,6 +34,7 @@ from kube32.formats.disk import commit_file, is_full, write_atomic
 from kube32.formats.pins import pins
 from kube32.formats.wasm_module import ModuleInfo, ModuleRefused, parse_module
 from kube32.store import Change, Entry, NotFound, StorageFull, Store
+from kube32.system import files, names
 
 CONTENT_TYPE = "application/wasm"
 _SUFFIX = ".wasm"
@@ -284,7 +285,7 @@ class ModuleStore:
 
     def _drop_unused(self, digest: str) -> None:
         if not self._is_kept(digest, self._all_newest()):
-            self._path(digest).unlink(missing_ok=True)
+            files.remove(self._path(digest))
             self._legacy.pop(digest, None)
         for counted in (self._named, self._arriving):
             if counted[digest] <= 0:
@@ -299,7 +300,7 @@ class ModuleStore:
         return {digest for entry in entries if (digest := newest(entry)) is not None}
 
     def _path(self, digest: str) -> Path:
-        return self._directory / f"{digest}{_SUFFIX}"
+        return names.child(self._directory, f"{digest}{_SUFFIX}")
 
 
 def _append(path: Path, data: bytes | bytearray, *, new: bool = False, sync: bool = False) -> None:
@@ -308,11 +309,11 @@ def _append(path: Path, data: bytes | bytearray, *, new: bool = False, sync: boo
     Each call opens its own descriptor, so a cancelled request cannot close one that is in use.
     """
     flags = os.O_CREAT | os.O_EXCL if new else os.O_APPEND
-    with os.fdopen(os.open(path, os.O_WRONLY | flags, 0o600), "wb") as file:
+    with os.fdopen(files.open_fd(path, os.O_WRONLY | flags), "wb") as file:
         file.write(data)
         if sync:
             file.flush()
-            os.fsync(file.fileno())
+            files.sync(file.fileno())
 
 
 def _without_data_gone(module: dict[str, Any]) -> dict[str, Any]:

@@ -15,6 +15,8 @@ from kube32.formats.footprint import ANY_NODE, Footprint, of_snapshot
 from kube32.formats.k32s import Reader, SnapshotRefused
 from kube32.formats.legacy import with_legacy_events
 from kube32.formats.objects import Obj
+from kube32.system.files import make_private_folder, read_shared
+from kube32.system.names import child, shown
 
 _SUFFIX, _PART = ".k32s", ".part"
 _DIGEST_CHARS = 16
@@ -53,17 +55,17 @@ class SnapshotFiles:
     """The files of one cluster, in DIRECTORY/CLUSTER. Its methods block, so they are called in threads."""
 
     def __init__(self, directory: Path, cluster: str) -> None:
-        self._folder = directory / cluster
+        self._folder = child(directory, cluster)
 
     def open(self) -> None:
         """Makes the folder, and removes what an interrupted write has left. Raises OSError."""
-        self._folder.mkdir(parents=True, exist_ok=True, mode=0o700)
+        make_private_folder(self._folder)
         for part in self._folder.glob(f"*{_PART}"):
             part.unlink(missing_ok=True)
 
     def write(self, uid: str, facts: SnapshotFacts, chunks: Iterable[bytes | memoryview]) -> Path:
         """Writes the snapshot of the Checkpoint with this uid; durable on return. Raises OSError and leaves nothing."""
-        path = self._folder / f"{uid}.{facts.snapshot_sha256[:_DIGEST_CHARS]}{_SUFFIX}"
+        path = child(self._folder, f"{uid}.{facts.snapshot_sha256[:_DIGEST_CHARS]}{_SUFFIX}")
         with atomic_file(path) as file:
             file.writelines(chunks)
         return path
@@ -72,7 +74,7 @@ class SnapshotFiles:
         """Yields uid, path and size of each snapshot, the oldest first."""
         files = [(path.stat(), path) for path in self._folder.glob(f"*{_SUFFIX}")]
         for stat, path in sorted(files, key=lambda f: (f[0].st_mtime_ns, f[1])):
-            yield path.name.partition(".")[0], path, stat.st_size
+            yield shown(path.name).partition(".")[0], path, stat.st_size
 
 
 def read_snapshot(path: Path) -> bytearray:
@@ -81,7 +83,7 @@ def read_snapshot(path: Path) -> bytearray:
     Raises OSError if they cannot be read now.
     """
     try:
-        data = bytearray(path.read_bytes())
+        data = bytearray(read_shared(path))
     except OSError as error:
         if is_passing(error):
             raise

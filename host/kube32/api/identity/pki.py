@@ -9,7 +9,6 @@ import ssl
 from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import dataclass
-from datetime import UTC, datetime
 from pathlib import Path
 
 from cryptography import x509
@@ -21,6 +20,8 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 from kube32.api.nodes.names import node_server_name
 from kube32.contract import NAMES, Limits, text
 from kube32.formats.disk import write_atomic
+from kube32.system.clocks import utc
+from kube32.system.files import make_private_folder, restrict_folder
 
 CA_FILE = "ca.pem"
 SERVER_FILE = "apiserver.pem"
@@ -76,9 +77,8 @@ def write_private(path: Path, data: bytes) -> None:
 
 def private_directory(directory: Path) -> None:
     """Creates a directory with mode 0700, or removes access for other users from an existing one."""
-    directory.mkdir(mode=0o700, parents=True, exist_ok=True)
-    if directory.stat().st_mode & 0o077:
-        directory.chmod(0o700)
+    make_private_folder(directory)
+    restrict_folder(directory)
 
 
 def read_pair(path: Path) -> Pair | None:
@@ -309,8 +309,8 @@ def _builder(
         .issuer_name(issuer)
         .public_key(key)
         .serial_number(x509.random_serial_number())
-        .not_valid_before(datetime.fromtimestamp(limits.certificate_not_before_s, UTC))
-        .not_valid_after(datetime.fromtimestamp(limits.certificate_not_after_s, UTC))
+        .not_valid_before(utc(limits.certificate_not_before_s))
+        .not_valid_after(utc(limits.certificate_not_after_s))
     )
 
 

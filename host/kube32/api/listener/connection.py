@@ -12,6 +12,7 @@ from aiohttp.http_exceptions import LineTooLong
 from kube32.api.listener import internals
 from kube32.api.status import ApiFailure, bad_request, dump
 from kube32.contract import Limits, text
+from kube32.system.sockets import keep_alive
 
 _log = logging.getLogger(__name__)
 _TOO_LONG = 431
@@ -136,17 +137,10 @@ def _failure(status: int, exc: BaseException | None, message: str | None) -> Api
 
 def set_keepalive(sock: socket.socket, limits: Limits) -> None:
     """Enables TCP keep-alive and timeouts, so that the system notices when a client is gone."""
-    sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
-    idle = getattr(socket, "TCP_KEEPIDLE", None) or getattr(socket, "TCP_KEEPALIVE", None)
-    options = (
-        (idle, limits.api_keepalive_idle_s),
-        (getattr(socket, "TCP_KEEPINTVL", None), limits.api_keepalive_interval_s),
-        (getattr(socket, "TCP_KEEPCNT", None), limits.api_keepalive_probes),
-        (getattr(socket, "TCP_USER_TIMEOUT", None), limits.stream_write_stall_ms),
+    keep_alive(
+        sock,
+        limits.api_keepalive_idle_s,
+        limits.api_keepalive_interval_s,
+        limits.api_keepalive_probes,
+        limits.stream_write_stall_ms,
     )
-    for option, value in options:
-        if option is not None:
-            try:
-                sock.setsockopt(socket.IPPROTO_TCP, option, value)
-            except OSError:  # not a TCP socket, or the system does not support the option
-                pass

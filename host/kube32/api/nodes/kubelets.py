@@ -6,7 +6,6 @@ certificate. A Node that claims the address of another one therefore receives no
 
 import asyncio
 import ipaddress
-import os
 import ssl
 import time
 import weakref
@@ -29,6 +28,7 @@ from kube32.formats.abandoned_requests import ResettingResponse
 from kube32.formats.generation import Attempt, Receiver, Sender
 from kube32.formats.urls import exact_url
 from kube32.store import Store
+from kube32.system import sockets
 
 _CHUNK = 65536
 # Must be less than limits.kubelet_answer_ms: on a reused connection, an old read deadline may still be running.
@@ -336,8 +336,7 @@ def _failure(node: str, address: str, error: Exception) -> ApiFailure:
     elif isinstance(error, (aiohttp.ClientSSLError, aiohttp.ClientResponseError)):
         code = 502
     elif isinstance(error, aiohttp.ClientConnectorError):
-        number = error.os_error.errno
-        cause = os.strerror(number) if number else str(error.os_error) or cause
+        cause = sockets.cause(error.os_error) or cause
     elif isinstance(error, aiohttp.ServerDisconnectedError):
         cause = text.migration.closed()
     message = text.answers.node_unreachable(node=node, address=address, cause=cause)

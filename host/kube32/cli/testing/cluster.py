@@ -2,9 +2,7 @@
 
 import asyncio
 import base64
-import fcntl
 import os
-import signal
 import socket
 import ssl
 import sys
@@ -28,6 +26,7 @@ from kube32.conformance.runner import uninterrupted
 from kube32.conformance.simulator import SIMULATOR
 from kube32.contract import NAMES
 from kube32.formats.disk import write_atomic
+from kube32.system import files, processes
 
 NAME = "test"
 WORKER = f"{NAME}-board"
@@ -35,7 +34,15 @@ WORKER = f"{NAME}-board"
 _PORTS = range(20_000, 30_000)
 _TRIES = 5
 # Waits for the end of its input, so that it also cleans up if this process is killed.
-_JANITOR = f'read -r _; [ -d "$0/{WORKER}" ] && "$@" rm {WORKER}; "$@" rm {NAME}; rm -rf "$0"'
+_JANITOR = f"""
+import os, shutil, subprocess, sys
+_, folder, *simulator = sys.argv
+sys.stdin.readline()
+for name in ("{WORKER}", "{NAME}"):
+    if os.path.isdir(os.path.join(folder, name)):
+        subprocess.run([*simulator, "rm", name])
+shutil.rmtree(folder, ignore_errors=True)
+"""
 
 
 class TemporaryCluster:
@@ -59,12 +66,12 @@ class TemporaryCluster:
         }
         self._environment = {**os.environ, **own}
         self._janitor = await asyncio.create_subprocess_exec(
-            *("/bin/sh", "-c", _JANITOR, str(self._folder), *SIMULATOR),
+            *(sys.executable, "-I", "-S", "-c", _JANITOR, str(self._folder), *SIMULATOR),
             stdin=asyncio.subprocess.PIPE,
             stdout=asyncio.subprocess.DEVNULL,
             stderr=asyncio.subprocess.DEVNULL,
             env=self._environment,
-            start_new_session=True,
+            **processes.DETACHED,
         )
         return self
 
@@ -133,10 +140,10 @@ class TemporaryCluster:
         for ready in list(self._folder.glob(f"{name}/ready.json")):
             with (ready.parent / "lock").open("rb") as lock:
                 try:
-                    fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
+                    files.lock(lock.fileno(), shared=True)
                 except BlockingIOError:  # the node runs, so its process ID is current
-                    os.kill(orjson.loads(ready.read_bytes())["pid"], signal.SIGKILL)
-                    fcntl.flock(lock, fcntl.LOCK_SH)
+                    processes.send_signal(orjson.loads(ready.read_bytes())["pid"], processes.KILL)
+                    files.lock(lock.fileno(), shared=True, wait=True)
 
     async def _run(self, *arguments: str) -> None:
         process = await asyncio.create_subprocess_exec(

@@ -7,6 +7,8 @@ import time
 from collections.abc import Callable, Iterator
 from typing import ParamSpec, TypeVar
 
+from kube32.system.clocks import thread_clock
+
 P = ParamSpec("P")
 R = TypeVar("R")
 
@@ -14,13 +16,13 @@ R = TypeVar("R")
 class ThreadTime:
     """CPU time of one thread in ns, for any thread to read.
 
-    Where the system does not tell it of another thread (macOS), it is that of the last `note`.
+    Where the system does not tell it of another thread (macOS, Windows), it is that of the last `note`.
     """
 
     __slots__ = ("_clock", "_ns")
 
     def __init__(self) -> None:
-        self._clock: int | None = None
+        self._clock: Callable[[], int] | None = None
         self._ns = 0
 
     @property
@@ -29,13 +31,12 @@ class ThreadTime:
         clock = self._clock
         if clock is not None:
             with contextlib.suppress(OSError):  # it ends at this moment
-                return time.clock_gettime_ns(clock)
+                return clock()
         return self._ns
 
     def begin(self) -> None:
         """Called by the thread itself: of another one, which may end meanwhile, the clock must not be asked for."""
-        if hasattr(time, "pthread_getcpuclockid"):
-            self._clock = time.pthread_getcpuclockid(threading.get_ident())
+        self._clock = thread_clock()
 
     def note(self) -> None:
         """Called by the thread itself, now and then, for systems that do not tell its time to others."""

@@ -14,6 +14,7 @@ from kube32.kubelet.inputs.storage import NodeStorage
 from kube32.kubelet.pods.container import Container
 from kube32.kubelet.pods.luggage import Luggage
 from kube32.kubelet.pods.registry import Registry
+from kube32.system.names import shown
 from kube32.wasm import Heap, Instance
 
 
@@ -59,7 +60,7 @@ class CapacityEndpoint:
         if info.memory_maximum is not None:
             found["memoryMaxPages"] = info.memory_maximum
         if instance.serves_assets and bundle is not None and await asyncio.to_thread(_has_files, bundle):
-            found["assets"] = bundle.name
+            found["assets"] = shown(bundle.name)
         return json_answer(found)
 
 
@@ -69,7 +70,7 @@ def _instance(container: Container) -> Instance | None:
 
 
 def _bundles(images: Path) -> list[str]:
-    return sorted(folder.name for folder in images.glob("*") if _has_files(folder))
+    return sorted(shown(folder.name) for folder in images.glob("*") if _has_files(folder))
 
 
 def _has_files(folder: Path) -> bool:

@@ -3,7 +3,6 @@
 import asyncio
 import contextlib
 import logging
-import os
 import ssl
 from collections.abc import Awaitable, Callable, Iterator
 from functools import partial
@@ -38,6 +37,7 @@ from kube32.kubelet.endpoints.stats import CountHeld, stats
 from kube32.kubelet.endpoints.storage import StorageEndpoint
 from kube32.kubelet.pods.registry import NotHere, Registry
 from kube32.kubelet.state.saved_states import SavedStates
+from kube32.system.files import open_fd
 
 _LOG = logging.getLogger(__name__)
 # aiohttp's own: it takes a client that has left for an error. What fails here is told by _LOG.
@@ -68,7 +68,7 @@ def server_ssl_context(credentials: Credentials, directory: Path) -> ssl.SSLCont
     """TLS 1.2 or later, a client certificate of the cluster's CA required."""
     directory.mkdir(parents=True, exist_ok=True, mode=0o700)
     path = directory / "serving.pem"
-    with open(path, "w", opener=lambda name, flags: os.open(name, flags, 0o600), encoding="ascii") as file:
+    with open(path, "w", opener=open_fd, encoding="ascii") as file:
         file.write(credentials.serving_cert_pem + "\n" + credentials.serving_key_pem)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.minimum_version = ssl.TLSVersion.TLSv1_2

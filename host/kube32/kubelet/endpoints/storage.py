@@ -16,6 +16,7 @@ from aiohttp import web
 from kube32.contract import ABI, Limits, text
 from kube32.kubelet.endpoints.answers import Refusal, bad_request, json_answer, not_found
 from kube32.kubelet.inputs.storage import NodeStorage
+from kube32.system import files
 
 _PIECE = 262144
 _PATH_BYTES = ABI.limits["file_path_bytes"]
@@ -66,7 +67,7 @@ class StorageEndpoint:
         if await asyncio.to_thread(place.is_dir):
             entries = await asyncio.to_thread(storage.entries, place)
             return json_answer({"path": path, "entries": entries})
-        with await asyncio.to_thread(place.open, "rb") as file:
+        with await asyncio.to_thread(files.open_shared, place) as file:
             response = web.StreamResponse(headers={"Content-Type": "application/octet-stream"})
             response.content_length = left = os.fstat(file.fileno()).st_size
             stall_s = self._limits.stream_write_stall_ms / 1000
@@ -133,13 +134,13 @@ class StorageEndpoint:
             with suppress(FileNotFoundError):
                 await asyncio.to_thread(place.rmdir)
         else:
-            await asyncio.to_thread(place.unlink)
+            await asyncio.to_thread(files.remove, place, missing_ok=False)
         return json_answer({"path": path})
 
 
 def _sync(file: IO[bytes]) -> None:
     file.flush()
-    os.fsync(file.fileno())
+    files.sync(file.fileno())
 
 
 def _conflict(message: str) -> Refusal:

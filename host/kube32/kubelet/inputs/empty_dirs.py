@@ -5,10 +5,10 @@ followed, in either direction, and no number is believed before it is checked. A
 """
 
 import os
-import shutil
 import stat
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from itertools import accumulate
 from pathlib import Path, PurePosixPath
 
 from kube32.contract import K32S, NAMES, Limits, text
@@ -20,6 +20,8 @@ from kube32.formats.luggage import split_path
 from kube32.formats.objects import Obj, annotation, spec_of
 from kube32.formats.quantity import whole_quantity
 from kube32.kubelet.inputs.blocker import Blocker
+from kube32.system import confined, names
+from kube32.system.files import open_fd, remove_tree
 from kube32.wasm.mounts import Quota, VolumeQuotas
 
 _KINDS = K32S.own_entries["FILES"].kinds
@@ -31,7 +33,7 @@ _FILE_MODE = 0o600
 
 def place_of(pod_directory: Path, volume: str) -> Path:
     """Where an emptyDir lies. `volume` is a name that the API server has checked."""
-    return pod_directory / "volumes" / volume
+    return names.join(pod_directory, ("volumes", volume))
 
 
 def quota_of(volume: Obj, limits: Limits) -> int:
@@ -175,7 +177,7 @@ class EmptyDirs:
 
     def _clear(self) -> None:
         for place in self._places.values():
-            shutil.rmtree(place, ignore_errors=True)
+            remove_tree(place)
 
     def _write(self, content: Buffer) -> None:
         rooms = {
@@ -189,7 +191,7 @@ class EmptyDirs:
             try:
                 room.folders(place, below if kind == _FOLDER else below.parent)
                 if kind == _FILE:
-                    room.file(place / below, data)
+                    room.file(names.join(place, below.parts), data)
             except OSError as error:
                 raise SnapshotRefused(
                     text.refusals.file_fault(path=path[:200], cause=error.strerror or str(error)),
@@ -210,7 +212,7 @@ class _Room:
 
     def folders(self, place: Path, below: PurePosixPath) -> None:
         """Makes a folder and those above it."""
-        for folder in reversed([place / path for path in (below, *below.parents)]):
+        for folder in accumulate(below.parts, names.child, initial=place):
             if folder not in self._made:
                 self._check(len(self._made), self._most, "folders")
                 folder.mkdir(mode=_DIRECTORY_MODE, parents=folder == place, exist_ok=folder == place)
@@ -222,8 +224,8 @@ class _Room:
         self._bytes += len(data)
         self._check(self._files, self._most, "files")
         self._check(self._bytes, self._quota, "bytes")
-        flags = os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW | os.O_CLOEXEC
-        with os.fdopen(os.open(path, flags, _FILE_MODE), "wb") as file:
+        flags = os.O_WRONLY | os.O_CREAT | os.O_EXCL  # fails for a link too
+        with os.fdopen(open_fd(path, flags, _FILE_MODE), "wb") as file:
             file.write(data)
 
     def _check(self, found: int, limit: int, unit: str) -> None:
@@ -238,13 +240,13 @@ class _Room:
 class _Found:
     """Something in a volume. `kind` is None for what is neither a file nor a folder, or has a name that is no text.
 
-    `parent` is the open folder that it lies in: it is valid until the next one is asked for.
+    `entry` can be read only until the walk continues.
     """
 
     path: str
     kind: int | None
     size: int
-    parent: int
+    entry: confined.Entry
 
     @property
     def shown(self) -> str:
@@ -253,8 +255,7 @@ class _Found:
 
     def read(self, most: int) -> bytes:
         """The file's content. Raises _Grown if it has more than `most` bytes."""
-        flags = os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_CLOEXEC
-        with os.fdopen(os.open(PurePosixPath(self.path).name, flags, dir_fd=self.parent), "rb") as file:
+        with os.fdopen(self.entry.open_fd(), "rb") as file:
             data = file.read(min(most, self.size) + 1)
             if self.size < len(data) <= most:
                 data += file.read(most + 1 - len(data))
@@ -267,23 +268,12 @@ def _walk(root: Path) -> Iterator[_Found]:
     """All that is below a folder, a folder before what it holds, by name. Links are not followed. Raises OSError."""
     if not root.is_dir():
         return
-
-    def fail(error: OSError) -> None:
-        raise error
-
-    for folder, folders, files, descriptor in os.fwalk(root, onerror=fail):
-        folders.sort()
-        above = PurePosixPath(folder).relative_to(root)
-        for name in sorted([*folders, *files]):
-            try:
-                found = os.stat(name, dir_fd=descriptor, follow_symlinks=False)
-            except FileNotFoundError:
-                continue
-            path = str(above / name)
-            kind = _FILE if stat.S_ISREG(found.st_mode) else _FOLDER if stat.S_ISDIR(found.st_mode) else None
-            if any("\ud800" <= letter <= "\udfff" for letter in path):
-                kind = None
-            yield _Found(path, kind, found.st_size if kind == _FILE else 0, descriptor)
+    for entry in confined.walk(root):
+        mode = entry.status.st_mode
+        kind = _FILE if stat.S_ISREG(mode) else _FOLDER if stat.S_ISDIR(mode) else None
+        if any("\ud800" <= letter <= "\udfff" for letter in entry.path):
+            kind = None
+        yield _Found(entry.path, kind, entry.status.st_size if kind == _FILE else 0, entry)
 
 
 def _entries(volume: _Volume, room: int) -> Iterator[Entry]:

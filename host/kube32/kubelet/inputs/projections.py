@@ -5,7 +5,6 @@ sees all of a change or nothing of it, and a file that is open keeps its content
 """
 
 import asyncio
-import shutil
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
@@ -16,10 +15,11 @@ from kube32.formats.objects import Obj
 from kube32.kubelet.inputs.config import ConfigError, ConfigSource
 from kube32.kubelet.inputs.downward import InputMissing, NodeFacts, field_value, resource_value
 from kube32.kubelet.inputs.tokens import AccountTokens
+from kube32.system.files import open_fd, remove_tree
+from kube32.system.names import join
 from kube32.wasm import Mount
 
 _DIRECTORY_MODE = 0o700
-_FILE_MODE = 0o600
 KINDS = ("configMap", "secret", "downwardAPI", "projected")
 
 
@@ -119,10 +119,10 @@ async def write(directory: Path, files: Files) -> None:
 
 
 def _write(directory: Path, files: Files) -> None:
-    shutil.rmtree(directory, ignore_errors=True)
+    remove_tree(directory)
     directory.mkdir(parents=True, mode=_DIRECTORY_MODE)
     for path, data in files.items():
-        target = directory / path
+        target = join(directory, path.parts)
         target.parent.mkdir(parents=True, exist_ok=True, mode=_DIRECTORY_MODE)
-        target.touch(mode=_FILE_MODE)
-        target.write_bytes(data)
+        with open(target, "wb", opener=open_fd) as file:
+            file.write(data)

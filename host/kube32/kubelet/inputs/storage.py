@@ -11,6 +11,8 @@ from pathlib import Path
 
 from kube32.contract import ABI, NAMES
 from kube32.formats.disk import commit_file
+from kube32.system import files
+from kube32.system.names import child, join, long_path, shown
 
 _PART = re.compile(r"[A-Za-z0-9._-]+")
 _PATH_BYTES = ABI.limits["file_path_bytes"]
@@ -26,14 +28,14 @@ class NodeStorage:
 
     def __init__(self, directory: Path) -> None:
         self.directory = directory
-        self.root = directory / "kube32"
+        self.root = long_path(directory) / "kube32"
         self.volumes = self.root / "volumes"
         self.images = self.root / "images"
         self.blobs = self.root / "blobs"
 
     def open(self) -> None:
         """Makes the directories, and removes what was not complete when the node stopped."""
-        self.root.mkdir(parents=True, exist_ok=True, mode=0o700)
+        files.make_private_folder(self.root)
         older = self.directory / _OLDER_CLAIMS
         if older.is_dir() and not self.volumes.exists():
             older.rename(self.volumes)
@@ -47,7 +49,7 @@ class NodeStorage:
         parts = path.strip("/").split("/") if path.strip("/") else []
         if len(path.encode()) > _PATH_BYTES or any(p in (".", "..") or not _PART.fullmatch(p) for p in parts):
             return None
-        found = self.root.joinpath(*parts)
+        found = join(self.root, parts)
         return found if found.resolve().is_relative_to(self.root.resolve()) else None
 
     def is_own(self, place: Path) -> bool:
@@ -57,14 +59,14 @@ class NodeStorage:
     def entries(self, place: Path) -> list[dict[str, object]]:
         """What is in a folder, by name."""
         found: list[dict[str, object]] = []
-        for entry in sorted(os.scandir(place), key=lambda e: e.name):
-            if not _PART.fullmatch(entry.name):
+        for entry in sorted(os.scandir(place), key=lambda e: shown(e.name)):
+            if not _PART.fullmatch(name := shown(entry.name)):
                 continue
             if entry.is_dir():
-                found.append({"name": entry.name, "dir": True})
+                found.append({"name": name, "dir": True})
             else:
                 with contextlib.suppress(FileNotFoundError):
-                    found.append({"name": entry.name, "size": entry.stat().st_size})
+                    found.append({"name": name, "size": entry.stat().st_size})
         return found
 
     def beside(self, place: Path) -> Path:
@@ -87,7 +89,7 @@ class NodeStorage:
         if not name:
             return None
         try:
-            with (self.images / f"{name}.wasm").open("rb") as file:
+            with files.open_shared(child(self.images, f"{name}.wasm")) as file:
                 return file.read(most)
         except (FileNotFoundError, IsADirectoryError):
             return None
@@ -95,7 +97,7 @@ class NodeStorage:
     def bundle(self, image: str) -> Path:
         """The folder with the files of an image, there or not: images/NAME, by the last part of the image's name."""
         name = image.partition("@")[0].rpartition("/")[2].partition(":")[0]
-        return self.images / (name if _PART.fullmatch(name) and name not in (".", "..") else _INCOMPLETE)
+        return child(self.images, name if _PART.fullmatch(name) and name not in (".", "..") else _INCOMPLETE)
 
 
 def stored_name(image: str) -> str:

@@ -2,7 +2,6 @@
 
 import asyncio
 import secrets
-import shutil
 from collections.abc import Awaitable, Callable
 from pathlib import Path, PurePosixPath
 
@@ -19,6 +18,8 @@ from kube32.kubelet.inputs.projections import (
     write,
 )
 from kube32.kubelet.inputs.storage import NodeStorage
+from kube32.system.files import follow_alias, is_alias, make_alias, remove_tree
+from kube32.system.names import child, join
 from kube32.wasm import Mount
 
 _DIRECTORY_MODE = 0o700
@@ -47,8 +48,12 @@ class Volumes:
         return self._pods.with_name("outputs")
 
     def directory(self, uid: str) -> Path:
-        """Where a pod's own files lie. Not for names from outside: `uid` is the API server's."""
-        return self._pods / PurePosixPath(uid).name
+        """The folder of a pod's own files."""
+        return follow_alias(self._entry(uid))
+
+    def _entry(self, uid: str) -> Path:
+        """The pod's folder, or its alias of another pod's. A uid may come from a backup."""
+        return child(self._pods, PurePosixPath(uid).name)
 
     async def mounts(
         self,
@@ -87,8 +92,9 @@ class Volumes:
         path = container.get("terminationMessagePath")
         if not path:
             return None
-        name = PurePosixPath(f"last-words-{container.get('name', '')}-{secrets.token_hex(4)}").name
-        file = self.directory(uid_of(pod)) / name
+        file = child(
+            self.directory(uid_of(pod)), f"last-words-{container.get('name', '')}-{secrets.token_hex(4)}"
+        )
         return Mount(str(path), file, False, self._limits.pod_last_words_bytes)
 
     async def _project(
@@ -103,27 +109,26 @@ class Volumes:
         """A volume of files, in a directory for each container that mounts it."""
         files = await projections.files(pod, volume, source)
         name = inside(volume["name"], f"{volume['name']}@{container.get('name', '')}")
-        directory = self.directory(uid_of(pod)) / "volumes" / name
+        directory = join(self.directory(uid_of(pod)), ("volumes", *name.parts))
         await write(directory, files)
         sub_path = inside(volume["name"], str(mount.get("subPath") or ""))
-        made = Mount(str(mount["mountPath"]), directory / sub_path, True)
+        made = Mount(str(mount["mountPath"]), join(directory, sub_path.parts), True)
         return made, [] if mount.get("subPath") else [Projected(volume, made, files, directory)]
 
     def pass_on(self, before: str, now: str) -> None:
         """What the pod `before` has on the node is the pod `now`'s too. The old paths stay valid: mounts have them."""
-        link = self.directory(now)
+        link = self._entry(now)
         if not link.exists():
             link.unlink(missing_ok=True)
-            link.symlink_to(self.directory(before).resolve().name)
+            make_alias(link, self.directory(before).resolve().name)
 
     async def remove(self, uid: str) -> None:
         """Removes all that the pod had on the node; its claims stay."""
 
         def remove() -> None:
-            directory = self.directory(uid)
-            shutil.rmtree(directory.resolve(), ignore_errors=True)
-            if directory.is_symlink():
-                directory.unlink(missing_ok=True)
+            remove_tree(self.directory(uid).resolve())
+            if is_alias(entry := self._entry(uid)):
+                entry.unlink(missing_ok=True)
 
         await asyncio.to_thread(remove)
 
@@ -131,15 +136,14 @@ class Volumes:
         """Removes the directories of pods that are gone, after a restart of the node."""
 
         def sweep() -> None:
-            places = [self.directory(uid) for uid in uids]
-            keep = {name for place in places for name in (place.name, place.resolve().name)}
+            keep = {place.name for uid in uids for place in (self._entry(uid), self.directory(uid).resolve())}
             for entry in self._pods.iterdir() if self._pods.is_dir() else ():
                 if entry.name in keep:
                     continue
-                if entry.is_symlink():
+                if is_alias(entry):
                     entry.unlink(missing_ok=True)
                 else:
-                    shutil.rmtree(entry, ignore_errors=True)
+                    remove_tree(entry)
 
         await asyncio.to_thread(sweep)
 
@@ -156,7 +160,7 @@ class Volumes:
         if kind is None:
             raise ConfigError(text.statuses.volume_type(volume=name))
         directory, read_only, quota = await makers[kind](pod, volume, source)
-        below = directory / inside(name, str(mount.get("subPath") or ""))
+        below = join(directory, inside(name, str(mount.get("subPath") or "")).parts)
         if not read_only and not below.exists():
             below.mkdir(parents=True, mode=_DIRECTORY_MODE)
         protected = read_only or bool(mount.get("readOnly"))
@@ -181,7 +185,7 @@ class Volumes:
     async def _claimed(self, volume: Obj, name: str, source: ConfigSource) -> Path:
         storage = self._on_storage(volume)
         found = await source.volume_of(name)
-        directory = storage.volumes / inside(volume["name"], found)
+        directory = join(storage.volumes, inside(volume["name"], found).parts)
         directory.mkdir(parents=True, exist_ok=True, mode=_DIRECTORY_MODE)
         return directory
 
@@ -191,7 +195,7 @@ class Volumes:
             return
         if not name or name != PurePosixPath(name).name or name in (".", ".."):
             raise ValueError(f"{name!r} is not a valid volume name")
-        await asyncio.to_thread(shutil.rmtree, self._storage.volumes / name, ignore_errors=True)
+        await asyncio.to_thread(remove_tree, child(self._storage.volumes, name))
 
     async def _driver(self, pod: Obj, volume: Obj, source: ConfigSource) -> tuple[Path, bool, int | None]:
         wanted = volume.get("csi") or volume.get("flexVolume") or {}

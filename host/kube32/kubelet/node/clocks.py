@@ -6,14 +6,10 @@ from contextlib import suppress
 from pathlib import Path
 
 from kube32.contract import Limits
+from kube32.system.clocks import boot_seconds
+from kube32.system.files import read_shared
 
-_BOOT_CLOCK = getattr(time, "CLOCK_BOOTTIME", None)
-
-
-def boot_seconds() -> float:
-    """Seconds on a clock that goes on while the machine sleeps."""
-    # Where CLOCK_BOOTTIME is missing (macOS), CLOCK_MONOTONIC counts sleep as well.
-    return time.clock_gettime(time.CLOCK_MONOTONIC if _BOOT_CLOCK is None else _BOOT_CLOCK)
+__all__ = ["WallClock", "boot_seconds"]
 
 
 class WallClock:
@@ -27,5 +23,5 @@ class WallClock:
         now_ms = time.time_ns() // 1_000_000
         if self._offset_file:
             with suppress(OSError, ValueError):
-                now_ms += int(Path(self._offset_file).read_bytes())
+                now_ms += int(read_shared(Path(self._offset_file)))
         return now_ms if now_ms >= self._least_ms else 0

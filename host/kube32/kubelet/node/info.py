@@ -1,16 +1,21 @@
 """What the machine is, for a Node's status.nodeInfo. Where the system has no such id, one is derived from names."""
 
 import platform
-import sys
 import uuid
 from functools import cache
 from importlib.metadata import version
 from pathlib import Path
 
-from kube32 import __version__
+from kube32 import __version__, system
 
-_ARCHITECTURES = {"x86_64": "amd64", "AMD64": "amd64", "aarch64": "arm64", "armv7l": "arm", "i686": "386"}
-_SYSTEMS = {"darwin": "darwin", "win32": "windows"}
+_ARCHITECTURES = {
+    "x86_64": "amd64",
+    "AMD64": "amd64",
+    "aarch64": "arm64",
+    "ARM64": "arm64",
+    "armv7l": "arm",
+    "i686": "386",
+}
 
 
 def node_info(node: str) -> dict[str, str]:
@@ -26,7 +31,7 @@ def node_info(node: str) -> dict[str, str]:
         "containerRuntimeVersion": f"wasmtime://{_engine_version()}",
         "kubeletVersion": f"v{__version__}",
         "kubeProxyVersion": "",
-        "operatingSystem": _SYSTEMS.get(sys.platform, "linux"),
+        "operatingSystem": system.NAME,
         "architecture": _ARCHITECTURES.get(platform.machine(), platform.machine()),
     }
 

@@ -21,6 +21,7 @@ from kube32.formats.objects import Obj
 from kube32.formats.times import rfc3339_micro
 from kube32.kubelet.calls.threads import NodeThreads
 from kube32.kubelet.node.clocks import boot_seconds
+from kube32.system.loop import run
 
 _LOG = logging.getLogger(__name__)
 _RETRY_S = 1.0
@@ -90,7 +91,7 @@ class LeaseThread:
 
     def _main(self) -> None:
         with self._threads.count():
-            asyncio.run(self._serve())
+            run(self._serve())
 
     async def _serve(self) -> None:
         self._loop, self._stop = asyncio.get_running_loop(), asyncio.Event()

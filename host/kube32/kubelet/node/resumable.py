@@ -17,6 +17,8 @@ from kube32.formats.text_files import read_bounded
 from kube32.kubelet.pods.kept import KeptState
 from kube32.kubelet.pods.stored import MAX_BYTES, SPEC_FILE
 from kube32.kubelet.pods.worker import PodWorker
+from kube32.system.files import follow_alias
+from kube32.system.names import child
 
 _LOG = logging.getLogger(__name__)
 _FILE = "resume.json"
@@ -66,9 +68,8 @@ def take(data_dir: Path, node: str) -> list[Obj]:
             finally:
                 if file.name == _FILE:
                     file.unlink()
-            if (data_dir / "pods" / uid_of(pod)).resolve() == file.parent and spec_of(pod)[
-                "nodeName"
-            ] == node:
+            folder = follow_alias(child(data_dir / "pods", uid_of(pod)))
+            if folder.resolve() == file.parent and spec_of(pod)["nodeName"] == node:
                 found[key_of(pod)] = pod
         except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:
             _LOG.warning(

@@ -18,6 +18,8 @@ from kube32.formats.k32s import Encoder, Snapshot, SnapshotRefused, decode
 from kube32.formats.legacy import with_legacy_events
 from kube32.kubelet.pods.freezer import FrozenState, StoredSnapshot, snapshot_headers
 from kube32.kubelet.pods.restore import RestoreFailed
+from kube32.system.files import follow_alias
+from kube32.system.names import child, shown
 from kube32.wasm import Instance
 
 _LOG = logging.getLogger(__name__)
@@ -26,9 +28,9 @@ _CHUNK = 1 << 20
 
 def saved_pods(pods: Path, except_uids: Iterable[str]) -> list[str]:
     """The uids of the other pods that have a snapshot below `pods`. A folder may have a second name, by a link."""
-    known = {(pods / uid).resolve() for uid in except_uids}
+    known = {follow_alias(child(pods, uid)).resolve() for uid in except_uids}
     return sorted(
-        folder.name for folder in {f.parents[1].resolve() for f in pods.glob("*/kept/*.k32s")} - known
+        shown(folder.name) for folder in {f.parents[1].resolve() for f in pods.glob("*/kept/*.k32s")} - known
     )
 
 
@@ -36,8 +38,8 @@ class KeptState:
     """What is kept of one container of the pod whose folder is `directory`. Methods that write raise OSError."""
 
     def __init__(self, directory: Path, container: str) -> None:
-        self._snapshot = directory / "kept" / f"{container}.k32s"
-        self._reason = directory / "kept" / f"{container}.txt"
+        self._snapshot = child(directory / "kept", f"{container}.k32s")
+        self._reason = child(directory / "kept", f"{container}.txt")
         self.age = ""
 
     @property

@@ -7,7 +7,6 @@ stays as it is, and what is immutable is read once. Mounts with a subPath are no
 import asyncio
 import logging
 import random
-import shutil
 from collections.abc import Callable
 from contextlib import suppress
 
@@ -18,6 +17,7 @@ from kube32.formats.luggage import Config
 from kube32.kubelet.inputs.config import ConfigError, ConfigSource, Keys
 from kube32.kubelet.inputs.projections import Projected, Projections, write
 from kube32.kubelet.state.context import PodContext
+from kube32.system.files import remove_tree
 
 _LOG = logging.getLogger(__name__)
 
@@ -95,4 +95,4 @@ class Refresher:
         name = str(projected.volume["name"])
         self._given.files[name] = source.given.files.get(name, {})
         if before != fresh:
-            await asyncio.to_thread(shutil.rmtree, before, True)
+            await asyncio.to_thread(remove_tree, before)

@@ -18,6 +18,7 @@ from kube32.formats.objects import Obj, metadata_of, spec_of, status_of
 from kube32.formats.text_files import read_bounded
 from kube32.formats.workloads import is_tied_to_node
 from kube32.kubelet.state.context import PodContext
+from kube32.system.names import child, shown
 
 SPEC_FILE = "spec.json"
 MAX_BYTES = 16 << 20
@@ -54,13 +55,13 @@ def remove_spec(context: PodContext) -> bool:
 def store_claims(context: PodContext, volumes: dict[str, str]) -> None:
     """Stores the names of the volumes that the pod's PVCs are bound to."""
     for claim, volume in volumes.items():
-        if _read(file := context.directory / "claims" / claim) != volume.encode():
+        if _read(file := child(context.directory / "claims", claim)) != volume.encode():
             _write(file, volume.encode())
 
 
 def load_claims(context: PodContext) -> dict[str, str]:
     """The stored volume names, by PVC."""
-    files = {file.name: _read(file) for file in context.directory.glob("claims/*")}
+    files = {shown(file.name): _read(file) for file in context.directory.glob("claims/*")}
     return {claim: volume.decode(errors="replace") for claim, volume in files.items() if volume}
 
 
@@ -85,7 +86,7 @@ def load_config(context: PodContext, container: str) -> Config | None:
 
 
 def _config_file(context: PodContext, container: str) -> Path:
-    return context.directory / "kept" / f"{container}.config"
+    return child(context.directory / "kept", f"{container}.config")
 
 
 def _has_spec(file: Path, pod: Obj) -> bool:

@@ -107,7 +107,7 @@ def _generate_headers(tree: Path, clang: list[str], sources: Sequence[str]) -> N
 
     def write(name: str, text: str) -> str:
         (tree / name).parent.mkdir(exist_ok=True)
-        (tree / name).write_text(text, encoding="utf-8")
+        (tree / name).write_text(text, encoding="utf-8", newline="\n")
         return name
 
     def preprocess(name: str, text: str) -> str:

@@ -7,6 +7,7 @@ from typing import IO
 
 from kube32.contract import ABI
 from kube32.formats.headers import takes_gzip
+from kube32.system import files, names
 from kube32.wasm.host import HttpCall
 
 _PATH = re.compile(r"[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*")
@@ -49,9 +50,9 @@ class Assets:
         if self._bundle is None or not _PATH.fullmatch(path) or {".", ".."} & set(path.split("/")):
             return None
         with suppress(OSError):
-            place = (self._bundle / path).resolve()
-            if place.is_file() and place.is_relative_to(self._bundle.resolve()):
-                return place.open("rb")
+            place = names.join(self._bundle, path.split("/")).resolve()
+            if place.is_file() and place.is_relative_to(names.long_path(self._bundle).resolve()):
+                return files.open_shared(place)
         return None
 
 

@@ -5,6 +5,7 @@ import re
 from collections.abc import Callable
 
 from kube32.contract import ABI
+from kube32.system import confined, files
 from kube32.wasm.abi.state import utf8
 from kube32.wasm.host import HostServices
 from kube32.wasm.memory import PodMemory
@@ -69,7 +70,7 @@ class BlobFunctions:
         if handle is None:
             return _MFILE
         try:
-            self._open[handle] = _Blob(os.open(self._folder / wanted, os.O_RDONLY | os.O_NOFOLLOW))
+            self._open[handle] = _Blob(confined.open_fd(self._folder, (wanted,), os.O_RDONLY))
         except FileNotFoundError:
             return _NOENT
         except OSError:
@@ -84,6 +85,6 @@ class BlobFunctions:
         if not self._memory.holds(buffer, length):
             return _FAULT
         try:
-            return os.preadv(found.fd, [self._memory.view(buffer, length)], offset) if length else 0
+            return files.read_into(found.fd, self._memory.view(buffer, length), offset) if length else 0
         except OSError:
             return _IO

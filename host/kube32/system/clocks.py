@@ -1,0 +1,47 @@
+"""Clocks and dates."""
+
+import sys
+import threading
+import time
+from collections.abc import Callable
+from datetime import UTC, datetime, timedelta
+from functools import partial
+
+if sys.platform == "win32":
+    from kube32.system import _windows
+
+_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
+
+
+def boot_seconds() -> float:
+    """Seconds on a clock that keeps running while the machine sleeps."""
+    if sys.platform == "win32":
+        return _windows.uptime_ms() / 1000
+    elif sys.platform == "linux":
+        return time.clock_gettime(time.CLOCK_BOOTTIME)
+    else:
+        return time.clock_gettime(time.CLOCK_MONOTONIC)
+
+
+def thread_clock() -> Callable[[], int] | None:
+    """A function with which any thread reads the calling thread's CPU time in ns. Only Linux has one."""
+    if sys.platform == "linux":
+        return partial(time.clock_gettime_ns, time.pthread_getcpuclockid(threading.get_ident()))
+    else:
+        return None
+
+
+def utc(unix_s: float) -> datetime:
+    """Like datetime.fromtimestamp, which on Windows accepts only the years 1970 to 3000."""
+    return (
+        _EPOCH + timedelta(seconds=unix_s) if sys.platform == "win32" else datetime.fromtimestamp(unix_s, UTC)
+    )
+
+
+def use_precise_monotonic() -> None:
+    """Gives time.monotonic on Windows the source that it has from Python 3.13 on, instead of steps of 15.6 ms.
+
+    Call it before anything reads that clock.
+    """
+    if sys.platform == "win32" and sys.version_info < (3, 13):
+        time.monotonic, time.monotonic_ns = time.perf_counter, time.perf_counter_ns

@@ -1,0 +1,79 @@
+"""Socket options and errors."""
+
+import errno
+import os
+import socket
+import struct
+import sys
+from contextlib import suppress
+
+NO_LINGER = struct.pack("HH" if sys.platform == "win32" else "ii", 1, 0)
+"""The value of SO_LINGER with which closing a socket resets its connection."""
+
+# Windows' default event loop reports its own numbers, and os.strerror knows none of Winsock's.
+_WINDOWS_NUMBERS = {
+    121: errno.ETIMEDOUT,
+    1225: errno.ECONNREFUSED,
+    1231: errno.ENETUNREACH,
+    1232: errno.EHOSTUNREACH,
+}
+_WINDOWS_CAUSES = {
+    errno.EADDRINUSE: "Address already in use",
+    errno.EADDRNOTAVAIL: "Cannot assign requested address",
+    errno.ECONNABORTED: "Software caused connection abort",
+    errno.ECONNREFUSED: "Connection refused",
+    errno.ECONNRESET: "Connection reset by peer",
+    errno.EHOSTUNREACH: "No route to host",
+    errno.ENETUNREACH: "Network is unreachable",
+    errno.ETIMEDOUT: "Connection timed out",
+}
+
+
+def error_number(error: BaseException) -> int | None:
+    """The errno of a socket error, None if it has none."""
+    return _WINDOWS_NUMBERS.get(getattr(error, "winerror", 0)) or getattr(error, "errno", None)
+
+
+def cause(error: OSError) -> str:
+    """The system's short text for a socket error, such as "Connection refused", without asyncio's additions."""
+    number = error_number(error) or 0
+    if sys.platform == "win32":
+        return _WINDOWS_CAUSES.get(number) or error.strerror or str(error)
+    else:
+        return os.strerror(number) if number > 0 else error.strerror or str(error)
+
+
+def keep_alive(sock: socket.socket, idle_s: int, interval_s: int, probes: int, timeout_ms: int) -> None:
+    """Enables TCP keep-alive, with those of the settings that the system and the socket support."""
+    with suppress(OSError):
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+    for name, value in (
+        ("TCP_KEEPALIVE" if sys.platform == "darwin" else "TCP_KEEPIDLE", idle_s),
+        ("TCP_KEEPINTVL", interval_s),
+        ("TCP_KEEPCNT", probes),
+        ("TCP_USER_TIMEOUT", timeout_ms),
+    ):
+        try:
+            sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)
+        except (AttributeError, OSError):
+            pass
+
+
+def bind_as_server(sock: socket.socket, address: tuple[str, int]) -> None:
+    """Binds unless the port has a listener; connections that have just closed do not count. Raises OSError."""
+    if sys.platform == "win32":  # there, SO_REUSEADDR would take a port that is in use
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_EXCLUSIVEADDRUSE, 1)
+    else:
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    sock.bind(address)
+
+
+def bind_shared(sock: socket.socket, group: tuple[str, int]) -> None:
+    """Binds a UDP socket to a port that other programs use too. Windows cannot bind to a multicast address."""
+    sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    if sys.platform == "win32":
+        is_multicast = socket.inet_aton(group[0])[0] >> 4 == 0xE
+        sock.bind(("", group[1]) if is_multicast else group)
+    else:
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
+        sock.bind(group)
