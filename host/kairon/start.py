@@ -1,20 +1,46 @@
-"""Starts the commands that need packages of the extra `kairon`, or says how to get them."""
+"""Starts Kairon's commands, or says that they need another system or the packages of the extra `kairon`."""
 
 import sys
+from collections.abc import Callable
 from importlib import import_module
+
+from kube32.system import needs_linux, needs_unix
 
 
 def node() -> None:
     """Entry point of the script kairon-node."""
-    _start("kairon-node", "kairon.node.main")
+    _start("kairon-node", "kairon.node.main", needs_linux)
 
 
 def runtime() -> None:
     """Entry point of the script kairon-runtime."""
-    _start("kairon-runtime", "kairon.runtime.main")
+    _start("kairon-runtime", "kairon.runtime.main", needs_linux)
 
 
-def _start(command: str, module: str) -> None:
+def controller() -> None:
+    """Entry point of the script kairon-controller."""
+    _start("kairon-controller", "kairon.controller.main", needs_unix)
+
+
+def storage() -> None:
+    """Entry point of the script kairon-storage."""
+    _start("kairon-storage", "kairon.storage.main", needs_linux)
+
+
+def ui() -> None:
+    """Entry point of the script kairon-ui."""
+    _start("kairon-ui", "kairon.ui.main", needs_unix)
+
+
+def ctl() -> None:
+    """Entry point of the scripts kaironctl and kubectl-kairon."""
+    _start("kaironctl", "kairon.ctl.main", needs_unix)
+
+
+def _start(command: str, module: str, check: Callable[[str], str]) -> None:
+    if refusal := check(command):
+        print(refusal, file=sys.stderr)
+        sys.exit(2)
     try:
         main = import_module(module).main
     except ModuleNotFoundError as error:

@@ -5,6 +5,7 @@ import signal
 import sys
 from collections.abc import Awaitable, Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 import click
@@ -14,6 +15,8 @@ from kube32.cli.errors import CliError
 from kube32.cli.output import PATH
 from kube32.client.kubeconfig import KubeconfigError
 from kube32.formats.disk import write_atomic
+from kube32.system.loop import on_signal
+from kube32.system.processes import HANGUP
 
 CLUSTERS = "kube32.conformance.clusters"
 """The key in click's `Context.meta` under which `make conformance` passes `suite.Options.clusters`."""
@@ -173,9 +176,9 @@ async def until_signal(work: Awaitable[None]) -> int:
         with suppress(OSError):  # the terminal may be gone
             print("\nInterrupted: cleaning up. Press Ctrl-C again to skip that.", file=sys.stderr)
 
-    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-        if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
-            asyncio.get_running_loop().add_signal_handler(number, interrupt, number)
+    for number in (signal.SIGINT, signal.SIGTERM, HANGUP):
+        if number != HANGUP or signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
+            on_signal(number, partial(interrupt, number))
     with suppress(asyncio.CancelledError):
         await task
     return received

@@ -22,6 +22,7 @@ from cryptography.x509.oid import NameOID
 
 from kube32.conformance.errors import Unmet
 from kube32.contract import paths
+from kube32.system import processes
 
 if TYPE_CHECKING:
     import aiomqtt
@@ -107,11 +108,10 @@ class Broker:
 
     def send_signal(self, number: signal.Signals) -> None:
         if self._process is not None:
-            with suppress(ProcessLookupError):
-                self._process.send_signal(number)
+            processes.signal_child(self._process, number)
 
     async def stop(self) -> None:
-        self.send_signal(signal.SIGKILL)
+        self.send_signal(processes.KILL)
         if self._process is not None:
             await self._process.wait()
 

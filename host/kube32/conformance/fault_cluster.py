@@ -16,6 +16,7 @@ from kube32.conformance.relay import Relay
 from kube32.conformance.simulator import NodeProcess
 from kube32.formats.disk import write_atomic
 from kube32.formats.objects import Obj
+from kube32.system import processes
 
 Program = Callable[[Path], Sequence[str]]
 """The command of a node whose wall clock has the offset in this file; see shifted_clock.py."""
@@ -72,7 +73,7 @@ class FaultCluster:
         nodes = [self._nodes[name] for name in names]
         if action in ("power-cut", "restart", "no-clock"):
             for node in nodes:
-                await node.process.stop(signal.SIGTERM if action == "restart" else signal.SIGKILL)
+                await node.process.stop(signal.SIGTERM if action == "restart" else processes.KILL)
             for node in nodes:
                 node.set_clock(is_known=action != "no-clock")
                 await node.process.start(*node.options)

@@ -3,14 +3,14 @@
 import asyncio
 import os
 import shutil
-import signal
 import sys
 from collections.abc import AsyncIterator, Sequence
-from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
+from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from pathlib import Path
 
 from kube32.conformance.errors import CannotRun, Unmet
 from kube32.conformance.session import Session
+from kube32.system import processes
 
 _CLI = (sys.executable, "-P", "-c", "from kube32.cli.main import main; main()")
 
@@ -56,7 +56,7 @@ async def _started(
         stdout=asyncio.subprocess.PIPE,
         stderr=asyncio.subprocess.STDOUT,
         env=os.environ | fixed,
-        start_new_session=True,
+        **processes.DETACHED,
     )
     try:
         async with asyncio.timeout(2 * s.settings.timeout_s):
@@ -65,8 +65,7 @@ async def _started(
         raise Unmet(f"{name} {' '.join(words)} timed out after {2 * s.settings.timeout_s:g} s") from None
     finally:
         if process.returncode is None:
-            with suppress(ProcessLookupError):
-                os.killpg(process.pid, signal.SIGKILL)
+            processes.signal_group(process.pid, processes.KILL)
         await process.communicate()
 
 

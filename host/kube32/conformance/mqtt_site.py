@@ -18,6 +18,7 @@ from kube32.contract import NAMES, resource_of
 from kube32.contract.mqtt import STATUS_PATH, WORDS
 from kube32.formats.hosts import is_loopback
 from kube32.formats.objects import Obj, status_of
+from kube32.system import needs_unix
 
 CLUSTER = "lab"
 STATUS = f"kube32/{CLUSTER}/status"
@@ -169,6 +170,8 @@ def with_broker(
     def make(steps: Callable[[Site], Awaitable[None]]) -> Scenario:
         @wraps(steps)
         async def run(s: Session) -> None:
+            if refusal := needs_unix("this scenario's MQTT client"):
+                raise Skipped(refusal)
             if find_mosquitto() is None:
                 raise Skipped("mosquitto is not installed")
             status = await s.send("GET", STATUS_PATH)

@@ -5,13 +5,13 @@ import os
 import signal
 import sys
 from collections.abc import Sequence
-from contextlib import suppress
 from pathlib import Path
 
 import orjson
 
 from kube32.conformance.errors import CannotRun
 from kube32.formats.objects import Obj
+from kube32.system import files, processes
 
 SIMULATOR = (sys.executable, "-P", "-m", "kube32.sim")
 _START_S = 300
@@ -32,17 +32,18 @@ class NodeProcess:
         """Waits until the node is Ready, and returns the content of its ready file. Raises CannotRun."""
         self.folder.mkdir(parents=True, exist_ok=True)
         ready, log = self.folder / "ready.json", self.folder / "log.txt"
-        ready.unlink(missing_ok=True)
+        files.remove(ready)
         environment = {name: value for name, value in os.environ.items() if name not in _VARIABLES}
+        program, environment = processes.without_launcher(self._program, environment)
         with log.open("wb") as output:
             self._process = await asyncio.create_subprocess_exec(
-                *self._program,
+                *program,
                 *("--name", self.name, "--data-dir", str(self.folder), "--ready-file", str(ready), *options),
                 stdin=asyncio.subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,
                 env=environment | ({"KUBE32_TOKEN": token} if token else {}),
-                start_new_session=True,  # it must outlive Ctrl-C until the cleanup is complete
+                **processes.DETACHED,  # it must outlive Ctrl-C until the cleanup is complete
             )
         deadline = asyncio.get_running_loop().time() + _START_S
         while not ready.exists():
@@ -50,12 +51,11 @@ class NodeProcess:
                 last = log.read_text(errors="replace").strip().rpartition("\n")[2]
                 raise CannotRun(f"the simulated node {self.name} did not start: {last or 'no output'}")
             await asyncio.sleep(0.05)
-        facts: Obj = orjson.loads(ready.read_bytes())
+        facts: Obj = orjson.loads(files.read_shared(ready))
         return facts
 
-    async def stop(self, number: signal.Signals = signal.SIGKILL) -> None:
+    async def stop(self, number: signal.Signals = processes.KILL) -> None:
         """Sends a signal and waits for the exit. The default is like a power cut."""
         if self._process is not None:
-            with suppress(ProcessLookupError):
-                self._process.send_signal(number)
+            processes.signal_child(self._process, number)
             await self._process.wait()

@@ -3,11 +3,9 @@
 import asyncio
 import os
 import secrets
-import shlex
-import signal
 import tempfile
 from collections.abc import Awaitable, Callable, Sequence
-from contextlib import AbstractAsyncContextManager, AsyncExitStack, nullcontext, suppress
+from contextlib import AbstractAsyncContextManager, AsyncExitStack, nullcontext
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -21,6 +19,7 @@ from kube32.conformance.scenario import Scenario, all_scenarios
 from kube32.conformance.session import Settings
 from kube32.conformance.side import Side, connected
 from kube32.conformance.simulator import SIMULATOR
+from kube32.system import processes, shell
 
 
 @dataclass(frozen=True, slots=True)
@@ -219,20 +218,19 @@ def _introduce(side: Side) -> None:
 
 
 async def _inject(command: str, timeout_s: float, *arguments: str) -> None:
-    await _power_cycle(f"{command} {shlex.join(arguments)}", timeout_s, "--fault")
+    await _power_cycle(f"{command} {shell.for_system_shell(arguments)}", timeout_s, "--fault")
 
 
 async def _power_cycle(command: str, timeout_s: float, option: str = "--power-cycle") -> None:
     """Errors do not repeat the command, which may contain a password."""
     process = await asyncio.create_subprocess_shell(
-        command, stdin=asyncio.subprocess.DEVNULL, start_new_session=True
+        command, stdin=asyncio.subprocess.DEVNULL, **processes.DETACHED
     )
     try:
         # Interrupting it could leave the power off.
         await uninterrupted(asyncio.wait_for(process.wait(), timeout_s))
     except TimeoutError:
-        with suppress(ProcessLookupError):
-            os.killpg(process.pid, signal.SIGKILL)
+        processes.signal_group(process.pid, processes.KILL)
         await process.wait()
         raise CannotRun(f"the {option} command did not finish within {timeout_s:g} s (--timeout)") from None
     if process.returncode:

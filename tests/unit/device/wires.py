@@ -1,11 +1,9 @@
 """What an emulated chip is connected by: a pty, a TCP connection, or a serial port with control lines (RFC 2217)."""
 
 import os
-import pty
 import select
 import socket
 import threading
-import tty
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -53,7 +51,9 @@ class PtyWire(_Wire):
     def __init__(self, chip: Chip, *, is_held: bool = True) -> None:
         """Unless it `is_held`, whoever looks for users of the port finds nobody."""
         super().__init__(chip)
-        self._ours, self._theirs = pty.openpty()
+        import tty  # not at the top, because TcpWire is also used on Windows
+
+        self._ours, self._theirs = os.openpty()
         tty.setraw(self._theirs)
         self.port = os.ttyname(self._theirs)
         self._is_open, self._is_held = True, is_held

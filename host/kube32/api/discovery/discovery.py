@@ -7,11 +7,11 @@ import base64
 import hashlib
 import platform
 import re
-import sys
 from collections.abc import Iterable
 from functools import partial
 
 import kube32
+from kube32 import system
 from kube32.api.discovery.documents import Document, document
 from kube32.api.http import Response
 from kube32.api.schema.catalog import Catalog
@@ -100,7 +100,7 @@ def version_info() -> Obj:
         "buildDate": "1970-01-01T00:00:00Z",
         "goVersion": "",
         "compiler": "",
-        "platform": f"{sys.platform}/{_ARCHITECTURES.get(machine, machine)}",
+        "platform": f"{system.NAME}/{_ARCHITECTURES.get(machine, machine)}",
     }
 
 

@@ -11,6 +11,7 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.contract import NAMES
 from kube32.formats.objects import Obj, annotation, is_deleting, name_of, node_of
+from kube32.system import processes
 
 _NEVER = {NAMES.ann_migration: "Never"}
 
@@ -151,10 +152,10 @@ async def disruption_budget(s: Session) -> None:
             "cannot be migrated instead: annotation kube32.io/migration: Never" in line,
         )
         # Otherwise kubectl's next attempt could come between these steps, and start the migration itself.
-        drain.send_signal(signal.SIGSTOP)
+        processes.signal_child(drain, processes.PAUSE)
         await s.patch("Pod", "calm", metadata={"annotations": {NAMES.ann_migration: None}})
         await pods.move(s, "move", "calm", s.nodes[1])
-        drain.send_signal(signal.SIGCONT)
+        processes.signal_child(drain, processes.RESUME)
         await drain.communicate()
         s.expect("exit code of kubectl drain", drain.returncode, 0)
     s.expect("node of each pod", await _places(s), {"calm": s.nodes[1]})

@@ -18,6 +18,7 @@ from kube32.conformance.session import DATA, Session
 from kube32.contract import NAMES, offers
 from kube32.formats import yaml_io
 from kube32.formats.objects import Obj, is_true, name_of
+from kube32.system import shell
 
 AREAS: list[Obj] = yaml_io.load((DATA / "commands.yaml").read_text(encoding="utf-8"))
 DOCUMENTED: dict[str, Obj] = yaml_io.load((DATA / "documented.yaml").read_text(encoding="utf-8"))
@@ -37,7 +38,7 @@ async def _prepare(s: Session) -> Path:
             text = text.replace("200Mi", "64Ki")
         target = s.folder / source.relative_to(DATA)
         target.parent.mkdir(parents=True, exist_ok=True)
-        target.write_text(text, encoding="utf-8")
+        target.write_text(text, encoding="utf-8", newline="\n")
     return s.folder / "manifests"
 
 
@@ -77,7 +78,9 @@ async def _forwarded(s: Session, words: list[str], path: str) -> tuple[int, str]
 async def _command(s: Session, command: Obj) -> None:
     words = [_fill(s, word) for word in shlex.split(command["run"])[1:]]
     expected = _fill(s, command.get("refused") or command["says"])
-    editor = shlex.join([sys.executable, "-c", _EDITOR, *command["edit"]]) if "edit" in command else ""
+    editor = (
+        shell.for_system_shell([sys.executable, "-c", _EDITOR, *command["edit"]]) if "edit" in command else ""
+    )
 
     def is_expected(result: tuple[int, str]) -> bool:
         return bool(result[0]) == ("refused" in command) and bool(re.search(expected, result[1].strip()))

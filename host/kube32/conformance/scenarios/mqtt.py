@@ -1,7 +1,6 @@
 """The MQTT bridge, against mosquitto: Devices, Home Assistant's discovery, pods, and a broker that fails."""
 
 import asyncio
-import signal
 
 import orjson
 
@@ -11,6 +10,7 @@ from kube32.conformance.helpers import migrate
 from kube32.conformance.mqtt_site import CLUSTER, STATUS, Site, with_broker
 from kube32.contract import NAMES, resource_of
 from kube32.contract.mqtt import BOUNDS
+from kube32.system import processes
 
 
 @with_broker(board=True)
@@ -138,13 +138,13 @@ async def last_will(site: Site) -> None:
     await client.publish(site.config("sensor", "lamp_former"), "{}", retain=True)
     await client.flush()
 
-    site.broker.send_signal(signal.SIGSTOP)
+    site.broker.send_signal(processes.PAUSE)
     try:
         await fault_steps.cut_control_plane_power(s)
         await s.delete("Device", "chip")
         await fault_steps.cut_control_plane_power(s)
     finally:
-        site.broker.send_signal(signal.SIGCONT)
+        site.broker.send_signal(processes.RESUME)
     await site.connected()
     for topic in (sensor, site.config("sensor", "lamp_former"), f"{site.base}/chip/availability"):
         await site.sees(client, topic, None)
@@ -214,7 +214,7 @@ async def broker_stops_reading(site: Site) -> None:
     lease = resource_of("Lease").object_path(NAMES.lease_namespace, s.nodes[0])
     await site.pod("talker", publish="talk")
     await site.connect(keepalive="2")
-    site.broker.send_signal(signal.SIGSTOP)
+    site.broker.send_signal(processes.PAUSE)
     try:
         renewed = (await s.call("GET", lease))["spec"]["renewTime"]
         for _ in range(10):
@@ -226,7 +226,7 @@ async def broker_stops_reading(site: Site) -> None:
             "a renewed Lease", lambda: s.call("GET", lease), lambda now: now["spec"]["renewTime"] != renewed
         )
     finally:
-        site.broker.send_signal(signal.SIGCONT)
+        site.broker.send_signal(processes.RESUME)
     await site.status("a second connection", lambda status: status["connected"] and status["connections"] > 1)
 
 
