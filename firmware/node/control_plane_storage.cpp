@@ -63,7 +63,9 @@ ControlPlaneStorage::ControlPlaneStorage(FlashLog log, Flash &modules, std::uniq
                                          std::unique_ptr<FlashLog> files_log)
     : opened_ms_(now_ms()), card_(std::move(card)), files_log_(std::move(files_log)),
       journal_(std::move(log), *this, revision_by_the_clock()), store_(&journal_),
-      files_(files_log_ != nullptr ? FlashFiles(*files_log_, modules) : FlashFiles(journal_, modules)) {}
+      files_(files_log_ != nullptr ? FlashFiles(*files_log_, modules) : FlashFiles(journal_, modules)) {
+    store_.set_history_limits(limits::cluster_watch_events, limits::cluster_watch_bytes);
+}
 
 uint64_t ControlPlaneStorage::now_ms() {
     return platform::boot_ms();

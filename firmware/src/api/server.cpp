@@ -152,11 +152,16 @@ Failure accept_request(Call &call, Route &route) {
     if (route.handler != nullptr || route.stream_handler != nullptr) {
         return {};
     }
-    const bool needs_simulator =
-        call.path == "/metrics" || (call.plural == "serviceaccounts" && call.subresource == "token") ||
-        WordList("rbac.authorization.k8s.io apiextensions.k8s.io storage.k8s.io").has(call.group);
-    return needs_simulator ? Failure(404, text::requests::needs_simulator).with_details(Value::object())
-                           : no_such_path();
+    std::string_view advice;
+    if (call.path == "/metrics") {
+        advice = text::requests::advice_on_metrics.text;
+    } else if (call.group == "rbac.authorization.k8s.io" ||
+               (call.plural == "serviceaccounts" && call.subresource == "token")) {
+        advice = text::requests::advice_on_credentials.text;
+    } else if (!WordList("apiextensions.k8s.io storage.k8s.io").has(call.group)) {
+        return no_such_path();
+    }
+    return Failure(404, say(text::requests::needs_simulator, advice)).with_details(Value::object());
 }
 
 Failure check_request_memory(const Call &call) {

@@ -55,7 +55,7 @@ from kube32.api.verbs import (
     watch,
 )
 from kube32.api.yaml_answers import as_yaml
-from kube32.contract import METRICS, REVIEW, offers, text
+from kube32.contract import METRICS, NAMES, REVIEW, offers, text
 from kube32.store import JournalFailed, StorageFull
 
 _log = logging.getLogger(__name__)
@@ -146,7 +146,7 @@ class ApiServer:
             return response
         except ApiFailure as failure:
             if isinstance(failure, NoSuchPath) and self._needs_simulator(request.path):
-                failure.message = text.requests.needs_simulator()
+                failure.message = text.requests.needs_simulator(advice=_advice_for(request.path))
             return failure_response(failure)
         except StorageFull as error:
             return failure_response(storage_full(error.message))
@@ -281,7 +281,8 @@ async def _write(call: Call, handler: CallHandler) -> Response:
 def _document(request: Request, catalog: Catalog) -> Response:
     """Answers discovery, /version and OpenAPI."""
     if request.method not in ("GET", "HEAD"):
-        raise no_such_path() if discovery.handle(catalog, request.path, "") is None else method_not_allowed()
+        exists = request.path == NAMES.path_ca or discovery.handle(catalog, request.path, "") is not None
+        raise method_not_allowed() if exists else no_such_path()
     if request.path.startswith("/openapi/"):
         response = openapi.handle(catalog, request.path, request)
     else:
@@ -292,3 +293,10 @@ def _document(request: Request, catalog: Catalog) -> Response:
     if response is None:
         raise no_such_path()
     return response
+
+
+def _advice_for(path: str) -> str:
+    """What a board offers in place of a route that needs the simulator; "" if nothing."""
+    if path == "/metrics":
+        return text.requests.advice_on_metrics()
+    return text.requests.advice_on_credentials() if path.startswith(("/api/", "/apis/rbac.")) else ""

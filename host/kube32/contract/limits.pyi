@@ -117,6 +117,8 @@ class Constants(Mapping[str, int]):
     """5000: waiting pods leave a node's free place to the replacement of a driver or rules pod for at most this long"""
     state_collect_ms: Final[int]
     """30000: between a node's checks for saved state whose workload was deleted"""
+    state_orphan_ms: Final[int]
+    """86400000: a node keeps the saved state of a deleted workload this long, in case a restored backup brings it back"""
     pod_publish_stall_ms: Final[int]
     """1000: if the control plane has not taken an event in this time, a full queue drops its oldest event, so that local subscribers still get new ones"""
     pod_publish_names_bytes: Final[int]
@@ -161,6 +163,10 @@ class Constants(Mapping[str, int]):
     """4: NodePorts"""
     cluster_watches: Final[int]
     """16: concurrent user watches and log streams"""
+    cluster_watch_events: Final[int]
+    """128: events retained for resuming a watch"""
+    cluster_watch_bytes: Final[int]
+    """98304: memory for retained watch events"""
     cluster_node_connections: Final[int]
     """12: API connections reserved for nodes"""
     cluster_user_connections: Final[int]
@@ -614,6 +620,7 @@ class Limits(Constants):
         state_overhead_bytes: int = ...,
         pod_place_kept_ms: int = ...,
         state_collect_ms: int = ...,
+        state_orphan_ms: int = ...,
         pod_publish_stall_ms: int = ...,
         pod_publish_names_bytes: int = ...,
         node_offline_start_ms: int = ...,
@@ -636,6 +643,8 @@ class Limits(Constants):
         cluster_computed_bytes: int = ...,
         cluster_node_ports: int = ...,
         cluster_watches: int = ...,
+        cluster_watch_events: int = ...,
+        cluster_watch_bytes: int = ...,
         cluster_node_connections: int = ...,
         cluster_user_connections: int = ...,
         cluster_kubelet_connections: int = ...,

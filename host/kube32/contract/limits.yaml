@@ -64,6 +64,7 @@ constants:
   state_overhead_bytes:       {value: 160, note: "counted for each write of saved state, in addition to its length"}
   pod_place_kept_ms:          {value: 5000, note: "waiting pods leave a node's free place to the replacement of a driver or rules pod for at most this long"}
   state_collect_ms:           {value: 30000, note: "between a node's checks for saved state whose workload was deleted"}
+  state_orphan_ms:            {value: 86400000, note: "a node keeps the saved state of a deleted workload this long, in case a restored backup brings it back"}
   pod_publish_stall_ms:       {value: 1000, note: "if the control plane has not taken an event in this time, a full queue drops its oldest event, so that local subscribers still get new ones"}
   pod_publish_names_bytes:    {value: 512, note: "of the list of local subscribers that a node sends to the control plane with an event"}
   node_offline_start_ms:      {value: 10000, note: "a worker that has not joined this long after its start runs the pods that need no control plane"}
@@ -87,6 +88,8 @@ constants:
   cluster_computed_bytes:     {value: 98304, note: "total size of Endpoints, EndpointSlices and ReplicaSets; grows in proportion to the pod limit"}
   cluster_node_ports:         {value: 4, note: "NodePorts"}
   cluster_watches:            {value: 16, note: "concurrent user watches and log streams"}
+  cluster_watch_events:       {value: 128, note: "events retained for resuming a watch"}
+  cluster_watch_bytes:        {value: 98304, note: "memory for retained watch events"}
   cluster_node_connections:   {value: 12, note: "API connections reserved for nodes"}
   cluster_user_connections:   {value: 20, note: "API connections of users"}
   cluster_kubelet_connections: {value: 8, note: "connections from the control plane to kubelets"}

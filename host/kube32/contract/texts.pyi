@@ -333,6 +333,8 @@ class Devices:
         """Whether the driver of the Device has a reading."""
     def rules_up_help(self) -> str:
         """Whether the pod of the rules is Ready."""
+    def rules_fired_help(self) -> str:
+        """How often the rule has fired since its pod started or the rules changed. Rules are numbered from 1."""
     def reading_help(self) -> str:
         """The latest reading of the Device. True is 1, and false is 0."""
 
@@ -755,8 +757,12 @@ class Requests:
         """{resource} \"{name}\" not found"""
     def no_such_path(self) -> str:
         """the server could not find the requested resource"""
-    def needs_simulator(self) -> str:
-        """the server could not find the requested resource: it needs the simulator as the control plane. For Prometheus, a board serves /metrics/devices; for credentials, use `kube32-cli user add`"""
+    def needs_simulator(self, *, advice: object) -> str:
+        """the server could not find the requested resource: it needs the simulator as the control plane{advice}"""
+    def advice_on_metrics(self) -> str:
+        """. For Prometheus, a board serves /metrics/devices"""
+    def advice_on_credentials(self) -> str:
+        """. For a client's credentials, use `kube32-cli user add`"""
     def method_not_allowed(self) -> str:
         """the server does not allow this method on the requested resource"""
     def not_acceptable(self) -> str:
@@ -1215,6 +1221,8 @@ class Reasons:
         """CreateContainerConfigError"""
     def no_memory(self) -> str:
         """OutOfmemory"""
+    def no_slot(self) -> str:
+        """OutOfpods"""
     def out_of_memory(self) -> str:
         """OOMKilled"""
     def completed(self) -> str:
@@ -1357,6 +1365,8 @@ class Statuses:
         """Pod was active on the node longer than the specified deadline"""
     def no_memory(self, *, free: object, needed: object) -> str:
         """the node has {free} bytes of memory left for pods and cannot allocate {needed} for this pod"""
+    def no_slot(self, *, node: object, limit: object) -> str:
+        """node {node} runs at most {limit} pods"""
     def no_memory_now(self) -> str:
         """the node's memory is in use at the moment"""
     def no_memory_piece(self, *, free: object, needed: object) -> str:

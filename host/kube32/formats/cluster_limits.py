@@ -11,7 +11,12 @@ def control_plane_limits(limits: Limits, psram_bytes: int = 0) -> Limits:
     if limits.profile != PROFILE:
         return limits
     connections = limits.cluster_node_connections + limits.cluster_user_connections
-    limits = limits.replace(watch_streams=limits.cluster_watches, api_connections=connections)
+    limits = limits.replace(
+        watch_streams=limits.cluster_watches,
+        watch_ring_events=limits.cluster_watch_events,
+        watch_ring_bytes=limits.cluster_watch_bytes,
+        api_connections=connections,
+    )
     if psram_bytes >= limits.cluster_large_psram_bytes:
         names = ("pods", "objects", "events", "volatile_bytes")
         larger = {f"cluster_{name}": limits[_LARGE + name] for name in names}

@@ -4,7 +4,7 @@ import threading
 import time
 from dataclasses import dataclass, field, replace
 
-from kube32.contract import CONSTANTS, limits_for
+from kube32.contract import CONSTANTS
 from kube32.formats.objects import name_of
 from tests.e2e.chaos.converging import ConvergingPlay
 from tests.e2e.chaos.plan import CONTROL, Kind
@@ -152,7 +152,7 @@ class DevkitPlay(ConvergingPlay):
         for node in (CONTROL_PLANE, *NODES):
             flush = {"metadata": {"annotations": {"flush": f"{time.monotonic_ns():020}"}}}
             self._ask("PATCH", f"/api/v1/nodes/{node}", flush)
-        for number in range(limits_for("board-psram").watch_ring_events):
+        for number in range(CONSTANTS.cluster_watch_events):
             self._ask("PATCH", f"{_CONFIGS}/record-0", {"data": {"padding": f"{number:0{len(_PADDING)}}"}})
         for node in NODES:
             self._ask("GET", f"/api/v1/nodes/{node}/proxy/capacity")

@@ -38,6 +38,8 @@ class Store final : private Rescue {
     // With a journal the store begins with the objects that it has, above every revision given out before;
     // without one objects live in memory only. `first_revision` is taken by the start itself.
     explicit Store(Journal *journal = nullptr, uint64_t first_revision = 1);
+    // Replaces the profile's limits of the watch history. Call it before the first write.
+    void set_history_limits(size_t events, size_t bytes) { ring_ = EventRing(events, bytes, revision_); }
 
     // What writers see: the newest state. `scan` gives objects under `prefix` with keys after `after`, by
     // key, `limit` at most (0: all).

@@ -123,6 +123,22 @@ async def watch_from_the_future(s: Session) -> None:
     await s.compare("list", 504, "GET", f"{s.path('Secret')}?resourceVersion={2**62}", ignore=("message",))
 
 
+@scenario("Deployment", pods=3, only_if=lambda side: side.limits.profile != "board")
+async def watch_after_a_rollout(s: Session) -> None:
+    """The history holds the creation and one rollout of a small Deployment."""
+    await pods.image(s)
+    start = version_of(await s.call("GET", s.path("Deployment")))
+    await pods.run_deployment(s, "web", 2)
+    await s.patch("Deployment", "web", spec={"template": {"metadata": {"labels": {"version": "2"}}}})
+    last, types = version_of(await pods.rolled_out(s, "web")), []
+    async with s.watch(f"{s.path('Deployment')}?watch=1&resourceVersion={start}") as events:
+        async for event in events:
+            types.append(event["type"])
+            if event["type"] == "ERROR" or version_of(event["object"]) == last:
+                break
+    s.expect("replayed events", (types[0], set(types[1:])), ("ADDED", {"MODIFIED"}))
+
+
 @scenario(only_if=lambda side: side.limits.profile != "laptop")
 async def watch_history(s: Session) -> None:
     """Uses Leases, which cause no flash wear."""
