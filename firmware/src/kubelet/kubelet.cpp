@@ -92,6 +92,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
         node_.hardware = options_.hardware;
         node_.stack = &stack_;
         node_.roster = &roster_;
+        node_.max_pods = options_.pods;
         node_.is_safe_boot = options_.is_safe_boot;
         memory::set_last_resort(end_largest, this, promised_bytes);
         modules_.is_needed = [this](std::string_view digest) {

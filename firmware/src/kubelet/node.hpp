@@ -32,6 +32,7 @@ struct Node {
     std::string reset_reason = {}; // only a chip has one
     wasm::Stack *stack = nullptr;  // which all pods share
     Roster *roster = nullptr;
+    uint32_t max_pods = 0;
     bool is_safe_boot = false;
     Throttle starts = {};
     Throttle status_writes = {};

@@ -36,6 +36,7 @@ PodWorker::PodWorker(Node &node, client::ObjectPtr pod)
         record_.containers.push_back(&containers_.back()->record());
     }
     record_.start_time = now_text();
+    needs_slot_ = !is_admitted(*pod_);
     clean_.set();
     unmark_resumable();
     if (platform::exists(hold_file())) {
@@ -183,6 +184,12 @@ async::Task<void> PodWorker::live() {
     if (node_.is_safe_boot) {
         report_safe_boot();
         co_return;
+    }
+    if (needs_slot_) {
+        const bool has_slot = co_await claim_slot();
+        if (!has_slot) {
+            co_return;
+        }
     }
     if (node_.hardware != nullptr) {
         const bool is_granted = co_await claim_hardware();

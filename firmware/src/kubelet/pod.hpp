@@ -50,6 +50,8 @@ class PodWorker {
     // Whether a container cannot start because the node lacks memory for it.
     bool waits_for_memory() const;
     bool is_finished() const;
+    // Whether it counts towards the node's limit of pods.
+    bool holds_slot() const { return !needs_slot_ && !is_away && !is_finished(); }
     bool is_subscribed(std::string_view topic) const;
 
     void start();
@@ -148,6 +150,9 @@ class PodWorker {
     enum class Written : uint8_t { yes, again, not_ours, invalid };
 
     async::Task<void> live();
+    static bool is_admitted(const client::Object &pod);
+    // Waits while the node is at its limit of pods. False: the pod is stopping.
+    async::Task<bool> claim_slot();
     Error try_claim();
     // Waits while another pod holds a pin. False: the pod has failed or is stopping.
     async::Task<bool> claim_hardware();
@@ -181,6 +186,7 @@ class PodWorker {
     std::shared_ptr<hardware::Claim> claim_; // shared with its runs
     bool has_checkpoint_ = false; // a periodic one was taken, perhaps before the watch told of the interval
     bool is_silent_ = false;
+    bool needs_slot_ = false;
     bool is_started_ = false; // not while it is held and lies on disk since the node stopped
     uint64_t next_drop_report_ms_ = 0;
     int64_t deadline_s_ = 0; // activeDeadlineSeconds, as it is watched

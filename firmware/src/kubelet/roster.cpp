@@ -93,6 +93,10 @@ uint64_t Roster::promised_bytes(Container::Precedence above) const {
     return sum;
 }
 
+bool Roster::has_free_slot() const {
+    return uint32_t(std::ranges::count_if(registry_.all(), &PodWorker::holds_slot)) < node_.max_pods;
+}
+
 bool Roster::is_translating() const {
     return std::ranges::any_of(registry_.all(), [](const PodPtr &pod) {
         return std::ranges::any_of(pod->containers(), &Container::is_translating);

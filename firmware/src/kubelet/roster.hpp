@@ -22,6 +22,8 @@ class Roster final : public client::Watcher {
     bool is_translating() const;
     // Tells the pod pool how many containers run or are starting, and `more`.
     void expect_containers(size_t more) const;
+    // Whether the node is below its limit of pods.
+    bool has_free_slot() const;
     // Follows the cluster from now on.
     void begin();
     // Connections from before may be dead: asks anew.

@@ -26,7 +26,11 @@ _TEMPLATE = "pod-template-hash"
 _GENERATION = "pod-template-generation"
 _REJECTED, _FULL = "Rejected", "Full"
 # The scheduler keeps the place of a deleted driver for a moment.
-_PATIENCE_BY_REASON_S = {_REJECTED: _QUIET_S, _FULL: _QUIET_S + CONSTANTS.pod_place_kept_ms / 1000}
+_PATIENCE_BY_REASON_S = {
+    _REJECTED: _QUIET_S,
+    _FULL: _QUIET_S + CONSTANTS.pod_place_kept_ms / 1000,
+    text.reasons.no_slot(): _QUIET_S + 3 * CONSTANTS.pod_place_kept_ms / 1000,
+}
 HOPELESS = ("CrashLoopBackOff", "ErrImagePull", "ImagePullBackOff", "CreateContainerConfigError")
 # How nodes and the scheduler report that a pod does not fit.
 _NO_MEMORY = re.compile("bytes of memory left|largest free block|Insufficient memory|memory-pressure")

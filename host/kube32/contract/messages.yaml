@@ -232,6 +232,7 @@ reasons:
   image_backoff: ImagePullBackOff
   config_error: CreateContainerConfigError
   no_memory: OutOfmemory
+  no_slot: OutOfpods
   out_of_memory: OOMKilled
   completed: Completed
   error: Error
@@ -304,6 +305,7 @@ statuses:
   not_initialized:   "containers with incomplete status: [{containers}]"
   pod_deadline:      "Pod was active on the node longer than the specified deadline"
   no_memory:         "the node has {free} bytes of memory left for pods and cannot allocate {needed} for this pod"
+  no_slot:           "node {node} runs at most {limit} pods"
   no_memory_now:     "the node's memory is in use at the moment"
   no_memory_piece:   "the node's largest free block has {free} bytes, and this pod needs {needed}"
   state_unstored:    "cannot store the workload's saved state: the node's storage is full or failing, or {limit} workloads already have state there"

@@ -157,7 +157,7 @@ class Kubelet:
     def tell_address(self) -> None:
         """The node's address in `options` has changed: its Node and its pods say so from now on."""
         if self._services is not None:
-            self._services.facts = NodeFacts(self._options.node_ip, self._options.capacity())
+            self._services.facts = NodeFacts(self._options.node_ip, self._options.allocatable(self._limits))
         if self._node_status is not None:
             self._node_status.send_again()
 
@@ -237,7 +237,7 @@ class Kubelet:
         self.registry.feed = channels.feed
         return NodeServices(
             node_name=self.name,
-            facts=NodeFacts(self._options.node_ip, self._options.capacity()),
+            facts=NodeFacts(self._options.node_ip, self._options.allocatable(self._limits)),
             client=self._client,
             limits=self._limits,
             threads=self._threads,
@@ -264,6 +264,7 @@ class Kubelet:
             is_stopping=lambda: self.keeper.is_saving,
             saved_states=self._states,
             deliver_locally=self._deliver_locally,
+            has_free_slot=lambda: sum(w.holds_slot for w in self.registry.all()) < self._options.pods,
         )
 
     def _deliver_locally(

@@ -21,4 +21,5 @@ state_invalid: "the body is not a record of saved state"
 # /metrics/devices.
 up_help: "Whether the driver of the Device has a reading."
 rules_up_help: "Whether the pod of the rules is Ready."
+rules_fired_help: "How often the rule has fired since its pod started or the rules changed. Rules are numbered from 1."
 reading_help: "The latest reading of the Device. True is 1, and false is 0."

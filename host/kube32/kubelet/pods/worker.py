@@ -19,6 +19,7 @@ from kube32.kubelet.calls.pod_thread import PodThread
 from kube32.kubelet.pods.container import Container
 from kube32.kubelet.pods.freezer import MOVE
 from kube32.kubelet.pods.hardware import claim_hardware, needs_hardware, release_hardware
+from kube32.kubelet.pods.slots import is_admitted, wait_for_slot
 from kube32.kubelet.pods.stored import store_spec
 from kube32.kubelet.state.context import PodContext
 from kube32.kubelet.state.node_services import NodeServices
@@ -69,6 +70,7 @@ class PodWorker:
         self._deadline: asyncio.TimerHandle | None = None
         self._deadline_s: int | None = None
         self._started = False
+        self._needs_slot = not is_admitted(pod)
         self._next_drop_report = 0.0
 
     # --- what it is ---
@@ -97,6 +99,11 @@ class PodWorker:
     def terminal(self) -> bool:
         """Whether the pod has ended for good."""
         return status_of(self.pod).get("phase") in _TERMINAL
+
+    @property
+    def holds_slot(self) -> bool:
+        """Whether it counts towards the node's limit of pods."""
+        return not (self._needs_slot or self.away or self.terminal)
 
     @property
     def deleting(self) -> bool:
@@ -164,10 +171,23 @@ class PodWorker:
             self.context.report_soon()
             self._started = True
             self._watch_deadline()
-            if needs_hardware(self.context):
-                self._initializing = self._tasks.spawn(self._claim_and_begin)
+            has_run = self.context.is_started_offline or self.restoring
+            if self._needs_slot and not has_run and not self._node.has_free_slot():
+                self._initializing = self._tasks.spawn(self._wait_and_admit)
             else:
-                self._begin()
+                self._admit()
+
+    async def _wait_and_admit(self) -> None:
+        await wait_for_slot(self.context)
+        if self._stopping is None and self._expiring is None:
+            self._admit()
+
+    def _admit(self) -> None:
+        self._needs_slot = False
+        if needs_hardware(self.context):
+            self._initializing = self._tasks.spawn(self._claim_and_begin)
+        else:
+            self._begin()
 
     async def _claim_and_begin(self) -> None:
         if await claim_hardware(self.context) and self._stopping is None and self._expiring is None:

@@ -53,3 +53,4 @@ class NodeServices:
     hardware: Board | None = None
     saved_states: SavedStates | None = None
     deliver_locally: DeliverLocally | None = None
+    has_free_slot: Callable[[], bool] = lambda: True
