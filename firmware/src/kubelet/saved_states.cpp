@@ -64,6 +64,11 @@ std::string read_state(const platform::KeptFile &kept, CarriedState &into) {
     return parse_state(as_text(kept.content()), into);
 }
 
+std::string workload_in(const std::string &file) {
+    CarriedState ignored;
+    return read_state(platform::KeptFile(file), ignored);
+}
+
 // The generation that the Node reports for a workload's path, or 0.
 uint32_t listed_generation(std::string_view listing, std::string_view path) {
     const std::string start = std::string(names::saved_state_prefix).append(path).append("/");
@@ -109,6 +114,25 @@ SavedStates::Timers &SavedStates::timers_of(std::string_view path) {
     const size_t hash = std::hash<std::string_view>()(path);
     const auto found = std::ranges::find(timers_, hash, &Timers::path_hash);
     return found != timers_.end() ? *found : timers_.emplace_back(Timers{hash});
+}
+
+bool SavedStates::is_orphan(std::string_view workload) const {
+    const size_t hash = std::hash<std::string_view>()(before_first(workload, ' '));
+    const auto found = std::ranges::find(timers_, hash, &Timers::path_hash);
+    return found != timers_.end() && found->missing_until_ms != 0 && !workload.ends_with(" -");
+}
+
+bool SavedStates::remove_orphan() {
+    for (const platform::FolderEntry &entry : platform::folder_entries(folder_)) {
+        const std::string file = folder_ + "/" + entry.name;
+        if (const std::string workload = workload_in(file); is_orphan(workload)) {
+            timers_of(before_first(workload, ' ')).missing_until_ms = 0;
+            platform::remove_file(file);
+            list();
+            return true;
+        }
+    }
+    return false;
 }
 
 int32_t SavedStates::load(const client::Object &pod, CarriedState &into) const {
@@ -167,8 +191,9 @@ int32_t SavedStates::restore(const client::Object &pod, const CarriedState &stat
 std::vector<std::string> SavedStates::files() const {
     std::vector<std::string> found;
     for (const platform::FolderEntry &entry : platform::folder_entries(folder_)) {
-        if (entry.name.size() == state_name_chars) {
-            found.push_back(folder_ + "/" + entry.name);
+        std::string file = folder_ + "/" + entry.name;
+        if (entry.name.size() == state_name_chars && !is_orphan(workload_in(file))) {
+            found.push_back(std::move(file));
         }
     }
     return found;
@@ -196,15 +221,20 @@ int32_t SavedStates::write(std::string content, uint32_t generation, Bytes value
     if (file.empty()) {
         return abi::K32_ERR_IO;
     }
-    if (count_ >= limits::node_saved_states && !platform::exists(file)) {
+    if (count_ >= limits::node_saved_states && !platform::exists(file) && !remove_orphan()) {
         return abi::K32_ERR_NOSPC;
     }
+    timers_of(before_first(content, ' ')).missing_until_ms = 0;
     content.append(" ").append(decimal(generation)).append("\n").append(as_text(value));
-    const Error error = platform::keep_file(file, as_bytes(content));
-    if (!error) {
-        return 0;
+    while (const Error error = platform::keep_file(file, as_bytes(content))) {
+        if (error.kind() != ErrorKind::full) {
+            return abi::K32_ERR_IO;
+        }
+        if (!remove_orphan()) {
+            return abi::K32_ERR_NOSPC;
+        }
     }
-    return error.kind() == ErrorKind::full ? abi::K32_ERR_NOSPC : abi::K32_ERR_IO;
+    return 0;
 }
 
 void SavedStates::list() {
@@ -220,7 +250,7 @@ void SavedStates::list() {
         std::string_view rest = workload;
         consume_until(rest, '/');
         // The scheduler does not place the pods of Devices and DaemonSets freely.
-        if (WordList("pods deployments jobs").has(before_first(rest, '/'))) {
+        if (WordList("pods deployments jobs").has(before_first(rest, '/')) && !is_orphan(workload)) {
             text.append(text.empty() ? "[\"" : ",\"").append(names::saved_state_prefix);
             text.append(before_first(workload, ' '))
                 .append("/")
@@ -246,28 +276,31 @@ async::Task<void> SavedStates::collect(client::Api &api, const Registry &pods) {
     const std::vector<platform::FolderEntry> entries = platform::folder_entries(folder_);
     for (const platform::FolderEntry &entry : entries) {
         const std::string file = folder_ + "/" + entry.name;
-        CarriedState state;
-        const std::string workload = read_state(platform::KeptFile(file), state);
+        const std::string workload = workload_in(file);
         const std::string_view path = before_first(workload, ' ');
         bool is_gone = !workload.empty() && !has_pod_of(pods, workload);
+        if (is_gone && is_orphan(workload) && loop_.now_ms() < timers_of(path).missing_until_ms) {
+            continue;
+        }
         if (is_gone && !has_pod_of(pods, path)) { // otherwise a new workload has its name
             const client::Answer answer = co_await api.get(api_path_of(path));
-            is_gone = answer.is(404) && !has_pod_of(pods, workload) &&
-                      read_state(platform::KeptFile(file), state) == workload;
+            is_gone = answer.is(404) && !has_pod_of(pods, workload) && workload_in(file) == workload;
         }
+        // A pod without an owner is redeployed by deleting it and creating it again.
+        const uint64_t kept_ms =
+            workload.ends_with(" -") ? limits::state_collect_ms : limits::state_orphan_ms;
         uint64_t &until_ms = timers_of(path).missing_until_ms;
-        if (is_gone && workload.ends_with(" -")) {
-            // A pod without an owner is redeployed by deleting it and creating it again.
-            until_ms = until_ms != 0 ? until_ms : loop_.now_ms() + limits::state_collect_ms;
-            if (loop_.now_ms() < until_ms) {
-                continue;
+        if (is_gone && until_ms == 0) {
+            until_ms = loop_.now_ms() + kept_ms;
+        } else if (until_ms != 0 && (!is_gone || loop_.now_ms() >= until_ms)) {
+            until_ms = 0;
+            if (is_gone) {
+                platform::remove_file(file);
             }
+        } else {
+            continue;
         }
-        until_ms = 0;
-        if (is_gone) {
-            platform::remove_file(file);
-            list();
-        }
+        list();
     }
 }
 

@@ -29,7 +29,7 @@ class SavedStates {
     // Stores the state that came with a snapshot, on the node named `here`.
     int32_t restore(const client::Object &pod, const CarriedState &state, std::string_view here);
 
-    // The files, each with one record as kubelet.yaml describes it.
+    // The files of existing workloads, each with one record as kubelet.yaml describes it.
     std::vector<std::string> files() const;
     // Stores such a record. Returns 0 or an error of the pod ABI.
     int32_t put(std::string_view record);
@@ -37,7 +37,7 @@ class SavedStates {
     bool is_empty() const { return count_ == 0; }
     // The Node's volumesInUse as JSON; empty if it has no entries.
     const std::string &listing() const { return listing_; }
-    // Deletes the state of workloads that no longer exist.
+    // Deletes the state of workloads that have not existed for a while.
     async::Task<void> collect(client::Api &api, const Registry &pods);
 
   private:
@@ -45,9 +45,13 @@ class SavedStates {
     struct Timers {
         size_t path_hash = 0;
         uint64_t budget_full_ms = 0;   // when a whole burst may be written again
-        uint64_t missing_until_ms = 0; // a pod's name is unused, and its state is kept until then
+        uint64_t missing_until_ms = 0; // the workload is gone, and its state is kept until then
     };
     Timers &timers_of(std::string_view path);
+    // Whether "PATH UID" is a deleted workload, whose state only a restored backup can claim.
+    bool is_orphan(std::string_view workload) const;
+    // Frees space for another workload. False if there is no orphan.
+    bool remove_orphan();
     std::string file_of(std::string_view path) const;
     int32_t write(std::string content, uint32_t generation, Bytes value);
     void list();

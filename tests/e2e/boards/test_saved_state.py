@@ -66,7 +66,7 @@ def test_state_belongs_to_the_workload(site):
     assert tell(cluster, third, INCREMENT)[:2] == (0, 1)
     cluster.until("both are listed", lambda: len(listed(cluster, "edge")) == 2)
     cluster.kubectl("delete", "deployment/app")
-    cluster.until("the state is deleted", lambda: listed(cluster, "edge") == ["default/pods/other/0"])
+    cluster.until("the state is not listed", lambda: listed(cluster, "edge") == ["default/pods/other/0"])
 
 
 def test_writes_are_limited_and_a_refused_one_changes_nothing(site):

@@ -63,3 +63,36 @@ def test_values_are_restored_or_named(own_cluster, control_plane_kind, tmp_path)
     assert "these Devices" not in restore(backup, folder)
     start()
     assert values() == (30, 12345)
+
+
+def test_a_workers_total_outlasts_the_restore_of_a_backup_that_lacks_its_meter(
+    own_cluster, control_plane_kind, tmp_path
+):
+    cluster, house, listen = own_cluster, House(own_cluster), ("--listen", f"127.0.0.1:{own_port()}")
+    board = ("--control-plane", "devkit") * (control_plane_kind == "firmware")
+
+    def start():
+        cluster.start("control", *listen, *["--enable-flash"] * bool(board), keeps=True)
+
+    def restore(name):
+        cluster.processes["control"].stop()
+        target = ("--data-dir", str(cluster.folder / "control"), "--replace")
+        cluster.cli("backup", "restore", str(tmp_path / name), *target, *board)
+        start()
+
+    def has_state():
+        status, _, body = cluster.http("GET", "/api/v1/nodes/card/proxy/savedStates")
+        return b"devices/meter" in body if status == 200 else None
+
+    start()
+    house.add_board("card")
+    cluster.cli("backup", "create", str(tmp_path / "older"))
+    house.create("meter", driver="pulse-meter", pins={"pin": 7})
+    house.readings("meter")
+    house.act("meter", action="reset", total=777)
+    assert has_state()
+    cluster.cli("backup", "create", str(tmp_path / "right"))
+    restore("older")
+    cluster.until("the worker finds the meter deleted", lambda: has_state() is False)
+    restore("right")
+    assert house.readings("meter")["energy_kwh"] == 777

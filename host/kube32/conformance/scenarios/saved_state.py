@@ -1,15 +1,19 @@
 """k32_state_save and k32_state_load: the value belongs to the workload, not to a pod or a node."""
 
 import struct
+from contextlib import suppress
 from dataclasses import replace
 
 from kube32.client import saved_states
+from kube32.client.api import ApiError
 from kube32.conformance import fault_steps, pods
 from kube32.conformance.helpers import migrate
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
-from kube32.contract import ABI, KUBELET
+from kube32.contract import ABI, KUBELET, LIMITS
 from kube32.formats.objects import is_deleting, is_true, name_of
+from kube32.formats.state_records import StateRecord
+from kube32.formats.workloads import Workload
 
 _NO_STATE = (ABI.errors["K32_ERR_NOENT"], 0)
 
@@ -66,6 +70,27 @@ async def read_and_replaced_through_the_node(s: Session) -> None:
     path = s.path("Node", s.nodes[0], "proxy") + KUBELET["savedStates"].path()
     await s.compare("a damaged record", 400, "PUT", path, b"no record")
     s.expect("state after it was replaced", await _state(s, pod), (4, 41))
+
+
+@scenario("Deployment", on_node=True, pods=1, disruptive=True)
+async def of_deleted_workloads_gives_way(s: Session) -> None:
+    """A node keeps it without listing it, but only until another workload needs the capacity."""
+    node, prefix = s.nodes[0], f"{s.namespace}/deployments/"
+
+    async def listed() -> list[str]:
+        paths = [record.workload.path for record in await saved_states.read(s.side.client, node)]
+        return [path.removeprefix(prefix) for path in paths if path.startswith(prefix)]
+
+    pod = await _deploy(s, "deleted", node)
+    await _state(s, pod, "POST")
+    s.expect("workloads with state", await listed(), ["deleted"])
+    with suppress(ApiError):  # the node is full
+        for number in range(LIMITS.node_saved_states):
+            record = StateRecord(Workload(f"{prefix}gone-{number}", "uid"), 0, b"1")
+            await saved_states.write(s.side.client, node, record)
+    await s.delete("Deployment", "deleted")
+    await s.until("the node to stop listing the state", listed, lambda names: not names)
+    s.expect("state of a new workload", await _state(s, await _deploy(s, "new", node), "POST"), (4, 1))
 
 
 @scenario("Deployment", nodes=2, pods=1)

@@ -7,6 +7,7 @@ The firmware's kubelet/saved_states.cpp uses the same format.
 import asyncio
 import errno
 import logging
+import math
 import threading
 import time
 from collections.abc import Callable, Iterable
@@ -40,7 +41,7 @@ class SavedStates:
         self._limits = limits
         self._lock = threading.Lock()
         self._generations = {record.workload: record.generation for record in self._read_all()}
-        # When a workload's write budget is full again, and since when a pod's name has been unused.
+        # When a workload's write budget is full again, and since when a workload has been gone.
         self._budget_full_at: dict[str, float] = {}
         self._missing_since: dict[Workload, float] = {}
 
@@ -49,7 +50,7 @@ class SavedStates:
         return sorted(
             f"{NAMES.saved_state_prefix}{workload.path}/{generation}"
             for workload, generation in self._generations.copy().items()
-            if workload.path.split("/")[1] in _SCHEDULED
+            if workload.path.split("/")[1] in _SCHEDULED and not self._is_orphan(workload)
         )
 
     def load(self, pod: Obj) -> bytes | int:
@@ -92,9 +93,9 @@ class SavedStates:
                     raise OSError(text.statuses.state_unstored(limit=self._limits.node_saved_states))
 
     def records(self) -> list[StateRecord]:
-        """The state of all workloads."""
+        """The state of all existing workloads."""
         with self._lock:
-            return list(self._read_all())
+            return [record for record in self._read_all() if not self._is_orphan(record.workload)]
 
     def put(self, record: StateRecord) -> int:
         """Stores a record from another node or a backup. Returns 0, or an error of the pod ABI."""
@@ -102,18 +103,38 @@ class SavedStates:
             return self._write(record)
 
     async def collect(self, client: ApiClient, pods: Callable[[], Iterable[Obj]]) -> None:
-        """Deletes the state of workloads that no longer exist. `pods` returns those of this node."""
+        """Deletes the state of workloads that have not existed for a while. `pods` returns those of this node."""
+        listed = self.listing()
         for workload in self._generations.copy():
             here = {workload_of(pod) for pod in pods()}
-            is_replaced = any(other.path == workload.path for other in here)
-            if workload in here or not (is_replaced or await _is_deleted(client, workload)):
-                self._missing_since.pop(workload, None)
-                continue
             # A pod without an owner is redeployed by deleting it and creating it again.
-            missing_s = time.monotonic() - self._missing_since.setdefault(workload, time.monotonic())
-            is_due = workload.uid != NO_UID or missing_s >= self._limits.state_collect_ms / 1000
-            if is_due and workload not in {workload_of(pod) for pod in pods()}:
-                await asyncio.to_thread(self._remove, workload)
+            kept_ms = (
+                self._limits.state_collect_ms if workload.uid == NO_UID else self._limits.state_orphan_ms
+            )
+            is_due = time.monotonic() - self._missing_since.get(workload, math.inf) >= kept_ms / 1000
+            if workload not in here and self._is_orphan(workload) and not is_due:
+                continue
+            is_replaced = any(other.path == workload.path for other in here)
+            is_gone = workload not in here and (is_replaced or await _is_deleted(client, workload))
+            if not is_gone or workload in {workload_of(pod) for pod in pods()}:
+                self._missing_since.pop(workload, None)
+            elif is_due:
+                await asyncio.to_thread(self._remove_locked, workload)
+            elif workload in self._generations:
+                self._missing_since.setdefault(workload, time.monotonic())
+        if self.listing() != listed:
+            self.on_listing()
+
+    def _is_orphan(self, workload: Workload) -> bool:
+        """Whether the workload is deleted, so that only a restored backup can claim its state."""
+        return workload.uid != NO_UID and workload in self._missing_since
+
+    def _remove_orphan(self) -> bool:
+        """Frees space for another workload. False if there is no orphan."""
+        orphan = next(filter(self._is_orphan, self._missing_since.copy()), None)
+        if orphan is not None:
+            self._remove(orphan)
+        return orphan is not None
 
     def _take_budget(self, workload: Workload, length: int) -> bool:
         now, rate = time.monotonic(), self._limits.state_bytes_per_s
@@ -142,14 +163,18 @@ class SavedStates:
     def _write(self, record: StateRecord) -> int:
         workload = record.workload
         others = {w: generation for w, generation in self._generations.items() if w.path != workload.path}
+        for replaced in self._generations.keys() - others.keys():
+            self._missing_since.pop(replaced, None)
         if len(others) >= self._limits.node_saved_states:
-            return _ERRORS["K32_ERR_NOSPC"]
+            return self._write(record) if self._remove_orphan() else _ERRORS["K32_ERR_NOSPC"]
         try:
             if not self._folder.exists():
                 self._folder.mkdir(parents=True, mode=0o700)
                 sync_directory(self._folder.parent)
             write_atomic(self._file(workload), record.encoded())
         except OSError as error:
+            if error.errno == errno.ENOSPC and self._remove_orphan():
+                return self._write(record)
             _LOG.warning("cannot store the saved state of %s: %s", workload.path, error)
             return _ERRORS["K32_ERR_NOSPC" if error.errno == errno.ENOSPC else "K32_ERR_IO"]
         if self._generations.get(workload) != record.generation:
@@ -157,15 +182,18 @@ class SavedStates:
             self.on_listing()
         return 0
 
-    def _remove(self, workload: Workload) -> None:
+    def _remove_locked(self, workload: Workload) -> None:
         with self._lock:
-            self._missing_since.pop(workload, None)
-            if workload not in self._generations:
-                return  # a new workload of the same name has overwritten it
-            with suppress(OSError):
-                self._file(workload).unlink(missing_ok=True)
-                del self._generations[workload]
-                self.on_listing()
+            self._remove(workload)
+
+    def _remove(self, workload: Workload) -> None:
+        self._missing_since.pop(workload, None)
+        if workload not in self._generations:
+            return  # a new workload of the same name has overwritten it
+        with suppress(OSError):
+            self._file(workload).unlink(missing_ok=True)
+            del self._generations[workload]
+            self.on_listing()
 
 
 def _parse(file: Path) -> StateRecord | None:

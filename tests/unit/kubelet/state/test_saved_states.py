@@ -99,4 +99,29 @@ async def test_only_the_state_of_deleted_workloads_is_collected(tmp_path, monkey
     later = saved_states.time.monotonic() + LIMITS.state_collect_ms / 1000
     monkeypatch.setattr(saved_states, "time", SimpleNamespace(monotonic=lambda: later))
     await states.collect(Api(), lambda: [running])
-    assert store(tmp_path).listing() == ["kube32.io/state/default/pods/running/0"]
+    assert states.listing() == ["kube32.io/state/default/pods/running/0"]
+    assert store(tmp_path).load(pod("bare")) == NOENT
+
+
+async def test_an_orphan_outlasts_a_wrong_restore_but_not_a_day(tmp_path, monkeypatch):
+    states, meter = store(tmp_path), pod("owned", uid="u1")
+    states.save(meter, b"777")
+    await states.collect(Api(), list)
+    assert (states.listing(), states.records()) == ([], [])
+    await states.collect(Api(), lambda: [meter])
+    assert (states.load(meter), len(states.listing())) == (b"777", 1)
+
+    await states.collect(Api(), list)
+    later = saved_states.time.monotonic() + LIMITS.state_orphan_ms / 1000
+    monkeypatch.setattr(saved_states, "time", SimpleNamespace(monotonic=lambda: later))
+    await states.collect(Api(), list)
+    assert store(tmp_path).load(meter) == NOENT
+
+
+async def test_only_an_orphan_gives_way_to_new_state(tmp_path):
+    states, orphan, running = store(tmp_path, node_saved_states=2), pod("owned", uid="u1"), pod("running")
+    for each in (running, orphan):
+        states.save(each, b"1")
+    await states.collect(Api(), lambda: [running])
+    assert [states.save(pod(name), b"2") for name in ("new", "surplus")] == [0, NOSPC]
+    assert [states.load(each) for each in (running, orphan)] == [b"1", NOENT]
