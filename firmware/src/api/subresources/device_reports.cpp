@@ -17,19 +17,17 @@ namespace kube32::api {
 
 namespace {
 
-// The time limit includes waiting for the node's other drivers, so those of a dead node time out together.
-async::Task<void> request_report(Cluster &cluster, const Value &device, Value &report) {
-    const std::shared_ptr<NodeTraffic> node = cluster.forwarding->traffic_of(device.str("status.nodeName"));
+// The time limit includes waiting for the node's other pods, so those of a dead node time out together.
+async::Task<void> request_json(Cluster &cluster, std::string_view node_name, std::string target,
+                               size_t max_bytes, Value &json, bool &is_ok) {
+    const std::shared_ptr<NodeTraffic> node = cluster.forwarding->traffic_of(node_name);
     const async::Turn::Taken turn = co_await node->sampling.take();
-    const std::string target = cat("/proxy/", key_of(device), "-driver/");
     const net::Client::Request request{.method = "GET", .target = target};
     KubeletStream stream;
     stream.caller = Caller::user;
     if (const Failure failure = co_await cluster.kubelets->request(node->name, request, stream); !failure) {
-        report = co_await stream.read_json(devices::report_max_bytes);
-        if (!report["ok"].is_bool() && stream.status() == 200) {
-            report = make_json("{ok:false,error:$}", text::devices::invalid_report);
-        }
+        json = co_await stream.read_json(max_bytes);
+        is_ok = stream.status() == 200;
     }
 }
 
@@ -55,15 +53,19 @@ struct DeviceSamples {
                     : reading           ? "1"
                                         : "0",
                     "\n");
-            // Growing the text needs twice its size, and the response copies it.
-            is_incomplete |= !memory::has_room(memory::Work::grows, 3 * (readings.size() + line.size()));
-            if (!is_incomplete) {
-                readings += line;
-            }
+            append(readings, line);
         }
     }
 
-    std::string up, readings;
+    void append(std::string &lines, const std::string &line) {
+        // Growing the text needs twice its size, and the response copies it.
+        is_incomplete |= !memory::has_room(memory::Work::grows, 3 * (lines.size() + line.size()));
+        if (!is_incomplete) {
+            lines += line;
+        }
+    }
+
+    std::string up, readings, rules_up, rules_fired;
     bool is_incomplete = false;
 };
 
@@ -72,19 +74,44 @@ async::Task<void> sample_device(Cluster &cluster, Value device, DeviceSamples &s
     samples.add(device, report);
 }
 
-// Empty if the cluster has no rules.
-std::string rules_samples(const Cluster &cluster) {
-    std::string lines;
+async::Task<void> sample_firings(Cluster &cluster, Value pod, std::string labels, DeviceSamples &samples) {
+    Value status;
+    bool is_ok = false;
+    co_await async::within(cluster.loop, devices::report_timeout_ms,
+                           request_json(cluster, pod.str("spec.nodeName"), cat("/proxy/", key_of(pod), "/"),
+                                        2 * devices::report_max_bytes, status, is_ok));
+    int64_t number = 0;
+    for (const Value &rule : status["rules"]) {
+        number++;
+        if (rule["fired"].is_number()) {
+            samples.append(samples.rules_fired, cat("kube32_rules_fired_total", labels, "\",rule=\"", number,
+                                                    "\"} ", rule.str("fired"), "\n"));
+        }
+    }
+}
+
+void sample_rules(Cluster &cluster, TaskGroup &requests, DeviceSamples &samples) {
     for (const Value &summary : cluster.list(Kind::ConfigMap)) {
         if (const Value &name = labels_of(summary)[names::label_rules]) {
             const Value pod = cluster.get(Kind::Pod, key_of(summary));
-            lines += cat("kube32_rules_up{namespace=\"", namespace_of(summary), "\",rules=\"", name,
-                         is_true(pod, "Ready") && !is_deleting(pod) ? "\"} 1\n" : "\"} 0\n");
+            const std::string labels = cat("{namespace=\"", namespace_of(summary), "\",rules=\"", name);
+            const bool is_up = is_true(pod, "Ready") && !is_deleting(pod);
+            samples.rules_up += cat("kube32_rules_up", labels, is_up ? "\"} 1\n" : "\"} 0\n");
+            if (is_up) {
+                requests.spawn(sample_firings(cluster, pod, labels, samples));
+            }
         }
     }
-    return lines.empty() ? lines
-                         : cat("# HELP kube32_rules_up ", text::devices::rules_up_help,
-                               "\n# TYPE kube32_rules_up gauge\n", lines);
+}
+
+// Empty if the cluster has no rules.
+std::string rules_families(const DeviceSamples &samples) {
+    if (samples.rules_up.empty()) {
+        return {};
+    }
+    return cat("# HELP kube32_rules_up ", text::devices::rules_up_help, "\n# TYPE kube32_rules_up gauge\n",
+               samples.rules_up, "# HELP kube32_rules_fired_total ", text::devices::rules_fired_help,
+               "\n# TYPE kube32_rules_fired_total counter\n", samples.rules_fired);
 }
 
 } // namespace
@@ -107,11 +134,17 @@ async::Task<Answer> device_readings(Call &call) {
 
 async::Task<Value> read_device_report(Cluster &cluster, Value device) {
     Value report;
+    bool is_ok = false;
     if (device.is("status.phase", "Running")) {
         co_await async::within(cluster.loop, devices::report_timeout_ms,
-                               request_report(cluster, device, report));
+                               request_json(cluster, device.str("status.nodeName"),
+                                            cat("/proxy/", key_of(device), "-driver/"),
+                                            devices::report_max_bytes, report, is_ok));
     }
-    co_return report["ok"].is_bool() ? report : Value();
+    if (!report["ok"].is_bool()) {
+        report = is_ok ? make_json("{ok:false,error:$}", text::devices::invalid_report) : Value();
+    }
+    co_return report;
 }
 
 async::Task<Answer> device_metrics(Call &call) {
@@ -125,14 +158,16 @@ async::Task<Answer> device_metrics(Call &call) {
     for (const Value &device : call.cluster.list(Kind::Device)) {
         requests.spawn(sample_device(call.cluster, device, samples));
     }
+    sample_rules(call.cluster, requests, samples);
     co_await requests.all();
     K32_CO_TRY(check_memory(samples.is_incomplete ? SIZE_MAX / 2
-                                                  : 2 * (samples.up.size() + samples.readings.size())));
+                                                  : 2 * (samples.up.size() + samples.readings.size() +
+                                                         samples.rules_fired.size())));
     co_return Answer(200, "text/plain; version=0.0.4",
                      cat("# HELP kube32_device_up ", text::devices::up_help,
                          "\n# TYPE kube32_device_up gauge\n", samples.up, "# HELP kube32_device_reading ",
                          text::devices::reading_help, "\n# TYPE kube32_device_reading gauge\n",
-                         samples.readings, rules_samples(call.cluster)));
+                         samples.readings, rules_families(samples)));
 }
 
 } // namespace kube32::api
