@@ -75,4 +75,4 @@ async def describe(cluster: Cluster, devices: list[Obj], text: str) -> dict[str,
 def warn(compiled: Compiled, file: Path) -> None:
     """Prints the compiler's warnings."""
     for line, message in compiled.rule_set.warnings:
-        print(f"kube32-cli: warning: {file}: line {line}: {message}", file=sys.stderr, flush=True)
+        print(f"kube32-cli: warning: {file}:{line}: {message}", file=sys.stderr, flush=True)

@@ -82,7 +82,7 @@ def read_file(path: Path) -> str:
 
 
 def _located(path: Path, error: TextError) -> RulesError:
-    return RulesError(f"{path}{f': line {error.line}' if error.line else ''}: {error.problem}")
+    return RulesError(f"{path}{f':{error.line}' if error.line else ''}: {error.problem}")
 
 
 def compile_text(

@@ -78,7 +78,7 @@ def test_rules_are_applied_edited_listed_and_deleted(desk, rules):
     assert "unchanged" in rules("apply")
 
     mistake = rules("apply", EXAMPLE.replace("fan on", "fun on").replace("relay", "valve"), code=2)
-    assert mistake.endswith("rules.yaml: line 7: unknown Device 'fun'; did you mean 'fan'?\n")
+    assert mistake.endswith("rules.yaml:7: unknown Device 'fun'; did you mean 'fan'?\n")
     assert (
         desk.send("GET", f"{CORE}/pods/rules")[1]["metadata"]["annotations"] == pod["metadata"]["annotations"]
     )

@@ -29,7 +29,7 @@ def refusal(text, devices=DEVICES):
     with pytest.raises(RulesError) as caught:
         compiled(text, devices)
     assert "\n" not in str(caught.value)
-    return str(caught.value).removeprefix("rules.yaml: ")
+    return re.sub(r"^rules\.yaml:(\d+): ", r"line \1: ", str(caught.value)).removeprefix("rules.yaml: ")
 
 
 @pytest.mark.parametrize(
@@ -180,7 +180,7 @@ BOMB = "".join(
         (b"rules: &a [*a]", "recursive alias"),
         (b"\xff\x00", "invalid UTF-8"),
         (b"", "the file is empty"),
-        (b"rules: []\n---\nrules: []", "line 3: expected one document"),
+        (b"rules: []\n---\nrules: []", "rules.yaml:3: expected one document"),
     ],
     ids=lambda value: "" if isinstance(value, bytes) else value,
 )

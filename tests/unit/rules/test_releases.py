@@ -69,7 +69,7 @@ def test_holds_and_blocks_work_with_a_released_switch(monkeypatch, commit, has_l
         *["2: the driver of heater has no time limit, so it stays on if the rules stop"] * (not has_limit),
         "3: the driver of heater cannot refuse commands, so the block turns it off a moment after each",
     ]
-    with pytest.raises(RulesError, match="line 2: the driver of heater cannot tell manual commands"):
+    with pytest.raises(RulesError, match=":2: the driver of heater cannot tell manual commands"):
         rig.compiled(text.replace("heater on", "heater on, override: 1h"), descriptions=described)
 
     site = Site(text, start=False)
