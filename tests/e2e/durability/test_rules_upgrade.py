@@ -6,6 +6,7 @@ import pytest
 
 from tests.conftest import BIN, SimCluster, own_port
 from tests.e2e.support.desk import CORE, HARDWARE, Desk
+from tests.e2e.support.projects import House, switch
 from tests.support.releases import release
 
 HEATER = 4
@@ -63,3 +64,28 @@ def test_the_rules_keep_working_at_each_step(tmp_path):
         desk.wait(f"{CORE}/services/heater/proxy/", lambda report: report.get("held_by") == "rule 1")
         assert "configured" in cluster.cli("rules", "apply", str(file))
         follows_the_temperature()
+
+
+@pytest.mark.nightly
+def test_a_project_moves_from_the_firmware_of_the_release_with_its_values(tmp_path):
+    old, meter = release("cc1eeec1"), {"driver": "pulse-meter", "pins": {"pin": 7}}
+    with closing(SimCluster(tmp_path, control_plane_kind="simulator")) as cluster:
+        house = House(cluster)
+        cluster.control_plane()
+        join = ("--worker", "--kubeconfig", str(cluster.kubeconfig.with_name("worker.kubeconfig")))
+        cluster.start("old", *join, "--hardware", "devkit", program=old.k32node)
+        house.add_board("new")
+        rules = (
+            "numbers: {setpoint: {max: 30, initial: 21}}\nrules: [{while: setpoint > 25, then: heater on}]"
+        )
+        folder = house.write("heating", {"heater": switch(HEATER), "meter": meter}, rules)
+        cluster.run(str(old.cli), "deploy", folder, "--node", "old")
+        house.act("setpoint", action="set", value=28)
+        house.act("meter", action="reset", total=777)
+        house.turns("old", HEATER, True)
+
+        cluster.cli("deploy", folder, "--node", "new")
+        assert {pod["spec"]["nodeName"] for pod in house.items(f"{CORE}/pods").values()} == {"new"}
+        assert (house.readings("setpoint")["value"], house.readings("meter")["energy_kwh"]) == (28, 777)
+        house.turns("new", HEATER, True)
+        house.turns("old", HEATER, False)
