@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path, PurePosixPath
 
 from kube32.client.api import ApiError
-from kube32.contract import NAMES, Limits, text
+from kube32.contract import ABI, NAMES, Limits, text
 from kube32.formats.objects import Obj, metadata_of, spec_of, uid_of
 from kube32.kubelet.inputs.config import ConfigError, ConfigSource, expand
 from kube32.kubelet.inputs.empty_dirs import place_of, quota_of
@@ -106,9 +106,13 @@ class Volumes:
         source: ConfigSource,
         projections: Projections,
     ) -> tuple[Mount, list[Projected]]:
-        """A volume of files, in a directory for each container that mounts it."""
+        """A volume of files, in a directory for each container that mounts it.
+
+        Its subPath mounts are never updated, so they use a second directory, which an update does not remove.
+        """
         files = await projections.files(pod, volume, source)
-        name = inside(volume["name"], f"{volume['name']}@{container.get('name', '')}")
+        suffix = "@fixed" if mount.get("subPath") else ""
+        name = inside(volume["name"], f"{volume['name']}@{container.get('name', '')}{suffix}")
         directory = join(self.directory(uid_of(pod)), ("volumes", *name.parts))
         await write(directory, files)
         sub_path = inside(volume["name"], str(mount.get("subPath") or ""))
@@ -194,7 +198,7 @@ class Volumes:
         if self._storage is None:
             return
         if not name or name != PurePosixPath(name).name or name in (".", ".."):
-            raise ValueError(f"{name!r} is not a valid volume name")
+            raise ValueError(text.storage.path(path=name[:200], limit=ABI.limits["file_path_bytes"]))
         await asyncio.to_thread(remove_tree, child(self._storage.volumes, name))
 
     async def _driver(self, pod: Obj, volume: Obj, source: ConfigSource) -> tuple[Path, bool, int | None]:
