@@ -201,13 +201,11 @@ async::Task<std::optional<Exit>> Container::start_run(ModulePtr module) {
         const Error error = memory::as_records([&] { return run->prepare(); });
         if (error.kind() == ErrorKind::memory) {
             obstacle = short_of(run->wanted_bytes(), memory::largest_for_pod());
-        } else if (error && is_restored) { // a limit of this node: a restart would lose the state
-            obstacle = config_obstacle(std::string(error.text()));
-        } else if (error) {
-            const bool trapped = error.kind() == ErrorKind::trap;
-            failed = Exit{std::string(trapped ? text::reasons::trap.text : text::reasons::start_error.text),
-                          int32_t(trapped ? limits::pod_exit_trap : limits::pod_exit_start),
-                          std::string(error.text())};
+        } else if (error.kind() == ErrorKind::trap && !is_restored) {
+            failed = Exit{std::string(text::reasons::trap.text), int32_t(limits::pod_exit_trap),
+                          words(text::statuses::trap, error.text(), "(start)")};
+        } else if (error) { // a limit of the pod or the node, which no restart would change
+            obstacle = config_obstacle(words(text::module_refusals::prefix, error.text()));
         }
     }
     if (is_restored && !obstacle && !failed) {

@@ -55,7 +55,9 @@ void write_request(JsonView wanted, const std::string &ip, int64_t port, Call &c
     call.method = "GET";
     const std::string target = wanted["path"].text("/");
     call.target = target.substr(0, 1) == "/" ? target : "/" + target;
-    std::replace(call.target.begin(), call.target.end(), ' ', '+');
+    for (size_t at = 0; (at = call.target.find(' ', at)) != std::string::npos;) {
+        call.target.replace(at, 1, "%20");
+    }
     call.headers = {{"Host", host}, {"User-Agent", std::string(names::agent_probe)}, {"Accept", "*/*"}};
     for (const JsonView row : wanted["httpHeaders"]) {
         const std::string name = row["name"].text();

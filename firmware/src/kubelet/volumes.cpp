@@ -144,7 +144,9 @@ async::Task<std::unique_ptr<Mounted>> Mounted::make(client::ObjectPtr pod, JsonV
         }
         co_await made->mount(pod, mount, volume, empty_dirs, source, node, environment, obstacle);
         if (obstacle) {
-            obstacle.kind = Obstacle::Kind::mount;
+            if (!obstacle.is_lasting) { // as in Kubernetes, a wrong subPath is an error of the container
+                obstacle.kind = Obstacle::Kind::mount;
+            }
             obstacle.volume = name;
             co_return nullptr;
         }
@@ -181,12 +183,12 @@ async::Task<void> Mounted::mount(client::ObjectPtr pod, JsonView mount, JsonView
     if (const JsonView wanted = mount["subPathExpr"]) {
         below = expanded(wanted.text(), environment);
         if (below.find("$(") != below.npos) {
-            obstacle = config_obstacle(words(text::statuses::sub_path_variable, wanted.text()));
+            obstacle = config_obstacle(words(text::statuses::sub_path_variable, wanted.text()), true);
             co_return;
         }
     }
     if (leaves_volume(below)) {
-        obstacle = config_obstacle(words(text::statuses::volume_path, name, below));
+        obstacle = config_obstacle(words(text::statuses::volume_path, name, below), true);
         co_return;
     }
     while (!below.empty() && below.back() == '/') {

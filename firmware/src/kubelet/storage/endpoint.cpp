@@ -198,8 +198,9 @@ async::Task<void> Endpoints::card_files(net::Exchange &exchange, bool is_claim, 
                               : storage::is_plain_path(path) && whole.size() <= abi::file_path_bytes;
     std::pair<const char *, std::string> why;
     if (!WordList(is_claim ? "DELETE" : "GET PUT DELETE").has(method)) {
-        why = {"MethodNotAllowed", words(text::answers::method_unknown, is_claim ? "/claims" : "/storage",
-                                         is_claim ? "DELETE" : "GET, PUT, DELETE")};
+        why = {"MethodNotAllowed",
+               words(text::answers::method_unknown, is_claim ? "/claims/" + whole : "/storage",
+                     is_claim ? "DELETE" : "GET, PUT, DELETE")};
     } else if (!node_.facts.card->is_mounted()) {
         why = {"ServiceUnavailable", words(text::storage::none, node_.facts.name)};
     } else if (!is_valid) {

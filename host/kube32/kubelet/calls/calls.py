@@ -120,6 +120,8 @@ class Exits:
         """The trap as a sentence. Clients read it too: where in the source it was is not theirs to know."""
         if trap.kind == "deadline":
             return text.statuses.budget(export=trap.export, ms=self._timeout_ms)
+        if trap.kind == "interrupted":
+            return text.statuses.interrupted(export=trap.export)
         return text.statuses.trap(export=trap.export, cause=trap.message)
 
     def answer(self, trap: Trap) -> tuple[int, str]:

@@ -283,9 +283,8 @@ class KubeletServer:
             payload = await read_body(request, limit, self._limits)
         except Refusal as refusal:
             if refusal.status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE:
-                self._registry.report_dropped(
-                    namespace, topic, pod, text.answers.payload_too_large(limit=limit)
-                )
+                cause = refusal.body["message"] = text.answers.payload_too_large(limit=limit)
+                self._registry.report_dropped(namespace, topic, pod, cause)
             raise
         if (superseded := refusal_if_superseded(request, self._order)) is not None:
             return superseded

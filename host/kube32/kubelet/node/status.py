@@ -50,6 +50,10 @@ class NodeOptions:
             **self.resources,
         }
 
+    def allocatable(self, limits: Limits) -> dict[str, str]:
+        """The capacity without the overhead of one pod, as the Node reports it."""
+        return replace(self, memory_bytes=allocatable_bytes(self.memory_bytes, limits)).capacity()
+
 
 class NodeStatus:
     """Keeps the Node object of this kubelet. `memory_used` returns the bytes that pods take of it."""
@@ -241,14 +245,12 @@ class NodeStatus:
         return found
 
     def _status(self, before: Obj) -> Obj:
-        options = replace(
-            self._options, memory_bytes=allocatable_bytes(self._options.memory_bytes, self._limits)
-        )
+        options = self._options
         states = self._saved_states()
         return {
             **({"volumesInUse": states or None} if states or before.get("volumesInUse") else {}),
-            "capacity": options.capacity(),
-            "allocatable": options.capacity(),
+            "capacity": options.allocatable(self._limits),
+            "allocatable": options.allocatable(self._limits),
             "addresses": [
                 {"type": "InternalIP", "address": options.node_ip},
                 {"type": "Hostname", "address": self._name},

@@ -205,7 +205,8 @@ def http_call(wanted: Obj, host: str, port: int) -> HttpCall:
         name, value = str(row.get("name", "")), str(row.get("value", ""))
         headers = [h for h in headers if h[0].lower() != name.lower()] + [(name, value)]
     path = quote(path if path.startswith("/") else f"/{path}", safe="/%:@!$&'()*+,;=~-._")
-    return HttpCall(method="GET", target=f"{path}{mark}{query}", headers=headers, body=b"")
+    target = f"{path}{mark}{query.replace(' ', '%20')}"
+    return HttpCall(method="GET", target=target, headers=headers, body=b"")
 
 
 def _threshold(probe: Obj, name: str, default: int) -> int:
