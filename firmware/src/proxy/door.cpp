@@ -2,6 +2,7 @@
 #include "door.hpp"
 
 #include "kube32/base/memory.hpp"
+#include "kube32/base/words.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_devices.hpp"
@@ -148,8 +149,8 @@ async::Task<PodAnswer> Door::ask(net::Exchange &exchange) {
     request.method = exchange.request.method;
     request.target = exchange.request.target;
     const std::string_view path = std::string_view(request.target).substr(0, request.target.find('?'));
-    const std::string_view fault =
-        request.target[0] == '/' ? path_fault(path) : text::routes::path_segment.text;
+    const std::string fault = request.target[0] == '/' ? std::string(path_fault(path))
+                                                       : words(text::routes::target, path.substr(0, 200));
     if (!fault.empty()) {
         exchange.close_after();
         co_return in_words(400, fault);

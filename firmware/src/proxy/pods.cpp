@@ -2,6 +2,7 @@
 #include "kube32/proxy/pods.hpp"
 
 #include "kube32/base/words.hpp"
+#include "kube32/formats/strings.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
@@ -87,8 +88,11 @@ PodAnswer in_its_place(PodAnswer missed, std::string_view service) {
     case Fate::lost:
         return in_words(502, missed.cause);
     default:
-        return in_its_place(abi::not_here);
+        break;
     }
+    PodAnswer none = in_words(503, words(text::routes::no_endpoints, service));
+    none.headers.back().second = decimal(abi::not_here.retry_s); // Retry-After
+    return none;
 }
 
 bool is_framing(std::string_view name) {

@@ -6,7 +6,7 @@ from http import HTTPStatus
 from urllib.parse import urlsplit
 
 from kube32.client.transport import TransportError
-from kube32.contract import Limits, text
+from kube32.contract import CONSTANTS, Limits, text
 from kube32.formats.headers import FOR_PODS
 from kube32.formats.hosts import is_loopback
 from kube32.formats.pod_failures import failure_in_words, pod_failure
@@ -101,7 +101,8 @@ class Listener(HttpListener):
             return await self._forwarder.send(namespace, service, port, request)
         except NoAnswer as none:
             if none.no_port:
-                return failed(failure_in_words(HTTPStatus.SERVICE_UNAVAILABLE, str(none)), closes=True)
+                again = CONSTANTS.pod_retry_after_s
+                return failed(failure_in_words(HTTPStatus.SERVICE_UNAVAILABLE, str(none), again), closes=True)
             if none.waited:
                 return failed(pod_failure("frozen"))
             again = pod_failure("not_here").retry_s

@@ -47,7 +47,7 @@ class LocalPods:
                 found=len(request.headers),
                 cause=refused.cause,
             )
-            if refused.status == HTTPStatus.SERVICE_UNAVAILABLE:
+            if refused.status == HTTPStatus.SERVICE_UNAVAILABLE or refused.kind == "no_handler":
                 kind = refused.kind
                 raise NotDelivered(
                     words,

@@ -162,7 +162,7 @@ def test_the_board_says_what_a_node_port_cannot_do(cluster: SimCluster, door: No
     cluster.until("no pod is left", lambda: curl()[1].get("error"))
     assert curl() == (
         503,
-        {"error": "unavailable", "message": "no request-handling pod on this node"},
+        {"error": "unavailable", "message": 'no endpoints available for service "door"'},
     )
 
 
