@@ -12,6 +12,7 @@ import socket
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 from datetime import UTC, datetime, timedelta
+from ipaddress import ip_address
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -43,12 +44,17 @@ def find_mosquitto() -> str | None:
 
 
 def self_signed(name: str) -> tuple[str, str]:
-    """A certificate for a host name, which is its own CA, and its key."""
+    """A certificate for a host name or an address, which is its own CA, and its key."""
     key, now = ec.generate_private_key(ec.SECP256R1()), datetime.now(UTC)
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
     times = now - timedelta(days=1), now + timedelta(days=1)
     builder = x509.CertificateBuilder(subject, subject, key.public_key(), x509.random_serial_number(), *times)
-    builder = builder.add_extension(x509.SubjectAlternativeName([x509.DNSName(name)]), critical=False)
+    names: list[x509.GeneralName] = [
+        x509.DNSName(name)
+    ]  # also an address, because mbedTLS 2 compares only these
+    with suppress(ValueError):
+        names.append(x509.IPAddress(ip_address(name)))
+    builder = builder.add_extension(x509.SubjectAlternativeName(names), critical=False)
     builder = builder.add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=True)
     pem = serialization.Encoding.PEM
     private = key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())

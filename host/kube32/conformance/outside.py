@@ -1,0 +1,81 @@
+"""An HTTP server on this computer, as the outside host that pods call."""
+
+import asyncio
+import socket
+import ssl
+from contextlib import closing, suppress
+from pathlib import Path
+from urllib.parse import urlsplit
+
+from kube32.conformance.session import Session
+
+_HELLO = "Content-Length: 5\r\n\r\nhello"
+FORMS = {
+    "/long-header": (f"\r\nContent-Security-Policy: {'a' * 30000}\r\n{_HELLO}", 200),
+    "/cookies": ("\r\n" + f"Set-Cookie: c={'b' * 2000}\r\n" * 10 + _HELLO, 200),
+    "/many-headers": ("\r\n" + "X-Field: v\r\n" * 250 + _HELLO, 200),
+    "/line-feeds": ("\nContent-Type: text/plain\n\nhello", 200),
+    "/folded": (f"\r\nX-A: a\r\n Content-Length: 1\r\n{_HELLO}", 200),
+    "/chunks": ("\r\nX-A: a\r\ntransfer-encoding: Chunked\r\n\r\n2\r\nhe\r\n3\r\nllo\r\n0\r\n\r\n", 200),
+    "/too-long-header": (f"\r\nX-A: {'a' * 40000}\r\n{_HELLO}", -5),
+    "/too-many-headers": ("\r\n" + "X-Field: v\r\n" * 300 + _HELLO, -5),
+    "/two-lengths": (f"\r\nContent-Length: 4\r\n{_HELLO}", -5),
+    "/cut-head": ("\r\nX-A: a", -5),
+    "/cut-body": (f"\r\n{_HELLO[:-1]}", -5),
+}
+"""By path: a response as it is sent after "HTTP/1.1 200 OK", and the result of the call."""
+_RESPONSES = {
+    **{path: f"200 OK{form}" for path, (form, _) in FORMS.items()},
+    "/": f"200 OK\r\n{_HELLO}",
+    "/moved": "302 Found\r\nLocation: /\r\nContent-Length: 0\r\n\r\n",
+    "/large": f"200 OK\r\nContent-Length: 9000\r\n\r\n{'x' * 9000}",
+    "/stalled": f"200 OK\r\n{_HELLO[:-1]}",
+}
+
+
+def own_address(s: Session) -> str:
+    """The IPv4 address at which the control plane reaches this computer."""
+    url = urlsplit(s.side.access.server)
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
+        probe.connect((url.hostname, url.port or 443))  # sends nothing
+        return str(probe.getsockname()[0])
+
+
+class Server:
+    """It responds with "hello", except for /moved, /large, /stalled and the paths of FORMS."""
+
+    def __init__(self) -> None:
+        self.requests: list[bytes] = []
+        self.port = 0
+        self.url = ""
+
+    async def respond(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        with closing(writer), suppress(OSError, asyncio.IncompleteReadError, asyncio.LimitOverrunError):
+            first = await reader.readexactly(1)
+            if not first.isalpha():  # a TLS handshake
+                writer.write(b"HTTP/1.1 400 Bad Request\r\n\r\n")
+                await reader.read()
+                return
+            head = first + await reader.readuntil(b"\r\n\r\n")
+            length = head.lower().partition(b"content-length:")[2].partition(b"\r")[0]
+            self.requests.append(head + await reader.readexactly(int(length or 0)))
+            path = head.split(b" ")[1].decode()
+            writer.write(f"HTTP/1.1 {_RESPONSES.get(path, _RESPONSES['/'])}".encode())
+            await writer.drain()
+            if path == "/stalled":
+                await reader.read()
+
+
+async def serve(s: Session, pair: tuple[str, str] | None = None) -> Server:
+    """Serves until the scenario ends, with TLS if `pair` is a certificate and its key."""
+    server, context, address = Server(), None, own_address(s)
+    if pair:
+        file = Path(s.folder, "server.pem")
+        file.write_text("".join(pair), encoding="ascii")
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(file)
+    listening = await asyncio.start_server(server.respond, address, 0, ssl=context)
+    s.cleanup.callback(listening.close)
+    server.port = listening.sockets[0].getsockname()[1]
+    server.url = f"{'https' if pair else 'http'}://{address}:{server.port}"
+    return server

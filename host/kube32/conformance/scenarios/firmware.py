@@ -1,0 +1,187 @@
+"""What only the firmware has: OTA updates, a worker's console, and nodes without TLS.
+
+They need KUBE32_NODE_PROGRAM, for a temporary worker. The simulator has no counterpart, so only expectations count.
+"""
+
+import asyncio
+import hashlib
+import hmac
+from collections.abc import Awaitable, Callable
+from contextlib import closing
+from functools import wraps
+from pathlib import Path
+from typing import Any
+
+from kube32.conformance import agent, containers, pods, workers
+from kube32.conformance.agent import Errors
+from kube32.conformance.errors import Skipped
+from kube32.conformance.listeners import Listener
+from kube32.conformance.scenario import scenario
+from kube32.conformance.session import OCTETS, Session
+from kube32.conformance.simulator import SIMULATOR
+from kube32.contract import NAMES
+from kube32.formats.objects import annotation, condition
+
+_STAYS = {NAMES.ann_migration: "Never"}
+
+
+def _tested_only(steps: Callable[[Session], Awaitable[None]]) -> Callable[[Session], Awaitable[None]]:
+    @wraps(steps)
+    async def run(s: Session) -> None:
+        if s.side.label == "tested":
+            if tuple(s.side.worker_program) == SIMULATOR:
+                raise Skipped("needs KUBE32_NODE_PROGRAM, the path of a k32node")
+            await steps(s)
+
+    return run
+
+
+def _digest(image: bytes) -> str:
+    return hashlib.sha256(image).hexdigest()
+
+
+@scenario(disruptive=True, may_skip=True)
+@_tested_only
+async def update(s: Session) -> None:
+    """An image that does not start is rolled back, a good one is verified, and pods keep their state in both cases."""
+    worker = await workers.join(s, program=["env", "KUBE32_TRIAL_MS=2000 600000", *s.side.worker_program])
+    path = s.path("Node", worker.name, "proxy/firmware")
+    good = await asyncio.to_thread(Path(s.side.worker_program[-1]).read_bytes)
+    broken = good[:5000]
+    await pods.run_pod(s, "probe", _STAYS, nodeName=worker.name)
+
+    async def send(image: bytes, code: int, message: str, query: str = "") -> None:
+        response = await s.send("PUT", f"{path}?{query or f'sha256={_digest(image)}'}", image, OCTETS)
+        s.expect(
+            f"response with {message!r}: {response}",
+            (response.code, message in response.data.decode()),
+            (code, True),
+        )
+
+    async def reports(reason: str, count: int) -> Any:
+        node = await s.wait(
+            "Node",
+            worker.name,
+            f"to report {reason}",
+            lambda found: (condition(found, NAMES.condition_firmware) or {})["reason"] == reason,
+        )
+        await s.until(
+            "the pod", lambda: s.send("GET", s.path("Pod", "probe", "proxy/state")), lambda r: r.code == 200
+        )
+        s.expect(f"request count after {reason}", (await pods.probe(s, "probe")).counter, count)
+        return node
+
+    async def event(reason: str, message: str) -> None:
+        query = f"/api/v1/events?fieldSelector=involvedObject.name={worker.name},reason={reason}"
+        found = await s.until(f"the Event {reason}", lambda: s.call("GET", query), lambda got: got["items"])
+        s.expect(
+            f"{found['items'][0]['message']!r} contains {message!r}", message in found["items"][0]["message"]
+        )
+
+    await send(broken, 400, "instead of 0000", f"sha256={'0' * 64}")
+    await send(b"\xe9" + broken, 400, "the image is for a chip")
+    hold = f"{pods.kubelet_path(s, 'checkpoint', 'probe', worker.name)}?leave=frozen&checkpoint=move&uid=1"
+    await s.call("POST", hold)
+    await send(broken, 409, "pod probe is migrating")
+    await s.send("POST", pods.kubelet_path(s, "thaw", "probe", worker.name))
+    await reports("UpToDate", 1)
+
+    await send(broken, 200, '"slot"', f"sha256={_digest(broken)}&version=not+a+word")
+    node = await reports("RolledBack", 2)
+    s.expect(
+        "the failed image",
+        (annotation(node, NAMES.ann_firmware_failed) or "").partition(".")[0],
+        _digest(broken),
+    )
+    await event("FirmwareRolledBack", "Firmware ? was rolled back")
+
+    good += b"another digest"
+    await send(good, 200, '"slot"', f"sha256={_digest(good)}&version=v9")
+    await event("FirmwareUpdated", "is verified")
+    node = await reports("UpToDate", 3)
+    marks = [annotation(node, name) or "" for name in (NAMES.ann_firmware_sha256, NAMES.ann_firmware_failed)]
+    s.expect("the running and the failed image", marks, [_digest(good), ""])
+    s.expect("the node stays schedulable", node["spec"].get("unschedulable"), None)
+
+
+@scenario(disruptive=True, may_skip=True)
+@_tested_only
+async def console(s: Session) -> None:
+    socket = s.settings.folder / f"{s.namespace.rpartition('-')[2]}.tty"  # a socket's path is short
+    worker = await workers.join(s, "--ephemeral", "--console", str(socket))
+    await pods.run_pod(s, "probe", nodeName=worker.name)
+    await pods.run_pod(s, "endless", module="endless", nodeName=worker.name)
+    await pods.create_pod(s, "waiting", container={"image": s.namespace}, nodeName=worker.name)
+    await containers.until(s, "waiting", "to back off", lambda one: "message" in one["state"]["waiting"])
+    reader, writer = await asyncio.open_unix_connection(socket)
+
+    async def facts(command: str) -> dict[str, str]:
+        writer.write(f"K32_CMD:{command}\r".encode())
+        text = await asyncio.wait_for(reader.readuntil(f"K32_OK:{command}".encode()), s.settings.timeout_s)
+        rows = (line.partition(":")[2].partition("=") for line in text.decode().split("\r\n") if "=" in line)
+        return {name.removeprefix(f"{s.namespace}/"): value for name, _, value in rows}
+
+    with closing(writer):
+        status, tasks, pool = await facts("STATUS"), await facts("TASKS"), await facts("POOL")
+        s.expect(
+            "STATUS",
+            [status[key] for key in ("node", "role", "pods", "tls")],
+            [worker.name, "worker", "3", "on"],
+        )
+        states = [tasks[name].split(" ")[0] for name in ("probe", "endless", "waiting")]
+        s.expect(
+            f"TASKS {states}",
+            states[0] in ("idle", "k32_tick") and states[1:] == ["_start", "ImagePullBackOff"],
+        )
+        s.expect("POOL", [pool[key] for key in ("probe", "waiting", "usedBytes")], ["4096", "0", "8192"])
+        s.expect("STORE", await facts("STORE"), {"journal": "none, this node stores no objects"})
+        s.expect("HEAP", int((await facts("HEAP"))["usedBytes"]) >= 0)
+        s.expect("NET", (await facts("NET"))["requestsWaiting"], "0")
+
+
+@scenario(disruptive=True, may_skip=True)
+@_tested_only
+async def plaintext_node(s: Session) -> None:
+    """Whoever observes its traffic can use its kubelet, but cannot give it firmware or repeat an old request."""
+    worker = await workers.join(s, "--ephemeral", plaintext=True)
+    address = (await s.get("Node", worker.name))["status"]["addresses"][0]["address"]
+    kubelet = Listener(s, address, worker.facts["kubeletPort"])
+    heard, _, key = worker.token.encode().partition(b".")
+    proof = f"Authorization: Bearer {hmac.digest(heard, b'kubelet', 'sha256').hex()}\r\n"
+    for headers, code in (("", 403), (f"Authorization: Bearer {heard.decode()}\r\n", 403), (proof, 200)):
+        s.expect("HTTP status of the kubelet", (await kubelet.ask("/pods", headers=headers)).code, code)
+
+    path = f"/firmware?sha256={_digest(b'hello')}"
+    # With the right key an image gets as far as its first bytes, but only once.
+    for secret, codes in ((heard, [403]), (b"", [403]), (key, [400, 403])):
+        challenge = (await kubelet.ask("/firmware", headers=proof)).body["challenge"]
+        signature = hmac.digest(secret, f"{challenge}\n{_digest(b'hello')}".encode(), "sha256").hex()
+        headers = f"{proof}{NAMES.header_signature}: {signature}\r\n"
+        found = [(await kubelet.ask(path, "", "PUT", headers, b"hello")).code for _ in codes]
+        s.expect("HTTP status of an update", found, codes)
+    response = await s.send("PUT", s.path("Node", worker.name, f"proxy{path}"), b"hello", OCTETS)
+    s.expect(f"the API server signs an update: {response}", "not a firmware image" in str(response))
+
+    pod = await agent.start(
+        s, "agent", None, agent.topics("news"), grants=["SERVICE_CALL"], nodeName=worker.name
+    )
+    own = f"https://kubernetes.default{s.path('Pod', 'agent')}"
+    s.expect("its pods have no token", (await pod.ask(own)).result, 403)
+    s.expect("HTTPS to a Service", (await pod.ask("https://absent/")).result, Errors.NOTSUP)
+    query = f"/api/v1/events?fieldSelector=involvedObject.name={worker.name},reason=PlaintextEgress"
+    found = (await s.until("the warning", lambda: s.call("GET", query), lambda got: got["items"]))["items"]
+    s.expect("it is recorded once", [event["count"] for event in found], [1])
+
+    async def deliver(endpoint: str, generation: int) -> tuple[int, int]:
+        headers = f"{proof}{NAMES.header_generation}: {generation}\r\n"
+        response = await kubelet.ask(endpoint, "", "POST", headers, f"{generation}".encode())
+        return response.code, int(response.headers.get(NAMES.header_generation, 0))
+
+    request, event = f"/proxy/{s.namespace}/agent/", f"/events/{s.namespace}/news"
+    code, least = await deliver(request, 0)
+    s.expect("a sender without a generation gets a new one", (code, least > 0), (503, True))
+    found = [await deliver(endpoint, least + more) for more in (0, 2, 1) for endpoint in (request, event)]
+    s.expect("generations", found, [(200, 0)] * 4 + [(503, least + 2)] * 2)
+    await deliver(event, least + 3)
+    delivered = (await containers.logged(s, "agent", f"news{least + 3}"))[-3:]
+    s.expect("delivered events", delivered, [f"news{least + more}" for more in (0, 2, 3)])

@@ -1,0 +1,249 @@
+"""A node's Ingress listener and NodePorts, from this computer."""
+
+import asyncio
+from typing import Any
+
+from kube32.conformance import agent, containers, listeners, pods
+from kube32.conformance.agent import Script
+from kube32.conformance.errors import Skipped
+from kube32.conformance.listeners import NO_RESPONSE, Listener
+from kube32.conformance.scenario import scenario
+from kube32.conformance.session import Session
+from kube32.formats.hosts import is_loopback
+from kube32.formats.objects import Obj
+
+
+async def _backend(s: Session, name: str, status: int = 200, **options: Any) -> agent.Agent:
+    """An agent that responds with this status, and its Service."""
+    pod = await agent.start(s, name, **options)
+    await pod.run(("store", agent.STATUS, status))
+    await s.create("Service", name, spec={"selector": {"app": name}, "ports": [{"name": "http", "port": 80}]})
+    return pod
+
+
+def _to(service: str, port: int | str = 80) -> Obj:
+    return {"service": {"name": service, "port": {"number" if isinstance(port, int) else "name": port}}}
+
+
+def _rule(host: str, *paths: tuple[str, str, Obj]) -> Obj:
+    rows = [{"path": path, "pathType": kind, "backend": backend} for path, kind, backend in paths]
+    return {"host": host, "http": {"paths": rows}}
+
+
+async def _expose(s: Session, *services: str) -> None:
+    """Gives each Service the host SERVICE.NAMESPACE."""
+    rules = [_rule(f"{name}.{s.namespace}", ("/", "Prefix", _to(name))) for name in services]
+    await s.create("Ingress", "hosts", spec={"rules": rules})
+
+
+@scenario("Ingress", "Service", on_node=True, pods=3, disruptive=True, may_skip=True)
+async def rules(s: Session) -> None:
+    """The most specific host wins, then the longest path. It is disruptive because it sets a default backend."""
+    node, domain = await listeners.ingress(s), s.namespace
+    if (await s.call("GET", "/apis/networking.k8s.io/v1/ingresses"))["items"]:
+        raise Skipped(f"the {s.side.label} cluster has Ingresses of its own")
+    for name, status in (("a", 201), ("b", 202), ("c", 203)):
+        await _backend(s, name, status)
+    web, deep = f"web.{domain}", f"deep.web.{domain}"
+    paths = (
+        ("/app/", "Prefix", _to("a")),
+        ("/app/v2", "Prefix", _to("b", "http")),
+        ("/app/v2", "Exact", _to("c")),
+    )
+    broken = (
+        ("/port", "Prefix", _to("a", 81)),
+        ("/name", "Prefix", _to("a", "other")),
+        ("/none", "Prefix", _to("x")),
+    )
+    spec = {
+        "rules": [_rule(f"*.{domain}", ("/app/v1/long", "Prefix", _to("c"))), _rule(web, *paths, *broken)]
+    }
+    await s.create("Ingress", "web", spec=spec)
+    await node.until(203, "/app/v2", web)
+
+    async def expect(*rows: tuple[str, str, int]) -> None:
+        for host, target, code in rows:
+            response = await node.ask(target, host)
+            s.expect(f"HTTP status of {host}{target}", response.code, code)
+            if code >= 400:
+                s.observe_response(f"{host}{target}", code, response)
+
+    await expect(
+        *((web, target, 201) for target in ("/app", "/app/", "/app/v22", "/app?x", "/app/v1/long")),
+        *((web, target, 202) for target in ("/app/v2/", "/app/v2/a")),
+        (f"{web.upper()}:8080", "/app/v2?x", 203),
+        (f"other.{domain}", "/app/v1/long", 203),
+        *((web, target, 404) for target in ("/", "/apple")),
+        *((host, "/app/v1/long", 404) for host in (domain, f".{domain}", deep, "[::1]:80")),
+        *((web, target, 503) for target in ("/port", "/name", "/none")),
+    )
+    await s.patch("Ingress", "web", spec={"defaultBackend": _to("b")})
+    await node.until(202, "/", deep)
+    # Only a client on the node's own computer may name a Service.
+    own = is_loopback(node.host)
+    await expect(
+        (web, "/apple", 202),
+        (web, "/app", 201),
+        *((f"a.{domain}.svc{rest}", "/", 201 if own else 202) for rest in ("", ":80", ".cluster.local:8080")),
+        *((host, "/", 202) for host in (f"x.{domain}.svc", f"a.a.{domain}.svc", "a.svc", ".svc")),
+    )
+
+
+@scenario("Ingress", "Service", on_node=True, nodes=2, pods=2, may_skip=True)
+async def requests(s: Session) -> None:
+    """A pod gets the same request on the listener's node and on another, or none if the request is invalid."""
+    node = await listeners.ingress(s)
+    for name, place in zip(("near", "far"), s.nodes, strict=False):
+        await _backend(s, name, nodeName=place)
+    await _expose(s, "near", "far")
+    headers = (
+        "Cookie: a=1\r\ncookie: b=2\r\nX-Forwarded-For: 192.0.2.1\r\n"
+        "X-Request-Id: 7\r\nConnection: X-Request-Id\r\nX-Other: 1\r\n"
+    )
+    cookies = [("k32_resp_header", "Set-Cookie", value) for value in ("a=1", "b=2, 3")]
+    most = s.side.schedulable[0].limits.pod_request_body_bytes
+    for name in ("near", "far"):
+        host = f"{name}.{s.namespace}"
+        await node.until(200, "/", host)
+        for target in ("/x?", "//a//", "/a%2Fb?c=%20&d=../", "/..a/.b", "/%zz"):
+            s.expect(
+                f"{target} at {name}",
+                (await node.ask(target, host)).data.split(b"\n")[0],
+                f"GET {target}".encode(),
+            )
+        for target in ("/a/../b", "/%2e%2e/b", "/a/./b", "/a%00b", "/a%2F..%2Fb", "/a%5C..", "/%ff"):
+            s.observe_response(f"{target} at {name}", 400, await node.ask(target, host))
+        chunked = f"{headers}Transfer-Encoding: chunked\r\n"
+        for framing, body in ((headers, b"body"), (chunked, b"2\r\nbo\r\n2\r\ndy\r\n0\r\n\r\n")):
+            _, cookie, forwarded, *rest = (await node.ask("/", host, "POST", framing, body)).data.split(b"\n")
+            s.expect(
+                f"request at {name}",
+                [cookie, forwarded[:28], *rest],
+                [b"Cookie: a=1, b=2", b"X-Forwarded-For: 192.0.2.1, ", b"", b"body"],
+            )
+        script = Script(
+            *cookies,
+            ("k32_resp_header", "X-Kube32-Frozen", "1"),
+            ("k32_resp_begin", 200, "a/b"),
+            *[("k32_resp_write", 4096, 4096)] * 5,
+        )
+        response = await node.ask("/", host, "POST", body=bytes(script))
+        shown = [
+            row
+            for row in response.headers.items()
+            if row[0].lower().startswith(("set-", "x-", "content-type"))
+        ]
+        s.expect(
+            f"headers from {name}",
+            sorted(shown),
+            [("Content-Type", "a/b"), ("Set-Cookie", "a=1"), ("Set-Cookie", "b=2, 3")],
+        )
+        s.expect(f"streamed body from {name}", response.data == bytes(5 * 4096))
+        s.expect(f"HEAD at {name}", (await node.ask("/", host, "HEAD")).code, 200)
+    s.observe_response(
+        "announced body that is too large",
+        413,
+        await node.ask("/", host, "POST", f"Content-Length: {most + 1}\r\n"),
+    )
+    body = b"%x\r\n" % (most + 1) + bytes(most + 1)
+    s.observe_response(
+        "chunked body that is too large",
+        413,
+        await node.ask("/", host, "POST", "Transfer-Encoding: chunked\r\n", body),
+    )
+    s.observe_response("target that is no path", 400, await node.ask("*", host, "OPTIONS"))
+    async with node.sending(
+        node.request("/log", f"near.{s.namespace}", "POST", "Content-Length: 9\r\n") + b"half"
+    ):
+        await node.ask("/", host)
+    await node.ask("/", f"near.{s.namespace}")
+    s.expect(
+        "a request without its whole body is not delivered", await containers.log(s, "near"), ["started"]
+    )
+
+
+@scenario("Ingress", "Service", on_node=True, pods=1, may_skip=True)
+async def held_requests(s: Session) -> None:
+    """Requests wait for a frozen pod, unless their client leaves or their Service is deleted."""
+    node, host = await listeners.ingress(s), f"web.{s.namespace}"
+    await _backend(s, "web")
+    await _expose(s, "web")
+    await node.until(200, "/", host)
+
+    async def waiting(count: int) -> None:
+        path = s.path("Node", s.nodes[0], "proxy/stats")
+        await s.until(
+            f"{count} waiting requests",
+            lambda: s.call("GET", path),
+            lambda got: got["requests"]["waiting"] == count,
+        )
+
+    async def hold(target: str) -> "asyncio.Future[Any]":
+        held = asyncio.ensure_future(node.ask(target, host))
+        s.cleanup.callback(held.cancel)
+        await waiting(1)
+        return held
+
+    freeze = pods.kubelet_path(s, "checkpoint", "web") + "?leave=frozen"
+    await s.call("POST", freeze)
+    (await hold("/log-abandoned")).cancel()
+    await waiting(0)
+    held = await hold("/log-held")
+    await s.call("POST", pods.kubelet_path(s, "thaw", "web"))
+    s.expect("HTTP status after the thaw", (await held).code, 200)
+    s.expect(
+        "delivered requests",
+        [one for one in await containers.log(s, "web") if "/log" in one],
+        ["GET /log-held"],
+    )
+    await s.call("POST", freeze)
+    held = await hold("/")
+    await s.delete("Service", "web")
+    s.observe_response("after the Service's deletion", 503, await held)
+
+
+@scenario("Service", on_node=True, nodes=2, pods=2, may_skip=True)
+async def node_ports(s: Session) -> None:
+    """Pods take turns, unless the Service has session affinity. The port closes with the Service."""
+    host = (await listeners.ingress(s)).host
+    for name, place, status in (("a", s.nodes[0], 201), ("b", s.nodes[1], 202)):
+        await (await agent.start(s, name, nodeName=place)).run(("store", agent.STATUS, status))
+    spec = {"type": "NodePort", "selector": {"conformance": s.namespace}, "ports": [{"port": 80}]}
+    port = Listener(s, host, (await s.create("Service", "web", spec=spec))["spec"]["ports"][0]["nodePort"])
+
+    async def statuses() -> list[int]:
+        return [(await port.ask()).code for _ in range(4)]
+
+    await s.until("the pods to take turns", statuses, lambda found: found in ([201, 202] * 2, [202, 201] * 2))
+    await s.patch("Service", "web", spec={"sessionAffinity": "ClientIP"})
+    await s.until("one pod to get all requests", statuses, lambda found: found in ([201] * 4, [202] * 4))
+    await s.patch("Service", "web", spec={"selector": {"app": "absent"}})
+    s.observe_response("without pods", 503, await port.until(503))
+    await s.delete("Service", "web")
+    await s.until("the port to close", port.ask, lambda response: response is NO_RESPONSE)
+
+
+@scenario("Device", "Ingress", on_node=True, pods=1, may_skip=True)
+async def cross_site_commands(s: Session) -> None:
+    """A web page of another site can read a Device, but not operate it."""
+    node, host = await listeners.ingress(s), f"chip.{s.namespace}"
+    await s.create(
+        "Device", "chip", spec={"driver": "chip-temp", "nodeSelector": {"kubernetes.io/hostname": s.nodes[0]}}
+    )
+    await _backend(s, "web")
+    await _expose(s, "chip", "web")
+    await node.until(200, "/", host)
+    foreign = "Origin: http://other.example\r\n"
+    for method, headers, is_refused in (
+        ("POST", foreign, True),
+        ("POST", "Sec-Fetch-Site: same-site\r\n", True),
+        ("POST", f"{foreign}Sec-Fetch-Site: same-origin\r\n", False),
+        ("POST", "Sec-Fetch-Site: none\r\n", False),
+        ("POST", f"Origin: https://{host}\r\n", False),
+        ("POST", "", False),
+        ("GET", foreign, False),
+    ):
+        response = await node.ask("/", host, method, headers, b'{"action":"absent"}' * (method == "POST"))
+        s.expect(f"{method} with {headers!r} is refused", response.code == 403, is_refused)
+        s.observe(f"{method} with {headers!r}", response.body if is_refused else response.code)
+    s.expect("another Service", (await node.ask("/", f"web.{s.namespace}", "POST", foreign)).code, 200)

@@ -1,0 +1,320 @@
+"""How a container starts, ends and restarts, and what its status and its log then say."""
+
+import asyncio
+import hashlib
+
+from kube32.conformance import agent, containers, pods
+from kube32.conformance.agent import MEMORY, Call, Errors
+from kube32.conformance.normalize import without
+from kube32.conformance.scenario import scenario
+from kube32.conformance.session import OCTETS, STRATEGIC, Session
+from kube32.contract import NAMES
+from kube32.formats.objects import Obj, condition, is_true
+
+_NESTED = """(module (memory 1) (func $inner unreachable) (func $outer (call $inner))
+  (func $start (export "_start") (call $outer)))"""
+_LONG_LOOP = """(local i32)
+  (loop (br_if 0 (i32.lt_u (local.tee 0 (i32.add (local.get 0) (i32.const 1))) (i32.const 2000000))))"""
+_START_FUNCTION = '(module (memory 1) (func $first {}) (start $first) (func (export "_start")))'
+
+
+@scenario(on_node=True, pods=1)
+async def endings(s: Session) -> None:
+    """Each kind of failure has its exit code, and the client of the last request learns of it."""
+    words = ("k32_fs_open", "/dev/termination-log", 0x41), ("k32_fs_write", 0, "last words")
+    budget = {NAMES.ann_execution_budget: "0.05s"}
+    fallback = {"terminationMessagePolicy": "FallbackToLogsOnError"}
+    cases: tuple[tuple[str, list[Call], Obj, Obj, int, int, str, str], ...] = (
+        (
+            "divide",
+            [("k32_resp_begin", 200, ""), ("divide", 1, 0)],
+            {},
+            {},
+            500,
+            136,
+            "Error",
+            "divide by zero",
+        ),
+        (
+            "bounds",
+            [("load", MEMORY - 3)],
+            fallback,
+            {},
+            500,
+            139,
+            "Error",
+            "started\nwasm trap: out of bounds",
+        ),
+        (
+            "kernel",
+            [("k32_argmax_f32", 0, 0)],
+            {},
+            {},
+            500,
+            134,
+            "Error",
+            "unsupported import env.k32_argmax",
+        ),
+        ("budget", [("spin",)], {}, budget, 500, 152, "Error", "ran longer than 50 ms"),
+        ("units", [("spin",)], {}, {NAMES.ann_execution_budget: "2000000"}, 500, 152, "Error", "than 30 ms"),
+        ("exit", [("k32_resp_begin", 201, ""), ("k32_exit", 3)], {}, {}, 201, 3, "Error", "exit code 3"),
+        ("words", [*words, ("proc_exit", 0)], fallback, {}, 500, 0, "Completed", "last words"),
+    )
+    for name, calls, container, annotations, status, *end in cases:
+        pod = await agent.start(s, name, container, annotations, restartPolicy="Never")
+        s.observe_response(f"response of {name}", status, await pod.send(*calls))
+        await containers.terminated(s, name, *end)  # type: ignore[arg-type]
+        s.observe(
+            f"log of {name}", [containers.without_offsets(line) for line in await containers.log(s, name)]
+        )
+        await s.delete("Pod", name)
+    for name, source, *end in (
+        ("nested", _NESTED, 134, "Error", "in _start, at inner"),
+        ("start-loop", _START_FUNCTION.format(_LONG_LOOP), 0, "Completed", ""),
+    ):
+        await pods.create_pod(s, name, **pods.inline(source), restartPolicy="Never")
+        await containers.terminated(s, name, *end)  # type: ignore[arg-type]
+        s.observe(
+            f"log of {name}", [containers.without_offsets(line) for line in await containers.log(s, name)]
+        )
+        await s.delete("Pod", name)
+    await pods.create_pod(
+        s, "start-trap", **pods.inline(_START_FUNCTION.format("unreachable")), restartPolicy="Never"
+    )
+    ended = containers.first(await pods.in_phase(s, "Pod", "start-trap", "Failed"))["state"]["terminated"]
+    s.expect(
+        "trap in the start function",
+        (ended["exitCode"], ended["message"].split(",")[0]),
+        (134, "wasm trap: unreachable in (start)"),
+    )
+    await pods.create_pod(s, "too-large", **pods.inline('(module (memory 2) (func (export "_start")))'))
+    await containers.waiting(s, "too-large", "CreateContainerConfigError", "raise limits.memory")
+
+
+@scenario(on_node=True, pods=2)
+async def restarts(s: Session) -> None:
+    """The first is immediate and the second backs off. Each run keeps its own log."""
+    pod = await agent.start(s, "agent", restartPolicy="OnFailure")
+    first_run = containers.first(await s.get("Pod", "agent"))["containerID"]
+    await pod.send(("k32_log", "first"), ("k32_exit", 1))
+    status = await containers.restarted(s, "agent")
+    containers.expect_end(s, "first end", status["lastState"]["terminated"], 1, "Error")
+    for query, expected in (
+        ("", ["started"]),
+        ("previous=true", ["started", "first"]),
+        (f"containerID={first_run}", ["started", "first"]),
+        (f"containerID={status['containerID']}", ["started"]),
+    ):
+        s.expect(f"log?{query}", await containers.log(s, "agent", query), expected)
+    await s.compare("log of an unknown run", 400, "GET", f"{s.path('Pod', 'agent', 'log')}?containerID=x")
+    await pod.send(("k32_log", "second"), ("k32_exit", 2))
+    await containers.waiting(s, "agent", "CrashLoopBackOff", "back-off 10s")
+    await containers.event(s, "agent", "BackOff", "Back-off restarting failed container main")
+    s.expect("previous log", await containers.log(s, "agent", "previous=true"), ["started", "second"])
+    s.expect("phase", (await s.get("Pod", "agent"))["status"]["phase"], "Running")
+    s.observe_response("request during the back-off", 503, await pod.get())
+
+    done = await agent.start(s, "done", restartPolicy="OnFailure")
+    await done.send(("k32_exit", 0))
+    s.observe("completed", (await pods.in_phase(s, "Pod", "done", "Succeeded"))["status"])
+
+
+@scenario(on_node=True, pods=3)
+async def several_containers(s: Session) -> None:
+    """Init containers run first, in order. Requests go to the container that handles them."""
+    job, failing, endless = [await pods.image(s, name) for name in ("job", "failing", "endless")]
+    small = {"resources": {"limits": {"memory": "4Ki"}}}
+    pod = await pods.template(s, "staged", nodeName=s.nodes[0])
+    pod["spec"]["containers"].insert(0, {"name": "side", "image": endless, **small})
+    pod["spec"]["initContainers"] = [{"name": name, "image": job, **small} for name in ("one", "two")]
+    await s.create("Pod", "staged", **pod)
+    s.observe("status", (await pods.ready(s, "staged"))["status"])
+    s.expect("request count", (await pods.probe(s, "staged")).counter, 1)
+    s.observe("log of an init container", await containers.log(s, "staged", "container=one"))
+    await s.delete("Pod", "staged")
+
+    stages = [{"name": "one", "image": failing, **small}, {"name": "two", "image": job, **small}]
+    await pods.create_pod(s, "fails", initContainers=stages, restartPolicy="Never")
+    s.observe("failed init container", (await pods.in_phase(s, "Pod", "fails", "Failed"))["status"])
+    await s.compare("log of a waiting container", 400, "GET", s.path("Pod", "fails", "log?container=main"))
+
+    def init_state(found: Obj) -> Obj:
+        return dict(found["status"]["initContainerStatuses"][0]["state"]["waiting"])
+
+    for name, image, reason in (
+        ("retries", failing, "CrashLoopBackOff"),
+        ("stays", await pods.image(s), "CreateContainerConfigError"),
+    ):
+        await pods.create_pod(s, name, initContainers=[{"name": "one", "image": image, **small}])
+        found = await s.wait("Pod", name, reason, lambda obj, r=reason: init_state(obj)["reason"] == r)  # type: ignore[misc]
+        s.observe(f"init container that {name}", found["status"])
+        s.expect("phase", found["status"]["phase"], "Pending")
+        await s.delete("Pod", name)
+
+
+@scenario(on_node=True, pods=1)
+async def images(s: Session) -> None:
+    """A pod waits for its module, and restarts when its image changes."""
+    name, job = s.namespace, pods.module_bytes("job")
+    await pods.create_pod(s, "invalid", container={"image": "ftp://a/b"})
+    await containers.waiting(s, "invalid", "InvalidImageName")
+    await containers.event(s, "invalid", "InspectFailed", "ftp://a/b")
+    await s.delete("Pod", "invalid")
+
+    async def retry(step: str) -> None:
+        await s.patch("Pod", "late", metadata={"annotations": {"step": step}})
+
+    container = {"image": f"example.com/team/{name}:v1"}
+    await pods.create_pod(s, "late", container=container, restartPolicy="Never")
+    await containers.waiting(s, "late", "ImagePullBackOff", "not found; push it")
+    await containers.event(s, "late", "Failed", "ErrImagePull")
+    await s.compare("log without a module", 400, "GET", s.path("Pod", "late", "log"))
+    await s.create("Module", name)
+    await retry("created")
+    await containers.waiting(s, "late", "ImagePullBackOff", "has no data yet")
+    await s.call("PUT", s.path("Module", name, "data"), job, OCTETS)
+    await retry("uploaded")
+    found = await pods.in_phase(s, "Pod", "late", "Succeeded")
+    s.expect(
+        "pinned digest",
+        found["metadata"]["annotations"][NAMES.ann_wasm_sha256],
+        hashlib.sha256(job).hexdigest(),
+    )
+
+    await pods.run_pod(s, "changed")
+    await s.call(
+        "PATCH",
+        s.path("Pod", "changed"),
+        {"spec": {"containers": [{"name": "main", "image": (image := await pods.image(s, "endless"))}]}},
+        STRATEGIC,
+    )
+    status = await containers.restarted(s, "changed")
+    s.expect(
+        "imageID",
+        status["imageID"],
+        f"wasm-sha256:{hashlib.sha256(pods.module_bytes('endless')).hexdigest()}",
+    )
+    await containers.event(s, "changed", "Killing", "definition changed")
+    s.expect("image", status["image"], image)
+
+
+@scenario(on_node=True, pods=2)
+async def deadlines_and_gates(s: Session) -> None:
+    await pods.run_pod(s, "timed", activeDeadlineSeconds=200_000)
+    await pods.create_pod(s, "gated", readinessGates=[{"conditionType": "example.com/gate"}])
+    for status, expected in ((None, "does not exist"), ("False", "but False"), ("True", "")):
+        if status:
+            patch = {"status": {"conditions": [{"type": "example.com/gate", "status": status}]}}
+            await s.call("PATCH", s.path("Pod", "gated", "status"), patch, STRATEGIC)
+
+        def holds(pod: Obj, expected: str = expected) -> bool:
+            message = (condition(pod, "Ready") or {}).get("message", "")
+            return (
+                is_true(pod, "ContainersReady")
+                and expected in message
+                and is_true(pod, "Ready") != bool(expected)
+            )
+
+        found = await s.wait("Pod", "gated", f"to follow its gate ({status})", holds)
+        s.observe(f"Ready with the gate {status}", condition(found, "Ready"))
+    s.expect("a distant deadline has not passed", is_true(await s.get("Pod", "timed"), "Ready"))
+    await s.patch("Pod", "timed", spec={"activeDeadlineSeconds": 1})
+    await containers.until(s, "timed", "to terminate", lambda found: found["state"]["terminated"])
+    expired = (await s.get("Pod", "timed"))["status"]
+    s.expect("phase and reason", (expired["phase"], expired["reason"]), ("Failed", "DeadlineExceeded"))
+    s.observe("expired pod", expired)
+    await containers.event(s, "timed", "DeadlineExceeded", "longer than the specified deadline")
+
+
+@scenario(on_node=True, pods=1)
+async def status_repair(s: Session) -> None:
+    """The kubelet corrects a status that somebody has overwritten."""
+    right = (await pods.run_pod(s, "probe"))["status"]
+    unready = [{**row, "status": "False"} if row["type"] == "Ready" else row for row in right["conditions"]]
+    for wrong in (
+        {"conditions": unready},
+        {"containerStatuses": [{**containers.first({"status": right}), "restartCount": 5}]},
+    ):
+        await s.call("PATCH", s.path("Pod", "probe", "status"), {"status": wrong})
+        await s.wait(
+            "Pod",
+            "probe",
+            f"to have its {', '.join(wrong)} again",
+            lambda pod: without(pod["status"], "lastTransitionTime") == without(right, "lastTransitionTime"),
+        )
+    s.expect("starts", (await pods.probe(s, "probe")).inits, 1)
+
+
+@scenario(on_node=True, pods=2)
+async def ticks(s: Session) -> None:
+    """They follow the pod's interval, and come sooner if k32_tick asks for it."""
+    slow = await agent.start(s, "slow", None, {NAMES.ann_tick_interval: "1h30m"})
+    fast = await agent.start(s, "fast", None, {NAMES.ann_tick_interval: "20"})
+    await s.until("20 ticks", lambda: fast.result("load", agent.TICKS), lambda count: count > 20)
+    count, now_ms = (one.result for one in await fast.run(("load", agent.TICKS), ("k32_time_ms",)))
+    s.expect(f"{count} ticks in {now_ms} ms are at least 20 ms apart", count <= now_ms / 20 + 2)
+    s.expect("ticks with a long interval", await slow.result("load", agent.TICKS), 1)
+
+
+@scenario(on_node=True, pods=1, only_if=lambda side: side.schedulable[0].limits.pod_log_burst_lines <= 200)
+async def log_limits(s: Session) -> None:
+    """A board keeps only the last lines, and counts those that come too fast."""
+    limits = s.side.schedulable[0].limits
+    pod = await agent.start(s, "agent")
+    count = limits.pod_log_ring_bytes // 1000 + 2
+    await pod.run(*(("k32_log", f"{number:01000}") for number in range(count)))
+    kept = [int(line) for line in await containers.log(s, "agent")]
+    s.expect("the last lines are kept", kept, list(range(count - len(kept), count)))
+    s.expect(f"{len(kept)} lines fill the buffer", count - 5 <= len(kept) <= count - 2)
+    await pod.run(*[("k32_log", "x\n" * 500)] * 4)
+
+    async def last_lines() -> list[str]:
+        await pod.run(("k32_log", "end"))
+        return await containers.log(s, "agent")
+
+    lines = await s.until("the rate limit to recover", last_lines, lambda found: found[-1] == "end")
+    s.expect("dropped lines are counted", any("log lines dropped: more than" in line for line in lines))
+    s.expect(
+        "lines since a time, with their timestamps",
+        [line.split(" ")[1] for line in await containers.log(s, "agent", "timestamps=true&tailLines=1")],
+        ["end"],
+    )
+
+
+@scenario(on_node=True, pods=1)
+async def deletion_during_a_call(s: Session) -> None:
+    """The call is interrupted after the grace period, and its client is told."""
+    await pods.run_pod(s, "probe")
+    blocked = asyncio.ensure_future(s.send("GET", s.path("Pod", "probe", "proxy/block")))
+    s.cleanup.callback(blocked.cancel)
+    await containers.logged(s, "probe", "request")
+    await s.delete("Pod", "probe")
+    s.observe_response("interrupted request", 502, await blocked)
+
+
+@scenario(on_node=True, pods=1)
+async def saved_state_calls(s: Session) -> None:
+    """A value has at most 1 KiB, and a workload that writes too much is refused without losing its value."""
+    pod = await agent.start(s, "agent")
+    await pod.expect(
+        "saving and loading",
+        (("k32_state_load", agent.Out(4)), Errors.NOENT, b""),
+        (("k32_state_save", 0, 1025), Errors.INVAL),
+        (("k32_state_save", MEMORY - 1, 2), Errors.FAULT),
+        (("k32_state_save", "value"), 0),
+        (("k32_state_load", agent.Out(9)), 5, b"value"),
+        (("k32_state_load", agent.Out(2)), 5, b"va"),
+        (("k32_state_load", MEMORY - 1, 2), Errors.FAULT),
+    )
+    # 16 KiB may be written at once, and each write counts 160 bytes more.
+    writes = [call for n in range(1, 21) for call in (("store", 4096, n), ("k32_state_save", 4096, 1024))]
+    results = [one.result for one in await pod.run(*writes)][1::2]
+    s.expect("writes within the limit", results[:13], [0] * 13)
+    s.expect("writes beyond it are refused", Errors.AGAIN in results)
+    last = max(number for number, result in enumerate(results, 1) if result == 0)
+    await pod.expect(
+        "after a refused write",
+        (("k32_state_load", 4096, 1024), 1024),
+        (("load", 4096), last),
+        (("k32_state_save", 4096, 1024), 0),
+    )

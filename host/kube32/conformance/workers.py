@@ -1,0 +1,80 @@
+"""A temporary worker on this computer that runs the tested implementation, and can be stopped or cut off."""
+
+import signal
+from collections.abc import Sequence
+from urllib.parse import urlsplit
+
+from kube32.conformance import nodes
+from kube32.conformance.errors import Skipped, Unmet
+from kube32.conformance.relay import Relay
+from kube32.conformance.session import Session
+from kube32.conformance.simulator import SIMULATOR, NodeProcess
+from kube32.contract import JOIN_PATH, NAMES, NODE_CREDENTIALS_PATH
+from kube32.formats.objects import Obj, is_true
+
+
+class Worker:
+    """It is named after the scenario's namespace, and keeps its data over a restart."""
+
+    def __init__(self, s: Session, program: Sequence[str]) -> None:
+        self.name = s.namespace
+        self.is_firmware = tuple(program) != SIMULATOR
+        self.process = NodeProcess(self.name, s.folder, program)
+        self.link = Relay(urlsplit(s.side.access.server).port or 443)
+        """Its connections to the API server, if it has joined with `relayed`."""
+        self.facts: Obj = {}
+        """Its ready file."""
+        self.options: list[str] = []
+        self.token = ""
+        self._s = s
+
+    @property
+    def log(self) -> str:
+        return (self.process.folder / "log.txt").read_text(errors="replace")
+
+    async def start(self, *options: str) -> None:
+        """Returns when the API shows it as Ready."""
+        token = ("--token", self.token) if self.is_firmware else ()
+        self.facts = await self.process.start(*self.options, *token, *options, token=self.token)
+        await self._s.wait("Node", self.name, "to be Ready", lambda node: is_true(node, "Ready"))
+
+    async def shut_down(self) -> None:
+        await self.process.stop(signal.SIGTERM)
+
+    async def cut_power(self) -> None:
+        await self.process.stop()
+
+
+async def join(
+    s: Session,
+    *options: str,
+    relayed: bool = False,
+    plaintext: bool = False,
+    program: Sequence[str] | None = None,
+) -> Worker:
+    """Starts a worker whose taint keeps the user's pods away. It is removed after the scenario. Raises Skipped."""
+    if s.side.psram_bytes and len(s.side.nodes) >= s.side.limits.cluster_nodes:
+        raise Skipped(f"the {s.side.label} cluster is at its node limit, so no temporary worker can join")
+    worker, url = Worker(s, program or s.side.worker_program), s.side.access.server
+    if relayed:
+        if urlsplit(url).hostname != "127.0.0.1":
+            raise Skipped(f"needs a control plane on this computer, not at {url}")
+        s.cleanup.push_async_callback(worker.link.close)
+        url = f"https://127.0.0.1:{await worker.link.start()}"
+    spec = {"plain": True} if plaintext else {"invite": True}
+    joined = await s.send("POST", JOIN_PATH, nodes.join_request(nodeName=worker.name, **spec))
+    if joined.code >= 300:
+        raise (Skipped if plaintext else Unmet)(f"the {s.side.label} cluster admits no such node: {joined}")
+    worker.token = joined.body["status"]["token"]
+    url = f"http://{joined.body['status']['plain']}" if plaintext else url
+    lease = f"/apis/coordination.k8s.io/v1/namespaces/{NAMES.lease_namespace}/leases/{worker.name}"
+    s.cleanup.push_async_callback(s.send, "DELETE", NODE_CREDENTIALS_PATH.format(node=worker.name))
+    s.cleanup.push_async_callback(s.send, "DELETE", lease)
+    s.cleanup.push_async_callback(s.delete, "Node", worker.name)
+    # The namespace's deletion would otherwise wait for the stopped kubelet.
+    s.cleanup.push_async_callback(s.send, "DELETE", f"{s.path('Pod')}?gracePeriodSeconds=0")
+    s.cleanup.push_async_callback(worker.cut_power)
+    worker.options = ["--worker", "--profile", s.side.limits.profile, "--join", url, *options]
+    await worker.start()
+    await s.patch("Node", worker.name, spec={"taints": [{"key": s.settings.run, "effect": "NoSchedule"}]})
+    return worker
