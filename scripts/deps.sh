@@ -6,7 +6,7 @@ set -eu
 
 base="python3 python3-venv python3-dev git curl ca-certificates"
 native="cmake g++ gcc make libmbedtls-dev doctest-dev"
-sanitizers="clang lld libclang-rt-dev"
+sanitizers="clang lld libclang-rt-dev llvm"
 machines="qemu-system-x86 qemu-utils qemu-block-extra libaio-dev libibverbs1 librdmacm1"
 machines="$machines iproute2 nftables conntrack e2fsprogs openssh-client"
 linters="clang-tidy shellcheck"

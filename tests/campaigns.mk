@@ -91,6 +91,12 @@ kill: $(VENV)/.test ## Kill a control plane under concurrent writers (N, SEED)
 planted-faults: $(VENV)/.test ## Every planted fault against the conformance command
 	KUBE32_PLANTED_FAULTS=all $(PYTEST) tests/conformance/test_planted_faults.py $(ARGS)
 
+conformance-coverage: $(VENV)/.test ## The firmware lines that the conformance scenarios execute (ARGS)
+	$(BIN)/python scripts/conformance_coverage.py $(ARGS)
+
+conformance-mutants: $(VENV)/.test ## How many firmware mutants the conformance scenarios report (N, SEED, ARGS)
+	$(BIN)/python scripts/conformance_mutants.py --count $(or $(N),100) --seed $(or $(SEED),1) $(ARGS)
+
 admission: $(VENV)/.test ## Generated objects and request sequences against both API servers (N, SEED)
 	KUBE32_ADMISSION_ROUNDS=$(or $(N),300) KUBE32_ADMISSION_SEED=$(or $(SEED),1) $(PYTEST) tests/contract/admission $(ARGS)
 
