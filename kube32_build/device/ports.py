@@ -2,7 +2,6 @@
 
 import errno
 import os
-import socket
 import stat
 import sys
 from collections.abc import Callable
@@ -14,6 +13,7 @@ import serial
 from serial.tools import list_ports
 from serial.urlhandler import protocol_socket
 
+from kube32.system.sockets import unix_socket
 from kube32_build.device.errors import DeviceError, Exit
 
 ESPRESSIF, WCH, SILICON_LABS = 0x303A, 0x1A86, 0x10C4
@@ -131,7 +131,7 @@ class _UnixSocket(protocol_socket.Serial):
 
     def open(self) -> None:
         """Connects. Raises OSError."""
-        made = socket.socket(socket.AF_UNIX)
+        made = unix_socket()
         try:
             made.connect(str(self.portstr))
         except OSError:
@@ -198,7 +198,7 @@ def _is_serial(path: Path) -> bool:
     resets boards.
     """
     status = path.stat()
-    if not stat.S_ISCHR(status.st_mode):
+    if sys.platform == "win32" or not stat.S_ISCHR(status.st_mode):
         return stat.S_ISSOCK(status.st_mode)
     entry = Path(f"/sys/dev/char/{os.major(status.st_rdev)}:{os.minor(status.st_rdev)}")
     return not entry.exists() or entry.resolve().parent.name == "tty"

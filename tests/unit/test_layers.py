@@ -164,6 +164,37 @@ def test_kube32_build_knows_the_contract_its_bindings_and_the_formats_alone() ->
                 assert module.split(".")[1] in allowed, f"{path}:{line}: {module}"
 
 
+PLATFORM_CODE = re.compile(
+    r"\bsys\.platform\b|\bos\.name\b|platform\.system\(\) *(==|!=|in|not)|\bsystem\.NAME *(==|!=|in|not)"
+    r"|^ *(import|from) (fcntl|resource|termios|msvcrt|winreg|_winapi|win32\w+|uvloop)\b"
+    r"|\bos\.(open|fsync|fdatasync|kill|killpg|fork|fwalk|pread|preadv|pwrite|pwritev)\((?!os\.devnull)"
+    r"|\.add_signal_handler\(|start_new_session=|\bsignal\.SIG(KILL|HUP|STOP|CONT)\b"
+)
+# Do not add to these. They need Linux or macOS as a whole, or drive the system's own serial ports and build tools.
+MAY_HAVE_PLATFORM_CODE = (
+    *(f"host/kube32/sim/{name}.py" for name in ("boards", "console", "firmware_control_plane", "qemu")),
+    "host/kube32/wasm/alarm.py",
+    *(f"kube32_build/{name}.py" for name in ("build", "esp", "image", "pio", "pypi_tools")),
+    *(f"kube32_build/{name}.py" for name in ("device/doctor", "device/ports", "qemu/emulator")),
+)
+
+
+def test_only_the_system_package_has_platform_code() -> None:
+    found = {}
+    for path in (*HOST.rglob("*.py"), *(ROOT / "kube32_build").rglob("*.py")):
+        if not path.is_relative_to(HOST / "system"):
+            for number, line in enumerate(path.read_text(encoding="utf-8").splitlines(), 1):
+                if any(
+                    word in line for word in ("sys", "os.", "import", "sig", "session")
+                ) and PLATFORM_CODE.search(line):
+                    found[path.relative_to(ROOT).as_posix()] = (
+                        f"{path}:{number}: use kube32.system: {line.strip()}"
+                    )
+    faults = [fault for name, fault in found.items() if name not in MAY_HAVE_PLATFORM_CODE]
+    assert not faults, "\n".join(faults)
+    assert set(found) == set(MAY_HAVE_PLATFORM_CODE), "remove the files that no longer need the exception"
+
+
 # Inside a room, from the top: who stands in a line may know whom the lines below name, and nobody beside or above him.
 API = """
     plain_door

@@ -138,7 +138,7 @@ def _locked(path: Path) -> Iterator[None]:
         files.make_private_folder(path.parent)
         while True:
             try:
-                os.close(os.open(lock, os.O_CREAT | os.O_EXCL, 0o600))
+                os.close(files.open_fd(lock, os.O_CREAT | os.O_EXCL))
                 break
             except FileExistsError:
                 if time.monotonic() > end:

@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import select
 import selectors
 import signal
 import sys
@@ -22,13 +23,12 @@ class BatchingSelector(selectors.SelectSelector):
     """Windows' select takes at most 512 sockets. Beyond that, this polls them in batches."""
 
     def _select(self, readers: Any, writers: Any, _: Any, timeout: float | None = None) -> Any:
-        import select
-
         readers, writers = list(readers), list(writers)
         count = max(len(readers), len(writers))
         if count > _SELECT_SOCKETS:
             timeout = _POLL_S if timeout is None else min(timeout, _POLL_S)
-        readable, writable = [], []
+        readable: list[int] = []
+        writable: list[int] = []
         for start in reversed(range(0, count, _SELECT_SOCKETS)):
             batch = slice(start, start + _SELECT_SOCKETS)
             wait = 0 if start or readable or writable else timeout

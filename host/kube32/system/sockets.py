@@ -5,10 +5,12 @@ import os
 import socket
 import struct
 import sys
+from collections.abc import Iterable
 from contextlib import suppress
 
 NO_LINGER = struct.pack("HH" if sys.platform == "win32" else "ii", 1, 0)
 """The value of SO_LINGER with which closing a socket resets its connection."""
+CAN_SEND_NOW = sys.platform != "win32"
 
 # Windows' default event loop reports its own numbers, and os.strerror knows none of Winsock's.
 _WINDOWS_NUMBERS = {
@@ -57,6 +59,20 @@ def keep_alive(sock: socket.socket, idle_s: int, interval_s: int, probes: int, t
             sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)
         except (AttributeError, OSError):
             pass
+
+
+def send_now(sock: socket.socket, parts: Iterable[bytes | memoryview]) -> int:
+    """Sends what fits without blocking, and returns its size. Only where CAN_SEND_NOW. Raises BlockingIOError."""
+    if sys.platform != "win32":
+        return sock.sendmsg(parts, (), socket.MSG_DONTWAIT)
+    raise NotImplementedError
+
+
+def unix_socket() -> socket.socket:
+    """A new Unix domain socket. Raises OSError on Windows."""
+    if sys.platform != "win32":
+        return socket.socket(socket.AF_UNIX)
+    raise OSError(errno.EAFNOSUPPORT, "Unix domain sockets need Linux or macOS")
 
 
 def bind_as_server(sock: socket.socket, address: tuple[str, int]) -> None:

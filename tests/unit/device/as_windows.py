@@ -1,6 +1,6 @@
 """Runs MODULE.main with ARGUMENTS while Kube32's own modules see Windows: no Unix-only modules or functions.
 
-Libraries keep the real system, since they choose their own backend.
+Libraries and kube32.system keep the real system, since they choose their own backend.
 """
 
 import builtins
@@ -26,7 +26,8 @@ class WindowsView(ModuleType):
 
 
 def windows_import(name, globals=None, locals=None, fromlist=(), level=0):
-    is_ours = (globals or {}).get("__name__", "").startswith("kube32")
+    importer = (globals or {}).get("__name__", "")
+    is_ours = importer.startswith("kube32") and not importer.startswith("kube32.system")
     if is_ours and name in MODULES:
         raise ModuleNotFoundError(f"Windows has no {name}", name=name)
     module = real_import(name, globals, locals, fromlist, level)

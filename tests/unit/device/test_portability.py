@@ -19,9 +19,9 @@ def on_windows(module, *words, **environment):
     )
 
 
-def test_the_simulator_points_to_wsl():
-    done = on_windows("kube32.sim.main", "up")
-    assert done.returncode == 2 and "WSL" in done.stderr and done.stderr.count("\n") == 1
+def test_the_simulator_starts(tmp_path):
+    done = on_windows("kube32.sim.main", "ls", KUBE32_HOME=str(tmp_path))
+    assert (done.returncode, done.stderr) == (0, "")
 
 
 def test_the_firmware_as_a_process_needs_linux(run, monkeypatch):

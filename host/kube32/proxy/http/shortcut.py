@@ -3,7 +3,9 @@
 import os
 import socket
 
-CAN_SHORTCUT = hasattr(socket.socket, "sendmsg")
+from kube32.system import sockets
+
+CAN_SHORTCUT = sockets.CAN_SEND_NOW
 
 
 class Framed(bytes):
@@ -23,7 +25,7 @@ class Shortcut:
         """Sends a chunk as far as the client takes it now; returns the rest. Raises OSError if the client has gone."""
         size = b"%x\r\n" % len(data)
         try:
-            sent = self._socket.sendmsg((size, data, b"\r\n"), (), socket.MSG_DONTWAIT)
+            sent = sockets.send_now(self._socket, (size, data, b"\r\n"))
         except BlockingIOError:
             sent = 0
         if sent == len(size) + len(data) + 2:
