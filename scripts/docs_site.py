@@ -28,6 +28,8 @@ _THEME = {
         {"media": "(prefers-color-scheme: dark)", "scheme": "slate"},
     ],
 }
+# On a narrow screen, a table scrolls instead of breaking names.
+_STYLE = ".md-typeset table code { word-break: normal; }\n"
 _MERMAID = {"name": "mermaid", "class": "mermaid", "format": "pymdownx.superfences.fence_code_format"}
 _EXTENSIONS = [
     "sane_lists",
@@ -129,10 +131,12 @@ def main(output: Path) -> int:
         folder = Path(temporary)
         for source in ("README.md", CONTENTS):
             stage(source, folder / "docs")
+        (folder / "docs/kube32.css").write_text(_STYLE, encoding="utf-8")
         config = {
             "site_name": "Kube32",
             "nav": navigation(),
             "theme": _THEME,
+            "extra_css": ["kube32.css"],
             "markdown_extensions": _EXTENSIONS,
         }
         (folder / "mkdocs.yml").write_text(json.dumps(config), encoding="utf-8")
