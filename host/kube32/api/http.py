@@ -111,7 +111,8 @@ class Request:
                     max_num_fields=_MAX_PARAMETERS,
                 )
             except ValueError as e:
-                raise bad_request(text.requests.bad_query(cause=e)) from None
+                cause = "it is not UTF-8" if isinstance(e, UnicodeError) else e
+                raise bad_request(text.requests.bad_query(cause=cause)) from None
         return self._query
 
     def q(self, name: str, default: str = "") -> str:

@@ -30,7 +30,7 @@ def check_embedded(pod: Obj, problems: Problems) -> None:
         parse_module(module, problems.limits)
     except ModuleRefused as refused:
         problems.invalid(
-            annotation_path(WASM), "...", str(refused) if module else text.admission.embedded_form()
+            annotation_path(WASM), "...", refused.cause if module else text.admission.embedded_form()
         )
 
 

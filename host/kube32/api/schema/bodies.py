@@ -190,5 +190,7 @@ def _expect(obj: Obj, metadata: Obj, field: str, kind: type, said: str) -> None:
 
 def _wrong_type(obj: Obj, field: str, value: object, wanted: str) -> ApiFailure:
     kind, version = obj["kind"], obj["apiVersion"].rpartition("/")[2]
-    why = text.admission.wrong_type(found=type_name(value), shape="ObjectMeta", path=field, wanted=wanted)
+    is_too_large = wanted == "int64" and isinstance(value, float) and value >= 2**63
+    found = f"number {value}" if is_too_large else type_name(value)
+    why = text.admission.wrong_type(found=found, shape="ObjectMeta", path=field, wanted=wanted)
     return bad_request(text.admission.cannot_handle(found=kind, version=version, kind=kind, why=why))

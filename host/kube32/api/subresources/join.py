@@ -91,9 +91,18 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
 
 
 def _check_board_limit(cluster: Cluster, node: str) -> None:
+    """A node that has just joined counts, although it has no Node object yet."""
     nodes, limit = resource_of("Node"), cluster.limits.cluster_nodes
-    is_full = cluster.has_board_limits and cluster.store.count(nodes.prefix) >= limit
-    if is_full and cluster.store.get(nodes.object_key("", node)) is None:
+    if not cluster.has_board_limits or cluster.store.get(nodes.object_key("", node)) is not None:
+        return
+    joining = [
+        name
+        for name in cluster.credentials.joined_nodes()
+        if name != node
+        and cluster.access.is_alive(name)
+        and not cluster.store.get(nodes.object_key("", name))
+    ]
+    if cluster.store.count(nodes.prefix) + len(joining) >= limit:
         raise ApiFailure(429, text.answers.join_full(limit=limit))
 
 
