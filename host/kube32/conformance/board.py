@@ -1,12 +1,13 @@
 """Steps of the hardware scenarios: a pod that calls host functions on request, on a simulated board."""
 
+import re
 import struct
 from collections.abc import Awaitable, Callable
 from functools import wraps
 from typing import Any
 
 from kube32.client.board import RemoteBoard
-from kube32.conformance import pods
+from kube32.conformance import nodes, pods
 from kube32.conformance.errors import Skipped
 from kube32.conformance.remote_calls import BUFFER, FUNCTIONS, HEAD, MEMORY, MODULE
 from kube32.conformance.scenario import Scenario, scenario
@@ -28,13 +29,22 @@ class Bench:
         """The pod's buffer after the last call."""
         self._path = s.path("Node", node.name, "proxy") + "/hardware/"
 
-    async def create(self, name: str, resources: str = "", *, bound: bool = True, **settings: str) -> None:
+    async def create(
+        self,
+        name: str,
+        resources: str = "",
+        *,
+        bound: bool = True,
+        selector: Obj | None = None,
+        **settings: str,
+    ) -> None:
         """Creates a pod with resources such as "esp32.io/gpio-1", and annotations such as i2c_device="..."."""
         limits = {"memory": str(MEMORY), **dict.fromkeys(resources.split(), "1")}
         annotations = {f"kube32.io/{key.replace('_', '-')}": value for key, value in settings.items()}
         place: Obj = {
             "nodeName": self.node if bound else "",
-            "nodeSelector": {"kubernetes.io/hostname": self.node},
+            "nodeSelector": {"kubernetes.io/hostname": self.node, **(selector or {})},
+            "tolerations": nodes.tolerations(self.s),
         }
         await pods.create_pod(
             self.s, name, annotations, module=MODULE, container={"resources": {"limits": limits}}, **place
@@ -42,18 +52,20 @@ class Bench:
 
     async def start(self, name: str, resources: str = "", **settings: str) -> None:
         """The same, through the scheduler, and waits until it runs."""
-        await self.create(name, resources, bound=False, **settings)
+        await self.create(name, resources, bound=False, selector=None, **settings)
         await pods.ready(self.s, name)
 
     async def expect_unschedulable(self, cause: str, resources: str = "", **settings: str) -> None:
         """The scheduler may give other causes first, such as the memory pressure of an earlier scenario."""
-        await self.create("unscheduled", resources, bound=False, **settings)
-        await self.s.wait(
+        await self.create("unscheduled", resources, bound=False, selector=None, **settings)
+        pod = await self.s.wait(
             "Pod",
             "unscheduled",
             f'to be unschedulable because of "{cause}"',
             lambda pod: cause in (condition(pod, "PodScheduled") or {})["message"],
         )
+        message = (condition(pod, "PodScheduled") or {})["message"]
+        self.s.observe(f"why {resources} is refused", re.findall(r"hardware \((.*?)\)[,.]", message))
         await self.s.delete("Pod", "unscheduled")
 
     async def delete(self, name: str) -> None:

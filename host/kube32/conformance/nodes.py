@@ -47,10 +47,15 @@ def tolerations(s: Session) -> list[Obj]:
     return [{"key": s.settings.run, "operator": "Exists"}]
 
 
+def require_node_slots(s: Session, count: int = 1) -> None:
+    """Raises Skipped unless this many more nodes can join."""
+    if s.side.psram_bytes and len(s.side.nodes) + count > s.side.limits.cluster_nodes:
+        raise Skipped(f"needs {count} more node(s), which would exceed the {s.side.label} cluster's limit")
+
+
 async def temporary_worker(s: Session) -> NodeProcess:
     """Joins a simulated worker from this computer. Its taint keeps the user's pods away."""
-    if s.side.psram_bytes and len(s.side.nodes) >= s.side.limits.cluster_nodes:
-        raise Skipped(f"the {s.side.label} cluster is at its node limit, so no temporary worker can join")
+    require_node_slots(s)
     worker = NodeProcess(s.namespace, s.folder)
     invitation = await s.call("POST", JOIN_PATH, join_request(nodeName=worker.name, invite=True))
     lease = f"/apis/coordination.k8s.io/v1/namespaces/{NAMES.lease_namespace}/leases/{worker.name}"

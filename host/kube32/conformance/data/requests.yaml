@@ -1,5 +1,13 @@
 # Request lists; each is a scenario of the area "api". A row is [expected status, method, path, body, headers].
 # A path without a leading slash is relative to the scenario's namespace. A body that is a string is sent as it is.
+# NAMESPACE stands for the scenario's namespace, and <ab*3> for ababab. verbs.yaml, admission.yaml and columns.yaml have the same format.
+#
+# A path may also be KIND[/NAME[/SUBRESOURCE]], and then there are further methods:
+#   TRY, ADD   Create the kind's sample (objects.yaml), changed by the body as a merge patch. TRY is a dry run.
+#   EDIT, SET  Patch the object. EDIT is a dry run.
+#   SHOW       Read its table. The body has expected cells, and the fifth item the columns that are not compared.
+# In their bodies, `name`, `labels` and `annotations` are short for those of the metadata, and `container` changes the first container.
+# An object that gets a finalizer with FINALIZER in its name is released after the scenario.
 health:
   - [200, GET, /healthz]
   - [200, GET, /livez]

@@ -2,40 +2,21 @@
 
 import asyncio
 import gzip
-from functools import partial
 from typing import Any
 
 import orjson
 
 from kube32.conformance.nodes import join_request
 from kube32.conformance.raw import anonymous, raw_status
-from kube32.conformance.scenario import Scenario, scenario
-from kube32.conformance.session import DATA, Session
-from kube32.conformance.side import Side
-from kube32.contract import JOIN_PATH, RESOURCES, offers
-from kube32.formats import yaml_io
+from kube32.conformance.request_lists import scenarios_of
+from kube32.conformance.scenario import scenario
+from kube32.conformance.session import Session
+from kube32.contract import JOIN_PATH, RESOURCES
 
 _AGGREGATED = {"Accept": "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"}
 _USERS = "/apis/kube32.io/v1/users"
 
-
-async def _requests(rows: list[list[Any]], s: Session) -> None:
-    for number, row in enumerate(rows, 1):
-        code, method, path, *rest = row
-        body, headers = [*rest, None, None][:2]
-        full = path if path.startswith("/") else f"/api/v1/namespaces/{s.namespace}/{path}"
-        data = body.encode() if isinstance(body, str) else body
-        await s.compare(f"{number}. {method} {path}", code, method, full, data, headers)
-
-
-def _has_apply(side: Side) -> bool:
-    return offers(side.limits.profile, "server_side_apply")
-
-
-SCENARIOS = [
-    Scenario(f"api/{name}", partial(_requests, rows), only_if=_has_apply if name == "apply" else None)
-    for name, rows in yaml_io.load((DATA / "requests.yaml").read_text(encoding="utf-8")).items()
-]
+SCENARIOS = [*scenarios_of("api", "requests.yaml"), *scenarios_of("api", "verbs.yaml")]
 
 
 @scenario()

@@ -1,0 +1,158 @@
+"""The MQTT bridge with invalid settings, a broker that breaks the protocol, and drivers that misbehave."""
+
+import asyncio
+from collections.abc import Callable
+from typing import Any
+
+import orjson
+import wasmtime
+
+from kube32.conformance import pods
+from kube32.conformance.broker import HOST
+from kube32.conformance.mqtt_site import STATUS, Site, with_broker
+from kube32.conformance.session import OCTETS
+from kube32.contract.mqtt import BOUNDS
+
+_ACCEPTED = b"\x20\x02\x00\x00"
+
+
+@with_broker()
+async def settings(site: Site) -> None:
+    for wrong in (
+        {"url": "http://host"},
+        {"url": "mqtt://host:0"},
+        {"discovery-prefix": "a#"},
+        {"username": "", "password": "a"},
+        {"ca.crt": site.broker.ca},
+        {"url": site.broker.tls_url, "ca.crt": "not a certificate"},
+    ):
+        await site.configure(**wrong)
+        await site.problem("lastError", "InvalidSettings")
+    if site.s.side.nodes[0].is_firmware:  # the simulator would use the computer's trusted certificates
+        await site.configure(url=site.broker.tls_url)
+        await site.status(
+            "the need for a CA", lambda status: status["lastError"]["reason"] == "InvalidSettings"
+        )
+    client = await site.client()
+    await site.connect()
+    await site.sees(client, STATUS, "online")
+    await site.connect(cluster="other", url=f"{site.broker.url}/")
+    await site.sees(client, "kube32/other/status", "online")
+    site.s.expect("topics after renaming the cluster", [*await site.retained()], ["kube32/other/status"])
+
+
+@with_broker()
+async def protocol(site: Site) -> None:
+    """Each malformed packet ends the connection with a reason."""
+    writers, replies = [], [b""]
+
+    async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        writers.append(writer)
+        await reader.read(1)
+        writer.write(replies[-1])
+        writer.write_eof()
+
+    server = await asyncio.start_server(serve, HOST, 0)
+    url = f"mqtt://{HOST}:{server.sockets[0].getsockname()[1]}"
+    try:
+        for number, (reason, reply) in enumerate(
+            (
+                ("Refused", b"\x20\x02\x00\x03"),
+                ("NotAuthorized", b"\x20\x02\x00\x04"),
+                ("ProtocolError", b"HTTP/1.1 400 Bad Request\r\n"),
+                ("ProtocolError", _ACCEPTED + b"\x30\xff\xff\xff\xff\x01"),  # a length of five bytes
+                ("ProtocolError", _ACCEPTED + b"\x30\x03\x00\x05a"),  # a topic beyond the packet
+                ("ProtocolError", _ACCEPTED + b"\x30\x03\x00\x01#"),  # a wildcard in a topic
+                ("ProtocolError", _ACCEPTED + b"\x90\x03\x00\x01\x07"),  # an unknown SUBACK code
+            )
+        ):
+            replies.append(reply)
+            await site.configure(url=url, keepalive=str(60 + number))
+            status = await site.status("a failure", lambda status: status["lastError"])
+            # The simulator's MQTT library does not tell a malformed packet from a lost connection.
+            if reason != "ProtocolError" or site.s.side.nodes[0].is_firmware:
+                site.s.expect(f"reason after {reply!r}", status["lastError"]["reason"], reason)
+                site.s.expect(f"messages received from {reply!r}", status["received"], 0)
+    finally:
+        server.close()
+        for writer in writers:
+            writer.transport.abort()
+
+
+def _driver(description: Any, report: Any) -> bytes:
+    """A module that answers /describe with one text, and every other request with another."""
+    texts = [orjson.dumps(one) for one in (description, report)]
+    data = "".join(f"\\{byte:02x}" for byte in b"".join(texts))
+    source = f"""(module
+      (import "env" "k32_resp_begin" (func $begin (param i32 i32 i32)))
+      (import "env" "k32_resp_write" (func $write (param i32 i32) (result i32)))
+      (memory 1)
+      (data (i32.const 0) "{data}")
+      (func (export "k32_alloc") (param i32) (result i32) (i32.const 2048))
+      (func (export "k32_handle") (param $request i32) (param i32) (result i32)
+        (call $begin (i32.const 200) (i32.const 0) (i32.const 0))
+        (if (result i32) (i32.eq (i32.load8_u offset=5 (local.get $request)) (i32.const {ord("d")}))
+          (then (call $write (i32.const 0) (i32.const {len(texts[0])})))
+          (else (call $write (i32.const {len(texts[0])}) (i32.const {len(texts[1])}))))))"""
+    return bytes(wasmtime.wat2wasm(source))
+
+
+@with_broker(pods=1)
+async def own_drivers(site: Site) -> None:
+    """Invalid parts of a description or report are skipped with a warning, and stale topics are cleared."""
+    s, client, state = site.s, await site.client(), f"{site.base}/odd/state"
+    report = {"ok": True, "readings": {"on": True, "level": 2, "text": "a", 'a"b': 1}}
+
+    async def run(title: str, description: Any, write: Callable[..., Any]) -> None:
+        image = await pods.uploaded(s, title, _driver(description, report))
+        await write("Device", "odd", spec={"driver": "own", "image": image, "nodeName": s.nodes[0]})
+
+    stale = [
+        site.config("sensor", "gone_a"),
+        f"{site.base}/gone/availability",
+        site.config("sensor", "odd_former"),
+    ]
+    for topic in stale:
+        await client.publish(topic, "{}", retain=True)
+    await client.flush()
+    readings = {
+        "on": "bool",
+        "brightness_pct": "%",
+        "level": "furlong",
+        "stock_l": "L",
+        "not valid": "",
+        "rate": 1,
+    }
+    actions = [
+        {"action": "set", "on": True, "brightness_pct": 1},
+        {"action": "toggle"},
+        {"action": "self_test"},
+    ]
+    classes = {"level": "volume_storage"}
+    await run(
+        "odd",
+        {"readings": readings, "actions": actions, "levels": {"stock_l": "L"}, "classes": classes},
+        s.create,
+    )
+    await site.connect()
+    await site.problem("lastWarning", "InvalidDescription")
+    await site.sees(client, f"{site.base}/odd/availability", "online")
+    for topic in stale:
+        await site.sees(client, topic, None)
+    await site.sees(client, site.config("button", "odd_self_test"), bool)
+    site.observe("retained", await site.retained())
+    page = await s.call("GET", "/metrics/devices")
+    s.observe("metrics", [line for line in page.splitlines() if s.namespace in line])
+
+    events = f"/apis/kube32.io/v1/namespaces/{s.namespace}/topics/device.odd"
+    await s.call("POST", events, b"x" * BOUNDS["report_bytes"], OCTETS)
+    await site.problem("lastWarning", "InvalidReading")
+    await s.call("POST", events, b'{"ok":false,"error":"forged"}', OCTETS)
+    await s.until("the event", client.flush, lambda _: "forged" in "".join(client.payloads(state)))
+    await site.sees(client, state, lambda found: found == report)  # the bridge reads the driver again
+    await site.sees(client, f"{site.base}/odd/availability", "online")
+    s.expect("health after a forged event", (await s.get("Device", "odd"))["status"]["health"], "Healthy")
+
+    await run("mute", [], s.patch)
+    await site.problem("lastWarning", "InvalidDescription", "describe")
+    await site.sees(client, site.config("light", "odd_on"), None)
