@@ -12,6 +12,7 @@ from pathlib import Path
 from kube32_build.steps import BuildError
 from measure import build, record, sandbox
 from measure.cluster import JOBS
+from measure.forks import forking
 from measure.search import Search, reaching
 from measure.sites import Site
 from measure.trials import Trials
@@ -30,8 +31,9 @@ def score(latest: build.Build, sample: list[Site], results: Path, jobs: int, fol
     search = Search(
         sample, traces, Trials(latest, scenarios.values(), traces).run, partial(print, flush=True)
     )
-    if number := asyncio.run(until_signal(search.run(jobs))):
-        sys.exit(128 + number)
+    with forking():
+        if number := asyncio.run(until_signal(search.run(jobs))):
+            sys.exit(128 + number)
     for name, problem in search.unusable.items():
         print(f"not used, because it fails without a mutant: {name}: {' '.join(problem.split()):.300}")
     for mutant in sorted(set(sample) - search.reported.keys(), key=lambda one: (one.path, one.line)):

@@ -11,10 +11,12 @@ import click
 
 from kube32.cli.cluster import Target
 from kube32.cli.conformance import CLUSTERS, conformance
+from kube32.client.quick_import import collect_seldom
 from kube32.conformance.reference import INGRESS
 from kube32.conformance.runner import Result
 from kube32.conformance.simulator import NodeProcess
 from kube32.conformance.suite import Cluster
+from measure.forks import forking
 
 JOBS = 3
 """The default number of clusters. Scenarios mostly wait, so this many keep two cores busy."""
@@ -72,10 +74,11 @@ class FirmwareCluster:
 
 def compare(clusters: Sequence[FirmwareCluster], arguments: Sequence[str]) -> int:
     """Runs `kube32-cli conformance` with its scenarios distributed among the clusters. Returns its exit code."""
+    collect_seldom()
     code = 0
     try:
         words = ["--strict", "--disruptive", *arguments]
-        with conformance.make_context("conformance", words, obj=Target(None, "", "")) as context:
+        with forking(), conformance.make_context("conformance", words, obj=Target(None, "", "")) as context:
             context.meta[CLUSTERS] = [cluster.running for cluster in clusters]
             conformance.invoke(context)
     except click.ClickException as error:

@@ -1,8 +1,11 @@
 """kube32-cli conformance as a user runs it: verdicts, reports, and what it leaves behind."""
 
+import asyncio
 import json
 import os
 import signal
+from contextlib import nullcontext
+from functools import partial
 from xml.etree import ElementTree
 
 import pytest
@@ -105,6 +108,44 @@ async def test_with_strict_a_scenario_that_the_reference_cannot_run_is_a_failure
     assert [result.problems for result in results] == [
         ["not compared, which fails with --strict: the reference cluster cannot run this scenario"]
     ]
+
+
+async def test_clusters_share_the_scenarios_and_each_runs_one_at_a_time(tested, smaller, monkeypatch):
+    running, together = set(), asyncio.Event()
+
+    async def steps(session):
+        assert session.side.identity not in running
+        running.add(session.side.identity)
+        if len(running) == 4:
+            together.set()
+        await asyncio.wait_for(together.wait(), PATIENCE_S)
+        running.remove(session.side.identity)
+
+    monkeypatch.setattr(suite, "all_scenarios", lambda: [Scenario(f"api/{name}", steps) for name in "abcde"])
+    clusters = [partial(nullcontext, suite.Cluster(one.kubeconfig)) for one in (tested, smaller)]
+    results = []
+    await suite.run(suite.Options(clusters=clusters), results)
+    assert sorted((one.name, one.problems) for one in results) == [(f"api/{name}", []) for name in "abcde"]
+
+
+async def test_the_reference_has_the_pins_of_a_custom_board(own_cluster, tmp_path, monkeypatch, capsys):
+    async def steps(session):
+        node = await session.get("Node", "attic")
+        session.observe("pins", node["metadata"]["annotations"].get("kube32.io/hardware"))
+
+    (tmp_path / "boards").mkdir()
+    (tmp_path / "boards/attic.yaml").write_text(
+        "extends: devkit\nhardware: {pins: {free: [8, 9, 15, 17, 18]}}\n"
+    )
+    monkeypatch.setenv("KUBE32_BOARDS", str(tmp_path / "boards"))
+    own_cluster.control_plane("attic", "--hardware", "attic")
+    monkeypatch.setattr(suite, "all_scenarios", lambda: [Scenario("api/pins", steps)])
+    results = []
+    await suite.run(suite.Options(own_cluster.kubeconfig), results)
+    assert results[0].problems == [] and "15" in results[0].reference.observations["pins"]
+    monkeypatch.delenv("KUBE32_BOARDS")
+    await suite.run(suite.Options(own_cluster.kubeconfig), results)
+    assert results[1].problems and "Set KUBE32_BOARDS" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(

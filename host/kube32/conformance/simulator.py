@@ -4,8 +4,9 @@ import asyncio
 import os
 import signal
 import sys
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
+from typing import Any, ClassVar
 
 import orjson
 
@@ -22,6 +23,9 @@ _VARIABLES = ("KUBE32_NETWORK", "KUBE32_TOKEN")
 class NodeProcess:
     """Runs `program`, which takes kube32-sim's options, with its data in `parent`/`name`."""
 
+    fork: ClassVar[Callable[..., Awaitable[Any]] | None] = None
+    """A faster way to start the simulator. It takes the arguments, environment and log, and returns the process."""
+
     def __init__(self, name: str, parent: Path, program: Sequence[str] = SIMULATOR) -> None:
         self.name = name
         self.folder = parent / name
@@ -34,20 +38,33 @@ class NodeProcess:
         ready, log = self.folder / "ready.json", self.folder / "log.txt"
         files.remove(ready)
         environment = {name: value for name, value in os.environ.items() if name not in _VARIABLES}
-        program, environment = processes.without_launcher(self._program, environment)
+        environment |= {"KUBE32_TOKEN": token} if token else {}
+        arguments = (
+            "--name",
+            self.name,
+            "--data-dir",
+            str(self.folder),
+            "--ready-file",
+            str(ready),
+            *options,
+        )
         with log.open("wb") as output:
-            self._process = await asyncio.create_subprocess_exec(
-                *program,
-                *("--name", self.name, "--data-dir", str(self.folder), "--ready-file", str(ready), *options),
-                stdin=asyncio.subprocess.DEVNULL,
-                stdout=output,
-                stderr=output,
-                env=environment | ({"KUBE32_TOKEN": token} if token else {}),
-                **processes.DETACHED,  # it must outlive Ctrl-C until the cleanup is complete
-            )
+            if NodeProcess.fork and tuple(self._program) == SIMULATOR:
+                process = self._process = await NodeProcess.fork(arguments, environment, output)
+            else:
+                program, environment = processes.without_launcher(self._program, environment)
+                process = self._process = await asyncio.create_subprocess_exec(
+                    *program,
+                    *arguments,
+                    stdin=asyncio.subprocess.DEVNULL,
+                    stdout=output,
+                    stderr=output,
+                    env=environment,
+                    **processes.DETACHED,  # it must outlive Ctrl-C until the cleanup is complete
+                )
         deadline = asyncio.get_running_loop().time() + _START_S
         while not ready.exists():
-            if self._process.returncode is not None or asyncio.get_running_loop().time() > deadline:
+            if process.returncode is not None or asyncio.get_running_loop().time() > deadline:
                 last = log.read_text(errors="replace").strip().rpartition("\n")[2]
                 raise CannotRun(f"the simulated node {self.name} did not start: {last or 'no output'}")
             await asyncio.sleep(0.05)
