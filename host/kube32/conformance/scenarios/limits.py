@@ -4,7 +4,7 @@ import re
 from contextlib import AsyncExitStack
 
 from kube32.client.api import ApiError
-from kube32.conformance import pods
+from kube32.conformance import pods, stand_ins
 from kube32.conformance.errors import Unmet
 from kube32.conformance.normalize import without_numbers
 from kube32.conformance.samples import SAMPLES
@@ -113,3 +113,27 @@ async def many_replicas(s: Session) -> None:
     )
     s.observe("condition", condition(found, "ReplicaFailure"))
     await pods.run_pod(s, "meanwhile")
+
+
+@scenario(disruptive=True, only_if=_is_board)
+async def finished_pods(s: Session) -> None:
+    """At the pod limit, the pod that finished first gives way to a new one."""
+    pod = {"spec": stand_ins.template("a")["spec"]}
+    await _fill(s, "Pod", pod, s.side.limits.cluster_pods)
+    first, second = (f"{s.namespace}-{number}" for number in (1, 0))
+    for name in (first, second):
+        await stand_ins.set_exited(s, name, 0)
+    for query in ("?dryRun=All", ""):
+        await s.compare("create", 201, "POST", s.path("Pod") + query, manifest("Pod", "new", **pod))
+    found = [(await s.send("GET", s.path("Pod", name))).code for name in (first, second)]
+    s.expect("HTTP status of the finished pods", found, [404, 200])
+
+
+@scenario(disruptive=True, only_if=_is_board)
+async def events(s: Session) -> None:
+    """The oldest ones are dropped."""
+    involved = {"kind": "Pod", "namespace": s.namespace, "name": "a"}
+    for number in range(s.side.limits.cluster_events + 1):
+        await s.create("Event", f"event-{number}", involvedObject=involved)
+    await s.gone("Event", "event-0")
+    s.expect("most Events stay", len(await s.items("Event")) > s.side.limits.cluster_events // 2)

@@ -1,0 +1,213 @@
+"""Request bodies beyond small JSON: protobuf, large objects, and modules that pods carry or name."""
+
+import base64
+import hashlib
+from typing import Any
+
+import orjson
+import wasmtime
+
+from kube32.conformance import pods, stand_ins
+from kube32.conformance.raw import raw_status
+from kube32.conformance.scenario import scenario
+from kube32.conformance.session import OCTETS, STRATEGIC, Session, manifest
+from kube32.conformance.tables import observe_table
+from kube32.contract import NAMES
+from kube32.formats.objects import annotation, name_of
+
+_PROTOBUF = {"Content-Type": "application/vnd.kubernetes.protobuf"}
+_IN_2001 = 981_173_106
+
+
+def _varint(value: int) -> bytes:
+    return bytes([value & 0x7F | 0x80]) + _varint(value >> 7) if value > 0x7F else bytes([value])
+
+
+def _field(number: int, *content: bytes | str | int) -> bytes:
+    """A number, or the concatenation of texts and fields."""
+    if content and isinstance(content[0], int):
+        return _varint(number << 3) + _varint(content[0])
+    data = b"".join(part if isinstance(part, bytes) else str(part).encode() for part in content)
+    return _varint(number << 3 | 2) + _varint(len(data)) + data
+
+
+def _envelope(kind: str, *fields: bytes, version: str = "v1") -> bytes:
+    return b"k8s\0" + _field(1, _field(1, version), _field(2, kind)) + _field(2, *fields)
+
+
+@scenario()
+async def protobuf(s: Session) -> None:
+    """Go clients send it. The field numbers are those of Kubernetes."""
+    f = _field
+    named = f(1, f(1, "a"), f(8, f(1, _IN_2001)), f(17, f(1, "manager"), f(7, f(1, "{}"))))
+    probes = f(11, f(1, f(2, f(2, f(1, 1), f(3, "http"))))) + f(10, f(1, f(3, f(1, f(2, 80)))))
+    container = f(2, f(1, "a"), f(2, "a"), f(3, "run"), f(8, f(1, f(1, "cpu"), f(2, f(1, "500m")))), probes)
+    groups = f(14, f(4, _varint(1) + _varint(300)), f(4, 7))
+    unknown = f(999, 1) + _varint(998 << 3 | 1) + bytes(8) + _varint(997 << 3 | 5) + bytes(4)
+    lease = "coordination.k8s.io/v1"
+    for step, code, kind, body in (
+        ("Pod", 201, "Pod", _envelope("Pod", named, f(2, container, groups, f(4, 0), f(6, ""), unknown))),
+        ("bytes", 201, "Secret", _envelope("Secret", named, f(2, f(1, "a"), f(2, b"\0\xff")), f(5, 1))),
+        (
+            "times",
+            201,
+            "Lease",
+            _envelope("Lease", named, f(2, f(3), f(4, f(1, _IN_2001), f(2, 7000))), version=lease),
+        ),
+        (
+            "time out of range",
+            400,
+            "Lease",
+            _envelope("Lease", named, f(2, f(4, f(1, 2**40))), version=lease),
+        ),
+        ("no magic number", 400, "Secret", b"k9s\0"),
+        ("no kind", 400, "Secret", _envelope("")),
+        ("a kind without protobuf", 415, "Module", _envelope("Module")),
+        ("compressed", 400, "Secret", _envelope("Secret", named) + f(3, "gzip")),
+        ("truncated number", 400, "Secret", _envelope("Secret", b"\x28\x80")),
+        ("long number", 400, "Secret", _envelope("Secret", b"\x28" + b"\x80" * 10 + b"\1")),
+        ("unknown wire type", 400, "Secret", _envelope("Secret", b"\x2b")),
+        ("number for a text", 400, "Secret", _envelope("Secret", named, f(3, 1))),
+        ("text for a number", 400, "Secret", _envelope("Secret", named, f(5, "a"))),
+        ("invalid UTF-8", 400, "Secret", _envelope("Secret", named, f(3, b"\xff"))),
+    ):
+        await s.compare(step, code, "POST", f"{s.path(kind)}?dryRun=All", body, _PROTOBUF)
+
+
+@scenario()
+async def large_objects(s: Session) -> None:
+    """Edits of a map with many keys, a list that takes several writes, and more errors than a board reports."""
+    data = {f"key-{number}": f"{number}" * 30 for number in range(100)}
+    await s.create("ConfigMap", "many", data=data)
+    changes = {
+        **dict.fromkeys(list(data)[::3]),
+        **{f"new-{number}": "a" for number in range(100)},
+        "key-1": "b",
+    }
+    expected = {key: value for key, value in (data | changes).items() if value}
+    for headers in (None, STRATEGIC):
+        patched = await s.call(
+            "PATCH", f"{s.path('ConfigMap', 'many')}?dryRun=All", {"data": changes}, headers
+        )
+        s.expect("the patched keys", patched["data"], expected)
+    await s.create("ConfigMap", "same", data=data)
+    listed = await s.items("ConfigMap", "?fieldSelector=metadata.name!=kube-root-ca.crt")
+    s.expect("the listed data", [one["data"] for one in listed], [data, data])
+    refused = await s.send(
+        "POST", s.path("ConfigMap"), manifest("ConfigMap", "a", metadata={"finalizers": ["?"] * 300})
+    )
+    causes = refused.body["details"]["causes"]
+    omitted = causes[-1]["message"].removesuffix(" more not shown")
+    s.expect(
+        "number of errors",
+        (refused.code, len(causes) - 1 + (int(omitted) if omitted.isdigit() else 1)),
+        (422, 300),
+    )
+    for step, body in (
+        ("invalid UTF-8", b'{"a":"\xff"}'),
+        ("a control character", b'{"a":"\x01"}'),
+        ("a bad number", b'{"a":01}'),
+    ):
+        s.expect(f"HTTP status after {step}", (await s.send("POST", s.path("ConfigMap"), body)).code, 400)
+
+
+@scenario("Job", "Deployment")
+async def module_digests(s: Session) -> None:
+    """A pod gets the digest that its image has at its creation, or that its workload has recorded."""
+    name, image = s.namespace, f"{NAMES.image_prefix}{s.namespace}"
+
+    async def upload(module: str) -> str:
+        uploaded = await s.call("PUT", s.path("Module", name, "data"), pods.module_bytes(module), OCTETS)
+        return str(uploaded["status"]["sha256"])
+
+    await s.create("Module", name)
+    await s.compare("download before the upload", 404, "GET", s.path("Module", name, "data"))
+    await s.compare("upload with another media type", 415, "PUT", s.path("Module", name, "data"), {})
+    put = f"PUT {s.path('Module', name, 'data')} HTTP/1.1"
+    found = [
+        await raw_status(s, put, head)
+        for head in ("Transfer-Encoding: chunked\r\n", "Content-Length: 99999999\r\n")
+    ]
+    s.expect("uploads without a length, and with too large a one", found, [411, 413])
+    first = await upload("job")
+    await observe_table(s, "Module", name)
+    job = stand_ins.template("job", {"image": image}, restartPolicy="Never")
+    await s.create("Job", "job", spec={"suspend": True, "template": job})
+    await stand_ins.create_pod(
+        s, "pod", container={"image": image}, initContainers=[{"name": "init", "image": f"{name}:v1"}]
+    )
+    second = await upload("failing")
+    await s.patch("Job", "job", spec={"suspend": False})
+    (owned,) = await stand_ins.active_pods(s, "job", 1)
+    s.expect("digest of the Job's pod", annotation(owned, NAMES.ann_wasm_sha256), first)
+    await s.compare(
+        "the earlier module is kept", 200, "GET", f"{s.path('Module', name, 'data')}?digest={first}"
+    )
+
+    path = f"{s.path('Pod', 'pod')}?dryRun=All"
+    for form, digest in (
+        (f"example.invalid/{name.upper()}:v2", second),
+        (f"{NAMES.image_prefix}embedded/{name}:v1", second),
+        (f"other@sha256:{'0' * 64}", "0" * 64),
+        (f"{NAMES.image_stored}{name}", None),
+        (f"https://example.invalid/{name}", None),
+    ):
+        pod = await s.compare(
+            form, 200, "PATCH", path, {"spec": {"containers": [{"name": "main", "image": form}]}}, STRATEGIC
+        )
+        digests = [
+            annotation(pod, key) for key in (NAMES.ann_wasm_sha256, f"{NAMES.container_sha256_prefix}init")
+        ]
+        s.expect(f"digests after changing the image to {form}", digests, [digest, first])
+    await s.compare(
+        "change a digest", 422, "PATCH", path, {"metadata": {"annotations": {NAMES.ann_wasm_sha256: second}}}
+    )
+    await s.compare("remove the digests", 200, "PATCH", path, {"metadata": {"annotations": None}})
+
+
+@scenario()
+async def embedded_modules(s: Session) -> None:
+    """A module in the first release's annotation is stored and pinned, and marked if it has that release's ABI."""
+
+    def carrying(key: str, value: str, image: str = f"{NAMES.image_prefix}embedded") -> Any:
+        pod = stand_ins.template("a", {"image": image})
+        return manifest("Pod", "a", metadata={"annotations": {key: value}}, spec=pod["spec"])
+
+    module = bytes(wasmtime.wat2wasm('(module (memory (export "memory") 1) (func (export "k32_tick")))'))
+    digest, written = hashlib.sha256(module).hexdigest(), base64.encodebytes(module).decode()
+    pod = await s.compare("create", 201, "POST", s.path("Pod"), carrying("kube32.io/wasm", written))
+    s.expect(
+        "digest and mark",
+        [annotation(pod, key) for key in (NAMES.ann_wasm_sha256, "kube32.io/legacy-abi")],
+        [digest, "true"],
+    )
+    data = f"{s.path('Module', 'any', 'data')}?digest={digest}"
+    await s.until(
+        "the module to be stored", lambda: s.send("GET", data), lambda response: response.data == module
+    )
+    for code, value in (
+        (200, "".join(written.split())),
+        (422, base64.b64encode(pods.module_bytes("job")).decode()),
+    ):
+        await s.compare(
+            "change it",
+            code,
+            "PATCH",
+            s.path("Pod", name_of(pod)),
+            {"metadata": {"annotations": {"kube32.io/wasm": value}}},
+        )
+    by_digest = carrying("a", "b", f"any@sha256:{digest}")
+    await s.compare(
+        "a pod that names its digest",
+        201,
+        "POST",
+        f"{s.path('Pod')}?dryRun=All",
+        by_digest | {"metadata": {"name": "b"}},
+    )
+
+    inline = base64.b64encode(pods.module_bytes("job") + b"\0\x80\x40" + bytes(8192)).decode()
+    for step, value in (("data after the padding", f"QQ=={inline}"), ("padding in a group", f"Q=QQ{inline}")):
+        body = orjson.dumps(carrying(NAMES.ann_wasm_base64, value, f"{NAMES.image_inline}a"))
+        await s.compare(step, 422, "POST", f"{s.path('Pod')}?dryRun=All", body, ignore=("message",))
+    large = carrying("a", "b" * s.side.limits.api_body_bytes)
+    await s.compare("a large pod without a module", 413, "POST", f"{s.path('Pod')}?dryRun=All", large)
