@@ -27,6 +27,7 @@ from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import DEVICES
 
 _FILE_BYTES = 1 << 18
+_MOST_DEVICES = 1000
 _NAME_CHARS = 63
 _TEXT_KEYS = re.compile(r"line\d|unit")
 _ZERO_PADDED = re.compile(r"[-+]?0[0-9]{1,18}")
@@ -110,7 +111,12 @@ def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
     home = {"nodeName": fields.text(given["node"], "node")} if "node" in given else {}
     kind, entries = resource_of("Device"), []
     types = load("schemas/kube32.yaml")["types"]
-    for name, node in fields.mapping(given["devices"], "devices").items():
+    devices = fields.mapping(given["devices"], "devices")
+    if len(devices) > _MOST_DEVICES:
+        raise error_at(
+            given["devices"], f"the file has {len(devices)} Devices, and the limit is {_MOST_DEVICES}"
+        )
+    for name, node in devices.items():
         if not is_dns_label(name):
             raise error_at(node, f'{reprlib.repr(name)} is not a name: use lowercase letters, digits and "-"')
         known = fields.mapping(node, f"the Device {name}")

@@ -1,6 +1,9 @@
 """Checks the spec.config of a built-in driver without a cluster. The driver's own k32_init judges the values."""
 
-from contextlib import ExitStack, closing, suppress
+import atexit
+from contextlib import closing, suppress
+from functools import cache
+from typing import TYPE_CHECKING
 
 import orjson
 
@@ -9,6 +12,9 @@ from kube32.contract.devices import DESCRIPTIONS, driver_module, setting_key
 from kube32.formats.devices import variable_name
 from kube32.formats.objects import Obj
 from kube32.rules.model import unknown
+
+if TYPE_CHECKING:
+    from kube32 import wasm
 
 _PREFIX = "CONFIG_"
 
@@ -36,6 +42,21 @@ def problem_of(spec: Obj) -> tuple[str, str] | None:
     return None
 
 
+@cache
+def _engine() -> "wasm.Engine":
+    from kube32 import wasm  # slow to import
+
+    engine = wasm.Engine(LIMITS)
+    atexit.register(engine.close)
+    return engine
+
+
+@cache
+def _module(driver: str) -> "wasm.LoadedModule":
+    """Compiled once for all Devices with this driver."""
+    return _engine().load(driver_module(driver))
+
+
 def _start_log(driver: str, env: dict[str, str]) -> list[str]:
     """What the driver logs when it starts without any hardware."""
     from kube32 import wasm  # slow to import
@@ -51,8 +72,8 @@ def _start_log(driver: str, env: dict[str, str]) -> list[str]:
         publish=lambda topic, payload: 0,
     )
     # OSError: a limit on virtual memory keeps this computer from running modules. The node still checks.
-    with suppress(wasm.NotStarted, wasm.Trap, OSError), ExitStack() as stack:
-        module = stack.enter_context(closing(wasm.Engine(LIMITS))).load(driver_module(driver))
-        instance = wasm.Instance.start(module, limits=LIMITS, memory_limit=None, services=services)
-        stack.enter_context(closing(instance)).begin()
+    with suppress(wasm.NotStarted, wasm.Trap, OSError):
+        instance = wasm.Instance.start(_module(driver), limits=LIMITS, memory_limit=None, services=services)
+        with closing(instance):
+            instance.begin()
     return lines

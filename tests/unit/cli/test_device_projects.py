@@ -195,3 +195,10 @@ def test_an_invalid_project_name_is_refused(tmp_path):
     read(tmp_path, "devices: {a: {driver: aht20, config: {}}}\nname: My Garden")
     with pytest.raises(CliError, match=":2: 'My Garden' is not a name"):
         device_file.project_name(tmp_path)
+
+
+def test_a_file_with_too_many_devices_is_refused_before_they_are_checked(tmp_path):
+    entries = "".join(f"  d{number}: {{driver: unknown, pin: 4}}\n" for number in range(3400))
+    (tmp_path / "devices.yaml").write_text(f"devices:\n{entries}")
+    with pytest.raises(CliError, match="has 3400 Devices, and the limit is 1000"):
+        device_file.read(tmp_path / "devices.yaml")
