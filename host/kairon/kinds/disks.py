@@ -117,13 +117,15 @@ def _copy_into(source: Path, new: BinaryIO) -> None:
         while at < size:
             try:
                 start = os.lseek(old.fileno(), at, os.SEEK_DATA)
-            except OSError:  # only a hole is left
-                break
+            except OSError as error:
+                if error.errno != errno.ENXIO:
+                    raise
+                break  # only a hole is left
             end = os.lseek(old.fileno(), start, os.SEEK_HOLE)
             while start < end:
                 copied = _copy_range(old.fileno(), new.fileno(), end - start, start)
                 if not copied:
-                    break
+                    raise OSError(errno.EIO, f"the copy ended after {start} of {size} bytes", str(source))
                 start += copied
             at = end
         os.fsync(new.fileno())

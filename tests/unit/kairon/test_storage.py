@@ -3,8 +3,9 @@
 import asyncio
 import errno
 import itertools
+import os
 from pathlib import Path
-from unittest.mock import AsyncMock
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 from tests.unit.controllers.peers import Cell, eventually
@@ -127,6 +128,21 @@ def test_a_disk_that_two_machines_want_is_copied_once_and_then_left_alone(
     disks.copy(saved, disk)
     assert disk.read_bytes() == b"written by the first machine"
     assert len(list(tmp_path.iterdir())) == 2
+
+
+@pytest.mark.parametrize(
+    ("module", "name", "fault", "cause"),
+    [
+        (os, "lseek", Mock(side_effect=OSError(errno.EIO, "Input/output error")), "Input/output error"),
+        (disks, "_copy_range", Mock(return_value=0), "ended after 0 of 5 bytes"),
+    ],
+)
+def test_a_disk_that_cannot_be_read_leaves_no_copy(tmp_path, monkeypatch, module, name, fault, cause):
+    (saved := tmp_path / "saved.img").write_bytes(b"saved")
+    with monkeypatch.context() as patch, pytest.raises(OSError, match=cause):
+        patch.setattr(module, name, fault)
+        disks.copy(saved, tmp_path / "disk.img")
+    assert list(tmp_path.iterdir()) == [saved]
 
 
 def test_a_copy_that_a_killed_process_has_left_behind_is_written_again(tmp_path: Path) -> None:
