@@ -128,6 +128,14 @@ class Daemon:
         return next(iter(self.ask("GET", f"/vms?name={name}")["items"]), None)
 
 
+def shell(node: Daemon, script: str) -> str:
+    """Runs a script in the node's guest, and returns its output."""
+    order = {"path": "/bin/sh", "args": ["-ec", script]}
+    done = node.ask("POST", f"/vms/{node.machine()['id']}/qga/exec", order)
+    assert done["exit_code"] == 0, done
+    return str(done["stdout"])
+
+
 def kill_machines(root: Path) -> None:
     """Ends the guests of a daemon, which outlive it."""
     for file in root.glob("vms/*/vm.json"):

@@ -20,17 +20,10 @@ from kairon.runtime.qemu.host import Host
 from kairon.runtime.qemu.vmm import Qemu
 from kairon.runtime.request import VmRequest
 from tests.conftest import own_port
-from tests.kairon.daemons import answers, until
+from tests.kairon.daemons import answers, shell, until
 from tests.kairon.transfers import commit, send
 
 TARGET, INITIATOR = "iqn.2026-01.com.example:disk", "iqn.2026-01.com.example:web"
-
-
-def shell(node, script):
-    order = {"path": "/bin/sh", "args": ["-ec", script]}
-    done = node.ask("POST", f"/vms/{node.machine()['id']}/qga/exec", order)
-    assert done["exit_code"] == 0, done
-    return done["stdout"]
 
 
 def recovers(pair):

@@ -10,6 +10,7 @@ from cryptography import x509
 from kairon.kinds import certificates
 from tests.conftest import ROOT
 from tests.kairon import qemu10
+from tests.kairon.daemons import answers, shell, until
 from tests.kairon.transfers import begin, commit, end, send
 from tests.kairon.transfers import content as read_disk
 
@@ -65,6 +66,29 @@ def test_a_machine_that_was_created_on_qemu_10_migrates_to_7_and_back(mixed):
         way.source.ask("DELETE", f"/vms/{identity}?session=kmm-1", expected=204)
         identity = way.target.machine()["id"]
         assert way.target.machine()["status"] == "running" and read_disk(way.target) == content
+
+
+def test_a_linux_guest_that_was_created_on_qemu_10_migrates_to_7_and_back(mixed):
+    (mixed.folder / "images" / "empty.img").write_bytes(bytes(32 << 20))
+    body = mixed.body(image="empty.img", volumes=[], max_vcpus=2, max_memory_mib=512)
+    identity = mixed.source.ask("POST", "/vms", body, 201)["id"]
+    until("it writes", lambda: answers(mixed.source.address, mixed.port)[2] > 2)
+    mixed.source.ask("POST", f"/vms/{identity}/hotplug/cpu", {"add_vcpus": 1})
+    mixed.source.ask("POST", f"/vms/{identity}/hotplug/memory", {"add_memory_mib": 128})
+    boot = shell(mixed.source, "cat /proc/sys/kernel/random/boot_id")
+    for way, channels in ((mixed, 0), (replace(mixed, source=mixed.target, target=mixed.source), 2)):
+        before = answers(way.source.address, way.port)[2]
+        state = end(way, begin(way, identity, multifdChannels=channels))
+        assert state["phase"] == "completed", state
+        commit(way)
+        way.source.ask("DELETE", f"/vms/{identity}?session=kmm-1", expected=204)
+        identity = way.target.machine()["id"]
+        until(
+            "it writes there",
+            lambda way=way, before=before: answers(way.target.address, way.port)[2] > before,
+        )
+        said = shell(way.target, "cat /proc/sys/kernel/random/boot_id; count --check /data/count.db")
+        assert boot in said and "consistent after" in said
 
 
 def test_qemu_10_still_verifies_its_peer(mixed):
