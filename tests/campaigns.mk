@@ -141,6 +141,9 @@ kairon-pairs: $(VENV)/.test ## Every pair of overlapping operations on a VM that
 kairon-host: $(VENV)/.test ## PCI passthrough, cgroups, huge pages and block devices on an emulated Debian host (root)
 	KAIRON_QEMU=require $(PYTEST) tests/kairon/host $(ARGS)
 
+kairon-kvm: $(VENV)/.test ## Linux guests with KVM on emulated hosts: hotplug, saved state, migration, PCI devices (root)
+	KAIRON_QEMU=require $(PYTEST) -s tests/kairon/host/kvm.py $(ARGS)
+
 kairon-sandboxes: $(VENV)/.test ## All sandbox tests on QEMU
 	KAIRON_QEMU=require $(PYTEST) tests/kairon/test_sandboxes.py $(ARGS)
 

@@ -40,6 +40,7 @@ jobs:
           - moves load model fleet-outage
           - planted-faults rules templates
           - kairon-chaos kairon-durability kairon-pairs
+          - kairon-kvm
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v5

@@ -14,9 +14,13 @@ import kairon
 import kube32
 from kairon.runtime import agent
 from kairon.runtime.qemu.guest import Agent
+from tests.kairon.daemons import until
 from tests.kairon.host.image import host_image
+from tests.kairon.kubernetes.installation import Installation
 
 DEVICE = "0000:00:10.0"
+UNIT = Path(kairon.__file__).parent / "deploy" / "kairon-runtime.service"
+_CLAIMS = "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims"
 # Guests run in two layers of emulation.
 SLOW_S = 1800
 _SCRIPT = """#!/usr/bin/python3
@@ -66,10 +70,20 @@ def boot_sector(folder: Path) -> bytes:
     return linked.read_bytes()
 
 
+def allocate_device(cluster: Installation, name: str, address: str, node: str) -> None:
+    """Creates a ResourceClaim for a PCI device, and allocates it as a DRA driver would."""
+    meta = {"name": name, "annotations": {"kairon.zyvor.dev/vfio-bdf": address}}
+    requests = [{"name": "edu", "exactly": {"deviceClassName": "edu"}}]
+    cluster.api(_CLAIMS, "POST", {"metadata": meta, "spec": {"devices": {"requests": requests}}})
+    results = [{"request": "edu", "driver": "edu.example.com", "pool": node, "device": name}]
+    allocation = {"devices": {"results": results}}
+    cluster.api(f"{_CLAIMS}/{name}/status", "PATCH", {"status": {"allocation": allocation}})
+
+
 class Host:
     """`forward` is the address and port of this computer that lead to the same port of the host."""
 
-    def __init__(self, folder: Path, forward: tuple[str, int]) -> None:
+    def __init__(self, folder: Path, forward: tuple[str, int], cpu: str = "Nehalem") -> None:
         image, self._socket = host_image(), folder / "qga.sock"
         self.command = [
             *(
@@ -84,7 +98,7 @@ class Host:
                 "-smp",
                 "2",
             ),
-            *("-accel", "tcg", "-cpu", "Nehalem", "-device", "intel-iommu,intremap=on,caching-mode=on"),
+            *("-accel", "tcg", "-cpu", cpu, "-device", "intel-iommu,intremap=on,caching-mode=on"),
             *("-device", "edu,addr=0x10", "-serial", f"file:{folder}/host-console.log"),
             *("-kernel", image / "vmlinuz", "-initrd", image / "initrd", "-append"),
             "root=/dev/vda rw console=ttyS0 intel_iommu=on net.ifnames=0 cryptomgr.notests no_timer_check quiet",
@@ -98,6 +112,7 @@ class Host:
 
     def shell(self, script: str) -> str:
         """Runs a script as root, once the host has booted, and returns its output."""
+        until("the host's QEMU listens", self._socket.exists)
         limits = agent.Limits(SLOW_S, SLOW_S)
         done = asyncio.run(agent.run(Agent(self._socket), "/bin/sh", ["-ec", script], limits))
         assert done["exit_code"] == 0, f"{script}\n{done['stdout']}{done['stderr']}"

@@ -6,23 +6,19 @@ Kubernetes and the controller run outside.
 
 import json
 import re
-from pathlib import Path
 
 import pytest
 from kube32_build.fleet import BIN, is_ready
 from kube32_build.steps import BuildError
 
-import kairon as package
 from tests.conftest import own_port
-from tests.kairon.host.emulated import DEVICE, SLOW_S, Host, boot_sector
+from tests.kairon.host.emulated import DEVICE, SLOW_S, UNIT, Host, allocate_device, boot_sector
 from tests.kairon.kubernetes.installation import KAIRON, Installation
 
 # The first test also builds a Debian image.
 pytestmark = [pytest.mark.nightly, pytest.mark.timeout(7200)]
 
 ADDRESS = "127.0.43.1"
-UNIT = Path(package.__file__).parent / "deploy" / "kairon-runtime.service"
-CLAIMS = "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims"
 HUGE_PAGES = 64
 PREPARE = f"""
 systemctl is-system-running --wait || systemctl --failed
@@ -61,14 +57,6 @@ systemd-run --unit kairon-node --uid kairon /opt/kairon/bin/kairon-node --name h
 """)
 
 
-def allocate_device(kairon):
-    meta = {"name": "edu", "annotations": {"kairon.zyvor.dev/vfio-bdf": DEVICE}}
-    requests = [{"name": "edu", "exactly": {"deviceClassName": "edu"}}]
-    kairon.api(CLAIMS, "POST", {"metadata": meta, "spec": {"devices": {"requests": requests}}})
-    results = [{"request": "edu", "driver": "edu.example.com", "pool": "host", "device": "edu-0"}]
-    kairon.api(f"{CLAIMS}/edu/status", "PATCH", {"status": {"allocation": {"devices": {"results": results}}}})
-
-
 @pytest.fixture(scope="module")
 def kairon(tmp_path_factory):
     folder, relay_port = tmp_path_factory.mktemp("h"), own_port()
@@ -87,7 +75,7 @@ def kairon(tmp_path_factory):
             start_agent(found, host, relay_port)
             found.until("the Node", lambda: is_ready(found.api("/api/v1/nodes/host")), SLOW_S)
             found.api("/api/v1/nodes/host", "PATCH", {"spec": {"taints": []}})
-            allocate_device(found)
+            allocate_device(found, "edu", DEVICE, "host")
             found.claim("block", volumeMode="Block", hostPath={"path": "/dev/loop7"})
             found.create(
                 "Machine",
