@@ -77,9 +77,11 @@ def tls_context(s: Session, credential: Credential) -> ssl.SSLContext | None:
 
 
 @asynccontextmanager
-async def session_as(s: Session, credential: Credential) -> AsyncIterator[Session]:
+async def session_as(s: Session, credential: Credential, plaintext_url: str = "") -> AsyncIterator[Session]:
     """A session with another credential. What it observes and expects counts for `s`."""
     access = replace(s.side.access, ssl_context=tls_context(s, credential), token=credential.token)
+    if plaintext_url:
+        access = replace(access, server=plaintext_url, ssl_context=None, server_hostname=None)
     transport = RecordingTransport(access, s.side.reached)
     other = Session(replace(s.side, access=access, client=ApiClient(transport)), s.settings, s.namespace)
     other.observations, other.failures, other.normalize = s.observations, s.failures, s.normalize

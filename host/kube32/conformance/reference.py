@@ -22,7 +22,7 @@ INGRESS = ("--ingress", "127.0.0.1:0")
 async def reference_for(tested: Side, folder: Path) -> AsyncIterator[Side]:
     """Yields the running reference. Raises CannotRun."""
     first, *workers = tested.nodes
-    options = _node_options(first)
+    options = [*_node_options(first), "--plain", "127.0.0.1:0"]
     if tested.limits.profile != "laptop":
         options.append("--enable-flash")
     if tested.psram_bytes:

@@ -1,5 +1,6 @@
 """A node whose kubelet is an HTTPS server of the scenario, so that it can answer what no healthy kubelet would."""
 
+import asyncio
 import ssl
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
@@ -40,6 +41,8 @@ class ScriptedKubelet(StandIn):
         """A status, and a body that is sent as JSON unless it is bytes."""
         self.headers: dict[str, str] = {}
         """Of each reply."""
+        self.connection: asyncio.Transport | None = None
+        """Of the latest request."""
 
     def requests(self, endpoint: str) -> list[Received]:
         return [one for one in self.received if one.target.startswith(f"/{endpoint}")]
@@ -66,6 +69,7 @@ class ScriptedKubelet(StandIn):
         await self.register(addresses=[{"type": "InternalIP", "address": HOST}], daemonEndpoints=endpoints)
 
     async def _serve(self, request: web.BaseRequest) -> web.Response:
+        self.connection = request.transport
         headers = {name.lower(): value for name, value in request.headers.items()}
         self.received.append(Received(request.method, request.raw_path, headers, await request.read()))
         status, body = self.replies.get(request.path.split("/")[1], (404, {}))

@@ -1,10 +1,6 @@
 """kube32-cli node remove, and the revocation behind it."""
 
-import http.client
-import json
 import signal
-import ssl
-from contextlib import ExitStack, closing, suppress
 from dataclasses import replace
 from itertools import count, product
 
@@ -13,7 +9,7 @@ from click.testing import CliRunner
 
 from kube32.cli import node_removal
 from kube32.cli.command import app
-from kube32.contract import JOIN_PATH, NODE_CREDENTIALS_PATH
+from kube32.contract import JOIN_PATH
 from kube32.formats.join_secrets import NO_END, join_secret
 from tests import warm
 from tests.conftest import BIN
@@ -23,7 +19,6 @@ from tests.e2e.support.credentials import (
     PODS,
     Credential,
     Issuer,
-    authorization,
     started,
     tls_join_body,
     token_request,
@@ -241,41 +236,6 @@ def test_a_full_flash_does_not_keep_an_invitation_valid(own_cluster):
             api.boot()
     api.json("DELETE", "/api/v1/namespaces/default/configmaps/filler-0")
     api.node("lost", api.invitation())
-
-
-@pytest.mark.both_control_planes
-def test_open_requests_end_with_the_credential(api):
-    invitation = api.invitation()
-    token, certificate = api.node("holder", invitation)
-    with ExitStack() as stack:
-
-        def begin(credential, method, path, length=0):
-            connection = stack.enter_context(closing(api.connect(credential)))
-            headers = {**authorization(credential), "Content-Length": str(length), "Expect": "100-continue"}
-            connection.request(method, path, headers=headers if length else authorization(credential))
-            if length:  # proves that it was authenticated
-                assert connection.sock.recv(4096).startswith(b"HTTP/1.1 100")
-            return connection
-
-        watches = [begin(one, "GET", f"{SERVICES}?watch=1").getresponse() for one in (token, certificate)]
-        writes = [
-            (begin(credential, "POST", path, len(body := json.dumps(obj).encode())), body)
-            for credential, path, obj in (
-                (token, NODES, {"metadata": {"name": "holder"}}),
-                (token, JOIN_PATH, tls_join_body("holder")),
-                (invitation, JOIN_PATH, tls_join_body("holder")),
-            )
-        ]
-        remove(api, "holder", "--no-drain")
-        for watch in watches:
-            with suppress(http.client.IncompleteRead), watch:
-                watch.read()
-        for connection, body in writes:
-            with suppress(ConnectionError, ssl.SSLEOFError):
-                connection.send(body)
-                assert connection.getresponse().status == 401
-    assert "holder" not in node_names(api)
-    api.json("DELETE", NODE_CREDENTIALS_PATH.format(node="holder"), code=404)
 
 
 @pytest.mark.both_control_planes

@@ -56,7 +56,9 @@ async def viewer(s: Session) -> None:
         ("POST", s.path("Pod", "lamp-driver", "proxy/"), _ON),
         ("POST", s.path("Service", "lamp", "proxy/"), _ON),
         ("PATCH", s.path("Device", "lamp"), {"spec": {"intervalMs": 100}}),
+        ("PATCH", s.path("Pod", "lamp-driver"), {"metadata": {"annotations": {"a": "b"}}}),
         ("DELETE", s.path("Pod", "lamp-driver"), None),
+        ("PUT", s.path("Node", s.nodes[0], "proxy/firmware"), b""),
         ("POST", f"/apis/kube32.io/v1/namespaces/{s.namespace}/topics/device.lamp", b"{}"),
         ("GET", s.path("Node", s.nodes[0], "proxy/healthz"), None),
         ("GET", f"{s.path('Secret')}?watch=true&timeoutSeconds=1", None),
@@ -64,6 +66,7 @@ async def viewer(s: Session) -> None:
         ("POST", JOIN_PATH, join_request(nodeName=s.namespace, invite=True)),
         ("DELETE", NODE_CREDENTIALS_PATH.format(node=s.namespace), None),
         ("GET", STATUS_PATH, None),
+        ("PATCH", "/api/v1/namespaces/kube-system/secrets/kube32-mqtt?dryRun=All", {}),
     )
 
 

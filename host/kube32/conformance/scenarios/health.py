@@ -78,3 +78,22 @@ async def lost_event(s: Session) -> None:
     await s.call("POST", s.path("Pod", "meter-driver", "proxy/"), {})
     s.expect("message within six Lease renewals", await s.until("the error to show", read), "no signal")
     await _expect_health(s, "meter", "Unhealthy", "no signal")
+
+
+@scenario("Device", pods=1)
+async def forged_event(s: Session) -> None:
+    """An event only prompts a read of the driver, so its content never reaches the status."""
+    spec = {"driver": "meter", "image": await pods.image(s, "meter"), "nodeName": s.nodes[-1]}
+    await s.create("Device", "meter", spec=spec)
+    await _expect_health(s, "meter", "Healthy")
+    topic = f"/apis/kube32.io/v1/namespaces/{s.namespace}/topics/{NAMES.device_topic_prefix}meter"
+    forged = {"ok": False, "error": "forged"}
+    async with s.watch(f"{s.path('Device')}?watch=1&timeoutSeconds={s.settings.timeout_s:.0f}") as events:
+        await s.call("POST", topic, forged)
+        await s.call("POST", s.path("Pod", "meter-driver", "proxy/"), {})
+        await s.call("POST", topic, forged)
+        message = None
+        async for event in events:
+            if message := event["object"]["status"].get("message"):
+                break
+    s.expect("the first problem in the status", message, "no signal")

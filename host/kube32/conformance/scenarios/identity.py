@@ -11,7 +11,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from kube32.conformance import credentials
+from kube32.conformance import credentials, fault_steps
 from kube32.conformance.credentials import (
     USERS,
     Credential,
@@ -22,6 +22,7 @@ from kube32.conformance.credentials import (
     status_as,
     user_body,
 )
+from kube32.conformance.errors import Skipped
 from kube32.conformance.nodes import join_request
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session, manifest
@@ -140,13 +141,13 @@ async def node_certificates(s: Session) -> None:
 
 
 async def _is_refused(s: Session, credential: Credential) -> bool:
-    """With 401, or already in the TLS handshake."""
+    """With 401. The simulator's TLS library refuses such a certificate already in the handshake."""
     async with session_as(s, credential) as other:
         try:
             async with await other.side.client.raw("GET", "/api") as response:
                 return response.status == 401
         except OSError:
-            return True
+            return not s.side.nodes[0].is_firmware
 
 
 @scenario(disruptive=True)
@@ -192,13 +193,73 @@ async def open_requests(s: Session) -> None:
     await s.compare("revoke again", 404, "DELETE", NODE_CREDENTIALS_PATH.format(node=name))
 
 
+@scenario(disruptive=True, may_skip=True)
+async def plaintext_listener(s: Session) -> None:
+    """It accepts only the latest token of a node that was added for it."""
+    name, invitation = s.namespace, await credentials.invite(s, nodes=2)
+    add = join_request(nodeName=name, plain=True)
+    s.cleanup.push_async_callback(s.send, "DELETE", NODE_CREDENTIALS_PATH.format(node=name))
+    if (first := await s.send("POST", JOIN_PATH, add)).code != 201:
+        raise Skipped(f"the {s.side.label} cluster has no plaintext listener")
+    status = (await s.call("POST", JOIN_PATH, add))["status"]
+    old, new = (Credential(one["token"].partition(".")[0]) for one in (first.body["status"], status))
+    secure, _ = await credentials.join_node(s, f"{name}-tls", invitation)
+    await s.compare(
+        "the name of a node with TLS",
+        409,
+        "POST",
+        JOIN_PATH,
+        {**add, "spec": {"nodeName": f"{name}-tls", "plain": True}},
+    )
+    url = f"http://{status['plain']}"
+    for step, credential in {
+        "the earlier token": old,
+        "no token": Credential(),
+        "an invitation": invitation,
+        "the token of a node with TLS": secure,
+        "a user's token": await credentials.add_user(s, "viewer", NAMES.group_view),
+    }.items():
+        async with session_as(s, credential, url) as other:
+            await other.compare(step, 403, "GET", "/version")
+    async with session_as(s, new, url) as node:
+        s.expect("HTTP status with the latest token", (await node.send("GET", "/version")).code, 200)
+        await node.compare("a Secret", 403, "GET", s.path("Secret", "other"))
+    s.expect("HTTP status of the earlier token with TLS", await status_as(s, old, "GET", "/api"), 401)
+    for listener in (url, ""):
+        async with session_as(s, new, listener) as node:
+            joined = await node.call("POST", JOIN_PATH, join_body(name))
+            s.expect("credentials that its token can get", sorted(joined["status"]), [])
+
+
+@scenario(disruptive=True, power_cycle=True)
+async def revocations_survive_a_power_cut(s: Session) -> None:
+    """So do the credentials that are still valid."""
+    name, invitation = s.namespace, await credentials.invite(s, nodes=2)
+    lost, kept = [await credentials.join_node(s, f"{name}-{one}", invitation) for one in ("lost", "kept")]
+    first, second = [await credentials.add_user(s, "a", NAMES.group_view, certificate=True) for _ in range(2)]
+    await s.call("DELETE", NODE_CREDENTIALS_PATH.format(node=f"{name}-lost"))
+    s.cleanup.push_async_callback(fault_steps.nodes_are_back, s)
+    await fault_steps.cut_control_plane_power(s)
+    for step, code, known in (("revoked", 401, (*lost, invitation, first)), ("valid", 200, (*kept, second))):
+        found = [await status_as(s, one, "GET", "/api") for one in known]
+        s.expect(f"HTTP status with the {step} credentials", found, [code] * len(known))
+    await s.call("DELETE", f"{USERS}/{name}-a")
+    s.expect("HTTP status after the user's removal", await status_as(s, second, "GET", "/api"), 401)
+
+
 @scenario(disruptive=True, only_if=lambda side: side.psram_bytes > 0)
 async def limits(s: Session) -> None:
     """A board refuses further nodes and users, and names the limit. Those that it has can renew."""
     invitation, free = await credentials.invite(s), s.side.limits.cluster_nodes - len(s.side.nodes)
     tokens = [(await credentials.join_node(s, f"{s.namespace}-{n}", invitation))[0] for n in range(free)]
     async with session_as(s, invitation) as node:
-        await node.compare("one node too many", 429, "POST", JOIN_PATH, join_body(s.namespace))
+        refused = await node.compare("one node too many", 429, "POST", JOIN_PATH, join_body(s.namespace))
+    plain = await s.send("POST", JOIN_PATH, join_request(nodeName=s.namespace, plain=True))
+    s.expect(
+        "a plaintext node is refused too", plain.code == 409 or plain.body == refused
+    )  # 409: no listener
+    advice = "nodes have joined, which is the limit; remove one: kube32-cli node remove NAME"
+    s.expect("the refusal", refused["message"], f"{s.side.limits.cluster_nodes} {advice}")
     renewed, _ = await credentials.join_node(s, f"{s.namespace}-0", tokens[0])
     s.expect("a node that has joined can join again", renewed, tokens[0])
     for number in range(s.side.limits.users - len((await s.call("GET", USERS))["items"])):

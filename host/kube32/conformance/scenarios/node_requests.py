@@ -43,6 +43,11 @@ async def proxy(s: Session, node: ScriptedKubelet, other: ScriptedKubelet) -> No
         "the request", (got.method, got.target, got.body), ("PUT", f"/proxy/{s.namespace}/pod/a?b=c", b"body")
     )
     s.expect("its headers", got.headers.keys() & {"authorization", "cookie", "x-own"}, {"x-own"})
+    assert node.connection is not None
+    node.connection.write(b"HTTP/1.1 418 Forged\r\nContent-Length: 0\r\n\r\n")
+    await s.get("Pod", "pod")  # gives it the time to arrive
+    reply = await s.send("GET", s.path("Pod", "pod", "proxy/"))
+    s.expect("HTTP status after the node has sent a response unasked", reply.code, 201)
     node.replies["proxy"], node.headers = (404, {}), {NAMES.header_not_here: "true"}
     await s.compare("the node does not know the pod", 503, "GET", s.path("Pod", "pod", "proxy/"))
     node.headers = {}

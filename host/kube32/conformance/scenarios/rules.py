@@ -50,6 +50,9 @@ async def _hold_and_block(b: Bench, flag_node: str) -> None:
     await _expect_rules(s, "active", "idle")
     await _expect_pump(b, 1)
 
+    # A forged event only prompts a read, so the block stays idle.
+    forged = {"ok": True, "readings": {"on": True}}
+    await s.call("POST", f"/apis/kube32.io/v1/namespaces/{s.namespace}/topics/device.dry", forged)
     s.expect(
         "the rule that holds the pump", (await _set(s, "pump", is_on=False)).body.get("held_by"), "frost"
     )
