@@ -1,0 +1,47 @@
+"""docs/internals/security-tests.md maps every promise of SECURITY.md to tests that exist."""
+
+import re
+from pathlib import Path
+
+from kube32.conformance.scenario import all_scenarios
+
+ROOT = Path(__file__).parents[3]
+NO_PROMISES = {"Reporting a vulnerability", "None against physical access"}
+
+
+def sections(path):
+    """By heading, and without the targets of links."""
+    text = re.sub(r"\[([^]]+)\]\([^)]+\)", r"\1", (ROOT / path).read_text())
+    return dict(part.split("\n", 1) for part in text.split("\n## ")[1:])
+
+
+def rows(section):
+    lines = [line for line in section.splitlines() if line.startswith("|")]
+    return [[cell.strip() for cell in line.split("|")[1:-1]] for line in lines[2:]]
+
+
+POLICY = sections("SECURITY.md")
+MAPPED = {heading: rows(text) for heading, text in sections("docs/internals/security-tests.md").items()}
+
+
+def test_every_quote_is_in_its_section():
+    assert set(MAPPED) == set(POLICY) - NO_PROMISES
+    for heading, table in MAPPED.items():
+        assert [quote for quote, *_ in table if quote not in " ".join(POLICY[heading].split())] == []
+
+
+def test_every_protection_has_a_row():
+    quotes = [quote for quote, *_ in MAPPED["Threat model"]]
+    sentences = {one for _, protection, _ in rows(POLICY["Threat model"]) for one in protection.split(". ")}
+    assert {one for one in sentences - NO_PROMISES if not any(quote in one for quote in quotes)} == set()
+
+
+def test_every_row_names_tests_that_exist():
+    known = {one.name for one in all_scenarios()}
+    for quote, *cells in (row for table in MAPPED.values() for row in table):
+        scenarios, tests = (re.findall("`(.+?)`", cell) for cell in cells)
+        assert scenarios or tests, quote
+        assert set(scenarios) <= known, quote
+        for path, _, name in (test.partition("::") for test in tests):
+            assert not name or f"def {name}(" in (ROOT / path).read_text(), quote
+            assert (ROOT / path).is_file(), quote
