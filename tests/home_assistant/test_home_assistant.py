@@ -12,7 +12,9 @@ from pathlib import Path
 import pytest
 
 from kube32.conformance.broker import USERNAME, Broker
+from kube32.python import runtime
 from tests.conftest import ROOT, SimCluster
+from tests.python.cluster import HEATER, write
 
 pytestmark = [pytest.mark.nightly, pytest.mark.both_control_planes]
 INSTALLATION = Path(os.environ.get("KUBE32_HOME_ASSISTANT") or ROOT / "build/toolchain/home-assistant")
@@ -176,6 +178,20 @@ async def test_energy_a_setpoint_a_door_and_a_calibrated_reading(house, tmp_path
     cluster.http("PUT", f"{HARDWARE}/pins/4", b"low")
     await hass.shows("binary_sensor.garage", "off")
     await hass.shows("sensor.soil_moisture", "75", device_class="moisture", unit_of_measurement="%")
+    check_log(tmp_path)
+
+
+async def test_a_python_device(house, tmp_path):
+    cluster, hass = house
+    runtime.runtime()  # so that deploy need not build it within its time limit
+    cluster.cli("deploy", write(tmp_path / "project", HEATER), "--node", "card")
+    await hass.shows(
+        "sensor.heater_temperature", "21.5", unit_of_measurement="°C", device_class="temperature"
+    )
+    await hass.shows("switch.heater", "off")
+    await hass.call("switch", "toggle", {"entity_id": "switch.heater"})
+    await hass.shows("switch.heater", "on")
+    assert pin(cluster, 4)["level"] == 1
     check_log(tmp_path)
 
 

@@ -37,6 +37,23 @@ TASKS = """
     asyncio.run(asyncio.gather(turn(), listen()))
 """
 
+HEATER = {
+    "devices.yaml": "devices: {heater: {driver: heater.py, pins: {relay: 4}, intervalMs: 200}}",
+    "heater.py": """
+        from kube32 import driver
+        from machine import Pin
+        relay = Pin(driver.pin("relay"), Pin.OUT)
+
+        @driver.readings(temperature_c="C", on="bool")
+        def read():
+            return {"temperature_c": 21.5, "on": bool(relay.value())}
+
+        @driver.action("set", on=bool)
+        def switch(on):
+            relay.value(on)
+    """,
+}
+
 
 def write(folder, files):
     folder.mkdir(exist_ok=True)
