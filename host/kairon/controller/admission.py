@@ -197,11 +197,12 @@ class Admission:
         def more(node: Obj) -> Refusal | None:
             if refusal := tap_refusal(view, machine, node):
                 return refusal
-            if refusal := cpu_refusal(view.offers(name_of(node)), machine, recreated=not live):
+            ours, theirs = view.offers(name_of(source)), view.offers(name_of(node))
+            if refusal := cpu_refusal(theirs, machine, recreated=not live):
                 return refusal
-            if live and not takes_live(view.offers(name_of(source)), view.offers(name_of(node)), machine):
+            if live and not takes_live(ours, theirs, machine):
                 return "placement_live", ()
-            if live and (missing := missing_hardware(view.offers(name_of(node)), machine)):
+            if live and (missing := missing_hardware(theirs, machine, ours)):
                 return "placement_hardware", (("missing", missing),)
             return None if live else _devices(machine, node, source) or sandboxes.refusal(view, machine, node)
 

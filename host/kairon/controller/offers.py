@@ -1,7 +1,7 @@
 """Whether a runtime can run a machine or receive it live, by the capabilities that its agent reports."""
 
 from kairon.controller.nodes import Refusal
-from kairon.kinds.machine import attached_volumes, backend_of, cpu_model
+from kairon.kinds.machine import attached_volumes, backend_of, cpu_model, lost_cpu_features
 from kube32.client.objects import Obj, status_of
 
 
@@ -16,17 +16,20 @@ def takes_live(source: Obj, target: Obj, machine: Obj) -> bool:
     return bool(set(ours.get("transports") or ()) & set(theirs.get("transports") or ()))
 
 
-def missing_hardware(target: Obj, machine: Obj) -> str:
+def missing_hardware(target: Obj, machine: Obj, source: Obj | None = None) -> str:
     """What the target lacks of the VM's virtual hardware, "" if nothing. Unreported values are left to the target."""
     machine_type, accelerator = (status_of(machine).get(field) for field in ("machineType", "accelerator"))
     if machine_type and machine_type not in target.get("machineTypes", [machine_type]):
         return f"machine type {machine_type}"
     if accelerator and accelerator != target.get("accelerator", accelerator):
         return f"accelerator {accelerator}"
-    # Of a halted machine only the disks are sent.
-    vendor = status_of(machine).get("cpuVendor") if status_of(machine).get("phase") != "Halted" else ""
+    if status_of(machine).get("phase") == "Halted":
+        return ""  # only its disks are sent
+    vendor = status_of(machine).get("cpuVendor")
     if vendor and vendor != target.get("cpuVendor", vendor):
         return f"a running guest of CPU vendor {vendor}"
+    if lost := lost_cpu_features(source or {}, target, cpu_model(machine)):
+        return f"{', '.join(lost)} of CPU model {cpu_model(machine)}"
     return ""
 
 

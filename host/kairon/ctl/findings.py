@@ -5,6 +5,7 @@ import json
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 
+from kairon.kinds.machine import lost_cpu_features
 from kairon.kinds.tables import NAMES
 from kube32.client.objects import Obj, annotation
 
@@ -66,6 +67,14 @@ def _differences(nodes: Mapping[str, Obj]) -> Iterator[Finding]:
                 yield (
                     WARNING,
                     f"machines with the default {what} {default} cannot migrate to {', '.join(lacking)}",
+                )
+    for node, offers in nodes.items():
+        for model in offers.get("missingCpuFeatures") or ():
+            if lost := {one for other in nodes.values() for one in lost_cpu_features(other, offers, model)}:
+                yield (
+                    WARNING,
+                    f"node {node} lacks {', '.join(sorted(lost))} of CPU model {model}, "
+                    "so running guests that have these features cannot migrate to it",
                 )
     trusted = {node: (offers.get("certificate") or {}).get("authorities") for node, offers in nodes.items()}
     trusting = {node: set(authorities) for node, authorities in trusted.items() if authorities}

@@ -68,6 +68,12 @@ def cpu_model(machine: Obj, *, recreated: bool = False) -> str:
     return specified_cpu_model(machine) or ("" if template_of(machine) else last)
 
 
+def lost_cpu_features(source: Obj, target: Obj, model: str) -> list[str]:
+    """The features that a guest would lose between two nodes, by their capabilities. Empty unless both report them."""
+    ours, theirs = ((offers.get("missingCpuFeatures") or {}).get(model) for offers in (source, target))
+    return [] if ours is None else [feature for feature in theirs or () if feature not in ours]
+
+
 def is_sandbox(machine: Obj) -> bool:
     """Whether spec.sandbox is set, even if it is empty."""
     return spec_of(machine).get("sandbox") is not None

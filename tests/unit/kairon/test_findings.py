@@ -16,6 +16,7 @@ from kairon.runtime.qemu.vmm import Qemu
 HEALTHY = {
     "accelerator": "kvm",
     "cpuVendor": "AuthenticAMD",
+    "missingCpuFeatures": {"Nehalem": ["vme"]},
     "machineTypes": ["pc-i440fx-7.2"],
     "address": "10.0.0.1",
     "certificate": {"authorities": ["1"]},
@@ -33,6 +34,7 @@ class Offering(MemoryRuntime):
     def put(self, request, status="running"):
         record = super().put(request, status)
         record["cpu_vendor"] = self.offers["cpuVendor"]
+        record["hardware"] = {**record.get("hardware", {}), "cpu_model": "Nehalem"}
         return record
 
 
@@ -50,6 +52,8 @@ async def start(world, **runtimes):
         ({"accelerator": "tcg", "emulationReason": "no vme"}, "node b emulates its guests, which is slow: no vme"),
         ({"cpuVendor": "GenuineIntel"}, "CPU vendors (AuthenticAMD: a; GenuineIntel: b)"),
         ({"machineTypes": ["pc-i440fx-10.0", "pc-i440fx-7.2"]}, "type pc-i440fx-10.0 cannot migrate to a"),
+        ({"missingCpuFeatures": {"Nehalem": ["popcnt", "vme"]}}, "node b lacks popcnt of CPU model Nehalem"),
+        ({"missingCpuFeatures": None}, ""),
         ({"migration": []}, "WARNING  node b cannot live-migrate"),
         ({"address": "127.0.0.1"}, "WARNING  other hosts cannot migrate to b"),
         ({"certificate": {"problem": "expired"}}, "certificates of node b are unusable: expired"),
@@ -64,12 +68,19 @@ async def test_doctor_compares_the_nodes(world, capsys, offers, line):
     assert line in said and ("WARNING" in said or "BROKEN" in said) == bool(line)
 
 
-async def test_only_a_halted_machine_migrates_to_another_cpu_vendor_with_its_disk(world):
-    await start(world, a=Offering(), b=Offering(cpuVendor="GenuineIntel"))
+@pytest.mark.parametrize(
+    ("offers", "cause"),
+    [
+        ({"cpuVendor": "GenuineIntel"}, "CPU vendor AuthenticAMD"),
+        ({"missingCpuFeatures": {"Nehalem": ["popcnt", "vme"]}}, "support popcnt of CPU model Nehalem"),
+    ],
+)
+async def test_only_a_halted_machine_migrates_to_an_incompatible_cpu_with_its_disk(world, offers, cause):
+    await start(world, a=Offering(), b=Offering(**offers))
     await world.machine("web", nodeName="a")
     assert (await world.reach("web", "Running"))["status"]["cpuVendor"] == "AuthenticAMD"
     await world.migrate("web", "move")
-    assert "CPU vendor AuthenticAMD" in (await world.reach("move", "Blocked"))["status"]["message"]
+    assert cause in (await world.reach("move", "Blocked"))["status"]["message"]
     await world.change("web", powerState="Halted")
     await world.reach("move", "Starting")
 

@@ -1,7 +1,9 @@
 """Guest CPU models: QEMU's named models, and the x86-64 microarchitecture levels."""
 
+import functools
 import json
 import subprocess
+from typing import Any
 
 from kairon.runtime.errors import VmmFault
 
@@ -35,8 +37,8 @@ def option(model: str) -> str:
     return ",".join((base(model), *(f"{feature}=on" for feature in _LEVELS.get(model, ()))))
 
 
-def supported(program: str, accelerator: str) -> list[str]:
-    """The models that run here with all their features and can migrate, which excludes `host`. Raises VmmFault."""
+@functools.cache
+def _query(program: str, accelerator: str) -> dict[str, Any]:
     command = [program, "-nodefaults", "-no-user-config", "-display", "none", "-M", "none"]
     try:
         done = subprocess.run(
@@ -52,6 +54,20 @@ def supported(program: str, accelerator: str) -> list[str]:
         raise VmmFault(f"cannot list the CPU models of {program}: {error}") from None
     if not (answers.get("models") and answers.get("host")):
         raise VmmFault(f"cannot list the CPU models of {program}: {done.stderr.strip() or 'no response'}")
+    return answers
+
+
+def missing_features(program: str, accelerator: str, model: str) -> list[str]:
+    """The features of a named model that QEMU would leave out here. Raises VmmFault."""
+    rows = _query(program, accelerator)["models"]
+    return sorted(
+        {name for row in rows if row["name"] == model for name in row.get("unavailable-features", ())}
+    )
+
+
+def supported(program: str, accelerator: str) -> list[str]:
+    """The models that run here with all their features and can migrate, which excludes `host`. Raises VmmFault."""
+    answers = _query(program, accelerator)
     features = answers["host"]["model"]["props"]
     levels = [level for level, needed in _LEVELS.items() if all(map(features.get, needed))]
     # The model "base" has no features at all.

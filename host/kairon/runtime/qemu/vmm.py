@@ -47,6 +47,15 @@ class Qemu:
             _LOG.warning("cannot list the supported CPU models, so only %s is available: %s", default, error)
             return [default]
 
+    @functools.cached_property
+    def _missing_cpu_features(self) -> dict[str, list[str]]:
+        """By model. The default one is offered even if it is incomplete, which --accelerator kvm makes possible."""
+        default = hosts.processor(self._accelerator)
+        try:
+            return {default: cpus.missing_features(hosts.PROGRAM, self._accelerator, default)}
+        except VmmFault:
+            return {}  # _cpu_models logs it
+
     async def _check_cpu_model(self, model: str) -> None:
         """QEMU itself would silently leave out the features that the host lacks."""
         if model != hosts.processor(self._accelerator):
@@ -71,6 +80,7 @@ class Qemu:
             "emulationReason": self._why_emulated,
             # An emulated guest has the vendor of its CPU model.
             "cpuVendor": "" if self._why_emulated else hosts.cpu_vendor(),
+            "missingCpuFeatures": {} if self._why_emulated else self._missing_cpu_features,
             "address": self.host.address,
             "certificate": self.host.certificates and tls.describe(self.host.certificates),
         }
