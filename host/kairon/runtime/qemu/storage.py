@@ -53,16 +53,16 @@ class Storage:
                 self.cause = f"a request to {self._name(device['inserted']['node-name'])} has failed"
 
     async def watch(self) -> None:
-        """Reports a volume that completes none of its requests between two polls. Runs until it is cancelled."""
+        """Reports a disk that completes none of its requests between two polls. Runs until it is cancelled."""
         hardware = self._machine.hardware
-        volumes = [f"drive-{hardware.key(disk)}" for disk in hardware.disks if disk.kind == "volume"]
+        drives = [f"drive-{hardware.key(disk)}" for disk in hardware.disks if disk.kind != "seed"]
         before: set[tuple[str, int, int]] = set()
-        while volumes:
+        while drives:
             await asyncio.sleep(POLL_S)
             waiting = set()
             with suppress(VmmFault):
                 if (await self._monitor.ask("query-status"))["status"] == "running":
-                    waiting = {queue for device in volumes for queue in await self._busy_queues(device)}
+                    waiting = {queue for device in drives for queue in await self._busy_queues(device)}
             for device in {device for device, _, _ in waiting & before}:
                 self._note(f"{self._name(device)} has not responded for {POLL_S:g} s")
             before = waiting
