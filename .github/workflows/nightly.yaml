@@ -28,7 +28,7 @@ jobs:
           - chaos CONTROL_PLANE=simulator SECONDS=3600 PACE=2
           - chaos-outputs SECONDS=1800
           - conformance-faults
-          - conformance-coverage
+          - conformance-coverage conformance-mutants
           - mixed test-control-plane
           - tiny large-modules workday
           - soak powercut-cluster
