@@ -24,6 +24,7 @@ ONLY_IN_MAKE_CONFORMANCE = (
     "migration/rollback-after-timeout",
     "store/periodic-bookmark",
     "policies/node-loss",
+    "placement/lost-and-deleted-nodes",
 )
 # Only `make conformance` can cut its cluster's power.
 SCENARIOS = [

@@ -33,3 +33,7 @@
   scenario: ^connections/followed-logs$
   firmware: ^429$
   simulator: ^200$
+- reason: The firmware bounds the depth, the number of values and the length of keys in JSON, to protect its heap.
+  scenario: ^encodings/json-limits$
+  step: ^parser limit
+  firmware: ^400$

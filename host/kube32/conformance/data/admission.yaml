@@ -127,6 +127,7 @@ pod-updates:
   - [422, EDIT, Pod/sample, {spec: {activeDeadlineSeconds: 1001, tolerations: [], schedulingGates: [{name: c}], hostname: a}}]
   - [200, EDIT, Pod/sample, {spec: {activeDeadlineSeconds: 999, schedulingGates: [{name: b}]}}]
   - [200, EDIT, Pod/sample, {status: {phase: Running}}]
+  - [422, EDIT, Pod/sample, {annotations: {kube32.io/wasm-sha256: "<g*64>"}}]
   - [200, EDIT, Pod/sample/status, {labels: {a: b}, spec: {hostname: a}, status: {message: a}}]
   - [200, EDIT, Pod/sample, [{op: replace, path: /spec/containers/0/image, value: other}], {Content-Type: application/json-patch+json}]
 services:

@@ -26,6 +26,7 @@ routes:
   - [404, POST, "/apis/kube32.io/v1/namespaces/NAMESPACE/topics/a?pod=absent", a]
   - [413, POST, /apis/kube32.io/v1/namespaces/NAMESPACE/topics/a, "<a*16385>"]
   - [404, GET, Device/absent/readings]
+  - [406, GET, configmaps, null, {Accept: "application/json;a=<a*4096>"}]
 list-options:
   - [201, ADD, Secret, {name: a, labels: {rank: "1", empty: ""}}]
   - [201, ADD, Secret, {name: b, labels: {rank: "5"}, type: "a,b=c"}]

@@ -209,5 +209,68 @@ async def embedded_modules(s: Session) -> None:
     for step, value in (("data after the padding", f"QQ=={inline}"), ("padding in a group", f"Q=QQ{inline}")):
         body = orjson.dumps(carrying(NAMES.ann_wasm_base64, value, f"{NAMES.image_inline}a"))
         await s.compare(step, 422, "POST", f"{s.path('Pod')}?dryRun=All", body, ignore=("message",))
+    job, other = (base64.b64encode(pods.module_bytes(one)).decode() for one in ("job", "failing"))
+    first = carrying(NAMES.ann_wasm_base64, job, f"{NAMES.image_inline}a")
+    await s.call("POST", s.path("Pod"), {**first, "metadata": {**first["metadata"], "name": "inline"}})
+    for step, code, value in (("another inline module", 200, other), ("no module", 422, "")):
+        change = {"metadata": {"annotations": {NAMES.ann_wasm_base64: value}}}
+        await s.compare(step, code, "PATCH", s.path("Pod", "inline"), change)
     large = carrying("a", "b" * s.side.limits.api_body_bytes)
     await s.compare("a large pod without a module", 413, "POST", f"{s.path('Pod')}?dryRun=All", large)
+
+
+@scenario()
+async def request_targets(s: Session) -> None:
+    """Forms of a URL that an HTTP library would correct."""
+    space = f"/api/v1/namespaces/{s.namespace}"
+    for code, target in (
+        (200, f"https://any{space}/configmaps"),
+        (200, f"http://any{space}/configmaps"),
+        (400, "api"),
+        (400, f"{space}/configmaps/%FF"),
+        (404, "/api/v1/namespaces//configmaps"),
+        (404, f"{space}//a"),
+        (404, f"{space}/configmaps//a"),
+    ):
+        step = f"HTTP status of {target.replace(s.namespace, 'NAMESPACE')}"
+        s.expect(step, await raw_status(s, f"GET {target} HTTP/1.1", ""), code)
+    stale = await raw_status(s, "GET /openapi/v3/api/v1?hash=old HTTP/1.1", "Accept-Encoding: gzip\r\n")
+    s.expect("HTTP status of an OpenAPI document with an earlier hash", stale, 301)
+    await stand_ins.create_pod(s, "pod")
+    await s.compare("port forwarding", 405, "POST", s.path("Pod", "pod", "portforward"))
+
+
+@scenario()
+async def json_limits(s: Session) -> None:
+    """A body is bounded by more than its size, and so is what a JSON patch makes of an object."""
+    limits, patch = s.side.limits, {"Content-Type": "application/json-patch+json"}
+    await s.create("ConfigMap", "a", data={"a": "a" * 2048})
+    path = f"{s.path('ConfigMap', 'a')}?dryRun=All&fieldManager=a"
+    copies = [{"op": "copy", "from": "/data/a", "path": "/data/b"}] * (limits.api_body_bytes // 2048 + 1)
+    await s.compare("too many copies", 400, "PATCH", path, copies, patch)
+    nested = [
+        {"op": "add", "path": "/a" * (depth + 1), "value": {}} for depth in range(limits.api_json_depth + 1)
+    ]
+    for step, body, headers in (
+        ("many values", {"a": [0] * limits.api_json_values}, None),
+        ("long key", {"a" * 4097: 0}, None),
+        ("nested by a patch", nested, patch),
+    ):
+        code = (await s.send("PATCH", path, body, headers)).code
+        s.observe(f"parser limit: {step}", code)
+        s.expect(f"HTTP status: {step}", code, 400 if s.side.nodes[0].is_firmware else 200)
+    if s.side.nodes[0].is_firmware:  # it reads no YAML, and says so
+        apply = {"Content-Type": "application/apply-patch+yaml"}
+        found = [(await s.send("PATCH", path, body, apply)).code for body in (b"kind: ConfigMap", b'{"a":')]
+        s.expect("HTTP status of an apply with YAML and with invalid JSON", found, [415, 400])
+    exact = f"{s.path('ConfigMap')}?resourceVersion=1&resourceVersionMatch=Exact"
+    s.expect("HTTP status of a list at an earlier version", (await s.send("GET", exact)).code, 410)
+
+
+@scenario("Service")
+async def taken_node_port(s: Session) -> None:
+    spec: dict[str, Any] = {"type": "NodePort", "ports": [{"port": 80}]}
+    first = await s.create("Service", "a", spec=spec)
+    second = manifest("Service", "b", spec={**spec, "ports": first["spec"]["ports"]})
+    refused = await s.send("POST", s.path("Service"), second)
+    s.expect("the refusal", (refused.code, "already allocated" in str(refused.body)), (422, True))

@@ -422,6 +422,8 @@ async def cancel(s: Session) -> None:
     await _stalled_migration(s, "probe", s.nodes[0])
     moving = await s.patch("Checkpoint", "probe", spec={"cancel": True})
     s.expect("number of finalizers of a migration in progress", len(moving["metadata"]["finalizers"]), 1)
+    undone = await s.send("PATCH", s.path("Checkpoint", "probe"), {"spec": {"cancel": False}})
+    s.observe_response("undo the cancellation", 422, undone)
     message, pod = await _rolled_back(s, "probe")
     s.expect(
         "whether the message reports the cancellation, and the pod's node",

@@ -22,6 +22,7 @@ async def settings(site: Site) -> None:
         {"url": "http://host"},
         {"url": "mqtt://host:0"},
         {"discovery-prefix": "a#"},
+        *({"discovery-prefix": f"a{chr(code)}b"} for code in (0x01, 0x85, 0xFDD0, 0x1FFFE)),
         {"username": "", "password": "a"},
         {"ca.crt": site.broker.ca},
         {"url": site.broker.tls_url, "ca.crt": "not a certificate"},
@@ -63,6 +64,9 @@ async def protocol(site: Site) -> None:
                 ("ProtocolError", _ACCEPTED + b"\x30\xff\xff\xff\xff\x01"),  # a length of five bytes
                 ("ProtocolError", _ACCEPTED + b"\x30\x03\x00\x05a"),  # a topic beyond the packet
                 ("ProtocolError", _ACCEPTED + b"\x30\x03\x00\x01#"),  # a wildcard in a topic
+                ("ProtocolError", _ACCEPTED + b"\x30\x03\x00\x01\xff"),  # a topic that is not UTF-8
+                ("ProtocolError", _ACCEPTED + b"\xd0\x01\x00"),  # a PINGRESP with content
+                ("ProtocolError", _ACCEPTED + b"\xe0\x00"),  # a packet that only clients send
                 ("ProtocolError", _ACCEPTED + b"\x90\x03\x00\x01\x07"),  # an unknown SUBACK code
             )
         ):
@@ -156,3 +160,14 @@ async def own_drivers(site: Site) -> None:
     await run("mute", [], s.patch)
     await site.problem("lastWarning", "InvalidDescription", "describe")
     await site.sees(client, site.config("light", "odd_on"), None)
+
+
+@with_broker(pods=1)
+async def filters(site: Site) -> None:
+    """An invalid filter grants nothing, and a leading wildcard is not merged with a filter for system topics."""
+    wanted = ["+/a", "$SYS/a", "b+/c", "b/#/c", "räume/€"]
+    await site.connect()
+    await site.pod("pod", ",".join(f"mqtt.{one}" for one in [*wanted, "+/a"]), subscribe="#,$SYS/#")
+    status = await site.status("the subscriptions", lambda status: status["subscriptions"])
+    site.s.observe("subscriptions", status["subscriptions"])
+    site.s.expect("invalid filters", {"b+/c", "b/#/c"} & set(status["subscriptions"]), set())

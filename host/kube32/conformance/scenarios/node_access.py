@@ -187,6 +187,10 @@ async def pod_writes(s: Session) -> None:
     await node.call("PATCH", own, {"metadata": {"annotations": {digest: "0" * 64}}})
     changed = await node.send("PATCH", own, {"metadata": {"annotations": {digest: "1" * 64}}})
     s.observe_response("change the module's digest", 422, changed)
+    kept = await node.call("PATCH", own, {"metadata": {"annotations": {digest: None}}})
+    s.expect(
+        "the digest after a patch that removes it", kept["metadata"]["annotations"].get(digest), "0" * 64
+    )
     await node.compare("create a pod", 403, "POST", s.path("Pod"), sample(s, "Pod"))
     await stand_ins.create_pod(s, "foreign")
     for method, subresource in (("PATCH", "status"), ("DELETE", ""), ("POST", "eviction")):
