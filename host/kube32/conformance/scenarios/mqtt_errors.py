@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Any
 
 import orjson
@@ -81,6 +82,24 @@ async def protocol(site: Site) -> None:
         server.close()
         for writer in writers:
             writer.transport.abort()
+
+
+@with_broker()
+async def refused_subscription(site: Site) -> None:
+    async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        site.s.cleanup.callback(writer.transport.abort)
+        with suppress(asyncio.IncompleteReadError, OSError):
+            while True:
+                kind, size = await reader.readexactly(2)
+                if size > 0x7F:
+                    size = size & 0x7F | (await reader.readexactly(1))[0] << 7
+                content = await reader.readexactly(size)
+                writer.write({0x10: _ACCEPTED, 0x82: b"\x90\x03" + content[:2] + b"\x80"}.get(kind, b""))
+
+    server = await asyncio.start_server(serve, HOST, 0)
+    site.s.cleanup.callback(server.close)
+    await site.configure(url=f"mqtt://{HOST}:{server.sockets[0].getsockname()[1]}")
+    await site.status("the refusal", lambda status: status["lastWarning"]["reason"] == "SubscriptionRefused")
 
 
 def _driver(description: Any, report: Any) -> bytes:

@@ -157,6 +157,22 @@ async def route_table(s: Session, node: ScriptedKubelet) -> None:
     s.observe("with a frozen pod", await s.until("the next table", read, lambda table: not endpoints(table)))
 
 
+@with_kubelets("a")
+async def node_ports(s: Session, node: ScriptedKubelet) -> None:
+    """A Service reports a port that a node cannot open, and its recovery."""
+    # The other nodes have the same address, but none of them opens a port for UDP.
+    both = [{"name": "a", "port": 53, "protocol": "UDP"}, {"name": "b", "port": 80}]
+    spec = {"type": "NodePort", "selector": {"app": "web"}, "ports": both}
+    port = (await s.create("Service", "web", spec=spec))["spec"]["ports"][0]["nodePort"]
+    taken = {"open": [], "taken": {str(port): "in use"}}
+    for number, (reason, ports) in enumerate((("PortTaken", taken), ("PortOpen", {"open": [port]}))):
+        node.replies["routes"] = (200, {"nodePorts": ports})
+        await _running(s, f"web-{number}", node, {"labels": {"app": "web"}})  # a new table is sent
+        found = await stand_ins.has_condition(s, "Service", "web", "NodePortsOpen", reason)
+        own = [part.replace(str(port), "PORT") for part in found["message"].split("; ") if str(port) in part]
+        s.observe(reason, [found["status"], own])
+
+
 @with_kubelets("a", "b")
 async def fit(s: Session, source: ScriptedKubelet, target: ScriptedKubelet) -> None:
     """A check compares the pod's footprint with the target's capacity, and estimates them for older nodes."""

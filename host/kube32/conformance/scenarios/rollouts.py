@@ -202,3 +202,18 @@ async def daemon_pods(s: Session) -> None:
     s.expect("node of the remaining pod", _node_of(last), s.nodes[1])
     for reason in ("SuccessfulCreate", "SuccessfulDelete"):
         await s.event("web", reason)
+
+
+@scenario("Deployment")
+async def large_templates(s: Session) -> None:
+    """If the history cannot hold two templates, the old pods are still replaced."""
+    padding = [{"name": "A", "value": "a" * (s.side.limits.deployment_history_bytes // 2)}]
+    await _create(s, "Deployment", {"container": {"env": padding}}, replicas=1)
+    await _make_ready(s, await _settles(s, "Deployment", "1"), "1")
+    await _update(s, "Deployment", "2")
+    found = await _settles(s, "Deployment", "12", replicas=2)
+    stored = str((await s.get("Deployment", "web"))["status"]).count(padding[0]["value"])
+    s.observe("templates in the status", stored)
+    s.expect("the status has both templates", stored > 1, False)
+    await _make_ready(s, found, "2")
+    await _settles(s, "Deployment", "2", replicas=1, updatedReplicas=1)
