@@ -29,7 +29,13 @@ def run(
     """Runs a command quietly in `folder`, passing its output to `on_line`. Raises BuildError with it if it fails."""
     lines = []
     with subprocess.Popen(
-        command, env=environment, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+        command,
+        env=environment,
+        cwd=folder,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        errors="replace",
     ) as process:
         try:
             for line in process.stdout or ():

@@ -117,7 +117,11 @@ async def _cli(target: Target, *words: str) -> float:
     command += [f"--kubeconfig={target.kubeconfig}"] if target.kubeconfig else []
     began = time.monotonic()
     done = await asyncio.to_thread(
-        subprocess.run, [*command, f"--context={target.context}", *words], capture_output=True, text=True
+        subprocess.run,
+        [*command, f"--context={target.context}", *words],
+        capture_output=True,
+        encoding="utf-8",
+        errors="replace",
     )
     if done.returncode != 0:
         raise CliError(done.stderr.strip() or f"kube32-cli {words[0]} failed", 1)

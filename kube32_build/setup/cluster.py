@@ -188,7 +188,14 @@ def _find_local(context: str, server: str) -> _Local | None:
 
 def _sim(*words: str) -> None:
     command = [sys.executable, "-P", "-m", "kube32.sim", *words]
-    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    done = subprocess.run(
+        command,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        encoding="utf-8",
+        errors="replace",
+        check=False,
+    )
     if done.returncode != 0:
         raise DeviceError(done.stderr.strip() or f"kube32-sim {words[0]} failed", Exit.INPUT)
     sys.stderr.write(done.stderr + done.stdout)

@@ -22,7 +22,8 @@ def is_stdout(target: str) -> bool:
     if target == "-":
         return True
     try:
-        return os.path.samestat(Path(target).stat(), os.fstat(1))
+        found = Path(target).stat()
+        return found.st_ino != 0 and os.path.samestat(found, os.fstat(1))  # devices have no number on Windows
     except OSError:
         return False
 

@@ -109,7 +109,9 @@ def _rust(folder: Path, target: Path) -> None:
     cargo, _ = compilers.rust_tools()
     # Where cargo puts a module, and under which name, is the user's choice.
     asked = [cargo, "metadata", "--format-version", "1", "--no-deps", "--offline"]
-    answer = subprocess.run(asked, cwd=folder, capture_output=True, text=True, check=False)
+    answer = subprocess.run(
+        asked, cwd=folder, capture_output=True, encoding="utf-8", errors="replace", check=False
+    )
     if answer.returncode:
         raise SdkError(answer.stderr.strip(), 1)
     facts = json.loads(answer.stdout)

@@ -198,7 +198,7 @@ def rust_target(names: Sequence[str]) -> str:
     _, compiler = rust_tools()
     for name in names:
         asked = [compiler, "--print", "target-libdir", "--target", name]
-        answer = subprocess.run(asked, capture_output=True, text=True, check=False)
+        answer = subprocess.run(asked, capture_output=True, encoding="utf-8", errors="replace", check=False)
         if answer.returncode == 0 and Path(answer.stdout.strip()).is_dir():
             return name
     by_rustup, by_debian = f"rustup target add {names[0]}", "apt install libstd-rust-dev-wasm32"
