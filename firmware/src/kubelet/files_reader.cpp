@@ -97,6 +97,11 @@ Error FilesReader::begin_entry() {
                          static_cast<unsigned long long>(limits::pod_empty_dir_bytes))
             .with_cause(ErrorCause::node_limit);
     }
+    for (size_t end = below.find('/'); end != below.npos; end = below.find('/', end + 1)) {
+        if (volume.look(std::string_view(below).substr(0, end)) == wasm::FileKind::file) {
+            return refuse_path("FILES", path);
+        }
+    }
     if (uint8_t(header_[0]) == names::k32s_folder) {
         volume.put(below + "/", "");
         return {};

@@ -217,7 +217,11 @@ Error unpack_state(Entries &entries, Unpacked &into) {
         const auto generation = uint32_t(entries.number(4));
         const std::string_view node = entries.take(entries.number(2));
         const std::string_view value = entries.take(entries.number(4));
-        if (kind != names::k32s_state_value || !entries.is_whole() || value.size() > abi::state_bytes) {
+        if (value.size() > abi::state_bytes) {
+            return Error::of(ErrorKind::refused, text::refusals::section_limit, "STATE", value.size(),
+                             "bytes", abi::state_bytes);
+        }
+        if (kind != names::k32s_state_value || !entries.is_whole()) {
             return Error(ErrorKind::refused, "the snapshot's STATE section is damaged");
         }
         into.state = CarriedState{generation, std::string(node), std::string(value)};

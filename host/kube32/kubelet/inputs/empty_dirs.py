@@ -192,6 +192,8 @@ class EmptyDirs:
                 room.folders(place, below if kind == _FOLDER else below.parent)
                 if kind == _FILE:
                     room.file(names.join(place, below.parts), data)
+            except FileExistsError:  # the snapshot has the path twice, so no other node would take it either
+                raise SnapshotRefused(text.refusals.file_path(name="FILES", path=path[:200])) from None
             except OSError as error:
                 raise SnapshotRefused(
                     text.refusals.file_fault(path=path[:200], cause=error.strerror or str(error)),

@@ -19,7 +19,7 @@ from kube32.contract import ABI, K32S, NAMES, Limits, text
 from kube32.formats import state_records
 from kube32.formats.disk import sync_directory, write_atomic
 from kube32.formats.k32s.own_sections import pack, unpack
-from kube32.formats.k32s.records import Buffer, section_too_large
+from kube32.formats.k32s.records import Buffer, SnapshotRefused
 from kube32.formats.objects import Obj
 from kube32.formats.state_records import MAX_GENERATION, VALUE_BYTES, StateRecord
 from kube32.formats.text_files import read_bounded
@@ -84,7 +84,11 @@ class SavedStates:
         workload = workload_of(pod)
         for _, generation, node, value in unpack("STATE", section):
             if len(value) > VALUE_BYTES:
-                raise section_too_large(name="STATE", found=len(value), unit="bytes", limit=VALUE_BYTES)
+                raise SnapshotRefused(  # not a limit of this node: no other would take it
+                    text.refusals.section_limit(
+                        name="STATE", found=len(value), unit="bytes", limit=VALUE_BYTES
+                    )
+                )
             with self._lock:
                 if node == self._node and self._read(workload) is not None:
                     continue  # the snapshot was taken here, so the file is at least as new

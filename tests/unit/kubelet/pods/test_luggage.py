@@ -205,9 +205,9 @@ FILE, FOLDER = 1, 2
         ([(FILE, "work/a\0b", b"x")], "which is not in one of the pod's volumes"),
         (
             [(FILE, "work/a", b"x"), (FILE, "work/a", b"y")],
-            'the file "work/a" cannot be put in place: File exists',
+            'section FILES has the path "work/a"',
         ),
-        ([(FILE, "work/a", b"x"), (FILE, "work/a/b", b"y")], 'the file "work/a/b" cannot be put in place'),
+        ([(FILE, "work/a", b"x"), (FILE, "work/a/b", b"y")], 'section FILES has the path "work/a/b"'),
         ([(FILE, f"work/{'n' * 300}", b"x")], "File name too long"),
         ([(FILE, f"work/{n}", b"") for n in range(21)], "21 files for volume work, which has room for 20"),
         ([(FOLDER, f"work/{'a/' * 600}b", b"")], "folders for volume work, which has room for 20"),
