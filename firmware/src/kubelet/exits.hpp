@@ -16,7 +16,9 @@ inline std::string terminated(const Exit &exit, const Record &record) {
     text.put("reason", exit.reason);
     text.put("startedAt", record.started_at.empty() ? now : record.started_at);
     text.put("finishedAt", now);
-    text.put("containerID", record.container_id);
+    if (!record.container_id.empty()) {
+        text.put("containerID", record.container_id);
+    }
     if (!exit.message.empty()) {
         text.put("message", exit.message);
     }

@@ -129,8 +129,8 @@ async::Task<bool> Modules::receive(net::Response &response, std::string &digest,
 }
 
 // Gets the module's file. A digest that is empty is filled in.
-async::Task<bool> Modules::fetch(std::string name, std::string &digest, Obstacle &obstacle) {
-    std::string path = client::path_of("kube32.io/v1", "", "modules", name);
+async::Task<bool> Modules::fetch(std::string image, std::string &digest, Obstacle &obstacle) {
+    std::string path = client::path_of("kube32.io/v1", "", "modules", module_of(image));
     path += "/data";
     path += digest.empty() ? "" : "?digest=" + net::escaped(digest);
     auto response = co_await async::within(loop_, limits::api_read_stall_ms, api_.open("GET", path));
@@ -146,13 +146,19 @@ async::Task<bool> Modules::fetch(std::string name, std::string &digest, Obstacle
     const client::Answer answer = co_await api_.failure(**response);
     obstacle = missing(answer.why);
     if (answer.is(404)) {
-        obstacle.message = co_await why_missing(name, digest);
+        obstacle.message = co_await why_missing(image, digest);
     }
     co_return false;
 }
 
-async::Task<std::string> Modules::why_missing(std::string name, std::string digest) {
+async::Task<std::string> Modules::why_missing(std::string image, std::string digest) {
+    const std::string name = module_of(image);
     const client::Answer answer = co_await api_.get(client::path_of("kube32.io/v1", "", "modules", name));
+    if (answer.is(404) && image.starts_with(names::image_stored)) {
+        image.erase(0, names::image_stored.size());
+        std::ranges::replace(image, ':', '-');
+        co_return words(text::statuses::image_not_stored, image, name);
+    }
     if (answer.is(404)) {
         co_return words(text::statuses::image_missing, name);
     }
@@ -228,7 +234,7 @@ async::Task<ModulePtr> Modules::obtain(const std::string &image, std::string &di
     }
     ModulePtr module = find(digest);
     if (module == nullptr) {
-        module = co_await load(module_of(image), digest, obstacle);
+        module = co_await load(image, digest, obstacle);
     }
     co_return module;
 }
@@ -250,16 +256,16 @@ async::Task<void> Modules::keep_loaded(ModulePtr module) {
     } while (module.use_count() == 1 && loop_.now_ms() < until_ms);
 }
 
-async::Task<ModulePtr> Modules::load(std::string name, std::string &digest, Obstacle &obstacle) {
+async::Task<ModulePtr> Modules::load(std::string image, std::string &digest, Obstacle &obstacle) {
     auto loaded = memory::as_records([] { return std::make_shared<Loaded>(); });
     const bool is_digest = digest.find_first_not_of("0123456789abcdef") == digest.npos && !digest.empty();
     loaded->file = platform::KeptFile(is_digest ? file_of(digest) : std::string());
     if (loaded->file.content().empty()) {
         const size_t before = platform::folder_entries(folder_).size();
-        bool is_there = co_await fetch(name, digest, obstacle);
+        bool is_there = co_await fetch(image, digest, obstacle);
         if (!is_there && platform::folder_entries(folder_).size() < before) { // others have made room for it
             obstacle = Obstacle();
-            is_there = co_await fetch(name, digest, obstacle);
+            is_there = co_await fetch(image, digest, obstacle);
         }
         if (!is_there) {
             co_return nullptr;

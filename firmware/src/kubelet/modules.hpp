@@ -44,11 +44,11 @@ class Modules {
     async::Task<ModulePtr> obtain(const std::string &image, std::string &digest, Obstacle &obstacle,
                                   hardware::Card *card);
     async::Task<void> keep_loaded(ModulePtr module);
-    async::Task<ModulePtr> load(std::string name, std::string &digest, Obstacle &obstacle);
-    async::Task<bool> fetch(std::string name, std::string &digest, Obstacle &obstacle);
+    async::Task<ModulePtr> load(std::string image, std::string &digest, Obstacle &obstacle);
+    async::Task<bool> fetch(std::string image, std::string &digest, Obstacle &obstacle);
     async::Task<bool> receive(net::Response &response, std::string &digest, Obstacle &obstacle);
     async::Task<Error> translate(Loaded &into, const std::string &digest);
-    async::Task<std::string> why_missing(std::string name, std::string digest);
+    async::Task<std::string> why_missing(std::string image, std::string digest);
     async::Task<Obstacle> pin(client::ObjectPtr pod, std::string annotation, std::string digest);
     ModulePtr find(const std::string &digest);
     std::string file_of(const std::string &digest) const;

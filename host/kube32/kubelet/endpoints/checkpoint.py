@@ -73,8 +73,8 @@ class CheckpointEndpoint:
             worker.guard()
         await worker.answered(timeout_ms / 1000)
         async with worker.turn:
+            await self._make_free(worker, hold)
             if hold is not None:
-                await self._make_free(worker, hold)
                 await self._hold_at_rest(worker, hold)
             state = await self._take(worker, container, leave, timeout_ms)
             worker.hold = hold or worker.hold
@@ -108,7 +108,7 @@ class CheckpointEndpoint:
             )
         return json_answer({"blockers": found})
 
-    async def _make_free(self, worker: PodWorker, hold: Hold) -> None:
+    async def _make_free(self, worker: PodWorker, hold: Hold | None) -> None:
         """Raises Refusal if the pod is held for another Checkpoint, which is not over."""
         if worker.hold in (None, hold):
             return

@@ -90,7 +90,7 @@ class ContainerRecord:
             "exitCode": exit_.code,
             "startedAt": self.started_at or rfc3339(exit_.at),
             "finishedAt": rfc3339(exit_.at),
-            "containerID": self.container_id,
+            **({"containerID": self.container_id} if self.container_id else {}),
         }
         self.cause_name = exit_.cause_name
         if exit_.message:
