@@ -24,13 +24,19 @@ ONLY_IN_MAKE_CONFORMANCE = (
     "migration/rollback-after-timeout",
     "store/periodic-bookmark",
     "policies/node-loss",
+    "holds/over-a-restart",
+    "workers/cut-off",
+    "workers/offline-start",
     "placement/lost-and-deleted-nodes",
 )
-# Only `make conformance` can cut its cluster's power.
+# Only `make conformance` can cut its cluster's power, and has the firmware.
 SCENARIOS = [
     one
     for one in all_scenarios()
-    if one.name not in ONLY_IN_MAKE_CONFORMANCE and not one.only_if and not one.power_cycle
+    if one.name not in ONLY_IN_MAKE_CONFORMANCE
+    and not one.only_if
+    and not one.power_cycle
+    and not one.matches("firmware")
 ]
 
 

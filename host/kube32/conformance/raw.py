@@ -12,14 +12,14 @@ from kube32.conformance.routes import RecordingTransport
 from kube32.conformance.session import Session
 
 
-async def raw_status(s: Session, request_line: str, headers: str) -> int:
-    """Sends a request head as it is, with the user's credentials. Returns the status, or 0 without a response."""
-    async with open_request(s, request_line, headers) as status:
+async def raw_status(s: Session, request_line: str, headers: str, body: bytes = b"") -> int:
+    """Sends a request as it is, with the user's credentials. Returns the status, or 0 without a response."""
+    async with open_request(s, request_line, headers, body) as status:
         return status
 
 
 @asynccontextmanager
-async def open_request(s: Session, request_line: str, headers: str) -> AsyncIterator[int]:
+async def open_request(s: Session, request_line: str, headers: str, body: bytes = b"") -> AsyncIterator[int]:
     """As `raw_status`, but the connection stays open."""
     access, url = s.side.access, urlsplit(s.side.access.server)
     tls = (access.ssl_context or True) if url.scheme == "https" else None
@@ -32,7 +32,7 @@ async def open_request(s: Session, request_line: str, headers: str) -> AsyncIter
             server_hostname=access.server_hostname if tls else None,
         )
     try:
-        writer.write(f"{request_line}\r\nHost: {url.netloc}\r\n{authorization}{headers}\r\n".encode())
+        writer.write(f"{request_line}\r\nHost: {url.netloc}\r\n{authorization}{headers}\r\n".encode() + body)
         status_line = await asyncio.wait_for(reader.readline(), s.settings.timeout_s)
         yield int(status_line.split()[1]) if status_line else 0
     finally:

@@ -1,16 +1,17 @@
 """A temporary worker on this computer that runs the tested implementation, and can be stopped or cut off."""
 
+import asyncio
 import signal
 from collections.abc import Sequence
 from urllib.parse import urlsplit
 
-from kube32.conformance import nodes
+from kube32.conformance import nodes, pods
 from kube32.conformance.errors import Skipped, Unmet
 from kube32.conformance.relay import Relay
 from kube32.conformance.session import Session
 from kube32.conformance.simulator import SIMULATOR, NodeProcess
 from kube32.contract import JOIN_PATH, NAMES, NODE_CREDENTIALS_PATH
-from kube32.formats.objects import Obj, is_true
+from kube32.formats.objects import Obj, annotation, is_true
 
 
 class Worker:
@@ -38,8 +39,17 @@ class Worker:
         self.facts = await self.process.start(*self.options, *token, *options, token=self.token)
         await self._s.wait("Node", self.name, "to be Ready", lambda node: is_true(node, "Ready"))
 
-    async def shut_down(self) -> None:
-        await self.process.stop(signal.SIGTERM)
+    async def shut_down(self, *, at_once: bool = False) -> None:
+        """With `at_once`, a second signal ends the firmware's wait for pods that cannot leave."""
+        stopping = asyncio.ensure_future(self.process.stop(signal.SIGTERM))
+        self._s.cleanup.callback(stopping.cancel)
+        async with asyncio.timeout(self._s.settings.timeout_s):
+            if at_once:
+                await self._s.wait(
+                    "Node", self.name, "to leave", lambda node: annotation(node, NAMES.ann_left)
+                )
+                await self.process.stop(signal.SIGTERM)
+            await stopping
 
     async def cut_power(self) -> None:
         await self.process.stop()
@@ -48,6 +58,7 @@ class Worker:
 async def join(
     s: Session,
     *options: str,
+    profile: str = "",
     relayed: bool = False,
     plaintext: bool = False,
     program: Sequence[str] | None = None,
@@ -74,7 +85,14 @@ async def join(
     # The namespace's deletion would otherwise wait for the stopped kubelet.
     s.cleanup.push_async_callback(s.send, "DELETE", f"{s.path('Pod')}?gracePeriodSeconds=0")
     s.cleanup.push_async_callback(worker.cut_power)
-    worker.options = ["--worker", "--profile", s.side.limits.profile, "--join", url, *options]
+    worker.options = ["--worker", "--profile", profile or s.side.limits.profile, "--join", url, *options]
     await worker.start()
     await s.patch("Node", worker.name, spec={"taints": [{"key": s.settings.run, "effect": "NoSchedule"}]})
     return worker
+
+
+async def count(s: Session, pod: str) -> int:
+    """Counts a request to a probe pod. It waits for a response, because the pod's status may be out of date."""
+    path = s.path("Pod", pod, "proxy/state")
+    await s.until(f"pod {pod} to respond", lambda: s.send("GET", path), lambda got: got.code == 200)
+    return (await pods.probe(s, pod)).counter

@@ -47,7 +47,7 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[SimCluster]:
         found.control_plane("control", "--plain", "127.0.0.1:0")
         found.worker("node-b")
         console = str(found.folder / "console")
-        options = ("--node-ip", ADDRESS, "--console", console, "--ingress", f"{ADDRESS}:0", "--pod-port", "0")
+        options = ("--node-ip", ADDRESS, "--console", console, "--ingress", f"{ADDRESS}:0")
         found.board("board", *options)
         yield found
     finally:
@@ -75,16 +75,6 @@ def pods(cluster: SimCluster) -> Callers:
                 lambda a=asks, n=name: found.ask(a, f"http://{n}/hello").result != -2,
             )
     return found
-
-
-@pytest.mark.parametrize("host", ["far.calls", "far.calls.svc", "FAR.calls.svc.cluster.local.", "far:80"])
-def test_a_service_has_all_its_names(pods: Callers, host: str) -> None:
-    assert pods.ask("a", f"http://{host}/hello").body == b"hello"
-
-
-def test_a_service_has_an_address_and_variables(pods: Callers) -> None:
-    address = pods.cluster.get("-n", SPACE, "service", "far")["spec"]["clusterIP"]
-    assert pods.ask("a", f"http://{address}/hello").body == b"hello"
 
 
 # --- NodePorts ---
@@ -152,20 +142,6 @@ def test_requests_wait_while_the_pod_moves(cluster: SimCluster, door: None) -> N
     assert counts == list(range(counts[0], counts[0] + len(counts)))
 
 
-def test_the_board_says_what_a_node_port_cannot_do(cluster: SimCluster, door: None) -> None:
-    assert curl("/a/%2e%2e/b") == (
-        400,
-        {"error": "bad_request", "message": 'the path contains an invalid segment, such as ".."'},
-    )
-    assert curl("/", b"x" * 1_100_000)[0] == 413
-    cluster.kubectl("delete", "pod", "door")
-    cluster.until("no pod is left", lambda: curl()[1].get("error"))
-    assert curl() == (
-        503,
-        {"error": "unavailable", "message": 'no endpoints available for service "door"'},
-    )
-
-
 def test_an_ingress_leads_to_a_service(cluster: SimCluster, pods: Callers) -> None:
     cluster.kubectl("-n", SPACE, "create", "ingress", "far", "--rule=/*=far:80")
     place = cluster.get("node", "board")["metadata"]["annotations"]["kube32.io/ingress"]
@@ -179,16 +155,6 @@ def test_an_ingress_leads_to_a_service(cluster: SimCluster, pods: Callers) -> No
             return False
 
     cluster.until("the rule holds", hello)
-
-
-def test_programs_on_the_same_machine_ask_for_pods_by_name(cluster: SimCluster, pods: Callers) -> None:
-    port = cluster.processes["board"].facts["podPort"]
-    for pod in ("near", "far"):  # here, and on another node
-        request = urllib.request.Request(
-            f"http://127.0.0.1:{port}/hello", headers={"X-Kube32-Pod": f"{SPACE}/{pod}"}
-        )
-        with urllib.request.urlopen(request, timeout=PATIENCE_S) as answer:
-            assert answer.read() == b"hello"
 
 
 # --- without TLS ---
@@ -242,17 +208,6 @@ def test_what_others_may_not_read_does_not_travel_in_plain_text(cluster: SimClus
         403,
         "plaintext nodes cannot obtain ServiceAccount tokens, because others could read them",
     )
-
-
-def test_nobody_but_the_api_server_commands_a_board_without_tls(cluster: SimCluster, tiny: Process) -> None:
-    port = tiny.facts["kubeletPort"]
-    for headers in ({}, {"Authorization": "Bearer x"}):
-        with pytest.raises(urllib.error.HTTPError) as refused:
-            urllib.request.urlopen(
-                urllib.request.Request(f"http://127.0.0.1:{port}/pods", headers=headers), timeout=PATIENCE_S
-            )
-        assert refused.value.code == 403
-        refused.value.close()
 
 
 def test_who_listens_to_a_board_without_tls_cannot_give_it_firmware(

@@ -1,4 +1,4 @@
-"""Claims, assets, blobs and the journal on the microSD card of the firmware, which is a folder here."""
+"""Names, assets and the journal on the microSD card of the firmware, which is a folder here."""
 
 import json
 import signal
@@ -7,7 +7,6 @@ from contextlib import closing, contextmanager
 import pytest
 import wasmtime
 
-from kube32.contract import NAMES
 from tests.conftest import SimCluster
 from tests.contract.prober import RESULTS, Room, prober
 from tests.e2e.support.devkit import Devkit
@@ -15,8 +14,7 @@ from tests.e2e.support.manifests import WEB
 from tests.patience import PATIENCE, PATIENCE_S
 
 NODES = ("control", "board")
-READ, WRITE, CREATE, EXCLUSIVE, TRUNCATE, APPEND = 0, 2, 0x40, 0x80, 0x200, 0x400
-IO_ERROR = -5
+READ, WRITE, CREATE = 0, 2, 0x40
 
 
 @pytest.fixture(scope="module")
@@ -46,7 +44,7 @@ def running(desk, node, name, wasm, has_claim=True):
     }
     if not has_claim:
         spec = {"nodeName": node, "containers": [{"name": "main", "image": container["image"]}]}
-    metadata = {"name": name, "annotations": {NAMES.ann_blobs: "model.bin"}}
+    metadata = {"name": name}
     pod = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}
     desk.kubectl("apply", "-f", "-", stdin=json.dumps(pod))
     try:
@@ -70,48 +68,6 @@ def results(desk, proxy):
     status, _, body = desk.http("GET", f"{proxy}/")
     assert status == 200, body
     return list(memoryview(body[:-512]).cast("i")), body[-512:]
-
-
-def test_files_and_blobs_behave_as_on_the_simulator(desk):
-    wasm = reporting(
-        ("k32_fs_open", "a", READ),
-        ("k32_fs_open", "a", WRITE | CREATE),
-        ("k32_fs_write", 0, "hello world"),
-        ("k32_fs_seek", 0, -5, 2),
-        ("k32_fs_read", 0, Room(8)),
-        ("k32_fs_seek", 0, 16, 0),
-        ("k32_fs_write", 0, "far"),
-        ("k32_fs_open", "/data/a", WRITE | APPEND),
-        ("k32_fs_write", 1, "!"),
-        ("k32_fs_size", 0),
-        ("k32_fs_open", "a", READ),
-        ("k32_fs_read", 2, Room(32)),
-        ("k32_fs_write", 2, "x"),
-        ("k32_fs_close", 2),
-        ("k32_fs_open", "a", WRITE | CREATE | EXCLUSIVE),
-        ("k32_fs_open", "../b", WRITE | CREATE),
-        ("k32_fs_open", "/data", READ),
-        ("k32_fs_open", "a", WRITE | TRUNCATE),
-        ("k32_fs_size", 2),
-        ("k32_fs_list", "/data", Room(32)),
-        *[("k32_fs_close", descriptor) for descriptor in range(4)],
-        ("k32_fs_remove", "a"),
-        ("k32_fs_remove", "a"),
-        ("k32_fs_open", "deep/b", WRITE | CREATE),
-        ("k32_blob_open", "other.bin"),
-        ("k32_blob_open", "model.bin"),
-        ("k32_blob_size", 0),
-        ("k32_blob_read", 0, 2, Room(16)),
-        ("k32_blob_close", 0),
-        ("k32_blob_size", 0),
-    )
-    found = {}
-    for node in NODES:
-        assert desk.http("PUT", f"/api/v1/nodes/{node}/proxy/storage/blobs/model.bin", b"weights")[0] == 201
-        with running(desk, node, "files", wasm) as proxy:
-            found[node] = results(desk, proxy)
-    assert found["board"] == found["control"]
-    assert b"hello world\0\0\0\0\0far!" in found["board"][1] and b"ights" in found["board"][1]
 
 
 def test_the_card_of_k32node_follows_the_name_rules_of_fat(desk):
@@ -147,40 +103,6 @@ def test_an_asset_larger_than_the_heap_is_pushed_and_served(desk, tmp_path):
         desk.cli("push", str(desk.folder / "web.wasm"), "--node", "control")
         for node in NODES:
             desk.cli("move", "web", "--to", node)
-
-
-def test_a_pulled_card_is_an_error_until_it_is_back(desk):
-    def offers_storage():
-        node = desk.get("node/board")
-        return node["metadata"]["annotations"][NAMES.ann_storage], NAMES.resource_sd in node["status"][
-            "capacity"
-        ]
-
-    def appended(proxy):
-        status, _, body = desk.http("GET", f"{proxy}/")
-        found = list(memoryview(body[:-512]).cast("i")) if status == 200 else [IO_ERROR]
-        return found[0] == 0 and found
-
-    card = desk.folder / "board/card"
-    wasm = reporting(
-        ("k32_fs_open", "log", WRITE | CREATE | APPEND),
-        ("k32_fs_write", 0, "x"),
-        ("k32_fs_size", 0),
-        ("k32_fs_close", 0),
-    )
-    with running(desk, "board", "logger", wasm) as proxy:
-        assert results(desk, proxy)[0] == [0, 1, 1, 0]
-        pulled = card.rename(desk.folder / "pulled")
-        try:
-            assert results(desk, proxy)[0][0] == IO_ERROR
-            desk.until("the card is withdrawn", lambda: offers_storage() == ("false", False))
-            assert desk.processes["board"].stop() == 0
-            desk.board("board", "--hardware", "cardputer")
-            assert not card.exists() and offers_storage() == ("false", False)
-        finally:
-            pulled.rename(card)
-        desk.until("the card is offered", lambda: offers_storage() == ("true", True))
-        assert desk.until("the pod writes again", lambda: appended(proxy)) == [0, 1, 2, 0]
 
 
 def test_the_journal_moves_to_the_card_and_needs_it_from_then_on(tmp_path_factory):

@@ -1,6 +1,6 @@
-"""The life of a pod as kubectl shows it: probes, init containers, renewed volumes, the downward API, logs.
+"""Projected volumes with a token, and the description of a node, on both kinds of node.
 
-On a node of kube32-sim, and on one with the firmware of the boards.
+The conformance scenarios cover the rest of a pod's life, but there a firmware node never gets a token.
 """
 
 import json
@@ -85,7 +85,6 @@ def space(
     file: Path = tmp_path_factory.mktemp("life") / "life.wasm"
     file.write_bytes(wasmtime.wat2wasm(POD))
     cluster.cli("push", str(file), "--name", "life")
-    cluster.cli("push", "examples/hello/hello.wasm", "--name", "hello")
     found = Space(cluster, request.param)
     cluster.kubectl("create", "namespace", found.name)
     yield found
@@ -93,72 +92,6 @@ def space(
     if board is not None:
         assert board.stop() == 0, board.log
         cluster.kubectl("delete", "node", BOARD)
-
-
-def probe(**more: Any) -> Obj:
-    return {"httpGet": {"path": "/healthz", "port": 80}, "periodSeconds": 1, "failureThreshold": 1, **more}
-
-
-def test_a_failed_hook_is_not_reported_as_a_probe(space):
-    space.pod(
-        "hooked",
-        {"lifecycle": {"preStop": {"httpGet": {"path": "/bye", "port": 80}}}},
-        terminationGracePeriodSeconds=30,
-    )
-    space.ready("hooked")
-    space.ask("hooked", "/set5")
-    space("delete", "pod", "hooked", PATIENCE)
-    query = ("--field-selector=reason=FailedPreStopHook", "-o", "jsonpath={.items[*].message}")
-    message = space.cluster.until("the Event is recorded", lambda: space("get", "events", *query))
-    assert message.strip() == "PreStopHook failed: the response has HTTP status 500"
-
-
-def test_readiness_follows_the_pods_answers(space: Space) -> None:
-    space.pod("ready", {"readinessProbe": probe()})
-    space.ready("ready")
-    space.ask("ready", "/set5")
-    space.ready("ready", False)
-    assert space("get", "pod", "ready", "--no-headers").split()[1:3] == ["0/1", "Running"]
-    described = space("describe", "pod", "ready")
-    assert "Readiness probe failed: HTTP probe failed with statuscode: 500" in described
-    space.ask("ready", "/set2")
-    space.ready("ready")
-
-
-def test_a_container_that_is_not_alive_is_restarted_and_its_log_kept(space: Space) -> None:
-    space.pod("alive", {"livenessProbe": probe()})
-    space.ready("alive")
-    refused = space("logs", "alive", "--previous", code=1)
-    assert 'previous terminated container "main" in pod "alive" not found' in refused
-    space.ask("alive", "/set5")
-    restarts = ".status.containerStatuses[0].restartCount"
-    space.cluster.until("a restart", lambda: space.value("alive", restarts) == "1")
-    space.ready("alive")
-    assert "Container main failed liveness probe, will be restarted" in space("describe", "pod", "alive")
-    why = "[kube32] exit code 137: terminated because its liveness or startup probe failed\n"
-    assert space("logs", "alive", "--previous") == "begins\n" + why
-    assert space("logs", "alive", "--all-containers") == "begins\n"
-    first = space.value("alive", ".status.containerStatuses[0].lastState.terminated.containerID")
-    log = f"/api/v1/namespaces/{space.name}/pods/alive/log?containerID={first}"
-    assert space("get", "--raw", log) == "begins\n" + why, "of a run by its name"
-    stamp = space("logs", "alive", "--timestamps", "--tail=1").split()[0]
-    assert stamp.endswith("Z") and "T" in stamp
-
-
-def test_the_main_container_starts_after_the_init_container(space: Space) -> None:
-    space.pod("staged", initContainers=[{"name": "first", "image": "wasm://hello"}])
-    space.ready("staged")
-    state = space.value("staged", ".status.initContainerStatuses[0].state.terminated.reason")
-    assert state == "Completed"
-    assert "hello" in space("logs", "staged", "-c", "first")
-    conditions = space.value("staged", ".status.conditions[*].type").split()
-    assert set(conditions) == {
-        "PodReadyToStartContainers",
-        "Initialized",
-        "Ready",
-        "ContainersReady",
-        "PodScheduled",
-    }
 
 
 def check_token(space: Space) -> None:
@@ -204,33 +137,6 @@ def test_a_config_map_is_renewed_and_the_environment_is_not(space: Space) -> Non
     space.cluster.until("a renewed file", lambda: space.ask("reads", "/file?/v/mode") == "fast")
     assert space.ask("reads", "/env?MODE") == "slow"
     check_token(space)
-
-
-def test_a_volume_that_is_missing_is_told_as_a_failed_mount(space: Space) -> None:
-    volumes = [{"name": "v", "configMap": {"name": "nowhere"}}]
-    space.pod("waits", {"volumeMounts": [{"name": "v", "mountPath": "/v"}]}, volumes=volumes)
-    words = 'MountVolume.SetUp failed for volume "v" : configmap "nowhere" not found'
-    space.cluster.until("the event", lambda: words in space("describe", "pod", "waits"))
-    assert space("get", "pod", "waits", "--no-headers").split()[2] == "ContainerCreating"
-    cause = '.status.conditions[?(@.type=="PodReadyToStartContainers")].reason'
-    space.cluster.until("the cause", lambda: space.value("waits", cause) == "InputMissing")
-    space("create", "configmap", "nowhere", "--from-literal=a=b")
-    space.ready("waits")
-    assert not space.value("waits", cause)
-
-
-def test_events_tell_how_a_pod_starts_and_ends(space: Space) -> None:
-    space.pod("told")
-    space.ready("told")
-    selector = "--field-selector=involvedObject.name=told"
-    reasons = "jsonpath={.items[*].reason}"
-
-    def told(*wanted: str) -> bool:
-        return set(wanted) <= set(space("get", "events", selector, "-o", reasons).split())
-
-    space.cluster.until("the start", lambda: told("Pulled", "Created", "Started"))
-    space("delete", "pod", "told")
-    space.cluster.until("the end", lambda: told("Killing"))
 
 
 def test_a_node_is_described_without_empty_values(space: Space) -> None:

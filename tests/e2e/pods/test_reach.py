@@ -55,11 +55,6 @@ class Reach:
         finally:
             connection.close()
 
-    def count(self, where: tuple[str, int], path: str = "/", host: str = "") -> int:
-        status, text = self.ask(where, path, host)
-        assert status == 200, text
-        return int(json.loads(text)["count"])
-
 
 @pytest.fixture(scope="module")
 def reach(tmp_path_factory: pytest.TempPathFactory, control_plane_kind: str) -> Iterator[Reach]:
@@ -120,33 +115,11 @@ def pods(cluster: SimCluster) -> list[dict[str, Any]]:
     return items
 
 
-def test_a_node_port_goes_round_all_pods(reach: Reach) -> None:
-    where = ("127.0.0.1", reach.node_port)
-    counts = [reach.count(where) for _ in range(6)]
-    # Two pods that take turns: each counts its own requests.
-    assert counts[0::2] == list(range(counts[0], counts[0] + 3))
-    assert counts[1::2] == list(range(counts[1], counts[1] + 3))
-
-
-def test_the_ingress_takes_its_hosts_and_paths_and_no_others(reach: Reach) -> None:
-    assert reach.ask(reach.ingress, "/?x=1", "web.example:8080")[0] == 200
-    # The pod itself knows no such path: the request has reached it.
-    assert reach.ask(reach.ingress, "/count/more", "only.example") == (404, b"no such path\n")
-    for path, host in (("/", "only.example"), ("/counting", "only.example"), ("/", "other.example")):
-        status, text = reach.ask(reach.ingress, path, host)
-        assert (status, json.loads(text)["message"]) == (404, f"no Ingress rule matches {host}{path}")
-
-
 def test_every_node_with_a_listener_serves_the_ingress_and_says_where(reach: Reach) -> None:
     control = _listener(reach.cluster, "control")
     assert reach.ask(control, "/", "web.example")[0] == 200
     status = reach.cluster.get("ingress", "web", "-n", SPACE)["status"]["loadBalancer"]["ingress"]
     assert sorted(row["ports"][0]["port"] for row in status) == sorted((control[1], reach.ingress[1]))
-
-
-@pytest.mark.parametrize("host", [f"web.{SPACE}.svc", f"web.{SPACE}.svc.cluster.local:80"])
-def test_a_service_is_reached_by_its_name(reach: Reach, host: str) -> None:
-    assert reach.ask(reach.ingress, "/", host)[0] == 200
 
 
 def test_cookies_go_both_ways_wherever_the_pod_is(reach: Reach) -> None:

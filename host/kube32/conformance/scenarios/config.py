@@ -80,14 +80,20 @@ async def variables(s: Session) -> None:
         "UID": found["metadata"]["uid"],
         "HOST_IP": found["status"]["hostIP"],
         "POD_IP": found["status"]["podIP"],
-        "TEXT": "slow $(MODE) $(LATER) $5 $(size", "size": "30", "mode": "slow", "raw": None,
-        "S_key": "s3cret", "key": None, "HOSTNAME": "host", "KUBERNETES_SERVICE_PORT": "443",
-        "MY_DB_SERVICE_HOST": address, "MY_DB_SERVICE_PORT": "80", "MY_DB_SERVICE_PORT_WEB_UI": "80",
-
-            "MY_DB_PORT": f"tcp://{address}:80",
-            "MY_DB_PORT_81_TCP_ADDR": address,
-            "FIRST_SERVICE_PORT_": None
-        ,
+        "TEXT": "slow $(MODE) $(LATER) $5 $(size",
+        "size": "30",
+        "mode": "slow",
+        "raw": None,
+        "S_key": "s3cret",
+        "key": None,
+        "HOSTNAME": "host",
+        "KUBERNETES_SERVICE_PORT": "443",
+        "MY_DB_SERVICE_HOST": address,
+        "MY_DB_SERVICE_PORT": "80",
+        "MY_DB_SERVICE_PORT_WEB_UI": "80",
+        "MY_DB_PORT": f"tcp://{address}:80",
+        "MY_DB_PORT_81_TCP_ADDR": address,
+        "FIRST_SERVICE_PORT_": None,
     }
     for name, value in expected.items():
         s.expect(f"variable {name}", await pod.variable(name), value)
@@ -132,7 +138,10 @@ async def volumes(s: Session) -> None:
         **dict.fromkeys(("/map/mode", "/etc/mode", "/all/deep/mode"), b"slow"),
         **dict.fromkeys(("/secret/key", "/all/key"), b"s3cret"),
         **dict.fromkeys(("/all/absent", "/all/size", "/late/a"), Errors.NOENT),
-        "/map/raw": b"\0\xff", "/map/size": b"3", "/all/labels": labels, "/all/memory": b"8192",
+        "/map/raw": b"\0\xff",
+        "/map/size": b"3",
+        "/all/labels": labels,
+        "/all/memory": b"8192",
     }
     s.expect("files", await read(files), files)
     offered = parse_quantity(s.side.schedulable[0].obj["status"]["allocatable"]["memory"])
@@ -156,6 +165,9 @@ async def volumes(s: Session) -> None:
     files |= {"/map/mode": b"fast", "/map/size": Errors.NOENT, "/late/a": b"b"}
     await s.until("the files to follow", lambda: read(files), lambda found: found == files)
     s.expect("variable", await pod.variable("mode"), "slow")
+    await s.patch("ConfigMap", "late", data={"a": "c"})
+    await s.patch("Pod", "agent", metadata={"annotations": {"changed": "again"}})
+    await s.until("a changed value", lambda: pod.file("/late/a"), lambda found: found == b"c")
 
 
 @scenario(on_node=True, pods=1)

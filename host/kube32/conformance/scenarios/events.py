@@ -106,7 +106,8 @@ async def delivery(s: Session) -> None:
 async def limits(s: Session) -> None:
     """A board bounds an event's size, a publisher's rate and a subscriber's queue."""
     limits = s.side.schedulable[0].limits
-    pod = await agent.start(s, "agent", None, agent.topics("news"), grants=["IPC"])
+    pod = await agent.start(s, "agent", grants=["IPC"])
+    await pod.run((_OPEN, Pointer(b"other\0"), 0), (_OPEN, _NEWS, 0))
     topic, size = s.path("Node", s.nodes[0], f"proxy/events/{s.namespace}/news"), limits.pod_payload_bytes
     await s.compare("too large event", 413, "POST", topic, bytes(size + 1), OCTETS)
     await containers.event(s, "agent", "EventDropped", str(size))

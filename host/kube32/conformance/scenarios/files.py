@@ -236,6 +236,8 @@ async def blobs_and_assets(s: Session) -> None:
             f"{name} for {accepted}", [response.code, *headers, response.data][: len(expected)], expected
         )
     footprint = await s.call("GET", pods.kubelet_path(s, "footprint", "agent", _with_storage(s.side)[0].name))
+    capacity = await s.call("GET", s.path("Node", _with_storage(s.side)[0].name, "proxy/capacity"))
+    s.expect("assets in the node's capacity", assets.removeprefix("images/") in capacity["assets"])
     s.expect("assets in the footprint", footprint.get("assets"), assets.removeprefix("images/"))
 
 
@@ -294,3 +296,9 @@ async def stored_module(s: Session) -> None:
     await pods.create_pod(s, "job", container=container, nodeName=node, restartPolicy="Never")
     status = await containers.terminated(s, "job", 0, "Completed")
     s.expect("imageID", status["imageID"], f"wasm-sha256:{hashlib.sha256(wasm).hexdigest()}")
+    await pods.create_pod(s, "again", container=container, nodeName=node, restartPolicy="Never")
+    await containers.terminated(s, "again", 0, "Completed")
+    await pods.create_pod(
+        s, "absent", container={"image": f"{NAMES.image_stored}{s.namespace}"}, nodeName=node
+    )
+    await containers.waiting(s, "absent", "ImagePullBackOff", "push it")

@@ -7,12 +7,12 @@ import asyncio
 import hashlib
 import hmac
 from collections.abc import Awaitable, Callable
-from contextlib import closing
+from contextlib import closing, suppress
 from functools import wraps
 from pathlib import Path
 from typing import Any
 
-from kube32.conformance import agent, containers, pods, workers
+from kube32.conformance import agent, containers, pods, raw, workers
 from kube32.conformance.agent import Errors
 from kube32.conformance.errors import Skipped
 from kube32.conformance.listeners import Listener
@@ -20,6 +20,7 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session
 from kube32.conformance.simulator import SIMULATOR
 from kube32.contract import NAMES
+from kube32.formats.hosts import is_loopback
 from kube32.formats.objects import annotation, condition
 
 _STAYS = {NAMES.ann_migration: "Never"}
@@ -85,6 +86,20 @@ async def update(s: Session) -> None:
     await send(broken, 409, "pod probe is migrating")
     await s.send("POST", pods.kubelet_path(s, "thaw", "probe", worker.name))
     await reports("UpToDate", 1)
+    # An upload that stalls blocks others, until its connection ends.
+    head = f"PUT {path}?sha256={_digest(good)} HTTP/1.1"
+    stalled = asyncio.ensure_future(
+        raw.raw_status(s, head, f"Content-Length: {len(good)}\r\n", good[:50_000])
+    )
+    s.cleanup.callback(stalled.cancel)
+    part = worker.process.folder / "firmware"
+    await s.until("the start of the upload", lambda: asyncio.to_thread(lambda: list(part.glob("*.part"))))
+    await send(broken, 409, "already receiving an update", f"sha256={'0' * 64}")
+    stalled.cancel()
+    other = f"{path}?sha256={'0' * 64}"
+    await s.until(
+        "the end of the upload", lambda: s.send("PUT", other, broken, OCTETS), lambda r: r.code == 400
+    )
 
     await send(broken, 200, '"slot"', f"sha256={_digest(broken)}&version=not+a+word")
     node = await reports("RolledBack", 2)
@@ -102,6 +117,104 @@ async def update(s: Session) -> None:
     marks = [annotation(node, name) or "" for name in (NAMES.ann_firmware_sha256, NAMES.ann_firmware_failed)]
     s.expect("the running and the failed image", marks, [_digest(good), ""])
     s.expect("the node stays schedulable", node["spec"].get("unschedulable"), None)
+
+
+@scenario(disruptive=True, may_skip=True)
+@_tested_only
+async def removed_card(s: Session) -> None:
+    """Without its microSD card a node withdraws its storage, also after a restart, until the card is back."""
+    worker = await workers.join(s, "--hardware", "cardputer", profile="board")
+    volumes = [{"name": "sd", "csi": {"driver": NAMES.volume_driver_sd}}]
+    mounts = {"volumeMounts": [{"name": "sd", "mountPath": "/sd", "subPath": "./logs"}]}
+    pod = await agent.start(s, "agent", mounts, grants=["SD"], volumes=volumes, nodeName=worker.name)
+    append = (
+        ("k32_fs_open", "/sd/log", 0x441),
+        ("k32_fs_write", 0, "x"),
+        ("k32_fs_size", 0),
+        ("k32_fs_close", 0),
+    )
+
+    async def appended() -> list[int]:
+        return [one.result for one in await pod.run(("k32_need", "sd"), *append)]
+
+    async def offers(has_card: bool) -> None:
+        def holds(node: Any) -> bool:
+            shown = annotation(node, NAMES.ann_storage), NAMES.resource_sd in node["status"]["capacity"]
+            return shown == (str(has_card).lower(), has_card)
+
+        await s.wait("Node", worker.name, f"to {'offer' if has_card else 'withdraw'} its storage", holds)
+
+    s.expect("first append", await appended(), [0, 0, 1, 1, 0])
+    card = worker.process.folder / "card"
+    s.expect("the file on the card", (card / "sd/logs/log").read_bytes(), b"x")
+    pulled = card.rename(s.folder / "pulled")
+    s.expect("open without the card", (await appended())[1], Errors.IO)
+    await s.until("the card to be missed", appended, lambda results: results[0] == Errors.NODEV)
+    s.expect("blob without the card", await pod.result("k32_blob_open", "a"), Errors.NODEV)
+    s.expect(
+        "storage without the card",
+        (await s.send("GET", s.path("Node", worker.name, "proxy/storage"))).code,
+        503,
+    )
+    await pods.create_pod(s, "late", container=mounts, volumes=volumes, nodeName=worker.name)
+    await containers.until(
+        s, "late", "to wait", lambda one: "needs node storage" in one["state"]["waiting"]["message"]
+    )
+    await s.delete("Pod", "late")
+    await offers(False)
+    await worker.shut_down()
+    await worker.start()
+    s.expect("a restart creates no card", card.exists(), False)
+    await offers(False)
+    pulled.rename(card)
+    await offers(True)
+    await s.patch("Pod", "agent", metadata={"annotations": {"changed": "true"}})
+    await s.until("the pod to resume", pod.get, lambda response: response.code == 200)
+    s.expect(
+        "append with the card",
+        await s.until("the card", appended, lambda results: results[1] == 0),
+        [0, 0, 1, 2, 0],
+    )
+
+
+@scenario(disruptive=True, may_skip=True)
+@_tested_only
+async def board_without_psram(s: Session) -> None:
+    """It limits TLS records and connections of strangers, and runs cached code only if it equals a translation."""
+    worker = await workers.join(s, profile="board")
+    address = (await s.get("Node", worker.name))["status"]["addresses"][0]["address"]
+
+    async def is_closed_early(source: str, data: bytes) -> bool:
+        """That is, before the timeout of its handshake."""
+        reader, writer = await asyncio.open_connection(
+            address, worker.facts["kubeletPort"], local_addr=(source, 0)
+        )
+        with closing(writer), suppress(TimeoutError):
+            writer.write(data)
+            with suppress(ConnectionError):
+                await asyncio.wait_for(reader.read(), s.side.limits.api_handshake_ms / 1000 - 2)
+            return True
+        return False
+
+    s.expect("a record of 4 KiB", await is_closed_early(address, b"\x16\x03\x03\x10\x00"))
+    if is_loopback(address):
+        strangers = [asyncio.ensure_future(is_closed_early("127.0.0.2", b"")) for _ in range(6)]
+        s.expect("too many strangers", await next(asyncio.as_completed(strangers)))
+        for stranger in strangers:
+            stranger.cancel()
+
+    pod = await agent.start(s, "agent", nodeName=worker.name)
+    await worker.cut_power()
+    (cached,) = (worker.process.folder / "code").iterdir()
+    code = cached.read_bytes()
+    cached.write_bytes(b"\xff" * len(code))
+    await worker.start()
+    await containers.restarted(s, "agent")
+    s.expect(
+        "result and code after a forged cache",
+        (await pod.result("divide", 6, 3), cached.read_bytes() == code),
+        (2, True),
+    )
 
 
 @scenario(disruptive=True, may_skip=True)

@@ -67,6 +67,8 @@ async def rules(s: Session) -> None:
             s.expect(f"HTTP status of {host}{target}", response.code, code)
             if code >= 400:
                 s.observe_response(f"{host}{target}", code, response)
+            if code == response.code == 404:
+                s.expect("its message", response.body["message"], f"no Ingress rule matches {host}{target}")
 
     await expect(
         *((web, target, 201) for target in ("/app", "/app/", "/app/v22", "/app?x", "/app/v1/long")),
@@ -218,7 +220,19 @@ async def node_ports(s: Session) -> None:
     await s.patch("Service", "web", spec={"sessionAffinity": "ClientIP"})
     await s.until("one pod to get all requests", statuses, lambda found: found in ([201] * 4, [202] * 4))
     await s.patch("Service", "web", spec={"selector": {"app": "absent"}})
-    s.observe_response("without pods", 503, await port.until(503))
+    refusal = await port.until(503)
+    s.observe_response("without pods", 503, refusal)
+    s.expect(
+        "its body",
+        refusal.body,
+        {"error": "unavailable", "message": 'no endpoints available for service "web"'},
+    )
+    invalid = await port.ask("/a/%2e%2e/b")
+    message = 'the path contains an invalid segment, such as ".."'
+    s.expect(
+        "invalid path", (invalid.code, invalid.body), (400, {"error": "bad_request", "message": message})
+    )
+    s.expect("too large body", (await port.ask("/", "", "POST", "Content-Length: 1100000\r\n")).code, 413)
     await s.delete("Service", "web")
     await s.until("the port to close", port.ask, lambda response: response is NO_RESPONSE)
 

@@ -27,6 +27,20 @@ async def refusals(s: Session) -> None:
         ("blockers of an entry point", 200, "GET", f"blockers/{s.namespace}/endless/main", None),
         ("request for an unknown pod", 404, "GET", f"proxy/{s.namespace}/absent/", None),
         ("request for a pod without a handler", 503, "GET", f"proxy/{s.namespace}/endless", None),
+        (
+            "too large request",
+            413,
+            "POST",
+            f"proxy/{s.namespace}/probe/",
+            bytes(limits.pod_request_body_bytes + 1),
+        ),
+        (
+            "log since a precise time",
+            200,
+            "GET",
+            f"containerLogs/{main}?sinceTime=2200-01-01T00:00:00.5Z",
+            None,
+        ),
         ("hold without a uid", 400, "POST", f"checkpoint/{main}?leave=frozen&checkpoint=a", None),
         ("hold of a pod that keeps running", 400, "POST", f"checkpoint/{main}?checkpoint=a&uid=b", None),
         ("another method for saved state", 405, "POST", "savedStates", b""),
@@ -69,13 +83,31 @@ async def refusals(s: Session) -> None:
         (200, "GET", "blockers"),
         (200, "GET", "footprint"),
         (409, "POST", "checkpoint"),
+        (400, "GET", "containerLogs"),
     ):
         await s.compare(
             f"{endpoint} of a waiting pod", code, method, pods.kubelet_path(s, endpoint, "waiting")
         )
     await s.compare("request for a waiting pod", 503, "GET", _path(s, f"proxy/{s.namespace}/waiting/"))
 
-    if s.side.schedulable[0].is_firmware:
+    stats = (await s.call("GET", _path(s, "stats")))["pods"]
+    running = {
+        pod["name"]: len(pod["containers"])
+        for pod in stats
+        if pod["namespace"] == s.namespace and pod["containers"]
+    }
+    s.expect("containers in /stats", running, {"endless": 1, "probe": 1})
+
+    node = s.side.schedulable[0]
+    if node.built_in_board:
+        for step, code, method, endpoint, body in (
+            ("invalid change number", 400, "GET", "hardware?after=x", None),
+            ("too large input", 413, "POST", "hardware/keys", bytes(2049)),
+        ):
+            await s.compare(step, code, method, _path(s, endpoint), body, OCTETS)
+    if annotation(node.obj, NAMES.ann_storage) == "false":
+        s.expect("HTTP status of absent storage", (await s.send("GET", _path(s, "storage"))).code, 503)
+    if node.is_firmware:
         digest = hashlib.sha256(s.namespace.encode()).hexdigest()
         for query, code in (
             (f"ftp://a&digest={digest}", 400),

@@ -2,6 +2,7 @@
 
 import asyncio
 import hashlib
+import re
 
 from kube32.conformance import agent, containers, pods
 from kube32.conformance.agent import MEMORY, Call, Errors
@@ -96,6 +97,10 @@ async def restarts(s: Session) -> None:
     """The first is immediate and the second backs off. Each run keeps its own log."""
     pod = await agent.start(s, "agent", restartPolicy="OnFailure")
     first_run = containers.first(await s.get("Pod", "agent"))["containerID"]
+    refusal = await s.compare("no previous log", 400, "GET", f"{s.path('Pod', 'agent', 'log')}?previous=true")
+    s.expect(
+        "its message", refusal["message"], 'previous terminated container "main" in pod "agent" not found'
+    )
     await pod.send(("k32_log", "first"), ("k32_exit", 1))
     status = await containers.restarted(s, "agent")
     containers.expect_end(s, "first end", status["lastState"]["terminated"], 1, "Error")
@@ -106,6 +111,8 @@ async def restarts(s: Session) -> None:
         (f"containerID={status['containerID']}", ["started"]),
     ):
         s.expect(f"log?{query}", await containers.log(s, "agent", query), expected)
+    (stamped,) = await containers.log(s, "agent", "timestamps=true&tailLines=1")
+    s.expect(f"{stamped} has a timestamp", bool(re.fullmatch(r"[-\d]{10}T[:.\d]+Z started", stamped)))
     await s.compare("log of an unknown run", 400, "GET", f"{s.path('Pod', 'agent', 'log')}?containerID=x")
     await pod.send(("k32_log", "second"), ("k32_exit", 2))
     await containers.waiting(s, "agent", "CrashLoopBackOff", "back-off 10s")
@@ -128,9 +135,17 @@ async def several_containers(s: Session) -> None:
     pod["spec"]["containers"].insert(0, {"name": "side", "image": endless, **small})
     pod["spec"]["initContainers"] = [{"name": name, "image": job, **small} for name in ("one", "two")]
     await s.create("Pod", "staged", **pod)
-    s.observe("status", (await pods.ready(s, "staged"))["status"])
+    status = (await pods.ready(s, "staged"))["status"]
+    s.observe("status", status)
+    ends = [one["state"]["terminated"]["reason"] for one in status["initContainerStatuses"]]
+    s.expect("ends of the init containers", ends, ["Completed"] * 2)
+    s.expect(
+        "conditions",
+        sorted(row["type"] for row in status["conditions"] if row["status"] == "True"),
+        ["ContainersReady", "Initialized", "PodReadyToStartContainers", "PodScheduled", "Ready"],
+    )
     s.expect("request count", (await pods.probe(s, "staged")).counter, 1)
-    s.observe("log of an init container", await containers.log(s, "staged", "container=one"))
+    s.expect("log of an init container", await containers.log(s, "staged", "container=one"), ["done"])
     await s.delete("Pod", "staged")
 
     stages = [{"name": "one", "image": failing, **small}, {"name": "two", "image": job, **small}]
@@ -247,8 +262,10 @@ async def status_repair(s: Session) -> None:
 
 @scenario(on_node=True, pods=2)
 async def ticks(s: Session) -> None:
-    """They follow the pod's interval, and come sooner if k32_tick asks for it."""
-    slow = await agent.start(s, "slow", None, {NAMES.ann_tick_interval: "1h30m"})
+    """The first is immediate, and the others follow the pod's interval."""
+    slow = await agent.start(
+        s, "slow", None, {NAMES.ann_tick_interval: "1h30m", NAMES.ann_execution_budget: "off"}
+    )
     fast = await agent.start(s, "fast", None, {NAMES.ann_tick_interval: "20"})
     await s.until("20 ticks", lambda: fast.result("load", agent.TICKS), lambda count: count > 20)
     count, now_ms = (one.result for one in await fast.run(("load", agent.TICKS), ("k32_time_ms",)))
@@ -274,11 +291,6 @@ async def log_limits(s: Session) -> None:
 
     lines = await s.until("the rate limit to recover", last_lines, lambda found: found[-1] == "end")
     s.expect("dropped lines are counted", any("log lines dropped: more than" in line for line in lines))
-    s.expect(
-        "lines since a time, with their timestamps",
-        [line.split(" ")[1] for line in await containers.log(s, "agent", "timestamps=true&tailLines=1")],
-        ["end"],
-    )
 
 
 @scenario(on_node=True, pods=1)
@@ -290,9 +302,12 @@ async def deletion_during_a_call(s: Session) -> None:
     await containers.logged(s, "probe", "request")
     await s.delete("Pod", "probe")
     s.observe_response("interrupted request", 502, await blocked)
+    spinning = '(module (memory 1) (func (export "_start") (loop (br 0))))'
+    await pods.run_pod(s, "spins", **pods.inline(spinning))
+    await s.delete("Pod", "spins")
 
 
-@scenario(on_node=True, pods=1)
+@scenario(on_node=True, pods=2)
 async def saved_state_calls(s: Session) -> None:
     """A value has at most 1 KiB, and a workload that writes too much is refused without losing its value."""
     pod = await agent.start(s, "agent")
@@ -305,6 +320,14 @@ async def saved_state_calls(s: Session) -> None:
         (("k32_state_load", agent.Out(9)), 5, b"value"),
         (("k32_state_load", agent.Out(2)), 5, b"va"),
         (("k32_state_load", MEMORY - 1, 2), Errors.FAULT),
+    )
+    other = Session(s.side, s.settings, f"{s.namespace}-other")
+    await s.create("Namespace", other.namespace)
+    namesake = await agent.start(other, "agent")
+    s.expect(
+        "state of a namesake in another namespace",
+        await namesake.result("k32_state_load", 0, 0),
+        Errors.NOENT,
     )
     # 16 KiB may be written at once, and each write counts 160 bytes more.
     writes = [call for n in range(1, 21) for call in (("store", 4096, n), ("k32_state_save", 4096, 1024))]

@@ -7,7 +7,7 @@ import asyncio
 import ssl
 from typing import Any
 
-from kube32.conformance import agent, containers, pods, workers
+from kube32.conformance import agent, containers, outside, pods, workers
 from kube32.conformance.agent import Errors, Script, http_call
 from kube32.conformance.listeners import Listener
 from kube32.conformance.scenario import scenario
@@ -16,13 +16,7 @@ from kube32.contract import NAMES
 from kube32.formats.objects import annotation, is_true, node_of
 
 _STAYS = {NAMES.ann_migration: "Never"}
-
-
-async def _count(s: Session, pod: str) -> int:
-    """Waits until the pod responds, because its status may be from before the node's restart."""
-    path = s.path("Pod", pod, "proxy/state")
-    await s.until(f"pod {pod} to respond", lambda: s.send("GET", path), lambda got: got.code == 200)
-    return (await pods.probe(s, pod)).counter
+_SETTINGS = {"envFrom": [{"secretRef": {"name": "settings"}}]}
 
 
 async def _departure_marks(s: Session, name: str) -> list[Any]:
@@ -58,16 +52,25 @@ async def restart(s: Session) -> None:
     s.expect("marks of the departure", await _departure_marks(s, worker.name), [True, "true", None])
     s.expect(
         "the pod that left",
-        (node_of(await pods.ready(s, "leaves")) in s.nodes, await _count(s, "leaves")),
+        (node_of(await pods.ready(s, "leaves")) in s.nodes, await workers.count(s, "leaves")),
         (True, 2),
     )
     s.expect("the log names the pod that was not saved", f"cannot save pod {s.namespace}/open" in worker.log)
+    if (await s.get("Node", worker.name))["status"]["nodeInfo"]["operatingSystem"] != "windows":
+        private = [
+            file for name in ("credentials.json", "*.k32s") for file in worker.process.folder.rglob(name)
+        ]
+        s.expect(
+            "permissions of others on credentials and state",
+            {file.stat().st_mode & 0o77 for file in private},
+            {0},
+        )
     await s.patch("ConfigMap", "settings", data={"SETTING": "new."})
     await s.call("DELETE", f"{s.path('Pod', 'deleted')}?gracePeriodSeconds=0")
 
     await worker.start()
     s.expect("marks after the return", await _departure_marks(s, worker.name), [None, None, None])
-    s.expect("request counts", [await _count(s, name) for name in ("kept", "once", "open")], [2, 2, 1])
+    s.expect("request counts", [await workers.count(s, name) for name in ("kept", "once", "open")], [2, 2, 1])
     settings = [(await pods.probe(s, name, "environment")).setting for name in ("kept", "open")]
     s.expect("variables of a resumed and of a restarted pod", settings, [b"old.", b"new."])
     s.expect("its file is kept", b"file" in (await pods.snapshot(s, "kept", worker.name)).own["FILES"])
@@ -91,7 +94,7 @@ async def restart(s: Session) -> None:
     containers.expect_end(
         s, "end by the power cut", status["lastState"]["terminated"], 137, "Error", "the node restarted"
     )
-    s.expect("request count after the power cut", await _count(s, "kept"), 1)
+    s.expect("request count after the power cut", await workers.count(s, "kept"), 1)
     await pods.in_phase(s, "Pod", "once", "Failed")
     await containers.event(s, "once", "StateLost", "its restartPolicy is Never")
 
@@ -123,7 +126,8 @@ async def cut_off(s: Session) -> None:
         "policyTypes": ["Egress"],
     }
     await s.create("NetworkPolicy", "policy", spec=policy)
-    await pods.run_pod(s, "free", {NAMES.ann_topics: "news"}, **here)
+    await s.create("Secret", "settings", stringData={"SETTING": "kept"})
+    await pods.run_pod(s, "free", {NAMES.ann_topics: "news"}, container=_SETTINGS, **here)
     for name in ("caller", "restricted"):
         pod = await agent.start(s, name, grants=["SERVICE_CALL", "IPC"], **here)
     await s.until("the routes", lambda: pod.ask("http://free/state"), lambda reply: reply.result == 200)
@@ -153,16 +157,35 @@ async def cut_off(s: Session) -> None:
         "to run on another node",
         lambda pod: node_of(pod) in s.nodes and is_true(pod, "Ready"),
     )
-    s.expect("request count of the rescued pod", await _count(s, "rescued"), 2)
+    s.expect("request count of the rescued pod", await workers.count(s, "rescued"), 2)
 
     worker.link.up.set()
-    s.expect("request count of the pod that was only fenced", await _count(s, "guarded"), 2)
+    s.expect("request count of the pod that was only fenced", await workers.count(s, "guarded"), 2)
     await s.until(
         "the node to drop its copy of the rescued pod",
         lambda: s.call("GET", s.path("Node", worker.name, "proxy/stats")),
         lambda stats: "rescued" not in [pod["name"] for pod in stats["pods"]],
     )
-    s.expect("request count of the rescued pod afterwards", await _count(s, "rescued"), 3)
+    s.expect("request count of the rescued pod afterwards", await workers.count(s, "rescued"), 3)
+
+    # Now connections are refused, so calls fail at once, and a container restarts with the values that it had.
+    await worker.link.close()
+    server = await outside.serve(s)
+    for name, url, expected in (
+        ("caller", "http://kubernetes.default/version", Errors.CONNREFUSED),
+        ("caller", server.url, Errors.HOSTUNREACH),
+        ("restricted", "http://free/", Errors.HOSTUNREACH),
+    ):
+        script = Script(http_call(url), http_call(url)).reporting()  # the first may find a closed connection
+        found = [one.result for one in script.returned((await _ask(port, name, "/", bytes(script))).data)]
+        s.expect(f"call of pod {name} to {url}", found[1], expected)
+    await _ask(port, "free", "/trap")
+    state = await s.until(
+        "a restart",
+        lambda: _ask(port, "free", "/environment"),
+        lambda got: got.code == 200 and got.data[20] == 0,
+    )
+    s.expect("variable after a restart without the control plane", state.data[52:56], b"kept")
 
 
 @scenario("Service", disruptive=True, may_skip=True)
@@ -171,9 +194,8 @@ async def offline_start(s: Session) -> None:
     worker = await workers.join(s, "--pod-port", "0", relayed=True)
     await s.create("Secret", "settings", stringData={"SETTING": "kept"})
     await s.create("Service", "tied", spec={"selector": {"app": "tied"}, "ports": [{"port": 80}]})
-    settings = {"envFrom": [{"secretRef": {"name": "settings"}}]}
     here = {"nodeName": worker.name}
-    await pods.run_pod(s, "tied", _STAYS, container=settings, **here)
+    await pods.run_pod(s, "tied", _STAYS, container=_SETTINGS, **here)
     await pods.run_pod(s, "deleted", _STAYS, **here)
     await pods.run_pod(s, "once", _STAYS, restartPolicy="Never", **here)
     await pods.run_pod(s, "guarded", _STAYS, **here)
@@ -184,7 +206,7 @@ async def offline_start(s: Session) -> None:
     await worker.shut_down()
     await worker.start()
     for name in ("tied", "deleted", "once", "guarded"):
-        await _count(s, name)
+        await workers.count(s, name)
     await pods.snapshot(s, "guarded", worker.name, "?periodic=true")
     await worker.cut_power()
     await s.call("DELETE", f"{s.path('Pod', 'deleted')}?gracePeriodSeconds=0")
@@ -212,7 +234,7 @@ async def offline_start(s: Session) -> None:
     worker.link.up.set()
     await starting
     await containers.restarted(s, "tied")
-    s.expect("request count after the join", await _count(s, "tied"), 2)
+    s.expect("request count after the join", await workers.count(s, "tied"), 2)
     await s.until("the deleted pod to stop", port.ask, lambda got: "/deleted" not in str(got))
 
 
