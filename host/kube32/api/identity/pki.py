@@ -262,7 +262,10 @@ def checked_request(pem: str) -> x509.CertificateSigningRequest:
     """Parses a certificate request and checks signature and key. Raises RequestRefused."""
     try:
         request = x509.load_pem_x509_csr(pem.encode())
-        signed = request.is_signature_valid
+        is_strong = isinstance(
+            request.signature_hash_algorithm, hashes.SHA256 | hashes.SHA384 | hashes.SHA512
+        )
+        signed = is_strong and request.is_signature_valid
         key = request.public_key()
         list(request.subject)
     except (ValueError, UnsupportedAlgorithm, InvalidSignature) as error:

@@ -44,6 +44,7 @@ def _invalid_requests(node: str) -> dict[str, str]:
         "wrong signature": pem(der[:-1] + bytes([der[-1] ^ 1])),
         "another node": certificate_request(node_subject("other"))[1],
         "another group": certificate_request(f"{subject},O={NAMES.group_masters}")[1],
+        "a weak digest": certificate_request(subject, digest=hashes.SHA224())[1],
         "another curve": certificate_request(subject, curve=ec.SECP384R1())[1],
         "the API server's name": certificate_request(subject, ["kubernetes"])[1],
         "another address": certificate_request(subject, ["192.0.2.1", "192.0.2.9"])[1],
