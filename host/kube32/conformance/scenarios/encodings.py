@@ -215,6 +215,12 @@ async def embedded_modules(s: Session) -> None:
     for step, code, value in (("another inline module", 200, other), ("no module", 422, "")):
         change = {"metadata": {"annotations": {NAMES.ann_wasm_base64: value}}}
         await s.compare(step, code, "PATCH", s.path("Pod", "inline"), change)
+    huge = f"Content-Type: application/json\r\nContent-Length: {100 * s.side.limits.module_bytes}\r\n"
+    s.expect(
+        "a pod that is too large for any module",
+        await raw_status(s, f"POST {s.path('Pod')} HTTP/1.1", huge),
+        413,
+    )
     large = carrying("a", "b" * s.side.limits.api_body_bytes)
     await s.compare("a large pod without a module", 413, "POST", f"{s.path('Pod')}?dryRun=All", large)
 

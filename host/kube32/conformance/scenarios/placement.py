@@ -6,6 +6,7 @@ from kube32.conformance import pods, stand_ins
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.conformance.stand_ins import StandIn, has_condition
+from kube32.conformance.tables import observe_table
 from kube32.contract import NAMES
 from kube32.formats.objects import Obj, condition, is_deleting, is_true, name_of, node_of, spec_of
 
@@ -155,6 +156,33 @@ async def resources_and_taints(s: Session) -> None:
     await _place(
         s, "cordon tolerated", b, tolerations=[{"key": NAMES.taint_unschedulable, "operator": "Exists"}]
     )
+
+
+@scenario("DaemonSet", disruptive=True)
+async def node_changes(s: Session) -> None:
+    """A node's labels decide its roles and its daemon pods. Its registration and outage have Events."""
+    (node,) = await stand_ins.stand_ins(s, "a")
+    template = stand_ins.template(
+        "a", nodeSelector={s.namespace: "yes"}, tolerations=stand_ins.tolerations(s)
+    )
+    await s.create("DaemonSet", "a", spec={"selector": {"matchLabels": {"app": "a"}}, "template": template})
+    await s.wait("DaemonSet", "a", "to be observed", lambda found: found["status"].get("observedGeneration"))
+    for value, count in (("yes", 1), (None, 0)):
+        await s.patch("Node", node.name, metadata={"labels": {s.namespace: value}})
+        await stand_ins.active_pods(s, "a", count)
+    roles = {"node-role.kubernetes.io/b": "", "node-role.kubernetes.io/a": "", "kubernetes.io/role": "c"}
+    await s.patch("Node", node.name, metadata={"labels": roles})
+    s.expect("roles", (await observe_table(s, "Node", node.name))["Roles"], "a,b,c")
+
+    async def reasons() -> list[str]:
+        events = await s.call("GET", f"/api/v1/events?fieldSelector=involvedObject.name={node.name}")
+        return [event["reason"] for event in events["items"]]
+
+    before = await s.until("the Event of the registration", reasons, lambda found: "RegisteredNode" in found)
+    s.expect("an Event reports an outage of the Ready node", "NodeNotReady" in before, False)
+    down = {"status": {"conditions": [{"type": "Ready", "status": "False"}]}}
+    await s.call("PATCH", s.path("Node", node.name, "status"), down)
+    await s.until("the Event of the outage", reasons, lambda found: "NodeNotReady" in found)
 
 
 @scenario("PersistentVolumeClaim", disruptive=True)
