@@ -69,6 +69,9 @@ test-nightly: $(VENV)/.test ## Run the costly tests; SHARE=3/10 selects the thir
 test-all: $(VENV)/.test ## Run all test tiers
 	$(PYTEST) $(SIDE_BY_SIDE) --cpu-time $(ARGS)
 
+windows: $(VENV)/.test ## Test the installed wheel with a Windows Python under Wine; needs make deps and micromamba
+	$(PYTEST) tests/portability/test_journey.py $(ARGS)
+
 conformance: $(VENV)/.test ## Compare the firmware's control plane with the simulator; ARGS="--only migration"
 	@mkdir -p build
 	$(BIN)/python scripts/conformance.py --junit build/conformance.xml $(ARGS)
@@ -115,6 +118,7 @@ lint: $(VENV)/.test ## Check formatting, style and types
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy
+	$(if $(filter check,$(MAKECMDGOALS)),,$(BIN)/python scripts/lint_platforms.py)
 	$(BIN)/python scripts/lint_wording.py
 	$(BIN)/python scripts/lint_new_files.py $(if $(STRICT),--strict)
 	$(if $(C_SOURCES),@$(BIN)/clang-format --dry-run -Werror $(C_SOURCES))
