@@ -98,3 +98,17 @@ async def test_a_throttled_copy_is_complete_and_then_unthrottled(copying, tmp_pa
     assert [job["speed"] for job in await monitor.ask("query-block-jobs")] == [0]
     await mirrors.finish()
     assert (tmp_path / "target").read_bytes() == (tmp_path / "source").read_bytes()
+
+
+async def test_a_copy_starts_although_qemu_needs_half_a_minute_for_it(copying, monkeypatch):
+    monitor, _, port = copying
+    give = monitor.give
+
+    async def give_slowly(command, arguments, limit_s=10):
+        if command == "blockdev-mirror" and limit_s < 30:
+            raise VmmFault(f"no response within {limit_s} s")
+        return await give(command, arguments)
+
+    monkeypatch.setattr(monitor, "give", give_slowly)
+    await Mirrors(monitor, "127.0.0.1", port, "target", {"own": "full"}).begin()
+    assert [job["ready"] for job in await monitor.ask("query-block-jobs")] == [True]

@@ -65,7 +65,8 @@ class Mirrors:
                 "auto-dismiss": False,
                 **throttle,
             }
-            await self._monitor.give("blockdev-mirror", order)
+            # QEMU first waits for the guest's requests in flight, and a flush can take long on a busy host.
+            await self._monitor.give("blockdev-mirror", order, _STUCK_S)
         await self._equal()
         for name in self.copies if speed else ():
             await self._monitor.ask("block-job-set-speed", device=f"mirror-{name}", speed=0)
