@@ -36,6 +36,17 @@ def cluster(kernel, tmp_path_factory):
                 print(host.shell("journalctl --no-pager -n 60 -u kairon-runtime -u kairon-node"))
 
 
+def delete_machines(cluster):
+    cluster.api(f"{KAIRON}/machines", "DELETE")
+    cluster.until("no machine is left", lambda: not cluster.api(f"{KAIRON}/machines")["items"], SLOW_S)
+
+
+@pytest.fixture(autouse=True)
+def _free_the_hosts(cluster):
+    yield
+    delete_machines(cluster)
+
+
 def shell(cluster, machine, script):
     return cluster.ctl("exec", machine, "--timeout", "280", "--", "/bin/sh", "-ec", script)
 
@@ -60,11 +71,6 @@ def start(cluster, name, **spec):
 def boot(cluster, name, **spec):
     start(cluster, name, runtime={"kernel": "vmlinuz"}, guestAgent={"enabled": True}, **spec)
     assert "kvm-clock" in shell(cluster, name, "cat /sys/devices/system/clocksource/*/available_clocksource")
-
-
-def delete(cluster, name):
-    cluster.api(f"{KAIRON}/machines/{name}", "DELETE")
-    cluster.until(f"{name} is deleted", lambda: not cluster.api(f"{KAIRON}/machines/{name}"), SLOW_S)
 
 
 def acknowledged(cluster):
@@ -112,7 +118,6 @@ def test_a_guest_keeps_its_records_through_hotplug_a_saved_state_and_a_live_migr
     assert boot_id in said and "consistent after" in said and hardware(cluster) == plugged
     assert stored == list(range(1, len(stored) + 1)) and len(stored) >= last
     print(f"{len(stored)} records are intact:", cluster.status("move", "machinemigrations"))
-    delete(cluster, "web")
 
 
 def test_a_guest_drives_two_pci_devices(cluster):
@@ -129,7 +134,6 @@ done
 for base in $bases; do devmem $base; devmem $((base + 4)); done
 """
     assert shell(cluster, "pci", script).split() == ["0x010000ED", "0xFFFFFFFE", "0x010000ED", "0xFFFFFFFD"]
-    delete(cluster, "pci")
 
 
 def why_blocked(cluster, name, **runtime):
@@ -138,7 +142,7 @@ def why_blocked(cluster, name, **runtime):
     cluster.create("MachineMigration", name, machineName=name, strategy="live")
     message = reach(cluster, name, ("Blocked", "Succeeded", "Failed"), "machinemigrations")["message"]
     assert (cluster.status(name)["phase"], cluster.status(name)["nodeName"]) == ("Running", "a")
-    delete(cluster, name)
+    delete_machines(cluster)
     return message
 
 
