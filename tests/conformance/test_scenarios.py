@@ -47,7 +47,7 @@ def kubeconfig(tmp_path_factory):
         return
     cluster = SimCluster(tmp_path_factory.mktemp("conformance"))
     try:
-        cluster.control_plane()
+        cluster.control_plane("control", "--ingress", "127.0.0.1:0")
         cluster.worker("worker")
         yield cluster.kubeconfig
     finally:

@@ -185,6 +185,22 @@ async def claim(s: Session) -> None:
     await s.until("the volume's deletion", lambda: s.send("GET", volume), lambda got: got.code == 404)
 
 
+@scenario("PersistentVolumeClaim", on_node=True, pods=1, only_if=_has_storage)
+async def unusable_volumes(s: Session) -> None:
+    spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
+    await s.create("PersistentVolumeClaim", "unbound", spec={**spec, "storageClassName": ""})
+    mount = {"volumeMounts": [{"name": "v", "mountPath": "/v"}]}
+    for name, container, source, message in (
+        ("unbound", {}, {"persistentVolumeClaim": {"claimName": "unbound"}}, '"unbound" is not bound'),
+        ("driver", mount, {"csi": {"driver": "example.com"}}, "unsupported type"),
+    ):
+        node, volumes = _with_storage(s.side)[0].name, [{"name": "v", **source}]
+        await pods.create_pod(s, name, container=container, volumes=volumes, nodeName=node)
+        await containers.waiting(s, name, "ContainerCreating", message)
+        await containers.event(s, name, "FailedMount", 'volume "v"')
+        await s.delete("Pod", name)
+
+
 @scenario(on_node=True, pods=1, only_if=_has_storage)
 async def blobs_and_assets(s: Session) -> None:
     blob, assets = f"{s.namespace}.bin", f"images/{s.settings.run}-agent"

@@ -213,6 +213,17 @@ async def images(s: Session) -> None:
     s.expect("image", status["image"], image)
 
 
+@scenario(on_node=True, pods=1)
+async def similar_events(s: Session) -> None:
+    """After ten different messages with one reason, a pod's further ones are combined."""
+    await pods.create_pod(s, "pod", container={"image": f"{s.namespace}-0"})
+    for number in range(11):
+        patch = {"spec": {"containers": [{"name": "main", "image": f"{s.namespace}-{number}"}]}}
+        await s.call("PATCH", s.path("Pod", "pod"), patch, STRATEGIC)
+        found = await containers.event(s, "pod", "Failed", f'"{s.namespace}-{number}"')
+        s.expect(f"message {number + 1} is combined", found["message"].startswith("(combined"), number == 10)
+
+
 @scenario(on_node=True, pods=2)
 async def deadlines_and_gates(s: Session) -> None:
     await pods.run_pod(s, "timed", activeDeadlineSeconds=200_000)
@@ -341,3 +352,11 @@ async def saved_state_calls(s: Session) -> None:
         (("load", 4096), last),
         (("k32_state_save", 4096, 1024), 0),
     )
+    await namesake.run(("k32_state_save", "old"))
+    await other.create("Checkpoint", "old", spec={"podName": "agent"})
+    await pods.in_phase(other, "Checkpoint", "old", "Saved")
+    await namesake.run(("k32_state_save", "new"))
+    await other.delete("Pod", "agent")
+    await agent.start(other, "agent", None, {NAMES.ann_restore_from: "old"})
+    (loaded,) = await namesake.run(("k32_state_load", agent.Out(3)))
+    s.expect("state after the restore of an older snapshot", loaded, (3, [b"new"]))

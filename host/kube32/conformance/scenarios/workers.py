@@ -28,7 +28,7 @@ async def _departure_marks(s: Session, name: str) -> list[Any]:
 @scenario(pods=1, disruptive=True, may_skip=True)
 async def restart(s: Session) -> None:
     """Pods that can migrate leave. The others resume from their saved state, or report its loss."""
-    worker = await workers.join(s)
+    worker = await workers.join(s, "--hardware", "devkit")
     here = {"nodeName": worker.name}
     await s.create("ConfigMap", "settings", data={"SETTING": "old."})
     data = {
@@ -38,6 +38,8 @@ async def restart(s: Session) -> None:
     volumes = [{"name": "data", "emptyDir": {}}]
     await pods.create_pod(s, "job", module="job", restartPolicy="Never", **here)
     await pods.run_pod(s, "leaves", **here)
+    await agent.start(s, "led", grants=["LED"], **here)
+    await pods.run_pod(s, "terminating", _STAYS, **here)
     await pods.run_pod(s, "endless", module="endless", **here)
     await pods.run_pod(s, "once", _STAYS, restartPolicy="Never", **here)
     for name in ("kept", "open", "deleted"):
@@ -66,6 +68,7 @@ async def restart(s: Session) -> None:
             {0},
         )
     await s.patch("ConfigMap", "settings", data={"SETTING": "new."})
+    await s.call("DELETE", s.path("Pod", "terminating"))
     await s.call("DELETE", f"{s.path('Pod', 'deleted')}?gracePeriodSeconds=0")
 
     await worker.start()
@@ -77,13 +80,15 @@ async def restart(s: Session) -> None:
     await containers.event(s, "kept", "Restored", f"from the state saved when node {worker.name} stopped")
     await containers.event(s, "open", "StateLost", "open file /data/file")
     await containers.event(s, "endless", "StateLost", "entry point")
+    await containers.event(s, "led", "StateLost", "hardware")
+    await s.gone("Pod", "terminating")
     s.expect("restarts of the resumed pod", containers.first(await pods.ready(s, "kept"))["restartCount"], 0)
     s.expect(
         "the log names the discarded state",
         f"discarding the saved state of pod {s.namespace}/deleted" in worker.log,
     )
     s.expect("phase of the finished pod", (await s.get("Pod", "job"))["status"]["phase"], "Succeeded")
-    for name in ("endless", "open"):
+    for name in ("endless", "open", "led"):
         await s.delete("Pod", name)
 
     # A snapshot is used once, so a power cut cannot bring back an older state.
