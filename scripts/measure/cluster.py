@@ -20,6 +20,7 @@ from measure.forks import forking
 
 JOBS = 3
 """The default number of clusters. Scenarios mostly wait, so this many keep two cores busy."""
+RUN = "conformance-5eed01"
 NODES = ("devkit", "cardputer", "laptop")
 
 
@@ -53,7 +54,7 @@ class FirmwareCluster:
                 await devkit.start(*options, urlsplit(facts["url"]).netloc)
 
             try:
-                yield Cluster(Path(facts["kubeconfig"]), "", power_cycle, self._firmware, self._note)
+                yield Cluster(Path(facts["kubeconfig"]), "", power_cycle, self._firmware, self._note, RUN)
             except Exception:
                 self._keep_log()
                 raise

@@ -89,10 +89,12 @@ class Search:
         return False
 
     async def _confirm(self, mutant: Site, report: Report) -> bool:
-        if not report.executed or not await self._passes_unmutated(report.scenario):
+        if not report.executed or report.scenario in self.unusable:
             return False
-        again = await self._trial([mutant], [report.scenario], patience=2)
-        if again and again.executed and mutant not in self.reported:
+        is_sound, again = await asyncio.gather(
+            self._passes_unmutated(report.scenario), self._trial([mutant], [report.scenario], patience=2)
+        )
+        if is_sound and again and again.executed and mutant not in self.reported:
             self.reported[mutant] = again
             self._show(f"reported: {mutant}\n    {again.scenario}: {' '.join(again.problem.split()):.200}")
         return mutant in self.reported

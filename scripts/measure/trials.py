@@ -1,7 +1,6 @@
 """Runs scenarios against a cluster with active mutants, and compares them with the simulator's recorded results."""
 
 import asyncio
-import secrets
 import tempfile
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import AsyncExitStack
@@ -14,7 +13,7 @@ from kube32.conformance.scenario import Scenario
 from kube32.conformance.session import Session, Settings
 from kube32.conformance.side import Node, Side, connected
 from measure.build import Build
-from measure.cluster import FirmwareCluster
+from measure.cluster import RUN, FirmwareCluster
 from measure.record import Trace, command
 from measure.sites import Counts, Site
 
@@ -43,7 +42,7 @@ class Trials:
         """Runs the scenarios until one reports a problem. `patience` multiplies the time limits."""
         async with AsyncExitStack() as stack:
             folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kube32-trial-")))
-            counts, run = Counts(folder / "counts"), f"conformance-{secrets.token_hex(3)}"
+            counts = Counts(folder / "counts")
             switches = "".join(one.switch for one in mutants)
             cluster = FirmwareCluster([*_LIMITS, *command(self._build, counts, "/dev/null", switches)])
             side = None
@@ -55,7 +54,7 @@ class Trials:
                     problem = f"the cluster did not start: {str(error) or 'timed out'}"
                 else:
                     timeout_s = round(patience * (10 + 1.5 * self._traces[name].seconds))
-                    problem = await self._replay(name, cluster, side, Settings(run, folder, timeout_s, True))
+                    problem = await self._replay(name, cluster, side, Settings(RUN, folder, timeout_s, True))
                 if problem:
                     reached = counts.take()
                     executed = [one for one in mutants if one.changes(reached.get(one.number, (0, 0)))]

@@ -5,6 +5,7 @@ import time
 import traceback
 from collections.abc import Awaitable, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -99,10 +100,28 @@ async def _await_memory(session: Session) -> None:
         await session.until("memory pressure on the nodes to clear", under_pressure, usable.isdisjoint)
 
 
+async def _await_release(session: Session) -> None:
+    """Every node must have survived the scenario, and must release the memory of its deleted pods."""
+    for node in session.side.schedulable:
+        await session.until(
+            f"node {node.name} to respond and to release the scenario's pods",
+            partial(_pods_left, session, node.name),
+            lambda left: left == [],
+        )
+
+
+async def _pods_left(session: Session, node: str) -> list[str] | str:
+    response = await session.send("GET", session.path("Node", node, "proxy/capacity"))
+    if response.code != 200:
+        return str(response)
+    return [name for name in response.body["pods"] if name.startswith(f"{session.namespace}/")]
+
+
 async def run_steps(scenario: Scenario, session: Session, result: Result) -> None:
     """Runs the scenario on one cluster, without its cleanup."""
     try:
         session.folder.mkdir(parents=True)
+        session.cleanup.push_async_callback(_await_release, session)
         await uninterrupted(session.create("Namespace", session.namespace))
         await _await_memory(session)
         await scenario.steps(session)

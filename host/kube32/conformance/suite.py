@@ -31,6 +31,8 @@ class Cluster:
     power_cycle: Callable[[], Awaitable[None]] | None = None
     worker_program: Sequence[str] = SIMULATOR
     finished: Callable[[Result], None] | None = None
+    run: str = ""
+    """The prefix of the run's object names, on which hashes of pod templates depend. The default is random."""
 
 
 Starter = Callable[[], AbstractAsyncContextManager[Cluster]]
@@ -103,7 +105,7 @@ def _named_cluster(options: Options) -> Cluster:
     power_cycle = (
         partial(_power_cycle, options.power_cycle, options.timeout_s) if options.power_cycle else None
     )
-    program = os.environ.get("KUBE32_NODE_PROGRAM")
+    program = os.environ.get("KUBE32_K32NODE")
     return Cluster(options.kubeconfig, options.context, power_cycle, [program] if program else SIMULATOR)
 
 
@@ -125,7 +127,7 @@ class _Queue:
             async with AsyncExitStack() as stack:
                 cluster = await stack.enter_async_context(start())
                 folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kube32-conformance-")))
-                name = f"conformance-{secrets.token_hex(3)}"
+                name = cluster.run or f"conformance-{secrets.token_hex(3)}"
                 settings = Settings(name, folder, options.timeout_s, options.disruptive)
                 sides = await _connect(options, cluster, settings, stack)
                 if not self._total:
