@@ -134,6 +134,8 @@ class HttpTransport(Transport):
                 exact_url(base, target),
                 data=body,
                 headers=headers,
+                # A pod must not see a type that its caller did not send.
+                skip_auto_headers=("Content-Type",) if "/proxy/" in path else None,
                 allow_redirects=False,
                 server_hostname=self._server_hostname,
                 timeout=aiohttp.ClientTimeout(total=timeout_s, sock_connect=_CONNECT_TIMEOUT_S),
