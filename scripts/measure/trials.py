@@ -1,6 +1,7 @@
 """Runs scenarios against a cluster with active mutants, and compares them with the simulator's recorded results."""
 
 import asyncio
+import shutil
 import tempfile
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import AsyncExitStack
@@ -81,6 +82,7 @@ class Trials:
                 await uninterrupted(tested.cleanup.aclose())
             except Exception as error:
                 problems.append(f"cleanup: {error}")
+            shutil.rmtree(tested.folder, ignore_errors=True)  # recordings of several runs may share a number
         return str(problems[0]) if problems else ""
 
 

@@ -1,6 +1,5 @@
 """Users and nodes that a scenario adds, and sessions with their credentials. All are revoked afterwards."""
 
-import asyncio
 import ssl
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
@@ -13,7 +12,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from kube32.client.api import ApiClient
-from kube32.conformance.nodes import join_request, require_node_slots
+from kube32.conformance.nodes import join_request, outlast_invitation, require_node_slots
 from kube32.conformance.routes import RecordingTransport
 from kube32.conformance.session import Session
 from kube32.contract import JOIN_PATH, NAMES, NODE_CREDENTIALS_PATH, VERSIONS
@@ -111,9 +110,7 @@ async def invite(s: Session, nodes: int = 1) -> Credential:
     """An invitation for this many nodes. Revoking a node that joined without one would rotate the join token."""
     require_node_slots(s, nodes)
     invited = await s.call("POST", JOIN_PATH, join_request(nodeName=s.namespace, invite=True))
-    # The invitations of one second are the same, so a later scenario could get the one that this one revokes.
-    next_second = asyncio.ensure_future(asyncio.sleep(1))
-    s.cleanup.push_async_callback(asyncio.wait, [next_second])
+    outlast_invitation(s)
     return Credential(invited["status"]["token"].partition(".")[2])
 
 

@@ -1,11 +1,12 @@
 """Steps of disruptive scenarios that change nodes. Each registers its own undoing."""
 
+import asyncio
 from typing import Any
 
 from kube32.conformance.errors import Skipped
 from kube32.conformance.session import STRATEGIC, Session
 from kube32.conformance.simulator import NodeProcess
-from kube32.contract import JOIN_PATH, NAMES
+from kube32.contract import JOIN_PATH, NAMES, NODE_CREDENTIALS_PATH
 from kube32.formats.objects import Obj, metadata_of, spec_of
 
 
@@ -53,11 +54,18 @@ def require_node_slots(s: Session, count: int = 1) -> None:
         raise Skipped(f"needs {count} more node(s), which would exceed the {s.side.label} cluster's limit")
 
 
+def outlast_invitation(s: Session) -> None:
+    """The invitations of one second are the same, so a later scenario could get the one that this one revokes."""
+    s.cleanup.push_async_callback(asyncio.wait, [asyncio.ensure_future(asyncio.sleep(1))])
+
+
 async def temporary_worker(s: Session) -> NodeProcess:
     """Joins a simulated worker from this computer. Its taint keeps the user's pods away."""
     require_node_slots(s)
     worker = NodeProcess(s.namespace, s.folder)
     invitation = await s.call("POST", JOIN_PATH, join_request(nodeName=worker.name, invite=True))
+    outlast_invitation(s)
+    s.cleanup.push_async_callback(s.send, "DELETE", NODE_CREDENTIALS_PATH.format(node=worker.name))
     lease = f"/apis/coordination.k8s.io/v1/namespaces/{NAMES.lease_namespace}/leases/{worker.name}"
     s.cleanup.push_async_callback(s.send, "DELETE", lease)
     s.cleanup.push_async_callback(s.delete, "Node", worker.name)

@@ -76,6 +76,7 @@ async def join(
     joined = await s.send("POST", JOIN_PATH, nodes.join_request(nodeName=worker.name, **spec))
     if joined.code >= 300:
         raise (Skipped if plaintext else Unmet)(f"the {s.side.label} cluster admits no such node: {joined}")
+    nodes.outlast_invitation(s)
     worker.token = joined.body["status"]["token"]
     url = f"http://{joined.body['status']['plain']}" if plaintext else url
     lease = f"/apis/coordination.k8s.io/v1/namespaces/{NAMES.lease_namespace}/leases/{worker.name}"

@@ -10,7 +10,7 @@ from cryptography.x509.oid import NameOID
 
 from kube32.conformance import pods
 from kube32.conformance.errors import Skipped
-from kube32.conformance.nodes import join_request
+from kube32.conformance.nodes import join_request, outlast_invitation
 from kube32.conformance.raw import anonymous
 from kube32.conformance.samples import sample
 from kube32.conformance.scenario import scenario
@@ -106,6 +106,7 @@ async def node_revocation(s: Session) -> None:
     name, services = s.namespace, s.path("Service")
     credentials = NODE_CREDENTIALS_PATH.format(node=name)
     invited = await s.call("POST", JOIN_PATH, join_request(nodeName=name, invite=True))
+    outlast_invitation(s)
     invitation = _bearer(invited["status"]["token"].partition(".")[2])
     s.cleanup.push_async_callback(s.send, "DELETE", credentials)
     s.cleanup.push_async_callback(s.send, "DELETE", s.path("Pod", "own") + "?gracePeriodSeconds=0")
