@@ -19,7 +19,8 @@ DESCRIPTIONS = {
     "KUBE32_HOME": "Directory of the clusters that `kube32-sim up` manages. Default: `~/.kube32`.",
     "KUBE32_MICROPYTHON_SOURCE": "A copy of the source archive from which the "
     "[Python runtime](../guide/install.md#the-python-runtime) is built. Default: download it.",
-    "KUBE32_K32NODE": "A prebuilt `k32node` for `kube32-sim up --board` and `--control-plane`. Default: compile it.",
+    "KUBE32_K32NODE": "A prebuilt `k32node` for `kube32-sim up --board` and `--control-plane`. Default: compile it. "
+    "`kube32-cli conformance` runs it as a temporary worker.",
     "KUBE32_REGISTRY_PASSWORD": "Password or token of `KUBE32_REGISTRY_USER`.",
     "KUBE32_REGISTRY_USER": "User for `kube32-cli push --to`. Default: that of `docker login`.",
     "KUBE32_MDNS": "For tests: an `ADDRESS:PORT` that replaces the mDNS multicast group.",

@@ -1,6 +1,6 @@
 """What only the firmware has: OTA updates, a worker's console, and nodes without TLS.
 
-They need KUBE32_NODE_PROGRAM, for a temporary worker. The simulator has no counterpart, so only expectations count.
+They need KUBE32_K32NODE, for a temporary worker. The simulator has no counterpart, so only expectations count.
 """
 
 import asyncio
@@ -31,7 +31,7 @@ def _tested_only(steps: Callable[[Session], Awaitable[None]]) -> Callable[[Sessi
     async def run(s: Session) -> None:
         if s.side.label == "tested":
             if tuple(s.side.worker_program) == SIMULATOR:
-                raise Skipped("needs KUBE32_NODE_PROGRAM, the path of a k32node")
+                raise Skipped("needs KUBE32_K32NODE, the path of a k32node")
             await steps(s)
 
     return run

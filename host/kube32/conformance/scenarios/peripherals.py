@@ -192,7 +192,7 @@ async def self_test(s: Session) -> None:
     if s.side.label != "tested":
         return
     if tuple(s.side.worker_program) == SIMULATOR:
-        raise Skipped("needs KUBE32_NODE_PROGRAM, the path of a k32node")
+        raise Skipped("needs KUBE32_K32NODE, the path of a k32node")
     socket = s.settings.folder / f"{s.namespace.rpartition('-')[2]}.tty"  # a socket's path is short
     b = await _temporary_board(s, "cardputer", "--console", str(socket))
     reader, writer = await asyncio.open_unix_connection(socket)

@@ -1,6 +1,6 @@
 """A worker that leaves, restarts, loses power or is cut off, and what only its own computer reaches.
 
-The worker is a process on this computer: the firmware if KUBE32_NODE_PROGRAM names a k32node, else the simulator.
+The worker is a process on this computer: the firmware if KUBE32_K32NODE names a k32node, else the simulator.
 """
 
 import asyncio
