@@ -59,8 +59,10 @@ def open_shared(path: Path) -> BinaryIO:
 
 def read_shared(path: Path) -> bytes:
     """Reads a file that may be replaced or deleted meanwhile."""
-    with open_shared(path) as file:
-        return file.read()
+    if sys.platform == "win32":
+        with open_shared(path) as file:
+            return file.read()
+    return path.read_bytes()
 
 
 def read_at(fd: int, length: int, offset: int) -> bytes:
