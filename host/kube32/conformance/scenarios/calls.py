@@ -43,9 +43,9 @@ async def arguments(s: Session) -> None:
     )
 
 
-async def _callee(s: Session, name: str, node: str, **spec: object) -> Agent:
+async def _callee(s: Session, name: str, node: str) -> Agent:
     pod = await agent.start(s, name, grants=["SERVICE_CALL"], nodeName=node)
-    await s.create("Service", name, spec={"selector": {"app": name}, "ports": [{"port": 80}], **spec})
+    await s.create("Service", name, spec={"selector": {"app": name}, "ports": [{"port": 80}]})
     return pod
 
 
@@ -85,7 +85,7 @@ async def services(s: Session) -> None:
         back = bytes(Script(http_call("http://caller/", capacity=0)).reporting())
         reply = await pod.ask(f"http://{name}/", "POST", body=back)
         s.expect(f"call from {name} back to its caller", struct.unpack_from("<q", reply.body), (Errors.LOOP,))
-        slow = bytes(Script(("esp32_delay_ms", 400)))
+        slow = bytes(Script(("esp32_delay_ms", 1500)))
         s.expect(
             f"timeout of {name}",
             await pod.ask(f"http://{name}/", "POST", body=slow, timeout_ms=100),

@@ -2,6 +2,7 @@
 
 import hashlib
 from dataclasses import replace
+from typing import Any
 
 from kube32.conformance import agent, containers, pods
 from kube32.conformance.agent import MEMORY, Agent, Errors, Out, Row
@@ -148,7 +149,7 @@ async def _put(s: Session, files: dict[str, bytes]) -> None:
         await s.call("PUT", _stored(s, path), content, OCTETS)
 
 
-async def _start_with_storage(s: Session, name: str, *arguments: Obj | None, **spec: object) -> Agent:
+async def _start_with_storage(s: Session, name: str, *arguments: Obj | None, **spec: Any) -> Agent:
     """The scheduler places it, because that binds its claim."""
     node = pods.on_nodes(_with_storage(s.side)[0].name)
     return await agent.start(s, name, *arguments, nodeName=None, affinity=node, **spec)

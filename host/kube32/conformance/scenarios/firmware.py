@@ -293,8 +293,8 @@ async def plaintext_node(s: Session) -> None:
     request, event = f"/proxy/{s.namespace}/agent/", f"/events/{s.namespace}/news"
     code, least = await deliver(request, 0)
     s.expect("a sender without a generation gets a new one", (code, least > 0), (503, True))
-    found = [await deliver(endpoint, least + more) for more in (0, 2, 1) for endpoint in (request, event)]
-    s.expect("generations", found, [(200, 0)] * 4 + [(503, least + 2)] * 2)
+    results = [await deliver(endpoint, least + more) for more in (0, 2, 1) for endpoint in (request, event)]
+    s.expect("generations", results, [(200, 0)] * 4 + [(503, least + 2)] * 2)
     await deliver(event, least + 3)
     delivered = (await containers.logged(s, "agent", f"news{least + 3}"))[-3:]
     s.expect("delivered events", delivered, [f"news{least + more}" for more in (0, 2, 3)])

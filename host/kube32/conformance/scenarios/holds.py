@@ -12,7 +12,7 @@ from kube32.conformance.session import OCTETS, Session
 from kube32.contract import NAMES
 from kube32.formats import k32s
 from kube32.formats.footprint import ANY_NODE
-from kube32.formats.objects import is_true, uid_of
+from kube32.formats.objects import Obj, is_true, uid_of
 
 
 async def _hold(s: Session, pod: str, node: str) -> str:
@@ -68,9 +68,7 @@ async def over_a_restart(s: Session) -> None:
     await s.call("DELETE", f"{s.path('Pod', 'deleted')}?gracePeriodSeconds=0")
     await worker.start()
     for name, path in holds.items():
-        response = await s.until(
-            "the held pod", lambda p=path: s.send("POST", p), lambda got: got.code == 200
-        )  # type: ignore[misc]
+        response = await s.until("the held pod", partial(s.send, "POST", path), lambda got: got.code == 200)
         s.expect(
             f"request count in the snapshot of {name}",
             pods.state_in(k32s.decode(response.data, limits=ANY_NODE)).counter,
@@ -86,6 +84,10 @@ async def over_a_restart(s: Session) -> None:
     await s.until(
         "the node to drop the deleted pod", lambda: s.send("GET", blockers), lambda got: got.code == 404
     )
+
+
+def _replaces(old: Obj, pod: Obj) -> bool:
+    return uid_of(pod) != uid_of(old) and is_true(pod, "Ready")
 
 
 @scenario("PodDisruptionBudget", pods=1, disruptive=True, may_skip=True)
@@ -114,7 +116,7 @@ async def periodic_checkpoints(s: Session) -> None:
             "Pod",
             name,
             "to be restored",
-            lambda pod, old=before: uid_of(pod) != uid_of(old) and is_true(pod, "Ready"),
-        )  # type: ignore[misc]
+            partial(_replaces, before),
+        )
         s.expect(f"request count of pod {name}", await workers.count(s, name), expected)
         await s.delete("Pod", name)

@@ -3,6 +3,7 @@
 import asyncio
 import hashlib
 import re
+from functools import partial
 
 from kube32.conformance import agent, containers, pods
 from kube32.conformance.agent import MEMORY, Call, Errors
@@ -153,15 +154,15 @@ async def several_containers(s: Session) -> None:
     s.observe("failed init container", (await pods.in_phase(s, "Pod", "fails", "Failed"))["status"])
     await s.compare("log of a waiting container", 400, "GET", s.path("Pod", "fails", "log?container=main"))
 
-    def init_state(found: Obj) -> Obj:
-        return dict(found["status"]["initContainerStatuses"][0]["state"]["waiting"])
+    def init_waits(reason: str, found: Obj) -> bool:
+        return bool(found["status"]["initContainerStatuses"][0]["state"]["waiting"]["reason"] == reason)
 
     for name, image, reason in (
         ("retries", failing, "CrashLoopBackOff"),
         ("stays", await pods.image(s), "CreateContainerConfigError"),
     ):
         await pods.create_pod(s, name, initContainers=[{"name": "one", "image": image, **small}])
-        found = await s.wait("Pod", name, reason, lambda obj, r=reason: init_state(obj)["reason"] == r)  # type: ignore[misc]
+        found = await s.wait("Pod", name, reason, partial(init_waits, reason))
         s.observe(f"init container that {name}", found["status"])
         s.expect("phase", found["status"]["phase"], "Pending")
         await s.delete("Pod", name)

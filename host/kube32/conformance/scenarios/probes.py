@@ -4,6 +4,7 @@ The agent answers a probe by the digits in its path and logs it, so the log show
 """
 
 import time
+from functools import partial
 from typing import Any
 
 from kube32.conformance import agent, containers, pods
@@ -67,7 +68,7 @@ async def readiness(s: Session) -> None:
         await agent.create(s, "steady", {"readinessProbe": steady})
         await agent.create(s, "unsure", {"readinessProbe": _probe(_get("/@R25255"), successThreshold=2)})
         for name in ("steady", "unsure"):
-            await s.until("six probes", lambda n=name: containers.log(s, n), lambda lines: len(lines) > 6)  # type: ignore[misc]
+            await s.until("six probes", partial(containers.log, s, name), lambda lines: len(lines) > 6)
         await s.patch("Pod", "steady", metadata={"labels": {"done": "true"}})
         states = []
         async for change in changes:

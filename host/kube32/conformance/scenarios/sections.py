@@ -9,6 +9,7 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session
 from kube32.contract import NAMES
 from kube32.formats import k32s
+from kube32.formats.objects import Obj
 
 _CREATE = 0x41
 _FILE, _FOLDER, _CONFIG_FILE = 1, 2, 3
@@ -100,7 +101,7 @@ async def left_behind(s: Session) -> None:
     """What exceeds a snapshot's limits is omitted with a warning: files only if the pod allows that."""
     limits = s.side.schedulable[0].limits
     await s.create("ConfigMap", "large", data={"a": "x" * limits.k32s_config_bytes})
-    names = {"one": {"emptyDir": {}}, "two": {"emptyDir": {}}, "map": {"configMap": {"name": "large"}}}
+    names: Obj = {"one": {"emptyDir": {}}, "two": {"emptyDir": {}}, "map": {"configMap": {"name": "large"}}}
     container = {"volumeMounts": [{"name": name, "mountPath": f"/{name}"} for name in names]}
     volumes = [{"name": name, **source} for name, source in names.items()]
     for name, annotations, second in (

@@ -9,7 +9,7 @@ from kube32.conformance.listeners import Listener
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Response, Session
 from kube32.contract import NAMES, limits_for
-from kube32.formats.objects import condition, is_true
+from kube32.formats.objects import Obj, condition, is_true
 
 _LIMITS = limits_for("board")
 _LEASES = f"/apis/coordination.k8s.io/v1/namespaces/{NAMES.lease_namespace}/leases"
@@ -20,7 +20,7 @@ async def limits(s: Session) -> None:
     worker = await workers.join(
         s, "--ephemeral", "--pod-port", "0", "--label", "example.com/size=small", profile="board"
     )
-    here = {"nodeName": worker.name}
+    here: Obj = {"nodeName": worker.name}
     s.expect("label", (await s.get("Node", worker.name))["metadata"]["labels"]["example.com/size"], "small")
     await s.call("DELETE", f"{_LEASES}/{worker.name}")
 

@@ -5,6 +5,7 @@ The worker is a process on this computer: the firmware if KUBE32_K32NODE names a
 
 import asyncio
 import ssl
+from functools import partial
 from typing import Any
 
 from kube32.conformance import agent, containers, outside, pods, workers
@@ -13,7 +14,7 @@ from kube32.conformance.listeners import Listener
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Response, Session
 from kube32.contract import NAMES
-from kube32.formats.objects import annotation, is_true, node_of
+from kube32.formats.objects import Obj, annotation, is_true, node_of
 
 _STAYS = {NAMES.ann_migration: "Never"}
 _SETTINGS = {"envFrom": [{"secretRef": {"name": "settings"}}]}
@@ -29,7 +30,7 @@ async def _departure_marks(s: Session, name: str) -> list[Any]:
 async def restart(s: Session) -> None:
     """Pods that can migrate leave. The others resume from their saved state, or report its loss."""
     worker = await workers.join(s, "--hardware", "devkit")
-    here = {"nodeName": worker.name}
+    here: Obj = {"nodeName": worker.name}
     await s.create("ConfigMap", "settings", data={"SETTING": "old."})
     data = {
         "volumeMounts": [{"name": "data", "mountPath": "/data"}],
@@ -123,7 +124,8 @@ async def _ask(port: Listener, pod: str, target: str = "/state", body: bytes = b
 async def cut_off(s: Session) -> None:
     """Without its control plane a node fences the pods that may be restored elsewhere, and runs the others."""
     worker = await workers.join(s, "--pod-port", "0", relayed=True)
-    here, port = {"nodeName": worker.name}, _pod_port(s, worker)
+    here: Obj = {"nodeName": worker.name}
+    port = _pod_port(s, worker)
     await s.create("Service", "free", spec={"selector": {"app": "free"}, "ports": [{"port": 80}]})
     policy = {
         "podSelector": {"matchLabels": {"app": "restricted"}},
@@ -147,9 +149,7 @@ async def cut_off(s: Session) -> None:
     s.cleanup.callback(worker.link.up.set)
     for name in ("guarded", "rescued"):
         path = s.path("Node", worker.name, f"proxy/proxy/{s.namespace}/{name}/state")
-        await s.until(
-            f"pod {name} to be fenced", lambda path=path: s.send("GET", path), lambda got: got.code != 200
-        )  # type: ignore[misc]
+        await s.until(f"pod {name} to be fenced", partial(s.send, "GET", path), lambda got: got.code != 200)
     for name, expected in (("caller", 200), ("restricted", Errors.TIMEOUT)):
         call = http_call("http://free/state", timeout_ms=60_000 if expected == 200 else 300)
         script = Script(call, ("k32_publish", "news", "x")).reporting()
@@ -163,6 +163,8 @@ async def cut_off(s: Session) -> None:
         lambda pod: node_of(pod) in s.nodes and is_true(pod, "Ready"),
     )
     s.expect("request count of the rescued pod", await workers.count(s, "rescued"), 2)
+    old_copy = await s.send("GET", path)
+    s.expect(f"its old copy is frozen: {old_copy}", (old_copy.code, b"frozen" in old_copy.data), (503, True))
 
     worker.link.up.set()
     s.expect("request count of the pod that was only fenced", await workers.count(s, "guarded"), 2)
@@ -199,7 +201,7 @@ async def offline_start(s: Session) -> None:
     worker = await workers.join(s, "--pod-port", "0", relayed=True)
     await s.create("Secret", "settings", stringData={"SETTING": "kept"})
     await s.create("Service", "tied", spec={"selector": {"app": "tied"}, "ports": [{"port": 80}]})
-    here = {"nodeName": worker.name}
+    here: Obj = {"nodeName": worker.name}
     await pods.run_pod(s, "tied", _STAYS, container=_SETTINGS, **here)
     await pods.run_pod(s, "deleted", _STAYS, **here)
     await pods.run_pod(s, "once", _STAYS, restartPolicy="Never", **here)
@@ -221,9 +223,7 @@ async def offline_start(s: Session) -> None:
     starting = asyncio.ensure_future(worker.start("--pod-port", str(port.port)))
     s.cleanup.callback(starting.cancel)
     for name in ("tied", "caller", "deleted"):
-        await s.until(
-            f"pod {name} to start offline", lambda n=name: _ask(port, n), lambda got: got.code == 200
-        )  # type: ignore[misc]
+        await s.until(f"pod {name} to start offline", partial(_ask, port, name), lambda got: got.code == 200)
     script = Script(http_call("http://tied/environment")).reporting()
     (reply,) = script.returned((await _ask(port, "caller", "/", bytes(script))).data)
     s.expect(
