@@ -66,6 +66,13 @@ def test_the_accelerator_probe_runs_a_guest_and_detects_missing_cpu_features(ker
     assert "support requested features" in failure and failure.endswith("needs avx512f, avx512bw")
 
 
+def test_the_probe_names_a_cpu_feature_that_contains_a_dot(tmp_path):
+    warning = "host doesn't support requested feature: CPUID.01H:ECX.sse4.1 [bit 19]"
+    (program := tmp_path / "qemu").write_text(f'#!/bin/sh\necho "{warning}" >&2; exit 1\n')
+    program.chmod(0o755)
+    assert probe.failure(str(program), "kvm", "Nehalem").endswith("Nehalem needs sse4.1")
+
+
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGABRT])
 def test_the_signal_that_ends_qemu_is_named_and_warnings_are_not(pair, number):
     record = pair.source.ask("POST", "/vms", pair.body(volumes=[]), 201)

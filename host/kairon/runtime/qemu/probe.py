@@ -42,7 +42,7 @@ def failure(program: str, accelerator: str, cpu_model: str) -> str:
         return str(error)
     if done.returncode == _PASSED:
         return ""
-    missing = dict.fromkeys(re.findall(r"requested feature: \S*\.(\S+) \[", done.stderr))
+    missing = dict.fromkeys(re.findall(r"requested feature: \S*?(?:E[A-D]X|\))\.(\S+) \[", done.stderr))
     cause = done.stderr.strip().rpartition("\n")[2].removeprefix(f"{program}: ")
     return (cause or f"{program} exited with status {done.returncode}") + (
         f": {cpu_model} needs {', '.join(missing)}" if missing else ""
