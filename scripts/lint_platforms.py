@@ -15,9 +15,8 @@ from pathlib import Path
 
 SYSTEM = Path("host/kube32/system")
 SOURCES = (Path("host/kube32"), Path("kube32_build"))
-# On Windows, the commands and scenarios refuse or skip before they use these files.
+# On Windows, the commands refuse before they use these files.
 NOT_ON_WINDOWS = (
-    "host/kube32/conformance/scenarios/firmware.py",
     "host/kube32/sim/console.py",
     "kube32_build/cloud_image.py",
     "kube32_build/image.py",

@@ -1,6 +1,7 @@
 """The event loop, and how signals and typed lines reach it."""
 
 import asyncio
+import errno
 import os
 import select
 import selectors
@@ -10,6 +11,7 @@ import threading
 import time
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
+from pathlib import Path
 from typing import Any
 
 from kube32.system import processes
@@ -109,6 +111,13 @@ def forget_signal(number: int) -> None:
         _handlers.pop(number, None)
     else:
         asyncio.get_running_loop().remove_signal_handler(number)
+
+
+async def open_unix_connection(path: Path) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+    """As asyncio's. Raises OSError, on Windows always."""
+    if sys.platform != "win32":
+        return await asyncio.open_unix_connection(path)
+    raise OSError(errno.EAFNOSUPPORT, "Unix domain sockets need Linux or macOS")
 
 
 async def input_ready() -> None:

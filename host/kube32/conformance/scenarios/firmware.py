@@ -22,6 +22,7 @@ from kube32.conformance.simulator import SIMULATOR
 from kube32.contract import NAMES
 from kube32.formats.hosts import is_loopback
 from kube32.formats.objects import annotation, condition
+from kube32.system.loop import open_unix_connection
 
 _STAYS = {NAMES.ann_migration: "Never"}
 
@@ -226,7 +227,7 @@ async def console(s: Session) -> None:
     await pods.run_pod(s, "endless", module="endless", nodeName=worker.name)
     await pods.create_pod(s, "waiting", container={"image": s.namespace}, nodeName=worker.name)
     await containers.until(s, "waiting", "to back off", lambda one: "message" in one["state"]["waiting"])
-    reader, writer = await asyncio.open_unix_connection(socket)
+    reader, writer = await open_unix_connection(socket)
 
     async def facts(command: str) -> dict[str, str]:
         writer.write(f"K32_CMD:{command}\r".encode())

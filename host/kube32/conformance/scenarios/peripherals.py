@@ -16,6 +16,7 @@ from kube32.contract import ABI
 from kube32.contract.hardware import NAMES
 from kube32.formats.hardware.parts import from_option
 from kube32.formats.objects import Obj, labels_of
+from kube32.system.loop import open_unix_connection
 
 PERM, AGAIN, FAULT, INVAL, NOENT, BUSY = (
     ABI.errors[f"K32_ERR_{name}"] for name in ("PERM", "AGAIN", "FAULT", "INVAL", "NOENT", "BUSY")
@@ -195,7 +196,7 @@ async def self_test(s: Session) -> None:
         raise Skipped("needs KUBE32_K32NODE, the path of a k32node")
     socket = s.settings.folder / f"{s.namespace.rpartition('-')[2]}.tty"  # a socket's path is short
     b = await _temporary_board(s, "cardputer", "--console", str(socket))
-    reader, writer = await asyncio.open_unix_connection(socket)
+    reader, writer = await open_unix_connection(socket)
 
     async def command(text: str) -> str:
         writer.write(f"K32_CMD:{text}\r".encode())
