@@ -70,7 +70,7 @@ test-all: $(VENV)/.test ## Run all test tiers
 	$(PYTEST) $(SIDE_BY_SIDE) --cpu-time $(ARGS)
 
 windows: $(VENV)/.test ## Test the installed wheel with a Windows Python under Wine; needs make deps and micromamba
-	$(PYTEST) tests/portability/test_journey.py $(ARGS)
+	$(PYTEST) -m nightly tests/portability $(ARGS)
 
 conformance: $(VENV)/.test ## Compare the firmware's control plane with the simulator; ARGS="--only migration"
 	@mkdir -p build

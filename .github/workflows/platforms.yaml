@@ -58,4 +58,4 @@ jobs:
       - run: |
           python -m venv venv
           "$VENV_PYTHON" -m pip install -c constraints.txt "$(echo wheel/*.whl)[boards,demo,pods]" pytest pytest-asyncio pytest-timeout
-      - run: '"$VENV_PYTHON" -m pytest --noconftest --verbose tests/portability/test_journey.py'
+      - run: '"$VENV_PYTHON" -m pytest --confcutdir=tests/portability --verbose -m nightly tests/portability'

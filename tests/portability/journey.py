@@ -1,4 +1,4 @@
-"""Steps that the journey and the macOS test share. They run on every system."""
+"""Steps of the journey (see conftest.py) and of the macOS test. They run on every system."""
 
 import json
 import socket
@@ -7,6 +7,7 @@ import time
 import urllib.error
 import urllib.request
 from contextlib import contextmanager, suppress
+from pathlib import Path
 from random import SystemRandom
 
 from kube32.client.kubeconfig import load_kubeconfig
@@ -109,6 +110,24 @@ def k32node(program, folder, *options):
             yield
         finally:
             process.kill()
+
+
+def up(user, name, *options):
+    said = user.types(
+        "kube32-sim", "up", name, "--no-ingress", "--listen", f"127.0.0.1:{free_port()}", *options
+    )
+    return Api(user.kubeconfig), said
+
+
+def readable_by_others(user, *paths):
+    return user.types("python", Path(__file__).with_name("access.py"), *paths).split()
+
+
+def passes_test(user, project, *steps):
+    """With few steps, because each restart costs seconds under Wine."""
+    (user.home / project / "test.yaml").write_text(json.dumps({"steps": steps}))
+    said = user.types("kube32-cli", "test", project, "--timeout", str(PATIENCE_S))
+    assert said.endswith(f"{len(steps) + 1} passed, 0 failed, 0 skipped\n"), said  # and the deployment
 
 
 def deploy_notes(user, api, node):

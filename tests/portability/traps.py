@@ -162,25 +162,9 @@ def check_a_pipe_whose_reader_has_left():
         assert writer.wait() == 7
 
 
-def others_can_read(path):
-    if sys.platform != "win32":
-        return bool(Path(path).stat().st_mode & 0o077)
-    import win32security as security
-
-    found = security.GetFileSecurity(path, security.DACL_SECURITY_INFORMATION).GetSecurityDescriptorDacl()
-    trustees = {security.ConvertSidToStringSid(found.GetAce(n)[2]) for n in range(found.GetAceCount())}
-    # A user's own SID begins so; the other one is the system's.
-    return len(trustees) > 2 or any(not sid.startswith(("S-1-5-21-", "S-1-5-18")) for sid in trustees)
-
-
 if __name__ == "__main__":
     os.chdir(sys.argv[1])
-    if sys.argv[2:]:
-        Path("public").touch()
-        assert others_can_read("public"), "the check would pass for any file"
-        print([path for path in sys.argv[2:] if others_can_read(path)])
-    else:
-        for name, check in list(globals().items()):
-            if name.startswith("check_"):
-                check()
-                print(name, flush=True)
+    for name, check in list(globals().items()):
+        if name.startswith("check_"):
+            check()
+            print(name, flush=True)
