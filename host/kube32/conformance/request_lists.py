@@ -58,7 +58,8 @@ def _expanded(changes: Obj) -> Any:
 
 
 async def _send_row(s: Session, step: str, row: list[Any]) -> None:
-    code, method, target, body, headers = [*row, None, None][:5]
+    code, method, target = row[:3]
+    body, headers = [*row[3:], None, None][:2]
     kind, name, subresource = [*target.split("/", 2), "", ""][:3]
     ignore = _CHANGING.get(kind, ())
     if method == "SHOW":

@@ -89,7 +89,7 @@ async def run(options: Options, results: list[Result]) -> None:
         raise CannotRun(f"the selected scenarios need {flags}")
     if any(one.kubectl for one in chosen):
         find_kubectl()
-    starters = options.clusters or [partial(nullcontext, _named_cluster(options))]
+    starters = options.clusters or [lambda: nullcontext(_named_cluster(options))]
     starters = starters[: 1 if options.against else len(chosen)]
     queue = _Queue(options, chosen, results, is_shared=len(starters) > 1)
     # Not a TaskGroup, which would not pass on the second Ctrl-C.

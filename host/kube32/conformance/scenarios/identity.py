@@ -297,7 +297,11 @@ async def users(s: Session) -> None:
         [(one["spec"], one["status"]) for one in listed],
         [({"groups": [NAMES.group_view]}, {"credential": "token"})],
     )
-    requests = (("GET", readable, None), ("POST", readable, {}), ("POST", USERS, {}))
+    requests: list[tuple[str, str, object]] = [
+        ("GET", readable, None),
+        ("POST", readable, {}),
+        ("POST", USERS, {}),
+    ]
     s.expect(
         "HTTP status of a viewer", [await status_as(s, token, *one) for one in requests], [200, 403, 403]
     )

@@ -117,7 +117,8 @@ async def indexes(s: Session) -> None:
     for index, code in (("1", 1), ("0", 0), ("2", 9), ("3", 0)):
         await set_exited(s, found[index], code)
 
-    await _create(s, "strict", **indexed | {"parallelism": 1}, backoffLimitPerIndex=0, maxFailedIndexes=1)
+    one_at_a_time: Obj = indexed | {"parallelism": 1}
+    await _create(s, "strict", **one_at_a_time, backoffLimitPerIndex=0, maxFailedIndexes=1)
     for index in "01":
         await set_exited(s, (await _indexed(s, "strict", index))[index], 1)
     await _ends(s, "strict", "Failed", "MaxFailedIndexesExceeded", failedIndexes="0-1")

@@ -284,10 +284,11 @@ async def lost_and_deleted_nodes(s: Session) -> None:
     short = [
         {"key": NAMES.taint_unreachable, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 0}
     ]
+    impatient: Obj = {"tolerations": short}
     for name, node, spec in (
         ("waits", silent, {}),
         ("deleted", silent, {}),
-        ("impatient", silent, {"tolerations": short}),
+        ("impatient", silent, impatient),
         ("orphan", deleted, {}),
     ):
         await stand_ins.create_pod(s, name, nodeName=node.name, **spec)
