@@ -15,15 +15,15 @@ from kube32_build.system_packages import MissingPackages
 from measure import build, lines, record
 from measure.cluster import JOBS
 
-# Percent of lines. Each is one point below the measured figure, because some lines depend on timing.
+# Percent of lines. They leave a margin, because some lines depend on timing.
 FLOORS = {
-    "api": 85,
-    "controllers": 82,
-    "kubelet": 64,
-    "proxy": 35,
-    "mqtt": 91,
-    "hardware": 80,
-    "wasm/abi": 54,
+    "api": 96,
+    "controllers": 94,
+    "kubelet": 91,
+    "proxy": 94,
+    "mqtt": 94,
+    "hardware": 94,
+    "wasm/abi": 98,
 }
 
 

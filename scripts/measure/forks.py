@@ -100,11 +100,18 @@ def _supervise(request: bytes, status: socket.socket, output: int) -> None:
     os._exit(0)
 
 
+def _reap(*_: object) -> None:
+    """Ignoring SIGCHLD would hide the nodes' CPU time from `time`."""
+    with suppress(ChildProcessError):
+        while os.waitpid(-1, os.WNOHANG)[0]:
+            pass
+
+
 def _serve() -> None:
     import_module("kube32.client.quick_import").collect_seldom()
     for name in _MODULES:
         import_module(f"kube32.sim.{name}")
-    signal.signal(signal.SIGCHLD, signal.SIG_IGN)
+    signal.signal(signal.SIGCHLD, _reap)
     requests = socket.socket(fileno=os.dup(0))
     while (received := socket.recv_fds(requests, _REQUEST_BYTES, 2))[0]:
         request, (status, output) = received[:2]

@@ -52,7 +52,8 @@ async def protocol(site: Site) -> None:
         writers.append(writer)
         await reader.read(1)
         writer.write(replies[-1])
-        writer.write_eof()
+        with suppress(OSError):  # the client may have closed the connection
+            writer.write_eof()
 
     server = await asyncio.start_server(serve, HOST, 0)
     url = f"mqtt://{HOST}:{server.sockets[0].getsockname()[1]}"
