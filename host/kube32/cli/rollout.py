@@ -124,6 +124,8 @@ async def _wait(subject: str, look: Callable[[], Awaitable[list[tuple[str, str]]
                 told.add(words)
         if hopeless or waited > _PATIENCE_S:
             what = "failed to start" if hopeless else f"is not ready after {_PATIENCE_S} s"
+            if any(reason == text.reasons.no_slot() or _NODE_FULL in words for reason, words in troubles):
+                what += "; it stays in the cluster, and starts when a pod slot is free"
             raise CliError(f"{subject} {what}", 1)
         await asyncio.sleep(_POLL_S)
 
