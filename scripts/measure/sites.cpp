@@ -1,7 +1,8 @@
 // Decides each instrumented condition of the measured build (see sites.py).
 //
-// KUBE32_SITE_COUNTS names a file with two 32-bit counters per site: how often its condition was false and true.
-// KUBE32_MUTANTS lists the active mutants, such as "12i40r": invert site 12, and remove the branch of site 40.
+// KUBE32_SITE_COUNTS names a file with two 32-bit counters per site, for the false and the true outcomes.
+// KUBE32_MUTANTS lists the active mutants, such as "12i40r": invert site 12, and remove the branch of
+// site 40.
 #include <cstdint>
 #include <cstdlib>
 #include <fcntl.h>
