@@ -198,12 +198,12 @@ async::Task<std::optional<Exit>> Container::start_run(ModulePtr module) {
     }
     if (!obstacle && !failed) {
         is_charged_ = true;
-        const Error error = memory::as_records([&] { return run->prepare(); });
+        wasm::Trap trap = wasm::Trap::none;
+        const Error error = memory::as_records([&] { return run->prepare(&trap); });
         if (error.kind() == ErrorKind::memory) {
             obstacle = short_of(run->wanted_bytes(), memory::largest_for_pod());
         } else if (error.kind() == ErrorKind::trap && !is_restored) {
-            failed = Exit{std::string(text::reasons::trap.text), int32_t(limits::pod_exit_trap),
-                          words(text::statuses::trap, error.text(), "(start)")};
+            failed = run->exit_of_start(error, trap);
         } else if (error) { // a limit of the pod or the node, which no restart would change
             obstacle = config_obstacle(words(text::module_refusals::prefix, error.text()));
         }

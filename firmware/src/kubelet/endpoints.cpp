@@ -404,6 +404,12 @@ async::Task<void> Endpoints::stats(Request request) {
     json.begin_array();
     for (const PodPtr &pod : registry_.all()) {
         memory += pod->memory_bytes();
+        const auto runs = [](const auto &container) {
+            return container->run() != nullptr && !container->run()->has_ended();
+        };
+        if (std::ranges::none_of(pod->containers(), runs)) {
+            continue;
+        }
         json.begin_object();
         json.name("namespace");
         json.string(pod->space());
@@ -414,7 +420,7 @@ async::Task<void> Endpoints::stats(Request request) {
         json.name("containers");
         json.begin_array();
         for (const auto &container : pod->containers()) {
-            if (container->run() == nullptr || container->run()->has_ended()) {
+            if (!runs(container)) {
                 continue;
             }
             json.begin_object();

@@ -41,14 +41,14 @@ Run::~Run() {
     refuse_waiting(Refused::not_delivered);
 }
 
-Error Run::prepare() {
+Error Run::prepare(Trap *trap) {
     Instance::Options options;
     options.memory_limit = settings_.memory_limit;
     options.stack = settings_.stack;
     options.restore = settings_.restored;
     options.call_timeout_ms = settings_.budget_ms;
     slice_began_us_ = now_us();
-    Error error = instance_.start(*module_, host_, options);
+    Error error = instance_.start(*module_, host_, options, trap);
     if (!error) {
         pod_.emplace(instance_, host_, settings_.restored);
         settings_.tick_ms = pod_->takes_ticks() ? settings_.tick_ms : 0;

@@ -96,7 +96,9 @@ class Run final : public wasm::PodServices, public wasm::Carried {
         files_ = std::move(files);
     }
     // Makes the instance; its start function may wait, which `live` goes on with. Error as Instance::start.
-    Error prepare();
+    Error prepare(wasm::Trap *trap = nullptr);
+    // The end of a container whose `prepare` has trapped.
+    Exit exit_of_start(const Error &error, wasm::Trap trap) const;
     // The memory that the instance was to have.
     uint64_t wanted_bytes() const { return instance_.plan().limit_bytes; }
     // Begins, serves until it is stopped, traps or ends itself.
@@ -240,7 +242,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     void refuse_waiting(Refused why);
     // `tells_where`: not to clients.
     Exit exit_of(Progress progress, bool tells_where = true) const;
-    void add_places(Exit &exit) const;
+    void add_places(Exit &exit, wasm::Trap trap, std::string_view called) const;
     void release_outputs();
     void log_failed_call(std::string_view url, int32_t error, std::string_view cause);
     uint64_t now_us() const;

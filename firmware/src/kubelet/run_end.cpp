@@ -36,15 +36,15 @@ int32_t exit_code(Trap trap) {
 } // namespace
 
 // Where in its source the pod was. Who wrote it looks for its own functions, not for those of a library.
-void Run::add_places(Exit &exit) const {
-    const std::vector<Place> places = places_of(instance_, pod_->trap());
+void Run::add_places(Exit &exit, Trap trap, std::string_view called) const {
+    const std::vector<Place> places = places_of(instance_, trap);
     if (places.empty()) {
         return;
     }
     const auto own =
         std::find_if(places.begin(), places.end(), [](const Place &place) { return place.is_own; });
     const Place &first = own == places.end() ? places.front() : *own;
-    const std::string where = first.function == pod_->called() ? first.where : first.text();
+    const std::string where = first.function == called ? first.where : first.text();
     if (!where.empty()) {
         exit.message = words(text::statuses::trap_at, exit.message, where);
     }
@@ -53,6 +53,16 @@ void Run::add_places(Exit &exit) const {
             exit.places.push_back(place.text());
         }
     }
+}
+
+Exit Run::exit_of_start(const Error &error, Trap trap) const {
+    constexpr std::string_view called = "(start)";
+    Exit exit{std::string(text::reasons::trap.text), exit_code(trap),
+              words(text::statuses::trap, error.text(), called)};
+    if (trap != Trap::none) { // otherwise a segment did not fit, and no code has run
+        add_places(exit, trap, called);
+    }
+    return exit;
 }
 
 Exit Run::exit_of(Progress progress, bool tells_where) const {
@@ -92,7 +102,7 @@ Exit Run::exit_of(Progress progress, bool tells_where) const {
             : words(text::statuses::trap, why, called);
     Exit exit{std::string(text::reasons::trap.text), exit_code(pod_->trap()), cause};
     if (tells_where) {
-        add_places(exit);
+        add_places(exit, pod_->trap(), called);
     }
     return exit;
 }

@@ -99,14 +99,18 @@ Instance::~Instance() {
     give_memory();
 }
 
-Error Instance::start(const Module &module, Host &host, const Options &options) {
+Error Instance::start(const Module &module, Host &host, const Options &options, Trap *trap) {
     Error error = make(module, host, options);
     if (!error) {
         error = initialise();
     }
     if (!error && module.start && !options.restore) {
         claim_stack();
-        error = ended(run(*module.start), {});
+        const Trap result = run(*module.start);
+        error = ended(result, {});
+        if (trap != nullptr) {
+            *trap = result;
+        }
     }
     return error;
 }

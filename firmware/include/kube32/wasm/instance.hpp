@@ -89,8 +89,8 @@ class Instance {
     // Makes memory, tables and globals, runs active segments and the start function. Error of kind refused
     // when the module needs more than it may have, trap when a segment does not fit or the start function
     // fails; that one may pause as any call. `module` and `host` stay the caller's and must outlive the
-    // instance.
-    Error start(const Module &module, Host &host, const Options &options);
+    // instance. `trap` gets the start function's trap.
+    Error start(const Module &module, Host &host, const Options &options, Trap *trap = nullptr);
 
     // Calls an export. `results` has room for as many as it gives. Error of kind trap; `trap` says which.
     // Paused is no Error: the call goes on with `resume`, and nothing else is called before.

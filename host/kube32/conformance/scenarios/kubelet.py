@@ -91,11 +91,7 @@ async def refusals(s: Session) -> None:
     await s.compare("request for a waiting pod", 503, "GET", _path(s, f"proxy/{s.namespace}/waiting/"))
 
     stats = (await s.call("GET", _path(s, "stats")))["pods"]
-    running = {
-        pod["name"]: len(pod["containers"])
-        for pod in stats
-        if pod["namespace"] == s.namespace and pod["containers"]
-    }
+    running = {pod["name"]: len(pod["containers"]) for pod in stats if pod["namespace"] == s.namespace}
     s.expect("containers in /stats", running, {"endless": 1, "probe": 1})
 
     node = s.side.schedulable[0]

@@ -80,15 +80,17 @@ async def endings(s: Session) -> None:
             f"log of {name}", [containers.without_offsets(line) for line in await containers.log(s, name)]
         )
         await s.delete("Pod", name)
-    await pods.create_pod(
-        s, "start-trap", **pods.inline(_START_FUNCTION.format("unreachable")), restartPolicy="Never"
-    )
-    ended = containers.first(await pods.in_phase(s, "Pod", "start-trap", "Failed"))["state"]["terminated"]
-    s.expect(
-        "trap in the start function",
-        (ended["exitCode"], ended["message"].split(",")[0]),
-        (134, "wasm trap: unreachable in (start)"),
-    )
+    for name, code, exit_code, cause in (
+        ("start-trap", "unreachable", 134, "unreachable"),
+        ("start-divide", "(drop (i32.div_u (i32.const 1) (i32.const 0)))", 136, "integer divide by zero"),
+    ):
+        await pods.create_pod(s, name, **pods.inline(_START_FUNCTION.format(code)), restartPolicy="Never")
+        ended = containers.first(await pods.in_phase(s, "Pod", name, "Failed"))["state"]["terminated"]
+        found = ended["exitCode"], ended["message"].split(",")[0]
+        s.expect(f"end of {name}", found, (exit_code, f"wasm trap: {cause} in (start)"))
+        s.observe(f"message of {name}", containers.without_offsets(ended["message"]))
+        s.observe(f"{name} has a container ID", "containerID" in ended)
+        await s.delete("Pod", name)
     await pods.create_pod(s, "too-large", **pods.inline('(module (memory 2) (func (export "_start")))'))
     await containers.waiting(s, "too-large", "CreateContainerConfigError", "raise limits.memory")
 

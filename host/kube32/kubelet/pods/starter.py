@@ -61,6 +61,8 @@ class Starter:
         self._container = container
         self._init = init
         self._last: ConfigSource | None = None
+        # Of the module that `prepare` has loaded last.
+        self.digest = ""
 
     async def prepare(self, source_of_state: StateSource | None) -> Prepared:
         """Returns a new instance, restored if there is a `source_of_state`.
@@ -70,6 +72,7 @@ class Starter:
         """
         context, node, pod, container = self._context, self._node, self._context.pod, self._container()
         module = await node.images.load(pod, container)
+        self.digest = module.digest
         if self._init and module.kind == "request":
             raise ConfigError(text.statuses.init_stays(container=container.get("name", "")))
         log = ContainerLog(node.limits)

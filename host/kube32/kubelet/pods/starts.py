@@ -29,7 +29,7 @@ from kube32.kubelet.pods.starter import Prepared, Starter
 from kube32.kubelet.state.context import PodContext
 from kube32.kubelet.state.node_services import NodeServices
 from kube32.kubelet.state.pod_status import ContainerRecord
-from kube32.wasm import NoMemory
+from kube32.wasm import NoMemory, Trap
 
 _LOG = logging.getLogger(__name__)
 _FETCH_RETRY_FIRST_S = 0.25
@@ -109,7 +109,13 @@ class Starts:
         return checkpoint if restores else None
 
     async def _prepare(self, source_of_state: StateSource | None) -> tuple[Prepared, int]:
-        prepared = await self._starter.prepare(source_of_state)
+        try:
+            prepared = await self._starter.prepare(source_of_state)
+        except Trap:
+            if source_of_state is None:  # in the module's start function, which counts as a run
+                count = self._record.restart_count + int(self.ran)
+                self._record.name_run(self._context.uid, self._starter.digest, count)
+            raise
         # A pod that goes on has restarted as often as it had where it comes from.
         count = max(self._record.restart_count, prepared.saved_log.restarts) + int(self.ran)
         try:
