@@ -37,3 +37,7 @@
   scenario: ^encodings/json-limits$
   step: ^parser limit
   firmware: ^400$
+- reason: The firmware is built without IPv6 on a chip, so a node cannot join with such an address.
+  scenario: ^identity/invalid-joins$
+  step: ^accepts an IPv6 address$
+  firmware: ^false$

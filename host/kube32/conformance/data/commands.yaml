@@ -90,7 +90,7 @@
     - {run: "kubectl get deployment web -o jsonpath={.spec.template.spec.containers[0].image}", says: "^wasm://echo$"}
     - {run: kubectl rollout pause deployment/web, says: "paused"}
     - {run: kubectl set env deployment/web COLOUR=red, says: "env updated"}
-    - {run: kubectl set resources deployment/web --limits=memory=128Ki, says: "resource requirements updated"}
+    - {run: kubectl set resources deployment/web --limits=memory=64Ki, says: "resource requirements updated"}
     - {run: kubectl rollout resume deployment/web, says: "resumed"}
     - {run: kubectl rollout restart deployment/web, says: "restarted"}
     - {run: kubectl rollout status deployment/web --timeout=60s, says: "successfully rolled out"}

@@ -24,6 +24,7 @@ from kube32.conformance.credentials import (
 )
 from kube32.conformance.errors import Skipped
 from kube32.conformance.nodes import join_request
+from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session, manifest
 from kube32.contract import JOIN_PATH, NAMES, NODE_CREDENTIALS_PATH, VERSIONS
@@ -80,15 +81,23 @@ async def invalid_joins(s: Session) -> None:
         )
         await node.compare("too large", 413, "POST", JOIN_PATH, b" " * (s.side.limits.join_body_bytes + 1))
         serving = certificate_request(node_subject(name), ["192.0.2.1"], digest=hashes.SHA512())[1]
-        body = join_body(name, servingRequest=serving, addresses=["192.0.2.1", "2001:db8::1"])
-        joined = await node.compare("valid", 201, "POST", JOIN_PATH, body, ignore=_SECRET)
+        for second in ("2001:db8::1", "192.0.2.2"):  # a chip has no IPv6
+            body = join_body(name, servingRequest=serving, addresses=["192.0.2.1", second])
+            if (response := await node.send("POST", JOIN_PATH, body)).code != 422:
+                break
+        s.observe("accepts an IPv6 address", ":" in second)
+        s.expect("status of a valid join", response.code, 201)
+        joined = response.body
+        s.observe("valid", {**joined, "status": without(joined["status"], *_SECRET)})
     both = join_request(nodeName=name, invite=True, plain=True)
     await s.compare("invitation and plaintext at once", 400, "POST", JOIN_PATH, both)
     for field in _SECRET:
         issued = x509.load_pem_x509_certificate(joined["status"][field].encode())
         issued.verify_directly_issued_by(x509.load_pem_x509_certificate(joined["status"]["ca"].encode()))
         found = {type(one.value).__name__: one.value for one in issued.extensions}
-        hosts = sorted(str(host.value) for host in found.get("SubjectAlternativeName", ()))
+        hosts = sorted(
+            str(host.value).replace(second, "second") for host in found.get("SubjectAlternativeName", ())
+        )
         usages = [usage.dotted_string for usage in found["ExtendedKeyUsage"]]
         s.expect(f"{field}: subject", issued.subject.rfc4514_string(), node_subject(name))
         s.expect(f"{field}: may sign certificates", found["BasicConstraints"].ca, False)

@@ -10,7 +10,7 @@ from kube32.conformance import fault_steps, pods
 from kube32.conformance.helpers import migrate
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
-from kube32.contract import ABI, KUBELET, LIMITS
+from kube32.contract import ABI, KUBELET
 from kube32.formats.objects import is_deleting, is_true, name_of
 from kube32.formats.state_records import StateRecord
 from kube32.formats.workloads import Workload
@@ -85,7 +85,7 @@ async def of_deleted_workloads_gives_way(s: Session) -> None:
     await _state(s, pod, "POST")
     s.expect("workloads with state", await listed(), ["deleted"])
     with suppress(ApiError):  # the node is full
-        for number in range(LIMITS.node_saved_states):
+        for number in range(s.side.schedulable[0].limits.node_saved_states):
             record = StateRecord(Workload(f"{prefix}gone-{number}", "uid"), 0, b"1")
             await saved_states.write(s.side.client, node, record)
     await s.delete("Deployment", "deleted")

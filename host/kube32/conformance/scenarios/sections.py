@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from kube32.conformance import agent, containers, pods
 from kube32.conformance.agent import Errors, Out
+from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session
 from kube32.contract import NAMES
@@ -51,7 +52,8 @@ async def migrate_with_the_pod(s: Session) -> None:
         await pod.expect("directories", (("k32_fs_list", "/data", Out(32)), 12, b"empty/\nfile\n"))
         s.expect("previous log", await containers.log(s, "agent", "previous=true"), ["started", "first run"])
         s.expect("restarts", status["containerStatuses"][0]["restartCount"], 1)
-        s.observe("status", status)
+        # The reference's nodes share one address.
+        s.observe("status", without(status, "hostIP", "hostIPs", "podIP", "podIPs"))
         path = s.path("Node", node, f"proxy/containerLogs/{s.namespace}/agent/first")
         await s.compare("log of the init container", 400, "GET", path)
 
