@@ -135,3 +135,26 @@ def _said_nothing(cluster: SimCluster, before: dict[str, int]) -> None:
     assert cluster.http("GET", f"{PODS}/talker/proxy/")[0] == 200
     said = {process.name: process.log[before[process.name] :] for process in cluster.processes.values()}
     assert not any(said.values()), said
+
+
+def open_streams(cluster: SimCluster) -> float:
+    lines = cluster.http("GET", "/metrics")[2].splitlines()
+    return next(float(line.split()[1]) for line in lines if line.startswith(b"kube32_api_watches "))
+
+
+def test_a_refused_watch_takes_no_slot(talker: SimCluster) -> None:
+    before = open_streams(talker)
+    assert talker.http("GET", f"{PODS}?watch=1&timeoutSeconds=soon")[0] == 400
+    assert open_streams(talker) <= before
+
+
+@pytest.mark.parametrize("what", ["a log", "a watch"])
+def test_a_websocket_that_fails_or_is_reset_frees_its_slot(talker: SimCluster, what: str) -> None:
+    host, port, token, context = talker.access
+    before = open_streams(talker)
+    for upgrade in (UPGRADE.replace("Version: 13", "Version: 1"), *[UPGRADE] * 5):
+        sock = context.wrap_socket(socket.create_connection((host, port), PATIENCE_S), server_hostname=host)
+        sock.sendall(head(ASKED[what], token)[:-2] + f"{upgrade}\r\n".encode())
+        assert sock.recv(1)
+        leave(sock, 0, reset=True)
+    talker.until("the slots are free", lambda: open_streams(talker) <= before)

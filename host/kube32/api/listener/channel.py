@@ -30,9 +30,11 @@ Serve = Callable[[Channel], Awaitable[None]]
 class Upgrade(Response):
     """A response that switches the connection to the protocol `kind`: "websocket" or "SPDY/3.1".
 
-    `protocol` is the negotiated subprotocol. `serve` owns the connection until it returns.
+    `protocol` is the negotiated subprotocol. `serve` owns the connection until it returns. `close` is called at
+    the end, also if the handshake fails and `serve` never runs.
     """
 
     kind: str = ""
     protocol: str = ""
     serve: Serve | None = None
+    close: Callable[[], Awaitable[None]] | None = None

@@ -115,7 +115,11 @@ class Front:
             )
         )
         if isinstance(response, Upgrade):
-            return await upgraded(request, response, self._limits)
+            try:
+                return await upgraded(request, response, self._limits)
+            finally:
+                if response.close is not None:
+                    await response.close()
         if isinstance(response.body, bytes) and response.body and response.content_type == JSON:
             response.body += (
                 b"\n"  # as Go's encoder ends each value, and so that a shell's prompt begins a line

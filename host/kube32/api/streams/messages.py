@@ -44,10 +44,9 @@ def as_messages(request: Request, response: Response, *, events: bool) -> Respon
             for task in tasks:
                 task.cancel()
             await asyncio.gather(*tasks, return_exceptions=True)
-            if (close := getattr(body, "aclose", None)) is not None:
-                await close()
 
-    return Upgrade(101, b"", kind="websocket", protocol=protocol, serve=serve)
+    close = getattr(body, "aclose", None)
+    return Upgrade(101, b"", kind="websocket", protocol=protocol, serve=serve, close=close)
 
 
 async def _left(channel: Channel) -> None:

@@ -49,6 +49,7 @@ def handle(call: Call) -> Response:
     name = selectors.selected_name(request.q("fieldSelector"))
     one = bool(name) and (bool(call.info.namespace) or not call.resource.namespaced)
     is_node = call.user.name.startswith(NAMES.user_node_prefix)
+    timeout_s = _timeout_s(call)  # it may raise, so the stream must not be open yet
     try:
         stream = call.hub.open(
             call.prefix + name if one else call.prefix,
@@ -68,7 +69,7 @@ def handle(call: Call) -> Response:
     encode = _encoder(call.resource, view, include)
     if not call.resource.builtin or call.resource.form:
         encode = _shown(call, encode)
-    frames = Frames(stream, encode, _timeout_s(call))
+    frames = Frames(stream, encode, timeout_s)
     return Response(200, frames, warning_headers(call.notes))
 
 
