@@ -19,7 +19,7 @@ def test_an_exclamation_mark_is_refused():
     folder = PROJECTS / "negation"
     words = ["rules", "check", str(folder / "rules.yaml"), "--devices", str(folder / "devices.yaml")]
     done = CliRunner().invoke(app, words)
-    assert (done.exit_code, "line 2: '!' does not negate; write 'not'" in done.output) == (2, True)
+    assert (done.exit_code, "rules.yaml:2: '!' does not negate; write 'not'" in done.output) == (2, True)
 
 
 @pytest.mark.nightly

@@ -13,7 +13,7 @@ class ScriptedMonitor:
     def __init__(self, states):
         self.states, self.commands, self.jobs = iter(states), [], []
 
-    async def give(self, command, arguments):
+    async def give(self, command, arguments, limit_s=None):
         self.commands.append((command, arguments))
         match command:
             case "blockdev-mirror":
