@@ -7,6 +7,8 @@ from typing import Any
 from kube32.conformance.session import Session
 from kube32.formats.objects import Obj
 
+_EXIT_DEADLINE = 152
+
 
 def first(pod: Obj) -> Any:
     """The status of the pod's first container."""
@@ -40,12 +42,12 @@ async def terminated(s: Session, pod: str, code: int, reason: str, message: str 
 def expect_end(s: Session, step: str, ended: Obj, code: int, reason: str, message: str = "") -> None:
     s.expect(step, (ended["exitCode"], ended["reason"]), (code, reason))
     s.expect(f"{step}: {ended.get('message')!r} contains {message!r}", message in ended.get("message", ""))
-    s.observe(step, ended | {"message": without_offsets(ended.get("message", ""))})
+    s.observe(step, ended | {"message": comparable(ended.get("message", ""), code)})
 
 
-def without_offsets(text: str) -> str:
-    """The engines may name neighboring instructions as the place of a trap."""
-    return re.sub(r"module byte 0x\w+", "module byte", text)
+def comparable(text: str, exit_code: int) -> str:
+    """Omits the offsets if a time limit ended the run, because that can interrupt it anywhere."""
+    return re.sub(r"module byte 0x\w+", "module byte", text) if exit_code == _EXIT_DEADLINE else text
 
 
 async def restarted(s: Session, pod: str, count: int = 1) -> Any:

@@ -17,7 +17,9 @@ _NESTED = """(module (memory 1) (func $inner unreachable) (func $outer (call $in
   (func $start (export "_start") (call $outer)))"""
 _LONG_LOOP = """(local i32)
   (loop (br_if 0 (i32.lt_u (local.tee 0 (i32.add (local.get 0) (i32.const 1))) (i32.const 2000000))))"""
-_START_FUNCTION = '(module (memory 1) (func $first {}) (start $first) (func (export "_start")))'
+_START_FUNCTION = """(module (import "env" "k32_log" (func $log (param i32 i32))) (memory (export "memory") 1)
+  (data (i32.const 0) "first words") (func $first {}) (start $first) (func (export "_start")))"""
+_LOG = "(call $log (i32.const 0) (i32.const 11))"
 
 
 @scenario(on_node=True, pods=1)
@@ -67,7 +69,7 @@ async def endings(s: Session) -> None:
         s.observe_response(f"response of {name}", status, await pod.send(*calls))
         await containers.terminated(s, name, *end)  # type: ignore[arg-type]
         s.observe(
-            f"log of {name}", [containers.without_offsets(line) for line in await containers.log(s, name)]
+            f"log of {name}", [containers.comparable(line, end[0]) for line in await containers.log(s, name)]
         )
         await s.delete("Pod", name)
     for name, source, *end in (
@@ -77,19 +79,22 @@ async def endings(s: Session) -> None:
         await pods.create_pod(s, name, **pods.inline(source), restartPolicy="Never")
         await containers.terminated(s, name, *end)  # type: ignore[arg-type]
         s.observe(
-            f"log of {name}", [containers.without_offsets(line) for line in await containers.log(s, name)]
+            f"log of {name}", [containers.comparable(line, end[0]) for line in await containers.log(s, name)]
         )
         await s.delete("Pod", name)
     for name, code, exit_code, cause in (
         ("start-trap", "unreachable", 134, "unreachable"),
         ("start-divide", "(drop (i32.div_u (i32.const 1) (i32.const 0)))", 136, "integer divide by zero"),
     ):
-        await pods.create_pod(s, name, **pods.inline(_START_FUNCTION.format(code)), restartPolicy="Never")
+        source = _START_FUNCTION.format(f"{_LOG} {code}")
+        await pods.create_pod(s, name, **pods.inline(source), restartPolicy="Never")
         ended = containers.first(await pods.in_phase(s, "Pod", name, "Failed"))["state"]["terminated"]
         found = ended["exitCode"], ended["message"].split(",")[0]
         s.expect(f"end of {name}", found, (exit_code, f"wasm trap: {cause} in (start)"))
-        s.observe(f"message of {name}", containers.without_offsets(ended["message"]))
+        s.observe(f"message of {name}", ended["message"])
         s.observe(f"{name} has a container ID", "containerID" in ended)
+        last = f"[kube32] exit code {exit_code}: {ended['message']}"
+        s.expect(f"log of {name}", await containers.log(s, name), ["first words", last])
         await s.delete("Pod", name)
     await pods.create_pod(s, "too-large", **pods.inline('(module (memory 2) (func (export "_start")))'))
     await containers.waiting(s, "too-large", "CreateContainerConfigError", "raise limits.memory")

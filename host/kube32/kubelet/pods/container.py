@@ -351,7 +351,9 @@ class Container:
                     return self._lost(trap.message)
                 exits = Exits(self._limits, self._limits.pod_call_timeout_ms)
                 name = text.causes.node_limit() if trap.is_stack_overflow else ""
-                return exits.restore(trap.message, name) if self.restoring else exits.trapped(trap)
+                if self.restoring:
+                    return exits.restore(trap.message, name)
+                return await self._end_of_start(exits.trapped(trap))
             except NotOurs:
                 _LOG.info("pod %s/%s is no longer bound to this node", *self._context.key)
             except Exception as error:
@@ -377,6 +379,15 @@ class Container:
         return await with_last_words(
             exit_, self.spec, run.prepared.log, run.prepared.last_words, self._limits
         )
+
+    async def _end_of_start(self, exit_: Exit) -> Exit:
+        """The module's start function has trapped. That counts as a run, so it has a log."""
+        log = self._starts.log
+        assert log is not None
+        log.container_id = self.record.container_id
+        self.previous_log, self.log = self.log or self.previous_log, log
+        with contextlib.closing(log):
+            return await with_last_words(exit_, self.spec, log, None, self._limits)
 
     def _lost(self, cause: str) -> Exit:
         """The kept state cannot be used: the restart policy decides what follows."""

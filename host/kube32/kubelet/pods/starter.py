@@ -63,6 +63,8 @@ class Starter:
         self._last: ConfigSource | None = None
         # Of the module that `prepare` has loaded last.
         self.digest = ""
+        # Of the run that `prepare` has begun last. A start function may have written to it before it trapped.
+        self.log: ContainerLog | None = None
 
     async def prepare(self, source_of_state: StateSource | None) -> Prepared:
         """Returns a new instance, restored if there is a `source_of_state`.
@@ -75,7 +77,7 @@ class Starter:
         self.digest = module.digest
         if self._init and module.kind == "request":
             raise ConfigError(text.statuses.init_stays(container=container.get("name", "")))
-        log = ContainerLog(node.limits)
+        log = self.log = ContainerLog(node.limits)
         services = self._services(log)
         found, held = Unpacked(), []
         try:

@@ -16,6 +16,7 @@ from typing import Any
 from kube32.client.tasks import Backoff
 from kube32.contract import NAMES, text
 from kube32.formats.objects import Obj, annotation
+from kube32.kubelet.calls.logs import ContainerLog
 from kube32.kubelet.pods.former_life import former_life
 from kube32.kubelet.pods.kept import KeptState
 from kube32.kubelet.pods.restore import (
@@ -62,6 +63,11 @@ class Starts:
         # Whether it has served under the pod's uid.
         self.has_served = former.started
         self._lost = self.ran and not record.init
+
+    @property
+    def log(self) -> ContainerLog | None:
+        """That of the run that was prepared last, also if it trapped."""
+        return self._starter.log
 
     async def prepare(self) -> tuple[Prepared, int]:
         """Returns a run that can begin, restored if that is due, and the number of runs before it.
