@@ -89,6 +89,10 @@ async def refusals(s: Session) -> None:
             f"{endpoint} of a waiting pod", code, method, pods.kubelet_path(s, endpoint, "waiting")
         )
     await s.compare("request for a waiting pod", 503, "GET", _path(s, f"proxy/{s.namespace}/waiting/"))
+    for name in ("waiting", "endless"):
+        response = await s.send("GET", _path(s, f"proxy/{s.namespace}/{name}/"))
+        found = response.code, NAMES.header_not_delivered in response.headers
+        s.expect(f"a request for pod {name} may be sent to another pod", found, (503, True))
 
     stats = (await s.call("GET", _path(s, "stats")))["pods"]
     running = {pod["name"]: len(pod["containers"]) for pod in stats if pod["namespace"] == s.namespace}

@@ -163,7 +163,7 @@ def _refused(worker: PodWorker, refused: NotDelivered, limits: Limits) -> web.Re
         retry_s = limits.pod_retry_after_s if refused.status == HTTPStatus.SERVICE_UNAVAILABLE else 0
         failure = failure_in_words(refused.status, message, retry_s)
     headers = failure.headers
-    if refused.status == HTTPStatus.SERVICE_UNAVAILABLE:
+    if failure.status == HTTPStatus.SERVICE_UNAVAILABLE:
         headers[NAMES.header_not_delivered] = "true"
     if kind == "frozen":
         # A proxy in front may hold and deliver again on this mark alone: the pod saw nothing of the request.
