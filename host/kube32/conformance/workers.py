@@ -2,6 +2,7 @@
 
 import asyncio
 import signal
+import ssl
 from collections.abc import Sequence
 from urllib.parse import urlsplit
 
@@ -40,15 +41,15 @@ class Worker:
         await self._s.wait("Node", self.name, "to be Ready", lambda node: is_true(node, "Ready"))
 
     async def shut_down(self, *, at_once: bool = False) -> None:
-        """With `at_once`, a second signal ends the firmware's wait for pods that cannot leave."""
+        """With `at_once`, SIGINT ends the firmware's wait for pods that cannot leave."""
         stopping = asyncio.ensure_future(self.process.stop(signal.SIGTERM))
         self._s.cleanup.callback(stopping.cancel)
         async with asyncio.timeout(self._s.settings.timeout_s):
-            if at_once:
+            if at_once and self.is_firmware:  # the simulator would exit without saving its pods
                 await self._s.wait(
                     "Node", self.name, "to leave", lambda node: annotation(node, NAMES.ann_left)
                 )
-                await self.process.stop(signal.SIGTERM)
+                await self.process.stop(signal.SIGINT)
             await stopping
 
     async def cut_power(self) -> None:
@@ -97,3 +98,35 @@ async def count(s: Session, pod: str) -> int:
     path = s.path("Pod", pod, "proxy/state")
     await s.until(f"pod {pod} to respond", lambda: s.send("GET", path), lambda got: got.code == 200)
     return (await pods.probe(s, pod)).counter
+
+
+async def expect_mutual_tls(s: Session, worker: Worker) -> None:
+    """The kubelet serves no client but the API server."""
+    anonymous = ssl.create_default_context()
+    anonymous.check_hostname, anonymous.verify_mode = False, ssl.CERT_NONE
+    for client, context in (
+        ("without a certificate", anonymous),
+        ("with the user's", s.side.access.ssl_context),
+    ):
+        s.expect(
+            f"the kubelet refuses a client {client}", await _kubelet_status(s, worker, context) in (0, 403)
+        )
+
+
+async def _kubelet_status(s: Session, worker: Worker, context: ssl.SSLContext | None) -> int:
+    """Of a request that bypasses the API server; 0 if TLS fails."""
+    addresses = (await s.get("Node", worker.name))["status"]["addresses"]
+    reader, writer = await asyncio.open_connection(addresses[0]["address"], worker.facts["kubeletPort"])
+    try:
+        async with asyncio.timeout(s.settings.timeout_s):
+            await writer.start_tls(
+                context or ssl.create_default_context(), server_hostname=f"{worker.name}.node.kube32"
+            )
+            writer.write(
+                f"GET /pods HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer {s.side.access.token}\r\n\r\n".encode()
+            )
+            return int((await reader.readline())[9:12] or 0)
+    except (ssl.SSLError, ConnectionError):
+        return 0
+    finally:
+        writer.transport.abort()

@@ -45,8 +45,11 @@ constexpr uint32_t supervisor_ms = 100; // of the chip model; a chip takes a sec
 
 volatile std::sig_atomic_t signals = 0;
 
-void on_signal(int) {
-    signals = signals + 1;
+// Only Ctrl-C counts twice, because a supervisor may send SIGTERM to a process and to its group.
+void on_signal(int number) {
+    if (signals == 0 || number == SIGINT) {
+        signals = signals + 1;
+    }
 }
 
 // For tests: SIGUSR1 starts the count to the flash operation at which KUBE32_POWER_CUT cuts the power.

@@ -197,6 +197,7 @@ async def board_without_psram(s: Session) -> None:
             return True
         return False
 
+    await workers.expect_mutual_tls(s, worker)
     s.expect("a record of 4 KiB", await is_closed_early(address, b"\x16\x03\x03\x10\x00"))
     if is_loopback(address):
         strangers = [asyncio.ensure_future(is_closed_early("127.0.0.2", b"")) for _ in range(6)]

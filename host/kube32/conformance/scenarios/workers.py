@@ -4,7 +4,6 @@ The worker is a process on this computer: the firmware if KUBE32_K32NODE names a
 """
 
 import asyncio
-import ssl
 from functools import partial
 from typing import Any
 
@@ -279,31 +278,4 @@ async def local_ports(s: Session) -> None:
             f"{host} with {headers!r}", code, await port.ask("/healthz", host, headers=headers)
         )
 
-    anonymous = ssl.create_default_context()
-    anonymous.check_hostname, anonymous.verify_mode = False, ssl.CERT_NONE
-    for client, context in (
-        ("without a certificate", anonymous),
-        ("with the user's", s.side.access.ssl_context),
-    ):
-        s.expect(
-            f"the kubelet refuses a client {client}", await _kubelet_status(s, worker, context) in (0, 403)
-        )
-
-
-async def _kubelet_status(s: Session, worker: workers.Worker, context: ssl.SSLContext | None) -> int:
-    """Of a request that bypasses the API server; 0 if TLS fails."""
-    addresses = (await s.get("Node", worker.name))["status"]["addresses"]
-    reader, writer = await asyncio.open_connection(addresses[0]["address"], worker.facts["kubeletPort"])
-    try:
-        async with asyncio.timeout(s.settings.timeout_s):
-            await writer.start_tls(
-                context or ssl.create_default_context(), server_hostname=f"{worker.name}.node.kube32"
-            )
-            writer.write(
-                f"GET /pods HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer {s.side.access.token}\r\n\r\n".encode()
-            )
-            return int((await reader.readline())[9:12] or 0)
-    except (ssl.SSLError, ConnectionError):
-        return 0
-    finally:
-        writer.transport.abort()
+    await workers.expect_mutual_tls(s, worker)
