@@ -35,7 +35,15 @@ def run(board: str, options: list[str], home: Path) -> int:
     try:
         if code := call("kube32-sim", "up", "chip", "--control-plane", board, "--qemu", "--nodes", "3"):
             return code
-        checks = ("--strict", "--disruptive", "--timeout", "300", "--power-cycle", power_cycle)
+        checks = (
+            "--strict",
+            "--disruptive",
+            "--rotate-join-token",
+            "--timeout",
+            "300",
+            "--power-cycle",
+            power_cycle,
+        )
         if code := call("kube32-cli", "conformance", *checks, *options):
             log = (home / ".kube32" / "chip" / "log.txt").read_text(errors="replace")
             print(f"End of the control plane's log:\n{log[-4000:]}", file=sys.stderr)

@@ -78,7 +78,7 @@ def compare(clusters: Sequence[FirmwareCluster], arguments: Sequence[str]) -> in
     collect_seldom()
     code = 0
     try:
-        words = ["--strict", "--disruptive", *arguments]
+        words = ["--strict", "--disruptive", "--rotate-join-token", *arguments]
         with forking(), conformance.make_context("conformance", words, obj=Target(None, "", "")) as context:
             context.meta[CLUSTERS] = [cluster.running for cluster in clusters]
             conformance.invoke(context)

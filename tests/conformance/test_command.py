@@ -153,6 +153,7 @@ async def test_the_reference_has_the_pins_of_a_custom_board(own_cluster, tmp_pat
     [
         (["--only=nothing"], '--only "nothing" matches no scenario'),
         (["--only=full-store"], "need --disruptive"),
+        (["--only=join-token-rotation", "--disruptive"], "need --rotate-join-token"),
         (["--only=custom-resources"], "applies to this cluster's profile"),
         (["--node=absent"], "nodes are control, tiny"),
         (["--against={folder}/absent"], "No such file"),

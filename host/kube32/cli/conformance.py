@@ -51,6 +51,11 @@ CLUSTERS = "kube32.conformance.clusters"
     help="Also run the scenarios that modify, drain or add nodes, or fill the cluster to its limits.",
 )
 @click.option(
+    "--rotate-join-token",
+    is_flag=True,
+    help="Also test the rotation of the join token. This revokes all invitations and copies of worker.kubeconfig.",
+)
+@click.option(
     "--power-cycle",
     default="",
     metavar="COMMAND",
@@ -95,6 +100,7 @@ def conformance(
     scenarios: Sequence[Path] = (),
     fault: str = "",
     fault_seed: int | None = None,
+    rotate_join_token: bool = False,
 ) -> None:
     """Compare the cluster with the simulator.
 
@@ -120,6 +126,7 @@ def conformance(
         fault,
         fault_seed,
         context.meta.get(CLUSTERS, ()),
+        rotate_join_token,
     )
 
     def verb() -> int:

@@ -39,6 +39,7 @@ class Scenario:
     """It is a cell of the fault matrix, and needs --fault."""
     may_skip: bool = False
     """It needs something optional, so --strict accepts that it is skipped."""
+    rotates_join_token: bool = False
 
     def matches(self, pattern: str) -> bool:
         """Whether --only selects it: by area, title, full name or a shell pattern for one of them."""

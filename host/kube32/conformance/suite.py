@@ -56,6 +56,7 @@ class Options:
     fault_seed: int | None = None
     clusters: Sequence[Starter] = ()
     """Equal temporary clusters that share the scenarios, in place of `kubeconfig` and `power_cycle`."""
+    rotate_join_token: bool = False
 
 
 def matching(options: Options) -> list[Scenario]:
@@ -77,6 +78,8 @@ def missing_flag(scenario: Scenario, options: Options) -> str:
         return "--fault"
     if scenario.power_cycle and not (options.power_cycle or options.clusters):
         return "--power-cycle"
+    if scenario.rotates_join_token and not options.rotate_join_token:
+        return "--rotate-join-token"
     return "--disruptive" if scenario.disruptive and not options.disruptive else ""
 
 
