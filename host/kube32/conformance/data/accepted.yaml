@@ -36,7 +36,7 @@
 - reason: The firmware bounds the depth, the number of values and the length of keys in JSON, to protect its heap.
   scenario: ^encodings/json-limits$
   step: ^parser limit
-  firmware: ^400$
+  firmware: ^(400|413)$
 - reason: The firmware is built without IPv6 on a chip, so a node cannot join with such an address.
   scenario: ^identity/invalid-joins$
   step: ^accepts an IPv6 address$

@@ -94,3 +94,14 @@ async def namespace_deletion(s: Session) -> None:
     )
     s.observe("waiting", waiting["status"])
     await s.compare("create", 403, "POST", secrets, manifest("Secret", "late"))
+
+
+@scenario("Service", disruptive=True)
+async def api_server_service(s: Session) -> None:
+    """The Service `kubernetes` is created again after its deletion."""
+    path = f"/api/v1/namespaces/default/services/{NAMES.api_server_name}"
+    before = await s.call("GET", path)
+    await s.call("DELETE", path)
+    after = await s.until("the Service", lambda: s.send("GET", path), lambda got: got.code == 200)
+    s.expect("it is a new object", after.body["metadata"]["uid"] != before["metadata"]["uid"])
+    s.expect("its spec", after.body["spec"], before["spec"])

@@ -265,6 +265,14 @@ async def json_limits(s: Session) -> None:
         code = (await s.send("PATCH", path, body, headers)).code
         s.observe(f"parser limit: {step}", code)
         s.expect(f"HTTP status: {step}", code, 400 if s.side.nodes[0].is_firmware else 200)
+    stored = await s.create("ConfigMap", "growing")
+    for letter in "abcdefgh":  # each patch is within the limit, but the object outgrows it
+        data = {f"{letter}{n}": "" for n in range(limits.api_json_values // 8)}
+        if (grown := await s.send("PATCH", s.path("ConfigMap", "growing"), {"data": data})).code == 200:
+            stored = grown.body
+    s.observe("parser limit: many values by patches", grown.code)
+    s.expect("HTTP status: many values by patches", grown.code, 413 if s.side.nodes[0].is_firmware else 200)
+    s.expect("a refused patch changes nothing", await s.get("ConfigMap", "growing") == stored)
     if s.side.nodes[0].is_firmware:  # it reads no YAML, and says so
         apply = {"Content-Type": "application/apply-patch+yaml"}
         found = [(await s.send("PATCH", path, body, apply)).code for body in (b"kind: ConfigMap", b'{"a":')]
