@@ -4,6 +4,7 @@ import asyncio
 import hashlib
 import re
 from functools import partial
+from typing import Any
 
 from kube32.conformance import agent, containers, pods
 from kube32.conformance.agent import MEMORY, Call, Errors
@@ -20,6 +21,14 @@ _LONG_LOOP = """(local i32)
 _START_FUNCTION = """(module (import "env" "k32_log" (func $log (param i32 i32))) (memory (export "memory") 1)
   (data (i32.const 0) "first words") (func $first {}) (start $first) (func (export "_start")))"""
 _LOG = "(call $log (i32.const 0) (i32.const 11))"
+
+
+async def _observe_end(s: Session, name: str, *end: Any) -> None:
+    """Compares the pod's status and log, and deletes it. `end` is its exit code, reason and message."""
+    await containers.terminated(s, name, *end)
+    log = await containers.log(s, name)
+    s.observe(f"log of {name}", [containers.comparable(line, end[0]) for line in log])
+    await s.delete("Pod", name)
 
 
 @scenario(on_node=True, pods=1)
@@ -67,21 +76,13 @@ async def endings(s: Session) -> None:
     for name, calls, container, annotations, status, *end in cases:
         pod = await agent.start(s, name, container, annotations, restartPolicy="Never")
         s.observe_response(f"response of {name}", status, await pod.send(*calls))
-        await containers.terminated(s, name, *end)  # type: ignore[arg-type]
-        s.observe(
-            f"log of {name}", [containers.comparable(line, end[0]) for line in await containers.log(s, name)]
-        )
-        await s.delete("Pod", name)
+        await _observe_end(s, name, *end)
     for name, source, *end in (
         ("nested", _NESTED, 134, "Error", "in _start, at inner"),
         ("start-loop", _START_FUNCTION.format(_LONG_LOOP), 0, "Completed", ""),
     ):
         await pods.create_pod(s, name, **pods.inline(source), restartPolicy="Never")
-        await containers.terminated(s, name, *end)  # type: ignore[arg-type]
-        s.observe(
-            f"log of {name}", [containers.comparable(line, end[0]) for line in await containers.log(s, name)]
-        )
-        await s.delete("Pod", name)
+        await _observe_end(s, name, *end)
     for name, code, exit_code, cause in (
         ("start-trap", "unreachable", 134, "unreachable"),
         ("start-divide", "(drop (i32.div_u (i32.const 1) (i32.const 0)))", 136, "integer divide by zero"),
