@@ -17,7 +17,7 @@ from kube32.conformance.side import connected
 from tests.conftest import BIN, SimCluster
 from tests.patience import PATIENCE_S
 
-# These wait for 20 seconds or more, or need production lease timers.
+# These wait for 20 seconds or more, or need production lease timers, a board's pod limit or its console.
 ONLY_IN_MAKE_CONFORMANCE = (
     "drain/stopped-worker-gives-up",
     "policies/memory-pressure",
@@ -28,6 +28,8 @@ ONLY_IN_MAKE_CONFORMANCE = (
     "workers/cut-off",
     "workers/offline-start",
     "placement/lost-and-deleted-nodes",
+    "slots/a-full-node-makes-pods-wait",
+    "peripherals/self-test",
 )
 # Only `make conformance` can cut its cluster's power, and has the firmware.
 SCENARIOS = [
@@ -47,7 +49,7 @@ def kubeconfig(tmp_path_factory):
         return
     cluster = SimCluster(tmp_path_factory.mktemp("conformance"))
     try:
-        cluster.control_plane("control", "--ingress", "127.0.0.1:0")
+        cluster.control_plane("control", "--ingress", "127.0.0.1:0", "--plain", "127.0.0.1:0")
         cluster.worker("worker")
         yield cluster.kubeconfig
     finally:

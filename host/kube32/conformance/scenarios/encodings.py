@@ -243,7 +243,8 @@ async def request_targets(s: Session) -> None:
     stale = await raw_status(s, "GET /openapi/v3/api/v1?hash=old HTTP/1.1", "Accept-Encoding: gzip\r\n")
     s.expect("HTTP status of an OpenAPI document with an earlier hash", stale, 301)
     await stand_ins.create_pod(s, "pod")
-    await s.compare("port forwarding", 405, "POST", s.path("Pod", "pod", "portforward"))
+    refusal = 400 if s.side.should_serve("Pod/portforward") else 405
+    await s.compare("port forwarding", refusal, "POST", s.path("Pod", "pod", "portforward"))
 
 
 @scenario()
