@@ -12,12 +12,39 @@ from tests.portability.users import HOME
 
 pytestmark = pytest.mark.nightly
 TRAPS = Path(__file__).with_name("traps.py")
+SLOW_TO_EXIT = """
+import asyncio, os, pathlib, signal, time
+from kube32.sim.process import DataDirLock
+from kube32.system import loop
+
+async def serve():
+    stopped = asyncio.Event()
+    loop.on_signal(signal.SIGTERM, stopped.set)
+    print("ready", flush=True)
+    await stopped.wait()
+
+os.chdir(".kube32/slow")
+with open("log.txt", "ab"):
+    with DataDirLock(pathlib.Path.cwd()):
+        asyncio.run(serve())
+    time.sleep(15)
+"""
 
 
 def test_the_traps_of_the_system(user):
     (user.home / "traps").mkdir()
     passed = user.types("python", TRAPS, user.home / "traps").split()
     assert passed == re.findall(r"def (check_\w+)", TRAPS.read_text())
+
+
+def test_rm_waits_for_a_worker_that_is_slow_to_exit(user):
+    folder = user.home / ".kube32/slow"
+    (folder / "node").mkdir(parents=True)
+    (folder / "node/credentials.json").touch()
+    with user.starts("python", "-c", SLOW_TO_EXIT) as worker:
+        assert worker.stdout.readline().strip() == b"ready"
+        assert "Worker slow is deleted" in user.types("kube32-sim", "rm", "slow")
+    assert not folder.exists()
 
 
 def test_a_killed_cluster_recovers_and_a_backup_restores_it(user):

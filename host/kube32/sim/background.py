@@ -130,9 +130,10 @@ def _ingress(record: Record) -> list[str]:
 
 
 def stop(cluster: ClusterFolder, tell: Callable[[str], None], *, saves: bool = True) -> bool:
-    """Ends the process; False if there was none. `tell` gets each line that it says meanwhile.
+    """Stops the process and waits until its folder is free. Returns False if it was not running.
 
-    Unless it `saves` its pods, it ends at once. Raises StartError if it goes on.
+    `tell` gets each line that it logs meanwhile. Unless it `saves` its pods, it is killed.
+    Raises StartError if it does not stop.
     """
     pid = cluster.pid()
     if pid is None:
@@ -151,7 +152,7 @@ def stop(cluster: ClusterFolder, tell: Callable[[str], None], *, saves: bool = T
             f"cannot stop cluster {cluster.name}: its process {pid} belongs to another user"
         ) from None
     end = time.monotonic() + _STOP_S
-    while cluster.pid() == pid:
+    while cluster.pid() == pid or processes.blocks_its_files(pid):
         if time.monotonic() > end:
             raise StartError(
                 f"cluster {cluster.name} did not stop; {shell.kill(pid)} terminates it without saving its pods"

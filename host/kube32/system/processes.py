@@ -117,6 +117,17 @@ def send_signal(pid: int, number: int) -> None:
         os.kill(pid, number)
 
 
+def blocks_its_files(pid: int) -> bool:
+    """Whether the process keeps others from deleting its open files and working directory.
+
+    On Windows it does until it has exited.
+    """
+    if sys.platform == "win32":
+        return not _windows.has_exited(pid)
+    else:
+        return False
+
+
 def signal_child(process: Any, number: int) -> None:
     """Signals a child of subprocess or asyncio, unless it has exited."""
     with suppress(ProcessLookupError):
