@@ -43,6 +43,7 @@ pytest_plugins = [
     "tests.plugins.skips",
     "tests.plugins.tiers",
     "tests.plugins.trust_store",
+    "tests.plugins.user_settings",
 ]
 # Such as build/native/k32node: then clusters have nodes of both kinds.
 OTHER_PROGRAM = os.environ.get("KUBE32_NODE_PROGRAM", "")

@@ -30,6 +30,20 @@ def run(folder, plugin, *arguments):
     return subprocess.run([*command, *arguments], cwd=folder, env=environment, capture_output=True, text=True)
 
 
+def test_a_run_leaves_the_clusters_of_its_user_alone(tmp_path):
+    command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", f"--basetemp={tmp_path / 'run'}"]
+    environment = {**os.environ, "KUBE32_HOME": str(tmp_path / "clusters")}
+    done = subprocess.run(
+        [*command, "tests/unit/sim/test_clusters.py"],
+        cwd=ROOT,
+        env=environment,
+        capture_output=True,
+        text=True,
+    )
+    assert not (tmp_path / "clusters").exists()
+    assert done.returncode == 0, done.stdout
+
+
 @pytest.mark.parametrize(
     ("body", "strict_code"),
     [("raise MissingPackages(['g++'])", 1), ("pytest.skip('no WebAssembly spec suite')", 0)],
