@@ -221,8 +221,10 @@ class DaemonSetController final : public WorkloadController {
         return next != nullptr && most_missing > 0 ? delete_pod(*next) : Failure();
     }
 
+    // An unavailable pod is replaced regardless of maxSurge. That comes last, because its replacement then
+    // counts as surge.
     Failure update_by_surge(const DaemonPass &pass, int64_t most_doubled) {
-        const DaemonNode *next = nullptr;
+        const DaemonNode *next = nullptr, *unavailable = nullptr;
         for (const DaemonNode &node : pass.nodes) {
             const OwnedPod *current = pass.oldest(node, true), *old = pass.oldest(node, false);
             if (!node.is_wanted || old == nullptr) {
@@ -234,12 +236,15 @@ class DaemonSetController final : public WorkloadController {
                     return delete_pod(*old);
                 }
             } else if (!old->is_available) {
-                return create_on(pass, node);
+                unavailable = &node;
             } else if (next == nullptr) {
                 next = &node;
             }
         }
-        return next != nullptr && most_doubled > 0 ? create_on(pass, *next) : Failure();
+        if (next == nullptr || most_doubled <= 0) {
+            next = unavailable;
+        }
+        return next != nullptr ? create_on(pass, *next) : Failure();
     }
 
     Failure create_on(const DaemonPass &pass, const DaemonNode &node) {

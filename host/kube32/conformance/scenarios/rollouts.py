@@ -179,7 +179,8 @@ async def daemon_updates(s: Session) -> None:
     await s.delete("Pod", name_of(first))
     await _settles(s, kind, "45", updatedNumberScheduled=1, numberAvailable=1)
     await _update(s, kind, "6", updateStrategy={"type": "RollingUpdate", **surge})
-    await _settles(s, kind, "456", currentNumberScheduled=2)
+    # Replacing the unavailable pod does not use up maxSurge.
+    await _settles(s, kind, "4566", currentNumberScheduled=2)
 
 
 @scenario("DaemonSet", nodes=2)

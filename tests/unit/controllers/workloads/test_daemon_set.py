@@ -139,6 +139,21 @@ async def test_a_rolling_update_keeps_to_its_pace(
     assert missing <= most_missing and world.most <= most_pods
 
 
+async def test_replacing_an_unavailable_pod_leaves_the_surge_to_another_node(world: World) -> None:
+    await world.create(daemon_set(updateStrategy={"type": "OnDelete"}))
+    await on(world, "a", "b", "c")
+    for node in world.cell.kubelets.nodes.values():
+        node.on_pod = lambda pod: None
+    (first,) = (p for p in world.pods() if p["spec"]["nodeName"] == "a")
+    await world.client.delete("Pod", first["metadata"]["name"], "default")
+    await world.until(lambda: world.status("DaemonSet")["numberReady"] == 2)
+    await world.until(lambda: nodes_of(world) == ["a", "b", "c"])
+    surge = {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 1, "maxUnavailable": 0}}
+    await world.patch("DaemonSet", {"spec": {"updateStrategy": surge}})
+    await world.set_image("wasm://n", "DaemonSet")
+    await world.until(lambda: nodes_of(world) == ["a", "a", "b", "b", "c"])
+
+
 async def test_an_update_stops_at_a_pod_that_does_not_get_ready(world: World) -> None:
     await world.create(daemon_set())
     await on(world, "a", "b", "c")
