@@ -21,6 +21,12 @@ def session():
     return [(lines[0], lines[1:]) for lines in commands]
 
 
+def follow_ingress(shell, printed):
+    """Another cluster may take the Ingress port while this one is down, so each start can print a new address."""
+    if found := re.search(r"Ingresses are at (\S+)\.", printed):
+        shell.environment["HOME_URL"] = found[1]
+
+
 @pytest.fixture
 def shell(tmp_path):
     (tmp_path / "examples").symlink_to(ROOT / "examples")
@@ -35,7 +41,7 @@ def test_the_tutorial_as_it_is(shell, control_plane_kind):
             board = " --control-plane devkit" * (control_plane_kind == "firmware")
             done = shell.run(f"{command} --listen 127.0.0.1:{own_port()}{board}")
             assert done.returncode == 0, done.stderr
-            shell.environment["HOME_URL"] = re.search(r"Ingresses are at (\S+)\.", done.stdout)[1]
+            follow_ingress(shell, done.stdout)
         elif command.startswith("curl"):
             shell.until(command, lambda printed, shown=shown: printed.splitlines() == shown)
         elif REPEATED.match(command):
@@ -46,3 +52,4 @@ def test_the_tutorial_as_it_is(shell, control_plane_kind):
             done = shell.run(command)
             assert done.returncode == 0, f"{command}\n{done.stdout}{done.stderr}"
             assert not shown or comparable(done.stdout.splitlines()) == comparable(shown), command
+            follow_ingress(shell, done.stdout)
