@@ -195,10 +195,14 @@ async def test_a_terminal_that_nobody_read_for_a_while_answers_again() -> None:
     ours, theirs = pty.openpty()
     tty.setraw(theirs)
     answers = ["x" * 1_000_000, "second"]
+    shown = bytearray()
     dropped = asyncio.Event()
 
     def facts() -> dict[str, int | float | str]:
         if len(answers) == 1:
+            # Empty the terminal now: the second answer would be dropped too if it had to wait for a late reader.
+            while select.select([ours], [], [], 0)[0]:
+                shown.extend(os.read(ours, 65536))
             dropped.set()
         return {"answer": answers.pop(0)}
 
@@ -206,12 +210,26 @@ async def test_a_terminal_that_nobody_read_for_a_while_answers_again() -> None:
     await console.start()
     os.write(ours, b"K32_CMD:STORE\nK32_CMD:STORE\n")
     await asyncio.wait_for(dropped.wait(), PATIENCE_S)
-    shown = await read_until(ours, b"K32_OK:STORE\r\n")
+    shown.extend(await read_until(ours, b"K32_OK:STORE\r\n"))
     assert shown.startswith(b"K32_STORE:answer=xxx")
     assert shown.endswith(b"x\r\nK32_STORE:answer=second\r\nK32_OK:STORE\r\n")
     assert len(shown) < 1_000_000
     os.write(ours, b"K32_CMD:OTHER\n")
     assert b"unknown command" in await read_until(ours, b"K32_CMD:STORE\r\n")
+    await console.stop()
+    os.close(ours)
+    os.close(theirs)
+
+
+async def test_a_terminal_that_reads_in_time_gets_an_answer_larger_than_its_buffer() -> None:
+    ours, theirs = pty.openpty()
+    tty.setraw(theirs)
+    limits = LIMITS.replace(console_write_ms=PATIENCE_S * 1000)
+    console = Console(Path(os.ttyname(theirs)), {"STORE": lambda: {"answer": "x" * 1_000_000}}, limits)
+    await console.start()
+    os.write(ours, b"K32_CMD:STORE\n")
+    shown = await read_until(ours, b"K32_OK:STORE\r\n")
+    assert shown == b"K32_STORE:answer=" + b"x" * 1_000_000 + b"\r\nK32_OK:STORE\r\n"
     await console.stop()
     os.close(ours)
     os.close(theirs)
