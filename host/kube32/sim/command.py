@@ -1,7 +1,7 @@
 """The command kube32-sim."""
 
 import sys
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
 
 import click
@@ -418,17 +418,20 @@ def app(
             plain=parse_listen(plain, "--plain", "192.168.1.5:6480") if plain else None,
             mdns=mdns,
         )
-        from kube32.sim.offer import offers_of
+        from kube32.sim.offer import Offer, offers_of
 
+        run_it: Callable[[SimOptions, list[Offer]], Awaitable[int | None]]
         if worker:
             from kube32.sim.worker import run_worker as run_it
         else:
             from kube32.sim.control_plane import run_control_plane as run_it
         offers = offers_of(options)
         with used_data_dir(options.data_dir):
-            await run_it(options, offers)
+            code = await run_it(options, offers)
             if ready_file is not None:
                 files.remove(ready_file)  # one that is left tells that the process was killed
+        if code:
+            raise SystemExit(code)
 
     run_process(main)
 

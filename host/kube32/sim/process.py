@@ -128,18 +128,22 @@ def write_ready_file(path: Path | None, facts: dict[str, Any]) -> None:
 class StopSignal:
     """SIGINT or SIGTERM, from when this is made: before the first pod runs, since pods are saved at the end.
 
-    Ctrl-C ends the process at once if either has come before. A second SIGTERM does not: that may be another
-    `kube32-sim stop`, of somebody who had no patience with the first.
+    A further Ctrl-C ends the process at once. With `can_skip`, it only cancels the work of `skippable`, and the next
+    one ends the process. A second SIGTERM does neither, because it may come from another `kube32-sim stop`.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, *, can_skip: bool = False) -> None:
         self._came = asyncio.Event()
+        self._can_skip = can_skip
+        self.skipped = asyncio.Event()
         for number in (signal.SIGINT, signal.SIGTERM):
             loop.on_signal(number, partial(self._on_signal, number))
 
     def _on_signal(self, number: signal.Signals) -> None:
         if self._came.is_set() and number == signal.SIGINT:
-            os._exit(130)
+            if self.skipped.is_set() or not self._can_skip:
+                os._exit(130)
+            self.skipped.set()
         self._came.set()
 
     async def wait(self) -> None:
@@ -148,16 +152,25 @@ class StopSignal:
 
     async def comes_before(self, work: Coroutine[Any, Any, None]) -> bool:
         """Waits for the end of some work, or for the signal. Then the work is given up."""
-        working, waiting = asyncio.ensure_future(work), asyncio.ensure_future(self.wait())
-        try:
-            await asyncio.wait((working, waiting), return_when=asyncio.FIRST_COMPLETED)
-            if not working.done():
-                return True
-            working.result()
-            return False
-        finally:
-            working.cancel()
-            waiting.cancel()
+        return await _is_set_before(self._came, work)
+
+    async def skippable(self, work: Coroutine[Any, Any, None]) -> None:
+        """Runs `work` until it ends or a second Ctrl-C cancels it."""
+        await _is_set_before(self.skipped, work)
+
+
+async def _is_set_before(event: asyncio.Event, work: Coroutine[Any, Any, None]) -> bool:
+    """Runs `work`. Cancels it and returns True if `event` is set first."""
+    working, waiting = asyncio.ensure_future(work), asyncio.ensure_future(event.wait())
+    try:
+        await asyncio.wait((working, waiting), return_when=asyncio.FIRST_COMPLETED)
+        if not working.done():
+            return True
+        working.result()
+        return False
+    finally:
+        working.cancel()
+        waiting.cancel()
 
 
 class _Log(io.FileIO):

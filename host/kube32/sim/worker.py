@@ -35,8 +35,8 @@ _Issued = dict[str, credentials.WorkerCredentials]
 """The current credentials by node name."""
 
 
-async def run_worker(options: SimOptions, offers: list[Offer]) -> None:
-    """Joins the cluster of --join or --kubeconfig with all nodes and runs them until a signal."""
+async def run_worker(options: SimOptions, offers: list[Offer]) -> int:
+    """Joins the cluster of --join or --kubeconfig with all nodes and runs them until a signal. Returns an exit code."""
     limits = limits_for(options.profile)
     access = await _access(options)
     control_plane = ControlPlaneAddress(access.server)
@@ -50,7 +50,7 @@ async def run_worker(options: SimOptions, offers: list[Offer]) -> None:
     nodes = [
         _make_node(access, control_plane, seat, offer, options, engine, issued) for seat, offer in offers
     ]
-    tasks, stop = Tasks(), StopSignal()
+    tasks, stop = Tasks(), StopSignal(can_skip=True)
 
     async def connect() -> None:
         if is_offline:
@@ -65,18 +65,19 @@ async def run_worker(options: SimOptions, offers: list[Offer]) -> None:
             await (_resume_all(nodes) if is_offline else connect())
             async with pod_port(nodes, options, limits) as ports:
                 if is_offline and await stop.comes_before(connect()):
-                    return
+                    return 0
                 if not await stop.comes_before(all_ready(nodes)):
                     write_ready_file(options.ready_file, {"url": access.server, **facts_of(nodes), **ports})
                     names = ", ".join(node.name for node in nodes)
                     words = f"node {names} serves" if len(nodes) == 1 else f"nodes {names} serve"
                     print(f"kube32-sim: {words} pods for the cluster at {access.server}", flush=True)
                     await stop.wait()
-                await leave(nodes, limits)
+                await stop.skippable(leave(nodes, limits))
         await hand_in(nodes)
     finally:
         await tasks.close()
         await stop_all(nodes)
+    return 130 if stop.skipped.is_set() else 0
 
 
 async def _access(options: SimOptions) -> ClusterAccess:

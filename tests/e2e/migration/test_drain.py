@@ -5,7 +5,7 @@ import signal
 import pytest
 import wasmtime
 
-from tests.conftest import SimCluster
+from tests.conftest import SimCluster, node_program
 from tests.e2e.support.world import WITNESS, World
 from tests.patience import PATIENCE
 
@@ -63,6 +63,36 @@ def test_a_second_ctrl_c_does_not_wait(world: World) -> None:
     worker.popen.send_signal(signal.SIGINT)
     cluster.until("it tells of the pods", lambda: worker.log.count("migrating the pods of") > told)
     assert worker.stop(signal.SIGINT) == 130
+
+
+@pytest.mark.parametrize("kind", ["simulator", "firmware"])
+def test_skipping_the_migration_still_saves_the_pods(own_cluster: SimCluster, kind: str) -> None:
+    cluster = own_cluster
+    cluster.control_plane()
+    arguments = ("--worker", "--kubeconfig", str(cluster.kubeconfig.with_name("worker.kubeconfig")))
+    program = {"program": node_program()} if kind == "firmware" else {}
+    worker = cluster.start("desk", *arguments, keeps=True, **program)
+    world = World(cluster)
+    world.push("counts", bytes(wasmtime.wat2wasm(WITNESS)))
+    cluster.kubectl("create", "deployment", "kept", "--image=wasm://counts", "--replicas=0")
+    cluster.kubectl("patch", "deployment", "kept", "-p", KEPT)
+    cluster.kubectl("scale", "deployment", "kept", "--replicas=1")
+    cluster.kubectl("rollout", "status", "deployment/kept", PATIENCE)
+    cluster.kubectl("create", "pdb", "kept", "--selector=app=kept", "--min-available=1")
+    pod = cluster.kubectl("get", "pods", "-o", "jsonpath={.items[0].metadata.name}")
+    before = world.seen(pod)
+
+    worker.popen.send_signal(signal.SIGINT)
+    cluster.until("the cordon", lambda: cluster.get("node", "desk")["spec"].get("unschedulable"))
+    assert worker.stop(signal.SIGINT) == (130 if kind == "simulator" else 0)
+    assert "not migrated within" not in worker.log
+    was_killed = (worker.folder / "ready.json").exists()
+
+    cluster.start("desk", *arguments, keeps=True, **program)
+    path = f"/api/v1/namespaces/default/pods/{pod}/proxy/"
+    cluster.until("the pod serves again", lambda: cluster.http("GET", path)[0] == 200)
+    assert world.seen(pod).calls.startswith(before.calls + "R")
+    assert not was_killed
 
 
 KEPT = (
