@@ -51,7 +51,7 @@ def _download() -> bytes:
         try:
             response = requests.get(url, timeout=_TIMEOUT_S)
         except requests.RequestException as error:
-            causes.append(type(error).__name__)
+            causes.append(_root_cause(error))
             continue
         if _is_pinned(response.content):
             return response.content
@@ -59,6 +59,13 @@ def _download() -> bytes:
     raise SdkError(
         f"cannot download {URLS[0]}: {causes[0]}. To use a copy, set {SOURCE_VARIABLE} to its path"
     )
+
+
+def _root_cause(error: BaseException) -> str:
+    """The message of the innermost error, without the layers that requests and urllib3 add."""
+    while inner := error.__cause__ or error.__context__:
+        error = inner
+    return (isinstance(error, OSError) and error.strerror) or str(error) or type(error).__name__
 
 
 def files_of(data: bytes, prefixes: Iterable[str]) -> dict[str, bytes]:
