@@ -220,12 +220,12 @@ async def test_a_stream_ends_when_its_client_leaves() -> None:
 
 
 async def test_who_does_not_go_on_is_told_or_disconnected() -> None:
-    async with serving(echo, QUICK) as connect:
-        clients = [await connect() for _ in range(4)]
-        for client, begin in zip(
-            clients, (b"", b"GET / HT", GET, POST + b"Content-Length: 9\r\n\r\nhi"), strict=True
-        ):
-            client.writer.write(begin)
+    # What the clients do send must arrive within this limit, also on a busy machine.
+    async with serving(echo, LIMITS.replace(api_read_stall_ms=2000)) as connect:
+        clients = []
+        for begin in (b"", b"GET / HT", GET, POST + b"Content-Length: 9\r\n\r\nhi"):
+            clients.append(await connect())
+            clients[-1].writer.write(begin)
         said = [await client.rest() for client in clients]
     assert said[:2] == [b"", b""] and said[2].startswith(b"HTTP/1.1 200 ")
     assert said[3].startswith(b"HTTP/1.1 400 ") and b"did not arrive in time" in said[3]

@@ -102,6 +102,8 @@ async def test_watches_opened_while_threads_write_lose_and_double_nothing() -> N
                 if event.entry is None:
                     listed = True
                     revisions.append(event.revision)
+                    if PODS + "ns/last" in known:  # the watch was opened after the last write
+                        break
                     continue
                 key = event.entry.key
                 if event.type == "ADDED":
@@ -113,7 +115,7 @@ async def test_watches_opened_while_threads_write_lose_and_double_nothing() -> N
                     del known[key]
                 if listed:
                     revisions.append(event.revision)
-                if key.endswith("/last"):
+                if listed and key.endswith("/last"):
                     break
         expected = {entry.key: entry.revision for entry in store.scan(PODS)[0]}
         assert known == expected
@@ -122,6 +124,7 @@ async def test_watches_opened_while_threads_write_lose_and_double_nothing() -> N
     watchers = [asyncio.create_task(watch(n * 0.01)) for n in range(6)]
     await asyncio.to_thread(in_threads, 3, write)
     await asyncio.to_thread(store.put, PODS + "ns/last", pod())
+    watchers.append(asyncio.create_task(watch(0)))
     for revisions in await asyncio.wait_for(asyncio.gather(*watchers), NEVER_S):
         # After the list every revision comes: pods are all that is written here.
         assert revisions == list(range(revisions[0], store.revision + 1))

@@ -5,6 +5,7 @@ import time
 from typing import Any
 
 import pytest
+from tests.patience import PATIENCE_S
 from tests.unit.wasm.conftest import Lab
 
 from kube32.wasm import HttpCall, PodExit, Trap
@@ -94,13 +95,14 @@ def test_one_pods_interruption_does_not_touch_another(lab: Lab) -> None:
     stopped, other = lab.start(LOOP), lab.start(LOOP)
     ended: dict[str, str] = {}
 
-    def run(name: str, pod: Any) -> None:
+    def run(name: str, pod: Any, timeout_ms: int) -> None:
         try:
-            pod.call("k32_tick", 0, timeout_ms=150)
+            pod.call("k32_tick", 0, timeout_ms=timeout_ms)
         except Trap as trap:
             ended[name] = trap.kind
 
-    threads = [threading.Thread(target=run, args=a) for a in (("stopped", stopped), ("other", other))]
+    calls = (("stopped", stopped, PATIENCE_S * 1000), ("other", other, 150))
+    threads = [threading.Thread(target=run, args=call) for call in calls]
     for thread in threads:
         thread.start()
     stopped.interrupt()

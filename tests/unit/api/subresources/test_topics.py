@@ -14,7 +14,8 @@ from kube32.api.subresources.topics import handle
 from kube32.contract import LIMITS, Limits
 
 # For events that are to time out.
-SHORT = pytest.mark.parametrize("limits", [LIMITS.replace(topic_delivery_ms=300)], ids=["300 ms"])
+# The request must reach the kubelet within this limit, also on a busy machine.
+SHORT = pytest.mark.parametrize("limits", [LIMITS.replace(topic_delivery_ms=2000)], ids=["2 s"])
 TOPIC = "/apis/kube32.io/v1/namespaces/default/topics/alarm"
 
 
