@@ -208,6 +208,7 @@ async def wait(remote: RemoteBoard, kind: str, value: str, timeout: float) -> No
     Examples: "text Hello", "pin 2=1", "led ff0000". Text must be on one line of any display, in the built-in
     font at any size.
     """
+    remote.memory_wait_s = timeout
     try:
         async with asyncio.timeout(timeout), aclosing(remote.states()) as states:
             async for state in states:

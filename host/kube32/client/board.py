@@ -1,5 +1,6 @@
 """A node's `hardware` endpoint, through the API server (docs/reference/hardware.md)."""
 
+import asyncio
 from collections.abc import AsyncGenerator
 from http import HTTPStatus
 from urllib.parse import quote
@@ -7,10 +8,12 @@ from urllib.parse import quote
 import orjson
 
 from kube32.client.api import ApiClient, ApiError
-from kube32.contract import KUBELET, resource_of
+from kube32.contract import KUBELET, NAMES, resource_of, text
 from kube32.contract.hardware import ARROW_LETTERS, HARDWARE_LIMITS
 from kube32.formats.hardware.screen import Screen, monochrome
 from kube32.formats.objects import Obj
+
+_RETRY_S = 1.0
 
 
 def part_screens(state: Obj) -> dict[str, Screen]:
@@ -29,16 +32,27 @@ class RemoteBoard:
     def __init__(self, client: ApiClient, node: str) -> None:
         self._client = client
         self._proxy = resource_of("Node").object_path("", quote(node, safe=""), "proxy")
+        self.memory_wait_s = 30.0
 
     async def request(
         self, method: str, *path: str, body: bytes | None = None, after: int | None = None
     ) -> bytes:
-        """Returns the response's body."""
+        """Returns the response's body. Retries for `memory_wait_s` while the node has no memory for the request."""
         endpoint = KUBELET["hardware"]
         url, query = self._proxy + endpoint.path(*path), endpoint.query(after=after)
-        async with await self._client.raw(method, url, query=query, body=body, timeout_s=180) as response:
-            await self._client.check(response)
-            return await response.read()
+        loop = asyncio.get_running_loop()
+        deadline = loop.time() + self.memory_wait_s
+        while True:
+            async with await self._client.raw(method, url, query=query, body=body, timeout_s=180) as response:
+                try:
+                    await self._client.check(response)
+                except ApiError as error:
+                    can_retry = NAMES.header_not_delivered in response.headers and loop.time() < deadline
+                    if not (can_retry and error.has_cause(text.causes.out_of_memory())):
+                        raise
+                else:
+                    return await response.read()
+            await asyncio.sleep(_RETRY_S)
 
     async def state(self, after: int | None = None) -> Obj:
         """With `after`, the node waits a moment for a state with another change number."""
