@@ -8,7 +8,8 @@ from typing import Any
 
 from tests.patience import PATIENCE_S
 
-_TLS_ALERT = 21  # the record type of close_notify in TLS 1.2
+# Record types of TLS 1.2. An alert is usually close_notify.
+_TLS_ALERT, _TLS_APPLICATION_DATA = 21, 23
 
 
 class Link:
@@ -77,7 +78,7 @@ class Link:
         me = asyncio.current_task()
         with suppress(OSError):
             while data := await source.read(65536):
-                if self._is_holding and client is not None:
+                if self._is_holding and client is not None and data[0] == _TLS_APPLICATION_DATA:
                     await self._hold(data, source, sink, client)
                 if sink is self._held_client:
                     self._has_response.set()
@@ -128,7 +129,10 @@ class Link:
         await self._stopped.wait()
 
     def hold_next(self) -> None:
-        """The next request is delayed until `release`, even if its client resets the connection. Others pass."""
+        """The next request is delayed until `release`, even if its client resets the connection.
+
+        Other requests pass, and so do the TLS records that open or close a connection.
+        """
 
         async def hold_next() -> None:
             self.has_held.clear()
