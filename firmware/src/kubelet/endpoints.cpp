@@ -253,6 +253,11 @@ async::Task<void> Endpoints::logs(Request request) {
     const std::shared_ptr<const char> follower = query.follow ? log_followers_ : nullptr;
     request.exchange.begin(200);
     request.exchange.header("Content-Type", "text/plain; charset=utf-8");
+    // Without PSRAM, an update needs the memory of this connection. The node restarts after it anyway.
+    const bool yields_to_update = query.follow && limits::tls_full_records == 0;
+    if (yields_to_update) {
+        request.exchange.close_after();
+    }
     request.exchange.body_in_pieces();
     if (query.follow) { // the client must not wait for the first line to get the headers
         const bool is_connected = co_await request.exchange.flush();
@@ -272,9 +277,7 @@ async::Task<void> Endpoints::logs(Request request) {
         if (!sent) {
             co_return;
         }
-        // Without PSRAM, an update needs the memory of this connection. The node restarts after it anyway.
-        if (query.follow && text.empty() && uploads_.use_count() > 1 && limits::tls_full_records == 0) {
-            request.exchange.close_after();
+        if (yields_to_update && text.empty() && uploads_.use_count() > 1) {
             co_await request.exchange.write(as_bytes(update_note));
             break;
         }

@@ -117,7 +117,6 @@ async::Task<void> Endpoints::take_firmware(Request &request) {
     net::Exchange &exchange = request.exchange;
     const bool is_taken = co_await try_firmware(request);
     if (!is_taken) {
-        exchange.close_after();
         co_await read_rest(exchange);
     }
 }
