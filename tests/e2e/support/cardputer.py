@@ -86,7 +86,10 @@ def heap_without_connections(cluster, node="tiny"):
     """For leak checks: the number of idle TLS connections varies, and each takes about 3 KiB."""
     used = heap(cluster, node)
     tables = Path(f"/proc/{cluster.processes[node].facts['pid']}")
-    sockets = {file.resolve().name for file in (tables / "fd").iterdir()}
+    sockets = set()
+    for file in (tables / "fd").iterdir():
+        with suppress(FileNotFoundError):  # the node has closed it since the listing
+            sockets.add(file.readlink().name)
     rows = [line.split() for line in (tables / "net/tcp").read_text().splitlines()[1:]]
     established = sum(row[3] == "01" and f"socket:[{row[9]}]" in sockets for row in rows)
     return used - 3072 * min(established, 1 + 2 * LIMITS.tls_idle_connections)
