@@ -208,14 +208,15 @@ async def wait(remote: RemoteBoard, kind: str, value: str, timeout: float) -> No
     Examples: "text Hello", "pin 2=1", "led ff0000". Text must be on one line of any display, in the built-in
     font at any size.
     """
-    remote.memory_wait_s = timeout
+    remote.retry_limit_s = timeout
     try:
         async with asyncio.timeout(timeout), aclosing(remote.states()) as states:
             async for state in states:
                 if await actions.holds(remote, state, kind, value):
                     return
     except TimeoutError:
-        raise CliError(f"timed out after {timeout:g} s waiting for {kind} {value!r}", 1) from None
+        cause = f": {remote.retried_error}" if remote.retried_error else ""
+        raise CliError(f"timed out after {timeout:g} s waiting for {kind} {value!r}{cause}", 1) from None
 
 
 @board.command()

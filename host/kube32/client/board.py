@@ -14,6 +14,9 @@ from kube32.formats.hardware.screen import Screen, monochrome
 from kube32.formats.objects import Obj
 
 _RETRY_S = 1.0
+_NO_MEMORY_LIMIT_S = 30.0
+# A board that lacks the memory for a TLS handshake looks unreachable. One that is off should be reported soon.
+_UNREACHABLE_LIMIT_S = 3.0
 
 
 def part_screens(state: Obj) -> dict[str, Screen]:
@@ -32,27 +35,38 @@ class RemoteBoard:
     def __init__(self, client: ApiClient, node: str) -> None:
         self._client = client
         self._proxy = resource_of("Node").object_path("", quote(node, safe=""), "proxy")
-        self.memory_wait_s = 30.0
+        self.retry_limit_s: float | None = None
+        """Replaces the default time for which an undelivered request is retried."""
+        self.retried_error: ApiError | None = None
+        """Why the current request is being retried."""
 
     async def request(
         self, method: str, *path: str, body: bytes | None = None, after: int | None = None
     ) -> bytes:
-        """Returns the response's body. Retries for `memory_wait_s` while the node has no memory for the request."""
+        """Returns the response's body. A request that did not reach the node is retried for a limited time."""
         endpoint = KUBELET["hardware"]
         url, query = self._proxy + endpoint.path(*path), endpoint.query(after=after)
         loop = asyncio.get_running_loop()
-        deadline = loop.time() + self.memory_wait_s
+        failed_at: float | None = None
         while True:
             async with await self._client.raw(method, url, query=query, body=body, timeout_s=180) as response:
                 try:
                     await self._client.check(response)
                 except ApiError as error:
-                    can_retry = NAMES.header_not_delivered in response.headers and loop.time() < deadline
-                    if not (can_retry and error.has_cause(text.causes.out_of_memory())):
+                    failed_at = loop.time() if failed_at is None else failed_at
+                    is_undelivered = NAMES.header_not_delivered in response.headers and not error.is_not_found
+                    if not is_undelivered or loop.time() - failed_at >= self._retry_limit_for(error):
                         raise
+                    self.retried_error = error
                 else:
+                    self.retried_error = None
                     return await response.read()
             await asyncio.sleep(_RETRY_S)
+
+    def _retry_limit_for(self, error: ApiError) -> float:
+        if self.retry_limit_s is not None:
+            return self.retry_limit_s
+        return _NO_MEMORY_LIMIT_S if error.has_cause(text.causes.out_of_memory()) else _UNREACHABLE_LIMIT_S
 
     async def state(self, after: int | None = None) -> Obj:
         """With `after`, the node waits a moment for a state with another change number."""
