@@ -15,13 +15,22 @@ async def until(check, timeout_s=PATIENCE_S):
 
 
 def poll(what, check, timeout_s=PATIENCE_S):
-    """Blocks until `check` is true, and returns its result. It is called less often as the wait grows."""
+    """Blocks until `check` is true, and returns its result. It is called less often as the wait grows.
+
+    A missing key or index counts as false: a wait can see any intermediate state, such as a pod without a node.
+    """
     began = time.monotonic()
-    while not (found := check()):
+    while True:
+        missing = None
+        try:
+            if found := check():
+                return found
+        except LookupError as error:
+            missing = error
         waited_s = time.monotonic() - began
-        assert waited_s < timeout_s, f"not within {timeout_s} s: {what}"
+        if waited_s >= timeout_s:
+            raise AssertionError(f"not within {timeout_s} s: {what}") from missing
         time.sleep(min(max(waited_s / 8, 0.05), 0.5))
-    return found
 
 
 def completed_calls(monkeypatch, owner, name):
