@@ -10,6 +10,7 @@ import pytest
 import yaml
 from tests import edited, leases
 from tests.conftest import ROOT, own_port
+from tests.plugins.share import COSTLY_S
 from tests.plugins.tiers import MAIN_JOB, NOT_DEFERRED
 
 pytestmark = pytest.mark.long
@@ -97,6 +98,16 @@ def test_the_shares_partition_a_selection_and_split_only_large_files(tmp_path):
     assert [len(share) for share in shares] == [16, 16, 8, 5]
     assert sorted(chain(*shares)) == sorted(collect(tmp_path, "share", "-k", "not other"))
     assert "5/4 is not K/N" in run(tmp_path, "share", "--share=5/4").stderr
+
+
+def test_a_costly_file_gets_a_share_of_its_own(tmp_path):
+    costly = max(COSTLY_S, key=COSTLY_S.get)
+    for name in (costly, "test_a.py", "test_b.py", "test_c.py"):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text("def test_it(): pass\n")
+    shares = [collect(tmp_path, "share", f"--share={k}/2") for k in (1, 2)]
+    assert shares == [[f"{costly}::test_it"], [f"test_{name}.py::test_it" for name in "abc"]]
+    assert [name for name in COSTLY_S if not (ROOT / name).is_file()] == []
 
 
 def test_reverse_keeps_the_order_of_the_files(tmp_path):
