@@ -1,5 +1,6 @@
 """Turns the words of `kube32-cli devices set` into an action, and checks it against the driver's description."""
 
+import asyncio
 import json
 import re
 from collections.abc import Sequence
@@ -20,10 +21,18 @@ NUMBER = re.compile(r"[-+]?([0-9]{1,18}(\.[0-9]*)?|\.[0-9]+)")
 _BRIGHTNESS = "brightness_pct"
 _DURATION = "for_s"
 _VALUE = "value"
+_START_S = 5.0
+_POLL_S = 0.25
 
 
-async def _running(cluster: Cluster, name: str) -> RemoteDevice:
+async def _running(cluster: Cluster, name: str, wait_s: float = 0.0) -> RemoteDevice:
+    """Raises CliError unless the Device is Running. A Pending one gets `wait_s` to start."""
     device = await find(cluster, name)
+    for _ in range(round(wait_s / _POLL_S)):
+        if status_of(device).get("phase", "Pending") != "Pending":
+            break
+        await asyncio.sleep(_POLL_S)
+        device = await find(cluster, name)
     status = status_of(device)
     if status.get("phase") != "Running":
         cause = status.get("message") or "its driver has not started"
@@ -128,7 +137,7 @@ async def operate(
 ) -> Obj:
     """Sends the action and returns the new report. Raises CliError if it is refused or fails."""
     limit = [] if duration is None else [_duration_member(duration, members)]
-    device = await _running(cluster, name)
+    device = await _running(cluster, name, _START_S)
     actions = (await device.description())["actions"]
     if not actions:
         raise CliError(f"device {name} has no actions")
