@@ -71,7 +71,8 @@ void Choice::check_rules(const Value &candidate, Refusals &found) const {
         found.add(K32_REASON(unschedulable));
     }
     for (const Value &taint : untolerated_taints(candidate, pod)) {
-        if (!is_cordoned(candidate) || !taint.is("key", names::taint_unschedulable)) {
+        // This taint only mirrors the cordon, and outlasts it for a moment.
+        if (!taint.is("key", names::taint_unschedulable)) {
             found.add_taint(taint);
         }
     }

@@ -191,8 +191,8 @@ def _all_refusals(node: Obj, pod: Obj, limits: _Limits) -> Iterator[Refusal]:
     if is_cordoned(node) and not (limits.allow_cordoned and tolerated(pod, CORDON_TAINT)):
         yield words.unschedulable, ()
     for taint in untolerated_taints(node, pod):
-        # Cordoned nodes have a taint that says the same.
-        if not (is_cordoned(node) and taint.get("key") == NAMES.taint_unschedulable):
+        # This taint only mirrors the cordon, and outlasts it for a moment.
+        if taint.get("key") != NAMES.taint_unschedulable:
             yield words.taint, (("key", taint.get("key", "")), ("value", taint.get("value", "")))
     selectors = (spec_of(pod).get("nodeSelector"), limits.extra_selector)
     if not all(matches_selector(node, s) for s in selectors) or not matches_required_affinity(node, pod):

@@ -168,6 +168,12 @@ def random_pod(chance, name, on=""):
     return found
 
 
+async def test_an_uncordoned_node_takes_pods_before_its_taint_is_removed(cell):
+    nodes = [node("a", taints=[{"key": NAMES.taint_unschedulable, "effect": "NoSchedule"}])]
+    in_firmware = cell.server.command("choose", pod=pod(), nodes=nodes, pods=[], allow_cordoned=False)[0]
+    assert (choose(pod(), nodes, [], allow_cordoned=False).node, in_firmware) == ("a", "a")
+
+
 async def test_choose(cell):
     chance, chosen = random.Random(1), set()
     constraints = {
