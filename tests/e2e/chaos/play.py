@@ -30,6 +30,7 @@ SIZES = (1, 1, 1, 32)
 _PODS = "/api/v1/namespaces/default/pods"
 _CONFIGS = "/api/v1/namespaces/default/configmaps"
 _MOVES = "/apis/kube32.io/v1/namespaces/default/checkpoints"
+_PERIODIC = f"{_MOVES}?labelSelector=kube32.io%2Ftrigger%3Dperiodic"
 _DELAY_S = 0.15
 _LOOK_S = 0.02
 _AT_ONCE = 16
@@ -243,10 +244,10 @@ class Play:
     def _kill(self, fault: Fault, party: str) -> None:
         since_s = time.monotonic()
         self.parties.kill(party, signal.SIGKILL if fault.kind is Kind.KILL else signal.SIGTERM)
-        lost, saved = set(), {}
+        lost, saving, saved = set(), set(), {}
         if party != CONTROL_PLANE and fault.kind is Kind.KILL:
             # Now, and not when it is back: by then the pods may have gone on elsewhere and been saved again.
-            saved = self._saved()
+            saving, saved = self._saving(), self._saved()
             # What it had sent may still arrive.
             lost = self._started_on(party)
             time.sleep(fault.lasts_s)
@@ -257,14 +258,21 @@ class Play:
             until_s = time.monotonic()
             why = f"{party} was killed while it ran there"
             self.losses[pod].append(Loss(since_s, until_s, why, saved.get(pod)))
+            if pod in saving and pod not in saved:  # its first snapshot may have arrived in time
+                self.losses[pod].append(Loss(since_s, until_s, why, 0.0))
         self.parties.revive(party)
+
+    def _saving(self) -> set[str]:
+        """The pods whose periodic checkpoint is in progress."""
+        found = self._ask("GET", _PERIODIC)[1]["items"]
+        return {one["spec"]["podName"] for one in found if (one.get("status") or {}).get("phase") == "Saving"}
 
     def _saved(self) -> dict[str, float]:
         """When the latest periodic checkpoint of each pod was taken, for those that have one. Without a clock,
         that is no earlier than the last list in which it was missing.
         """
         now_s, wall = time.monotonic(), datetime.now(UTC)
-        found = self._ask("GET", f"{_MOVES}?labelSelector=kube32.io%2Ftrigger%3Dperiodic")[1]["items"]
+        found = self._ask("GET", _PERIODIC)[1]["items"]
         self._unseen_s = {uid_of(one): self._unseen_s.get(uid_of(one), self._listed_s) for one in found}
         self._listed_s = now_s
         saved: dict[str, float] = {}
