@@ -55,7 +55,7 @@ def test_a_flag_outlives_its_pod_and_a_message_shows_it(desk):
     holiday = desk.create("holiday", driver="flag")
     desk.reads(holiday, on=False)
     desk.cluster.cli("devices", "set", "holiday", "on")
-    desk.cluster.kubectl("delete", "pod", "holiday-driver")
+    desk.delete_pods("holiday-driver")
     desk.reads(holiday, on=True)
     desk.cluster.cli("board", "card", "plug", "ssd1306")
     desk.reads(desk.create("screen", driver="ssd1306"), message=False)

@@ -121,7 +121,7 @@ def test_edits_fit_a_full_board_or_change_nothing(house):
     # Nor does it lose its slot to a pod that names the full node.
     cli("deploy", "examples/counter/counter.wasm", "--node", "card")
     house.wait(f"{CORE}/pods/counter", lambda pod: "node card runs at most 5 pods" in json.dumps(pod))
-    house.cluster.kubectl("delete", "pod", "lamp-driver")
+    house.delete_pods("lamp-driver")
     house.readings("lamp")
     assert "OutOfpods" in house.cluster.kubectl("get", "pod", "counter")
     house.cluster.kubectl("delete", "pod", "counter")
@@ -195,9 +195,10 @@ def test_the_rules_return_after_a_deletion_and_a_drain(house):
 
     fired = b'kube32_rules_fired_total{namespace="default",rules="rules",rule="1"} 1\n'
     house.cluster.until("one firing", lambda: fired in house.cluster.http("GET", "/metrics/devices")[2])
-    kubectl("delete", "pod", "rules")
+    house.delete_pods("rules")
     house.wait(f"{CORE}/pods/rules/proxy/", lambda status: status.get("ready"))
-    assert "RulesRestarted" in kubectl("get", "events", "--field-selector", "type=Warning")
+    warnings = ("get", "events", "--field-selector", "type=Warning")
+    house.cluster.until("the warning", lambda: "RulesRestarted" in kubectl(*warnings))
     try:
         kubectl("drain", "card")
         metric_becomes(0)

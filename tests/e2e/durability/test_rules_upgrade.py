@@ -60,7 +60,7 @@ def test_the_rules_keep_working_at_each_step(tmp_path):
 
         file.write_text(RULES.replace("heater on", "heater on, override: 1h"))
         assert "kubectl delete pod heater-driver" in cluster.cli("rules", "apply", str(file), code=2)
-        cluster.kubectl("delete", "pod", "heater-driver")
+        desk.delete_pods("heater-driver")
         desk.wait(f"{CORE}/services/heater/proxy/", lambda report: report.get("held_by") == "rule 1")
         assert "configured" in cluster.cli("rules", "apply", str(file))
         follows_the_temperature()

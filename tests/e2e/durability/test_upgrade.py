@@ -11,7 +11,6 @@ from tests.conftest import BIN, SimCluster, node_program, own_port
 from tests.e2e.support.desk import CORE, DEVICES, Desk
 from tests.e2e.support.large_modules import large
 from tests.e2e.support.world import World
-from tests.patience import PATIENCE
 from tests.support.releases import release
 from tests.wat import serves
 
@@ -114,7 +113,7 @@ class Site:
         self.start_control_plane(BIN / "kube32-sim")
 
     def replace_drivers(self):
-        self.cluster.kubectl("delete", "pods", "-A", "-l", "kube32.io/driver", PATIENCE)
+        self.desk.delete_pods("-A", "-l", "kube32.io/driver")
         for name in SWITCHES:
             self.desk.wait(f"{DEVICES}/{name}", lambda device: device["status"]["phase"] == "Running")
 

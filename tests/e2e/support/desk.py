@@ -33,6 +33,18 @@ class Desk:
         self.wait(f"{DEVICES}/{name}", lambda device: device["status"]["phase"] == phase)
         return f"{CORE}/services/{name}/proxy/"
 
+    def delete_pods(self, *selection):
+        """Deletes pods that are recreated under their names, and waits until the old ones are gone.
+
+        kubectl's own wait never ends if a pod is replaced just before its watch begins.
+        """
+        old = set(self.cluster.kubectl("get", "pods", *selection, "-o", "jsonpath={..metadata.uid}").split())
+        assert old, selection
+        self.cluster.kubectl("delete", "pods", *selection, "--wait=false")
+        self.wait(
+            "/api/v1/pods", lambda pods: old.isdisjoint(pod["metadata"]["uid"] for pod in pods["items"])
+        )
+
     def reads(self, service, **readings):
         return self.wait(service, lambda answer: answer.get("readings") == pytest.approx(readings, abs=0.02))
 
