@@ -132,7 +132,7 @@ def test_a_pod_that_is_saved_from_time_to_time_is_saved_once_more_when_its_node_
     assert ask(cluster, "saved") == 1
     cluster.kubectl("cordon", "laptop", "control")
     assert process.stop() == 0, process.log
-    assert set(saves()) - set(before)
+    cluster.until("the final save", lambda: set(saves()) - set(before))
     cluster.kubectl("uncordon", "laptop", "control")
     cluster.until("it goes on", lambda: node_of(cluster, "saved") != "leaver")
     ready(cluster, "saved")

@@ -109,6 +109,12 @@ def check(house, files):
     assert house.items(f"{CORE}/configmaps{query}").keys() == {f"{files.rules}-rules"}
     pods = {f"{files.rules}-rules", *(f"{name}-driver" for name in wanted)}
     house.cluster.until("the project's pods", lambda: house.items(f"{CORE}/pods{query}").keys() == pods)
+    for name, device in house.items(DEVICES + query).items():
+        labels = device["metadata"]["labels"].items()
+        house.wait(
+            f"{CORE}/pods/{name}-driver",
+            lambda pod, labels=labels: labels <= pod["metadata"]["labels"].items(),
+        )
     assert {name: house.readings(name)["value"] for name in files.values} == files.values
     house.turns(files.node, next(iter(files.pins.values())), True)
 

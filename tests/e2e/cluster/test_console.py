@@ -8,6 +8,7 @@ import socket
 import tty
 from collections.abc import Callable
 from contextlib import suppress
+from itertools import count
 from pathlib import Path
 
 import pytest
@@ -51,9 +52,16 @@ def console(own_cluster: SimCluster) -> Path:
 
 
 def test_the_console_tells_what_the_store_holds(own_cluster: SimCluster, console: Path) -> None:
-    before = facts(ask(console, b"K32_CMD:STORE\r\n"))
-    own_cluster.kubectl("create", "configmap", "a", "--from-literal=k=v")
-    after = facts(ask(console, b"K32_CMD:STORE\n"))
+    names = (f"map-{number}" for number in count())
+
+    def around_one_write() -> tuple[dict[str, str], dict[str, str]] | None:
+        """None if a controller also wrote, as they do just after the start."""
+        before = facts(ask(console, b"K32_CMD:STORE\r\n"))
+        own_cluster.kubectl("create", "configmap", next(names), "--from-literal=k=v")
+        after = facts(ask(console, b"K32_CMD:STORE\n"))
+        return None if int(after["revision"]) > int(before["revision"]) + 1 else (before, after)
+
+    before, after = own_cluster.until("a write on its own", around_one_write)
     assert int(after["liveKeys"]) == int(before["liveKeys"]) + 1
     assert int(after["liveBytes"]) > int(before["liveBytes"])
     assert int(after["revision"]) > int(before["revision"])

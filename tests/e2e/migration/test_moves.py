@@ -19,7 +19,10 @@ def test_a_pod_keeps_its_state_over_many_moves(cluster: SimCluster) -> None:
         assert "Completed" in output and "ms from the freeze" in output
         pod = cluster.get("pod", "nomad")
         assert pod["spec"]["nodeName"] == target
-        assert "kube32.io/restore-from" not in pod["metadata"]["annotations"]
+        cluster.until(
+            "restore-from is removed",
+            lambda: "kube32.io/restore-from" not in cluster.get("pod", "nomad")["metadata"]["annotations"],
+        )
         uids.add(pod["metadata"]["uid"])
         after = ask(cluster, "nomad", "/")
         assert after["count"] == before["count"] + 1

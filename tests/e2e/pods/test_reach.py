@@ -231,7 +231,9 @@ def test_pods_of_the_own_node_are_served_without_the_control_plane(own_cluster: 
     here = [p for p in pods(cluster) if p["spec"]["nodeName"] == "node-a"]
     if not here:
         cluster.cli("-n", SPACE, "move", pods(cluster)[0]["metadata"]["name"], "--to", "node-a")
-    cluster.until("the routes follow", lambda: reach.ask(reach.ingress, "/", "web.example")[0] == 200)
+    routes = cluster.processes["node-a"].folder / "node" / "routes.json"
+    cluster.until("node-a has a route to its own pod", lambda: b'"node":"node-a"' in routes.read_bytes())
+    assert reach.ask(reach.ingress, "/", "web.example")[0] == 200
     cluster.processes["control"].stop()
     for _ in range(4):
         assert reach.ask(reach.ingress, "/", "web.example")[0] == 200
