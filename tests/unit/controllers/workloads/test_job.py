@@ -262,6 +262,23 @@ async def test_pods_that_outlive_their_job_keep_no_finalizer(world: World) -> No
     assert len(world.alive(work="work")) == 1
 
 
+async def test_an_orphan_loses_its_finalizer_when_the_job_is_gone_later(world: World) -> None:
+    await world.create(job())
+    await active(world, 1)
+    await world.patch("Job", {"metadata": {"finalizers": ["example.com/hold"]}}, "work")
+    await world.client.delete("Job", "work", "default", propagation="Orphan")
+    await world.until(lambda: not world.pods()[0]["metadata"].get("ownerReferences"))
+    await asyncio.sleep(1)  # on the fake clock
+    # The pod as the garbage collector leaves it if that is faster than the Job controller.
+    name = world.pods()[0]["metadata"]["name"]
+    await world.patch("Pod", {"metadata": {"finalizers": [FINALIZER]}}, name)
+    await asyncio.sleep(1)
+    await world.patch("Job", {"metadata": {"finalizers": None}}, "work")
+    await world.until(lambda: not world.get("Job", "work")["metadata"])
+    await asyncio.sleep(1)
+    assert not world.pods()[0]["metadata"].get("finalizers")
+
+
 async def test_a_failure_policy_ends_the_job_or_lets_a_failure_pass(world: World) -> None:
     await quickly(world)
     rules = [

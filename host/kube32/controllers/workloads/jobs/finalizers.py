@@ -58,8 +58,10 @@ class Finalizers:
     def _on_job(self, kind: str, job: Obj, old: Obj | None) -> None:
         gone = job if kind == "DELETED" else old if old is not None and uid_of(old) != uid_of(job) else None
         if gone is not None:
-            for pod in self._owned.of(gone):
-                self._on_pod("MODIFIED", pod, None)
+            # Not only the pods that it owns: an orphan has lost its owner reference by now.
+            for (namespace, _), pod in self._pods.items.items():
+                if namespace == key_of(gone)[0]:
+                    self._on_pod("MODIFIED", pod, None)
 
     def _on_pod(self, kind: str, pod: Obj, old: Obj | None) -> None:
         if kind == "DELETED":
