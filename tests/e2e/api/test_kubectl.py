@@ -346,10 +346,8 @@ def test_logs_follow_to_the_end_cut_and_stamp(kubectl: Kubectl) -> None:
 def test_logs_of_the_previous_container_are_its_last_words(kubectl: Kubectl) -> None:
     wasm = bytes(wasmtime.wat2wasm(LAST_WORDS))
     kubectl("apply", "-f", "-", stdin=inline_pod("dying", wasm, nodeName="node-b"))
-    kubectl.cluster.until(
-        "a restart",
-        lambda: kubectl("get", "pod", "dying", "-o", "jsonpath={.status.containerStatuses[0].lastState}"),
-    )
+    ended = "jsonpath={.status.containerStatuses[0].lastState.terminated}"
+    kubectl.cluster.until("a restart", lambda: kubectl("get", "pod", "dying", "-o", ended))
     said, why = kubectl("logs", "dying", "--previous").splitlines()
     assert said == "last words" and why.startswith("[kube32] exit code 134: wasm trap: ")
     row = kubectl("get", "pod", "dying", "--no-headers").split()

@@ -167,7 +167,8 @@ def test_a_board_that_starts_again_goes_on_with_its_pods(cluster: SimCluster) ->
     keeper = cluster.board("keeper", keeps=True)
     cluster.kubectl("wait", "--for=condition=Ready", "pod/sitter", PATIENCE)
     assert ask(cluster, "sitter", "/")["count"] == count + 1
-    assert "from the state saved when node keeper stopped" in cluster.kubectl("describe", "pod", "sitter")
+    restored = "from the state saved when node keeper stopped"
+    cluster.until("the event", lambda: restored in cluster.kubectl("describe", "pod", "sitter"))
     keeper.stop(signal.SIGKILL)
     keeper = cluster.board("keeper", keeps=True)
     lost = "restarted without state: node keeper stopped without saving its state"

@@ -127,7 +127,7 @@ def test_a_safe_boot_releases_the_pins_and_shows_that_no_pod_runs(own_cluster, r
     )
     listed = own_cluster.kubectl("get", "pods")
     assert "SafeBoot" in listed and "Running" not in listed
-    assert "Running" not in own_cluster.kubectl("get", "devices")
+    own_cluster.until("no Device runs", lambda: "Running" not in own_cluster.kubectl("get", "devices"))
     assert board.chip.pins() == {}
     if role == "control plane":  # a worker's line comes from the chip's own start
         assert "it is in safe mode" in board.process.log

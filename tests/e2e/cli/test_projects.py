@@ -195,6 +195,7 @@ def test_the_rules_return_after_a_deletion_and_a_drain(house):
 
     fired = b'kube32_rules_fired_total{namespace="default",rules="rules",rule="1"} 1\n'
     house.cluster.until("one firing", lambda: fired in house.cluster.http("GET", "/metrics/devices")[2])
+    house.wait(f"{CORE}/pods/rules", lambda pod: pod["metadata"].get("finalizers"))
     house.delete_pods("rules")
     house.wait(f"{CORE}/pods/rules/proxy/", lambda status: status.get("ready"))
     warnings = ("get", "events", "--field-selector", "type=Warning")

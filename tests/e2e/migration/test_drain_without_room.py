@@ -162,7 +162,7 @@ def test_a_pod_that_its_restarted_node_has_no_memory_for_is_drained_with_its_sta
     joins = ("--worker", "--kubeconfig", str(cluster.folder / CONTROL / "worker.kubeconfig"))
     worker = cluster.start(DESK, *joins, keeps=True)
     cluster.kubectl("cordon", CONTROL)
-    cluster.kubectl("run", "stays", "--image=counter")
+    cluster.kubectl("run", "stays", "--image=counter", f'--overrides={{"spec":{{"nodeName":"{DESK}"}}}}')
     assert count(cluster, "stays") == 1
     assert worker.stop() == 0
     cluster.start(DESK, *joins, "--memory", "32Ki", keeps=True)

@@ -147,9 +147,8 @@ def test_every_blocker_of_a_spec_is_named_and_the_pod_runs_on(cluster: SimCluste
     checkpoints = [c for c in cluster.get("ckpt")["items"] if c["spec"]["podName"] == name]
     assert checkpoints[0]["status"]["phase"] == "Failed"
     assert checkpoints[0]["status"]["blockers"] == blockers
-    events = cluster.get("events", "--field-selector", f"involvedObject.name={name},reason=MoveFailed")[
-        "items"
-    ]
+    selector = f"involvedObject.name={name},reason=MoveFailed"
+    events = cluster.until("the event", lambda: cluster.get("events", "--field-selector", selector)["items"])
     for blocker in blockers:
         assert blocker in output
         assert blocker in events[0]["message"]
@@ -201,10 +200,10 @@ def test_checkpoints_print_the_columns_of_the_specification(cluster: SimCluster)
     assert wide[0].split() == [*lines[0].split(), "TARGET", "NEW", "POD", "MESSAGE"]
     row = next(line for line in wide if " shown " in line)
     assert "Move" in row and "Completed" in row and "node-a" in row and "node-b" in row
-    reasons = [
-        e["reason"] for e in cluster.get("events", "--field-selector", "involvedObject.name=shown")["items"]
-    ]
-    assert "Moving" in reasons and "Moved" in reasons
+    events = ("events", "--field-selector", "involvedObject.name=shown")
+    cluster.until(
+        "both events", lambda: {"Moving", "Moved"} <= {e["reason"] for e in cluster.get(*events)["items"]}
+    )
     cluster.kubectl("delete", "pod", "shown")
 
 

@@ -91,6 +91,8 @@ def test_a_killed_control_plane_brings_its_pods_back_from_disk(parties: Parties)
     parties.revive(CONTROL)
     parties.cluster.until("it was replaced", lambda: world.pod("witness")["metadata"]["uid"] != uid)
     world.ready("witness")
+    kubelet = f"/api/v1/nodes/{CONTROL}/proxy/capacity"
+    parties.cluster.until("the Node has its new port", lambda: parties.cluster.http("GET", kubelet)[0] == 200)
     after = world.seen("witness")
     assert after.instance != before.instance
     assert after.requests > before.requests and after.calls.startswith(before.calls)

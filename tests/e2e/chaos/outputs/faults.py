@@ -159,8 +159,9 @@ class Run:
         self.note(f"  suspending {node}")
         try:
             self.commands.attempt(output, route, is_on, before=lambda: process.send_signal(signal.SIGSTOP))
-            if route.node != node:
-                self.house.await_turn(route.node)
+            for proxy in (route.node, CONTROL):  # each must learn that its client has left
+                if proxy != node:
+                    self.house.await_turn(proxy)
             is_overtaken = node != output.node and self.commands.attempt(output, local, not is_on)
         finally:
             process.send_signal(signal.SIGCONT)
