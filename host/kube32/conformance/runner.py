@@ -100,8 +100,13 @@ async def _await_memory(session: Session) -> None:
         await session.until("memory pressure on the nodes to clear", under_pressure, usable.isdisjoint)
 
 
-async def _await_release(session: Session) -> None:
-    """Every node must have survived the scenario, and must release the memory of its deleted pods."""
+async def _await_release(session: Session, failure: type[BaseException] | None, *_: object) -> None:
+    """Every node must have survived the scenario, and must release the memory of its deleted pods.
+
+    It is skipped after a `failure` earlier in the cleanup, which its own timeout would hide.
+    """
+    if failure:
+        return
     for node in session.side.schedulable:
         await session.until(
             f"node {node.name} to respond and to release the scenario's pods",
@@ -121,7 +126,7 @@ async def run_steps(scenario: Scenario, session: Session, result: Result) -> Non
     """Runs the scenario on one cluster, without its cleanup."""
     try:
         session.folder.mkdir(parents=True)
-        session.cleanup.push_async_callback(_await_release, session)
+        session.cleanup.push_async_exit(partial(_await_release, session))
         await uninterrupted(session.create("Namespace", session.namespace))
         await _await_memory(session)
         await scenario.steps(session)
