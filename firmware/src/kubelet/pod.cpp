@@ -256,6 +256,9 @@ void PodWorker::relisted(client::ObjectPtr pod) {
         pod_ = std::move(pod);
         store_spec();
         reconcile();
+        if (std::exchange(is_removed_, false)) { // the server may have lost the deletion
+            tasks_.spawn(remove_object());
+        }
     }
 }
 
@@ -477,6 +480,10 @@ async::Task<void> PodWorker::delete_gracefully() {
         }
     }
     co_await stop_now(uint64_t(std::max<int64_t>(grace_s, 0)) * 1000);
+    co_await remove_object();
+}
+
+async::Task<void> PodWorker::remove_object() {
     const std::string options = R"({"gracePeriodSeconds":0,"preconditions":{"uid":")" + uid_ + R"("}})";
     uint32_t pause_ms = pod_retry_first_ms;
     while (true) {
@@ -485,6 +492,7 @@ async::Task<void> PodWorker::delete_gracefully() {
             co_await node_.api.remove(client::path_of("v1", space_, "pods", name_), options);
         is_removing = false;
         if (answer.ok() || is_gone(answer) || answer.is(409)) {
+            is_removed_ = true;
             co_return;
         }
         co_await node_.loop.sleep(pause_ms);

@@ -163,6 +163,7 @@ class PodWorker {
     async::Task<void> write_status();
     async::Task<Written> send_status();
     async::Task<void> delete_gracefully();
+    async::Task<void> remove_object();
     async::Task<void> end_all(uint64_t grace_ms);
     async::Task<void> stop_now(uint64_t grace_ms);
     async::Task<void> expire(uint64_t after_ms);
@@ -203,6 +204,7 @@ class PodWorker {
     async::Signal stopped_;
     bool is_stopping_ = false;
     bool is_expired_ = false; // it ran for longer than activeDeadlineSeconds
+    bool is_removed_ = false; // its final DELETE has had a response
     std::vector<std::unique_ptr<Container>> init_containers_;
     std::vector<std::unique_ptr<Container>> containers_;
     async::Tasks deadline_;

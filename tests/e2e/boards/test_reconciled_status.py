@@ -79,6 +79,17 @@ def test_a_status_that_somebody_overwrote_is_corrected_once(cluster, world, node
     assert [world.pod(name)["metadata"]["resourceVersion"] for name in changes] == versions
 
 
+def lose_writes(cluster, journal):
+    """Cuts the control plane's power, and restarts it with an earlier copy of its journal."""
+    cluster.processes["control"].stop(signal.SIGKILL)
+    cluster.journal.write_bytes(journal)
+    cluster.boot()
+    paths = [f"/api/v1/nodes/{name}/proxy/healthz" for name in ("firmware", "simulator")]
+    cluster.until(
+        "both nodes are reached", lambda: all(cluster.http("GET", path)[0] == 200 for path in paths)
+    )
+
+
 def test_a_status_that_the_control_plane_lost_is_written_again(cluster, world, node):
     worker = cluster.processes[node].popen
     worker.send_signal(signal.SIGSTOP)
@@ -94,16 +105,30 @@ def test_a_status_that_the_control_plane_lost_is_written_again(cluster, world, n
 
     cluster.until("both run", all_run)
     assert world.seen("plain").requests == 1
-    cluster.processes["control"].stop(signal.SIGKILL)
-    cluster.journal.write_bytes(before_start)
-    cluster.boot()
+    lose_writes(cluster, before_start)
     cluster.until("both are shown as running", all_run)
     assert condition(world.pod("gated"), "Ready")["reason"] == "ReadinessGatesNotReady"
-    paths = [f"/api/v1/nodes/{name}/proxy/healthz" for name in ("firmware", "simulator")]
-    cluster.until(
-        "both nodes are reached", lambda: all(cluster.http("GET", path)[0] == 200 for path in paths)
-    )
     assert world.seen("plain").requests == 2
+
+
+def test_a_deletion_that_the_control_plane_lost_is_sent_again(cluster, world, node):
+    """The finalizer keeps the kubelet from seeing the pod go, as a lost watch event would."""
+    path, worker = f"{PODS}/leaving", cluster.processes[node].popen
+    create(world, "leaving", node)
+    world.json("PATCH", path, {"metadata": {"finalizers": ["example.com/hold"]}})
+    world.ready("leaving")
+    worker.send_signal(signal.SIGSTOP)
+    try:
+        world.json("DELETE", path)
+        terminating = cluster.journal.read_bytes()
+    finally:
+        worker.send_signal(signal.SIGCONT)
+    cluster.until(
+        "the kubelet's deletion", lambda: world.pod("leaving")["metadata"]["deletionGracePeriodSeconds"] == 0
+    )
+    lose_writes(cluster, terminating)
+    world.json("PATCH", path, {"metadata": {"finalizers": None}})
+    cluster.until("the pod is gone", lambda: cluster.http("GET", path)[0] == 404)
 
 
 def test_a_pod_that_is_never_restarted_fails_after_a_power_cut(cluster, world, node):

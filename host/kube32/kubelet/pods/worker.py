@@ -281,7 +281,9 @@ class PodWorker:
             self._delete()
 
     def relisted(self, pod: Obj) -> None:
-        """Takes the pod as the server lists it, which may have lost status writes."""
+        """Takes the pod as the server lists it, which may have lost status writes or the final deletion."""
+        if self._stopping is not None and self._stopping.done():
+            self._stopping = self._tasks.spawn(self._delete_object)
         self.context.compare(pod)
         self._store_spec()
         self._reconcile()
