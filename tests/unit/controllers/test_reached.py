@@ -58,6 +58,24 @@ async def test_a_node_port_of_another_program_is_said_and_so_is_its_return(cell:
     assert await state(cell) == ("True", message)
 
 
+async def test_an_outdated_node_port_condition_is_corrected(cell: Cell) -> None:
+    """The controller may see its own write only after the port has become free."""
+    await at(cell, "10.0.0.1", a=TAKEN)
+    await at(cell, "10.0.0.2", b={}, c={})
+    await cell.start()
+    await service(cell)
+    await told(cell, "web", "NodePortTaken")
+    outdated = {"status": (await cell.client.get("Service", "web", "default"))["status"]}
+    cell.kubelets.nodes["a"].node_ports = OPEN
+    message = await told(cell, "web", "NodePortOpen")
+    await cell.client.patch("Service", "web", outdated, "default", subresource="status")
+
+    async def is_open() -> bool:
+        return await state(cell) == ("True", message)
+
+    await eventually(is_open)
+
+
 async def test_a_node_port_that_a_neighbour_has_is_not_taken(cell: Cell) -> None:
     """Nodes on one computer share its address."""
     await at(cell, "127.0.0.1", a=OPEN, b=TAKEN, c={})

@@ -34,7 +34,7 @@ class NodePorts:
         services.subscribe(self._on_service)
 
     def _on_service(self, kind: str, service: Obj, old: Obj | None) -> None:
-        if kind == "ADDED" and _node_ports(service):
+        if kind != "DELETED" and _is_reported_on(service):
             self._queue.add(key_of(service))
 
     def answered(self, node: str, ports: Obj) -> None:
@@ -52,7 +52,7 @@ class NodePorts:
         taken, _ = self._state()
         self.waits = bool(taken)
         for key, service in self._services.items.items():
-            if _node_ports(service) or condition(service, _CONDITION) is not None:
+            if _is_reported_on(service):
                 self._queue.add(key)
 
     async def run(self) -> None:
@@ -117,6 +117,10 @@ class NodePorts:
                 raise
             return False
         return True
+
+
+def _is_reported_on(service: Obj) -> bool:
+    return bool(_node_ports(service)) or condition(service, _CONDITION) is not None
 
 
 def _node_ports(service: Obj) -> set[int]:
