@@ -92,6 +92,7 @@ def test_commands_of_the_cli(devkit, tmp_path):
     devkit.board("a")
     snapshot = str(tmp_path / "counter.k32s")
     devkit.cli("deploy", str(COUNTER), "--node", "control")
+    devkit.kubectl("wait", "--for=condition=Ready", "pod/counter", PATIENCE)
     devkit.cli("move", "counter", "--to", "a")
     assert devkit.get("pod/counter")["spec"]["nodeName"] == "a"
     devkit.cli("checkpoint", "counter", "-o", snapshot)

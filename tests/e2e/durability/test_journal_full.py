@@ -43,6 +43,7 @@ def test_a_full_store_can_be_emptied_and_goes_on(own_cluster: SimCluster) -> Non
     arguments = ["--profile", "board", "--enable-flash"]
     process = own_cluster.control_plane("control", *arguments)
     own_cluster.kubectl("create", "namespace", "full")
+    assert send(own_cluster, "POST", PATH, config("small", 100))[0] == 201
     large = fill(own_cluster)
     assert len(large) == 8  # of 491,520 bytes
     refused = own_cluster.kubectl(
@@ -52,14 +53,14 @@ def test_a_full_store_can_be_emptied_and_goes_on(own_cluster: SimCluster) -> Non
     # No larger, no smaller; smaller; larger.
     assert send(own_cluster, "PUT", f"{PATH}/{large[0]}", config(large[0], 60_000, "y"))[0] == 200
     assert send(own_cluster, "PUT", f"{PATH}/{large[1]}", config(large[1], 59_990))[0] == 200
-    small = own_cluster.get("configmap", "c100-0", "-n", "full")
-    status, answer = send(own_cluster, "PUT", f"{PATH}/c100-0", config("c100-0", 60_000))
+    small = own_cluster.get("configmap", "small", "-n", "full")
+    status, answer = send(own_cluster, "PUT", f"{PATH}/small", config("small", 60_000))
     assert (status, answer["reason"]) == (500, "StorageFull")
-    assert own_cluster.get("configmap", "c100-0", "-n", "full") == small
+    assert own_cluster.get("configmap", "small", "-n", "full") == small
     message = own_cluster.kubectl("create", "configmap", "more", "--from-literal=a=" + "b" * 1000, code=1)
     assert "the store is full" in message
     # A label still finds room, and the node's status too.
-    own_cluster.kubectl("label", "configmap", "c100-0", "-n", "full", "seen=yes")
+    own_cluster.kubectl("label", "configmap", "small", "-n", "full", "seen=yes")
     own_cluster.kubectl("wait", "--for=condition=Ready", "node/control", PATIENCE)
 
     address = urlsplit(process.facts["url"])

@@ -3,6 +3,7 @@
 import json
 from contextlib import closing, contextmanager
 
+from kube32.formats.objects import is_deleting
 from tests.conftest import SimCluster
 from tests.e2e.support.desk import CORE, DEVICES, Desk
 
@@ -23,7 +24,10 @@ class House(Desk):
         return {item["metadata"]["name"]: item for item in self.send("GET", path)[1]["items"]}
 
     def snapshot(self, project=None):
-        """What a command must not change if it refuses, or if it is about another project."""
+        """What a command must not change if it refuses, or if it is about another project.
+
+        Objects that are being deleted are left out, because they go by themselves.
+        """
         query = f"?labelSelector=kube32.io/project%3D{project}" if project else ""
         return {
             (path, name): (
@@ -34,6 +38,7 @@ class House(Desk):
             )
             for path in (DEVICES, f"{CORE}/pods", f"{CORE}/configmaps")
             for name, item in self.items(path + query).items()
+            if not is_deleting(item)
         }
 
     def refusal(self, *words):

@@ -165,6 +165,7 @@ async def own_drivers(site: Site) -> None:
         await site.sees(client, topic, None)
     await site.sees(client, site.config("button", "odd_self_test"), bool)
     site.observe("retained", await site.retained())
+    await s.wait("Device", "odd", "to be Healthy", lambda device: device["status"]["health"] == "Healthy")
     page = await s.call("GET", "/metrics/devices")
     s.observe("metrics", [line for line in page.splitlines() if s.namespace in line])
 
