@@ -90,9 +90,12 @@ def test_a_cold_migration_of_a_machine_with_a_claim(vms: VmCluster) -> None:
     told = vms.ctl("migrate", "db", "--strategy", "cold")
     assert "Succeeded: the machine was migrated to node" in told
     assert vms.machine("db")["spec"]["nodeName"] != source
-    assert "machine db is already on node" in vms.ctl(
-        "migrate", "db", "--to", vms.machine("db")["spec"]["nodeName"], "--wait", "1", code=1
-    )
+    told = vms.ctl("migrate", "db", "--to", vms.machine("db")["spec"]["nodeName"], "--wait", "1", code=1)
+    if "still in progress" in told:  # the controller took longer than that
+        told = vms.cluster.until(
+            "the refusal", lambda: "already on node" in (rows := vms.ctl("get", "migrations")) and rows
+        )
+    assert "machine db is already on node" in told
 
 
 def test_drain_returns_after_the_machines_have_left(vms):

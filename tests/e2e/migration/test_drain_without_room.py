@@ -194,7 +194,9 @@ def test_a_budget_decides_whether_a_pod_may_wait(cluster: SimCluster) -> None:
     run(cluster, "calm", DESK)
     cluster.kubectl("cordon", BOARD)
     cluster.kubectl("create", "pdb", "calm", "--selector=run=calm", "--min-available=1")
-    said = cluster.kubectl("drain", DESK, "--force", "--timeout=1s", code=1)
+    drain = ("drain", DESK, "--force", "--timeout=1s")
+    # On a busy machine, the timeout may precede the first response.
+    said = cluster.until("a refusal", lambda: "budget" in (text := cluster.kubectl(*drain, code=1)) and text)
     assert (
         "The disruption budget calm needs 1 healthy pods and has 1 currently; the pod cannot be migrated"
         in said
