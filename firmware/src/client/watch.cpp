@@ -33,6 +33,10 @@ ObjectPtr Watch::find(const std::string &space, const std::string &name) const {
     return found == objects_.end() ? nullptr : found->second;
 }
 
+uint64_t Watch::version() const {
+    return std::strtoull(version_.c_str(), nullptr, 10);
+}
+
 async::Task<void> Watch::run() {
     while (true) {
         co_await follow();

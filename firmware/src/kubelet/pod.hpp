@@ -72,6 +72,8 @@ class PodWorker {
     Error hold_on_disk(Hold checkpoint);
     bool is_away = false; // bound elsewhere; only its copy is here
     async::Turn turn;     // who freezes the pod or looks at it
+    // The version with which it came back under another uid, until the watch has caught up; else 0.
+    uint64_t returned_version = 0;
     enum class Look : uint8_t { unknown, stays, goes_on, dropped };
     // Reads who owns a held pod, and acts by it. The caller has its turn.
     async::Task<Look> look();

@@ -191,6 +191,7 @@ void PodWorker::become(client::ObjectPtr pod) {
     const std::string before = folder();
     pod_ = std::move(pod);
     uid_ = pod_->uid();
+    returned_version = pod_->version();
     platform::move_folder(before, folder()); // there is none unless the node's last life has saved the pod
     sent_.reset();
     for (const auto &container : containers_) {

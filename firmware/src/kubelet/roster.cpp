@@ -108,6 +108,9 @@ bool Roster::is_translating() const {
 void Roster::changed(const client::ObjectPtr &before, const client::ObjectPtr &now) {
     const client::ObjectPtr &any = now != nullptr ? now : before;
     const PodPtr pod = registry_.find(any->namespace_(), any->name());
+    if (pod != nullptr && any->version() < pod->returned_version) {
+        return; // about a predecessor
+    }
     if (pod != nullptr && (now == nullptr || now->uid() != pod->uid())) {
         if (pod->was_saved && !known.is_set()) {
             tell_discarded(pod->space() + "/" + pod->name());
@@ -121,6 +124,7 @@ void Roster::changed(const client::ObjectPtr &before, const client::ObjectPtr &n
     if (current == nullptr) {
         adopt(now);
     } else if (current->uid() == now->uid()) {
+        current->returned_version = 0;
         current->update(now);
     }
 }
@@ -128,8 +132,14 @@ void Roster::changed(const client::ObjectPtr &before, const client::ObjectPtr &n
 // A control plane that lost power may have forgotten the last status writes.
 void Roster::listed() {
     for (const PodPtr &pod : registry_.all()) {
-        if (client::ObjectPtr object = watch_.find(pod->space(), pod->name())) {
-            pod->relisted(std::move(object));
+        if (watch_.version() < pod->returned_version) {
+            continue;
+        }
+        const client::ObjectPtr object = watch_.find(pod->space(), pod->name());
+        if (object != nullptr && object->uid() == pod->uid()) {
+            pod->relisted(object);
+        } else if (std::exchange(pod->returned_version, 0) != 0) { // `changed` may have skipped this
+            changed(client::ObjectPtr(pod->pod()), object);
         }
     }
     if (!known.is_set()) {

@@ -18,7 +18,7 @@ from kube32.client.tasks import Tasks
 from kube32.client.transport import Transport
 from kube32.contract import NAMES, Limits, text
 from kube32.formats.footprint import pool_overhead
-from kube32.formats.objects import Obj, key_of, spec_of, uid_of
+from kube32.formats.objects import Obj, key_of, spec_of, uid_of, version_of
 from kube32.kubelet.calls.threads import NodeThreads
 from kube32.kubelet.endpoints.capacity import CapacityEndpoint
 from kube32.kubelet.endpoints.checkpoint import CheckpointEndpoint
@@ -336,6 +336,9 @@ class Kubelet:
     # --- pods come and go ---
 
     def _on_pod(self, kind: str, pod: Obj, old: Obj | None) -> None:
+        current = self.registry.worker(*key_of(pod))
+        if current is not None and version_of(pod) < current.returned_version:
+            return  # about a predecessor
         if old is not None and uid_of(old) != uid_of(pod):
             self._left(uid_of(old))
         if kind == "DELETED" or spec_of(pod).get("nodeName") != self.name:
@@ -343,6 +346,7 @@ class Kubelet:
             return
         worker = self.registry.get(uid_of(pod))
         if worker is not None:
+            worker.returned_version = 0
             worker.update(pod)
             self.registry.count_receivers()
             self._held.look_soon(worker)
@@ -364,14 +368,17 @@ class Kubelet:
     def _on_list(self) -> None:
         """A control plane that lost power may have forgotten the last second of reports."""
         for worker in self.registry.all():
+            if self._informer.version < worker.returned_version:
+                continue
             pod = self._informer.get(*worker.key)
-            if pod is not None:
+            if pod is not None and uid_of(pod) == worker.uid:
                 worker.relisted(pod)
-            is_from_disk = worker.hold is not None or worker in self._unconfirmed
-            if is_from_disk and (pod is None or uid_of(pod) != worker.uid):
+            elif worker.hold is not None or worker in self._unconfirmed:
                 if worker.hold is None and self._unconfirmed[worker]:
                     self._tell_discarded("/".join(worker.key))
                 self._left(worker.uid)
+            elif worker.returned_version:  # `_on_pod` may have skipped this
+                self._replace(worker)
         self._unconfirmed.clear()
         if self._node_status is not None and self.ready.is_set():
             self._node_status.send_again()

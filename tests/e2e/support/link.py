@@ -27,6 +27,9 @@ class Link:
         self._released = asyncio.Event()
         self._has_response = threading.Event()
         self._held_client: asyncio.StreamWriter | None = None
+        self._answered: set[asyncio.StreamWriter] = set()  # clients whose server has sent last
+        self._stalled: set[asyncio.StreamWriter] = set()
+        self._resumed = asyncio.Event()
         self._target = target
         self._loop = asyncio.new_event_loop()
         self._open = asyncio.Event()
@@ -78,6 +81,13 @@ class Link:
         me = asyncio.current_task()
         with suppress(OSError):
             while data := await source.read(65536):
+                if client is not None:
+                    self._answered.discard(client)
+                    self._stalled.discard(client)
+                elif sink in self._stalled:
+                    await self._resumed.wait()
+                else:
+                    self._answered.add(sink)
                 if self._is_holding and client is not None and data[0] == _TLS_APPLICATION_DATA:
                     await self._hold(data, source, sink, client)
                 if sink is self._held_client:
@@ -98,6 +108,7 @@ class Link:
             await self._stopped.wait()
         sink.close()
         self._writers.discard(sink)
+        self._answered.discard(sink)
 
     async def _hold(
         self,
@@ -175,6 +186,18 @@ class Link:
             self._open.set()
 
         self._do(mend())
+
+    def stall_streams(self) -> None:
+        """Delays the data of open watches until `resume_streams`. Responses to other requests pass."""
+
+        async def stall() -> None:
+            self._resumed.clear()
+            self._stalled = set(self._answered)
+
+        self._do(stall())
+
+    def resume_streams(self) -> None:
+        self._loop.call_soon_threadsafe(self._resumed.set)
 
     def forget(self, *, resets: bool = False) -> None:
         """The existing connections never pass a byte again; new ones work. They are never closed, unless the link

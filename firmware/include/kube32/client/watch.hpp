@@ -29,6 +29,8 @@ class Watch {
     async::Task<void> run();
     // The object of this name, as last seen.
     ObjectPtr find(const std::string &space, const std::string &name) const;
+    // The resourceVersion up to which it knows every change; 0 during a list.
+    uint64_t version() const;
 
   private:
     using Key = std::pair<std::string, std::string>;

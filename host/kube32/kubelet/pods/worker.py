@@ -10,7 +10,7 @@ from kube32.client.api import ApiError
 from kube32.client.tasks import Backoff, Tasks
 from kube32.contract import ABI, NAMES, text
 from kube32.formats.k32s import HeldEvent
-from kube32.formats.objects import Obj, annotation, metadata_of, spec_of, status_of
+from kube32.formats.objects import Obj, annotation, metadata_of, spec_of, status_of, version_of
 from kube32.formats.pins import pins
 from kube32.formats.times import seconds_since
 from kube32.formats.topics import topics_of
@@ -61,6 +61,8 @@ class PodWorker:
         self.handed_in = asyncio.Event()
         # Whether the pod is bound to another node, and only its copy is here.
         self.away = False
+        # The version with which it came back under another uid, until the watch has caught up; else 0.
+        self.returned_version = 0
         self._node = node
         self._tasks = Tasks()
         self._stopping: asyncio.Task[None] | None = None
@@ -495,6 +497,7 @@ class PodWorker:
     async def become(self, pod: Obj) -> None:
         """The pod came back under another uid, and the copy here is that pod from now on. It has not started yet."""
         await self.context.become(pod)
+        self.returned_version = version_of(pod)
         for container in self.containers:
             container.become()
         self.away = False
