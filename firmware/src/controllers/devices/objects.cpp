@@ -66,7 +66,7 @@ Value driver_environment(const Value &device, const Value &i2c, const Value &int
     return variables;
 }
 
-// Grants the serial port, the analog inputs and the other Devices that the spec names.
+// Grants the serial port, the analog inputs, the Secret and the other Devices that the spec names.
 void connect_own_driver(const Value &spec, Value &annotations, Value &container) {
     const auto grant = [&](const std::string &resource, const std::string &variable, const Value &value) {
         container.edit("resources").edit("limits").set(resource, "1");
@@ -83,6 +83,9 @@ void connect_own_driver(const Value &spec, Value &annotations, Value &container)
     for (const Member &pin : spec["adc"]) {
         grant(cat("esp32.io/adc1-channel-", Value(pin.integer() - 1)),
               devices::variable_name("PIN_", pin.key()), pin);
+    }
+    if (const Value &secret = spec.at("secret.name")) {
+        container.set("envFrom", make_json("[{secretRef:{name:$}}]", secret));
     }
     std::string topics;
     for (const Value &name : spec["inputs"]) {

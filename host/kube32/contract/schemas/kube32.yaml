@@ -113,9 +113,15 @@ types:
       calibration: {type: "{DeviceCalibration}", doc: Corrections by the name of the reading.}
       image: {type: string, doc: A module to run instead of the built-in driver.}
       python: {type: string, doc: "The compiled program, if image is the Python runtime. kube32-cli deploy sets both."}
+      secret: {type: DeviceSecret, doc: A Secret whose keys become environment variables of the driver.}
       memory: {type: quantity, doc: "The driver's memory limit. Defaults to 3Ki for a built-in driver, and to 6Ki for your own."}
       activation: {type: string, enum: [Always, OnDemand], idle: drivers always run, idle_unless: Always, doc: Accepted for upstream manifests.}
       idleSeconds: {type: int32, idle: drivers always run, doc: Accepted for upstream manifests.}
+  DeviceSecret:
+    doc: A Secret in the Device's namespace.
+    fields:
+      name: {type: "string!", doc: Its name.}
+      revision: {type: string, doc: Any text. Change it to restart the driver with new values.}
   DeviceCalibration:
     doc: The correction of a reading.
     fields:

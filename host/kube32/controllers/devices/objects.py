@@ -78,7 +78,7 @@ def pod_of(device: Obj, last_node: Obj) -> Obj:
 
 
 def _connect_own_driver(spec: Obj, annotations: Obj, container: Obj) -> None:
-    """Grants the serial port, the analog inputs and the other Devices that the spec names."""
+    """Grants the serial port, the analog inputs, the Secret and the other Devices that the spec names."""
     limits, variables = container["resources"]["limits"], container["env"]
     if "uart" in spec:
         uart = {"port": 1, "baud": 9600} | spec["uart"]
@@ -89,6 +89,8 @@ def _connect_own_driver(spec: Obj, annotations: Obj, container: Obj) -> None:
     for name, pin in spec.get("adc", {}).items():
         limits[f"esp32.io/adc1-channel-{pin - 1}"] = "1"
         variables.append({"name": variable_name("PIN_", name), "value": str(pin)})
+    if secret := spec.get("secret", {}).get("name"):
+        container["envFrom"] = [{"secretRef": {"name": secret}}]
     if inputs := spec.get("inputs"):
         annotations[NAMES.ann_topics] = ",".join(NAMES.device_topic_prefix + name for name in inputs)
         container["securityContext"] = {"capabilities": {"add": ["SERVICE_CALL"]}}
