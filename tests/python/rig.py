@@ -1,11 +1,14 @@
 """Runs the real runtime under wasmtime, with a fake clock and host functions that a test can replace."""
 
+import ast
 import json
 import struct
 import textwrap
+import warnings
 from functools import cache
 
-from kube32.python import archive, compiling, runtime
+from kube32.python import _library, archive, compiling, runtime
+from kube32.python._references import References, references_of
 
 AGAIN, NOENT = -11, -2
 
@@ -21,11 +24,18 @@ def _loaded():
 
 def packed(sources, flags=0, is_indented=True):
     sources = {"main.py": sources} if isinstance(sources, str) else sources
-    compiled = {
-        name: runtime.compiler().compile(name, textwrap.dedent(text) if is_indented else text)
-        for name, text in sources.items()
-    }
-    return archive.program(compiled, flags).encode()
+    sources = {name: textwrap.dedent(text) if is_indented else text for name, text in sources.items()}
+    compiled = {name: runtime.compiler().compile(name, text) for name, text in sources.items()}
+    library = _library.modules_for({name: _references(name, text) for name, text in sources.items()})
+    return archive.program(compiled | library, flags).encode()
+
+
+def _references(name, text):
+    try:
+        with warnings.catch_warnings(action="ignore"):
+            return references_of(ast.parse(text), name)
+    except SyntaxError:  # a few of MicroPython's tests
+        return References()
 
 
 class Pod:

@@ -36,5 +36,5 @@ def test_the_licences_are_beside_the_module():
 
 
 def test_every_module_that_deploy_accepts_can_be_imported():
-    names = sorted(program.available())
-    assert Pod(f"for name in {names}:\n    __import__(name)\nprint('ok')", memory=128 << 10).log == ["ok"]
+    names = ", ".join(sorted(program.available()))
+    assert Pod(f"import {names}\nprint('ok')", memory=256 << 10).log == ["ok"]

@@ -34,7 +34,7 @@ def _packed(modules: Mapping[str, bytes], flags: int) -> bytes:
 
 
 def library(modules: Mapping[str, bytes]) -> bytes:
-    """The runtime's data segment. `modules` has compiled code by the path of its source."""
+    """An archive as bytes, without flags. `modules` has compiled code by the path of its source."""
     return _packed(modules, 0) + bytes(_CHUNK_BYTES)
 
 

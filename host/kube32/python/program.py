@@ -4,12 +4,13 @@ import ast
 import re
 import warnings
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
 
 from kube32.formats.text_files import TextError, read_text
-from kube32.python import archive, runtime
+from kube32.python import _library, archive, runtime
+from kube32.python._references import References, references_of
 from kube32.python.needs import Needs, needs_of, nodes_of
 from kube32.sdk.errors import SdkError
 
@@ -20,6 +21,8 @@ BUILT_IN = frozenset({
 })  # fmt: skip
 """MicroPython's own modules. The library adds those in firmware/modules/python/lib."""
 _WITHOUT_ALIAS = {"builtins", "framebuf", "gc", "math", "micropython"}
+# A folder without __init__.py cannot replace these modules.
+_RESERVED = {*BUILT_IN, *(name.partition(".")[0] for name in _library.FOR_DYNAMIC_CODE)}
 _SOURCE_BYTES = 1 << 18
 _NO_SOCKETS = "a pod has no sockets: use kube32.route, requests or kube32.mqtt"
 _ADVICE = {
@@ -39,11 +42,14 @@ _NATIVE = re.compile(r"^[ \t]*@micropython\.native[ \t]*$", re.MULTILINE)
 
 @dataclass(frozen=True, slots=True)
 class Program:
-    """`modules` has the compiled code by the path from which the runtime imports it."""
+    """`modules` has the compiled code by the path from which the runtime imports it. `library` has, in the same way,
+    the library modules that it reaches.
+    """
 
     file: Path
     modules: dict[str, bytes]
     needs: Needs
+    library: dict[str, bytes] = field(default_factory=dict)
 
     @property
     def code_bytes(self) -> int:
@@ -52,12 +58,12 @@ class Program:
 
     def packed(self, flags: int = 0) -> str:
         """As archive.program."""
-        return archive.program(self.modules, flags)
+        return archive.program(self.modules | self.library, flags)
 
 
 @cache
 def available() -> frozenset[str]:
-    """The top-level modules that every pod has. Most built-in ones also have a name with the prefix u."""
+    """The top-level modules that a program can import. Most built-in ones also have a name with the prefix u."""
     library = {path.stem for path in (runtime.OWN / "lib").iterdir()}
     return frozenset(
         {*BUILT_IN, *(f"u{name}" for name in BUILT_IN - _WITHOUT_ALIAS), *library, "__main__", "_k32"}
@@ -68,6 +74,7 @@ def read(file: Path) -> Program:
     """Other modules are beside the file, or in `lib` there. Raises SdkError with the file and the line."""
     modules: dict[str, bytes] = {}
     trees: dict[Path, ast.Module] = {}
+    references: dict[str, References] = {}
     pending: dict[str, Path | None] = {MAIN: file}
     while pending:
         path, source = pending.popitem()
@@ -75,8 +82,10 @@ def read(file: Path) -> Program:
             continue
         if source is None:  # a package without __init__.py
             modules[path] = runtime.compiler().compile(path, "")
+            references[path] = References()
             continue
         modules[path], trees[source] = _compiled(source, file.name if source == file else path)
+        references[path] = references_of(trees[source], path)
         package = path.split("/")[:-1]
         for line, name, is_required in _imports(trees[source], package, source == file):
             found = _located(file.parent, name)
@@ -84,7 +93,9 @@ def read(file: Path) -> Program:
                 advice = _ADVICE.get(name[0], "copy a MicroPython version of it into the project")
                 raise SdkError(f"{source}:{line}: there is no module {name[0]}; {advice}", 1)
             pending |= found
-    return Program(file, dict(sorted(modules.items())), needs_of(trees, file))
+    return Program(
+        file, dict(sorted(modules.items())), needs_of(trees, file), _library.modules_for(references)
+    )
 
 
 def _compiled(file: Path, name: str) -> tuple[bytes, ast.Module]:
@@ -133,7 +144,7 @@ def _located(folder: Path, name: list[str]) -> dict[str, Path | None]:
             elif (root / f"{path}.py").is_file():
                 found[f"{path}.py"] = root / f"{path}.py"
                 break
-            elif name[0] not in available() and any((root / path).glob("**/*.py")):
+            elif name[0] not in _RESERVED and any((root / path).glob("**/*.py")):
                 found[f"{path}/__init__.py"] = None
             else:
                 break

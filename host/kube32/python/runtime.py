@@ -14,8 +14,10 @@ from kube32.sdk.errors import SdkError
 OWN = paths.FIRMWARE / "modules" / "python"
 """The port and the library."""
 MODULE, NOTICES = "micropython.wasm", "LICENSES.txt"
+SOURCES = "library.json"
+"""The file beside the module that has MicroPython's own Python modules."""
 PREBUILT = paths.ROOT / "python-runtime"
-"""Where kube32_build/bundling.py puts both files."""
+"""Where kube32_build/bundling.py puts these files."""
 NAME_PREFIX = "python-"
 _DIGEST_CHARS = 12
 
@@ -66,7 +68,7 @@ def _built() -> Path:
     if not (folder / MODULE).is_file():
         from filelock import FileLock
 
-        from kube32.python.builder.assembly import build
+        from kube32.python.builder.assembly import build, python_sources
 
         cache_dir().mkdir(parents=True, exist_ok=True)
         with FileLock(cache_dir() / "lock"):
@@ -74,18 +76,17 @@ def _built() -> Path:
                 module, notices = build(OWN, cache_dir(), _report)
                 folder.mkdir(exist_ok=True)
                 write_atomic(folder / NOTICES, notices.encode(), mode=0o644)
+                write_atomic(folder / SOURCES, python_sources(cache_dir()), mode=0o644)
                 write_atomic(folder / MODULE, module, mode=0o644)
     return folder / MODULE
 
 
 def _inputs_digest() -> str:
-    """Changes with the port, the library and the build's code, which pins the source and the compiler."""
+    """Changes with the port and the build's code, which pins the source and the compiler."""
     package = Path(__file__).parent
     files = [
         *OWN.glob("port/*.[ch]"),
-        *OWN.glob("lib/**/*.py"),
         *package.glob("builder/*.py"),
-        package / "archive.py",
     ]
     digest = hashlib.sha256()
     for file in sorted(files):

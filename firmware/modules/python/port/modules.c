@@ -1,5 +1,5 @@
-// Imports compiled modules from two archives: the program, which is a file in base64, and the library, which
-// is a passive data segment. Neither takes the pod's memory. kube32/python/archive.py describes the format.
+// Imports compiled modules from the program, which is a file in base64 and so takes none of the pod's memory.
+// kube32/python/archive.py describes the format.
 #include <string.h>
 
 #include "lib/uzlib/uzlib.h"
@@ -10,16 +10,10 @@
 
 #include "port.h"
 
-// The build replaces this body with memory.init.
-__attribute__((noinline, export_name("py_read_library"))) void read_library(void *out, uint32_t at,
-                                                                            uint32_t size) {
-    __asm__ volatile("" : : "r"(out), "r"(at), "r"(size) : "memory");
-}
-
-enum { LIBRARY = -1, CHUNK_BYTES = 48, CHUNK_CHARS = CHUNK_BYTES / 3 * 4 };
+enum { CHUNK_BYTES = 48, CHUNK_CHARS = CHUNK_BYTES / 3 * 4 };
 
 typedef struct {
-    int32_t file; // or LIBRARY
+    int32_t file;
     uint32_t at, loaded_chunk;
     uint8_t chunk[CHUNK_CHARS];
 } Archive;
@@ -31,10 +25,6 @@ static uint32_t base64_digit(uint8_t c) {
 static void load_chunk(Archive *archive, uint32_t number) {
     uint8_t *chunk = archive->chunk;
     archive->loaded_chunk = number;
-    if (archive->file == LIBRARY) {
-        read_library(chunk, number * CHUNK_BYTES, CHUNK_BYTES);
-        return;
-    }
     memset(chunk, 'A', CHUNK_CHARS); // zeros follow the end of the file
     if (k32_fs_seek(archive->file, (int32_t)(number * CHUNK_CHARS), K32_SEEK_SET) >= 0) {
         k32_fs_read(archive->file, chunk, CHUNK_CHARS);
@@ -61,10 +51,9 @@ static uint32_t next_size(Archive *archive) {
     return low | next_byte(archive) << 8;
 }
 
-static void open_archive(Archive *archive, bool is_program) {
-    archive->file =
-        is_program ? k32_fs_open(PROGRAM_FILE, sizeof PROGRAM_FILE - 1, K32_FS_O_RDONLY) : LIBRARY;
-    if (is_program && archive->file < 0) {
+static void open_archive(Archive *archive) {
+    archive->file = k32_fs_open(PROGRAM_FILE, sizeof PROGRAM_FILE - 1, K32_FS_O_RDONLY);
+    if (archive->file < 0) {
         mp_raise_OSError(-archive->file);
     }
     archive->at = PROGRAM_HEADER_BYTES;
@@ -72,37 +61,30 @@ static void open_archive(Archive *archive, bool is_program) {
 }
 
 static void close_archive(Archive *archive) {
-    if (archive->file != LIBRARY) {
-        k32_fs_close(archive->file);
-    }
+    k32_fs_close(archive->file);
 }
 
 // Leaves the archive open. For a file, the next field is its unpacked size.
 static mp_import_stat_t find(Archive *archive, const char *path) {
     const size_t length = strlen(path);
-    for (bool is_program = true;; is_program = false) {
-        open_archive(archive, is_program);
-        for (size_t name_length; (name_length = next_byte(archive)) != 0;) {
-            const uint32_t name_end = archive->at + name_length;
-            size_t same = 0;
-            while (same < length && same < name_length && next_byte(archive) == (uint8_t)path[same]) {
-                same++;
-            }
-            if (same == length && name_length > length && next_byte(archive) == '/') {
-                return MP_IMPORT_STAT_DIR;
-            }
-            archive->at = name_end;
-            const uint32_t packed_bytes = next_size(archive);
-            if (same == length && name_length == length) {
-                return MP_IMPORT_STAT_FILE;
-            }
-            archive->at += 2 + packed_bytes;
+    open_archive(archive);
+    for (size_t name_length; (name_length = next_byte(archive)) != 0;) {
+        const uint32_t name_end = archive->at + name_length;
+        size_t same = 0;
+        while (same < length && same < name_length && next_byte(archive) == (uint8_t)path[same]) {
+            same++;
         }
-        if (!is_program) {
-            return MP_IMPORT_STAT_NO_EXIST;
+        if (same == length && name_length > length && next_byte(archive) == '/') {
+            return MP_IMPORT_STAT_DIR;
         }
-        close_archive(archive);
+        archive->at = name_end;
+        const uint32_t packed_bytes = next_size(archive);
+        if (same == length && name_length == length) {
+            return MP_IMPORT_STAT_FILE;
+        }
+        archive->at += 2 + packed_bytes;
     }
+    return MP_IMPORT_STAT_NO_EXIST;
 }
 
 mp_import_stat_t mp_import_stat(const char *path) {
@@ -150,7 +132,7 @@ mp_lexer_t *mp_lexer_new_from_file(qstr path) {
 
 unsigned program_flags(void) {
     Archive archive;
-    open_archive(&archive, true);
+    open_archive(&archive);
     archive.at = PROGRAM_FLAGS_AT;
     const unsigned flags = next_byte(&archive);
     close_archive(&archive);

@@ -1,16 +1,17 @@
 """The steps from the source archive to the runtime's module and its licence notices."""
 
+import json
 import re
 import tempfile
 from collections.abc import Callable
+from functools import lru_cache
 from pathlib import Path
 
-from kube32.python import archive
+from kube32.contract import limits_for
 from kube32.python.builder import binary as w
 from kube32.python.builder import compiler, source
 from kube32.python.builder.exceptions import lower_exceptions
 from kube32.python.builder.roots import collection_tests, spill_roots
-from kube32.python.compiling import Compiler
 
 _PARTS = (
     "py/",
@@ -33,42 +34,42 @@ _NOTICES = {
 
 
 def build(own: Path, cache: Path, report: Callable[[str], None]) -> tuple[bytes, str]:
-    """Returns the module and the notices. `own` has the port and the library. Raises SdkError."""
+    """Returns the module and the notices. `own` has the port. Raises SdkError."""
     zig = compiler.find_zig()
     report(f"getting the source of MicroPython {source.VERSION}")
-    files = source.files_of(source.archive(cache), _PARTS)
+    files = dict(_upstream(cache))
     files |= {f"port/{path.name}": path.read_bytes() for path in (own / "port").glob("*.[ch]")}
     report("compiling")
     with tempfile.TemporaryDirectory() as scratch:
         for name, content in files.items():
             Path(scratch, name).parent.mkdir(parents=True, exist_ok=True)
             Path(scratch, name).write_bytes(content)
-        linked = compiler.link(Path(scratch), zig)
-    report("adding the library")
-    return finish(linked, own, files), _notices(files, own)
+        linked = compiler.link(Path(scratch), zig, cache / "objects")
+    module = finish(linked, own, files)
+    margin = limits_for("board").module_bytes - len(module)
+    report(f"it has {len(module)} bytes, {margin} below the limit of a board without PSRAM")
+    return module, _notices(files, own)
+
+
+def python_sources(cache: Path) -> bytes:
+    """MicroPython's modules that are written in Python, by path, as JSON. Raises SdkError."""
+    paths = [f"asyncio/{name}.py" for name in _ASYNCIO]
+    return json.dumps({path: _upstream(cache)[f"extmod/{path}"].decode() for path in paths}).encode()
+
+
+@lru_cache(1)
+def _upstream(cache: Path) -> dict[str, bytes]:
+    return source.files_of(source.archive(cache), _PARTS)
 
 
 def finish(linked: bytes, own: Path, files: dict[str, bytes]) -> bytes:
-    """Rewrites the linker's output for nodes, and adds the library, which the module itself compiles."""
+    """Rewrites the linker's output for nodes. The other arguments are unused."""
     module = w.Module(linked)
     may_collect = collection_tests(module, module.exports.pop("py_collect")[1])
     lower_exceptions(module)
     spill_roots(module, may_collect)
-    arguments: list[w.Instruction] = [(w.LOCAL_GET, index) for index in range(3)]
     set_stack = module.functions[module.exports["py_set_stack"][1]]
-    set_stack.code = [arguments[0], (w.GLOBAL_SET, w.STACK_POINTER), (w.END, None)]
-
-    sources = {f"asyncio/{name}.py": files[f"extmod/asyncio/{name}.py"] for name in _ASYNCIO}
-    sources |= {
-        path.relative_to(own / "lib").as_posix(): path.read_bytes() for path in (own / "lib").rglob("*.py")
-    }
-    tool = Compiler(module.encoded())
-    compiled = {
-        name: tool.compile(name, sources[name].decode(), is_stripped=True) for name in sorted(sources)
-    }
-    segment = module.add_passive_data(archive.library(compiled))
-    read_library = module.functions[module.exports.pop("py_read_library")[1]]
-    read_library.code = [*arguments, (w.PREFIX, (w.MEMORY_INIT, segment, 0)), (w.END, None)]
+    set_stack.code = [(w.LOCAL_GET, 0), (w.GLOBAL_SET, w.STACK_POINTER), (w.END, None)]
     return module.encoded()
 
 

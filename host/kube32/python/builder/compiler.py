@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from kube32.python.builder import bindings as host_functions
+from kube32.python.builder._objects import ObjectCache
 from kube32.python.builder.source import VERSION
 from kube32.sdk.errors import SdkError
 from kube32.sdk.rendering import C_HEADER, bindings
@@ -53,8 +54,11 @@ def find_zig() -> Path:
     return Path(found.origin).parent
 
 
-def link(tree: Path, zig: Path) -> bytes:
-    """The linker's output. `tree` has MicroPython's source, and the port in `port`. Raises SdkError."""
+def link(tree: Path, zig: Path, cache: Path | None = None) -> bytes:
+    """The linker's output. `tree` has MicroPython's source, and the port in `port`.
+
+    Object files are kept in the folder `cache`. Raises SdkError.
+    """
     headers = [
         zig / "lib" / folder
         for folder in ("include", "libc/include/wasm-wasi-musl", "libc/include/generic-musl")
@@ -63,17 +67,23 @@ def link(tree: Path, zig: Path) -> bytes:
     clang = [str(zig / "zig"), "clang", *_TARGET, *_OPTIONS, *includes]
     sources = _sources(tree)
     _generate_headers(tree, clang, sources)
+    kept = ObjectCache(cache or tree / "objects", tree)
 
     def compile_one(source: str) -> str:
         level = "-Os" if Path(source).stem in _HOT else "-Oz"
         types = _NEWLIB_TYPES if source.startswith("lib/libm/") else ()
         # The code generator adds calls of libc.c's functions, after link-time optimization would have dropped them.
         stage = "-fno-lto" if source == "port/libc.c" else "-flto"
-        _run([*clang, *_SETJMP, *types, stage, level, "-c", source, "-o", f"{source}.o"], tree)
+        options = [*_SETJMP, *types, stage, level, "-c", source, "-o", f"{source}.o"]
+        key = kept.key(source, [VERSION, ZIGLANG_VERSION, *_TARGET, *_OPTIONS, *options])
+        if not kept.restore(key, tree / f"{source}.o"):
+            _run([*clang, *options], tree)
+            kept.store(key, tree / f"{source}.o")
         return f"{source}.o"
 
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         objects = list(pool.map(compile_one, sources))
+    kept.prune()
     _run(
         [
             str(zig / "zig"),

@@ -1,0 +1,112 @@
+"""Selects and compiles the library modules that a program reaches. They are packed with the program."""
+
+import ast
+from collections.abc import Iterable, Iterator, Mapping
+from functools import cache
+
+import orjson
+
+from kube32.contract import ABI
+from kube32.python import runtime
+from kube32.python._references import References, references_of
+
+ALIASES = {f"u{name}": name for name in ("asyncio", "os", "requests", "select", "time")}
+FOR_DYNAMIC_CODE = (
+    *("__future__", "asyncio.?", "kube32.?", "os", "requests", "select", "time", "typing", *ALIASES),
+    *(f"machine.{name}" for name in ("Pin", "I2C", "SoftI2C", "UART", "PWM", "ADC")),
+)
+"""What text that is passed to `exec` or `eval` can always import. A `?` stands for every name of a package."""
+_DENIED = "_denied"  # the port imports it when a host function lacks its grant
+_DRIVER = "kube32.driver"  # works only in a Device, whose program must name it
+
+
+def module_name(path: str) -> str:
+    """Such as `a.b` for a/b.py and a/b/__init__.py."""
+    return path.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
+
+
+@cache
+def sources() -> dict[str, str]:
+    """Our modules and MicroPython's, by path. Raises SdkError."""
+    folder = runtime.OWN / "lib"
+    found: dict[str, str] = orjson.loads(runtime.runtime().file.with_name(runtime.SOURCES).read_bytes())
+    for file in folder.rglob("*.py"):
+        found[file.relative_to(folder).as_posix()] = file.read_text(encoding="utf-8")
+    return found
+
+
+@cache
+def paths() -> dict[str, str]:
+    """The path of each module, by its dotted name."""
+    return {module_name(path): path for path in sources()}
+
+
+@cache
+def references(path: str) -> References:
+    """Those of a library module."""
+    return references_of(ast.parse(sources()[path]), path)
+
+
+@cache
+def compiled(path: str) -> bytes:
+    """A library module, without line numbers."""
+    return runtime.compiler().compile(path, sources()[path], is_stripped=True)
+
+
+def modules_for(program: Mapping[str, References]) -> dict[str, bytes]:
+    """The compiled modules to pack with a program's files. Both are by path."""
+    is_dynamic = any(file.can_import_anything for file in program.values())
+    return {path: compiled(path) for path in reached(program, is_dynamic=is_dynamic)}
+
+
+def reached(program: Mapping[str, References], *, is_dynamic: bool = False) -> list[str]:
+    """The paths of the library modules that a program's files may import, directly or through others."""
+    names = {name for file in program.values() for name, _ in file.imports}
+    names.update(_attributes(list(program.values())), FOR_DYNAMIC_CODE * is_dynamic, ["_repl"])
+    words = {word for file in program.values() for word in file.words}
+    found: set[str] = set()
+    while more := {path for name in names for path in _run_by(name, program)} - found:
+        found |= more
+        for file in map(references, more):
+            words |= file.words
+            names.update(_attributes([file]))
+        for file in map(references, found - {f"{alias}.py" for alias in ALIASES}):
+            names.update(name for name, user in file.imports if is_dynamic or not user or user in words)
+        if names & _granted_functions():
+            names.add(_DENIED)
+    return sorted(found)
+
+
+@cache
+def _granted_functions() -> set[str]:
+    return {f"_k32.{name.partition('_')[2]}" for name, each in ABI.functions.items() if each.grant}
+
+
+def _attributes(files: list[References]) -> Iterator[str]:
+    """The dotted names that are reached through imported modules. Files may share these variables."""
+    used: dict[str, set[str]] = {}
+    for file in files:
+        for owner, name in [*file.attributes, *((value, "?") for value in file.values)]:
+            used.setdefault(owner, set()).add(name)
+    for variable, module in {binding for file in files for binding in file.bindings}:
+        yield from (f"{module}.{name}" for name in used.get(variable, ()))
+
+
+def _run_by(name: str, own: Iterable[str]) -> Iterator[str]:
+    """The paths of the library modules on the way to a dotted name. The program's `own` files take precedence."""
+    parts = name.split(".")
+    if parts[0] in ALIASES and f"{parts[0]}.py" not in own:
+        yield paths()[parts[0]]
+        parts[0] = ALIASES[parts[0]]
+    for length in range(1, len(parts) + 1):
+        stem = "/".join(parts[:length])
+        if f"{stem}.py" in own:
+            return
+        if f"{stem}/__init__.py" in own or not (path := paths().get(module_name(stem))):
+            continue
+        yield path
+        if path.endswith("/__init__.py") and length < len(parts):
+            for lazy, target in references(path).lazy.items():
+                is_named = parts[length] == lazy or (parts[length] == "?" and target != _DRIVER)
+                if is_named and target != name:
+                    yield from _run_by(target, own)

@@ -1,0 +1,91 @@
+"""Finds the modules and names that a Python file refers to, so that only those parts of the library are packed."""
+
+import ast
+from dataclasses import dataclass, field
+
+_RUNS_TEXT = {"eval", "exec", "compile", "__import__"}
+
+
+@dataclass(slots=True)
+class References:
+    """What one file refers to."""
+
+    imports: list[tuple[str, str]] = field(default_factory=list)
+    """Each dotted name, with the public function that imports it, or ""."""
+    lazy: dict[str, str] = field(default_factory=dict)
+    """The module of each name that a package loads on first use."""
+    bindings: set[tuple[str, str]] = field(default_factory=set)
+    """Each variable that an import assigns, with the dotted name of its value."""
+    attributes: set[tuple[str, str]] = field(default_factory=set)
+    """Each pair such as `a.b`."""
+    values: set[str] = field(default_factory=set)
+    """The variables that are used other than to get an attribute."""
+    words: set[str] = field(default_factory=set)
+    """The variables, attributes, imported names and strings."""
+
+    @property
+    def can_import_anything(self) -> bool:
+        """Whether it runs code, or imports a module, that is known only at run time."""
+        from_builtins = {name for owner, name in self.attributes if owner == "builtins"}
+        return bool(_RUNS_TEXT & (self.values | from_builtins))
+
+
+def references_of(tree: ast.Module, path: str) -> References:
+    """`path` is that from which the runtime imports the file."""
+    found, package = References(), path.split("/")[:-1]
+    pending: list[tuple[ast.AST, str]] = [(tree, "")]
+    while pending:
+        node, function = pending.pop()
+        if isinstance(node, ast.FunctionDef) and not function and not node.name.startswith("_"):
+            function = node.name
+        pending += [(child, function) for child in _note(found, node, function, package)]
+    return found
+
+
+def _note(found: References, node: ast.AST, function: str, package: list[str]) -> list[ast.AST]:
+    """Returns the children that remain to be visited."""
+    match node:
+        case ast.If(ast.Constant(False), body, otherwise):
+            for line in body:
+                if isinstance(line, ast.ImportFrom):
+                    base = _base(line, package)
+                    found.lazy |= {alias.name: ".".join([*base, alias.name]) for alias in line.names}
+            return [*otherwise]
+        case ast.Assign([ast.Name("_attrs")], ast.Dict() as table) if package == ["asyncio"]:
+            found.lazy |= {name: f"asyncio.{part}" for name, part in ast.literal_eval(table).items()}
+        case ast.Import(aliases):
+            for alias in aliases:
+                top = alias.name.partition(".")[0]
+                found.imports.append((alias.name, function))
+                found.bindings.add((alias.asname, alias.name) if alias.asname else (top, top))
+        case ast.ImportFrom(_, aliases):
+            for alias in aliases:
+                name = ".".join([*_base(node, package), alias.name])
+                found.imports.append((name, function))
+                found.bindings.add((alias.asname or alias.name, name))
+                found.words.add(alias.name)
+        case ast.Call(ast.Name("__import__"), [ast.Constant(str(name)), *_]):
+            found.imports.append((f"{name}.?", function))
+            return []
+        case ast.Call(ast.Name("getattr" | "hasattr"), [ast.Name(owner), ast.Constant(str(name)), *rest]):
+            found.attributes.add((owner, name))
+            found.words.add(name)
+            return [*rest]
+        case ast.Attribute(value, name):
+            found.words.add(name)
+            if isinstance(value, ast.Attribute):
+                found.attributes.add((value.attr, name))
+            elif isinstance(value, ast.Name):
+                found.attributes.add((value.id, name))
+                return []
+        case ast.Name(name, ast.Load()):
+            found.values.add(name)
+            found.words.add(name)
+        case ast.Constant(str(text)):
+            found.words.add(text)
+    return [*ast.iter_child_nodes(node)]
+
+
+def _base(node: ast.ImportFrom, package: list[str]) -> list[str]:
+    start = package[: max(0, len(package) + 1 - node.level)] if node.level else []
+    return start + (node.module.split(".") if node.module else [])
