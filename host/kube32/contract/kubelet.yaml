@@ -84,6 +84,7 @@ endpoints:
     parameters:
       image:  "the container's image"
       digest: "the SHA-256 of its module, in hex"
+      program: "the reference to its stored Python program, if it has one"
     refusals: [BadRequest, NotFound, InsufficientStorage]
   thaw:
     methods: [POST]

@@ -386,6 +386,18 @@ class Limits(Constants):
     """3000: one event to one node; later it is lost"""
     node_pods: Final[int]
     """sim 110, board-psram 16, board 8: pods per node"""
+    node_request_slots: Final[int]
+    """board 1, others 2: reads, status writes and Events that a node with the firmware has in flight; its Lease has a further slot"""
+    node_publish_slots: Final[int]
+    """sim 110, board-psram 4, board 1: events of its pods that it has in flight"""
+    node_call_slots: Final[int]
+    """sim 512, board-psram 16, board 2: calls and forwarded requests that it has in flight through the control plane"""
+    node_response_ms: Final[int]
+    """8000: it cancels a request of its own, and frees the slot, if the response has not begun in this time"""
+    node_publish_bytes: Final[int]
+    """sim 16777216, board-psram 65536, board 6144: events of all its pods that wait for a slow control plane; beyond it, each pod keeps only its last two"""
+    node_object_bytes: Final[int]
+    """sim 1073741824, board-psram 1048576, board 32768: heap that it grants to large Pod objects, at rest and while one is received; the pod budget is charged the rest"""
     node_followed_logs: Final[int]
     """laptop 10000, sim 512, board-psram 12, board 2: logs that are followed at one time on one node (503 if exceeded), so that commands and OTA updates find a connection"""
     node_log_bytes: Final[int]
@@ -750,6 +762,12 @@ class Limits(Constants):
         routes_push_ms: int = ...,
         topic_delivery_ms: int = ...,
         node_pods: int = ...,
+        node_request_slots: int = ...,
+        node_publish_slots: int = ...,
+        node_call_slots: int = ...,
+        node_response_ms: int = ...,
+        node_publish_bytes: int = ...,
+        node_object_bytes: int = ...,
         node_followed_logs: int = ...,
         node_log_bytes: int = ...,
         storage_file_bytes: int = ...,

@@ -205,6 +205,12 @@ limits:
 
   # --- nodes ---
   node_pods:                  {value: {sim: 110, board-psram: 16, board: 8}, note: "pods per node"}
+  node_request_slots:         {value: {board: 1, others: 2}, note: "reads, status writes and Events that a node with the firmware has in flight; its Lease has a further slot"}
+  node_publish_slots:         {value: {sim: 110, board-psram: 4, board: 1}, note: "events of its pods that it has in flight"}
+  node_call_slots:            {value: {sim: 512, board-psram: 16, board: 2}, note: "calls and forwarded requests that it has in flight through the control plane"}
+  node_response_ms:           {value: 8000, note: "it cancels a request of its own, and frees the slot, if the response has not begun in this time"}
+  node_publish_bytes:         {value: {sim: 16777216, board-psram: 65536, board: 6144}, note: "events of all its pods that wait for a slow control plane; beyond it, each pod keeps only its last two"}
+  node_object_bytes:          {value: {sim: 1073741824, board-psram: 1048576, board: 32768}, note: "heap that it grants to large Pod objects, at rest and while one is received; the pod budget is charged the rest"}
   node_followed_logs:         {value: {laptop: 10000, sim: 512, board-psram: 12, board: 2}, note: "logs that are followed at one time on one node (503 if exceeded), so that commands and OTA updates find a connection"}
   node_log_bytes:             {value: {sim: 67108864, board-psram: 131072, board: 8192}, note: "all container logs of a node with the firmware; the longest loses its oldest lines first"}
   storage_file_bytes:         {value: {laptop: 268435456, others: 8388608}, note: "size of a file uploaded to node storage (413 if exceeded)"}

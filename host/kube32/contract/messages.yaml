@@ -100,6 +100,7 @@ module_refusals:
   inline:            "annotation kube32.io/wasm-base64: {cause}"
   inline_base64:     "not base64: {what}"
   inline_gone:       "no module with {digest} is stored in this cluster; include the module itself, in base64"
+  program_gone:      "the Python program {reference} is not stored in this cluster; run kube32-cli deploy"
   inline_form:       "must be a module in base64; send the object as JSON, YAML or protobuf"
 
 # Files of a node's storage: nodes/<node>/proxy/storage/<path>.
@@ -282,6 +283,8 @@ statuses:
   event_queue_full:  "the container's queue is full ({limit} events, or {held} while frozen)"
   event_no_memory:   "the node is out of memory"
   resumed_offline:   "the control plane is unreachable: node {node} is starting the pods that are safe to run offline"
+  program_missing:   "cannot download the Python program: {cause}"
+  no_last_checkpoint: "the control plane took no final checkpoint of pod {pod}; on another node it would resume from its last periodic one"
   state_discarded:   "discarding the saved state of pod {pod}: the pod was deleted or replaced while node {node} was stopped"
   log_dropped:       "{count} log lines dropped: more than {limit} per second"
   configmap_missing: "configmap \"{name}\" not found"
@@ -551,6 +554,7 @@ scheduling:
   capability:        "{count} node(s) didn't have capability {name}"
   storage:           "{count} node(s) had no node storage"
   legacy_abi:        "{count} node(s) were boards, which cannot run a module built for the legacy pod ABI"
+  stored_program:    "{count} node(s) needed an update to run this Python program"
   hardware:          "{count} node(s) could not allocate the hardware ({cause})"
   cannot_restore:    "{count} node(s) could not restore the pod ({cause})"
   volume_node:       "{count} node(s) had volume node affinity conflict"
@@ -566,6 +570,7 @@ scheduling:
 # The same reasons about one node, for a Checkpoint with the action Check.
 node_refusals:
   legacy_abi:        "a board cannot run a module built for the legacy pod ABI"
+  stored_program:    "it needs an update to run this Python program"
   hardware:          "{cause}"
   cannot_restore:    "{cause}"
   not_ready:         "not Ready"

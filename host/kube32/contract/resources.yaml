@@ -768,6 +768,10 @@ names:
   saved_state_prefix: kube32.io/state/           # in a Node's volumesInUse, before NAMESPACE/PLURAL/NAME/GENERATION
   ann_blobs: kube32.io/blobs                     # names of the node's blobs that a pod may open
   ann_python_code: kube32.io/python-code         # the compiled program of a Python pod
+  program_upload_prefix: AGFzbQEAAAAADg1rdWJlMzIucHl0aG9u  # of a Python program that the API server is to store
+  program_reference_prefix: "python-sha256:"     # with a digest, what the API server leaves in its place
+  program_module: python-program                 # the Module name under which nodes download it
+  ann_stored_programs: kube32.io/stored-programs # of a Node that resolves such references: its kubeletVersion
   ann_python_repl: kube32.io/python-repl         # the input that kube32-cli repl last gave it
   ann_tick_interval: kube32.io/tick-interval
   ann_execution_budget: kube32.io/execution-budget

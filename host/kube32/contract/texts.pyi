@@ -1139,6 +1139,8 @@ class ModuleRefusals:
         """not base64: {what}"""
     def inline_gone(self, *, digest: object) -> str:
         """no module with {digest} is stored in this cluster; include the module itself, in base64"""
+    def program_gone(self, *, reference: object) -> str:
+        """the Python program {reference} is not stored in this cluster; run kube32-cli deploy"""
     def inline_form(self) -> str:
         """must be a module in base64; send the object as JSON, YAML or protobuf"""
 
@@ -1319,6 +1321,10 @@ class Statuses:
         """the node is out of memory"""
     def resumed_offline(self, *, node: object) -> str:
         """the control plane is unreachable: node {node} is starting the pods that are safe to run offline"""
+    def program_missing(self, *, cause: object) -> str:
+        """cannot download the Python program: {cause}"""
+    def no_last_checkpoint(self, *, pod: object) -> str:
+        """the control plane took no final checkpoint of pod {pod}; on another node it would resume from its last periodic one"""
     def state_discarded(self, *, pod: object, node: object) -> str:
         """discarding the saved state of pod {pod}: the pod was deleted or replaced while node {node} was stopped"""
     def log_dropped(self, *, count: object, limit: object) -> str:
@@ -1833,6 +1839,8 @@ class Scheduling:
         """{count} node(s) had no node storage"""
     def legacy_abi(self, *, count: object) -> str:
         """{count} node(s) were boards, which cannot run a module built for the legacy pod ABI"""
+    def stored_program(self, *, count: object) -> str:
+        """{count} node(s) needed an update to run this Python program"""
     def hardware(self, *, count: object, cause: object) -> str:
         """{count} node(s) could not allocate the hardware ({cause})"""
     def cannot_restore(self, *, count: object, cause: object) -> str:
@@ -1859,6 +1867,8 @@ class Scheduling:
 class NodeRefusals:
     def legacy_abi(self) -> str:
         """a board cannot run a module built for the legacy pod ABI"""
+    def stored_program(self) -> str:
+        """it needs an update to run this Python program"""
     def hardware(self, *, cause: object) -> str:
         """{cause}"""
     def cannot_restore(self, *, cause: object) -> str:

@@ -36,6 +36,7 @@ types:
       sizeBytes: {type: int64, doc: Size of the stored snapshot in bytes.}
       snapshotSha256: {type: string, doc: "The snapshot's trailer: SHA-256 of the bytes before it, in hex."}
       imageSha256: {type: string, doc: "SHA-256 of the pod's module, in hex. A restore into another module is refused."}
+      program: {type: string, doc: "Reference to the pod's Python program, which stays stored for a restore."}
       podTimeMs: {type: int64, doc: "The pod's clock at the snapshot, in milliseconds."}
       footprint: {type: CheckpointFootprint, doc: What a node must provide to restore the pod.}
       targetNode: {type: string, doc: "Target node of a Move."}
