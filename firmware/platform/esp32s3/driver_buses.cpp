@@ -9,6 +9,8 @@
 #include <esp_timer.h>
 #include <soc/soc_caps.h>
 
+#include <algorithm>
+
 namespace kube32::board {
 
 namespace {
@@ -47,6 +49,9 @@ class I2cDriver final : public hardware::I2cBus {
     // Every failed transfer is ESP_ERR_INVALID_STATE. Its duration and a probe tell the causes apart.
     int32_t transfer(uint32_t bus, uint8_t address, Bytes out, MutableBytes in) override {
         constexpr int timeout = hardware::i2c_timeout_ms;
+        if (devices_[bus] == nullptr) { // another container of the pod has closed it
+            return abi::K32_ERR_IO;
+        }
         if (out.empty() && in.empty()) {
             return probe(bus, address);
         }
@@ -93,7 +98,7 @@ class I2cDriver final : public hardware::I2cBus {
 // A plain array, because the interrupt also runs while the flash cache is off.
 volatile bool has_fifo_overflowed[SOC_UART_NUM];
 
-// The only error that can occur is an overflow: there is no parity, and framing errors raise no interrupt.
+// The only error that can occur is an overflow: parity and framing errors raise no interrupt.
 IRAM_ATTR void on_uart_event(uart_port_t port, uart_select_notif_t event, BaseType_t *) {
     if (event == UART_SELECT_ERROR_NOTIF) {
         has_fifo_overflowed[port] = true;
@@ -104,16 +109,16 @@ class UartDriver final : public hardware::Serial {
   public:
     int32_t open(uint32_t port, const hardware::BusSettings &settings) override {
         const auto number = uart_port_t(port);
-        uart_config_t config{};
-        config.baud_rate = int(settings.speed);
-        config.data_bits = UART_DATA_8_BITS;
-        config.stop_bits = UART_STOP_BITS_1;
-        config.source_clk = UART_SCLK_DEFAULT;
-        gpio_pullup_en(gpio_num_t(settings.pins[1])); // or an unconnected RX receives noise
+        for (const int8_t pin : settings.pins) {
+            if (pin >= 0) { // or an unconnected RX receives noise, and TX floats while the port is reopened
+                gpio_pullup_en(gpio_num_t(pin));
+            }
+        }
         esp_err_t error = uart_driver_install(number, settings.buffer_bytes + fifo_bytes, 0, 0, nullptr, 0);
-        error = error != ESP_OK ? error : uart_param_config(number, &config);
+        // Before the pins, so that the direction pin starts low.
+        error = error != ESP_OK ? error : configure(number, settings);
         error = error != ESP_OK ? error
-                                : uart_set_pin(number, settings.pins[0], settings.pins[1], UART_PIN_NO_CHANGE,
+                                : uart_set_pin(number, settings.pins[0], settings.pins[1], settings.direction,
                                                UART_PIN_NO_CHANGE);
         has_fifo_overflowed[port] = false;
         uart_set_select_notif_callback(number, on_uart_event);
@@ -132,6 +137,10 @@ class UartDriver final : public hardware::Serial {
     int32_t read(uint32_t port, MutableBytes into) override {
         return count(uart_read_bytes(uart_port_t(port), into.data(), uint32_t(into.size()), 0));
     }
+    int32_t waiting(uint32_t port) override {
+        size_t bytes = 0;
+        return count(uart_get_buffered_data_len(uart_port_t(port), &bytes) == ESP_OK ? int(bytes) : -1);
+    }
     // ESP-IDF stops receiving when a load of the FIFO does not fit. Its buffer is larger by one load, so by
     // then it holds more than `buffer_bytes`.
     bool has_overflowed(uint32_t port, uint32_t buffer_bytes) override {
@@ -139,12 +148,36 @@ class UartDriver final : public hardware::Serial {
             has_fifo_overflowed[port] = false;
             return true;
         }
-        size_t waiting = 0;
-        return uart_get_buffered_data_len(uart_port_t(port), &waiting) == ESP_OK && waiting > buffer_bytes;
+        return waiting(port) > int32_t(buffer_bytes);
     }
 
   private:
     static constexpr int fifo_bytes = 128;
+    static constexpr uint32_t parity_interrupt = 1U << 2; // UART_INTR_PARITY_ERR of the private hal/uart_ll.h
+
+    static esp_err_t configure(uart_port_t port, const hardware::BusSettings &settings) {
+        const auto has = [&settings](int32_t flag) { return (settings.format & flag) != 0; };
+        uart_config_t config{};
+        config.baud_rate = int(settings.speed);
+        config.data_bits =
+            uart_word_length_t(int(UART_DATA_8_BITS) - (settings.format & abi::K32_UART_BITS_5));
+        config.parity = has(abi::K32_UART_EVEN)  ? UART_PARITY_EVEN
+                        : has(abi::K32_UART_ODD) ? UART_PARITY_ODD
+                                                 : UART_PARITY_DISABLE;
+        config.stop_bits = has(abi::K32_UART_STOP_2) ? UART_STOP_BITS_2 : UART_STOP_BITS_1;
+        config.source_clk = UART_SCLK_DEFAULT;
+        const uint32_t inverted = (has(abi::K32_UART_INVERT_RX) ? uint32_t(UART_SIGNAL_RXD_INV) : 0) |
+                                  (has(abi::K32_UART_INVERT_TX) ? uint32_t(UART_SIGNAL_TXD_INV) : 0);
+        // The bytes of 5 ms. With the default of 120, a slow stream would seem to pause.
+        const int batch = std::clamp(config.baud_rate / 2000, 1, fifo_bytes / 2);
+        const uart_mode_t mode = settings.direction >= 0 ? UART_MODE_RS485_HALF_DUPLEX : UART_MODE_UART;
+        esp_err_t error = uart_param_config(port, &config);
+        error = error != ESP_OK ? error : uart_disable_intr_mask(port, parity_interrupt);
+        error = error != ESP_OK ? error : uart_set_rx_full_threshold(port, batch);
+        error = error != ESP_OK ? error : uart_set_line_inverse(port, inverted);
+        return error != ESP_OK ? error : uart_set_mode(port, mode);
+    }
+
     static int32_t count(int result) { return result < 0 ? int32_t(abi::K32_ERR_IO) : result; }
 };
 

@@ -164,7 +164,12 @@ void Allocator::take_bus(uint32_t bus, const BusSettings &settings) {
         }
     }
     made.buses |= bit(bus);
-    fill_in_defaults(bus, made.settings[bus] = settings);
+    made.settings[bus] = settings;
+    if (settings.pins[0] == BusSettings::unwired) {
+        made.settings[bus].pins.fill(-1);
+        return;
+    }
+    fill_in_defaults(bus, made.settings[bus]);
     for (const int8_t pin : made.settings[bus].pins) {
         if (pin < 0) {
             fail(text::hardware::needs_pins.text, bus_annotation(bus));

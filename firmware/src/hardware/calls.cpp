@@ -1,5 +1,6 @@
 // The host functions for hardware. Each checks its own pin, channel or address, then its pointers, then its
 // values. hardware/calls.py gives the same results.
+#include "buses.hpp"
 #include "drivers.hpp"
 
 #include <algorithm>
@@ -95,6 +96,9 @@ CallResult Call::i2c(uint32_t out, uint32_t out_bytes, uint32_t in, uint32_t in_
     if (!memory.holds(out, out_bytes) || !memory.holds(in, in_bytes)) {
         return bad_pointer;
     }
+    if (!held.settings[bus].has_pins()) {
+        return abi::K32_ERR_BADF;
+    }
     if (address > 0x7F || std::max(out_bytes, in_bytes) > i2c_bytes) {
         return invalid;
     }
@@ -163,6 +167,20 @@ CallResult Call::uart() {
     }
     if (!memory.holds(a[1], a[2])) {
         return bad_pointer;
+    }
+    const BusSettings &settings = held.settings[first_uart + a[0]];
+    if (settings.pins[id == Id::esp32_uart_write ? 0 : 1] < 0) {
+        return abi::K32_ERR_BADF;
+    }
+    if (id == Id::k32_uart_receive) {
+        Serial &serial = *drivers.seam.serial;
+        if (a[3] > uint32_t(abi::K32_UART_MAX_TIMEOUT_MS)) {
+            return invalid;
+        }
+        if (a[3] != 0 && serial.waiting(a[0]) == 0) {
+            return input(receive_uart(drivers.loop, serial, a[0], at(a[1], a[2]), a[3]));
+        }
+        return a[2] == 0 ? serial.waiting(a[0]) : serial.read(a[0], at(a[1], a[2]));
     }
     return id == Id::esp32_uart_write
                ? output(write_uart(drivers.loop, *drivers.seam.serial, a[0], at(a[1], a[2])))
@@ -250,10 +268,17 @@ const Allocation &Claim::allocation() const {
 void Claim::reset_outputs(Bits pins) {
     drivers_.gpio.reset(pins & holding_.outputs);
     drivers_.note_change();
+    if (holding_.deployed) {
+        drivers_.tasks.spawn(restore_buses(drivers_, &holding_, pins >> pin_count));
+    }
+}
+
+Bits Claim::rewired_by(const wasm::DeviceCall &call) const {
+    return (bit(rewired_bus(holding_, call)) & holding_.buses) << pin_count;
 }
 
 uint32_t Claim::overflowed_bytes(uint32_t port) {
-    const bool is_held = port < uart_ports && contains(holding_.buses, first_uart + port);
+    const bool is_held = port < uart_ports && holding_.settings[first_uart + port].has_pins();
     const uint32_t bytes = is_held ? holding_.settings[first_uart + port].buffer_bytes : 0;
     return is_held && drivers_.seam.serial->has_overflowed(port, bytes) ? bytes : 0;
 }
@@ -307,7 +332,12 @@ std::optional<int32_t> Claim::call(const wasm::DeviceCall &call, async::Task<int
         return on.i2c(a[2], a[3], a[4], a[5]);
     case Id::esp32_uart_write:
     case Id::esp32_uart_read:
+    case Id::k32_uart_receive:
         return on.uart();
+    case Id::k32_i2c_setup:
+    case Id::k32_uart_setup:
+    case Id::k32_bus_release:
+        return set_up_bus(drivers_, holding_, call, rest);
     case Id::esp32_rmt_send:
         return on.infrared();
     case Id::k32_led_set:

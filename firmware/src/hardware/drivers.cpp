@@ -148,7 +148,7 @@ Error Drivers::open(const Holding &holding) {
     gpio.reset(holding.outputs | holding.inputs);
     Error error;
     for (uint32_t bus = 0; bus < bus_count && !error; bus++) {
-        if (contains(holding.buses & ~open_buses_, bus)) {
+        if (contains(holding.buses & ~open_buses_, bus) && holding.settings[bus].has_pins()) {
             error = bus < first_uart
                         ? opened("I2C", seam.i2c->open(bus, holding.settings[bus]))
                         : opened("UART", seam.serial->open(bus - first_uart, holding.settings[bus]));

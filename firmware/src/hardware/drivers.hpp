@@ -18,6 +18,7 @@
 namespace kube32::hardware {
 
 struct Holding : Allocation {
+    std::unique_ptr<decltype(settings)> deployed; // `settings` before the first rewiring
     Bits devices = 0;
     std::string holder; // of saved outputs
 };
@@ -29,6 +30,8 @@ struct Drivers {
     bool is_held(abi::Grant device) const { return contains(held_devices, uint32_t(device)); }
     Error claim(const Request &request, Bits preferred, std::unique_ptr<Claim> &into);
     async::Task<void> release(Holding &holding);
+    // Reopens a bus, or closes it if `settings` has no pins. Returns the speed, 0 if closed, or an error.
+    int32_t rewire(Holding &held, uint32_t bus, const BusSettings &settings);
     std::optional<int32_t> battery_percent();
     void note_change();
     // Whether it holds the keyboard, and another pod has the keys and the screen.

@@ -139,8 +139,15 @@ void add_settings(Request &request, JsonView annotations) {
             const auto values =
                 read_fields(request, annotations, bus_annotation(bus),
                             is_uart ? std::span<const SettingRule>(uart_rules) : i2c_bus_rules);
-            request.settings[bus] = {
-                {int8_t(values[0]), int8_t(values[1])}, uint32_t(values[2]), uint16_t(values[3])};
+            request.settings[bus] = {{int8_t(values[0]), int8_t(values[1])},
+                                     uint32_t(values[2]),
+                                     uint16_t(is_uart ? values[3] : 0)};
+            if (values[is_uart ? 4 : 3] == 0) {
+                if (request.settings[bus].has_pins()) {
+                    reject(request, words(text::hardware::bad_field, bus_annotation(bus), "wired=0"));
+                }
+                request.settings[bus].pins.fill(BusSettings::unwired);
+            }
         }
     }
     if (request.counted[Request::rmt_tx] != 0) {

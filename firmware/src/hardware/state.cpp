@@ -13,7 +13,8 @@ constexpr const char *mode_names[] = {"input", "output", "pull-up", "pull-down"}
 // The peripheral that has a pin of the holding; nullptr for a GPIO.
 const char *peripheral_on(const Holding &holding, uint32_t pin) {
     for (uint32_t bus = 0; bus < bus_count; bus++) {
-        for (const int8_t used : holding.settings[bus].pins) {
+        const BusSettings &settings = holding.settings[bus];
+        for (const int8_t used : {settings.pins[0], settings.pins[1], settings.direction}) {
             if (uint32_t(used) == pin) {
                 return bus < first_uart ? "i2c" : "uart";
             }

@@ -114,6 +114,8 @@ void PodWorker::add_hardware_variables(Variables &into) const {
     const hardware::Allocation &held = claim_->allocation();
     if (into.contains("DEVICE_DRIVER")) {
         into.emplace(hardware::device_wiring, wiring_of(held));
+    }
+    if (into.contains("DEVICE_DRIVER") || held.buses != 0) {
         into.emplace(hardware::device_abi, decimal(hardware::abi_level));
     }
     for (const auto &[name, numbers] : {std::pair(hardware::counted_pins, held.counted & held.outputs),

@@ -141,7 +141,10 @@ bool Run::has_device(abi::Grant grant) {
 std::optional<int32_t> Run::call_device(const DeviceCall &call) {
     using Id = AbiFunctionId;
     const uint32_t unit = call.arguments[0];
-    if (call.function == Id::esp32_uart_read) {
+    if (!settings_.holds_outputs) {
+        outputs_ |= settings_.claim->rewired_by(call);
+    }
+    if (call.function == Id::esp32_uart_read || call.function == Id::k32_uart_receive) {
         if (const uint32_t bytes = settings_.claim->overflowed_bytes(unit)) {
             log(words(text::hardware::uart_overflow, unsigned(unit), unsigned(bytes)));
         }

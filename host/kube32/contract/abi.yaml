@@ -72,6 +72,18 @@ constants:
   K32_GPIO_INPUT_PULLUP: 2
   K32_GPIO_INPUT_PULLDOWN: 3
   K32_GPIO_DEBOUNCE_MS: 256
+  K32_PIN_NONE: -1
+  K32_PIN_DEPLOYED: -2
+  # The format of k32_uart_setup. 0 is 8 data bits, no parity and 1 stop bit.
+  K32_UART_BITS_7: 1
+  K32_UART_BITS_6: 2
+  K32_UART_BITS_5: 3
+  K32_UART_EVEN: 4
+  K32_UART_ODD: 8
+  K32_UART_STOP_2: 16
+  K32_UART_INVERT_RX: 32
+  K32_UART_INVERT_TX: 64
+  K32_UART_MAX_TIMEOUT_MS: 1000
   K32_RMT_MAX_DURATIONS: 512
   K32_RMT_MAX_FRAME_US: 500000
   K32_RMT_RX_QUEUE_FRAMES: 8
@@ -372,6 +384,14 @@ functions:
     doc: "Pulses that were received, in microseconds."}
   k32_i2c_transfer: {type: i(iiiiii), extension: true, waits: true, group: device, grant: i2c, params: "bus:i address:u data:b len:u out:o out_len:u",
     doc: "Writes to an I2C device, then reads after a repeated start. Returns out_len."}
+  k32_i2c_setup: {type: i(iiii), extension: true, waits: true, group: device, grant: i2c, params: "bus:i sda:i scl:i hz:u",
+    doc: "Connects the bus to its own pins or to granted GPIOs, until the container ends. K32_PIN_DEPLOYED, and an hz of 0, select what the pod was deployed with. Returns the speed, or 0 without pins (K32_PIN_NONE). A shared bus does not change: other pins or a lower speed give K32_ERR_BUSY."}
+  k32_uart_setup: {type: i(iiiiiii), extension: true, group: device, grant: uart, params: "port:i tx:i rx:i baud:u format:u direction:i buffer_bytes:u",
+    doc: "As k32_i2c_setup, for a UART. The format is a sum of K32_UART_... flags. The direction pin is high while the port sends, for RS-485. The receive buffer is at least the deployed one. A change discards received bytes."}
+  k32_uart_receive: {type: i(iiii), extension: true, waits: true, group: device, grant: uart, params: "port:i buf:o len:u timeout_ms:u",
+    doc: "Reads the waiting bytes, after waiting up to timeout_ms (0 to 1,000) for the first. With a len of 0, it returns their number and leaves them."}
+  k32_bus_release: {type: i(i), extension: true, waits: true, group: device, grant: gpio, params: "pin:i",
+    doc: "Disconnects the pod's I2C bus or UART that uses this pin, so that its pins are GPIOs. Transfers give K32_ERR_BADF until it is set up again."}
   k32_pwm_set: {type: i(iii), extension: true, group: device, grant: gpio, params: "pin:i hz:u duty:u",
     doc: "Outputs PWM at 10 to 100,000 Hz; duty is 0 to 65,535. esp32_gpio_set_mode ends it."}
   k32_gpio_save: {type: i(ii), extension: true, group: device, grant: gpio, params: "pin:i value:i",

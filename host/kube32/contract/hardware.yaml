@@ -7,7 +7,7 @@ names:
   counted_pins: K32_GPIO_PINS           # variable: the pins chosen for `esp32.io/gpio: N`
   counted_channels: K32_ADC_CHANNELS    # variable: the channels chosen for `esp32.io/adc: N`
   device_wiring: DEVICE_WIRING          # variable of a Device's driver: its bus, address and pins, for messages
-  device_abi: DEVICE_ABI                # variable of a Device's driver: `abi_level`, because calling an unknown import traps
+  device_abi: DEVICE_ABI                # variable of a Device's driver and of a pod with a bus: `abi_level`, because calling an unknown import traps
   reason_safe_boot: SafeBoot
   reason_waiting: HardwareInUse
   reason_refused: CapabilityAdmissionFailed
@@ -66,9 +66,10 @@ limits:
   simulated_battery: 2642    # ADC reading of a battery at 4 V
 
 # The fields of annotations such as `kube32.io/uart-1: tx=17,rx=18`: [minimum, maximum, default]. -1: no default, or the board's.
+# With wired=0, a bus has no pins until the pod sets it up.
 settings:
-  i2c-bus:    {sda: [0, 48, -1], scl: [0, 48, -1], hz: [1000, 1000000, 100000]}
-  uart:       {tx: [0, 48, -1], rx: [0, 48, -1], baud: [300, 5000000, 115200], buffer: [256, 16384, 1024]}
+  i2c-bus:    {sda: [0, 48, -1], scl: [0, 48, -1], hz: [1000, 1000000, 100000], wired: [0, 1, 1]}
+  uart:       {tx: [0, 48, -1], rx: [0, 48, -1], baud: [300, 5000000, 115200], buffer: [256, 16384, 1024], wired: [0, 1, 1]}
   rmt-tx:     {pin: [0, 48, -1], duty: [1, 99, 33], carrier: [10000, 500000, 38000]}   # a carrier may also be 0
   i2c-device: {bus: [0, 1, 0], addr: [8, 119, -1], mux: [112, 119, -1], channel: [0, 7, -1], sda: [0, 48, -1], scl: [0, 48, -1]}
 

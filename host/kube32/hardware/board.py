@@ -103,6 +103,7 @@ class Claim:
     allocation: Allocation
     devices: set[str]
     saved: SavedOutputs | None = None
+    deployed_buses: dict[str, dict[str, int]] = field(default_factory=dict, kw_only=True)
 
 
 class Board:
@@ -225,6 +226,7 @@ class Board:
             held = [claim.allocation for claim in self.claims]
             allocation = allocate(read_offer(self.layout.offer), held, request, preferred)
             claim = Claim(allocation, request.devices.intersection(self.layout.devices), saved)
+            claim.deployed_buses.update(allocation.buses)
             if "display" in claim.devices and not self.owners("display"):
                 self._clear_screen()
             if "keyboard" in claim.devices:
@@ -232,7 +234,7 @@ class Board:
             self.uarts |= {
                 port: Uart(buffer_bytes=allocation.buses[f"uart-{port}"]["buffer"])
                 for port in range(HARDWARE_LIMITS.uart_ports)
-                if f"uart-{port}" in allocation.buses
+                if allocation.buses.get(f"uart-{port}", {}).get("tx", -1) >= 0
             }
             self.claims.append(claim)
             self.note_change()

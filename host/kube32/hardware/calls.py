@@ -9,7 +9,8 @@ from typing import Protocol
 from kube32.contract import ABI, text
 from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.hardware.screen import Screen
-from kube32.hardware.board import MODES, Board, Claim
+from kube32.hardware._buses import Buses, frame_bits
+from kube32.hardware.board import MODES, Board, Claim, Uart
 from kube32.hardware.errors import AGAIN, BUSY, DENIED, FAULT, INVALID, IO, NODEV, TIMEOUT
 from kube32.hardware.keys import ascii_of
 from kube32.hardware.pulses import DebouncedInput, PulseCounter
@@ -19,6 +20,7 @@ _RGB565 = 1
 _PALETTE_BYTES = 2 * 256
 _QUEUED_SAMPLES = 1536  # a board's DMA buffers
 _UART_POLL_S = 0.005
+_DISCONNECTED = ABI.errors["K32_ERR_BADF"]
 _ONEWIRE_RESET, _ONEWIRE_BITS = ABI.constants["K32_ONEWIRE_RESET"], ABI.constants["K32_ONEWIRE_BITS"]
 _PULSE_TIMES = struct.Struct("<3Q")
 _RESET_US, _SLOT_US, _ONEWIRE_TIMEOUT_S = 500, 72, 0.1
@@ -60,6 +62,7 @@ class Calls:
         """`log` writes to the container's log, and `outputs` collects the pins that it sets."""
         self._log = log
         self._outputs = set() if outputs is None else outputs
+        self._buses = Buses(board, claim, self._outputs)
         self._board = board
         self._held = claim.allocation
         self._saved = claim.saved
@@ -230,6 +233,20 @@ class Calls:
 
     # --- buses ---
 
+    def _k32_i2c_setup(self, bus: int, sda: int, scl: int, hz: int) -> int:
+        sda, scl = _signed(sda, scl)
+        return self._buses.set_up_i2c(bus, {"sda": sda, "scl": scl}, hz)
+
+    def _k32_uart_setup(
+        self, port: int, tx: int, rx: int, baud: int, flags: int, direction: int, buffer: int
+    ) -> int:
+        tx, rx, direction = _signed(tx, rx, direction)
+        pins = {"tx": tx, "rx": rx, "direction": direction}
+        return self._buses.set_up_uart(port, pins, baud, flags, buffer)
+
+    def _k32_bus_release(self, pin: int) -> int:
+        return self._buses.release(pin)
+
     def _esp32_i2c_write(self, bus: int, address: int, data: int, length: int) -> int:
         return self._k32_i2c_transfer(bus, address, data, length, 0, 0)
 
@@ -244,6 +261,8 @@ class Calls:
             return DENIED
         if not self._memory.holds(data, length) or not self._memory.holds(out, count):
             return FAULT
+        if settings["sda"] < 0:
+            return _DISCONNECTED
         if address > 0x7F or max(length, count) > HARDWARE_LIMITS.i2c_bytes:
             return INVALID
         if (length + count) * 9 * 1000 > HARDWARE_LIMITS.i2c_timeout_ms * settings["hz"]:
@@ -259,30 +278,47 @@ class Calls:
         self._memory.write(out, found)
         return count or length
 
-    def _check_uart(self, port: int, pointer: int, length: int) -> int:
+    def _check_uart(self, port: int, role: str, pointer: int, length: int) -> int:
         if f"uart-{port}" not in self._held.buses:
             return DENIED
-        return 0 if self._memory.holds(pointer, length) else FAULT
+        if not self._memory.holds(pointer, length):
+            return FAULT
+        return _DISCONNECTED if self._held.buses[f"uart-{port}"][role] < 0 else 0
 
     def _esp32_uart_write(self, port: int, data: int, length: int) -> int:
-        if error := self._check_uart(port, data, length):
+        if error := self._check_uart(port, "tx", data, length):
             return error
         uart = self._board.uarts[port]
-        self._sleep(10 * length / self._held.buses[f"uart-{port}"]["baud"])
+        settings = self._held.buses[f"uart-{port}"]
+        self._sleep(frame_bits(settings) * length / settings["baud"])
         uart.sent = (uart.sent + self._memory.read(data, length))[-HARDWARE_LIMITS.uart_buffer_bytes :]
         if length and port in self._board.uart_peers:
             uart.receive(self._board.uart_peers[port].reply_on_uart(uart.sent))
         return self._changed(length)
 
     def _esp32_uart_read(self, port: int, out: int, length: int) -> int:
-        if error := self._check_uart(port, out, length):
+        if error := self._check_uart(port, "rx", out, length):
             return error
-        uart, end = self._board.uarts[port], time.monotonic() + HARDWARE_LIMITS.uart_read_ms / 1000
+        return self._take_bytes(self._wait_for_bytes(port, length, HARDWARE_LIMITS.uart_read_ms), out, length)
+
+    def _k32_uart_receive(self, port: int, out: int, length: int, timeout_ms: int) -> int:
+        if error := self._check_uart(port, "rx", out, length):
+            return error
+        if timeout_ms > ABI.constants["K32_UART_MAX_TIMEOUT_MS"]:
+            return INVALID
+        uart = self._wait_for_bytes(port, 1, timeout_ms)
+        return self._take_bytes(uart, out, length) if length else len(uart.received)
+
+    def _wait_for_bytes(self, port: int, count: int, timeout_ms: int) -> Uart:
+        uart, end_us = self._board.uarts[port], self._board.now_us + 1000 * timeout_ms
         if uart.has_overflowed:
             uart.has_overflowed = False
             self._log(text.hardware.uart_overflow(port=port, bytes=uart.buffer_bytes))
-        while len(uart.received) < length and time.monotonic() < end:
-            self._sleep(_UART_POLL_S)
+        while len(uart.received) < count and (left_us := end_us - self._board.now_us) > 0:
+            self._sleep(min(_UART_POLL_S, left_us / 1e6))
+        return uart
+
+    def _take_bytes(self, uart: Uart, out: int, length: int) -> int:
         taken, uart.received = uart.received[:length], uart.received[length:]
         self._memory.write(out, taken)
         return len(taken)

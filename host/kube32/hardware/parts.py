@@ -19,7 +19,7 @@ from kube32.hardware.sensors.bosch import Bmx280
 from kube32.hardware.sensors.oled import Sh1106, Ssd1306
 from kube32.hardware.sensors.sensirion import Scd4x, Sht3x, Sht4x
 from kube32.hardware.sensors.sensor import I2cSensor, Sensor
-from kube32.hardware.sensors.single_wire import Dht11, Dht22, Ds18b20, WireSensor
+from kube32.hardware.sensors.single_wire import Dht11, Dht22, Ds18b20, WireSensor, _SharedLine
 
 _STATUS, _GAS, _CTRL_GAS, _CTRL_MEAS, _RESET = 0x1D, 0x2C, 0x71, 0x74, 0xE0
 _RAW, _GRAMS, _LED, _GAP, _TARE, _CENTIGRAMS, _OWN_ADDRESS = 0x00, 0x10, 0x30, 0x40, 0x50, 0x60, 0xFF
@@ -203,12 +203,23 @@ class Parts:
         part = _SensorPart(definition, self._clock) if model in _SENSORS else _MODELS[model](definition)
         if part.pin >= 0 and part.pin not in self._free_pins:
             raise InputError("BadRequest", text.hardware.no_pin(pin=part.pin))
+        serials = set(range(HARDWARE_LIMITS.part_count))
         for other_name, other in self._parts.items():
             if other_name != name and other.place == part.place:
+                if (
+                    model == "ds18b20"
+                    and isinstance(other, _SensorPart)
+                    and isinstance(other.sensor, Ds18b20)
+                ):
+                    serials.discard(other.registers[0])
+                    continue
                 taken = text.hardware.pin_taken if part.pin >= 0 else text.hardware.address_taken
                 raise InputError("Conflict", taken(part=other_name))
         if len(self._parts.keys() | {name}) > HARDWARE_LIMITS.part_count:
             raise InputError("Conflict", text.hardware.many_parts(limit=HARDWARE_LIMITS.part_count))
+        if model == "ds18b20":  # its first register distinguishes its ROM from the others on the pin
+            part.registers[0] = min(serials)
+            part.power_on()
         self._parts[name] = part
 
     def change(self, name: str, changes: Obj) -> None:
@@ -261,6 +272,7 @@ class Parts:
 
     def on_pin(self, pin: int) -> WireSensor | None:
         """What responds on a pin; None if a part holds the line low."""
+        sensors = []
         for part in self._parts.values():
             if part.pin == pin and part.state == "stuck":
                 return None
@@ -269,8 +281,8 @@ class Parts:
                 and isinstance(part.sensor, WireSensor)
                 and (part.pin, part.state) == (pin, "ok")
             ):
-                return part.sensor
-        return WireSensor({}, b"", self._clock)
+                sensors.append(part.sensor)
+        return _SharedLine(sensors)
 
     def describe(self) -> Obj:
         """For the board's state."""

@@ -3,6 +3,7 @@
 from kube32.contract.hardware import COLORS
 from kube32.formats.hardware.allocation import Allocation
 from kube32.formats.objects import Obj
+from kube32.hardware._buses import UART_DEFAULTS, pins_of
 from kube32.hardware.board import Board
 
 _LIT = 0xFFFFFF  # a plain LED that is on
@@ -39,11 +40,17 @@ def describe(board: Board, *, ready: bool) -> Obj:
         "adc": {str(channel): value for channel, value in sorted(board.adc.items())},
         "parts": board.parts.describe(),
         "uart": {str(port): uart.sent.hex() for port, uart in sorted(board.uarts.items())},
+        "uartSettings": _uart_settings(board) or None,
         "infrared": board.infrared,
         "audio": {"samples": speaker.samples, "crc32": speaker.crc32},
         "warnings": sorted(board.warnings),
     }
     return {name: value for name, value in state.items() if value is not None}
+
+
+def _uart_settings(board: Board) -> Obj:
+    buses = {name: settings for claim in board.claims for name, settings in claim.allocation.buses.items()}
+    return {str(port): UART_DEFAULTS | buses[f"uart-{port}"] for port in sorted(board.uarts)}
 
 
 def _pin(board: Board, number: int) -> Obj:
@@ -60,6 +67,6 @@ def _pin(board: Board, number: int) -> Obj:
 
 def _peripheral(holder: Allocation, pin: int) -> str:
     for name, settings in holder.buses.items():
-        if pin in map(settings.get, ("sda", "scl", "tx", "rx")):
+        if pin in pins_of(settings):
             return name.partition("-")[0]
     return "adc" if pin - 1 in holder.channels else "infrared"

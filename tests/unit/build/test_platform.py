@@ -97,8 +97,9 @@ def model(name, tested, folders, tmp_path):
     return lambda *arguments: subprocess.check_output([program, *map(str, arguments)], text=True).splitlines()
 
 
-def test_an_overflow_of_a_uarts_fifo_is_reported_once(folders, tmp_path):
+def test_a_uart_gets_its_format_and_reports_an_overflow_once(folders, tmp_path):
     reports = model("uart", ["driver_buses.cpp"], folders, tmp_path)()
+    assert reports.pop() == "rts 6: mode 1, bits 2, parity 2, stop 3, inverted 4"
     assert reports == ["data: 0 0", "overflow: 1 0", "again: 0 0", "reopened: 0 0"]
 
 

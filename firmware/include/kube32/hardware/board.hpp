@@ -41,6 +41,9 @@ class Claim {
     void save_outputs_in(std::string folder, std::string holder);
     // Makes these outputs inputs and ends their PWM. The pod keeps them.
     void reset_outputs(Bits pins);
+    // The bus that a call is about to set up, as a bit beyond the pins; else 0. With that bit,
+    // `reset_outputs` restores the deployed wiring.
+    Bits rewired_by(const wasm::DeviceCall &call) const;
     // The size of a UART's receive buffer if it has overflowed since the last read, else 0.
     uint32_t overflowed_bytes(uint32_t port);
 

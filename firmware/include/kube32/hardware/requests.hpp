@@ -10,11 +10,19 @@
 
 namespace kube32::hardware {
 
-// SDA and SCL with hertz, or TX and RX with baud. A pin of -1 means the board's default.
+// SDA and SCL with hertz, or TX and RX with baud. A pin of -1 means the board's default in a
+// request, and no pin in an allocation.
 struct BusSettings {
+    static constexpr int8_t unwired = -2; // both pins of a request with wired=0
+
     std::array<int8_t, 2> pins{-1, -1};
     uint32_t speed = 0;
     uint16_t buffer_bytes = 0; // of a UART, for received data
+    int8_t direction = -1;     // its pin for RS-485
+    uint8_t format = 0;        // K32_UART_*
+
+    bool has_pins() const { return pins[0] >= 0 || pins[1] >= 0; }
+    bool operator==(const BusSettings &) const = default;
 };
 struct InfraredSettings {
     int8_t pin;

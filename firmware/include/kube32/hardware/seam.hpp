@@ -56,6 +56,8 @@ class Serial {
     virtual int32_t write(uint32_t port, Bytes data) = 0;
     virtual bool is_sending(uint32_t port) = 0;
     virtual int32_t read(uint32_t port, MutableBytes into) = 0;
+    // The number of bytes that `read` can return.
+    virtual int32_t waiting(uint32_t port) = 0;
     // Whether more than `buffer_bytes`, as given to `open`, have arrived and not been read, or
     // the chip has dropped input since the last call.
     virtual bool has_overflowed(uint32_t port, uint32_t buffer_bytes) = 0;

@@ -130,10 +130,23 @@ esp_err_t i2c_master_transmit_receive(i2c_master_dev_handle_t device, const uint
                                       uint8_t *in, size_t in_size, int ms);
 
 // --- driver/uart.h
-enum { UART_PIN_NO_CHANGE = -1, UART_DATA_8_BITS, UART_STOP_BITS_1, UART_SCLK_DEFAULT };
+enum { UART_PIN_NO_CHANGE = -1, UART_SCLK_DEFAULT };
+enum uart_word_length_t { UART_DATA_8_BITS = 3 };
+enum uart_parity_t { UART_PARITY_DISABLE, UART_PARITY_EVEN = 2, UART_PARITY_ODD };
+enum uart_stop_bits_t { UART_STOP_BITS_1 = 1, UART_STOP_BITS_2 = 3 };
+enum uart_signal_inv_t { UART_SIGNAL_RXD_INV = 4, UART_SIGNAL_TXD_INV = 32 };
+enum uart_mode_t { UART_MODE_UART, UART_MODE_RS485_HALF_DUPLEX };
 struct uart_config_t {
-    int baud_rate, data_bits, stop_bits, source_clk;
+    int baud_rate;
+    uart_word_length_t data_bits;
+    uart_parity_t parity;
+    uart_stop_bits_t stop_bits;
+    int source_clk;
 };
+esp_err_t uart_disable_intr_mask(uart_port_t port, uint32_t mask);
+esp_err_t uart_set_rx_full_threshold(uart_port_t port, int bytes);
+esp_err_t uart_set_line_inverse(uart_port_t port, uint32_t mask);
+esp_err_t uart_set_mode(uart_port_t port, uart_mode_t mode);
 esp_err_t uart_param_config(uart_port_t port, const uart_config_t *config);
 esp_err_t uart_set_pin(uart_port_t port, int tx, int rx, int rts, int cts);
 esp_err_t uart_driver_delete(uart_port_t port);

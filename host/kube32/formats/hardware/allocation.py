@@ -213,6 +213,8 @@ class _Allocator:
             if name in other.buses:
                 raise Refused(text.hardware.in_use(kind=noun, number=number, pod=other.owner))
         made = self._made.buses[name] = dict(settings)
+        if not made.pop("wired", 1):
+            return
         for key, default in zip(keys, self._offer.buses[name], strict=True):
             made[key] = default if made[key] < 0 else made[key]
             if made[key] < 0:

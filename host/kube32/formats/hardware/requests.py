@@ -124,4 +124,6 @@ def _settings(pod: Obj, suffix: str, kind: str) -> Settings:
         if not least <= value <= most and (key, value) != ("carrier", 0):
             raise ValueError(text.hardware.bad_range(annotation=name, field=key, least=least, most=most))
         found[key] = value
+    if found.get("wired") == 0 and any(found.get(role, -1) >= 0 for role in ("sda", "scl", "tx", "rx")):
+        raise ValueError(text.hardware.bad_field(annotation=name, field="wired=0"))
     return found

@@ -17,7 +17,8 @@ _START_LINE, _REMAP, _ALL_ON, _INVERSE, _ON, _PAGE, _REVERSE = 0x40, 0xA0, 0xA4,
 _NOP = 0xE3
 _LOW_BITS = {_START_LINE: 0x3F, _REMAP: 1, _ALL_ON: 1, _INVERSE: 1, _ON: 1, _PAGE: 7, _REVERSE: 8, _NOP: 0}
 # The number of arguments of the other commands. Contrast and timing are accepted, but do not change the picture.
-_ARGUMENTS = dict.fromkeys((0x81, _MULTIPLEX, _OFFSET, 0xD5, 0xD9, _COM_PINS, 0xDB), 1)
+# Nor does _CONVERTER on an SSD1306, where it selects the reference current.
+_ARGUMENTS = dict.fromkeys((0x81, _CONVERTER, _MULTIPLEX, _OFFSET, 0xD5, 0xD9, _COM_PINS, 0xDB), 1)
 
 
 class Ssd1306(I2cSensor):
@@ -120,7 +121,7 @@ class Sh1106(Ssd1306):
     """The panel shows the columns 2 to 129 of its RAM. It has only page addressing, and its converter starts on."""
 
     _SEGMENTS = 132
-    _OWN_COMMANDS: ClassVar[dict[int, int]] = {_CONVERTER: 1, **dict.fromkeys(range(0x30, 0x34), 0)}
+    _OWN_COMMANDS: ClassVar[dict[int, int]] = dict.fromkeys(range(0x30, 0x34), 0)
 
     def _has_voltage(self) -> bool:
         return bool(self._settings[_CONVERTER] & 1)

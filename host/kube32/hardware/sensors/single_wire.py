@@ -1,4 +1,4 @@
-"""DS18B20, DHT22 and DHT11, each alone on a pin with a pull-up resistor."""
+"""DS18B20, DHT22 and DHT11 on a pin with a pull-up resistor. Only DS18B20s can share one."""
 
 import math
 from collections import deque
@@ -37,13 +37,27 @@ class WireSensor(Sensor):
         return bit
 
 
+class _SharedLine(WireSensor):
+    """The parts on one pin. The line is low while any of them pulls it low."""
+
+    def __init__(self, sensors: list[WireSensor]) -> None:
+        self._sensors = sensors
+
+    def respond(self, start_us: int) -> list[int]:
+        return max((sensor.respond(start_us) for sensor in self._sensors), default=[])
+
+    def slot(self, bit: bool) -> bool:
+        return min((sensor.slot(bit) for sensor in self._sensors), default=bit)
+
+
 class Ds18b20(WireSensor):
     """It has its own supply. Its temperature register holds 85 degrees until the first conversion has ended."""
 
-    _ROM = _with_crc(bytes.fromhex("28ff641e0f3a2b"))
     _RESET_US = 480
 
     def _power_on(self, registers: bytes) -> None:
+        serial = registers[0] if registers else 0
+        self._rom = _with_crc(bytes([0x28, 0xFF - serial]) + bytes.fromhex("641e0f3a2b"))
         self._scratchpad = bytearray.fromhex("50054b467fff0c10")
         self._done_at: float | None = None
         self._phase = "ignore"
@@ -76,7 +90,7 @@ class Ds18b20(WireSensor):
     def _search(self, bit: bool) -> bool:
         """For each bit of its ROM, it sends the bit and its complement, and receives the node's choice."""
         index, step = divmod(len(self._received) - 1, 3)
-        own = bits_of(self._ROM)[index]
+        own = bits_of(self._rom)[index]
         if step < 2:
             return bit and own != bool(step)
         if bit != own or index == 63:
@@ -86,11 +100,11 @@ class Ds18b20(WireSensor):
     def _receive(self, data: bytes) -> None:
         match self._phase, data[0]:
             case "rom", 0x33:
-                self._enter("function", self._as_received(self._ROM))
+                self._enter("function", self._as_received(self._rom))
             case "rom", code:
                 self._enter({0xCC: "function", 0x55: "match", 0xF0: "search"}.get(code, "ignore"))
-            case "match", _ if len(data) == len(self._ROM):
-                self._enter("function" if data == self._ROM else "ignore")
+            case "match", _ if len(data) == len(self._rom):
+                self._enter("function" if data == self._rom else "ignore")
             case "function", 0x44:
                 self._done_at = self._now + 750 / self._step()
                 self._enter("convert")

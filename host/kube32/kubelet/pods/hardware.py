@@ -10,6 +10,7 @@ from kube32.formats.disk import write_atomic
 from kube32.formats.hardware.allocation import Refused
 from kube32.formats.hardware.requests import request_of
 from kube32.formats.objects import controller_of
+from kube32.hardware._buses import Buses
 from kube32.hardware.saved_outputs import SavedOutputs
 from kube32.kubelet.state.context import PodContext
 
@@ -66,7 +67,9 @@ def release_hardware(context: PodContext) -> None:
 
 
 def release_outputs(context: PodContext, container: str) -> None:
-    """Resets the pins that a container has set. The pod's other containers may still drive theirs."""
+    """Resets the pins and buses that a container has set. The pod's other containers may still drive theirs."""
     pins = context.outputs.pop(container, None)
     if pins and context.claim is not None and context.node.hardware is not None:
         context.node.hardware.reset_outputs(pins & context.claim.allocation.outputs)
+        with context.node.hardware.lock:
+            Buses(context.node.hardware, context.claim, pins).restore()

@@ -171,6 +171,7 @@ class Starter:
             services.env = context.claim.allocation.variables() | services.env
             if "DEVICE_DRIVER" in services.env:
                 services.env.setdefault(hardware.NAMES.device_wiring, context.claim.allocation.wiring())
+            if "DEVICE_DRIVER" in services.env or context.claim.allocation.buses:
                 services.env.setdefault(hardware.NAMES.device_abi, str(hardware.HARDWARE_LIMITS.abi_level))
         services.args = arguments(container, services.env)
         projections = Projections(context.tokens, node.facts)

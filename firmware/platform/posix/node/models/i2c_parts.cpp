@@ -76,7 +76,7 @@ std::string real_text(double value) {
 
 void Parts::Part::power_on() {
     sensor = make_i2c_sensor(model, registers);
-    wire_sensor = make_wire_sensor(model);
+    wire_sensor = make_wire_sensor(model, registers[0]);
 }
 
 void Parts::Part::store_values() {
@@ -196,13 +196,14 @@ int32_t Parts::transfer(uint8_t address, Bytes out, MutableBytes in) {
     return 0;
 }
 
-WireSensor *Parts::access_pin(uint32_t pin) {
+std::vector<WireSensor *> Parts::access_pin(uint32_t pin) {
+    std::vector<WireSensor *> found;
     for (auto &[name, part] : parts_) {
         if (part.pin == pin && part.state == "ok" && part.wire_sensor->begin_access(part.values)) {
-            return part.wire_sensor.get();
+            found.push_back(part.wire_sensor.get());
         }
     }
-    return nullptr;
+    return found;
 }
 
 bool Parts::holds_low(uint32_t pin) const {
@@ -244,15 +245,23 @@ Error Parts::define(std::string_view name, JsonView definition, int64_t place, i
     if (has_pin && !contains(free_pins_, uint32_t(place))) {
         return Error::of(ErrorKind::argument, text::hardware::no_pin, place);
     }
+    Bits serials = 0;
     for (const auto &[other_name, other] : parts_) {
         if (other_name != name && other.address == part.address && other.channel == channel &&
             other.pin == part.pin) {
+            if (part.model == "ds18b20" && other.model == part.model) {
+                serials |= bit(other.registers[0]);
+                continue;
+            }
             return has_pin ? Error::of(ErrorKind::conflict, text::hardware::pin_taken, other_name)
                            : Error::of(ErrorKind::conflict, text::hardware::address_taken, other_name);
         }
     }
     if (parts_.size() == part_count && !parts_.contains(name)) {
         return Error::of(ErrorKind::conflict, text::hardware::many_parts, part_count);
+    }
+    if (part.model == "ds18b20") { // its first register distinguishes its ROM from the others on the pin
+        part.registers[0] = uint8_t(std::countr_one(serials));
     }
     part.power_on();
     return change(parts_[std::string(name)] = std::move(part), {});

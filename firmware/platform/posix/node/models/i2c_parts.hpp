@@ -21,8 +21,8 @@ class Parts {
     // The argument of --sim-i2c.
     Error add_listed(std::string_view option);
     int32_t transfer(uint8_t address, Bytes out, MutableBytes in);
-    // Begins an access to the part on a pin. Null if none responds.
-    WireSensor *access_pin(uint32_t pin);
+    // Begins an access to the parts on a pin, and returns those that respond.
+    std::vector<WireSensor *> access_pin(uint32_t pin);
     bool holds_low(uint32_t pin) const;
     void describe(JsonText &state) const;
 

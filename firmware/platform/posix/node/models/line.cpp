@@ -29,7 +29,7 @@ void LineModel::close() {
 }
 
 // A 1 is low for 1 to 15 us and a 0 for 60 to 120 us. A slot lasts at least 60 us, and 1 us to recover.
-void LineModel::record_slots(WireSensor *sensor, std::span<const uint16_t> durations) {
+void LineModel::record_slots(std::span<WireSensor *const> sensors, std::span<const uint16_t> durations) {
     constexpr uint16_t held_us = 30; // by a part that sends 0
     for (size_t i = 0; i < durations.size(); i += 2) {
         const uint16_t low = durations[i], high = durations[i + 1];
@@ -37,7 +37,10 @@ void LineModel::record_slots(WireSensor *sensor, std::span<const uint16_t> durat
         if (low == 0 || (!is_one && (low < 60 || low > 120)) || high == 0 || low + high <= 60) {
             wires_.warn("1-Wire: the timing of a slot is out of range");
         }
-        const bool level = sensor != nullptr ? sensor->slot(is_one) : is_one;
+        bool level = is_one;
+        for (WireSensor *sensor : sensors) {
+            level &= sensor->slot(is_one);
+        }
         recorded_.push_back(is_one && !level ? held_us : low);
         recorded_.push_back(uint16_t(low + high - recorded_.back()));
     }
@@ -56,11 +59,13 @@ int32_t LineModel::start(std::span<const uint16_t> durations, uint32_t idle_us) 
     if (durations.empty() || wires_.pins[pin_].outside == false || parts_.holds_low(pin_)) {
         return 0; // without an edge, no frame begins
     }
-    WireSensor *sensor = parts_.access_pin(pin_);
+    const std::vector<WireSensor *> sensors = parts_.access_pin(pin_);
     if (durations.size() > 2 || (durations[0] <= 120 && durations[1] > 1)) { // not one start pulse
-        record_slots(sensor, durations);
+        record_slots(sensors, durations);
     } else {
-        recorded_ = sensor != nullptr ? sensor->respond(durations[0]) : std::vector<uint16_t>();
+        for (WireSensor *sensor : sensors) { // parts that share a pin respond alike
+            recorded_ = sensor->respond(durations[0]);
+        }
         recorded_.insert(recorded_.begin(), durations[0]);
     }
     done_ns_ =

@@ -1,4 +1,4 @@
-// An open-drain line with a pull-up resistor, and the part on it.
+// An open-drain line with a pull-up resistor, and the parts on it.
 #pragma once
 
 #include "i2c_parts.hpp"
@@ -17,7 +17,7 @@ class LineModel final : public Line {
     std::optional<std::span<const uint16_t>> recorded() override;
 
   private:
-    void record_slots(WireSensor *sensor, std::span<const uint16_t> durations);
+    void record_slots(std::span<WireSensor *const> sensors, std::span<const uint16_t> durations);
 
     Wires &wires_;
     PulsesModel &pulses_;

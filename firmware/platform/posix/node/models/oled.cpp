@@ -84,8 +84,9 @@ class Oled final : public I2cSensor {
         const auto is_among = [code](std::initializer_list<uint8_t> codes) {
             return std::ranges::find(codes, code) != codes.end();
         };
-        if (is_among({0x81, multiplex, offset, 0xD5, 0xD9, com_pins, 0xDB}) ||
-            (is_sh1106_ ? code == converter : is_among({mode, pump}))) {
+        // On an SSD1306, `converter` selects the reference current.
+        if (is_among({0x81, converter, multiplex, offset, 0xD5, 0xD9, com_pins, 0xDB}) ||
+            (!is_sh1106_ && is_among({mode, pump}))) {
             return 1;
         }
         if (!is_sh1106_ && is_among({columns, page_range})) {

@@ -191,31 +191,42 @@ void AudioModel::describe(JsonText &state) const {
 
 // --- UART
 
+void SerialModel::route(const BusSettings &settings, const char *peripheral) {
+    for (const int8_t pin : {settings.pins[0], settings.pins[1], settings.direction}) {
+        if (pin >= 0) {
+            wires_.attach(pin, peripheral);
+        }
+    }
+}
+
 int32_t SerialModel::open(uint32_t port, const BusSettings &settings) {
     DriverMemory memory = driver_memory(settings.buffer_bytes + uart_fifo_bytes + 1024);
     if (!memory) {
         return abi::K32_ERR_NOMEM;
     }
-    for (const int8_t pin : settings.pins) {
-        wires_.attach(pin, "UART");
-    }
+    route(settings, "UART");
     ports_.emplace(port, Port{settings, std::move(memory)});
     return 0;
 }
 
 void SerialModel::close(uint32_t port) {
     if (const auto closed = ports_.extract(port)) {
-        for (const int8_t pin : closed.mapped().settings.pins) {
-            wires_.attach(pin, nullptr);
-        }
+        route(closed.mapped().settings, nullptr);
     }
 }
 
 int32_t SerialModel::write(uint32_t port, Bytes data) {
+    if (!ports_.contains(port)) { // another container of the pod has closed it
+        return abi::K32_ERR_IO;
+    }
     const heap::OffBoard machine;
     Port &state = ports_.at(port);
-    const size_t count =
-        enqueue(state.drained_ns, 10 * second_ns / state.settings.speed, uart_fifo_bytes, data.size());
+    const int32_t format = state.settings.format;
+    const int32_t bits = 10 - (format & abi::K32_UART_BITS_5) +
+                         int32_t((format & abi::K32_UART_STOP_2) != 0) +
+                         int32_t((format & (abi::K32_UART_EVEN | abi::K32_UART_ODD)) != 0);
+    const size_t count = enqueue(state.drained_ns, uint64_t(bits) * second_ns / state.settings.speed,
+                                 uart_fifo_bytes, data.size());
     state.sent += as_text(data.first(count));
     state.sent.erase(0, state.sent.size() - std::min<size_t>(state.sent.size(), uart_buffer_bytes));
     if (count != 0 && peers.contains(port)) {
@@ -225,10 +236,17 @@ int32_t SerialModel::write(uint32_t port, Bytes data) {
 }
 
 bool SerialModel::is_sending(uint32_t port) {
-    return platform::monotonic_ns() < ports_.at(port).drained_ns;
+    return ports_.contains(port) && platform::monotonic_ns() < ports_.at(port).drained_ns;
+}
+
+int32_t SerialModel::waiting(uint32_t port) {
+    return ports_.contains(port) ? int32_t(ports_.at(port).received.size()) : int32_t(abi::K32_ERR_IO);
 }
 
 int32_t SerialModel::read(uint32_t port, MutableBytes into) {
+    if (!ports_.contains(port)) {
+        return abi::K32_ERR_IO;
+    }
     std::string &received = ports_.at(port).received;
     const size_t count = received.copy(reinterpret_cast<char *>(into.data()), into.size());
     received.erase(0, count);
@@ -249,6 +267,21 @@ void SerialModel::describe(JsonText &state) const {
     state.begin("uart");
     for (const auto &[number, port] : ports_) {
         state.put(decimal(number), hex(as_bytes(port.sent)));
+    }
+    state.json.end_object();
+    if (ports_.empty()) {
+        return;
+    }
+    state.begin("uartSettings");
+    for (const auto &[number, port] : ports_) {
+        state.begin(decimal(number));
+        put_number(state, "tx", port.settings.pins[0]);
+        put_number(state, "rx", port.settings.pins[1]);
+        put_number(state, "direction", port.settings.direction);
+        put_number(state, "baud", port.settings.speed);
+        put_number(state, "format", port.settings.format);
+        put_number(state, "buffer", port.settings.buffer_bytes);
+        state.json.end_object();
     }
     state.json.end_object();
 }

@@ -78,6 +78,7 @@ class SerialModel final : public Serial {
     int32_t write(uint32_t port, Bytes data) override;
     bool is_sending(uint32_t port) override;
     int32_t read(uint32_t port, MutableBytes into) override;
+    int32_t waiting(uint32_t port) override;
     bool has_overflowed(uint32_t port, uint32_t) override {
         return std::exchange(ports_.at(port).has_dropped, false);
     }
@@ -85,6 +86,8 @@ class SerialModel final : public Serial {
     Peers peers;
 
   private:
+    void route(const BusSettings &settings, const char *peripheral);
+
     struct Port {
         BusSettings settings;
         DriverMemory memory;

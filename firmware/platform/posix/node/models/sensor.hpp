@@ -57,7 +57,7 @@ class I2cSensor : public Sensor {
     virtual int32_t read(MutableBytes in) = 0;
 };
 
-// A part that is alone on a pin. Call `begin_access` first.
+// A part on a pin. Call `begin_access` first.
 class WireSensor : public Sensor {
   public:
     using Sensor::Sensor;
@@ -74,7 +74,7 @@ uint8_t crc8(Bytes data);
 
 // Null for other models.
 std::shared_ptr<I2cSensor> make_i2c_sensor(std::string_view model, const Registers &registers);
-std::shared_ptr<WireSensor> make_wire_sensor(std::string_view model);
+std::shared_ptr<WireSensor> make_wire_sensor(std::string_view model, uint8_t serial);
 std::shared_ptr<I2cSensor> make_sensirion(std::string_view model);
 std::shared_ptr<I2cSensor> make_oled(std::string_view model);
 std::shared_ptr<I2cSensor> make_bmx280(const Registers &registers);

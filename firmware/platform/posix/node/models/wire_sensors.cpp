@@ -26,7 +26,10 @@ bool bit_at(Bytes data, size_t index) {
 
 class Ds18b20 final : public WireSensor {
   public:
-    Ds18b20() : WireSensor(0) { seal(rom_); }
+    explicit Ds18b20(uint8_t serial) : WireSensor(0) {
+        rom_[1] -= serial;
+        seal(rom_);
+    }
 
     std::vector<uint16_t> respond(uint32_t start_us) override {
         if (start_us < 480) {
@@ -161,9 +164,9 @@ class Dht final : public WireSensor {
 
 } // namespace
 
-std::shared_ptr<WireSensor> make_wire_sensor(std::string_view model) {
+std::shared_ptr<WireSensor> make_wire_sensor(std::string_view model, uint8_t serial) {
     if (model == "ds18b20") {
-        return std::make_shared<Ds18b20>();
+        return std::make_shared<Ds18b20>(serial);
     }
     return model == "dht11" || model == "dht22" ? std::make_shared<Dht>(model == "dht11") : nullptr;
 }
