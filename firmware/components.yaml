@@ -20,10 +20,10 @@ mqtt:
 
 # The `hardware` section of a board file selects these. Handlers stay in flash, because code in IRAM takes heap.
 pins:
-  note: GPIO, ADC, PWM, I2C, UART, 1-Wire, LED and infrared
+  note: GPIO, ADC, PWM, I2C, UART, SPI, 1-Wire, LEDs and infrared
   sources: [platform/esp32s3/driver_pins.cpp, platform/esp32s3/driver_buses.cpp, platform/esp32s3/driver_pulses.cpp,
-            platform/esp32s3/driver_line.cpp]
-  esp_idf: [esp_adc, esp_driver_gpio, esp_driver_i2c, esp_driver_ledc, esp_driver_rmt]
+            platform/esp32s3/driver_line.cpp, platform/esp32s3/driver_spi.cpp, platform/esp32s3/driver_strip.cpp]
+  esp_idf: [esp_adc, esp_driver_gpio, esp_driver_i2c, esp_driver_ledc, esp_driver_rmt, spi_flash]
   sdkconfig:
     CONFIG_I2C_MASTER_ISR_HANDLER_IN_IRAM: false
     CONFIG_RMT_TX_ISR_HANDLER_IN_IRAM: false

@@ -1,17 +1,21 @@
 // GPIO with its edge interrupts, LEDC and ADC1.
 #include "drivers.hpp"
 
+#include "kube32/hardware/signal_seam.hpp"
+
 #include <driver/gpio.h>
 #include <driver/ledc.h>
 #include <esp_adc/adc_cali_scheme.h>
 #include <esp_adc/adc_oneshot.h>
 #include <esp_attr.h>
+#include <esp_heap_caps.h>
 #include <esp_intr_alloc.h>
 #include <esp_private/esp_gpio_reserve.h>
 #include <esp_rom_sys.h>
 #include <esp_timer.h>
 #include <freertos/FreeRTOS.h>
 #include <hal/gpio_ll.h>
+#include <soc/gpio_reg.h>
 
 #include <algorithm>
 #include <atomic>
@@ -42,6 +46,37 @@ IRAM_ATTR void on_edge(void *argument) {
     }
     portEXIT_CRITICAL_ISR(&counter_lock);
 }
+
+IRAM_ATTR void on_watched_edge(void *argument) {
+    const auto &watch = *static_cast<const hardware::EdgeQueue::Watch *>(argument);
+    const uint32_t low = REG_READ(GPIO_IN_REG), high = REG_READ(GPIO_IN1_REG);
+    if (!watch.record(uint32_t(esp_timer_get_time()), low, high)) {
+        gpio_ll_intr_disable(&GPIO, watch.pin);
+    }
+}
+
+// The handlers run on the core of the node's task, so none is running while that task removes it.
+int32_t add_handler(uint32_t pin, gpio_int_type_t type, void (*handler)(void *), void *argument) {
+    static bool has_service = false;
+    has_service = has_service || gpio_install_isr_service(ESP_INTR_FLAG_IRAM) == ESP_OK;
+    if (!has_service) {
+        return abi::K32_ERR_NOMEM;
+    }
+    gpio_set_intr_type(gpio_num_t(pin), type);
+    return abi_error(gpio_isr_handler_add(gpio_num_t(pin), handler, argument));
+}
+
+class EdgeDriver final : public hardware::EdgeInputs {
+  public:
+    void *allocate(size_t bytes) override {
+        return heap_caps_malloc(bytes, MALLOC_CAP_INTERNAL | MALLOC_CAP_8BIT);
+    }
+    int32_t watch(hardware::EdgeQueue::Watch &watch) override {
+        static_assert(int(GPIO_INTR_POSEDGE) == abi::K32_EDGE_RISING &&
+                      int(GPIO_INTR_NEGEDGE) == abi::K32_EDGE_FALLING);
+        return add_handler(watch.pin, gpio_int_type_t(watch.edges), on_watched_edge, &watch);
+    }
+};
 
 class PinDriver final : public hardware::Pins {
   public:
@@ -103,15 +138,10 @@ class PinDriver final : public hardware::Pins {
     }
 
     int32_t open_counter(uint32_t unit, uint32_t pin, bool active, uint32_t min_us) override {
-        has_isr_service_ = has_isr_service_ || gpio_install_isr_service(ESP_INTR_FLAG_IRAM) == ESP_OK;
-        if (!has_isr_service_) {
-            return abi::K32_ERR_NOMEM;
-        }
         portENTER_CRITICAL(&counter_lock);
         counted_pins[unit] = {{active, min_us, gpio_ll_get_level(&GPIO, pin) != 0}, pin};
         portEXIT_CRITICAL(&counter_lock);
-        gpio_set_intr_type(gpio_num_t(pin), GPIO_INTR_ANYEDGE);
-        return abi_error(gpio_isr_handler_add(gpio_num_t(pin), on_edge, &counted_pins[unit]));
+        return add_handler(pin, GPIO_INTR_ANYEDGE, on_edge, &counted_pins[unit]);
     }
     void close_counter(uint32_t pin) override { gpio_isr_handler_remove(gpio_num_t(pin)); }
     hardware::PulseCount poll_counter(uint32_t unit, uint32_t pin) override {
@@ -161,7 +191,7 @@ class PinDriver final : public hardware::Pins {
     std::array<std::atomic<uint32_t>, hardware::pwm_outputs> pwm_pins_{}; // the pin plus 1, or 0
     adc_oneshot_unit_handle_t adc_ = nullptr;
     adc_cali_handle_t calibration_ = nullptr;
-    bool has_tried_calibration_ = false, has_isr_service_ = false;
+    bool has_tried_calibration_ = false;
 };
 
 } // namespace
@@ -174,6 +204,11 @@ void disable_outputs(hardware::Bits pins) {
             gpio_ll_set_output_enable_ctrl(&GPIO, uint8_t(pin), false, false); // or PWM would keep driving it
         }
     }
+}
+
+hardware::EdgeInputs &edge_driver() {
+    static EdgeDriver driver;
+    return driver;
 }
 
 hardware::Pins &pin_driver() {

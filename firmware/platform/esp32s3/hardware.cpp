@@ -135,6 +135,9 @@ hardware::Board &start_hardware(async::Loop &loop, node::Machine &machine, node:
         seam = {&thermometer, &pin_driver(), &i2c_driver(), &uart_driver(), &pulse_driver()};
         seam.line = &line_driver();
         layout = &hardware::detect_variant(*layout, *seam.pins);
+        seam.spi = &spi_driver(*layout);
+        seam.strip = &strip_driver();
+        seam.edges = &edge_driver();
     }
     if constexpr (has_display) {
         seam.panel = &panel_driver();

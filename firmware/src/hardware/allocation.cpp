@@ -55,6 +55,7 @@ struct Allocator {
     void take_buses(uint32_t first, uint32_t end, uint32_t count, const char *noun);
     void take_address(const I2cDevice &device);
     void take_infrared(InfraredSettings settings);
+    void count_rmt_channels();
 };
 
 void Allocator::fail(std::string_view format, Field first, Field second, Field third) {
@@ -75,6 +76,8 @@ void Allocator::run(Bits preferred) {
     if (request.infrared) {
         take_infrared(*request.infrared);
     }
+    made.has_strips = contains(request.devices, uint32_t(abi::Grant::strip));
+    count_rmt_channels();
     made.outputs = request.outputs;
     made.inputs = request.inputs & ~request.outputs;
     made.channels = request.channels;
@@ -236,14 +239,20 @@ void Allocator::take_infrared(InfraredSettings settings) {
         fail(text::hardware::needs_pins.text, names::ann_rmt_tx);
     }
     take(uint32_t(settings.pin), settings.pin == built_in);
-    uint32_t used = 0;
+    made.infrared = settings;
+}
+
+// Each infrared output takes one, and all strips share one.
+void Allocator::count_rmt_channels() {
+    uint32_t used = made.infrared.has_value();
+    bool has_strips = made.has_strips;
     for (const Allocation *other : held) {
         used += other->infrared.has_value();
+        has_strips |= other->has_strips;
     }
-    if (used >= infrared_outputs) {
+    if (used + has_strips > infrared_outputs) {
         fail(text::hardware::too_few.text, "RMT channel");
     }
-    made.infrared = settings;
 }
 
 bool offers_resource(JsonView node, std::string_view resource) {
@@ -303,6 +312,12 @@ std::string refusal(JsonView node, std::span<const Request> tenants, const Reque
     for (const abi::Grant device : shared_devices) {
         if (contains(request.devices, uint32_t(device)) && !offers_device(node, device)) {
             return words(text::hardware::no_device, abi::grants[int(device)].name);
+        }
+    }
+    for (const abi::Grant family : families) {
+        const std::string_view resource = abi::grants[int(family)].wanted;
+        if (contains(request.devices, uint32_t(family)) && !offers_resource(node, resource)) {
+            return words(text::hardware::no_family, resource);
         }
     }
     if (!request.error.empty() || !request.needs_pins()) {

@@ -267,6 +267,9 @@ const Allocation &Claim::allocation() const {
 
 void Claim::reset_outputs(Bits pins) {
     drivers_.gpio.reset(pins & holding_.outputs);
+    if (drivers_.strips != nullptr) {
+        drivers_.strips->turn_off(pins & holding_.outputs);
+    }
     drivers_.note_change();
     if (holding_.deployed) {
         drivers_.tasks.spawn(restore_buses(drivers_, &holding_, pins >> pin_count));
@@ -289,6 +292,9 @@ bool Claim::has(abi::Grant grant) const {
     case abi::Grant::adc:
     case abi::Grant::i2c:
     case abi::Grant::uart:
+    case abi::Grant::spi:
+    case abi::Grant::strip:
+    case abi::Grant::edges:
         return true;
     case abi::Grant::rmt_tx:
         return holding_.infrared.has_value();

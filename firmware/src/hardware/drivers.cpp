@@ -4,6 +4,7 @@
 #include "kube32/base/memory.hpp"
 #include "kube32/base/node_log.hpp"
 #include "kube32/generated/messages_hardware.hpp"
+#include "kube32/hardware/simulation.hpp"
 #include "kube32/platform/files.hpp"
 
 #include <algorithm>
@@ -146,6 +147,9 @@ Bits Drivers::shared_buses(const Holding &holding) const {
 Error Drivers::open(const Holding &holding) {
     heap_before_ = platform::heap_used();
     gpio.reset(holding.outputs | holding.inputs);
+    if (simulation != nullptr) {
+        simulation->rewire(holding.outputs);
+    }
     Error error;
     for (uint32_t bus = 0; bus < bus_count && !error; bus++) {
         if (contains(holding.buses & ~open_buses_, bus) && holding.settings[bus].has_pins()) {
@@ -170,6 +174,9 @@ async::Task<void> Drivers::release(Holding &holding) {
     holding.devices = 0;
     follow_holders();
     follow_apps(holding);
+    if (holding.has_strips && strips != nullptr) {
+        co_await strips->release(holding.pins);
+    }
     if ((holding.buses & (bit(first_uart) - 1)) != 0) {
         co_await seam.slow->wait_idle(); // the pod's last transfer may still run
     }

@@ -8,6 +8,7 @@
 #include "saved_outputs.hpp"
 #include "single_wire.hpp"
 #include "speaker.hpp"
+#include "strips.hpp"
 #include "transmitters.hpp"
 
 #include "kube32/generated/board.hpp"
@@ -34,6 +35,7 @@ struct Drivers {
     int32_t rewire(Holding &held, uint32_t bus, const BusSettings &settings);
     std::optional<int32_t> battery_percent();
     void note_change();
+    Strips &start_strips();
     // Whether it holds the keyboard, and another pod has the keys and the screen.
     bool is_hidden(const Holding &holding) const;
     // Call it before each read of a key. It also acts on the key that switches apps.
@@ -63,6 +65,7 @@ struct Drivers {
     bool has_reported_scan_setting = false;
     Facts report; // what each driver took of the heap, and what the self-test has seen
     void record(std::string_view name, std::string value);
+    std::unique_ptr<Strips> strips; // null until one is used
     async::Tasks tasks, status_task, keyboard_task;
     async::Tasks self_test_task; // last: it holds a claim
 

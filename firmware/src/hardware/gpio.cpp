@@ -35,12 +35,20 @@ void Gpio::reset(Bits pins) {
 }
 
 void Gpio::set_mode(uint32_t pin, PinMode mode) {
-    stop_counting(pin);
+    end_interrupts(pin);
     if (Pwm *output = pwm(int32_t(pin))) {
         pins_->stop_pwm(uint32_t(output - pwm_.data()), pin);
         *output = {};
     }
     pins_->set_mode(pin, modes_[pin] = mode);
+}
+
+void Gpio::set_output(uint32_t pin, bool level) {
+    apply_timeout(pin);
+    pins_->write(pin, level);
+    if (modes_[pin] != PinMode::output || pwm(int32_t(pin)) != nullptr) {
+        set_mode(pin, PinMode::output);
+    }
 }
 
 Gpio::Pwm *Gpio::pwm(int32_t pin) {
@@ -63,7 +71,7 @@ int32_t Gpio::set_pwm(uint32_t pin, uint32_t hz, uint32_t duty) {
     const int32_t error = pins_->set_pwm(uint32_t(output - pwm_.data()), pin, hz, duty);
     if (error == 0) {
         *output = {int32_t(pin), hz, duty};
-        stop_counting(pin);
+        end_interrupts(pin);
     }
     return error;
 }
@@ -81,11 +89,17 @@ int32_t Gpio::set_timeout(uint32_t pin, bool level, uint32_t ms) {
 
 void Gpio::keep_level(uint32_t pin, std::optional<bool> level) {
     if (level) {
+        timed_out_ |= bit(pin);
         pins_->write(pin, *level);
         if (pwm(int32_t(pin)) != nullptr) {
             set_mode(pin, PinMode::output);
         }
     }
+}
+
+bool Gpio::take_timed_out(uint32_t pin) {
+    apply_timeout(pin);
+    return contains(std::exchange(timed_out_, timed_out_ & ~bit(pin)), pin);
 }
 
 void Gpio::enforce_timeouts() {
@@ -110,7 +124,16 @@ int32_t Gpio::open(Counter *unused, uint32_t pin, bool active, uint32_t min_us) 
     return error;
 }
 
-void Gpio::stop_counting(uint32_t pin) {
+void Gpio::mark_watched(uint32_t pin) {
+    end_interrupts(pin);
+    watched_ |= bit(pin);
+}
+
+void Gpio::end_interrupts(uint32_t pin) {
+    if (is_watched(pin)) {
+        pins_->close_counter(pin);
+        watched_ &= ~bit(pin);
+    }
     if (Counter *used = counter(int32_t(pin))) {
         pins_->close_counter(pin);
         *used = {};
@@ -118,14 +141,13 @@ void Gpio::stop_counting(uint32_t pin) {
 }
 
 PulseCount Gpio::count_pulses(uint32_t pin, uint32_t level, uint32_t min_us) {
-    if (level > 1 || min_us > uint32_t(abi::K32_PULSE_MAX_FILTER_US) || modes_[pin] == PinMode::output ||
-        pwm(int32_t(pin)) != nullptr) {
+    if (level > 1 || min_us > uint32_t(abi::K32_PULSE_MAX_FILTER_US) || is_output(pin)) {
         return {abi::K32_ERR_INVAL, {}};
     }
     const bool active = level != 0;
     Counter *used = counter(int32_t(pin), 0, pulse_counters);
     if (used == nullptr || used->active != active || used->min_us != min_us) {
-        stop_counting(pin);
+        end_interrupts(pin);
         used = counter(-1, 0, pulse_counters);
         if (const int32_t error = open(used, pin, active, min_us)) {
             return {error, {}};

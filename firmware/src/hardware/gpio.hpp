@@ -17,18 +17,28 @@ class Gpio {
     void reset(Bits pins);
     void set_mode(uint32_t pin, PinMode mode);
     PinMode mode(uint32_t pin) const { return modes_[pin]; }
+    bool is_output(uint32_t pin) { return modes_[pin] == PinMode::output || pwm(int32_t(pin)) != nullptr; }
+    // Drives a steady level.
+    void set_output(uint32_t pin, bool level);
     int32_t set_pwm(uint32_t pin, uint32_t hz, uint32_t duty);
     Pwm *pwm(int32_t pin);
     // Starts to count, unless the pin already counts with these arguments.
     PulseCount count_pulses(uint32_t pin, uint32_t level, uint32_t min_us);
     // Makes an input accept only levels that last `min_us`, until its mode is set again.
     int32_t debounce(uint32_t pin, uint32_t min_us);
+    // Ends the counting, debouncing or recording of a pin's edges. A pin has only one of them.
+    void end_interrupts(uint32_t pin);
+    // Call it before EdgeInputs::watch.
+    void mark_watched(uint32_t pin);
+    bool is_watched(uint32_t pin) const { return contains(watched_, pin); }
     // The pin's level, or the next change of a debounced input.
     bool read(uint32_t pin);
     int32_t set_timeout(uint32_t pin, bool level, uint32_t ms);
     // Takes over a level that a timeout has forced on the pin. Call it before the pin is changed or
     // described.
     void apply_timeout(uint32_t pin) { keep_level(pin, timeouts_.take_expired(pin)); }
+    // Whether a timeout of the pin has passed since the last call.
+    bool take_timed_out(uint32_t pin);
     // On another task.
     void enforce_timeouts();
 
@@ -44,7 +54,6 @@ class Gpio {
     Counter *counter(int32_t pin, uint32_t first = 0, uint32_t end = counter_units);
     int32_t open(Counter *unused, uint32_t pin, bool active, uint32_t min_us);
     uint32_t unit_of(const Counter *used) const { return uint32_t(used - counters_.data()); }
-    void stop_counting(uint32_t pin);
     void keep_level(uint32_t pin, std::optional<bool> level);
 
     const Layout &layout_;
@@ -53,6 +62,7 @@ class Gpio {
     std::array<Pwm, pwm_outputs> pwm_;
     std::array<Counter, counter_units> counters_;
     Timeouts timeouts_;
+    Bits watched_ = 0, timed_out_ = 0;
 };
 
 // Makes a pin an output without a glitch.

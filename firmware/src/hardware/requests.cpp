@@ -53,8 +53,8 @@ void reject(Request &request, std::string why) {
 }
 
 void add_device(Request &request, abi::Grant grant) {
-    for (const abi::Grant device : shared_devices) {
-        request.devices |= device == grant ? bit(uint32_t(grant)) : 0;
+    if (std::ranges::count(shared_devices, grant) + std::ranges::count(families, grant) != 0) {
+        request.devices |= bit(uint32_t(grant));
     }
 }
 

@@ -53,8 +53,9 @@ JsonView with_hardware(const client::ObjectPtr &before) {
 
 void write_hardware_resources(JsonText &text, JsonView old, const Options &options) {
     using abi::Grant;
-    for (const Grant grant : {Grant::gpio, Grant::adc, Grant::i2c, Grant::uart, Grant::rmt_tx, Grant::display,
-                              Grant::keyboard, Grant::speaker, Grant::led}) {
+    for (const Grant grant :
+         {Grant::gpio, Grant::adc, Grant::i2c, Grant::uart, Grant::rmt_tx, Grant::display, Grant::keyboard,
+          Grant::speaker, Grant::led, Grant::spi, Grant::strip, Grant::edges}) {
         const std::string_view name = abi::grants[int(grant)].wanted;
         std::string amount;
         for (const hardware::Layout::Resource &resource : layout_of(options).capacity) {

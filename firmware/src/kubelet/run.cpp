@@ -8,6 +8,7 @@
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/hardware/signal_calls.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/pod_clock.hpp"
 #include "kube32/platform/system.hpp"
@@ -291,7 +292,10 @@ async::Task<void> Run::pause() {
     if (settings_.tick_ms == 0 || is_frozen()) {
         co_await stir_.wait();
     } else if (next_tick_ms_ > now) {
-        co_await async::wait_for(loop_, stir_, next_tick_ms_ - now);
+        // An interrupt cannot wake the loop.
+        const bool polls = signals_ != nullptr && signals_->records_edges();
+        const uint64_t until = polls ? std::min(next_tick_ms_, now + hardware::edge_poll_ms) : next_tick_ms_;
+        co_await async::wait_for(loop_, stir_, until - now);
     }
 }
 
@@ -439,6 +443,9 @@ async::Task<Exit> Run::live() {
     while (!exit && !stopping_ && !has_lost_memory_) {
         if (holders_ != 0) {
             enter_freeze();
+        }
+        if (signals_ != nullptr && !is_frozen() && signals_->take_news()) {
+            next_tick_ms_ = loop_.now_ms();
         }
         if (is_frozen() || pick() == Next::nothing || !is_allowed()) {
             co_await pause();

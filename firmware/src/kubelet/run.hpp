@@ -283,6 +283,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     CallPtr served_;
     async::Task<int32_t> device_call_; // not yet begun
     uint64_t outputs_ = 0;             // the pins that it has set, as bits
+    std::unique_ptr<hardware::SignalCalls> signals_;
     bool stopping_ = false;
     bool interrupted_ = false;
     bool is_waiting_ = false; // in a call, for something that does not lie in its memory

@@ -10,6 +10,7 @@
 #include "kube32/generated/messages_egress.hpp"
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/hardware/board.hpp"
+#include "kube32/hardware/signal_calls.hpp"
 #include "kube32/proxy/url.hpp"
 
 #include <algorithm>
@@ -139,6 +140,13 @@ bool Run::has_device(abi::Grant grant) {
 }
 
 std::optional<int32_t> Run::call_device(const DeviceCall &call) {
+    if (hardware::SignalCalls::handles(call.function)) {
+        if (signals_ == nullptr) {
+            signals_ = std::make_unique<hardware::SignalCalls>(*settings_.claim, clock_offset_us_,
+                                                               [this](std::string_view line) { log(line); });
+        }
+        return signals_->call(call, device_call_);
+    }
     using Id = AbiFunctionId;
     const uint32_t unit = call.arguments[0];
     if (!settings_.holds_outputs) {
@@ -161,6 +169,10 @@ std::optional<int32_t> Run::call_device(const DeviceCall &call) {
 
 // Only its own: the pod's other containers may still drive theirs.
 void Run::release_outputs() {
+    if (signals_ != nullptr && !settings_.holds_outputs) {
+        outputs_ |= signals_->outputs();
+    }
+    signals_.reset();
     if (outputs_ != 0) {
         settings_.claim->reset_outputs(std::exchange(outputs_, 0));
     }

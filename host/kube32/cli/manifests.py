@@ -159,7 +159,7 @@ def _devices(hardware: str) -> dict[str, str]:
         device, _, count = entry.partition("=")
         if count and not count.isdigit():
             raise CliError(f'--hardware "{entry}": the count "{count}" is not a whole number')
-        pin = device.startswith(("gpio", "adc", "i2c", "uart", "rmt"))
+        pin = device.startswith(("gpio", "adc", "i2c", "uart", "rmt", "spi", "strip", "edges"))
         prefix = "" if "/" in device else "esp32.io/" if pin else "hardware.kube32.io/"
         found[f"{prefix}{device}"] = count or "1"
     return found

@@ -95,6 +95,17 @@ constants:
   K32_PULSE_MAX_IDLE_US: 30000
   K32_PULSE_MAX_TIMEOUT_MS: 1000
   K32_PULSE_MAX_FILTER_US: 1000000
+  K32_SPI_CPHA: 1
+  K32_SPI_CPOL: 2
+  K32_SPI_LSB_FIRST: 4
+  K32_STRIP_SLOW: 1
+  K32_STRIP_RGBW: 2
+  K32_STRIP_RED_FIRST: 4
+  K32_STRIP_MAX_BYTES: 4096
+  K32_EDGE_RISING: 1
+  K32_EDGE_FALLING: 2
+  K32_EDGE_BYTES: 12
+  K32_EDGES_MAX_CAPACITY: 2048
   K32_SPEAKER_MAX_PCT: 25
   K32_BLOB_MAX_OPEN: 4
   K32_BLOB_NAME_MAX: 47
@@ -181,6 +192,9 @@ grants:
   rmt-tx:     {resources: [esp32.io/rmt-tx, esp.io/rmt-tx], capabilities: []}
   rmt-rx:     {resources: [esp32.io/rmt-rx, esp.io/rmt-rx], capabilities: [], absent: true}
   sd:         {resources: [hardware.kube32.io/sd], capabilities: [SD, SD_CARD]}
+  spi:        {resources: [esp32.io/spi], capabilities: []}
+  strip:      {resources: [esp32.io/strip], capabilities: []}
+  edges:      {resources: [esp32.io/edges], capabilities: []}
 
 # Exports of type v() that run static constructors. The first one found is called once before k32_init, and not after a
 # restore. Each names the export that would call it by itself, in which case the node does not.
@@ -410,3 +424,13 @@ functions:
     doc: "Pulls a pin low for start_us, if that is not 0, and records the times between its edges until none comes for idle_us. Stores up to cap 16-bit microsecond values, the start pulse first, and returns their count."}
   k32_gpio_timeout: {type: i(iii), extension: true, group: device, grant: gpio, params: "pin:i level:i ms:u",
     doc: "Has the node set an output to a level, and end its PWM, at most 0.1 s after ms have passed. This also happens if the pod or the node hangs. A further call replaces it, and an ms of 0 cancels it. The longest time is 24 days."}
+  k32_spi_open: {type: i(iiiii), extension: true, group: device, grant: spi, params: "sck:i mosi:i miso:i hz:u mode:u",
+    doc: "Makes granted pins an SPI bus, or changes its settings. mosi and miso may be -1. hz is an upper limit, from 1,000. mode is 0 to 3 (K32_SPI_CPOL, K32_SPI_CPHA), plus K32_SPI_LSB_FIRST. Chip selects are ordinary outputs."}
+  k32_spi_transfer: {type: i(iiiiii), extension: true, waits: true, group: device, grant: spi, params: "sck:i data:b len:u out:o out_len:u fill:u",
+    doc: "Sends and receives at once on the bus with this clock pin, and returns the larger of len and out_len. It sends the byte fill after the data. out may equal data, but must not overlap it otherwise. K32_ERR_BADF before k32_spi_open."}
+  k32_strip_write: {type: i(iiii), extension: true, waits: true, group: device, grant: strip, params: "pin:i data:b len:u flags:u",
+    doc: "Sends whole pixels, up to 4,096 bytes, to a WS2812 or SK6812 strip, and returns len. A pixel is green, red and blue, unless the flags have K32_STRIP_RED_FIRST or K32_STRIP_RGBW. K32_STRIP_SLOW sends at 400 kHz."}
+  k32_edges_watch: {type: i(iii), extension: true, group: device, grant: edges, params: "pin:i edges:u capacity:u",
+    doc: "Records K32_EDGE_RISING, K32_EDGE_FALLING or both of an input; 0 or esp32_gpio_set_mode ends that. The first call creates the container's queue with a capacity of up to 2,048 edges, or the node's default for 0. K32_ERR_BUSY beyond 16 pins."}
+  k32_edges_read: {type: i(iii), extension: true, waits: true, group: device, grant: edges, params: "out:o cap:u timeout_ms:u",
+    doc: "Takes the oldest edges and returns their count, or 0 after timeout_ms, at most 1,000. Each has 12 bytes: the low 32 bits of esp32_get_time_us, the pin, and a bit for the level of each of the pod's GPIOs, lowest first. K32_ERR_IO marks where a full queue lost edges."}

@@ -23,7 +23,7 @@ limits:
   pwm_min_hz: 10
   pwm_max_hz: 100000
   pwm_max_duty: 65535
-  abi_level: 4               # the node has the host functions of release 0.4
+  abi_level: 5               # the node has the host functions of release 0.5
   timeout_poll_ms: 90        # between a board's checks for k32_gpio_timeout
   timeout_max_ms: 2073600000
   pulse_counters: 4          # pins that k32_pulse_count watches at once
@@ -38,7 +38,15 @@ limits:
   uart_ports: 3              # port 0 is the console
   uart_buffer_bytes: 256     # of sent data that a simulated board shows
   uart_read_ms: 50
-  infrared_outputs: 3        # the fourth RMT channel is the LED's; 1-Wire and start pulses borrow a free one
+  infrared_outputs: 3        # all strips count as one; the fourth RMT channel is the LED's; 1-Wire and start pulses borrow a free one
+  spi_min_hz: 1000
+  spi_max_hz: 40000000
+  strip_bit_ns: 1250         # twice as long with K32_STRIP_SLOW
+  strip_poll_ms: 50          # between a board's checks for strips whose k32_gpio_timeout has passed
+  edge_pins: 16              # that one container watches
+  edge_queue: 1024           # the default capacity
+  edge_queue_small: 256      # on a board without PSRAM
+  edge_poll_ms: 5            # between an idle pod's checks for new edges
   key_queue: 16
   text_bytes: 64
   bitmap_side: 1024
@@ -62,6 +70,7 @@ limits:
   part_count: 16
   train_pulses: 100000       # of a train on a simulated pin
   train_period_us: 600000000
+  signal_delay_us: 500       # from a request or a trigger to the first edge of a simulated signal
   oled_width: 128
   simulated_battery: 2642    # ADC reading of a battery at 4 V
 

@@ -857,7 +857,7 @@ names:
     kube32.io/cluster-telemetry: "ask the API server, as kubectl top does"
     kube32.io/stats-topic: "requests are not counted"
     kube32.io/placement=hardware: "pods do not follow their hardware, so this one needs a node with all its devices"
-    kube32.io/rmt-rx: "infrared receiving is not supported"
+    kube32.io/rmt-rx: "receive pulses with the resource esp32.io/edges"
   migration_policies: [OnDrain, Never, Auto]
   placements: [fastest, hardware]
   empty_dir_policies: [Discard]

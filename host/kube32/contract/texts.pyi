@@ -425,6 +425,8 @@ class Fit:
 class Hardware:
     def no_device(self, *, device: object) -> str:
         """the node has no {device}"""
+    def no_family(self, *, resource: object) -> str:
+        """the node lacks {resource}, which needs a board with firmware newer than 0.4.0"""
     def no_pin(self, *, pin: object) -> str:
         """GPIO {pin} is not available on this board"""
     def reserved(self, *, pin: object, use: object) -> str:
@@ -457,6 +459,8 @@ class Hardware:
         """the {driver} driver did not start (error {error})"""
     def uart_overflow(self, *, port: object, bytes: object) -> str:
         """[kube32] UART {port} overflowed its receive buffer of {bytes} bytes: read more often, or raise buffer in the annotation kube32.io/uart-{port}"""
+    def edge_overflow(self, *, edges: object) -> str:
+        """[kube32] edges were lost because the queue of {edges} was full: read them sooner, or filter the signal"""
     def not_saved(self) -> str:
         """pods that hold hardware restart without state"""
     def rolling_update(self) -> str:
@@ -481,6 +485,10 @@ class Hardware:
         """a UID of 8, 14 or 20 hex digits, or none"""
     def train_rule(self, *, count: object, period: object) -> str:
         """low or high, a count of up to {count}, and a width and a longer period of up to {period} microseconds"""
+    def signal_rule(self, *, count: object) -> str:
+        """low or high, a repeat count, a trigger pin or -, and durations in microseconds, in pairs if they repeat, for up to {count} pulses"""
+    def encoder_rule(self, *, count: object) -> str:
+        """another pin, up to {count} cycles in either direction, and a period of at least 4 microseconds"""
     def bad_part(self, *, field: object) -> str:
         """invalid part: {field}"""
     def address_taken(self, *, part: object) -> str:

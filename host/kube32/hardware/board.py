@@ -4,7 +4,7 @@ import threading
 import time
 from collections import deque
 from collections.abc import Callable, Collection
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from kube32.contract import ABI, text
 from kube32.contract.hardware import HARDWARE_LIMITS, SETTINGS
@@ -13,6 +13,7 @@ from kube32.formats.hardware.layout import Layout
 from kube32.formats.hardware.requests import Request
 from kube32.formats.hardware.screen import Screen
 from kube32.formats.objects import Obj
+from kube32.hardware._signals import EdgeQueue, SpiPeer, SpiTraffic, Strip
 from kube32.hardware.errors import NODEV, TIMEOUT
 from kube32.hardware.focus import Focus
 from kube32.hardware.parts import Parts
@@ -37,6 +38,9 @@ class Pin:
     counter: PulseCounter | None = None
     timeout: tuple[int, bool] | None = None
     """From k32_gpio_timeout: a time in microseconds, and the level that the output takes then."""
+    strip: Strip | None = None
+    spi_peer: SpiPeer | None = None
+    queues: list[EdgeQueue] = field(default_factory=list)
 
     @property
     def level(self) -> bool | None:
@@ -55,8 +59,18 @@ class Pin:
             self.latch, self.timeout = self.timeout[1], None
             if self.pwm:
                 self.mode, self.pwm = "output", None
-        while (at_us := self.train.take_edge(now_us)) is not None:
+            if self.strip:
+                self.strip.turn_off()
+        for queue in self.queues:
+            queue.advance(now_us)
+        while self.step(now_us):
+            pass
+
+    def step(self, now_us: int) -> bool:
+        """Applies the next edge of the train, if it is due."""
+        if (at_us := self.train.take_edge(now_us)) is not None:
             self._note_edge(at_us)
+        return at_us is not None
 
     def drive(self, outside: bool | None, train: PulseTrain, now_us: int) -> None:
         """Changes what the user applies."""
@@ -67,6 +81,8 @@ class Pin:
     def _note_edge(self, at_us: int) -> None:
         if self.counter:
             self.counter.see(bool(self.level), at_us)
+        for queue in self.queues:
+            queue.note(at_us)
 
 
 @dataclass(slots=True)
@@ -131,6 +147,7 @@ class Board:
         self.uarts: dict[int, Uart] = {}
         self.uart_peers: dict[int, Peer] = {}
         self.infrared: Obj | None = None
+        self.spi: dict[int, SpiTraffic] = {}
         self.warnings: set[str] = set()
         self.change = 1
         self.listeners: set[Callable[[], object]] = set()  # each is called once, at the next change
@@ -173,11 +190,35 @@ class Board:
         )
 
     def set_mode(self, number: int, mode: str) -> None:
-        """Also ends PWM and the counting of pulses."""
+        """Also ends PWM and the pin's interrupts."""
         pin = self.pins[number]
         pin.advance(self.now_us)
-        pin.mode, pin.pwm, pin.counter, pin.reads = mode, None, None, 0
+        if pin.spi_peer and mode != pin.mode:
+            pin.spi_peer.heard = b""
+        pin.mode, pin.pwm, pin.reads = mode, None, 0
+        self.end_interrupts(number)
         self.check_contention(number)
+
+    def end_interrupts(self, number: int) -> None:
+        """Ends the counting, debouncing or recording of a pin's edges. A pin has only one of them."""
+        self.pins[number].counter = None
+        for queue in self.pins[number].queues:
+            queue.watches.pop(number, None)
+
+    def write(self, number: int, level: bool) -> None:
+        """Sets a latch. An output that falls selects its SPI part, and starts the signals that it triggers."""
+        pin, now_us = self.pins[number], self.now_us
+        pin.advance(now_us)
+        falls = pin.mode == "output" and pin.latch and not level
+        pin.latch = level
+        if not falls:
+            return
+        if pin.spi_peer:
+            pin.spi_peer.heard = b""
+        for other in self.pins.values():
+            if other.train.trigger == number:
+                train = replace(other.train, edges=0, start_us=now_us + HARDWARE_LIMITS.signal_delay_us)
+                other.drive(other.outside, train, now_us)
 
     def check_contention(self, number: int) -> None:
         """Records a warning if two outputs meet."""
@@ -199,9 +240,10 @@ class Board:
 
     @property
     def has_free_rmt_channel(self) -> bool:
-        """Whether the LED and the infrared outputs leave a transmitter."""
+        """Whether the LED, the strips and the infrared outputs leave a transmitter."""
         has_ws2812 = "led" in self.layout.parts and not self.layout.has_plain_led
         senders = sum(bool(claim.allocation.infrared) for claim in self.claims)
+        senders += any(claim.allocation.has_strips for claim in self.claims)
         return bool(senders + has_ws2812 <= HARDWARE_LIMITS.infrared_outputs)
 
     def _deselect(self) -> bytes | int:
@@ -217,6 +259,8 @@ class Board:
                 number, "pull-up" if number in self.layout.pulled_up + self.layout.input else "input"
             )
             self.pins[number].latch = False
+            if strip := self.pins[number].strip:
+                strip.turn_off()
 
     def claim(
         self, request: Request, preferred: Collection[int] = (), saved: SavedOutputs | None = None
@@ -236,6 +280,9 @@ class Board:
                 for port in range(HARDWARE_LIMITS.uart_ports)
                 if allocation.buses.get(f"uart-{port}", {}).get("tx", -1) >= 0
             }
+            for number in allocation.outputs:  # something else may be wired to it now
+                self.pins[number].strip = None
+                self.spi.pop(number, None)
             self.claims.append(claim)
             self.note_change()
         return claim
@@ -246,7 +293,7 @@ class Board:
         self.note_change()
 
     def reset_outputs(self, pins: Collection[int]) -> None:
-        """Makes them inputs and ends their PWM. Their pod keeps them."""
+        """Makes them inputs, ends their PWM and turns their strips off. Their pod keeps them."""
         with self.lock:
             self._reset(pins)
             self.note_change()

@@ -8,8 +8,11 @@ from typing import Protocol
 
 from kube32.contract import ABI, text
 from kube32.contract.hardware import HARDWARE_LIMITS
+from kube32.formats.hardware.requests import FAMILIES
 from kube32.formats.hardware.screen import Screen
 from kube32.hardware._buses import Buses, frame_bits
+from kube32.hardware._signal_calls import SignalCalls
+from kube32.hardware._signals import EdgeQueue
 from kube32.hardware.board import MODES, Board, Claim, Uart
 from kube32.hardware.errors import AGAIN, BUSY, DENIED, FAULT, INVALID, IO, NODEV, TIMEOUT
 from kube32.hardware.keys import ascii_of
@@ -58,6 +61,8 @@ class Calls:
         sleep: Callable[[float], None],
         log: Callable[[str], None] = lambda _line: None,
         outputs: set[int] | None = None,
+        edges: EdgeQueue | None = None,
+        clock_offset_us: Callable[[], int] = lambda: 0,
     ) -> None:
         """`log` writes to the container's log, and `outputs` collects the pins that it sets."""
         self._log = log
@@ -68,11 +73,15 @@ class Calls:
         self._saved = claim.saved
         self._memory = memory
         self._sleep_unlocked = sleep
+        self._signals = SignalCalls(
+            board, self._held, memory, self._sleep, log, self._outputs, edges or EdgeQueue(), clock_offset_us
+        )
         self.grants = {
             "gpio",
             "adc",
             "i2c",
             "uart",
+            *FAMILIES,
             *claim.devices,
             *(["rmt-tx"] if self._held.infrared else []),
         }
@@ -80,6 +89,8 @@ class Calls:
     def call(self, function: str, *arguments: int) -> int:
         """Runs a host function of one of its `grants`."""
         with self._board.lock:
+            if ABI.functions[function].grant in FAMILIES:
+                return int(getattr(self._signals, function)(*arguments))
             return int(getattr(self, f"_{function}")(*arguments))
 
     def _sleep(self, seconds: float) -> None:
@@ -125,8 +136,7 @@ class Calls:
     def _esp32_gpio_write(self, pin: int, level: int) -> int:
         if pin not in self._held.outputs:
             return DENIED
-        self._board.pins[pin].advance(self._board.now_us)
-        self._board.pins[pin].latch = level != 0
+        self._board.write(pin, level != 0)
         if self._board.pins[pin].pwm:
             self._board.set_mode(pin, "output")
         return self._pin_changed(pin)
@@ -159,8 +169,8 @@ class Calls:
             or state.pwm
         ):
             return INVALID
-        if isinstance(state.counter, DebouncedInput):
-            state.counter = None
+        if type(state.counter) is not PulseCounter:
+            self._board.end_interrupts(pin)
         counter = state.counter
         if not counter and self._counters(PulseCounter) >= HARDWARE_LIMITS.pulse_counters:
             return BUSY
@@ -187,7 +197,7 @@ class Calls:
             return BUSY
         self._board.pins[pin].advance(self._board.now_us)
         self._board.pins[pin].pwm = hz, duty
-        self._board.pins[pin].counter = None
+        self._board.end_interrupts(pin)
         return self._pin_changed(pin)
 
     def _k32_gpio_timeout(self, pin: int, level: int, ms: int) -> int:

@@ -10,6 +10,7 @@ import orjson
 from kube32.contract import text
 from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.hardware.parts import normalized
+from kube32.hardware._signal_inputs import INPUTS
 from kube32.hardware.board import Board
 from kube32.hardware.errors import InputError, bad_input, no_input
 from kube32.hardware.keys import events_of
@@ -61,6 +62,8 @@ async def set_input(board: Board, path: str, body: bytes) -> None:
             train = _train(path, body, board.now_us)
             board.pins[number].drive(board.pins[number].outside, train, train.start_us)
             board.check_contention(number)
+        elif kind in INPUTS and number in board.pins:
+            INPUTS[kind](board, number, body)
         elif kind == "adc" and number in board.adc:
             board.adc[number] = _number(path, body, 0, HARDWARE_LIMITS.adc_max)
         elif path == "temperature":

@@ -19,6 +19,11 @@ class Peer:
                 raise bad_input(path, RULE)
             self._replies.append((bytes.fromhex(match[1].decode()), bytes.fromhex(match[2].decode())))
 
+    @property
+    def replies(self) -> list[tuple[bytes, bytes]]:
+        """Each request with its reply."""
+        return self._replies
+
     def reply_on_uart(self, sent: bytes) -> bytes:
         """The reply to the first request with which the bytes sent on a UART end."""
         return next((reply for request, reply in self._replies if request and sent.endswith(request)), b"")

@@ -3,6 +3,7 @@
 Times are microseconds. The counter gives the same results as firmware/include/kube32/hardware/pulse_counter.hpp.
 """
 
+import math
 from dataclasses import dataclass
 
 from kube32.contract.hardware import HARDWARE_LIMITS
@@ -18,15 +19,26 @@ class PulseTrain:
     period_us: int = 0
     start_us: int = 0
     edges: int = 0
+    offsets_us: tuple[int, ...] = ()
+    """The edges within a period, if it has other pulses than one of `width_us`."""
+    trigger: int | None = None
+    """An output that restarts the train each time it falls."""
+
+    @property
+    def next_us(self) -> float:
+        """The time of the next edge, or infinity."""
+        if self.edges >= 2 * self.count:
+            return math.inf
+        offsets = self.offsets_us or (0, self.width_us)
+        period, index = divmod(self.edges, len(offsets))
+        return self.start_us + period * self.period_us + offsets[index]
 
     def take_edge(self, now_us: int) -> int | None:
         """Passes the next edge and returns its time, if it is due."""
-        pulse, is_end = divmod(self.edges, 2)
-        at_us = self.start_us + pulse * self.period_us + is_end * self.width_us
-        if pulse >= self.count or at_us > now_us:
+        if (at_us := self.next_us) > now_us:
             return None
         self.edges += 1
-        return at_us
+        return int(at_us)
 
 
 class PulseCounter:

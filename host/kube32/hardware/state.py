@@ -42,6 +42,8 @@ def describe(board: Board, *, ready: bool) -> Obj:
         "uart": {str(port): uart.sent.hex() for port, uart in sorted(board.uarts.items())},
         "uartSettings": _uart_settings(board) or None,
         "infrared": board.infrared,
+        "spi": {str(pin): traffic.describe() for pin, traffic in sorted(board.spi.items())} or None,
+        "strips": {str(n): pin.strip.describe() for n, pin in board.pins.items() if pin.strip} or None,
         "audio": {"samples": speaker.samples, "crc32": speaker.crc32},
         "warnings": sorted(board.warnings),
     }

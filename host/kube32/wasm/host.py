@@ -10,6 +10,7 @@ from typing import Literal, Protocol
 
 from kube32.contract import ABI, CONSTANTS, text
 from kube32.formats.service_call import ServiceCall
+from kube32.hardware._signals import EdgeQueue
 from kube32.hardware.board import Board, Claim
 from kube32.wasm.channels import ChannelTable
 from kube32.wasm.files import FileTable
@@ -110,6 +111,11 @@ class PodClock:
         with self._lock:
             return self._now_ns() // 1000
 
+    def offset_us(self) -> int:
+        """The pod's clock minus CLOCK_MONOTONIC. It is constant while the clock runs."""
+        with self._lock:
+            return (self._base_ns - (self._started_ns or time.monotonic_ns())) // 1000
+
     def set(self, ms: int) -> None:
         """Sets the clock: to 0 at a start, to the pod time at a restore. It runs or stands as before."""
         with self._lock:
@@ -200,3 +206,4 @@ class HostServices:
     outputs: set[int] = field(default_factory=set)
     save_state: Callable[[bytes], int] = lambda _value: ABI.errors["K32_ERR_NODEV"]
     load_state: Callable[[], bytes | int] = lambda: ABI.errors["K32_ERR_NODEV"]
+    edges: EdgeQueue = field(default_factory=EdgeQueue)

@@ -38,7 +38,10 @@ def test_impossible_wiring_is_refused(section, cause):
 def test_an_image_has_only_its_boards_drivers_and_pins(name, own):
     board = boards.board(name)
     rendered = b"".join(project.files(board, with_sources=False).values()).decode()
-    assert set(re.findall(r"driver_(\w+)\.cpp", rendered)) == {"buses", "line", "pins", "pulses"} | own
+    assert (
+        set(re.findall(r"driver_(\w+)\.cpp", rendered))
+        == {"buses", "line", "pins", "pulses", "spi", "strip"} | own
+    )
     # In the default code page, FatFs takes some distinct UTF-8 names for the same file.
     assert ("CONFIG_FATFS_API_ENCODING_UTF_8=y" in rendered) == ("card" in own)
     assert ('"cardputer-adv"' in firmware.render(board)["layouts.hpp"]) == (name == "cardputer")

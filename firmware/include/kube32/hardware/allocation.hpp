@@ -17,6 +17,7 @@ struct Allocation {
     std::array<BusSettings, bus_count> settings;
     std::optional<InfraredSettings> infrared;
     std::optional<I2cDevice> device;
+    bool has_strips = false;
 };
 
 // `offer` is the Node's annotation kube32.io/hardware. Counted pins are the `preferred` ones, then the lowest

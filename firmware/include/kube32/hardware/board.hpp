@@ -39,7 +39,7 @@ class Claim {
     std::optional<int32_t> call(const wasm::DeviceCall &call, async::Task<int32_t> &rest);
     // Where k32_gpio_save stores its numbers, and for whom: the uid of the pod's controller, or of the pod.
     void save_outputs_in(std::string folder, std::string holder);
-    // Makes these outputs inputs and ends their PWM. The pod keeps them.
+    // Makes these outputs inputs, ends their PWM and turns their strips off. The pod keeps them.
     void reset_outputs(Bits pins);
     // The bus that a call is about to set up, as a bit beyond the pins; else 0. With that bit,
     // `reset_outputs` restores the deployed wiring.
@@ -48,6 +48,7 @@ class Claim {
     uint32_t overflowed_bytes(uint32_t port);
 
   private:
+    friend class SignalCalls;
     Drivers &drivers_;
     Holding &holding_;
 };
@@ -76,6 +77,9 @@ class Board {
     // Applies the deadlines of k32_gpio_timeout. Call it every `timeout_poll_ms`, on a task other than the
     // node's.
     void enforce_timeouts();
+
+    // Turns off the strips that were in use before the node restarted. `folder` is that of saved outputs.
+    void recover_outputs(std::string folder);
 
     // As `allocate`; it also starts the drivers.
     Error claim(const Request &request, Bits preferred, std::unique_ptr<Claim> &into);

@@ -7,6 +7,7 @@ class Board;
 class Card;
 class CardSlot;
 class Claim;
+class SignalCalls;
 struct NodeStatus;
 
 } // namespace kube32::hardware

@@ -45,13 +45,16 @@ std::string bus_annotation(uint32_t bus);
 inline constexpr abi::Grant shared_devices[] = {abi::Grant::display, abi::Grant::keyboard,
                                                 abi::Grant::speaker, abi::Grant::led};
 
+// The grants of functions that work on the pod's GPIOs.
+inline constexpr abi::Grant families[] = {abi::Grant::spi, abi::Grant::strip, abi::Grant::edges};
+
 struct Request {
     enum Counted : uint8_t { gpio, adc, i2c, uart, rmt_tx, counted_kinds };
     using Counts = std::array<uint16_t, counted_kinds>;
 
     std::string owner; // NAMESPACE/NAME
     std::string error; // why it cannot be granted anywhere
-    Bits devices = 0;  // by abi::Grant
+    Bits devices = 0;  // shared devices and families, by abi::Grant
     Bits outputs = 0, inputs = 0, channels = 0, buses = 0;
     Counts counted{};
     std::array<BusSettings, bus_count> settings;

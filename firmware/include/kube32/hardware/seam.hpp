@@ -10,6 +10,10 @@
 namespace kube32::hardware {
 
 class SlowCalls;
+// In signal_seam.hpp.
+class EdgeInputs;
+class SpiPort;
+class StripOut;
 
 // The values of K32_GPIO_*.
 enum class PinMode : uint8_t { input, output, pull_up, pull_down };
@@ -119,6 +123,9 @@ struct Seam {
     SampleOut *samples = nullptr;
     SlowCalls *slow = nullptr;
     Line *line = nullptr;
+    SpiPort *spi = nullptr;
+    StripOut *strip = nullptr;
+    EdgeInputs *edges = nullptr;
 };
 
 } // namespace kube32::hardware

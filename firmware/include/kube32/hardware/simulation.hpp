@@ -13,6 +13,8 @@ class Simulation {
   public:
     virtual bool level(uint32_t pin) = 0;
     virtual uint32_t led_color() = 0;
+    // A pod has claimed these outputs.
+    virtual void rewire(uint64_t outputs) = 0;
     // What the label kube32.io/i2c-scan defaults to.
     virtual std::string_view default_scan() = 0;
     // Adds its members to the board's state.

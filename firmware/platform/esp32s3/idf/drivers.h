@@ -3,6 +3,33 @@
 
 // --- esp_rom_sys.h
 void esp_rom_delay_us(uint32_t us);
+uint32_t esp_rom_get_cpu_ticks_per_us();
+
+// --- esp_rom_gpio.h
+void esp_rom_gpio_connect_in_signal(uint32_t pin, uint32_t signal, bool is_inverted);
+void esp_rom_gpio_connect_out_signal(uint32_t pin, uint32_t signal, bool is_inverted, bool inverts_enable);
+
+// --- soc/gpio_sig_map.h
+enum {
+    SPI3_CLK_OUT_IDX = 66,
+    SPI3_Q_IN_IDX,
+    SPI3_D_OUT_IDX,
+    RMT_SIG_OUT3_IDX = 84,
+    FSPICLK_OUT_IDX = 101,
+    FSPIQ_IN_IDX,
+    FSPID_OUT_IDX,
+    SIG_GPIO_OUT_IDX = 256
+};
+
+// --- soc/gpio_reg.h
+enum { GPIO_IN_REG, GPIO_IN1_REG };
+
+// --- esp_private/cache_utils.h
+void spi_flash_op_lock();
+void spi_flash_op_unlock();
+
+// --- esp_private/periph_ctrl.h
+#define PERIPH_RCC_ATOMIC()
 
 // --- driver/gpio.h
 enum gpio_num_t : int { GPIO_NUM_NC = -1 };
@@ -19,7 +46,7 @@ esp_err_t gpio_config(const gpio_config_t *config);
 esp_err_t gpio_set_level(gpio_num_t pin, uint32_t level);
 esp_err_t gpio_pullup_en(gpio_num_t pin);
 int gpio_get_level(gpio_num_t pin);
-enum gpio_int_type_t { GPIO_INTR_ANYEDGE };
+enum gpio_int_type_t { GPIO_INTR_POSEDGE = 1, GPIO_INTR_NEGEDGE, GPIO_INTR_ANYEDGE };
 esp_err_t gpio_set_intr_type(gpio_num_t pin, gpio_int_type_t type);
 esp_err_t gpio_intr_enable(gpio_num_t pin);
 esp_err_t gpio_install_isr_service(int flags);
@@ -32,6 +59,7 @@ constexpr int ESP_INTR_FLAG_IRAM = 1 << 10;
 // --- hal/gpio_ll.h
 extern struct gpio_dev_t GPIO;
 int gpio_ll_get_level(gpio_dev_t *registers, uint32_t pin);
+void gpio_ll_set_level(gpio_dev_t *registers, uint32_t pin, uint32_t level);
 void gpio_ll_intr_disable(gpio_dev_t *registers, uint32_t pin);
 void gpio_ll_output_disable(gpio_dev_t *registers, uint32_t pin);
 void gpio_ll_set_output_enable_ctrl(gpio_dev_t *registers, uint8_t pin, bool by_peripheral, bool is_inverted);
@@ -174,7 +202,7 @@ struct rmt_tx_channel_config_t {
     gpio_num_t gpio_num;
     uint32_t clk_src, resolution_hz, mem_block_symbols, trans_queue_depth;
     struct {
-        bool io_od_mode, init_level;
+        bool io_od_mode, init_level, with_dma;
     } flags;
 };
 struct rmt_carrier_config_t {
@@ -191,6 +219,16 @@ struct rmt_transmit_config_t {
 };
 esp_err_t rmt_new_tx_channel(const rmt_tx_channel_config_t *config, rmt_channel_handle_t *channel);
 esp_err_t rmt_new_copy_encoder(const rmt_copy_encoder_config_t *config, rmt_encoder_handle_t *encoder);
+struct rmt_symbol_word_t {
+    uint32_t val;
+};
+struct rmt_simple_encoder_config_t {
+    size_t (*callback)(const void *, size_t, size_t, size_t, rmt_symbol_word_t *, bool *, void *);
+    void *arg;
+    size_t min_chunk_size;
+};
+esp_err_t rmt_new_simple_encoder(const rmt_simple_encoder_config_t *config, rmt_encoder_handle_t *encoder);
+esp_err_t rmt_tx_wait_all_done(rmt_channel_handle_t channel, int ms);
 esp_err_t rmt_apply_carrier(rmt_channel_handle_t channel, const rmt_carrier_config_t *config);
 esp_err_t rmt_tx_register_event_callbacks(rmt_channel_handle_t channel,
                                           const rmt_tx_event_callbacks_t *callbacks, void *context);
@@ -229,6 +267,27 @@ struct spi_bus_config_t {
     int data4_io_num, data5_io_num, data6_io_num, data7_io_num, max_transfer_sz;
 };
 esp_err_t spi_bus_initialize(spi_host_device_t host, const spi_bus_config_t *config, int dma);
+
+// --- hal/spi_ll.h
+extern struct spi_dev_t {
+    uint32_t data_buf[16];
+} GPSPI2, GPSPI3;
+void spi_ll_enable_bus_clock(spi_host_device_t host, bool is_on);
+void spi_ll_enable_clock(spi_host_device_t host, bool is_on);
+void spi_ll_reset_register(spi_host_device_t host);
+void spi_ll_master_init(spi_dev_t *spi);
+int spi_ll_master_set_clock(spi_dev_t *spi, int source_hz, int hz, int duty);
+void spi_ll_master_set_mode(spi_dev_t *spi, uint8_t mode);
+void spi_ll_set_half_duplex(spi_dev_t *spi, bool is_half);
+void spi_ll_set_tx_lsbfirst(spi_dev_t *spi, bool is_first);
+void spi_ll_set_rx_lsbfirst(spi_dev_t *spi, bool is_first);
+void spi_ll_enable_mosi(spi_dev_t *spi, int is_on);
+void spi_ll_enable_miso(spi_dev_t *spi, int is_on);
+void spi_ll_set_mosi_bitlen(spi_dev_t *spi, size_t bits);
+void spi_ll_clear_int_stat(spi_dev_t *spi);
+void spi_ll_apply_config(spi_dev_t *spi);
+void spi_ll_user_start(spi_dev_t *spi);
+bool spi_ll_usr_is_done(spi_dev_t *spi);
 
 // --- esp_log.h
 enum esp_log_level_t { ESP_LOG_NONE };

@@ -55,6 +55,7 @@ const esp_app_desc_t *esp_app_get_description();
 #define IRAM_ATTR
 
 // --- esp_cpu.h
+uint32_t esp_cpu_get_cycle_count();
 void *esp_cpu_get_sp();
 
 // --- esp_debug_helpers.h

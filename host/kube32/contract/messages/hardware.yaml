@@ -1,5 +1,6 @@
 # Grants.
 no_device:      "the node has no {device}"
+no_family:      "the node lacks {resource}, which needs a board with firmware newer than 0.4.0"
 no_pin:         "GPIO {pin} is not available on this board"
 reserved:       "GPIO {pin} is reserved for the {use}"
 input_only:     "GPIO {pin} is input only: request esp32.io/gpio-input-{pin}"
@@ -16,6 +17,7 @@ bus_pins:       "pod {pod} uses I2C bus {bus} with {pins}: name the same pins, o
 no_bus_pins:    "the node has no default pins for I2C bus {bus}: name sda and scl"
 driver_failed:  "the {driver} driver did not start (error {error})"
 uart_overflow:  "[kube32] UART {port} overflowed its receive buffer of {bytes} bytes: read more often, or raise buffer in the annotation kube32.io/uart-{port}"
+edge_overflow:  "[kube32] edges were lost because the queue of {edges} was full: read them sooner, or filter the signal"
 not_saved:      "pods that hold hardware restart without state"
 rolling_update: "the new pod of a rolling update waits until the old one releases its pins: set spec.strategy.type to Recreate"
 
@@ -30,6 +32,8 @@ queue_full:     "the key queue is full: the pod is not reading keys"
 no_value:       "the part has no value named {name}"
 tag_rule:       "a UID of 8, 14 or 20 hex digits, or none"
 train_rule:     "low or high, a count of up to {count}, and a width and a longer period of up to {period} microseconds"
+signal_rule:    "low or high, a repeat count, a trigger pin or -, and durations in microseconds, in pairs if they repeat, for up to {count} pulses"
+encoder_rule:   "another pin, up to {count} cycles in either direction, and a period of at least 4 microseconds"
 bad_part:       "invalid part: {field}"
 address_taken:  "part {part} already has this address"
 pin_taken:      "part {part} is already on this pin"

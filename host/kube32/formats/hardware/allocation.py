@@ -13,7 +13,7 @@ from typing import Any
 
 from kube32.contract import ABI, NAMES, hardware, text
 from kube32.contract.hardware import HARDWARE_LIMITS, SETTINGS
-from kube32.formats.hardware.requests import ANNOTATION_PREFIX, DEVICES, Request, Settings
+from kube32.formats.hardware.requests import ANNOTATION_PREFIX, DEVICES, FAMILIES, Request, Settings
 from kube32.formats.needs import amounts
 from kube32.formats.objects import Obj, annotation, status_of
 
@@ -53,6 +53,7 @@ class Allocation:
     buses: dict[str, Settings] = field(default_factory=dict)
     device: Settings | None = None
     infrared: Settings | None = None
+    has_strips: bool = False
 
     def variables(self) -> dict[str, str]:
         """The environment variables that tell a pod its counted pins and channels."""
@@ -130,6 +131,9 @@ def refusal(node: Obj, tenants: Iterable[Request], request: Request) -> str:
             and grant.capabilities[0] not in listed
         ):
             return text.hardware.no_device(device=name)
+    for name in FAMILIES:
+        if name in request.families and not offered.get(resource := ABI.grants[name].resources[0]):
+            return text.hardware.no_family(resource=resource)
     if request.error or not request.needs_pins:
         return request.error
     offer = offer_of(node)
@@ -151,6 +155,11 @@ def refusal(node: Obj, tenants: Iterable[Request], request: Request) -> str:
     return ""
 
 
+def _rmt_channels(held: Sequence[Allocation]) -> int:
+    """Each infrared output takes one, and all strips share one."""
+    return sum(each.infrared is not None for each in held) + any(each.has_strips for each in held)
+
+
 class _Allocator:
     def __init__(self, offer: Offer, held: Sequence[Allocation], request: Request) -> None:
         self._offer = offer
@@ -168,6 +177,9 @@ class _Allocator:
             self._take_buses(kind)
         if infrared := request.settings.get("rmt-tx"):
             self._take_infrared(infrared)
+        made.has_strips = "strip" in request.families
+        if _rmt_channels([made, *self._held]) > HARDWARE_LIMITS.infrared_outputs:
+            raise Refused(text.hardware.too_few(kind="RMT channel"))
         made.outputs, made.channels = set(request.named["gpio"]), set(request.named["adc1-channel"])
         made.inputs = request.named["gpio-input"] - made.outputs
         for pin in sorted(made.outputs | made.inputs):
@@ -269,8 +281,6 @@ class _Allocator:
         if pin < 0:
             raise Refused(text.hardware.needs_pins(annotation=NAMES.ann_rmt_tx))
         self._take(pin, allowed=pin == self._offer.infrared)
-        if sum(other.infrared is not None for other in self._held) >= HARDWARE_LIMITS.infrared_outputs:
-            raise Refused(text.hardware.too_few(kind="RMT channel"))
         self._made.infrared = {**settings, "pin": pin}
 
 

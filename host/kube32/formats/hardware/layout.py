@@ -8,6 +8,7 @@ from typing import Any
 
 from kube32.contract import ABI
 from kube32.contract.hardware import HARDWARE_LIMITS
+from kube32.formats.hardware.requests import FAMILIES
 
 _ABSENT = range(22, 26)
 _PIN_RANGES = f"(0 to {_ABSENT.start - 1} or {_ABSENT.stop} to {HARDWARE_LIMITS.pin_count - 1})"
@@ -135,6 +136,7 @@ class Layout:
             "uart": len(self.uart),
             "rmt-tx": min(HARDWARE_LIMITS.infrared_outputs, len(self.free) + ("infrared" in self.parts)),
             **dict.fromkeys(self.devices, shares),
+            **dict.fromkeys(FAMILIES, shares),
         }
         return {ABI.grants[name].resources[0]: count for name, count in counts.items() if count}
 

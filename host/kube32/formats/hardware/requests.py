@@ -4,13 +4,15 @@ import re
 from collections import Counter
 from dataclasses import dataclass, field
 
-from kube32.contract import NAMES, text
+from kube32.contract import ABI, NAMES, text
 from kube32.contract.hardware import HARDWARE_LIMITS, SETTINGS
 from kube32.formats.grants import grants_of
 from kube32.formats.needs import amounts
 from kube32.formats.objects import Obj, annotation, metadata_of, spec_of
 
 DEVICES = ("display", "keyboard", "speaker", "led")
+FAMILIES = ("spi", "strip", "edges")
+"""The grants of functions that work on the pod's GPIOs."""
 ANNOTATION_PREFIX = "kube32.io/"
 _RESOURCE = re.compile(
     r"esp(?:32)?\.io/(?:(gpio|adc|i2c|uart|rmt-tx)|(gpio-input|gpio|adc1-channel|i2c-bus|uart)-(.*))"
@@ -38,6 +40,7 @@ class Request:
     counted: Counter[str] = field(default_factory=Counter)
     settings: dict[str, Settings] = field(default_factory=dict)
     error: str = ""
+    families: set[str] = field(default_factory=set)
 
     @property
     def needs_pins(self) -> bool:
@@ -62,7 +65,7 @@ def request_of(pod: Obj) -> Request | None:
         _add_settings(request, pod)
     except ValueError as error:
         request.error = str(error)
-    return request if request.devices or request.needs_pins else None
+    return request if request.devices or request.families or request.needs_pins else None
 
 
 def _add(request: Request, container: Obj) -> Counter[str]:
@@ -76,6 +79,8 @@ def _add(request: Request, container: Obj) -> Counter[str]:
         request.devices.update(grants_of(container).intersection(DEVICES))
     counted = Counter[str]()
     for name, amount in amounts(extended).items():
+        if amount > 0:
+            request.families.update(family for family in FAMILIES if name in ABI.grants[family].resources)
         if amount <= 0 or not (match := _RESOURCE.fullmatch(name)):
             continue
         if match[1]:

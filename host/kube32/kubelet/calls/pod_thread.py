@@ -34,6 +34,7 @@ from http import HTTPStatus
 from typing import Any
 
 from kube32.contract import Limits, text
+from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.k32s import HeldEvent, Snapshot
 from kube32.kubelet.calls.calls import Exit, Exits, NotDelivered, RunSettings
 from kube32.kubelet.calls.doorbell import Doorbell
@@ -45,6 +46,7 @@ FENCE = "fence"
 """Holder of the freeze of a node that may have been declared lost."""
 
 _START = "start"
+_EDGE_POLL_S = HARDWARE_LIMITS.edge_poll_ms / 1000
 
 
 class NotRunning(Exception):
@@ -75,6 +77,7 @@ class PodThread:
         self._loop = loop
         self._threads = threads
         self._clock = instance.services.clock
+        self._edges = instance.services.edges
         self._on_begun = on_begun
         self._on_exit = on_exit
         self._exits = Exits(limits, instance.rules.timeout_ms)
@@ -297,6 +300,7 @@ class PodThread:
             waiters, self._freeze_waiters = self._freeze_waiters, []
         for waiter in waiters:
             self._post(_settle, waiter, False)
+        self._edges.close()
         self.instance.close()
         self._post(self._on_exit, exit_)
 
@@ -382,9 +386,12 @@ class PodThread:
                     self._bell.wait()
                     continue
                 now = time.monotonic()
+                if self._edges.take_news():
+                    self._backlog.ticks.start(now, at_once=True)
                 call = self._backlog.pick(now)
                 if call is None:
-                    self._bell.wait(self._backlog.ticks.wait_s(now))
+                    wait_s = self._backlog.ticks.wait_s(now)
+                    self._bell.wait(min(wait_s, _EDGE_POLL_S) if wait_s and self._edges.watches else wait_s)
                 elif self._allowed():
                     self._running = call
                     return self._jobs[call]

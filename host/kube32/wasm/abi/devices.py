@@ -29,7 +29,16 @@ def device_functions(
 
     board = services.board
     calls = (
-        Calls(board, services.claim, memory, sleep, services.log, services.outputs)
+        Calls(
+            board,
+            services.claim,
+            memory,
+            sleep,
+            services.log,
+            services.outputs,
+            services.edges,
+            services.clock.offset_us,
+        )
         if board and services.claim
         else None
     )

@@ -13,7 +13,7 @@ namespace kube32::hardware::models {
 namespace {
 
 constexpr uint64_t second_ns = 1000000000;
-constexpr size_t rmt_channels = 4, uart_fifo_bytes = 128;
+constexpr size_t uart_fifo_bytes = 128;
 
 // Adds up to `count` items to a FIFO that is empty at `drained_ns`; returns how many fit.
 size_t enqueue(uint64_t &drained_ns, uint64_t item_ns, size_t capacity, size_t count) {
@@ -30,20 +30,30 @@ size_t enqueue(uint64_t &drained_ns, uint64_t item_ns, size_t capacity, size_t c
 
 int32_t PulsesModel::open(const InfraredSettings &settings, uint32_t ticks_per_second) {
     DriverMemory memory = driver_memory(700);
-    if (!memory || channels_.size() + size_t(is_lent_) == rmt_channels) {
+    const uint32_t unit = memory ? take_channel() : 0;
+    if (unit == 0) {
         return memory ? abi::K32_ERR_BUSY : abi::K32_ERR_NOMEM;
     }
     wires_.attach(settings.pin, "RMT");
-    channels_.emplace(settings.pin, Channel{settings, second_ns / ticks_per_second, 0, std::move(memory)});
+    channels_.emplace(settings.pin,
+                      Channel{settings, second_ns / ticks_per_second, 0, std::move(memory), unit});
     return 0;
 }
 
 bool PulsesModel::borrow_channel() {
-    return is_lent_ = channels_.size() < rmt_channels;
+    lent_ = take_channel();
+    return lent_ != 0;
+}
+
+uint32_t PulsesModel::take_channel() {
+    const uint32_t unit = (taken_ + 1) & ~taken_ & (2 * last_channel - 1);
+    taken_ |= unit;
+    return unit;
 }
 
 void PulsesModel::close(uint32_t pin) {
-    if (channels_.erase(pin) != 0) {
+    if (const auto closed = channels_.extract(pin)) {
+        taken_ &= ~closed.mapped().unit;
         wires_.attach(int32_t(pin), nullptr);
     }
 }

@@ -18,7 +18,10 @@ class PulsesModel final : public Pulses {
     void describe(JsonText &state) const;
     // For 1-Wire and start pulses. False if all channels are in use.
     bool borrow_channel();
-    void return_channel() { is_lent_ = false; }
+    void return_channel() { taken_ &= ~std::exchange(lent_, 0); }
+    // For strips: only the last channel has DMA.
+    bool take_last_channel() { return (std::exchange(taken_, taken_ | last_channel) & last_channel) == 0; }
+    void return_last_channel() { taken_ &= ~last_channel; }
 
     int32_t open(const InfraredSettings &settings, uint32_t ticks_per_second) override;
     void close(uint32_t pin) override;
@@ -30,12 +33,16 @@ class PulsesModel final : public Pulses {
         InfraredSettings settings;
         uint64_t tick_ns, done_ns;
         DriverMemory memory;
+        uint32_t unit;
     };
+    static constexpr uint32_t last_channel = 8;
+    // The first free channel as a bit, or 0.
+    uint32_t take_channel();
     void decode_led(const Channel &channel, std::span<const uint16_t> pulses);
 
     Wires &wires_;
     std::map<uint32_t, Channel> channels_;
-    bool is_lent_ = false;
+    uint32_t taken_ = 0, lent_ = 0;
     uint32_t color_ = 0;
     InfraredSettings sender_{};
     std::vector<uint64_t> frame_us_;

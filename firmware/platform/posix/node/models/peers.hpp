@@ -29,6 +29,7 @@ class Peer {
         return peer;
     }
 
+    const auto &replies() const { return replies_; }
     bool is_empty() const { return replies_.empty(); }
 
     // The reply to the first request with which the bytes sent on a UART end.

@@ -67,6 +67,7 @@ void SimulatedBoard::describe(JsonText &state) {
         state.json.string(warning);
     }
     state.json.end_array();
+    signals_.describe(state);
 }
 
 void SimulatedBoard::read_screen(uint32_t y, MutableBytes row) {
@@ -96,6 +97,10 @@ Error SimulatedBoard::input(std::string_view path, std::string_view body) {
         }
         wires.drive(number, wires.pins[number].outside, train);
         return {};
+    }
+    if (WordList("spi-peers signals encoders").has(kind) &&
+        contains(wires.layout.free | wires.layout.input, number)) {
+        return signals_.input(kind, number, body);
     }
     if (kind == "adc" && contains(analog_pins(wires.layout), number + 1)) {
         return set_number(wires.adc[number], path, body, 0, adc_max);

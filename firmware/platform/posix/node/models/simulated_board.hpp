@@ -5,6 +5,7 @@
 #include "keys.hpp"
 #include "line.hpp"
 #include "outputs.hpp"
+#include "signals.hpp"
 #include "st7789.hpp"
 
 #include "kube32/async/tasks.hpp"
@@ -16,12 +17,16 @@ class SimulatedBoard final : public Simulation, I2cBus, SlowCalls {
   public:
     // The models themselves are outside the counted heap.
     static std::unique_ptr<SimulatedBoard> make(async::Loop &loop, const Layout &layout);
-    Seam seam() { return {&wires, &wires, this, &serial, &pulses, &panel, &audio, this, &line}; }
+    Seam seam() {
+        return {&wires, &wires, this,  &serial,   &pulses,   &panel,
+                &audio, this,   &line, &signals_, &signals_, &wires};
+    }
 
     bool level(uint32_t pin) override {
-        wires.advance(pin);
+        wires.advance();
         return wires.level(pin).value_or(false);
     }
+    void rewire(Bits outputs) override { signals_.rewire(outputs); }
     uint32_t led_color() override { return pulses.led_color(); }
     std::string_view default_scan() override { return parts.default_scan; }
     void describe(JsonText &state) override;
@@ -58,6 +63,7 @@ class SimulatedBoard final : public Simulation, I2cBus, SlowCalls {
     bool is_in_job_ = false;
     Bits busy_buses_ = 0;
     uint64_t blocked_us_ = 0;
+    SignalsModel signals_{wires, pulses, blocked_us_};
     async::Tasks tasks_;
 };
 

@@ -72,7 +72,7 @@ std::optional<bool> Wires::level(uint32_t pin) const {
 }
 
 void Wires::check_contention(uint32_t pin) {
-    advance(pin);
+    advance();
     const Pin &state = pins[pin];
     if (state.mode == PinMode::output && (state.outside || state.train.edges < 2 * state.train.count)) {
         warn(words(text::hardware::contention, pin));
@@ -83,26 +83,68 @@ void Wires::note_edge(uint32_t pin, uint64_t at_us) {
     if (std::optional<PulseCounter> &counter = pins[pin].counter) {
         counter->see(level(pin).value_or(false), at_us);
     }
+    Pin &state = pins[pin];
+    const bool is_high = level(pin).value_or(false);
+    if (state.watch == nullptr || std::exchange(state.watched_level, is_high) == is_high ||
+        (state.watch->edges & (is_high ? abi::K32_EDGE_RISING : abi::K32_EDGE_FALLING)) == 0) {
+        return;
+    }
+    Bits levels = 0;
+    for (uint32_t each = 0; each < pin_count; each++) {
+        levels |= contains(layout.free | layout.input, each) && level(each).value_or(false) ? bit(each) : 0;
+    }
+    if (!state.watch->record(uint32_t(at_us), uint32_t(levels), uint32_t(levels >> 32))) {
+        state.watch = nullptr;
+    }
 }
 
-uint64_t Wires::advance(uint32_t pin) {
-    const uint64_t now_us = platform::monotonic_ns() / 1000;
-    for (Train &train = pins.at(pin).train; train.edges < 2 * train.count;) {
-        const uint64_t at_us =
-            train.start_us + train.edges / 2 * train.period_us + train.edges % 2 * train.width_us;
-        if (at_us > now_us) {
-            break;
-        }
-        train.edges++;
-        note_edge(pin, at_us);
+uint64_t Wires::Train::next_us() const {
+    if (edges >= 2 * count) {
+        return UINT64_MAX;
     }
-    return now_us;
+    if (offsets_us.empty()) {
+        return start_us + edges / 2 * period_us + edges % 2 * width_us;
+    }
+    return start_us + edges / offsets_us.size() * period_us + offsets_us[edges % offsets_us.size()];
+}
+
+uint64_t Wires::advance() {
+    const uint64_t now_us = platform::monotonic_ns() / 1000;
+    while (true) {
+        uint32_t first = 0;
+        uint64_t first_us = UINT64_MAX;
+        for (Bits rest = driven_; rest != 0; rest &= rest - 1) {
+            const auto pin = uint32_t(__builtin_ctzll(rest));
+            if (const uint64_t at_us = pins[pin].train.next_us(); at_us < first_us) {
+                first = pin;
+                first_us = at_us;
+            }
+        }
+        if (first_us > now_us) {
+            return now_us;
+        }
+        pins[first].train.edges++;
+        note_edge(first, first_us);
+    }
+}
+
+void Wires::note_fall(uint32_t pin) {
+    pins[pin].selections++;
+    for (uint32_t other = 0; driven_ >> other != 0; other++) {
+        if (Train &train = pins[other].train; train.trigger == int32_t(pin)) {
+            const uint64_t now_us = advance();
+            train.edges = 0;
+            train.start_us = now_us + signal_delay_us;
+            note_edge(other, now_us);
+        }
+    }
 }
 
 void Wires::drive(uint32_t pin, std::optional<bool> outside, const std::optional<Train> &train) {
-    const uint64_t now_us = advance(pin);
+    const uint64_t now_us = advance();
     pins[pin].outside = outside;
     if (train) {
+        driven_ |= bit(pin);
         pins[pin].train = *train;
         pins[pin].train.start_us = now_us;
     }
@@ -123,6 +165,8 @@ void Wires::set_mode(uint32_t pin, PinMode mode) {
     if (mode == PinMode::output) {
         check_drivable(pin);
     }
+    advance();
+    pins[pin].selections += pins[pin].mode != mode ? 1 : 0;
     pins[pin].mode = mode;
     pins[pin].reads = 0;
     analog_ &= ~bit(pin);
@@ -150,10 +194,14 @@ void Wires::force(uint32_t pin, bool level) {
 }
 
 void Wires::write(uint32_t pin, bool level) {
+    advance();
     Pin &state = pins.at(pin);
     if (std::exchange(state.latch, level) != level && state.mode == PinMode::output) {
         settled_us = 0;
         state.rose_ms = level ? platform::boot_ms() : 0;
+        if (!level) {
+            note_fall(pin);
+        }
     }
     if (!state.duty) {
         update_probe(pin);
@@ -169,7 +217,7 @@ bool Wires::sense(uint32_t pin) {
 }
 
 bool Wires::read(uint32_t pin) {
-    advance(pin);
+    advance();
     const bool found = sense(pin);
     pins[pin].reads++;
     if (keys != nullptr) {
@@ -201,13 +249,29 @@ int32_t Wires::open_counter(uint32_t, uint32_t pin, bool active, uint32_t min_us
     if (!interrupt_memory_ && !(interrupt_memory_ = driver_memory(450))) {
         return abi::K32_ERR_NOMEM;
     }
-    advance(pin);
+    advance();
     pins[pin].counter.emplace(active, min_us, sense(pin));
     return 0;
 }
 
+void Wires::close_counter(uint32_t pin) {
+    advance();
+    pins.at(pin).counter.reset();
+    pins[pin].watch = nullptr;
+}
+
+int32_t Wires::watch(EdgeQueue::Watch &watch) {
+    if (!interrupt_memory_ && !(interrupt_memory_ = driver_memory(450))) {
+        return abi::K32_ERR_NOMEM;
+    }
+    advance();
+    pins.at(watch.pin).watch = &watch;
+    pins[watch.pin].watched_level = level(watch.pin).value_or(false);
+    return 0;
+}
+
 PulseCount Wires::poll_counter(uint32_t, uint32_t pin) {
-    const uint64_t now_us = advance(pin);
+    const uint64_t now_us = advance();
     std::optional<PulseCounter> &counter = pins[pin].counter;
     return counter ? counter->poll(sense(pin), now_us) : PulseCount{abi::K32_ERR_IO, {}};
 }

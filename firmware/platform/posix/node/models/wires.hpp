@@ -4,11 +4,13 @@
 #pragma once
 
 #include "kube32/hardware/seam.hpp"
+#include "kube32/hardware/signal_seam.hpp"
 #include "kube32/hardware/simulation.hpp"
 
 #include <atomic>
 #include <memory>
 #include <set>
+#include <vector>
 
 namespace kube32::hardware::models {
 
@@ -18,12 +20,16 @@ class KeysModel;
 using DriverMemory = std::unique_ptr<void, void (*)(void *)>;
 DriverMemory driver_memory(size_t bytes = 0);
 
-class Wires final : public Pins, public Thermometer {
+class Wires final : public Pins, public Thermometer, public EdgeInputs {
   public:
     // Pulses that the user sends. `edges` counts those that the pin has seen, so it is odd during a pulse.
     struct Train {
         bool level = false;
         uint64_t count = 0, width_us = 0, period_us = 0, start_us = 0, edges = 0;
+        std::vector<uint64_t> offsets_us{}; // of the edges in a period, if it is not one pulse of `width_us`
+        int32_t trigger = -1;               // an output that restarts it each time it falls
+        // The time of the next edge, or UINT64_MAX.
+        uint64_t next_us() const;
     };
     struct Pin {
         PinMode mode = PinMode::input;
@@ -35,6 +41,9 @@ class Wires final : public Pins, public Thermometer {
         uint64_t rose_ms = 0;        // when the chip last drove it from low to high
         Train train;
         std::optional<PulseCounter> counter;
+        const EdgeQueue::Watch *watch = nullptr;
+        bool watched_level = false;
+        uint32_t selections = 0; // rises when an output falls or the mode changes
     };
 
     // What a meter would show at each pin: 0 if the chip does not drive it, '0', '1', or 'p' for PWM.
@@ -48,8 +57,8 @@ class Wires final : public Pins, public Thermometer {
     // Nothing if it floats.
     std::optional<bool> level(uint32_t pin) const;
     void check_contention(uint32_t pin);
-    // Applies the edges of the pin's train until now, each with its exact time. Returns the present time.
-    uint64_t advance(uint32_t pin);
+    // Applies the edges of all trains until now, in order and with exact times. Returns the present time.
+    uint64_t advance();
     // Changes the level that the user applies between pulses, or starts a train.
     void drive(uint32_t pin, std::optional<bool> outside, const std::optional<Train> &train = {});
 
@@ -61,12 +70,16 @@ class Wires final : public Pins, public Thermometer {
     void stop_pwm(uint32_t output, uint32_t pin) override;
     void force(uint32_t pin, bool level) override;
     int32_t open_counter(uint32_t unit, uint32_t pin, bool active, uint32_t min_us) override;
-    void close_counter(uint32_t pin) override { pins.at(pin).counter.reset(); }
+    void close_counter(uint32_t pin) override;
     PulseCount poll_counter(uint32_t unit, uint32_t pin) override;
     int32_t open_adc(uint32_t channel) override;
     int32_t read_adc(uint32_t channel) override;
     int32_t read_millivolts(uint32_t channel) override;
     std::optional<int32_t> milli_degrees() override { return temperature; }
+
+    void *allocate(size_t bytes) override { return std::malloc(bytes); }
+    int32_t watch(EdgeQueue::Watch &watch) override;
+    void catch_up() override { advance(); }
 
     const Layout &layout;
     std::array<Pin, pin_count> pins;
@@ -80,10 +93,12 @@ class Wires final : public Pins, public Thermometer {
   private:
     void check_drivable(uint32_t pin);
     void note_edge(uint32_t pin, uint64_t at_us);
+    void note_fall(uint32_t pin);
     bool sense(uint32_t pin);
     void update_probe(uint32_t pin);
 
     Bits drivable_ = 0, analog_ = 0;
+    Bits driven_ = 0; // the pins that have had a train
     std::array<std::optional<uint32_t>, 4> pwm_timers_;
     DriverMemory adc_memory_ = driver_memory(), interrupt_memory_ = driver_memory();
 };
