@@ -13,6 +13,19 @@ static void put_readings(void);
 static void put_description(void);
 // Handles the JSON body of a POST. Returns why it is refused, or 0. publish() overwrites the body.
 static const char *act(Text body);
+#ifdef HAS_OUTPUT
+// own_output.h defines these.
+#define HAS_CONTROL
+static void start_output(void), put_output_state(void), put_all_readings(void), put_whole_description(void);
+static const char *output_failure(void);
+// As `act`. For a command to the output it sets the status, which does not depend on the sensors.
+static const char *act_on_output(Text body, int32_t *status);
+#define DEVICE_FAILURE (output_failure() ? output_failure() : failure)
+#else
+#define put_all_readings put_calibrated_readings
+#define put_whole_description put_calibrated_description
+#define DEVICE_FAILURE failure
+#endif
 #ifdef HAS_CONTROL
 // Writes further members of a response, each after a comma. Events have no space for them.
 static void put_control(void);
@@ -37,7 +50,10 @@ COMMON static uint64_t read_at_ms;
 // Device, a driver and a node, with four calibrated readings.
 extern char out[1024] __asm__("__heap_base");
 #else
-static char out[2048];
+#ifndef BUFFER_BYTES
+#define BUFFER_BYTES 2048
+#endif
+static char out[BUFFER_BYTES];
 #endif
 COMMON static uint32_t out_length;
 
@@ -195,7 +211,7 @@ NOINLINE static int32_t set_pin_mode(uint32_t pin, uint32_t mode) {
     return error;
 }
 
-#if defined(CONTRACT_DESCRIPTION) && !defined(DESCRIPTION)
+#if defined(CONTRACT_DESCRIPTION) && !defined(DESCRIPTION) && !defined(HAS_OWN_DESCRIPTION)
 #define DESCRIPTION CONTRACT_DESCRIPTION
 #endif
 #ifdef DESCRIPTION
@@ -230,14 +246,24 @@ static void put_report(const char *error, uint32_t detail) {
         put(error);
         if (detail >= WITH_WIRING)
             put_wiring("\",\"wiring\":\"");
+#ifdef HAS_OUTPUT
+        put("\"");
+        if (detail >= WITH_UPTIME)
+            put_number(",\"uptime_ms\":", k32_time_ms());
+        put_output_state();
+        if (detail >= WITH_WIRING)
+            put_control();
+        put("}\n");
+#else
         put("\"}\n");
+#endif
         return;
     }
     put_number("\"ok\":true,\"at\":", read_at_ms);
     if (detail >= WITH_UPTIME)
         put_number(",\"uptime_ms\":", k32_time_ms());
     put(",\"readings\":{");
-    put_calibrated_readings();
+    put_all_readings();
 #ifdef HAS_LIVE_READINGS
     put("},\"live\":{");
     put_live_readings();
@@ -253,11 +279,11 @@ static void put_report(const char *error, uint32_t detail) {
 COMMON static const char *logged;
 
 static void log_health_change(void) {
-    if (failure == logged || failure == no_reading)
+    if (DEVICE_FAILURE == logged || DEVICE_FAILURE == no_reading)
         return;
-    logged = failure;
+    logged = DEVICE_FAILURE;
     out_length = 0;
-    put(failure ? failure : "the driver has a reading again");
+    put(DEVICE_FAILURE ? DEVICE_FAILURE : "the driver has a reading again");
     put_wiring(": ");
     k32_log(out, out_length);
 }
@@ -291,20 +317,26 @@ static int publish(void) {
     read_at_ms = k32_unix_time_ms();
     uint32_t detail = WITH_UPTIME;
     do
-        put_report(failure, detail);
+        put_report(DEVICE_FAILURE, detail);
     while (out_length > K32_MAX_EVENT_BYTES && detail-- > BARE);
+#ifndef CONTRACT_ACTIONS
+    if (out_length > 1024) { // too large for some nodes, so subscribers are told to read the report
+        out_length = 0;
+        put("{\"ok\":true,\"more\":true}");
+    }
+#endif
     return send_event() == K32_ERR_AGAIN;
 }
 
 // Prometheus' text format. The readings stay at the start of `out`, and each line is built after them.
 static void answer_metrics(void) {
-    if (!failure)
-        put_calibrated_readings();
+    if (!DEVICE_FAILURE)
+        put_all_readings();
     Text rest = {out, out_length};
     const uint32_t start = out_length;
     answer_begin(200, "text/plain; version=0.0.4");
     put_variable("kube32_device_up{device=\"", "DEVICE_NAME");
-    put(failure ? "\"} 0\n" : "\"} 1\n");
+    put(DEVICE_FAILURE ? "\"} 0\n" : "\"} 1\n");
     for (;;) {
         k32_resp_write(out + start, out_length - start);
         out_length = start;
@@ -324,6 +356,9 @@ static void answer_metrics(void) {
 
 // Without this response, the node would report a failure of the pod.
 K32_EXPORT("k32_alloc") char *k32_alloc(uint32_t size) {
+#ifdef HAS_OUTPUT
+    start_output(); // now, because it overwrites `out`
+#endif
 #ifdef CONTRACT_ACTIONS
 #define TOO_LARGE_HINT ": raise spec.memory"
     uint32_t memory_bytes, limit;
@@ -362,23 +397,30 @@ K32_EXPORT("k32_handle") int32_t k32_handle(uint32_t block, uint32_t length) {
     if (text_is(path, "describe")) {
         put_variable("{\"driver\":\"", "DEVICE_DRIVER");
         put("\",");
-        put_calibrated_description();
+        put_whole_description();
         put("}\n");
     } else if (path.length) {
         return answer_not_found();
+#ifdef HAS_OUTPUT
+    } else if (text_is(request.method, "POST")) {
+        status = 0;
+        const char *refusal = act_on_output(request.body, &status);
+        if (!status)
+            status = refusal ? 400 : DEVICE_FAILURE ? 503 : 200;
+        put_report(refusal ? refusal : DEVICE_FAILURE, refusal ? WITH_UPTIME : WITH_WIRING);
+#endif
     } else {
         const char *refusal = text_is(request.method, "POST")  ? act(request.body)
                               : text_is(request.method, "GET") ? 0
                                                                : "use GET or POST";
-        status = refusal ? 400 : failure ? 503 : 200;
-        put_report(refusal ? refusal : failure, refusal ? WITH_UPTIME : WITH_WIRING);
+        status = refusal ? 400 : DEVICE_FAILURE ? 503 : 200;
+        put_report(refusal ? refusal : DEVICE_FAILURE, refusal ? WITH_UPTIME : WITH_WIRING);
     }
     answer_begin(status, "application/json");
     k32_resp_write(out, out_length);
     return 0;
 }
 
-#ifdef HAS_ACTIONS
 NOINLINE static void trim(Text *text) {
     while (text->length && text->at[0] <= ' ')
         text->at++, text->length--;
@@ -386,6 +428,7 @@ NOINLINE static void trim(Text *text) {
         text->length--;
 }
 
+#ifdef HAS_ACTIONS
 // Stores the values of a JSON object in the order of `keys`, which are quoted and end with 0. Returns 0 if it
 // has any other member. No action takes a nested value, so a flat split is enough.
 __attribute__((unused)) static int read_members(Text body, const char *const *keys, Text *values) {
@@ -408,7 +451,11 @@ __attribute__((unused)) static int read_members(Text body, const char *const *ke
 #else
 static const char *act(Text body) {
     (void)body;
+#ifdef HAS_OUTPUT
+    return "the actions are: set, toggle";
+#else
     return "this driver has no actions";
+#endif
 }
 #endif
 

@@ -38,6 +38,7 @@ static void drive(void) {
 K32_EXPORT("k32_init") int32_t k32_init(void) {
     usual_interval_ms = number_setting("DEVICE_INTERVAL_MS", 30000, 3600000);
     tick_ms = number_setting("DEVICE_TICK_MS", 0, 3600000);
+    class_index = choice_setting(SETTING_CLASS);
     saved = bool_setting(SETTING_INITIAL);
     load();
     return is_misconfigured;

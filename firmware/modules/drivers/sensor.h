@@ -2,10 +2,14 @@
 #ifndef SENSOR_H
 #define SENSOR_H
 
+#if defined(HAS_OUTPUT) && !defined(DESCRIPTION)
+#define HAS_NO_SENSOR
+#define DESCRIPTION "\"readings\":{},\"actions\":[]"
+#endif
 #include "driver.h"
 
 // A driver defines this. It returns 0 after it has stored a new reading, a failure, or the result of
-// resume_in().
+// resume_in(). A user's driver may also return `nothing_new`.
 static const char *measure(void);
 
 static const char silent[] = "the sensor does not answer";
@@ -35,15 +39,10 @@ NOINLINE static const char *resume_in(uint32_t ms) {
     return 0;
 }
 
-K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
-    enum { DONE, TICK_AGAIN, POLL_MS = 40 };
-    (void)argument;
-    if (k32_time_ms() < resume_at_ms) {
-        esp32_delay_ms(POLL_MS);
-        return TICK_AGAIN;
-    }
-    resume_at_ms = 0;
-    const char *result = measure();
+enum { DONE, TICK_AGAIN };
+
+// Takes the result of measure(). Returns TICK_AGAIN if the measurement continues, or is repeated.
+static inline int32_t take_result(const char *result) {
     if (result && (!failure || failure == no_reading) && ++failed_attempts < ATTEMPTS)
         resume_in(ATTEMPT_PAUSE_MS);
     if (resume_at_ms)
@@ -53,6 +52,21 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     publish();
     return DONE;
 }
+
+#ifndef CONTRACT_ACTIONS
+#include "own_driver.h"
+#else
+K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
+    enum { POLL_MS = 40 };
+    (void)argument;
+    if (k32_time_ms() < resume_at_ms) {
+        esp32_delay_ms(POLL_MS);
+        return TICK_AGAIN;
+    }
+    resume_at_ms = 0;
+    return take_result(measure());
+}
+#endif
 
 // The failure for a result of k32_onewire_transfer or k32_pulse_capture, or 0.
 static inline const char *wire_failure(int32_t result) {

@@ -8,6 +8,7 @@ static void drive(void) {
 }
 
 K32_EXPORT("k32_init") int32_t k32_init(void) {
+    class_index = choice_setting(SETTING_CLASS);
     start_output();
     if (is_misconfigured)
         return 1;

@@ -24,6 +24,8 @@ _DEVICE_NAME_LENGTH = min(ABI.limits["topic_bytes"] - len(NAMES.device_topic_pre
 _DRIVER_HEADERS = (
     *("include/answer.h", "include/request.h"),
     *("drivers/driver.h", "drivers/calibration.h", "drivers/sensor.h", "drivers/i2c_sensor.h"),
+    *("drivers/own_driver.h", "drivers/own_output.h", "drivers/expiry.h", "drivers/json.h"),
+    *("drivers/output_logic.h", "drivers/output_part.h", "drivers/output_text.h", "drivers/pin_levels.h"),
 )
 _NEAREST = {
     (

@@ -1,0 +1,77 @@
+// The tick of a user's driver, whose part may fall silent and may have an output. sensor.h includes this
+// file.
+#ifndef OWN_DRIVER_H
+#define OWN_DRIVER_H
+
+#include "expiry.h"
+#ifdef HAS_OUTPUT
+#include "own_output.h"
+#endif
+
+// The result of measure() if the part has sent nothing. It becomes the failure after max-age-s.
+static const char nothing_new[] = "no new reading has arrived: check the part, or raise max-age-s";
+
+#ifdef HAS_NO_SENSOR
+static const char *measure(void) {
+    return 0;
+}
+
+static void put_readings(void) {}
+#endif
+
+static struct {
+    int64_t due_at_ms, measured_at_ms;
+    uint32_t interval_ms, max_age_ms;
+} sensing;
+
+static int has_physical_reading(void) {
+    out_length = 0;
+    put_description();
+    Text description = {out, out_length};
+    cut(&description, '{');
+    for (Text rest = cut(&description, '}'); rest.length;) {
+        Text member = cut(&rest, ',');
+        cut(&member, ':');
+        cut(&member, '"');
+        if (is_physical_unit(cut(&member, '"')))
+            return 1;
+    }
+    return 0;
+}
+
+static void start_sensing(int64_t now_ms) {
+    sensing.interval_ms = number_setting("DEVICE_INTERVAL_MS", 5000, 3600000);
+    const double default_s = has_physical_reading() ? default_max_age_ms(sensing.interval_ms) / 1000.0 : 0;
+    sensing.max_age_ms = 1000 * real_setting("CONFIG_MAX_AGE_S", default_s, 0, 604800);
+    sensing.measured_at_ms = now_ms;
+    if (is_misconfigured)
+        k32_exit(1);
+}
+
+K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
+    (void)argument;
+    int32_t next = DONE;
+#ifdef HAS_OUTPUT
+    start_output();
+    next = tick_output();
+#endif
+    const int64_t now_ms = k32_time_ms();
+    if (!sensing.interval_ms)
+        start_sensing(now_ms);
+    if (now_ms >= (resume_at_ms ? resume_at_ms : sensing.due_at_ms)) {
+        if (next == TICK_AGAIN && !resume_at_ms) // otherwise the node keeps the interval
+            sensing.due_at_ms = now_ms + sensing.interval_ms;
+        resume_at_ms = 0;
+        const char *result = measure();
+        if (result != nothing_new && take_result(result) == DONE && !result)
+            sensing.measured_at_ms = k32_time_ms();
+    }
+    const int is_old = sensing.max_age_ms && now_ms - sensing.measured_at_ms >= sensing.max_age_ms;
+    if (is_old && (!failure || failure == no_reading)) {
+        failure = nothing_new;
+        publish();
+    }
+    return resume_at_ms ? TICK_AGAIN : next;
+}
+
+#endif
