@@ -44,6 +44,8 @@ async def test_a_valid_range_has_two_numbers(servers, valid, status):
         ({"uart": {"tx": 17}}, 422),
         ({"uart": {"port": 0, "baud": 1}}, 422),
         ({"adc": {"a b": 11}}, 422),
+        ({"hardware": {"spi": "", "rmt-tx": "pin=4"}}, 201),
+        ({"hardware": {"a/b": ""}}, 422),
         ({"driver": "chip-temp", "image": "", "uart": {}, "python": "AAAA"}, 422),
     ],
 )

@@ -73,12 +73,16 @@ void check_pair(const Cursor &part, const char *first, const char *second) {
 
 // The fields that no built-in driver uses.
 void check_own_driver(const Cursor &spec) {
-    for (const char *field : {"uart", "adc", "inputs", "python"}) {
+    for (const char *field : {"uart", "adc", "hardware", "inputs", "python"}) {
         if (spec->has(field) && !spec->at("image")) {
             spec[field].forbidden(say(text::devices::not_used, spec->at("driver")));
         }
     }
     check_pair(spec["uart"], "tx", "rx");
+    const Cursor hardware = spec["hardware"];
+    for (const Member &resource : *hardware) {
+        hardware.entry(resource.key()).check(syntax::label, resource.key());
+    }
     const Cursor inputs = spec["adc"];
     const Value usable = Value::wrap(devices::drivers).at("analog.pin_range");
     for (const Member &pin : *inputs) {

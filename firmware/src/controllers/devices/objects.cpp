@@ -66,7 +66,7 @@ Value driver_environment(const Value &device, const Value &i2c, const Value &int
     return variables;
 }
 
-// Grants the serial port, the analog inputs, the Secret and the other Devices that the spec names.
+// Grants the hardware, the Secret and the other Devices that the spec names.
 void connect_own_driver(const Value &spec, Value &annotations, Value &container) {
     const auto grant = [&](const std::string &resource, const std::string &variable, const Value &value) {
         container.edit("resources").edit("limits").set(resource, "1");
@@ -79,6 +79,15 @@ void connect_own_driver(const Value &spec, Value &annotations, Value &container)
                         cat("baud=", uart["baud"],
                             uart.has("tx") ? cat(",tx=", uart["tx"], ",rx=", uart["rx"]) : std::string()));
         grant(cat("esp32.io/uart-", uart["port"]), cat("UART", uart["port"], "_BAUD"), uart["baud"]);
+    }
+    for (const Member &settings : spec["hardware"]) {
+        const std::string resource = cat("esp32.io/", settings.key());
+        if (const Value &text = settings) {
+            annotations.set(cat("kube32.io/", settings.key()), text);
+            grant(resource, devices::variable_name("WIRING_", settings.key()), text);
+        } else {
+            container.edit("resources").edit("limits").set(resource, "1");
+        }
     }
     for (const Member &pin : spec["adc"]) {
         grant(cat("esp32.io/adc1-channel-", Value(pin.integer() - 1)),

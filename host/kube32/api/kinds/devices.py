@@ -75,10 +75,12 @@ def _check_driver(spec: Obj, problems: Problems) -> None:
 
 def _check_own_driver(spec: Obj, problems: Problems) -> None:
     """The fields that no built-in driver uses."""
-    for field in ("uart", "adc", "inputs", "python"):
+    for field in ("uart", "adc", "hardware", "inputs", "python"):
         if field in spec and not spec.get("image"):
             problems.forbidden(f"spec.{field}", text.devices.not_used(driver=spec.get("driver", "")))
     _check_pair(spec.get("uart", {}), "spec.uart", ("tx", "rx"), problems)
+    for name in spec.get("hardware", {}):
+        problems.invalids(f"spec.hardware[{name}]", name, names.label(name))
     for pin, number in spec.get("adc", {}).items():
         problems.invalids(f"spec.adc[{pin}]", pin, names.config_key(pin))
         problems.between(f"spec.adc[{pin}]", number, *DRIVERS["analog"]["pin_range"])

@@ -108,6 +108,7 @@ types:
       pins: {type: "{int32}", doc: GPIO numbers by the driver's names for its pins.}
       uart: {type: DeviceUART, doc: The serial port that the part is connected to. It needs a driver of your own.}
       adc: {type: "{int32}", doc: "Analog inputs, GPIO 1 to 10, by the driver's names for them. They need a driver of your own."}
+      hardware: {type: "{string}", doc: "Further esp32.io resources for a driver of your own, such as spi or gpio-input-0. Each value is empty, or the resource's annotation."}
       inputs: {type: "[string]", list: atomic, doc: "Devices whose readings a driver of your own uses. It gets their events, and may call Services."}
       intervalMs: {type: int32, doc: "Milliseconds between readings, 10 to 3600000. The default depends on the driver."}
       config: {type: "{any}", doc: "Settings of the driver: strings, numbers or booleans."}

@@ -78,7 +78,7 @@ def pod_of(device: Obj, last_node: Obj) -> Obj:
 
 
 def _connect_own_driver(spec: Obj, annotations: Obj, container: Obj) -> None:
-    """Grants the serial port, the analog inputs, the Secret and the other Devices that the spec names."""
+    """Grants the hardware, the Secret and the other Devices that the spec names."""
     limits, variables = container["resources"]["limits"], container["env"]
     if "uart" in spec:
         uart = {"port": 1, "baud": 9600} | spec["uart"]
@@ -86,6 +86,11 @@ def _connect_own_driver(spec: Obj, annotations: Obj, container: Obj) -> None:
         limits[f"esp32.io/uart-{uart['port']}"] = "1"
         annotations[f"kube32.io/uart-{uart['port']}"] = f"baud={uart['baud']}{pins}"
         variables.append({"name": f"UART{uart['port']}_BAUD", "value": str(uart["baud"])})
+    for name, settings in spec.get("hardware", {}).items():
+        limits[f"esp32.io/{name}"] = "1"
+        if settings:
+            annotations[f"kube32.io/{name}"] = settings
+            variables.append({"name": variable_name("WIRING_", name), "value": settings})
     for name, pin in spec.get("adc", {}).items():
         limits[f"esp32.io/adc1-channel-{pin - 1}"] = "1"
         variables.append({"name": variable_name("PIN_", name), "value": str(pin)})
