@@ -19,7 +19,8 @@ def driver_header(driver: str) -> str:
             f"static const char *const readings_by_choice[] = {{{', '.join(map(_members, choices))}}};"
         )
     elif not description["unit_by"]:
-        members = _members({"readings": description["readings"], "actions": actions})
+        entities = {"entities": description["entities"]} if description["entities"] else {}
+        members = _members({"readings": description["readings"], "actions": actions, **entities})
         lines.append(f"#define CONTRACT_DESCRIPTION {members}")
     for key, setting in description["config"].items():
         arguments = [variable_name("CONFIG_", key), *_arguments(setting)]

@@ -86,7 +86,8 @@ async::Task<Courier::Reply> Courier::ask(std::string_view node, std::string_view
     for (const auto name : {names::header_not_delivered, names::header_frozen, names::header_not_here}) {
         reply.was_refused = reply.was_refused || stream.head().headers.find(name);
     }
-    reply.body = co_await stream.read_json(contract::report_bytes);
+    const size_t limit = path.ends_with("/describe") ? contract::description_bytes : contract::report_bytes;
+    reply.body = co_await stream.read_json(limit);
     co_return reply;
 }
 

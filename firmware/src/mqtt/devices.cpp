@@ -9,6 +9,8 @@
 #include "kube32/generated/messages_mqtt.hpp"
 #include "kube32/mqtt/filters.hpp"
 
+#include <algorithm>
+
 namespace kube32::mqtt {
 
 using api::Kind;
@@ -109,10 +111,16 @@ void Devices::report(std::string_view key, std::string_view payload) {
     if (device == nullptr) {
         return;
     }
+    Value reading;
+    const bool is_valid =
+        payload.size() <= contract::report_bytes && !Value::parse(payload, reading) && reading.is_object();
+    if (is_valid && reading.is("more", true) && !reading.has("readings")) { // too large for an event
+        device->poll_ms = std::min(device->poll_ms, cluster_.loop.now_ms());
+        return;
+    }
     postpone_poll(*device);
     link_.wake();
-    Value reading;
-    if (payload.size() > contract::report_bytes || Value::parse(payload, reading) || !reading.is_object()) {
+    if (!is_valid) {
         device->is_ok = false;
         return link_.warn("InvalidReading", say(text::mqtt::bad_report, key, contract::report_bytes));
     }
@@ -184,6 +192,7 @@ void Devices::repeat() {
         device.availability = {};
         device.is_state_due = !device.state.empty();
         device.is_config_due = device.is_described;
+        device.announced = 0;
     }
     link_.wake();
 }
@@ -202,7 +211,7 @@ bool Devices::publish_next() {
                 device.availability = now;
             }
         };
-        if (std::exchange(device.is_config_due, false)) {
+        if (device.is_config_due) {
             announce(device);
         }
         if (device.availability.empty() || now == contract::offline) {
@@ -221,19 +230,37 @@ bool Devices::publish_next() {
     return is_any_due;
 }
 
+// Publishes the next entities. All of them at once could exceed the outbox.
 void Devices::announce(Tracked &device) {
+    constexpr size_t batch = 16, bytes_per_value = 384;
+    // Each entity is at least one value of the description. The reserve covers a small one.
+    const size_t values = JsonExtent(device.description).values;
+    if (values > 2 * batch && api::check_memory(values * bytes_per_value)) {
+        return link_.warn("OutOfMemory", text::mqtt::no_memory);
+    }
     bool is_complete = true;
-    Value stale = std::exchange(device.topics, Value());
+    const size_t end = device.announced + batch;
+    size_t index = 0;
+    Value stale = device.topics;
     for (const Member &entity : entities_of(Value::wrap(device.description), is_complete)) {
         const std::string topic = config_topic(link_.settings, device.key, entity.key());
-        device.topics.push(topic);
         stale.remove(topic);
-        device.is_config_due |=
-            !link_.publish(topic, config_payload(link_.settings, device.key, device.driver, entity), true);
+        if (index++ < device.announced) {
+            continue;
+        }
+        if (device.announced == end ||
+            !link_.publish(topic, config_payload(link_.settings, device.key, device.driver, entity), true)) {
+            return;
+        }
+        device.announced++;
+        device.topics.remove(topic);
+        device.topics.push(topic);
     }
     for (const Value &topic : stale) {
         link_.publish(topic.str(), "", true);
+        device.topics.remove(topic);
     }
+    device.is_config_due = false;
     if (!is_complete) {
         link_.warn("InvalidDescription", say(text::mqtt::skipped_entity, device.key, contract::entities));
     }
@@ -324,6 +351,7 @@ async::Task<void> Devices::describe(std::string key, std::string run) {
     device->description = is_valid ? described.body.dump() : "{}";
     device->ask_again_ms = UINT64_MAX;
     device->is_described = device->is_config_due = true;
+    device->announced = 0;
     device->is_readable |= current.body["ok"].is_bool();
     if (device->state.empty() && current.body.has("ok")) {
         report(key, current.body.dump());

@@ -46,6 +46,7 @@ class Devices {
         uint64_t ask_again_ms = 0;          // for its description
         uint64_t poll_ms = 0;               // when its driver is read next
         uint32_t failures = 0;              // reads in a row without a report
+        uint32_t announced = 0;             // entities, while is_config_due
         // Whether its driver has ever responded with a report. One that only publishes is not expected to.
         bool is_readable = false;
         bool is_ready = false, is_ok = false, is_described = false;

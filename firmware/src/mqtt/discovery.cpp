@@ -1,5 +1,7 @@
 #include "discovery.hpp"
 
+#include "entities.hpp"
+
 #include "kube32/formats/strings.hpp"
 #include "kube32/generated/api_mqtt.hpp"
 
@@ -19,43 +21,64 @@ std::string title_of(std::string_view name, const Value &suffixes) {
     return title;
 }
 
-Value sensor_of(const Value &table, std::string_view name, std::string_view unit) {
-    const Value &around = table["value_template"];
+Value sensor_of(const Value &table, const Value &description, std::string_view name, const Value &declared) {
+    const Value &around = table["value_template"], &described = description["readings"][name];
+    const std::string_view unit = described.is_string() ? described.str() : "";
     Value fields = make_json("{name:$,value_template:$}", title_of(name, table["suffixes"]),
                              cat(around.item(0), name, around.item(1)));
     fields.update(table["units"].has(unit)
                       ? table["units"][unit]
                       : make_json("{unit_of_measurement:$,state_class:'measurement'}", unit));
     fields.update(table["readings"][cat(name, " ", unit)]);
+    fields.update(table["levels"][declared.is("total", false) ? unit : description["levels"][name].str()]);
+    if (declared.has("total") || table["measured_classes"].contains(declared["class"])) {
+        fields.set("state_class", declared["total"] ? "total_increasing" : "measurement");
+    }
     return fields;
 }
 
-// A sensor, or a number if the reading has a range and can be set.
-Value reading_of(const Value &table, const Value &description, const Member &reading, const Value &set) {
-    const std::string_view name = reading.key();
-    Value fields = sensor_of(table, name, reading.is_string() ? reading.str() : "");
-    fields.update(table["levels"][description["levels"][name].str()]);
-    const Value &limits = description["ranges"][name], &kind = description["classes"][name];
-    const bool is_number = limits.is_object() && set.has(name);
-    if (is_number) {
-        const Value &around = table["number_command"];
-        fields =
-            make_json("{name:$,value_template:$,unit_of_measurement:?,component:'number',command_template:$}",
-                      fields["name"], fields["value_template"], fields["unit_of_measurement"],
-                      cat(around.item(0), name, around.item(1)));
-        for (const char *key : {"min", "max", "step"}) {
-            if (limits.at(key).is_number()) {
-                fields.set(key, limits.at(key));
-            }
+std::string with_replaced(std::string_view text, char mark, std::string_view replacement) {
+    std::string result;
+    for (const char &character : text) {
+        result += character == mark ? replacement : std::string_view(&character, 1);
+    }
+    return result;
+}
+
+// Adds the fields that the contract gives a type or a feature.
+void fill_fields(Value &fields, const Value &table, const Value &kind, std::string_view name,
+                 const Value &declared) {
+    for (const Member &field : kind["fields"]) {
+        const std::string text =
+            with_replaced(with_replaced(field.str(), '@', table.str("value")), '$', name);
+        fields.set(field.key(), field.is_null() ? Arg(nullptr) : Arg(text));
+    }
+    for (const Member &member : kind["members"]) {
+        if (declared.has(member.key())) {
+            fields.set(member, declared[member.key()]);
         }
     }
-    if (kind.is_string()) {
-        fields.set("device_class", kind);
-        if (!is_number && table["measured_classes"].contains(kind)) {
-            fields.set("state_class", "measurement");
-        }
+}
+
+Value fields_of(const Value &sensors, const Description &description, const Value &entity) {
+    const std::string_view name = entity.str("name");
+    const Value &table = description.table(), &type = entity["type"], &declared = entity["declared"];
+    const Value &kind = table["types"][type];
+    const bool is_button = type == "button", is_number = type == "number";
+    Value fields = is_button ? make_json("{name:$}", title_of(name, Value::none()))
+                             : sensor_of(sensors, description.body(), name, declared);
+    if (type != "sensor") {
+        fields = make_json("{name:$,unit_of_measurement:?}", fields["name"],
+                           is_number ? fields["unit_of_measurement"] : Value::none());
     }
-    if ((is_number || kind.is_string()) && description["readings"].size() == 1) {
+    fill_fields(fields, table, table, name, declared);
+    fill_fields(fields, table, kind, name, declared);
+    for (const Value &feature : entity["features"]) {
+        fill_fields(fields, table, kind["features"][feature], feature.str(),
+                    description.declared(feature.str()));
+    }
+    const bool is_alone = description.body()["readings"].size() == 1 && !is_button;
+    if (kind["main"] == name || (is_alone && (is_number || declared.has("class")))) {
         fields.set("name", Value::none()); // the entity takes the Device's name
     }
     return fields;
@@ -72,36 +95,19 @@ std::string node_id(const Settings &settings) {
 }
 
 Value entities_of(const Value &description, bool &is_complete) {
-    const Value table = Value::wrap(contract::discovery);
-    const Value &readings = description["readings"];
-    const Value &actions = description["actions"].is_array() ? description["actions"] : Value::none();
-    const Value &set = actions.find("action", "set");
-    const bool is_switch = readings["on"] == "bool" && set.has("on");
-    const bool is_light = is_switch && readings.has("brightness_pct") && set.has("brightness_pct");
+    const Value sensors = Value::wrap(contract::discovery);
+    const Description described(description);
     Value found = Value::object();
-    const auto admits = [&](std::string_view name) {
-        const bool fits = found.size() < contract::entities && is_word(name, "_-");
-        is_complete = is_complete && fits;
-        return fits;
-    };
-    if (is_switch) {
-        found.set(is_light ? "light/on" : "switch/on", table[is_light ? "light" : "switch"]);
-    }
-    for (const Member &reading : readings.is_object() ? readings : Value::none()) {
-        const std::string_view name = reading.key();
-        if (!(is_switch && name == "on") && !(is_light && name == "brightness_pct") && admits(name)) {
-            Value fields = reading_of(table, description, reading, set);
-            const Value component = fields.take("component");
-            found.set(cat(component ? component.str() : "sensor", "/", name), fields);
+    size_t count = 0;
+    for (const Value &entity : described.entities()) {
+        if (count == contract::entities || !is_word(entity.str("name"), "_-")) {
+            is_complete = false;
+            continue;
         }
-    }
-    for (const Value &action : actions) {
-        const std::string_view name = action["action"].str();
-        if (action.size() == 1 && action["action"].is_string() && !(is_switch && name == "toggle") &&
-            admits(name)) {
-            found.set(cat("button/", name),
-                      make_json("{name:$,payload_press:$}", title_of(name, Value::none()), action.dump()));
-        }
+        count++;
+        Value fields = fields_of(sensors, described, entity);
+        const Value component = fields.take("component");
+        found.set(cat(component ? component : entity["type"], "/", entity["name"]), std::move(fields));
     }
     return found;
 }
@@ -122,7 +128,13 @@ std::string config_payload(const Settings &settings, std::string_view key, std::
         cat(topic, "/availability"), id, key.starts_with("default/") ? after_last(key, '/') : key, driver,
         component == "button" ? "" : cat(topic, "/state"),
         component.ends_with("sensor") ? "" : cat(topic, "/set"));
-    config.update(entity);
+    for (const Member &field : entity) {
+        if (field.key().ends_with("_topic")) {
+            config.set(field.key(), cat(topic, "/", field));
+        } else {
+            config.set(field.key(), field);
+        }
+    }
     return config.dump();
 }
 

@@ -26,7 +26,7 @@ class RemoteDevice:
     async def description(self) -> Obj:
         """`readings` has the unit of each reading, and `actions` the members of each action by its name.
 
-        It also has `ranges` and `classes`, by reading, if the driver does.
+        It also has `ranges`, `classes` and `entities`, by name, if the driver does.
         """
         status, body = await self._send("GET", "describe")
         if status not in (HTTPStatus.OK, HTTPStatus.NOT_FOUND):
@@ -44,7 +44,11 @@ class RemoteDevice:
                 for action in (actions if isinstance(actions, list) else [])
                 if isinstance(action, dict) and "action" in action
             },
-            **{key: found[key] for key in ("ranges", "classes") if isinstance(found.get(key), dict)},
+            **{
+                key: found[key]
+                for key in ("ranges", "classes", "entities")
+                if isinstance(found.get(key), dict)
+            },
         }
 
     async def act(self, action: Obj) -> Obj:

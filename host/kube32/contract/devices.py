@@ -16,6 +16,7 @@ _DESCRIBING: dict[str, Any] = {
     "unit_by": "",
     "calibration": False,
     "actions": {},
+    "entities": {},
     "config": {},
 }
 

@@ -12,6 +12,7 @@
 #   unit_by: the setting that gives the unit of its reading
 #   calibration: whether spec.calibration may name its readings
 #   actions: the members of each action, as in GET /describe
+#   entities: its declarations, as in GET /describe (entities.yaml)
 #   config: its settings. Each has a `doc`, and a `type`:
 #     int, number: from `min` (default 0) to `max`     choice: one `of` a list, whose first is the default     bool, text
 drivers:
@@ -82,6 +83,23 @@ drivers:
     resource: hardware.kube32.io/chip-temp
     readings: {temperature_c: C}
     calibration: true
+  cover:
+    about: A garage door or gate, from its contact and the switch that pulses its opener
+    interval_ms: 50
+    pins: [pin]
+    pin_resource: esp32.io/gpio-input-
+    topics: 0
+    readings: {state: text, open: bool}
+    actions:
+      open: {}
+      close: {}
+    config:
+      active: {type: choice, of: [low, high], doc: The level while it is closed}
+      class: {type: choice, of: [garage, gate, door], doc: Its device class in Home Assistant}
+      opener: {type: text, doc: The name of the switch; required}
+      pull: *pull
+      pulse-ms: {type: int, default: 500, min: 1, max: 10000, doc: The length of a pulse}
+      travel-s: {type: int, default: 20, max: 600, doc: How long it takes to open or close}
   dht11:
     about: A DHT11, read at most every 2 s
     interval_ms: 10000
@@ -245,6 +263,24 @@ drivers:
       initial: *output_initial
       max-on-s: *max_on
       restore: *restore
+  thermostat:
+    about: Shows the sensor, setpoint and output of a thermostat's rules as one climate entity
+    interval_ms: 10000
+    tick_ms: 250
+    built_in_memory: 4Ki
+    topics: 4
+    readings: {mode: text, target_c: C, temperature_c: C, activity: text}
+    actions:
+      set: {mode: string, target_c: number}
+    config:
+      enabled: {type: text, doc: "The flag that the mode `off` clears, such as `\"{heating.on}\"`"}
+      max: {type: number, default: 30, min: -100, max: 1000, doc: The greatest target}
+      min: {type: number, default: 5, min: -100, max: 1000, doc: The least target}
+      mode: {type: choice, of: [heat, cool], doc: What the output does}
+      output: {type: text, doc: "Such as `\"{heater.on}\"`"}
+      step: {type: number, default: 0.5, min: 0.001, max: 100, doc: The step of the target}
+      target: {type: text, doc: "The number, such as `\"{setpoint.value}\"`; required"}
+      temperature: {type: text, doc: "Such as `\"{air.temperature_c}\"`"}
 
 # For what a driver above leaves out, and for drivers that spec.image brings.
 defaults: {interval_ms: 5000, pin_resource: esp32.io/gpio-, memory: 6Ki}
@@ -300,6 +336,7 @@ reports:
   quiet_ms: 4000      # a driver is checked after this long without an event or a report
   recheck_ms: 1000    # the shortest time between two checks
   timeout_ms: 5000
-  max_bytes: 2048
+  max_bytes: 4096
+  sdk_bytes: 2048     # the buffer of the SDK's wrappers, which is on a pod's stack
   message_chars: 200  # of the error, and of the wiring, in the status
 no_reading: no reading yet  # the error of a driver that is still starting

@@ -1,4 +1,4 @@
-"""Topics, limits and discovery tables of the MQTT bridge, from mqtt.yaml."""
+"""Topics, limits and discovery tables of the MQTT bridge, from mqtt.yaml and entities.yaml."""
 
 from typing import Any
 
@@ -10,4 +10,5 @@ WORDS: dict[str, str] = _DATA["names"]
 BOUNDS: dict[str, int] = _DATA["limits"]
 COMMANDS: dict[str, str] = _DATA["commands"]
 DISCOVERY: dict[str, Any] = _DATA["discovery"]
+ENTITIES: dict[str, Any] = {key: value for key, value in load("entities.yaml").items() if key != "choices"}
 STATUS_PATH: str = load("resources.yaml")["virtual"]["mqtt"]["path"]

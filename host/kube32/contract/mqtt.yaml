@@ -34,10 +34,11 @@ limits:
   lane_messages: 64             # waiting for one pod or Device
   lane_retained: 256            # the same for the retained messages, which arrive all at once
   lane_bytes: 32768
-  report_bytes: 2048            # a reading, a command or a driver's description
+  report_bytes: 4096            # a reading or a command
+  description_bytes: 8192       # a driver's response to GET /describe
   name_bytes: 63                # the cluster, the discovery prefix, a reading or an action
   credential_bytes: 1024
-  entities: 16                  # of one Device
+  entities: 64                  # of one Device
   filters: 256                  # distinct subscriptions of all pods
 
 # Commands in plain text, in any case, and the actions that they stand for.
@@ -46,7 +47,8 @@ commands:
   "off": '{"action":"set","on":false}'
   toggle: '{"action":"toggle"}'
 
-# Home Assistant's discovery. `component` selects the platform (default: sensor), and the other members are sent.
+# Home Assistant's discovery of sensors; entities.yaml has the other types. `component` selects the platform
+# (default: sensor), and the other members are sent.
 discovery:
   # The name of the reading goes between these. A missing reading gives "None", which is shown as unknown.
   value_template: ["{{ value_json.get('readings', {}).get('", "') }}"]
@@ -76,6 +78,8 @@ discovery:
     bool: {component: binary_sensor, payload_on: "True", payload_off: "False"}
     uid: {}
     text: {}
+    str: {}
+    string: {}
     "": {}
   # By the unit of a reading in "levels", which can fall, in addition to the above.
   levels:
@@ -91,25 +95,10 @@ discovery:
     battery_pct %: {device_class: battery}
     co2_ppm ppm: {name: CO2, device_class: carbon_dioxide}
     current_a A: {name: Current}
+    gas_m3 m³: {device_class: gas}
     moisture_pct %: {device_class: moisture}
+    occupancy bool: {device_class: occupancy}
+    pm10 µg/m³: {device_class: pm10}
+    pm25 µg/m³: {device_class: pm25}
   # Left out of the name of an entity: temperature_c is "Temperature".
   suffixes: [c, f, g, hpa, kw, kwh, l, lpm, lux, lx, m3, m3h, ohms, pct, ppm, v, w, wh]
-  # For a reading that has a range, and that the action `set` takes. Its name goes between these.
-  number_command: ['{"action":"set","', '":{{ value }}}']
-  # For a driver with the reading `on` and the action `set`.
-  switch:
-    name: null
-    value_template: "{{ value_json.get('readings', {}).get('on') }}"
-    state_on: "True"
-    state_off: "False"
-    payload_on: '{"action":"set","on":true}'
-    payload_off: '{"action":"set","on":false}'
-  # For one that also has `brightness_pct`. Home Assistant's brightness is 0 to 255.
-  light:
-    name: null
-    schema: template
-    state_template: "{{ 'on' if value_json.get('readings', {}).get('on') else 'off' }}"
-    brightness_template: "{{ (value_json.get('readings', {}).get('brightness_pct', 0) * 255 / 100) | round | int }}"
-    command_on_template: >-
-      {"action":"set","on":true{% if brightness is defined %},"brightness_pct":{{ [1, (brightness * 100 / 255) | round | int] | max }}{% endif %}}
-    command_off_template: '{"action":"set","on":false}'

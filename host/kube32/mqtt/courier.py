@@ -40,9 +40,9 @@ class _Job(NamedTuple):
     until: float
 
 
-def json_object(data: bytes) -> Obj | None:
+def json_object(data: bytes, limit: int = BOUNDS["report_bytes"]) -> Obj | None:
     with suppress(ValueError):
-        if len(data) <= BOUNDS["report_bytes"] and isinstance(found := orjson.loads(data), dict):
+        if len(data) <= limit and isinstance(found := orjson.loads(data), dict):
             return found
     return None
 
@@ -134,6 +134,9 @@ class Courier:
         except ApiFailure as failure:
             return Reply(was_refused=NAMES.header_not_delivered in failure.headers)
         data = b""
+        limit = BOUNDS["description_bytes" if path.endswith("/describe") else "report_bytes"]
         with suppress(BodyCut, ApiFailure):
-            data = await stream.read(BOUNDS["report_bytes"])
-        return Reply(stream.status, json_object(data), any(name in stream.headers for name in _REFUSALS))
+            data = await stream.read(limit)
+        return Reply(
+            stream.status, json_object(data, limit), any(name in stream.headers for name in _REFUSALS)
+        )

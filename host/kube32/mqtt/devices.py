@@ -151,8 +151,12 @@ class Devices:
         """An event on the topic of the Device with this "NAMESPACE/NAME"."""
         if (device := self._tracked.get(key)) is None:
             return
+        reading = json_object(payload)
+        if reading and reading.get("more") is True and "readings" not in reading:  # too large for an event
+            device.poll_s = min(device.poll_s, time.monotonic())
+            return
         _postpone_poll(device)
-        if (reading := json_object(payload)) is None:
+        if reading is None:
             self._link.warn("InvalidReading", text.mqtt.bad_report(device=key, limit=BOUNDS["report_bytes"]))
             device.is_ok = False
         else:

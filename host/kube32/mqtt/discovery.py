@@ -1,16 +1,11 @@
 """Home Assistant's discovery messages for a Device, from its driver's GET /describe."""
 
-import re
-from typing import Any
-
 import orjson
 
-from kube32.contract.mqtt import BOUNDS, DISCOVERY, WORDS
+from kube32.contract.mqtt import DISCOVERY, ENTITIES, WORDS
+from kube32.formats._entities import TYPES, Description, Entity, mapping
 from kube32.formats.objects import Obj
 from kube32.mqtt.settings import Settings
-
-# Names go into topics and templates.
-_NAME = re.compile(rf"[A-Za-z0-9_-]{{1,{BOUNDS['name_bytes']}}}")
 
 
 def node_id(settings: Settings) -> str:
@@ -22,68 +17,63 @@ def _title(name: str) -> str:
     return name[0].upper().replace("_", " ") + name[1:].replace("_", " ")
 
 
-def _sensor(name: str, unit: Any) -> Obj:
-    unit = unit if isinstance(unit, str) else ""
+def _sensor(description: Description, entity: Entity) -> Obj:
+    name = entity.name
+    unit = described if isinstance(described := description.readings[name], str) else ""
     stem, _, suffix = name.rpartition("_")
-    return {
+    fields: Obj = {
         "name": _title(stem if stem and suffix in DISCOVERY["suffixes"] else name),
         "value_template": name.join(DISCOVERY["value_template"]),
         **DISCOVERY["units"].get(unit, {"unit_of_measurement": unit, "state_class": "measurement"}),
         **DISCOVERY["readings"].get(f"{name} {unit}", {}),
     }
+    is_total = entity.declared.get("total")
+    level = unit if is_total is False else mapping(description.body.get("levels")).get(name)
+    fields |= DISCOVERY["levels"].get(str(level), {})
+    if is_total is not None or entity.declared.get("class") in DISCOVERY["measured_classes"]:
+        fields["state_class"] = "total_increasing" if is_total else "measurement"
+    return fields
 
 
-def _member(description: Obj, group: str, name: str) -> Any:
-    found = description.get(group)
-    return found.get(name) if isinstance(found, dict) else None
+def _filled(kind: Obj, name: str, declared: Obj) -> Obj:
+    """The fields that the contract gives a type or a feature."""
+    fields = {
+        key: text and text.replace("@", ENTITIES["value"]).replace("$", name)
+        for key, text in kind.get("fields", {}).items()
+    }
+    return fields | {
+        field: declared[key] for key, field in kind.get("members", {}).items() if key in declared
+    }
 
 
-def _reading(description: Obj, name: str, settable: Obj) -> Obj:
-    """A sensor, or a number if the reading has a range and can be set."""
-    fields = _sensor(name, description["readings"][name])
-    if isinstance(unit := _member(description, "levels", name), str):
-        fields |= DISCOVERY["levels"].get(unit, {})
-    limits, kind = _member(description, "ranges", name), _member(description, "classes", name)
-    is_number, has_class = isinstance(limits, dict) and name in settable, isinstance(kind, str)
-    if is_number:
-        fields = {
-            key: fields[key] for key in ("name", "value_template", "unit_of_measurement") if key in fields
-        }
-        fields |= {
-            key: limits[key] for key in ("min", "max", "step") if type(limits.get(key)) in (int, float)
-        }
-        fields |= {"component": "number", "command_template": name.join(DISCOVERY["number_command"])}
-    if has_class:
-        fields["device_class"] = kind
-        if not is_number and kind in DISCOVERY["measured_classes"]:
-            fields["state_class"] = "measurement"
-    if (is_number or has_class) and len(description["readings"]) == 1:
+def _fields(description: Description, entity: Entity) -> Obj:
+    kind = TYPES[entity.type]
+    is_button = entity.type == "button"
+    fields: Obj = {"name": _title(entity.name)} if is_button else _sensor(description, entity)
+    if entity.type != "sensor":
+        kept = ("name", "unit_of_measurement") if entity.type == "number" else ("name",)
+        fields = {key: fields[key] for key in kept if key in fields}
+    fields |= _filled(ENTITIES, entity.name, entity.declared)
+    fields |= _filled(kind, entity.name, entity.declared)
+    for name in entity.features:
+        fields |= _filled(kind["features"][name], name, description.declared(name))
+    is_alone = len(description.readings) == 1 and not is_button
+    if entity.name == kind.get("main") or (
+        is_alone and (entity.type == "number" or "class" in entity.declared)
+    ):
         fields["name"] = None  # the entity takes the Device's name
     return fields
 
 
 def entities_of(description: Obj) -> tuple[dict[str, Obj], bool]:
     """The fields that are particular to each entity, by "COMPONENT/NAME", and whether none is left out."""
-    readings, actions = description.get("readings"), description.get("actions")
-    readings = dict(readings) if isinstance(readings, dict) else {}
-    actions = [one for one in actions if isinstance(one, dict)] if isinstance(actions, list) else []
-    settable: Obj = next((one for one in actions if one.get("action") == "set"), {})
-    buttons = [one["action"] for one in actions if len(one) == 1 and isinstance(one.get("action"), str)]
-    found: dict[str, Obj] = {}
-    if readings.get("on") == "bool" and "on" in settable:
-        component = "light" if "brightness_pct" in readings.keys() & settable.keys() else "switch"
-        found[f"{component}/on"] = DISCOVERY[component]
-        for name in ("on", "brightness_pct") if component == "light" else ("on",):
-            del readings[name]
-        buttons = [name for name in buttons if name != "toggle"]
-    for name in filter(_NAME.fullmatch, readings):
-        fields = _reading(description, name, settable)
-        found[f"{fields.pop('component', 'sensor')}/{name}"] = fields
-    for name in filter(_NAME.fullmatch, buttons):
-        press = orjson.dumps({"action": name}).decode()
-        found[f"button/{name}"] = {"name": _title(name), "payload_press": press}
-    is_complete = len(found) <= BOUNDS["entities"] and all(map(_NAME.fullmatch, [*readings, *buttons]))
-    return dict(list(found.items())[: BOUNDS["entities"]]), is_complete
+    described = Description(description)
+    admitted, left_out = described.announced()
+    found = {}
+    for entity in admitted:
+        fields = _fields(described, entity)
+        found[f"{fields.pop('component', entity.type)}/{entity.name}"] = fields
+    return found, not left_out
 
 
 def messages_of(settings: Settings, key: str, driver: str, entities: dict[str, Obj]) -> dict[str, bytes]:
@@ -105,6 +95,7 @@ def messages_of(settings: Settings, key: str, driver: str, entities: dict[str, O
             **({} if component == "button" else {"state_topic": f"{base}/state"}),
             **({} if component.endswith("sensor") else {"command_topic": f"{base}/set"}),
             **fields,
+            **{field: f"{base}/{leaf}" for field, leaf in fields.items() if field.endswith("_topic")},
         }
         found[f"{settings.discovery_prefix}/{component}/{node}/{object_id}_{name}/config"] = orjson.dumps(
             config

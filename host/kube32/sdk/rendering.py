@@ -92,7 +92,7 @@ def bindings(file: str) -> str:
             ],
             modifiers=[name.lower() for name in MODIFIER_BITS],
             font=_font_columns(),
-            report_bytes=REPORTS["max_bytes"],
+            report_bytes=REPORTS["sdk_bytes"],
         )
     )
 

@@ -27,9 +27,12 @@ NEEDS = {
 }
 # These bounds can never be reached, because min must be below max.
 UNREACHABLE = {("number", "min", "max"), ("number", "max", "min")}
+UNREACHABLE |= {("thermostat", "min", "max"), ("thermostat", "max", "min")}
+REQUIRED = {"cover": {"opener": "relay"}, "thermostat": {"target": "{setpoint.value}"}}
 
 
 def started(driver, config):
+    config = REQUIRED.get(driver, {}) | config
     return Rig(driver, **{key.replace("-", "_"): value for key, value in config.items()})
 
 
@@ -47,6 +50,8 @@ def examples(driver, key, setting):
             return setting["of"], ["other"]
         case "bool":
             return ["true", "false"], ["2"]
+        case "text" if driver == "thermostat":
+            return ["{air.temperature_c}"], ["air.temperature_c", "{air}", "{a.b.c}", '{a.b"}']
         case "text":
             return ["a"], []
     bounds = {"min": setting.get("min", 0), "max": setting["max"]}

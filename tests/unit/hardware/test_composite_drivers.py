@@ -1,0 +1,89 @@
+"""The drivers `cover` and `thermostat`, which operate other Devices."""
+
+import json
+import struct
+from urllib.parse import urlsplit
+
+import pytest
+from tests.unit.hardware.rig import Running
+
+from kube32.contract import ABI
+from kube32.mqtt.discovery import entities_of
+
+OPEN, CLOSE, SET = ({"action": name} for name in ("open", "close", "set"))
+
+
+class Caller(Running):
+    def __init__(self, driver, peers, **config):
+        self.peers = peers
+        super().__init__(driver, **config)
+
+    def host(self, name, signature):
+        return self.call_peer if name == "k32_http_call" else super().host(name, signature)
+
+    def call_peer(self, *a):
+        url = urlsplit(self.read(*a[2:4]).decode())
+        if (peer := self.peers.get(url.hostname)) is None:
+            return ABI.errors["K32_ERR_NOENT"]
+        peer.request(f"{self.read(*a[:2]).decode()} /?{url.query}", json.loads(self.read(*a[6:8]) or "null"))
+        assert len(peer.reply) <= a[9]
+        self.write(a[8], peer.reply)
+        self.write(a[10], struct.pack("<I", len(peer.reply)))
+        return peer.status
+
+    def after(self, seconds):
+        for driver in (*self.peers.values(), self):
+            driver.run(seconds)
+        return self.events[-1]["readings"]
+
+
+@pytest.fixture
+def garage():
+    opener = Running("switch", max_on_s=1)
+    door = Caller("cover", {"opener": opener}, opener="opener", travel_s=2)
+    door.apply(0)
+    assert door.after(0.3) == {"state": "closed", "open": False}
+    return door, opener
+
+
+def test_a_cover_pulses_only_if_the_door_is_at_the_other_end(garage):
+    door, opener = garage
+    assert (door.send(CLOSE)["ok"], opener.is_high) == (True, False)
+    assert door.send(OPEN)["readings"]["state"] == "opening"
+    opener.stays_on_for(0.5)
+    door.apply(1)
+    assert door.after(0.5) == {"state": "opening", "open": True}
+    assert (door.send(OPEN)["ok"], door.send(CLOSE)["error"], opener.is_high) == (
+        True,
+        "the door is moving",
+        False,
+    )
+    assert door.after(2)["state"] == "open"
+    assert (door.send(CLOSE)["readings"]["state"], opener.is_high) == ("closing", True)
+    assert door.after(2.1)["state"] == "open"  # an obstacle has sent it back
+    assert list(entities_of(door.request("GET /describe"))[0]) == ["cover/state", "binary_sensor/open"]
+
+
+def test_a_cover_reports_why_its_opener_has_not_pulsed(garage):
+    door, opener = garage
+    opener.send({"action": "block", "rule": "beam"})
+    assert door.send(OPEN)["error"] == "opener: blocked by beam"
+    door.peers.clear()
+    assert door.send(OPEN)["error"] == "opener: the command has failed"
+    assert door.after(0.2)["state"] == "closed"
+
+
+def test_a_thermostat_shows_and_sets_its_devices():
+    peers = {"goal": Running("number", initial=20, step=0.5), "air": Running("number", initial=18)}
+    peers |= {"heater": Running("switch"), "heating": Running("switch", initial="on")}
+    sources = {"target": "{goal.value}", "temperature": "{air.value}", "output": "{heater.on}"}
+    room = Caller("thermostat", peers, enabled="{heating.on}", **sources)
+    assert room.after(0) == {"mode": "heat", "target_c": 20, "temperature_c": 18, "activity": "idle"}
+    assert list(entities_of(room.request("GET /describe"))[0]) == ["climate/mode"]
+    peers["heater"].send(SET, on=True)
+    del peers["air"]
+    assert room.after(6) == {"mode": "heat", "target_c": 20, "temperature_c": None, "activity": "heating"}
+    for wrong in ({"mode": "cool"}, {"mode": "off", "target_c": 31}, {"target_c": "x"}):
+        assert (room.send(SET | wrong)["ok"], peers["heating"].is_high) == (False, True)
+    assert room.send(SET, mode="off", target_c=21.5)["readings"]["mode"] == "off"
+    assert (peers["goal"].events[-1]["readings"], peers["heating"].is_high) == ({"value": 21.5}, False)
