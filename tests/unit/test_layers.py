@@ -262,6 +262,21 @@ def test_the_simulator_has_no_import_cycle() -> None:
     assert order.index("spawn") < order.index("command")
 
 
+def test_the_cli_has_no_import_cycle() -> None:
+    graph = {}
+    for path in (HOST / "cli").rglob("*.py"):
+        found = re.findall(
+            r"from (kube32\.cli\S*) import (\([^)]*|[^#\n]*)", path.read_text(encoding="utf-8")
+        )
+        members = {
+            f"{module}.{name}" for module, names in found for name in re.findall(r"\b(?<!as )\w+", names)
+        }
+        name = ".".join(path.relative_to(HOST.parent).with_suffix("").parts)
+        graph[name] = members | {module for module, _ in found}
+    order = list(graphlib.TopologicalSorter(graph).static_order())  # raises CycleError
+    assert order.index("kube32.cli.projects.planning") < order.index("kube32.cli.deploy")
+
+
 def test_no_import_of_the_api_is_for_type_checkers_only() -> None:
     """Such an import hides a circle."""
     hidden = [str(p) for p in sorted((HOST / "api").rglob("*.py")) if "TYPE_CHECKING" in p.read_text()]

@@ -4,11 +4,12 @@ import asyncio
 import sys
 from pathlib import Path
 
-from kube32.cli import deploy as deploying
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.pod_logs import PodLogs
+from kube32.cli.projects import _deploy, _folder
+from kube32.cli.projects.plan import Options
 from kube32.cli.python import dev as python_dev
 from kube32.cli.source_lines import SourceLines
 from kube32.client.api import ApiError
@@ -16,9 +17,8 @@ from kube32.client.transport import TransportError
 from kube32.formats.objects import Obj
 from kube32.sdk.build import build_stripped
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import MANIFEST, Project
+from kube32.sdk.projects import Project
 from kube32.sdk.sources import Sources
-from kube32.system import shell
 
 
 async def dev(
@@ -31,7 +31,7 @@ async def dev(
     if flags and flags.node:
         await cluster.check_node(flags.node)
     loop: _Loop | python_dev.Loop
-    if Project(folder).is_python or (Project(folder).has_only_devices and Project(folder).python_drivers):
+    if Project(folder).is_python or Project(folder).has_only_devices:
         loop = python_dev.Loop(cluster, folder, stop, name, flags or PodFlags())
     else:
         loop = _Loop(cluster, folder, stop, name, flags or PodFlags())
@@ -61,9 +61,9 @@ class _Loop:
         self._name, self._flags = name, flags
         self._lines = SourceLines()
         self._logs = PodLogs(cluster, stop.set, self._lines.translate)
-        # What has the pods, once something runs, and all that was sent with it.
+        # What has the pods, once something runs, and the project's name.
         self._running: Obj | None = None
-        self._sent: list[str] = []
+        self._deployed = ""
         self._has_started = False
 
     async def run(self) -> None:
@@ -109,14 +109,19 @@ class _Loop:
     async def _run(self) -> None:
         first = self._running is None
         try:
-            plan = deploying.planned(self._folder, self._name, self._flags)
-            meta = plan.main["metadata"]
-            await self._logs.follow(meta["name"], meta.get("namespace") or self._cluster.namespace)
-            sent = await deploying.send(self._cluster, plan, replace=True, quiet=not first)
-            self._running = sent.obj
-            self._has_started &= not (sent.afresh or sent.new)
-            self._sent = [f"{obj['kind'].lower()}/{obj['metadata']['name']}" for obj in plan.objects]
-            await deploying.settle(self._cluster, plan, sent.obj, not first, self._lines.translate)
+            wanted = _folder.read(self._folder, self._name, self._flags)
+            if wanted.program is None:
+                raise CliError("the project no longer has a program")
+            meta = wanted.program.main["metadata"]
+            await self._logs.follow(meta["name"], wanted.namespace or self._cluster.namespace)
+            report = _deploy.reporter(quiet=not first)
+            async with _deploy.applied(self._cluster, wanted, Options(replace=True), report) as (_, sent):
+                self._running = sent.obj
+                self._has_started &= not (sent.afresh or sent.new)
+                self._deployed = wanted.project
+                await _deploy.settle(
+                    self._cluster, wanted.program, sent.obj, not first, self._lines.translate
+                )
             self._has_started = True
             if sent.afresh:
                 _say(f"{meta['name']} restarted with the new build (memory reset, PVC data kept)")
@@ -138,16 +143,15 @@ class _Loop:
         print(f"kube32-cli: {what}. Save a source file to try again.", file=sys.stderr, flush=True)
 
     async def finish(self) -> None:
-        """Says what goes on running, and how to delete it."""
+        """Says what keeps running, and how to delete it."""
         if self._running is None:
             return
-        meta, file = self._running["metadata"], self._folder / MANIFEST
-        what = f"-f {shell.quote(str(file))}" if file.exists() else " ".join(self._sent)
+        meta = self._running["metadata"]
         if sys.stdout.isatty():
             print()  # after the ^C that the terminal shows
         space = "" if meta["namespace"] == "default" else f"-n {meta['namespace']} "
         state = "is still running" if self._has_started else "is deployed, but not running the last build"
-        _say(f"{meta['name']} {state}. To delete it: kubectl {space}delete {what}")
+        _say(f"{meta['name']} {state}. To delete it: kube32-cli {space}remove {self._deployed}")
 
 
 def _say(line: str) -> None:

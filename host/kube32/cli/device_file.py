@@ -24,7 +24,7 @@ from kube32.formats.yaml_io.nodes import compose_all, error_at
 from kube32.rules.model import unknown
 from kube32.sdk import manifests
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import DEVICES
+from kube32.sdk.projects import DEVICES, PYTHON_MAIN, Project
 
 _FILE_BYTES = 1 << 18
 _MOST_DEVICES = 1000
@@ -95,7 +95,10 @@ def project_name(folder: Path) -> str:
 
 def name_for(folder: Path) -> str:
     """A folder's name as a DNS label."""
-    written = folder.resolve().name
+    return _as_label(folder.resolve().name)
+
+
+def _as_label(written: str) -> str:
     letters = "".join(c for c in unicodedata.normalize("NFKD", written) if not unicodedata.combining(c))
     name = re.sub(r"[^a-z0-9]+", "-", letters.lower()).strip("-")
     if len(name) > _NAME_CHARS or not name or any(c.isalnum() and not c.isascii() for c in letters):
@@ -105,7 +108,8 @@ def name_for(folder: Path) -> str:
 
 
 def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
-    given = fields.mapping(root, file.name, ("devices", "node", "name"))
+    given = fields.mapping(root, file.name, ("devices", "node", "name", "program", "programNode"))
+    _check_program(given, Project(file.parent))
     if "devices" not in given:
         raise error_at(root, 'the field "devices" is missing')
     home = {"nodeName": fields.text(given["node"], "node")} if "node" in given else {}
@@ -142,6 +146,18 @@ def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
         _check_settings(device, node)
         entries.append(Entry(device, f"{file}:{node.start_mark.line + 1}"))
     return entries
+
+
+def _check_program(given: dict[str, yaml.Node], project: Project) -> None:
+    if node := given.get("program"):
+        is_true = {PYTHON_MAIN: project.is_python, "none": project.has_only_devices}
+        if (choice := fields.text(node, "program")) not in is_true:
+            raise error_at(node, f"program must be {PYTHON_MAIN} or none")
+        if not is_true[choice]:
+            cause = f"no {PYTHON_MAIN}" if project.has_only_devices else "other source code or a pod.yaml"
+            raise error_at(node, f"remove this line, because the folder has {cause}")
+    if (node := given.get("programNode")) and fields.text(node, "programNode") and project.has_only_devices:
+        raise error_at(node, "remove this line, because the project has no program")
 
 
 def _as_typed(key: str, node: yaml.ScalarNode) -> Any:

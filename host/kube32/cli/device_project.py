@@ -1,18 +1,17 @@
-"""Deploys a folder that has Devices and rules, and no source code (docs/guide/projects.md)."""
+"""Reads the Devices and rules of a project (docs/guide/projects.md)."""
 
 from dataclasses import dataclass
-from functools import partial
 from pathlib import Path
 
 from kube32.cli import device_file
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import deploying, planning
+from kube32.cli.projects import _deploy, planning
+from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options, Plan
 from kube32.cli.projects.planning import bind as bind
 from kube32.contract.devices import DRIVERS
-from kube32.formats.objects import Obj, name_of, node_of, spec_of
-from kube32.rules import RulesError, render
+from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.rules.model import unknown
 from kube32.sdk.projects import DEVICES, MISNAMED, RULES
 
@@ -33,13 +32,10 @@ class DeviceProject:
 
     def rule_objects(self, others: list[Obj] | None = None) -> list[Obj]:
         """The objects that run the rules, which may also use the Devices `others`. Raises CliError."""
-        known = {name_of(device): device for device in (*(others or []), *self.devices)}
-        home = next(filter(None, map(node_of, self.devices)), "")
-        try:
-            objects = render(self.rules, list(known.values()), self.node, home) if self.rules else []
-        except RulesError as error:
-            raise CliError(str(error)) from None
-        return [planning.label(obj, self.name) for obj in objects]
+        return self._wanted().rule_objects(others)
+
+    def _wanted(self) -> Wanted:
+        return Wanted(self.name, self.entries, self.rules, self.node)
 
 
 def read(folder: Path, node: str = "") -> DeviceProject:
@@ -83,5 +79,4 @@ async def deploy(
     cluster: Cluster, project: DeviceProject, *, quiet: bool, options: Options | None = None
 ) -> None:
     """Checks everything, then applies it and waits until it runs. Raises CliError."""
-    planned = await plan(cluster, project, options or Options())
-    await deploying.carry_out(cluster, planned, (lambda _: None) if quiet else partial(print, flush=True))
+    await _deploy.run(cluster, project._wanted(), options or Options(), quiet=quiet)

@@ -1,7 +1,6 @@
 """The verbs from nothing to a pod that runs: new, build, check, deploy, and dev. Each says which comes next."""
 
 import asyncio
-import dataclasses
 import signal
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -27,6 +26,7 @@ from kube32.sdk.projects import (
 from kube32.system import loop, shell
 
 _HERE = Path()
+_PROJECT_OPTIONS = {"source", "node", "output", "dry_run", "plan", "prune", "force"}  # they need no program
 
 
 class _Port(click.types.IntParamType):
@@ -60,7 +60,9 @@ _POD_OPTIONS = (
     click.option("--topics", metavar="A,B", help="Event topics to subscribe to (delivered to k32_event)."),
     click.option("--tick", metavar="500ms", help="Call k32_tick at this interval."),
     click.option("--memory", metavar="32Ki", help="The memory limit of the pod."),
-    click.option("--node", default="", help="Node to run on (default: chosen by the scheduler)."),
+    click.option(
+        "--node", default="", help="Node to run on (default: that of the project's Devices, or any)."
+    ),
     click.option("--embed", is_flag=True, help="Embed the module in the Pod instead of creating a Module."),
 )
 
@@ -119,11 +121,11 @@ def new(folder: Path, lang: str, template: str = "http") -> None:
             print(f"next: {shell.in_folder(folder, 'kube32-cli test')}")
             return 0
         if lang == PYTHON:
-            print(f"{folder}: created a pod project in Python. Its source is {folder / PYTHON_MAIN}")
+            print(f"{folder}: created a project in Python. Its source is {folder / PYTHON_MAIN}")
             print(f"next: {_typed('deploy', folder)}")
             return 0
         kind = LANGUAGES[lang]
-        print(f"{folder}: created a pod project in {kind.title}. Its source is {folder / kind.main}")
+        print(f"{folder}: created a project in {kind.title}. Its source is {folder / kind.main}")
         print(f"next: {shell.in_folder(folder, 'kube32-cli build')}")
         return 0
 
@@ -192,17 +194,13 @@ def check(file: Path, output: str) -> None:
 @_pod_options
 @click.option("--replace", is_flag=True, help="Delete an existing pod of this name first. Its state is lost.")
 @click.option("--dry-run", is_flag=True, help="Print the manifests without applying them.")
-@click.option(
-    "--plan", is_flag=True, help="Without code: print what would change in the cluster, and change nothing."
-)
+@click.option("--plan", is_flag=True, help="Print what would change in the cluster, and change nothing.")
 @click.option(
     "--prune",
     is_flag=True,
-    help="Without code: delete the project's Devices and rules that its files no longer list.",
+    help="Delete the project's objects that its files no longer list.",
 )
-@click.option(
-    "--force", is_flag=True, help="Without code: also change or delete what another project owns or uses."
-)
+@click.option("--force", is_flag=True, help="Also change or delete what another project owns or uses.")
 @output_option
 @click.pass_context
 def deploy(
@@ -226,98 +224,60 @@ def deploy(
 ) -> None:
     """Deploy a project or a module.
 
-    A directory is deployed from its pod.yaml, which may also be a Device with its own driver.
-    One with main.py needs neither a pod.yaml nor a build.
-    One without code is deployed from its devices.yaml and rules.yaml, and --node moves it with its values.
+    A project is a folder with any of devices.yaml, rules.yaml, secrets.yaml and one program: main.py, or compiled
+    code. A pod.yaml may describe the program's objects. --node moves a project with its values and saved state.
     FILE.wasm updates the Deployment of the same name if there is
     one, and otherwise becomes a bare pod.
 
     --env, --port, --hardware, --topics, --tick and --memory persist across deployments. An empty value clears
     one, and --env KEY- removes a variable.
     """
-    from kube32.cli import deploy as deploying
+    from kube32.cli import device_project
     from kube32.cli.manifests import PodFlags
+    from kube32.cli.projects import _deploy, _folder, _objects, deploying
+    from kube32.cli.projects._wanted import Wanted
+    from kube32.cli.projects.plan import Options
 
     def flags() -> PodFlags:
         where = plain_name("Node", node)
         variables, removed = _env_changes(env)
         return PodFlags(variables, port, hardware, topics, tick, memory, where, embed, removed)
 
-    if Project(source).has_only_devices:
-        _deploy_devices(context, source, node, output, dry_run)
-    if plan or ((prune or force) and not (Project(source).is_python and Project(source).has_devices)):
-        raise click.UsageError(
-            "--plan, --prune and --force apply only to a project with devices.yaml or rules.yaml, "
-            "and --plan only if it has no pod"
-        )
-
-    if dry_run:
-
-        def show() -> int:
-            deploying.show(deploying.planned(source, plain_name("Pod", name), flags()), wants_json(output))
-            return 0
-
-        run_verb(show)
-
-    async def verb(cluster: Cluster) -> int:
-        as_json = wants_json(output)
-        planned = deploying.planned(source, plain_name("Pod", name), flags())
-        if planned.script:
-            planned.script.options = dataclasses.replace(planned.script.options, prune=prune, force=force)
-        done = await deploying.deploy(cluster, planned, replace, quiet=as_json)
-        if as_json:
-            print_json(done)
-        return 0
-
-    run_in_cluster(context.obj, verb)
-
-
-def _deploy_devices(context: click.Context, folder: Path, node: str, output: str, dry_run: bool) -> None:
-    """Deploys a project without code, and exits."""
-    from kube32.cli import device_project
-    from kube32.cli.deploy import print_objects
-    from kube32.cli.projects import deploying
-    from kube32.cli.projects.plan import Options
-
-    options = Options(context.params["prune"], context.params["force"])
-    if dry_run and (context.params["plan"] or options != Options()):
-        raise click.UsageError("--dry-run does not contact the cluster; use --plan instead")
-
-    def read() -> device_project.DeviceProject:
-        for option in context.params.keys() - {
-            "source",
-            "node",
-            "output",
-            "dry_run",
-            "plan",
-            "prune",
-            "force",
-        }:
-            if context.get_parameter_source(option) is not click.core.ParameterSource.DEFAULT:
+    def read() -> Wanted:
+        for option in sorted(context.params.keys() - _PROJECT_OPTIONS):
+            is_given = context.get_parameter_source(option) is not click.core.ParameterSource.DEFAULT
+            if is_given and Project(source).has_only_devices:
                 raise CliError(f"--{option} does not apply to a project with only Devices and rules")
-        return device_project.read(folder, plain_name("Node", node))
+        return _folder.read(source, plain_name("Pod", name), flags())
 
     def show() -> int:
-        project = read()
-        device_project.check_drivers(project)
-        print_objects([*project.devices, *project.rule_objects()], wants_json(output))
+        wanted = read()
+        device_project.check_drivers(device_project.DeviceProject(wanted.entries, None))
+        _objects.print_objects(_folder.manifests_of(wanted), wants_json(output))
+        for note in wanted.notes:
+            _objects.warn(note)
         return 0
 
     async def verb(cluster: Cluster) -> int:
-        as_json, project = wants_json(output), read()
-        if context.params["plan"]:
-            await deploying.show(
-                cluster, await device_project.plan(cluster, project, options), as_json=as_json
-            )
+        as_json, wanted = wants_json(output), read()
+        options = Options(prune, force, replace=replace)
+        if plan:
+            planned = await _deploy.plan(cluster, wanted, options)
+            await deploying.show(_deploy.home(cluster, wanted), planned, as_json=as_json)
             return 0
-        await device_project.deploy(cluster, project, quiet=as_json, options=options)
-        if as_json:
-            print_objects(project.devices, as_json)
-        else:
-            space = "" if cluster.namespace == "default" else f"-n {cluster.namespace} "
-            print(f"next: kube32-cli {space}devices")
+        done = await _deploy.run(cluster, wanted, options, quiet=as_json)
+        if as_json and wanted.program:
+            print_json(done[0])
+        elif as_json:
+            _objects.print_objects(done, as_json)
+        elif not wanted.program:
+            print(f"next: kube32-cli{cluster.namespace_option} devices")
         return 0
 
+    if (prune or force) and source.is_file():
+        raise click.UsageError("--prune and --force apply only to a project's folder")
+    if dry_run and (plan or ((prune or force) and not Project(source).is_python)):
+        raise click.UsageError("--dry-run does not contact the cluster; use --plan instead")
     if dry_run:
         run_verb(show)
     run_in_cluster(context.obj, verb)

@@ -63,10 +63,10 @@ def _default_name(path: Path) -> str:
     return "".join(c if c.isascii() and c.isalnum() else "-" for c in path.stem.lower()).strip("-")
 
 
-def name_in(path: Path) -> str:
-    """The name of a file's rules, whatever their Devices. Raises RulesError."""
+def name_in(path: Path, text: str | None = None) -> str:
+    """The name of a file's rules, whatever their Devices. With `text`, the file is not read. Raises RulesError."""
     try:
-        return reader.name_of(read_file(path), _default_name(path))
+        return reader.name_of(read_file(path) if text is None else text, _default_name(path))
     except TextError as error:
         raise _located(path, error) from None
 

@@ -27,6 +27,7 @@ _DRIVER_HEADERS = (
     *("drivers/own_driver.h", "drivers/own_output.h", "drivers/expiry.h", "drivers/json.h"),
     *("drivers/output_logic.h", "drivers/output_part.h", "drivers/output_text.h", "drivers/pin_levels.h"),
 )
+_SECRETS = "/secrets.yaml\n"
 _NEAREST = {
     (
         "js",
@@ -91,7 +92,7 @@ def _python_files(name: str, template: str) -> dict[str, str]:
         sources["thermometer.yaml"] = "thermometer.yaml"
     facts = {"name": name, "template": template, "description": TEMPLATES[template], "has_framework": True}
     files = {path: project_file(f"{source}.j2", **facts) for path, source in sources.items()}
-    return files | python_stubs.stubs() | {".gitignore": "/build/\n"}
+    return files | python_stubs.stubs() | {".gitignore": f"/build/\n{_SECRETS}"}
 
 
 def _example(name: str) -> dict[str, str]:
@@ -99,10 +100,12 @@ def _example(name: str) -> dict[str, str]:
         files = {
             file: project_file(f"empty/{file}.j2") for file in ("devices.yaml", "test.yaml", "README.md")
         }
-        return files | {".gitignore": "/build/\n"}
+        return files | {".gitignore": f"/build/\n{_SECRETS}"}
     source = paths.ROOT / "examples" / name
     sources = (*source.glob("*.yaml"), source / "README.md")
-    return {file.name: file.read_text(encoding="utf-8") for file in sources} | {".gitignore": "/build/\n"}
+    return {file.name: file.read_text(encoding="utf-8") for file in sources} | {
+        ".gitignore": f"/build/\n{_SECRETS}"
+    }
 
 
 def _write(folder: Path, files: dict[str, str]) -> None:
@@ -148,5 +151,5 @@ def _files(name: str, language: str, template: str) -> dict[str, str]:
         **{path: project_file(f"{source}.j2", **facts) for path, source in sources.items()},
         **{path: bindings(Path(path).name) for path in (kind.abi, helpers)},
         **framework,
-        ".gitignore": f"{kind.ignored}\n",
+        ".gitignore": f"{kind.ignored}\n{_SECRETS}",
     }

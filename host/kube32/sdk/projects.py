@@ -5,8 +5,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from kube32.formats.text_files import TextError, read_text
-from kube32.sdk import manifests
+from kube32.sdk import _imports, manifests
 from kube32.sdk.errors import SdkError
 
 MANIFEST = "pod.yaml"
@@ -14,10 +13,6 @@ DEVICES, RULES = "devices.yaml", "rules.yaml"
 PYTHON, PYTHON_MAIN = "python", "main.py"
 """Python is not among LANGUAGES, because a project in it has no module of its own."""
 MISNAMED = {"devices.yml": DEVICES, "rules.yml": RULES}  # refused, so that they are not ignored
-_TEXT_BYTES = 1 << 18
-_POD_IMPORT = re.compile(
-    r"^(?:from (?:kube32|machine) import|import (?:kube32|machine)\b(?!\.))", re.MULTILINE
-)
 _PYTHON_DRIVER = re.compile(r"""^[^#\n]*\bdriver["']?:\s*["']?([^\n"',{}]*\.py)\b""", re.MULTILINE)
 
 
@@ -71,7 +66,7 @@ EMPTY_TEMPLATE = "empty"
 
 @dataclass(frozen=True, slots=True)
 class Project:
-    """A folder with a pod's source and, mostly, its manifest."""
+    """A folder with Devices, rules, a program, or several of these."""
 
     folder: Path
 
@@ -88,18 +83,15 @@ class Project:
             return False
         if not self.has_devices or (self.folder / MANIFEST).exists():
             return True
-        return bool(self._finds(PYTHON_MAIN, _POD_IMPORT)) and PYTHON_MAIN not in self.python_drivers
+        if chosen := _imports.setting(self.folder / DEVICES, "program"):
+            return chosen == PYTHON_MAIN
+        imported = _imports.reachable(self.folder, [PYTHON_MAIN], skipped=self.python_drivers)
+        return any(_imports.is_for_pods(name) for names in imported.values() for name in names)
 
     @property
     def python_drivers(self) -> list[str]:
         """The Python files that devices.yaml names as drivers."""
-        return self._finds(DEVICES, _PYTHON_DRIVER)
-
-    def _finds(self, file: str, pattern: re.Pattern[str]) -> list[str]:
-        try:
-            return pattern.findall(read_text(self.folder / file, _TEXT_BYTES))
-        except (OSError, TextError):  # reported when the file is parsed
-            return []
+        return _PYTHON_DRIVER.findall(_imports.text_of(self.folder / DEVICES))
 
     @property
     def has_only_devices(self) -> bool:

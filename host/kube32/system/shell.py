@@ -11,6 +11,8 @@ from typing import Any
 
 EXAMPLE_PORT = {"win32": "COM3", "darwin": "/dev/cu.usbmodem1101"}.get(sys.platform, "/dev/ttyACM0")
 """A typical name of a board's serial port."""
+CURL = "curl.exe" if sys.platform == "win32" else "curl"
+"""In Windows PowerShell, curl is an alias of another command."""
 
 _POWERSHELL = sys.platform == "win32"
 _PLAIN = re.compile(r"[\w+=:./\\-]+")

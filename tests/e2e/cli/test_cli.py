@@ -36,7 +36,7 @@ def test_deploy_passes_its_options_into_the_pod(cluster: SimCluster) -> None:
     assert container["image"] == "wasm://inline/opted"
     assert container["env"] == [{"name": "GREETING", "value": "hello=you"}]
     assert container["resources"]["limits"]["memory"] == "64Ki"
-    assert {"name": "tmp", "mountPath": "/tmp"} in container["volumeMounts"]
+    assert "volumes" not in pod["spec"], "kubectl drain would refuse an emptyDir"
     annotations = pod["metadata"]["annotations"]
     assert (
         annotations["kube32.io/event-topics"] == "a,b" and annotations["kube32.io/tick-interval"] == "750ms"

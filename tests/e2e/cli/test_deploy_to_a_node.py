@@ -35,7 +35,7 @@ def test_each_deploy_replaces_the_pod_on_a_node_that_fits_only_one(own_cluster, 
         cluster.cli(*deploy, "--env", f"BUILD={build}")
         assert running() == [("tiny", build)]
     said = cluster.cli(*deploy, "--hardware", "gpio-19", code=1)
-    assert "its pods are rejected" in said and "19" in said and "failed to start" in said
+    assert "deployment/hello: GPIO 19" in said and running() == [("tiny", "2")]
     cluster.cli(*deploy, "--hardware", "", "--env", "BUILD=3")
     assert running() == [("tiny", "3")]
     scheduled = ("deploy", str(tmp_path), "--node", "", "--hardware", "tft-display", "--env", "BUILD=4")

@@ -97,7 +97,7 @@ def test_dev_leaves_the_pod_alone_until_a_source_compiles_and_says_where_it_trap
         dev.save("My pod", "Our pod", "README.md")
         dev.until("hello was deleted and has been redeployed")
         dev.interrupt()
-        assert dev.until("is still running").endswith("kubectl delete -f pod.yaml")
+        assert dev.until("is still running").endswith("kube32-cli remove hello")
 
 
 @pytest.mark.parametrize("language", [name for name in LANGUAGES if name != "c"])

@@ -86,7 +86,8 @@ def deploy(house, files, writes=None):
 
         async def counted(method, path, **options):
             response = await send(method, path, **options)
-            if method != "GET" and "dryRun" not in (options.get("query") or ()) and next(made) == writes:
+            is_write = method != "GET" and "dryRun" not in (options.get("query") or ())
+            if is_write and "/leases" not in path and next(made) == writes:
                 async with response:
                     raise Interrupted
             return response

@@ -1,22 +1,26 @@
 """Checks that the nodes have the pins, pod slots and memory for a plan, by the scheduler's own rules."""
 
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import orjson
 
+from kube32.cli import manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
+from kube32.cli.projects import _objects, _program
+from kube32.cli.projects._change import Change
 from kube32.cli.projects.inventory import project_of
 from kube32.cli.projects.plan import Plan, Step
 from kube32.client.api import ApiError
-from kube32.contract import CONSTANTS, KUBELET, NAMES, resource_of
+from kube32.contract import CONSTANTS, K32S, KUBELET, NAMES, limits_for, resource_of
 from kube32.contract.devices import BUILT_IN_MEMORY
 from kube32.controllers.devices.objects import GENERATION_LABEL, pod_of
 from kube32.controllers.load import Load
 from kube32.controllers.resources import allocatable, requests
 from kube32.controllers.scheduling import about_node, choose, reasons_against
 from kube32.formats.devices import driver_of
+from kube32.formats.footprint import pool_overhead, reserved_bytes
 from kube32.formats.hardware import allocation
 from kube32.formats.hardware.requests import request_of
 from kube32.formats.objects import (
@@ -33,20 +37,26 @@ from kube32.formats.objects import (
 from kube32.rules import pod_name
 
 _CAPACITY_S = 10.0
+_MOST_REPLICAS = 32  # more than a board runs
 _ADVICE = "Drop one, or move some to another node"
 
 
 @dataclass(frozen=True, slots=True)
 class _Start:
-    """A pod that the plan starts. `node` is "" if the scheduler chooses it. `subject` begins a refusal."""
+    """A pod that the plan starts. `node` is "" if the scheduler chooses it. `subject` begins a refusal.
+
+    One that `may_wait` for capacity gets a warning instead. `memory` is what it takes, if that is not its request.
+    """
 
     subject: str
     pod: Obj
     node: str
+    may_wait: bool = False
+    memory: int = 0
 
 
 async def check(cluster: Cluster, plan: Plan) -> None:
-    """Sets `plan.deletes_first`. Raises CliError."""
+    """Also decides which old pods must stop before the new ones start. Raises CliError."""
     _check_shared_pins(plan, cluster)
     found = plan.inventory
     if found.nodes is None:
@@ -57,25 +67,106 @@ async def check(cluster: Cluster, plan: Plan) -> None:
         raise CliError(
             f"{plan.rules_file}: node {node} runs the rules and is not Ready; try again {advice}", 1
         )
-    starts = _starts(plan)
-    budgets = {node: await _budget(cluster, node) for node in {start.node for start in starts} - {""}}
-    replaced = {key_of(start.pod) for start in starts}
-    outgoing = [found.driver(name_of(device)) for device in plan.deleted]
-    outgoing += [found.rules_pod(name) for name in plan.deleted_rules]
-    if plan.rules_outcome == "restarted":
-        outgoing.append(plan.rules_pod)
-    gone = replaced | {key_of(pod) for pod in outgoing if pod}
-    if problem := _problem(plan, starts, gone, budgets):
-        advice = f"; --prune removes {', '.join(plan.unlisted)}" * bool(plan.unlisted)
-        raise CliError(problem + advice, 1)
+    if not plan.project and plan.main and plan.main.kind == "Pod":  # the inventory has no pods
+        return
+    nodes = {start.node for start in _starts(plan)}
+    nodes |= {node for change in plan.changes if change.restarts for node in (change.node, *change.homes)}
+    _fit(plan, {node: await _budget(cluster, node) for node in nodes if node and not found.is_down(node)})
+
+
+def _fit(plan: Plan, budgets: dict[str, Obj]) -> None:
+    """Checks the final state, and then each state on the way to it."""
+    found, parts = plan.inventory, _starts(plan)
+    starts = parts + [start for change in plan.changes for start in _starts_of(plan, change)]
+    old_drivers = _keys([found.driver(name_of(device)) for device in plan.deleted])
+    old_rules = _keys([found.rules_pod(name) for name in plan.deleted_rules])
+    old_programs = _keys([pod for change in plan.changes if change.restarts for pod in change.pods])
+    pruned = _keys([pod for obj in plan.deleted_others for pod in found.pods_of(obj)])
+    gone = _keys([start.pod for start in parts]) | old_drivers | old_rules | old_programs | pruned
+
+    def problem(among: list[_Start], staying: set[tuple[str, str]]) -> str:
+        return _problem(plan, among, gone - staying, budgets)
+
+    required = [start for start in starts if not start.may_wait]
+    if cause := problem(required, set()):
+        if (
+            plan.program
+            and plan.main
+            and "memory" in cause
+            and (hint := _program.memory_advice(plan.program, plan.main.manifest))
+        ):
+            cause += f"; {hint}"
+        if plan.unlisted:
+            cause += f"; --prune removes {', '.join(plan.unlisted)}"
+        raise CliError(cause, 1)
+    for change in plan.changes:
+        if change.restarts and change.homes:
+            old = _keys(change.pods)
+            others = [start for start in parts if not start.may_wait]
+            change.stops_first = bool(problem(others, old))
+            # Without a node of its own, the new pod can take the old one's place.
+            new = _starts_of(plan, change)[:1]
+            in_place = [replace(start, node=start.node or change.homes[0]) for start in new]
+            is_tight = problem(others + new, old) or any(_is_full(plan, start, budgets) for start in new)
+            if is_tight and not problem(others + in_place, set()):
+                manifests.avoid_rolling_update(change.manifest, is_node_small=True)
+                starts = [start for start in starts if start not in new] + in_place
+    if cause := problem(starts, set()):
+        plan.warnings.append(f"not all pods can start now: {cause}")
     # Otherwise the old objects stay until the new Devices run, so that the old rules work meanwhile.
-    drivers = [start for start in starts if NAMES.label_device in labels_of(start.pod)]
+    running = _keys([pod for change in plan.changes if not change.stops_first for pod in change.pods])
+    drivers = [start for start in parts if NAMES.label_device in labels_of(start.pod)]
     plan.deletes_first = bool(
-        _problem(plan, drivers, {key_of(start.pod) for start in drivers}, budgets)
-        or _problem(
-            plan, starts, gone - {key_of(found.driver(name_of(d)) or d) for d in plan.deleted}, budgets
-        )
+        problem(drivers, old_drivers | old_rules | running | _keys([plan.rules_pod]))
+        or problem(parts, old_drivers | running)
     )
+
+
+def _is_full(plan: Plan, start: _Start, budgets: dict[str, Obj]) -> bool:
+    """An estimate from the Node, if its budget is unknown: whether the pod lacks memory beside the current ones."""
+    node = (plan.inventory.nodes or {}).get(start.node)
+    if node is None or budgets.get(start.node, {}).get("podOverheadBytes"):
+        return False
+    used = Load(plan.inventory.pods.values()).used(start.node, {})
+    overhead = used.get("pods", 0) * pool_overhead(limits_for("board"))
+    needed = max(used.get("memory", 0), start.memory) + start.memory + overhead
+    return needed > allocatable(node).get("memory", needed)
+
+
+def _keys(pods: list[Obj]) -> set[tuple[str, str]]:
+    return {key_of(pod) for pod in pods if pod}
+
+
+def _starts_of(plan: Plan, change: Change) -> list[_Start]:
+    """The program must fit on the node that it names, unless it is new and the project has nothing else."""
+    template = manifests.pod_of(change.after)
+    if template is None or not change.restarts:
+        return []
+    memory = 0
+    if change.is_main and (program := plan.program) and len(spec_of(template)["containers"]) == 1:
+        memory = reserved_bytes(_program.limit_of(program, change.after), program.info.memory_maximum)
+        memory = memory or program.info.memory_minimum * K32S.page_bytes
+    is_needed = any(not step.may_wait for step in plan.steps) or (
+        change.kind == "Deployment" and change.homes
+    )
+    may_wait = not (change.is_main and change.node and is_needed)
+    subject, starts = _objects.short_title(change.manifest), []
+    for number in range(min(change.replicas, _MOST_REPLICAS)):
+        identity = {"name": f"{subject}/{number}", "uid": f"{subject}/{number}"}
+        metadata = {"namespace": plan.inventory.namespace} | template.get("metadata", {}) | identity
+        starts.append(
+            _Start(subject, {"metadata": metadata, "spec": spec_of(template)}, change.node, may_wait, memory)
+        )
+    return starts
+
+
+def _fits_elsewhere(plan: Plan, change: Change) -> bool:
+    """Whether the scheduler would find another node than the one that the pods name."""
+    found, old = plan.inventory, _keys(change.pods)
+    nodes = [node for name, node in (found.nodes or {}).items() if name != change.node]
+    load = Load(pod for key, pod in found.pods.items() if key not in old)
+    pods = [start.pod | {"spec": spec_of(start.pod) | {"nodeName": ""}} for start in _starts_of(plan, change)]
+    return any(choose(pod, nodes, load).node for pod in pods)
 
 
 def _pins(device: Obj) -> list[int]:
@@ -117,7 +208,8 @@ def _starts(plan: Plan) -> list[_Start]:
             node_of(pod) and labels_of(pod).get(GENERATION_LABEL) == generation and not is_deleting(pod)
         )
         if step.restarts or not (is_settled or found.is_down(step.node)):
-            starts.append(_Start(f"{step.place}: {step.name}", _driver_pod(step, found.namespace), step.node))
+            driver = _driver_pod(step, found.namespace)
+            starts.append(_Start(f"{step.place}: {step.name}", driver, step.node, step.may_wait))
     if plan.rules and plan.rules_outcome in ("created", "restarted"):
         name = pod_name(plan.rules.rule_set.name)
         pod = plan.rules.pod | {"metadata": {"name": name, "namespace": found.namespace, "uid": name}}
@@ -163,17 +255,27 @@ def _problem(plan: Plan, starts: list[_Start], gone: set[tuple[str, str]], budge
         limit = allocatable(nodes[name]).get("pods", 0)
         if (count := load.used(name, {}).get("pods", 0) + len(arriving)) > limit:
             return (
-                f"node {name} runs at most {limit} pods, and would need {count}: each Device, number, flag and "
-                f"rules file takes one. {_ADVICE}"
+                f"node {name} runs at most {limit} pods, and would need {count}: each Device, number, flag, "
+                f"rules file and program takes one. {_ADVICE}"
             )
-        if lacking := _lacking_bytes(budgets[name], arriving, {"/".join(key) for key in staying}):
-            return f"node {name} lacks {lacking} bytes of memory for its new pods. {_ADVICE}"
-    for start in starts:
+        if cause := _shortage(name, budgets, arriving, staying):
+            return cause
+    placed: dict[str, list[_Start]] = {}
+    for start in sorted(starts, key=lambda start: not start.node):
         node, cause = _place(start, nodes, load)
         if cause:
             return f"{start.subject}: {cause}"
         load.put(start.pod | {"spec": spec_of(start.pod) | {"nodeName": node}})
-    return ""
+        placed.setdefault(node, []).append(start)
+    shortages = (_shortage(name, budgets, arriving, staying) for name, arriving in placed.items())
+    return next(filter(None, shortages), "")
+
+
+def _shortage(
+    node: str, budgets: dict[str, Obj], arriving: list[_Start], staying: dict[tuple[str, str], Obj]
+) -> str:
+    lacking = _lacking_bytes(budgets.get(node, {}), arriving, {"/".join(key) for key in staying})
+    return f"node {node} lacks {lacking} bytes of memory for its new pods. {_ADVICE}" if lacking else ""
 
 
 def _place(start: _Start, nodes: dict[str, Obj], load: Load) -> tuple[str, str]:
@@ -184,7 +286,9 @@ def _place(start: _Start, nodes: dict[str, Obj], load: Load) -> tuple[str, str]:
     node, request = nodes[start.node], request_of(start.pod)
     if request and (cause := allocation.refusal(node, load.hardware(start.node, start.pod), request)):
         return start.node, cause
-    if node_of(start.pod):  # the scheduler has no say
+    if start.memory and (missing := sorted(requests(start.pod).keys() - {"cpu", *allocatable(node)})):
+        return start.node, f"node {start.node} has no {missing[0]}"
+    if node_of(start.pod) or start.memory:  # the scheduler has no say, or has already chosen this node
         return start.node, ""
     reasons = reasons_against(start.pod, [node], load, extra_selector=None, exclude="")[start.node]
     return start.node, (
@@ -197,7 +301,8 @@ def _lacking_bytes(budget: Obj, arriving: list[_Start], staying: set[str]) -> in
     if not (overhead := budget.get("podOverheadBytes")):
         return 0
     free = budget["freeBytes"] + sum(held for key, held in budget["pods"].items() if key not in staying)
-    return max(0, int(sum(requests(start.pod).get("memory", 0) + overhead for start in arriving) - free))
+    needed = sum((start.memory or requests(start.pod).get("memory", 0)) + overhead for start in arriving)
+    return max(0, int(needed - free))
 
 
 def _cluster_pods(nodes: dict[str, Obj]) -> int:

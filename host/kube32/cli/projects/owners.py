@@ -1,5 +1,6 @@
 """Refuses changes to what another project owns or uses. The functions raise CliError.
 
+What would not change is shared.
 Objects without an owner, as 0.3.0 made them, are adopted, unless they evidently belong to other files.
 """
 
@@ -7,9 +8,11 @@ from pathlib import Path
 
 from kube32.cli import device_file
 from kube32.cli.errors import CliError
+from kube32.cli.projects._ownership import other_owners
 from kube32.cli.projects.inventory import Inventory, names_in, project_of, rules_of
 from kube32.cli.projects.plan import Options, Plan
 from kube32.formats.objects import Obj, name_of
+from kube32.formats.rule_sets import SUMMARY_KEY
 from kube32.sdk.projects import DEVICES, RULES
 
 _FORCE = "or add --force to take it over"
@@ -27,13 +30,15 @@ def _is_first_deployment(plan: Plan) -> bool:
 
 
 def check_devices(plan: Plan, rules: str, options: Options) -> None:
-    """For the Devices of devices.yaml."""
+    """For the Devices of devices.yaml and pod.yaml."""
     listed = {step.name for step in plan.steps}
     for step in [] if options.force else plan.steps:
         owner, other_rules = project_of(step.before), rules_of(step.before)
         users = [each for each in plan.inventory.rules_using(step.name) if is_unrelated(each, listed)]
-        if owner not in ("", plan.project):
-            cause = f"belongs to project {owner}"
+        if (others := other_owners(step.before, plan.project)) and (step.restarts or other_rules):
+            cause = f"belongs to project {others[0]}"
+        elif step.may_wait:
+            continue
         elif not owner and other_rules not in ("", rules):
             cause = f"is a number of rules/{other_rules}"
         elif not owner and step.before and step.restarts and users and _is_first_deployment(plan):
@@ -43,16 +48,26 @@ def check_devices(plan: Plan, rules: str, options: Options) -> None:
         raise CliError(f"{step.place}: the Device {step.name} {cause}; rename it, {_FORCE}", 1)
 
 
+def _has_same_rules(plan: Plan, name: str) -> bool:
+    if plan.rules is None or name not in plan.inventory.summaries:
+        return False
+    old, new = plan.inventory.summaries[name].get("data", {}), plan.rules.summary["data"]
+    numbers = {key for key, device in plan.inventory.devices.items() if rules_of(device) == name}
+    steps = [step for step in plan.steps if rules_of(step.manifest)]
+    has_same_numbers = numbers == {step.name for step in steps} and not any(step.restarts for step in steps)
+    return has_same_numbers and all(old.get(key) == new[key] for key in ("id", SUMMARY_KEY))
+
+
 def check_rules(plan: Plan, name: str, file: Path, options: Options) -> None:
     """For the rules with this name, and their numbers."""
     found, project = plan.inventory, plan.project
     if not project and file.name == RULES and file.with_name(DEVICES).exists():
         project = device_file.project_name(file.parent)
-    if options.force or not project:
+    if options.force or not project or _has_same_rules(plan, name):
         return
     summary = found.summaries.get(name, {})
     parts = [summary, *(device for device in found.devices.values() if rules_of(device) == name)]
-    if others := {project_of(part) for part in parts} - {"", project}:
+    if others := {owner for part in parts for owner in other_owners(part, project)}:
         cause = f"belongs to project {min(others)}"
     elif (
         not project_of(summary)

@@ -3,6 +3,8 @@
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from kube32.cli.projects._change import Change
+from kube32.cli.projects._program import Program
 from kube32.cli.projects.inventory import Inventory, home_of
 from kube32.formats.objects import Obj, annotation, is_deleting, is_finished, name_of, spec_of
 from kube32.rules import Compiled
@@ -13,19 +15,22 @@ from kube32.rules.objects import PROGRAM_ANNOTATION, SPEC_ANNOTATION
 class Options:
     """`prune` deletes what the files no longer list. `force` allows changes to the objects of other projects.
 
-    With `plugs_parts`, a simulated board gets the parts that its Devices describe.
+    With `plugs_parts`, a simulated board gets the parts that its Devices describe. `replace` allows
+    the deletion of a bare pod that has the program's name.
     """
 
     prune: bool = False
     force: bool = False
     plugs_parts: bool = True
+    replace: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class Step:
     """A Device or number of the files. `before` is {} if it is new, and `after` is what the API server would store.
 
-    `node` is "" if the scheduler will choose it. `place` is the file and line.
+    `node` is "" if the scheduler will choose it. `place` is the file and line. A Device of pod.yaml `may_wait`:
+    it is deployed even if it cannot start yet.
     """
 
     manifest: Obj
@@ -34,6 +39,7 @@ class Step:
     after: Obj
     node: str
     warnings: tuple[str, ...] = ()
+    may_wait: bool = False
 
     @property
     def name(self) -> str:
@@ -62,11 +68,13 @@ class Step:
 
 @dataclass(slots=True)
 class Plan:
-    """`project` is "" for a rules file that is applied by itself.
+    """`project` is "" for a module or a rules file that is deployed by itself.
 
     `text` is that of the file `rules_file`, and `node` the one for all its numbers, if the user has named one.
     `deleted` and `deleted_rules` will be removed, and `unlisted` ("device/NAME", "rules/NAME") only with --prune.
     With `deletes_first`, the new pods need the pins, slots or memory of those that are removed.
+
+    `changes` and `deleted_others` are for all other kinds. `released` objects stay for the projects that share them.
     """
 
     project: str
@@ -81,6 +89,17 @@ class Plan:
     unlisted: list[str] = field(default_factory=list)
     deletes_first: bool = False
     plugs_parts: bool = True
+    force: bool = False
+    program: Program | None = None
+    changes: list[Change] = field(default_factory=list)
+    deleted_others: list[Obj] = field(default_factory=list)
+    released: list[Obj] = field(default_factory=list)
+    warnings: list[str] = field(default_factory=list)
+
+    @property
+    def main(self) -> Change | None:
+        """The change of the workload that runs the program."""
+        return next((change for change in self.changes if change.is_main), None)
 
     @property
     def rules_pod(self) -> Obj:

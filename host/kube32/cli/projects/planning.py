@@ -2,48 +2,107 @@
 
 import copy
 import re
+from contextlib import suppress
+from dataclasses import replace
 from http import HTTPStatus
 from pathlib import Path
 
-from kube32.cli import rules_files
+from kube32.cli import manifests, rules_files
 from kube32.cli.cluster import Cluster
 from kube32.cli.device_file import Entry
 from kube32.cli.errors import CliError
-from kube32.cli.projects import capacity, inventory, owners
+from kube32.cli.projects import _deletions, _workloads, capacity, inventory, owners
+from kube32.cli.projects._objects import MANAGER as MANAGER
+from kube32.cli.projects._objects import resource_for
+from kube32.cli.projects._ownership import claim
+from kube32.cli.projects._ownership import label as label
+from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.inventory import Inventory, home_of, project_of, rules_of
 from kube32.cli.projects.plan import Options, Plan, Step
 from kube32.client.api import ApiError
 from kube32.contract import NAMES, text
-from kube32.formats.objects import Obj, annotation, labels_of, name_of, node_of, spec_of
+from kube32.formats._projects import owners_of
+from kube32.formats.objects import Obj, annotation, labels_of, name_of, namespace_of, node_of, spec_of
 from kube32.rules import LABEL, Compiled, RulesError, compile_text, pod_name
 from kube32.rules.objects import name_in
-from kube32.sdk.projects import DEVICES, RULES
-
-MANAGER = "kube32-cli"
+from kube32.sdk.projects import DEVICES, MANIFEST, RULES
 
 
 async def make(
     cluster: Cluster, project: str, entries: list[Entry], rules: Path | None, node: str, options: Options
 ) -> Plan:
     """`node` is "" or the one for everything. Raises CliError, ApiError."""
-    plan = Plan(project, await inventory.read(cluster), node=node, plugs_parts=options.plugs_parts)
-    _choose_nodes([entry.device for entry in entries], plan.inventory)
-    for entry in entries:
-        plan.steps.append(await _step(cluster, plan, entry))
-    name = _rules_name(rules) if rules else ""
-    owners.check_devices(plan, name, options)
-    if rules:
-        owners.check_rules(plan, name, rules, options)
-        await _add_rules(cluster, plan, name, rules, options)
-    _add_deletions(plan, name, options)
-    owners.check_deletions(plan, name, options)
-    await capacity.check(cluster, plan)
+    return await _make(cluster, Wanted(project, entries, rules, node), options)
+
+
+async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
+    """The only planner. It completes the objects of `wanted` in place, and changes nothing in the cluster."""
+    found, rules = await _inventory(cluster, wanted), _rules_name(wanted)
+    plan = Plan(
+        wanted.project,
+        found,
+        node=wanted.node,
+        plugs_parts=options.plugs_parts,
+        force=options.force,
+        program=wanted.program,
+    )
+    await _workloads.complete(cluster, plan, wanted, options)
+    await _add_devices(cluster, plan, wanted)
+    owners.check_devices(plan, rules, options)
+    if wanted.rules:
+        plan.rules_file = wanted.rules
+        plan.text = wanted.rules_text
+        try:
+            await _add_rules(cluster, plan, rules, options)
+        except CliError:  # another project's rules of this name would be the cause
+            owners.check_rules(plan, rules, wanted.rules, options)
+            raise
+        owners.check_rules(plan, rules, wanted.rules, options)
+    _deletions.add(plan, rules, prune=options.prune)
+    owners.check_deletions(plan, rules, options)
+    joins = bool(plan.program and await _workloads.add_changes(cluster, plan, plan.program, options))
+    try:
+        await capacity.check(cluster, plan)
+    except CliError as error:
+        if not (joins and await _schedule_elsewhere(cluster, plan, str(error))):
+            raise
+    _workloads.check_owners(plan, wanted)
     return plan
 
 
-def _rules_name(file: Path) -> str:
+async def _inventory(cluster: Cluster, wanted: Wanted) -> Inventory:
+    """A module that becomes a bare pod is checked only against the nodes, which spares a board many requests."""
+    program = wanted.program
+    if wanted.project or program is None or await cluster.found("Deployment", program.name):
+        return await inventory.read(cluster)
+    nodes = await inventory._if_allowed(cluster, "Node")
+    return Inventory(cluster.namespace, {}, {}, {}, None if nodes is None else {name_of(n): n for n in nodes})
+
+
+async def _add_devices(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
+    _choose_nodes([entry.device for entry in wanted.entries], plan.inventory)
+    for entry in wanted.entries:
+        plan.steps.append(await _step(cluster, plan, entry))
+    for obj in wanted.program.objects if wanted.program else ():
+        if resource_for(obj).kind == "Device" and namespace_of(obj) in ("", cluster.namespace):
+            plan.steps.append(await _step(cluster, plan, Entry(obj, MANIFEST), may_wait=True))
+
+
+async def _schedule_elsewhere(cluster: Cluster, plan: Plan, cause: str) -> bool:
+    """Leaves a program that its Devices' board cannot run to the scheduler. Returns False if no node can run it."""
+    main = plan.main
+    if main is None or not capacity._fits_elsewhere(plan, main):
+        return False
+    del spec_of(manifests.pod_of(main.manifest) or {})["nodeName"]
+    main.after = (await _workloads.change_for(cluster, plan, main.manifest, main.before)).after
+    await capacity.check(cluster, plan)
+    plan.warnings.append(f"the program runs on another node than its Devices, and so not offline: {cause}")
+    return True
+
+
+def _rules_name(wanted: Wanted) -> str:
     try:
-        return name_in(file)
+        return name_in(wanted.rules, wanted.rules_text) if wanted.rules else ""
     except RulesError as error:
         raise CliError(str(error)) from None
 
@@ -52,13 +111,6 @@ def bind(device: Obj, node: str) -> None:
     """Puts a Device on a node, whatever its spec selected."""
     device.setdefault("spec", {}).pop("nodeSelector", None)
     device["spec"]["nodeName"] = node
-
-
-def label(obj: Obj, project: str) -> Obj:
-    """Makes an object part of a project, unless that is "". Returns it."""
-    if project:
-        obj["metadata"]["labels"] = {**labels_of(obj), NAMES.label_project: project}
-    return obj
 
 
 def _boards(found: Inventory) -> set[str]:
@@ -90,11 +142,12 @@ def _choose_nodes(devices: list[Obj], found: Inventory) -> None:
         bind(device, min(candidates))
 
 
-async def _step(cluster: Cluster, plan: Plan, entry: Entry) -> Step:
+async def _step(cluster: Cluster, plan: Plan, entry: Entry, *, may_wait: bool = False) -> Step:
     """Has the API server validate a Device."""
     device, nodes = entry.device, plan.inventory.nodes
     before, warnings = plan.inventory.devices.get(name_of(device), {}), list[str]()
-    if nodes is not None and node_of(device) not in ("", *nodes):
+    claim(device, before, plan.project, force=plan.force)
+    if not may_wait and nodes is not None and node_of(device) not in ("", *nodes):
         advice = "; to move the project to another node, give --node" * bool(before and plan.project)
         raise CliError(f"node {node_of(device)} not found; the nodes are {', '.join(nodes)}{advice}", 1)
     try:
@@ -104,10 +157,13 @@ async def _step(cluster: Cluster, plan: Plan, entry: Entry) -> Step:
     except ApiError as error:
         if error.code in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN) or error.is_temporary:
             raise
-        if error.code != HTTPStatus.UNSUPPORTED_MEDIA_TYPE:  # an older board, without server-side apply
+        # An older board has no server-side apply, and pod.yaml may create the namespace.
+        if error.code != HTTPStatus.UNSUPPORTED_MEDIA_TYPE and not (error.is_not_found and plan.program):
             raise CliError(f"{entry.place}: {error.message}") from None
         after = device
-    return Step(device, entry.place, before, after, _node_for(after, before, nodes), tuple(warnings))
+    return Step(
+        device, entry.place, before, after, _node_for(after, before, nodes), tuple(warnings), may_wait
+    )
 
 
 def _node_for(device: Obj, before: Obj, nodes: dict[str, Obj] | None) -> str:
@@ -119,13 +175,20 @@ def _node_for(device: Obj, before: Obj, nodes: dict[str, Obj] | None) -> str:
     return home_of(before) if home_of(before) in matching else matching[0] if len(matching) == 1 else ""
 
 
-async def _add_rules(cluster: Cluster, plan: Plan, name: str, file: Path, options: Options) -> None:
-    plan.rules_file, plan.text = file, rules_files.read(file)
+async def _add_rules(cluster: Cluster, plan: Plan, name: str, options: Options) -> None:
+    file = plan.rules_file
     _adopt_unnamed_rules(plan, name)
     devices = _as_the_rules_see_them(plan, name, options)
     changed = {step.name for step in plan.steps if step.restarts}
-    running = [device for key, device in plan.inventory.devices.items() if key not in changed]
-    plan.rules = compile_rules(plan, name, devices, await rules_files.describe(cluster, running, plan.text))
+    described = await rules_files.describe(cluster, list(plan.inventory.devices.values()), plan.text)
+    current_ones = {key: description for key, description in described.items() if key not in changed}
+    plan.rules = compile_rules(plan, name, devices, current_ones)
+    if described != current_ones:
+        # An edited driver cannot describe itself yet, so only warnings that also hold for the running one count.
+        with suppress(CliError):
+            confirmed = compile_rules(plan, name, devices, described).rule_set.warnings
+            warnings = tuple(each for each in plan.rules.rule_set.warnings if each in confirmed)
+            plan.rules = replace(plan.rules, rule_set=replace(plan.rules.rule_set, warnings=warnings))
     for number in plan.rules.numbers:
         if not node_of(number):
             raise CliError(f"{file}: {name_of(number)} could be on several nodes; set its 'node'")
@@ -170,8 +233,9 @@ def compile_rules(plan: Plan, name: str, devices: list[Obj], descriptions: dict[
         compiled = compile_text(plan.text, plan.rules_file, devices, descriptions, plan.node, fallback)
     except RulesError as error:
         raise CliError(str(error)) from None
-    for obj in compiled.objects:
-        label(obj, plan.project or project_of(found.summaries.get(name, {})))
+    for obj in (*compiled.numbers, compiled.summary):
+        claim(obj, found.summaries.get(name, {}), plan.project, force=plan.force)
+    label(compiled.pod, project_of(compiled.summary))
     return compiled
 
 
@@ -185,7 +249,7 @@ def _as_the_rules_see_them(plan: Plan, name: str, options: Options) -> list[Obj]
     for device in plan.inventory.devices.values():
         if name_of(device) in listed:
             continue
-        is_own = bool(plan.project) and project_of(device) == plan.project
+        is_own = owners_of(device) == [plan.project]
         if rules_of(device) == name or (rules_of(device) and is_own):
             number = copy.deepcopy(device)
             number["metadata"]["labels"][LABEL] = name
@@ -196,26 +260,3 @@ def _as_the_rules_see_them(plan: Plan, name: str, options: Options) -> list[Obj]
         elif not (is_own and options.prune):
             devices.append(device)
     return devices
-
-
-def _add_deletions(plan: Plan, name: str, options: Options) -> None:
-    """The rules' unused numbers always go, and so do the project's rules under an earlier name."""
-    found, listed = plan.inventory, {step.name for step in plan.steps}
-
-    def is_own(obj: Obj) -> bool:
-        return bool(plan.project) and project_of(obj) == plan.project
-
-    for rules, summary in found.summaries.items():
-        if rules != name and is_own(summary):
-            if name or options.prune:
-                plan.deleted_rules.append(rules)
-            else:
-                plan.unlisted.append(f"rules/{rules}")
-    for device in found.devices.values():
-        if name_of(device) in listed:
-            continue
-        is_number = bool(name and rules_of(device)) and (rules_of(device) == name or is_own(device))
-        if is_number or (is_own(device) and options.prune):
-            plan.deleted.append(device)
-        elif is_own(device):
-            plan.unlisted.append(f"device/{name_of(device)}")

@@ -1,61 +1,73 @@
 """Removes Devices, rules and whole projects."""
 
-import asyncio
 import sys
-import time
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+from kube32.cli import _rule_pods as rule_sets
 from kube32.cli import device_file
-from kube32.cli import rules as rule_sets
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import inventory, owners, values
+from kube32.cli.projects import (
+    _deletions,
+    _lookup,
+    _objects,
+    _ownership,
+    _replacing,
+    inventory,
+    owners,
+    values,
+)
 from kube32.cli.projects.inventory import Inventory, home_of, project_of, rules_of
+from kube32.cli.projects.plan import Plan
 from kube32.client.api import ApiError
 from kube32.client.devices import RemoteDevice
-from kube32.formats.objects import Obj, name_of, spec_of, uid_of
+from kube32.contract import NAMES
+from kube32.formats.objects import Obj, name_of, node_of, spec_of, uid_of
 from kube32.rules import RulesError, pod_name
-from kube32.rules.model import unknown
 from kube32.rules.objects import name_in
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import DEVICES, RULES, Project
 
 _OUTPUTS = ("switch", "light")
-_STOP_S, _POLL_S = 60, 0.05
 # They hold data, or the objects of others.
 _KEPT_KINDS = ("Namespace", "PersistentVolumeClaim")
 
 
 @dataclass(slots=True)
 class Removal:
-    """The objects of a project. `others` are those of a project with source code, besides its Devices."""
+    """The objects of a project. `others` are neither Devices nor rules. `shared` ones stay for other projects."""
 
     project: str
     inventory: Inventory
     rules: list[str] = field(default_factory=list)
     devices: list[Obj] = field(default_factory=list)
     others: list[Obj] = field(default_factory=list)
+    shared: list[Obj] = field(default_factory=list)
 
 
 async def find(cluster: Cluster, written: str, *, force: bool) -> Removal:
     """`written` is a project's folder or name. Raises CliError if there is nothing to remove."""
-    found, folder = await inventory.read(cluster), Path(written)
-    name = device_file.project_name(folder) if folder.is_dir() else written
-    removal = Removal(name, found)
-    has_code = folder.is_dir() and not Project(folder).has_only_devices
-    if not has_code or (Project(folder).is_python and Project(folder).has_devices):
-        removal.rules = [key for key, summary in found.summaries.items() if project_of(summary) == name != ""]
-        removal.devices = [device for device in found.devices.values() if project_of(device) == name != ""]
-        if folder.is_dir() and not (removal.rules or removal.devices):
-            _add_unowned(removal, folder)
-    if has_code:
+    cluster, name, folder = _lookup.project_for(cluster, written)
+    found = await inventory.read(cluster)
+    plan = Plan(name, found)
+    _deletions.add(plan, "", prune=True)
+    removal = Removal(name, found, plan.deleted_rules, plan.deleted, plan.deleted_others, plan.released)
+    if (
+        folder
+        and Project(folder).has_devices
+        and not found.objects_of(name)
+        and (Project(folder).has_only_devices or Project(folder).is_python)
+    ):
+        _add_unowned(removal, folder)
+    if folder and not Project(folder).has_only_devices:
         await _add_manifests(cluster, removal, folder)
-    if not (removal.rules or removal.devices or removal.others):
-        names = sorted({*map(project_of, (*found.devices.values(), *found.summaries.values()))} - {""})
-        raise CliError(str(unknown("project", name, names, f"namespace {cluster.namespace}")), 1)
+    if not (removal.rules or removal.devices or removal.others or removal.shared):
+        raise _lookup.unknown_project(name, found)
+    for warning in plan.warnings:
+        _objects.warn(warning)
     if not force:
         owners.check_unused(found, removal.devices, set(removal.rules))
     return removal
@@ -81,11 +93,17 @@ def _add_unowned(removal: Removal, folder: Path) -> None:
 
 
 async def _add_manifests(cluster: Cluster, removal: Removal, folder: Path) -> None:
-    """The objects that pod.yaml names, or that deploy makes without one."""
+    """The objects that pod.yaml names, or that deploy makes without one, if the inventory lacks them.
+
+    Those of 0.4.0 have no label, and others may be outside the namespace.
+    """
+    known = removal.inventory.objects_of(removal.project)
     try:
         project = Project(folder)
         wanted = [(obj["kind"], name_of(obj), obj["metadata"].get("namespace")) for obj in project.manifests]
-        if not wanted and (project.is_python or project.language):
+        if not wanted and removal.others:
+            return
+        if not wanted:
             wanted = [(kind, device_file.name_for(folder), None) for kind in ("Deployment", "Pod")]
         wanted.append(("Service", *wanted[0][1:]))  # that of --port
     except SdkError as error:
@@ -95,7 +113,9 @@ async def _add_manifests(cluster: Cluster, removal: Removal, folder: Path) -> No
             obj = await cluster.client.find(kind, name, namespace or cluster.namespace)
         except KeyError:
             raise CliError(f"{kind} {name}: kube32-cli does not know this kind; use kubectl delete") from None
-        if obj is None or project_of(obj) or obj["metadata"].get("ownerReferences"):
+        if obj is None or obj["metadata"].get("ownerReferences") or uid_of(obj) in map(uid_of, known):
+            continue
+        if _ownership.other_owners(obj, removal.project):
             continue
         if kind in _KEPT_KINDS:
             print(f"{kind.lower()}/{name} is kept; delete it with kubectl", file=sys.stderr)
@@ -108,7 +128,10 @@ async def _add_manifests(cluster: Cluster, removal: Removal, folder: Path) -> No
 async def describe(cluster: Cluster, removal: Removal) -> list[str]:
     """One line for each object."""
     lines = [f"rules/{name} deleted" for name in removal.rules]
-    lines += [f"{obj['kind'].lower()}/{name_of(obj)} deleted" for obj in removal.others]
+    lines += [f"{_deletions.title(obj)} {_fate_of_other(removal.inventory, obj)}" for obj in removal.others]
+    lines += [
+        f"{_deletions.title(obj)} {_deletions.kept_for(obj, removal.project)}" for obj in removal.shared
+    ]
     for device in removal.devices:
         lines.append(f"device/{name_of(device)} {await fate_of(cluster, removal.inventory, device)}")
     return lines
@@ -116,12 +139,44 @@ async def describe(cluster: Cluster, removal: Removal) -> list[str]:
 
 async def carry_out(cluster: Cluster, removal: Removal) -> None:
     """What operates the outputs goes first. Raises CliError, ApiError."""
+    found = removal.inventory
+    cluster = replace(cluster, namespace=found.namespace)
     for name in removal.rules:
         await delete_rules(cluster, name, print)
-    for obj in removal.others:
+    await _delete_others(cluster, found, removal.others, print)
+    await delete_devices(cluster, found, removal.devices, print)
+    await _release(cluster, found, removal.project, removal.shared, print)
+
+
+def _fate_of_other(found: Inventory, obj: Obj) -> str:
+    return "deleted with its saved state" if _replacing.state_node(found, obj) else "deleted"
+
+
+async def _delete_others(
+    cluster: Cluster, found: Inventory, objects: list[Obj], report: Callable[[str], None]
+) -> None:
+    """Returns when their pods have ended, so that none can turn an output on again."""
+    for obj in objects:
         await _delete(cluster, obj)
-        print(f"{obj['kind'].lower()}/{name_of(obj)} deleted")
-    await delete_devices(cluster, removal.inventory, removal.devices, print)
+        report(f"{_deletions.title(obj)} {_fate_of_other(found, obj)}")
+    for pod in (pod for obj in objects for pod in found.pods_of(obj)):
+        if found.is_down(node_of(pod)):
+            _objects.warn(f"pod/{name_of(pod)} may run until node {node_of(pod)} reconnects")
+        else:
+            await _objects.wait_until_gone(cluster, [pod])
+
+
+async def _release(
+    cluster: Cluster, found: Inventory, project: str, shared: list[Obj], report: Callable[[str], None]
+) -> None:
+    for obj in shared:
+        if obj["kind"] == "ConfigMap" and rules_of(obj) and found.rules_pod(rules_of(obj)):
+            labels = {NAMES.label_project: _ownership.other_owners(obj, project)[0]}
+            await cluster.client.patch(
+                "Pod", name_of(obj), {"metadata": {"labels": labels}}, cluster.namespace
+            )
+        await _ownership.leave(cluster, obj, project)
+        report(f"{_deletions.title(obj)} {_deletions.kept_for(obj, project)}")
 
 
 async def fate_of(cluster: Cluster, found: Inventory, device: Obj) -> str:
@@ -150,17 +205,8 @@ async def delete_devices(
                 await RemoteDevice(cluster.client, device).act({"action": "set", "on": False})
         await _delete(cluster, device)
         report(f"device/{name} {fate}")
-    deadline = time.monotonic() + _STOP_S
-    for device in devices:
-        pod = found.driver(name_of(device))
-        while pod and not found.is_down(home_of(device)):
-            if uid_of(await cluster.found("Pod", name_of(pod)) or {}) != uid_of(pod):
-                break
-            if time.monotonic() > deadline:
-                raise CliError(
-                    f"node {home_of(device)} has not confirmed that {name_of(device)} has stopped", 1
-                )
-            await asyncio.sleep(_POLL_S)
+    drivers = [found.driver(name_of(device)) for device in devices if not found.is_down(home_of(device))]
+    await _objects.wait_until_gone(cluster, list(filter(None, drivers)))
 
 
 async def _delete(cluster: Cluster, obj: Obj) -> None:

@@ -18,13 +18,14 @@ from kube32.cli.output import output_option, wants_json
 def remove(context: click.Context, project: str, yes: bool, plan: bool, force: bool) -> None:
     """Turn a project's outputs off, and delete it from the cluster.
 
-    Its setpoints and totals are lost. The folder is not changed.
+    Its setpoints, totals and saved state are lost. The folder is not changed.
     """
-    from kube32.cli.projects import removal
+    from kube32.cli.projects import _lock, _lookup, removal
 
     async def verb(cluster: Cluster) -> int:
-        found = await removal.find(cluster, project, force=force)
+        cluster, name, _ = _lookup.project_for(cluster, project)
         if plan or not yes:
+            found = await removal.find(cluster, project, force=force)
             for line in await removal.describe(cluster, found):
                 print(line.replace(" ", " would be ", 1), flush=True)
             if plan:
@@ -35,7 +36,8 @@ def remove(context: click.Context, project: str, yes: bool, plan: bool, force: b
                 )
             if not click.confirm(f"Remove project {found.project}?"):
                 return 1
-        await removal.carry_out(cluster, found)
+        async with _lock.held(cluster, f"project {name}"):
+            await removal.carry_out(cluster, await removal.find(cluster, project, force=force))
         return 0
 
     run_in_cluster(context.obj, verb)
@@ -45,7 +47,7 @@ def remove(context: click.Context, project: str, yes: bool, plan: bool, force: b
 @output_option
 @click.pass_context
 def projects(context: click.Context, output: str) -> None:
-    """List the projects of Devices and rules, with their status."""
+    """List the deployed projects, with their status and last exception."""
     from kube32.cli.projects import listing
 
     async def verb(cluster: Cluster) -> int:

@@ -5,20 +5,22 @@ import copy
 import os
 import sys
 from contextlib import AsyncExitStack, suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 
-from kube32.cli import deploy, device_project, manifests
+from kube32.cli import manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.pod_logs import PodLogs
+from kube32.cli.projects import _deploy, _folder, _placement, _program, inventory
+from kube32.cli.projects._wanted import Wanted
+from kube32.cli.projects.plan import Options
 from kube32.cli.python import installing
 from kube32.client.api import ApiError
 from kube32.client.transport import TransportError
 from kube32.contract import NAMES
 from kube32.formats.objects import Obj, is_deleting, is_true, name_of
 from kube32.python import archive
-from kube32.sdk.projects import Project
 from kube32.sdk.sources import Sources
 
 _FAILURES = (CliError, ApiError, TransportError, TimeoutError)
@@ -29,8 +31,7 @@ _RELOAD_S = 10.0
 class _Version:
     """The project at one time. `rest` is everything but the programs, which are by the name of their object."""
 
-    plan: deploy.Plan | None
-    devices: device_project.DeviceProject | None
+    wanted: Wanted
     programs: dict[str, str]
     rest: list[Obj]
 
@@ -43,6 +44,7 @@ class Loop:
     ) -> None:
         self._cluster, self._folder, self._stop, self._name, self._flags = cluster, folder, stop, name, flags
         self._running: _Version | None = None
+        self._names: dict[str, str] = {}  # of the program's Deployment, by the project
         self._is_reloaded = False  # the pods have newer programs than their objects
         self._followed: set[str] = set()
         self._started: set[str] = set()
@@ -74,7 +76,7 @@ class Loop:
 
     async def _attempt(self) -> None:
         try:
-            version = await asyncio.to_thread(self._read)
+            version = await self._read()
             await self._follow(version)
             before = self._running
             if before and before.rest == version.rest and await self._reload(before, version):
@@ -91,28 +93,22 @@ class Loop:
             cause = str(error) or type(error).__name__
             print(f"kube32-cli: {cause}. Save a file to try again.", file=sys.stderr, flush=True)
 
-    def _read(self) -> _Version:
-        plan = (
-            deploy.planned(self._folder, self._name, self._flags) if Project(self._folder).is_python else None
-        )
-        if plan is None and (self._name or self._flags != manifests.PodFlags(node=self._flags.node)):
-            raise CliError("only --node applies to a project with only Devices and rules")
-        devices = (
-            plan.script.devices
-            if plan and plan.script
-            else device_project.read(self._folder, self._flags.node)
-        )
-        objects = copy.deepcopy(plan.objects if plan else [])
-        objects += copy.deepcopy([*devices.devices, *devices.rule_objects()] if devices else [])
+    async def _read(self) -> _Version:
+        wanted = await asyncio.to_thread(_folder.read, self._folder, self._name, self._flags)
+        self._cluster = _deploy.home(self._cluster, wanted)
+        if (program := wanted.program) and program.folder_name:
+            if wanted.project not in self._names:
+                await _placement.name_program(self._cluster, wanted, await inventory.read(self._cluster))
+            _program.use_default_objects(program, self._names.setdefault(wanted.project, program.name))
+        objects = copy.deepcopy(wanted.objects)
         programs = {name_of(obj): code for obj in objects if (code := installing.program_of(obj))}
         for obj in (obj for obj in objects if installing.program_of(obj)):
             if pod := manifests.pod_of(obj):
                 del pod["metadata"]["annotations"][NAMES.ann_python_code]
             else:
                 del obj["spec"]["python"]
-        if plan and (namespace := plan.main["metadata"].get("namespace")):
-            self._cluster = replace(self._cluster, namespace=namespace)
-        return _Version(plan, devices, programs, objects)
+        files = {"rules": wanted.rules_text, "secrets": wanted.secrets, "notes": wanted.notes}
+        return _Version(wanted, programs, [*objects, files])
 
     async def _follow(self, version: _Version) -> None:
         def note(line: str, pod: Obj) -> str:
@@ -127,10 +123,7 @@ class Loop:
             self._followed.add(name)
 
     async def _deploy(self, version: _Version, *, quiet: bool) -> None:
-        if version.plan:
-            await deploy.deploy(self._cluster, copy.deepcopy(version.plan), replace=True, quiet=quiet)
-        elif version.devices:
-            await device_project.deploy(self._cluster, copy.deepcopy(version.devices), quiet=quiet)
+        await _deploy.run(self._cluster, version.wanted, Options(replace=True), quiet=quiet)
 
     async def _reload(self, before: _Version, version: _Version) -> bool:
         """Returns False if a pod cannot take its program: it does not run, or is blocked."""

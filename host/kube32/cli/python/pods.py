@@ -1,18 +1,19 @@
 """Deploys a folder with main.py: the objects that run it, with the permissions that its code needs."""
 
 import re
-import sys
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from kube32.cli import deploy, device_project, drivers, manifests
+from kube32.cli import device_file, device_project, drivers, manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.modules import Needs, check_name, read_module
+from kube32.cli.projects import _objects, _program
 from kube32.cli.projects.plan import Options
 from kube32.cli.python import devices, installing
 from kube32.contract import ABI, NAMES
 from kube32.formats import topics
+from kube32.formats.names import is_dns_label
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.formats.python_pods import TICK, mount_program
 from kube32.python import archive, runtime
@@ -27,14 +28,14 @@ _TEMPORARY = "/tmp"
 
 @dataclass(slots=True)
 class Script:
-    """The Python part of a deploy.Plan. `devices` are those of a devices.yaml beside the program."""
+    """The Python part of a program. `devices` are those of a devices.yaml beside the program."""
 
     program: Program
     devices: device_project.DeviceProject | None
     options: Options = field(default_factory=Options)
     minimum: MinimumMemory = installing.MINIMUM
 
-    def fill(self, plan: deploy.Plan) -> None:
+    def fill(self, plan: _program.Program) -> None:
         """Makes the plan's objects run the program. It is called again when earlier options are known."""
         if plan.flags.embed:
             raise CliError("--embed does not apply to Python: all programs share one runtime")
@@ -47,7 +48,7 @@ class Script:
         if plan.flags.port:
             manifests.expose(plan.objects, pod, plan.name, plan.flags.port)
 
-    def add_defaults(self, plan: deploy.Plan) -> None:
+    def add_defaults(self, plan: _program.Program) -> None:
         """Sets what neither the manifest nor an option, also of an earlier deployment, has set."""
         default = installing.default_memory(self.program, is_device=plan.main["kind"] == "Device")
         if pod := manifests.pod_of(plan.main):
@@ -57,23 +58,37 @@ class Script:
         else:
             plan.main["spec"].setdefault("memory", default)
 
-    async def prepare(self, cluster: Cluster, plan: deploy.Plan, quiet: bool) -> None:
-        """Deploys what the program relies on: the runtime, and the project's Devices and rules."""
-        annotations = (manifests.pod_of(plan.main) or plan.main)["metadata"].get("annotations") or {}
-        for key, place in self.program.needs.unknown.items():
-            if key not in annotations and "inputs" not in spec_of(plan.main):
-                _warn(f"{place}: this topic is not a literal, so list it in the pod's annotation {key}")
+    def warnings(self, plan: _program.Program) -> list[str]:
+        """What the code needs and its objects do not grant."""
+        return _warnings(plan.main, self.program)
+
+    async def prepare(self, cluster: Cluster, plan: _program.Program, quiet: bool) -> None:
+        """Deploys only what the program relies on: the runtime, and the project's Devices and rules."""
+        for warning in self.warnings(plan):
+            _objects.warn(warning)
         await installing.prepare(cluster, [plan.main])
         if self.devices:
             await device_project.deploy(cluster, self.devices, quiet=quiet, options=self.options)
 
 
-def _warn(message: str) -> None:
-    print(f"kube32-cli: warning: {message}", file=sys.stderr, flush=True)
+def _warnings(main: Obj, program: Program) -> list[str]:
+    annotations = (manifests.pod_of(main) or main)["metadata"].get("annotations") or {}
+    return [
+        f"{place}: this topic is not a literal, so list it in the pod's annotation {key}"
+        for key, place in program.needs.unknown.items()
+        if key not in annotations and "inputs" not in spec_of(main)
+    ]
 
 
-def planned(folder: Path, name: str, flags: manifests.PodFlags) -> deploy.Plan:
+def planned(folder: Path, name: str, flags: manifests.PodFlags) -> _program.Program:
     """As deploy.planned. Without a pod.yaml, the program gets a Deployment, and a Service if it has a route."""
+    devices = device_project.read(folder, flags.node) if Project(folder).has_devices else None
+    return _read(folder, name, flags, devices)
+
+
+def _read(
+    folder: Path, name: str, flags: manifests.PodFlags, beside: device_project.DeviceProject | None = None
+) -> _program.Program:
     project, program = Project(folder), installing.read(folder / MAIN)
     try:
         objects = project.manifests
@@ -81,40 +96,27 @@ def planned(folder: Path, name: str, flags: manifests.PodFlags) -> deploy.Plan:
         raise CliError(str(error), error.code) from None
     if objects and name:
         raise CliError(f"{folder / MANIFEST} already sets the name: omit --name")
-    if not objects:
-        name = name or re.sub(r"[\s_.]+", "-", folder.resolve().name.lower())
-        objects = _default_objects(check_name(name), "kube32.route" in program.needs.names)
-    main = next(filter(manifests.pod_of, objects), None) or next(
-        filter(drivers.has_own_driver, objects), None
-    )
-    if main is None:
-        raise CliError(
-            f"{folder / MANIFEST}: no object is a Pod, a workload with a pod template, or a Device with spec.image"
-        )
-    if "kube32.driver" in program.needs.names and main["kind"] != "Device":
+    main = _program.main_of(objects, str(folder / MANIFEST)) if objects else {}
+    if "kube32.driver" in program.needs.names and main.get("kind") != "Device":
         raise CliError(
             f"{folder / MAIN} is a Device's driver: rename it, and name the file as a driver in devices.yaml"
         )
-    script = Script(program, device_project.read(folder, flags.node) if project.has_devices else None)
     file = runtime.runtime().file
-    plan = deploy.Plan(
-        check_name(name_of(main)), file, *read_module(file), flags, objects, main, False, script
+    plan = _program.Program(
+        "", file, *read_module(file), flags, objects, main, False, Script(program, beside)
     )
-    script.fill(plan)
+    if objects:
+        plan.name = check_name(name_of(main))
+        _program.fill(plan)
+    elif name:
+        _program.use_default_objects(plan, name)
+    else:
+        plan.folder_name = re.sub(r"[\s_.]+", "-", folder.resolve().name.lower())
+        keeps_name = is_dns_label(plan.folder_name) and not project.has_devices
+        _program.use_default_objects(
+            plan, plan.folder_name if keeps_name else device_file.project_name(folder)
+        )
     return plan
-
-
-def _default_objects(name: str, has_routes: bool) -> list[Obj]:
-    container = {"name": name, "ports": [{"name": "http", "containerPort": manifests.POD_PORT}]}
-    pod = {"enableServiceLinks": False, "containers": [container]}
-    template = {"metadata": {"labels": {"app": name}}, "spec": pod}
-    spec = {"selector": {"matchLabels": {"app": name}}, "template": template}
-    ports = [{"name": "http", "port": 80, "targetPort": "http"}]
-    service = {"type": "NodePort", "selector": {"app": name}, "ports": ports}
-    return [
-        {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec},
-        *[{"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": service}] * has_routes,
-    ]
 
 
 def _run_program(pod: Obj, name: str, program: Program, flags: manifests.PodFlags) -> None:

@@ -1,4 +1,4 @@
-"""What a test deploys: a pod with the other objects of its pod.yaml, or Devices with rules."""
+"""What a test deploys: a project, with everything on one node."""
 
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
@@ -6,17 +6,17 @@ from datetime import UTC, tzinfo
 from pathlib import Path
 from zoneinfo import ZoneInfo
 
-from kube32.cli import deploy, device_project, manifests
+from kube32.cli import device_project, manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
+from kube32.cli.projects import _deploy, _folder
+from kube32.cli.projects._program import Program
 from kube32.cli.projects.plan import Options
 from kube32.cli.source_lines import SourceLines
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.plan import Disruption, Plan, Request, Wait
 from kube32.formats import yaml_io
 from kube32.formats.objects import Obj, name_of, spec_of
-from kube32.rules import read_file
-from kube32.sdk.projects import Project
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,38 +53,28 @@ class Subject:
 
 def subject_of(folder: Path, node: str, lines: SourceLines) -> Subject:
     """The project in a folder, with everything on `node`. Raises CliError."""
-    if Project(folder).has_only_devices:
-        return _devices_and_rules(folder, node)
-    workload = _isolated(deploy.planned(folder, "", manifests.PodFlags(node=node)), node)
+    wanted = _folder.read(folder, "", manifests.PodFlags(node=node))
+    if program := wanted.program:
+        _isolate(program, node)
 
     async def send(cluster: Cluster) -> None:
-        declared = any(obj["kind"] == "Namespace" for obj in workload.objects)
+        declared = any(obj["kind"] == "Namespace" for obj in wanted.objects)
         if not declared and await cluster.client.find("Namespace", cluster.namespace) is None:
             await cluster.client.create("Namespace", {"metadata": {"name": cluster.namespace}})
-        sent = await deploy.send(cluster, workload, replace=False, quiet=True)
-        await deploy.settle(cluster, workload, sent.obj, True, lines.translate)
+        options = Options(plugs_parts=program is not None)
+        await _deploy.run(cluster, wanted, options, quiet=True, translate=lines.translate)
 
-    meta = workload.main["metadata"]
-    namespace = meta.get("namespace") or "default"
-    beside = [obj for obj in workload.objects if obj["metadata"].get("namespace", namespace) == namespace]
-    if workload.script and (project := workload.script.devices):
-        beside += [*project.devices, *project.rule_objects()]
-    return Subject(meta["name"], namespace, _devices_in(beside), send, has_code=True)
-
-
-def _devices_and_rules(folder: Path, node: str) -> Subject:
-    project = device_project.read(folder, node)
-    objects = [*project.devices, *project.rule_objects()]
-    zone = yaml_io.load(read_file(project.rules)).get("timezone") if project.rules else None
+    namespace, rules = wanted.namespace or "default", wanted.rule_objects()
+    objects = [obj for obj in wanted.objects if obj["metadata"].get("namespace", namespace) == namespace]
+    main = program.main if program else next((obj for obj in rules if obj["kind"] == "Pod"), {})
+    zone = yaml_io.load(wanted.rules_text).get("timezone") if rules else None
     return Subject(
-        next((name_of(obj) for obj in objects if obj["kind"] == "Pod"), ""),
-        "default",
-        _devices_in(objects),
-        lambda cluster: device_project.deploy(
-            cluster, project, quiet=True, options=Options(plugs_parts=False)
-        ),
-        has_code=False,
-        zone=ZoneInfo(zone) if zone else UTC,
+        name_of(main) if main else "",
+        namespace,
+        _devices_in(objects + rules),
+        send,
+        program is not None,
+        ZoneInfo(zone) if zone else UTC,
     )
 
 
@@ -92,7 +82,7 @@ def _devices_in(objects: list[Obj]) -> dict[str, Obj]:
     return {name_of(obj): obj for obj in objects if obj["kind"] == "Device"}
 
 
-def _isolated(workload: deploy.Plan, node: str) -> deploy.Plan:
+def _isolate(workload: Program, node: str) -> None:
     """Removes what ties the objects to the user's cluster: ports of this computer, and choices of nodes."""
     for obj in workload.objects:
         spec = obj.get("spec") or {}
@@ -106,4 +96,3 @@ def _isolated(workload: deploy.Plan, node: str) -> deploy.Plan:
     if pod := manifests.pod_of(workload.main):
         for key in ("nodeSelector", "affinity"):
             pod["spec"].pop(key, None)
-    return workload

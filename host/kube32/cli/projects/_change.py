@@ -1,0 +1,66 @@
+"""The planned change of one object that is neither a Device nor part of the rules."""
+
+from dataclasses import dataclass
+
+from kube32.cli import manifests
+from kube32.formats.objects import Obj, annotation, is_finished, node_of, spec_of
+
+STOPPED = "kube32.io/stopped-for-deploy"
+"""REPLICAS,NODE of a Deployment that a command has scaled to zero, so that the next can resume it."""
+
+
+@dataclass(slots=True)
+class Change:
+    """`before` is {} if the object is new, and `after` is what the API server would store. `pods` are its current ones.
+
+    With `stops_first`, the Devices or rules need what those pods hold.
+    """
+
+    manifest: Obj
+    before: Obj
+    after: Obj
+    pods: list[Obj]
+    is_main: bool = False
+    stops_first: bool = False
+
+    @property
+    def kind(self) -> str:
+        """The object's kind."""
+        return str(self.manifest["kind"])
+
+    @property
+    def node(self) -> str:
+        """The node that its pods name, or ""."""
+        return node_of(manifests.pod_of(self.after) or {})
+
+    @property
+    def stopped(self) -> tuple[int, str] | None:
+        """The replicas and the node from before an interrupted command stopped it."""
+        count, _, node = (annotation(self.before, STOPPED) or "").partition(",")
+        return (int(count), node) if count.isdecimal() and spec_of(self.before).get("replicas") == 0 else None
+
+    @property
+    def replicas(self) -> int:
+        """How many pods it will have."""
+        count = self.stopped[0] if self.stopped else spec_of(self.after).get("replicas", 1)
+        return int(spec_of(self.manifest).get("replicas") or count)
+
+    @property
+    def homes(self) -> list[str]:
+        """The nodes on which it runs, or ran until it was stopped."""
+        if self.stopped:
+            return [self.stopped[1]] if self.stopped[1] else []
+        alive = [pod for pod in self.pods if node_of(pod) and not is_finished(pod)]
+        return [
+            node_of(pod) for pod in sorted(alive, key=lambda pod: pod["status"].get("phase") != "Running")
+        ]
+
+    @property
+    def restarts(self) -> bool:
+        """Whether it gets new pods. That includes a rollout that is stuck."""
+        if self.kind != "Deployment":
+            return self.kind in ("Pod", "Job") and (not self.before or (self.is_main and self.kind == "Pod"))
+        is_edited = spec_of(self.before).get("template") != spec_of(self.after).get("template")
+        return (
+            is_edited or bool(self.stopped) or sum(not is_finished(pod) for pod in self.pods) > self.replicas
+        )

@@ -1,0 +1,165 @@
+"""Deploys what a project wants: takes the lock, makes the plan, carries it out, and waits for the program."""
+
+import asyncio
+import copy
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager, suppress
+from dataclasses import dataclass, replace
+
+from kube32.cli import manifests, rollout
+from kube32.cli.cluster import Cluster
+from kube32.cli.projects import _lock, _objects, _program, deploying, inventory, planning
+from kube32.cli.projects._program import Program
+from kube32.cli.projects._wanted import Wanted
+from kube32.cli.projects.plan import Options, Plan
+from kube32.contract import NAMES
+from kube32.formats.objects import Obj, is_true, labels_of, name_of, namespace_of, node_of, spec_of, status_of
+from kube32.system import shell
+
+_MOMENT_S = 3.0
+
+
+@dataclass(frozen=True, slots=True)
+class Deployed:
+    """The stored object that runs the program, or {}. `afresh`: its earlier pods are replaced. `new`: it is created."""
+
+    obj: Obj
+    afresh: bool
+    new: bool
+
+
+def home(cluster: Cluster, wanted: Wanted) -> Cluster:
+    """The cluster with the project's namespace."""
+    return replace(cluster, namespace=wanted.namespace or cluster.namespace)
+
+
+def reporter(*, quiet: bool) -> deploying.Report:
+    """What prints each change."""
+    return lambda line: None if quiet else print(line, flush=True)
+
+
+async def plan(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
+    """Changes neither the cluster nor `wanted`. Raises CliError if the project cannot be deployed."""
+    for note in wanted.notes:
+        _objects.warn(note)
+    return await planning._make(home(cluster, wanted), copy.deepcopy(wanted), options)
+
+
+@asynccontextmanager
+async def applied(
+    cluster: Cluster, wanted: Wanted, options: Options, report: deploying.Report
+) -> AsyncIterator[tuple[Plan, Deployed]]:
+    """Carries the plan out, and keeps the lock while the caller waits for the program."""
+    cluster = home(cluster, wanted)
+    subject = f"project {wanted.project}" if wanted.project else ""
+    if wanted.rules and not subject:
+        subject = await _lock.subject_of_rules(cluster, planning._rules_name(wanted))
+    async with _lock.held(cluster, subject):
+        planned = await plan(cluster, wanted, options)
+        await deploying.carry_out(cluster, planned, report)
+        yield planned, await _deployed(cluster, planned)
+
+
+async def run(
+    cluster: Cluster,
+    wanted: Wanted,
+    options: Options,
+    *,
+    quiet: bool,
+    translate: rollout.Translate | None = None,
+) -> list[Obj]:
+    """Returns when everything runs: the program's stored object, or else the Devices. Raises CliError, ApiError."""
+    async with applied(cluster, wanted, options, reporter(quiet=quiet)) as (planned, sent):
+        if planned.program is None:
+            return [step.manifest for step in planned.steps[: len(wanted.entries)]]
+        if (main := planned.main) and not main.restarts and planned.inventory.is_down(main.node):
+            _objects.warn(f"{_objects.short_title(sent.obj)} is on node {main.node}, which is not Ready")
+        else:
+            await settle(cluster, planned.program, sent.obj, quiet, translate)
+        return [sent.obj]
+
+
+async def _deployed(cluster: Cluster, planned: Plan) -> Deployed:
+    if (program := planned.program) is None:
+        return Deployed({}, afresh=False, new=False)
+    if (main := planned.main) is None:
+        step = next(step for step in planned.steps if step.manifest is program.main)
+        return Deployed(
+            await _objects.stored(cluster, program.main), bool(step.before) and step.restarts, not step.before
+        )
+    # An apply keeps the variables of other field managers.
+    for name in sorted(
+        program.flags.removed_env & manifests.env_names(manifests.pod_of(main.after) or {}, program.name)
+    ):
+        _objects.warn(
+            f"{name} is still set, because another client manages it. To remove it: "
+            f"kubectl set env -n {cluster.namespace} {_objects.title(main.after)} {name}-"
+        )
+    is_edited = main.kind == "Pod" or spec_of(main.before).get("template") != spec_of(main.after)["template"]
+    return Deployed(main.after, bool(main.before) and is_edited, main.kind == "Pod" or not main.before)
+
+
+async def settle(
+    cluster: Cluster, plan: Program, done: Obj, quiet: bool, translate: rollout.Translate | None = None
+) -> None:
+    """Waits until a Deployment or Device runs what was sent, and names the next command."""
+    cluster = replace(cluster, namespace=namespace_of(done) or cluster.namespace)
+    if done["kind"] == "Deployment" and done["spec"].get("replicas") == 0:
+        start = f"kubectl scale{cluster.namespace_option} deployment/{name_of(done)} --replicas=1"
+        _objects.warn(f"it is scaled to zero, so nothing runs. To start it: {start}")
+    if done["kind"] == "Deployment":
+        advice = _program.memory_advice(plan, done)
+        await rollout.wait(cluster, done["metadata"]["name"], advice, translate)
+    elif done["kind"] == "Device":
+        await rollout.wait_for_driver(cluster, done, translate)
+    if not quiet:
+        print(f"next: {await _next(cluster, plan, done)}", flush=True)
+
+
+async def _next(cluster: Cluster, plan: Program, done: Obj) -> str:
+    """The command that shows the pod at work."""
+    name = next((obj["metadata"]["name"] for obj in plan.objects if obj["kind"] == "Service"), plan.name)
+    service = await cluster.found("Service", name)
+    if service is not None and service["spec"].get("type") == "NodePort":
+        address, port = await _node_address(cluster, done), service["spec"]["ports"][0]["nodePort"]
+        if address:
+            if done["kind"] == "Deployment":
+                await _opens(cluster, name, address.strip("[]"), port)
+            return f"{shell.CURL} http://{address}:{port}/"
+        return f"kubectl get --raw /api/v1/namespaces/{cluster.namespace}/services/{name}/proxy/"
+    if done["kind"] == "Device":
+        return f"kubectl get --raw /api/v1/namespaces/{cluster.namespace}/services/{done['metadata']['name']}/proxy/"
+    space = "" if cluster.namespace == "default" else f"-n {cluster.namespace} "
+    if done["kind"] == "Pod":
+        return f"kubectl {space}wait --for=condition=Ready pod/{plan.name}"
+    return f"kubectl {space}get {_objects.title(done).replace('/', ' ')}"
+
+
+async def _opens(cluster: Cluster, service: str, address: str, port: int) -> None:
+    """Waits a moment for a Service whose pods have just become ready: it hears of them a little later."""
+    with suppress(TimeoutError):
+        async with asyncio.timeout(_MOMENT_S):
+            while True:
+                endpoints = await cluster.found("Endpoints", service) or {}
+                if any(subset.get("addresses") for subset in endpoints.get("subsets") or []):
+                    with suppress(OSError):
+                        _, writer = await asyncio.open_connection(address, port)
+                        writer.close()
+                        return
+                await asyncio.sleep(_objects.POLL_S)
+
+
+async def _node_address(cluster: Cluster, done: Obj) -> str:
+    """That of a Ready node, preferably the program's or the control plane; "" if the user may not list nodes."""
+    own = node_of(manifests.pod_of(done) or {})
+    nodes = await inventory._if_allowed(cluster, "Node") or []
+    nodes.sort(
+        key=lambda n: (
+            not is_true(n, "Ready"),
+            name_of(n) != own,
+            NAMES.label_control_plane not in labels_of(n),
+        )
+    )
+    addresses = [address for node in nodes for address in status_of(node).get("addresses") or []]
+    found = next((str(a["address"]) for a in addresses if a["type"] == "InternalIP"), "")
+    return f"[{found}]" if ":" in found else found

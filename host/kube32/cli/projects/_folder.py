@@ -1,0 +1,138 @@
+"""Reads a project's folder, or a module, into what it asks for. Nothing here contacts a cluster."""
+
+import json
+import re
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+
+from kube32.cli import device_file, device_project, drivers
+from kube32.cli.errors import CliError
+from kube32.cli.manifests import PodFlags
+from kube32.cli.projects import _placement, _program, _secrets
+from kube32.cli.projects._ownership import label
+from kube32.cli.projects._wanted import Wanted
+from kube32.formats.names import is_dns_label
+from kube32.formats.objects import Obj, name_of, namespace_of, node_of
+from kube32.sdk import _imports, manifests
+from kube32.sdk.errors import SdkError
+from kube32.sdk.projects import DEVICES, LANGUAGES, MANIFEST, PYTHON_MAIN, RULES, Project
+
+_DEPLOYABLE = re.compile(r"^(?:kind|rules|devices):", re.MULTILINE)
+
+
+def read(source: Path, name: str, flags: PodFlags) -> Wanted:
+    """`name` is "" or the user's name for the program. Raises CliError."""
+    if not source.is_dir():
+        return Wanted("", node=flags.node, program=_program.read_compiled(source, name, flags))
+    project, used = Project(source), {MANIFEST, _secrets.FILE}
+    devices = device_project.DeviceProject([], None)
+    if project.has_devices and not _is_for_kubectl(project):
+        devices = device_project.read(source, flags.node)
+        used |= {DEVICES, RULES}
+    own_name = device_file.project_name(source) if project.has_devices else ""
+    wanted = Wanted(own_name, devices.entries, devices.rules, flags.node)
+    if not project.has_only_devices:
+        node = flags.node or _imports.setting(source / DEVICES, "programNode")
+        _add_program(wanted, project, name, replace(flags, node=node))
+    elif name or flags != PodFlags(node=flags.node):
+        raise CliError("only --node applies to a project with only Devices and rules")
+    _add_secrets(wanted, source / _secrets.FILE)
+    roots = [*project.python_drivers, *([PYTHON_MAIN] if project.is_python else [])]
+    sources = _imports.reachable(source, roots)
+    wanted.notes += _left_out(project, {source / file for file in used} | sources.keys())
+    wanted.uses_https = _uses_https(wanted, list(sources))
+    return wanted
+
+
+def _add_program(wanted: Wanted, project: Project, name: str, flags: PodFlags) -> None:
+    if project.is_python:
+        from kube32.cli.python import pods  # slow to import
+
+        program = pods._read(project.folder, name, flags)
+    else:
+        program = _program.read_compiled(project.folder, name, flags)
+    wanted.program = program
+    wanted.project = wanted.project or _placement.project_for(program.main)
+    # A Device has a Service of its own name.
+    if is_dns_label(program.folder_name) and program.name in map(name_of, wanted.devices):
+        _program.use_default_objects(program, program.folder_name)
+    in_manifest = {name_of(obj) for obj in program.objects if obj["kind"] == "Device"}
+    for entry in [entry for entry in wanted.entries if name_of(entry.device) in in_manifest]:
+        wanted.notes.append(f"{entry.place}: {name_of(entry.device)} is left out: {MANIFEST} also lists it")
+        wanted.entries.remove(entry)
+
+
+def _is_for_kubectl(project: Project) -> bool:
+    """Beside compiled code, devices.yaml could be any manifest until 0.4.0."""
+    with suppress(SdkError):
+        if not (project.is_python or project.has_only_devices):
+            objects = manifests.read(project.folder / DEVICES)
+            return any(obj["kind"] != "Device" or namespace_of(obj) for obj in objects)
+    return False
+
+
+def _add_secrets(wanted: Wanted, file: Path) -> None:
+    if not (file.exists() or file.is_symlink()):
+        return
+    if not (wanted.program or any(map(drivers.has_own_driver, wanted.objects))):
+        wanted.notes.append(f"{file} is left out: the project has no program or driver that could read it")
+        return
+    wanted.secrets = _secrets.read(file)
+    if wanted.secrets is None:
+        wanted.notes.append(f"{file} is left out: it has nested values; write NAME: 'VALUE' on each line")
+    elif _secrets.is_exposed(file):
+        wanted.notes.append(f"{file} could be committed; add it to .gitignore")
+
+
+def _left_out(project: Project, used: set[Path]) -> list[str]:
+    """A line for the files at the top of the folder that look like part of the project, for each cause."""
+    causes: dict[str, list[str]] = {}
+    for file in sorted(project.folder.iterdir()):
+        is_candidate = file not in used and not file.name.startswith(".") and file.is_file()
+        if is_candidate and (cause := _cause(project, file)):
+            causes.setdefault(cause, []).append(str(file) if file.name.isprintable() else ascii(str(file)))
+    return [
+        f"{', '.join(files)} {'are' if files[1:] else 'is'} left out: {cause}"
+        for cause, files in causes.items()
+    ]
+
+
+def _cause(project: Project, file: Path) -> str:
+    if file.name in ("pod.yml", "secrets.yml"):
+        return "a project's files end in .yaml"
+    if file.suffix in (".yaml", ".yml") and _DEPLOYABLE.search(_imports.text_of(file)):
+        return "apply other manifests with kubectl, and other rules with kube32-cli rules apply"
+    if not (project.is_python or project.has_only_devices):
+        language = LANGUAGES[project.language]
+        others = {
+            PYTHON_MAIN,
+            *(mark for kind in LANGUAGES.values() if kind != language for mark in kind.marks),
+        }
+        return f"the project's program is in {language.title}" if file.name in others else ""
+    if file.suffix != ".py" or _imports.setting(project.folder / DEVICES, "program") == "none":
+        return ""
+    if file.name != PYTHON_MAIN:
+        return "no program or driver imports this code"
+    is_short = "devices" in _imports.top_level(project.folder / DEVICES)
+    line = f'"program: {PYTHON_MAIN}" to {DEVICES}' if is_short else '"import kube32" to it'
+    return f"it imports neither kube32 nor machine; to deploy it, add the line {line}"
+
+
+def _uses_https(wanted: Wanted, sources: list[Path]) -> bool:
+    texts = [json.dumps([wanted.objects, wanted.secrets]), *map(_imports.text_of, sources)]
+    is_compiled = wanted.program and not wanted.program.script and b"https://" in wanted.program.data
+    return bool(is_compiled) or any(re.search("[\"']https://", text) for text in texts)
+
+
+def manifests_of(wanted: Wanted) -> list[Obj]:
+    """The objects for kubectl apply, without the Secret. Raises CliError."""
+    if wanted.program:
+        _program.settle_memory(wanted.program, wanted.program.main)
+        _placement.pin(wanted.program.main, [node_of(device) for device in wanted.devices], {}, [])
+    if wanted.secrets is not None:
+        name = _secrets.name_for(wanted.project)
+        _secrets.attach(wanted, name, "0")
+        wanted.notes.append(f"{_secrets.FILE} is not printed; create the Secret {name} with its values")
+    objects, count = [label(obj, wanted.project) for obj in wanted.objects], len(wanted.entries)
+    return [*objects[:count], *wanted.rule_objects(), *objects[count:]]

@@ -1,0 +1,43 @@
+"""Finds the deployed project that a command's argument DIR|NAME means."""
+
+from dataclasses import replace
+from pathlib import Path
+
+from kube32.cli import device_file
+from kube32.cli.cluster import Cluster
+from kube32.cli.errors import CliError
+from kube32.cli.projects import _placement, _program
+from kube32.cli.projects.inventory import Inventory
+from kube32.formats._projects import owners_of
+from kube32.formats.names import is_dns_label
+from kube32.formats.objects import namespace_of
+from kube32.rules.model import unknown
+from kube32.sdk.errors import SdkError
+from kube32.sdk.projects import LANGUAGES, MANIFEST, Project
+
+
+def project_for(cluster: Cluster, written: str) -> tuple[Cluster, str, Path | None]:
+    """The cluster with the project's namespace, its name, and its folder if that has its files. Raises CliError."""
+    folder, project = Path(written), Project(Path(written))
+    if not folder.is_dir():
+        return cluster, written, None
+    marks = (MANIFEST, *(mark for kind in LANGUAGES.values() for mark in kind.marks))
+    if not (project.has_devices or project.is_python or any(any(folder.glob(mark)) for mark in marks)):
+        return cluster, written if is_dns_label(written) else device_file.name_for(folder), None
+    try:
+        objects = project.manifests
+    except SdkError as error:
+        raise CliError(str(error), error.code) from None
+    main = (
+        _program.main_of(objects, str(folder / MANIFEST))
+        if objects
+        else {"metadata": {"name": folder.resolve().name}}
+    )
+    name = device_file.project_name(folder) if project.has_devices else _placement.project_for(main)
+    return replace(cluster, namespace=namespace_of(main) or cluster.namespace), name, folder
+
+
+def unknown_project(name: str, found: Inventory) -> CliError:
+    """The error for a name that no deployed project has."""
+    names = sorted({owner for obj in found.objects for owner in owners_of(obj)})
+    return CliError(str(unknown("project", name, names, f"namespace {found.namespace}")), 1)

@@ -1,0 +1,79 @@
+"""Chooses the name and the node of a project's program."""
+
+from collections import Counter
+
+from kube32.cli import device_file, manifests
+from kube32.cli.cluster import Cluster
+from kube32.cli.projects import _program
+from kube32.cli.projects._wanted import Wanted
+from kube32.cli.projects.inventory import Inventory, rules_of
+from kube32.contract import NAMES
+from kube32.formats._projects import owners_of
+from kube32.formats.names import is_dns_label
+from kube32.formats.objects import Obj, annotation, labels_of, name_of, node_of, spec_of
+
+
+def project_for(main: Obj) -> str:
+    """A project without devices.yaml and rules.yaml is named after its program, whatever its folder."""
+    name = str(labels_of(main).get(NAMES.label_project) or name_of(main))
+    return name if is_dns_label(name) else device_file._as_label(name)
+
+
+def twins(wanted: Wanted, found: Inventory) -> set[str]:
+    """The other projects with exactly these Devices, as after a folder was copied or renamed."""
+    listed: dict[str, set[str]] = {}
+    for name, device in found.devices.items():
+        for owner in () if rules_of(device) else owners_of(device):
+            listed.setdefault(owner, set()).add(name)
+    own = set(map(name_of, wanted.devices))
+    return {owner for owner, names in listed.items() if names == own} - {wanted.project}
+
+
+def _code(obj: Obj) -> str | None:
+    return annotation(spec_of(obj).get("template", {}), NAMES.ann_python_code)
+
+
+async def name_program(cluster: Cluster, wanted: Wanted, found: Inventory) -> None:
+    """A program that the user has not named keeps its Deployment, which owns its saved state."""
+    program = wanted.program
+    if program and program.folder_name:
+        _program.use_default_objects(program, await _name(cluster, wanted, program, found))
+
+
+async def _name(cluster: Cluster, wanted: Wanted, program: _program.Program, found: Inventory) -> str:
+    project, copies = wanted.project, twins(wanted, found)
+    unnamed = [obj for obj in found.others if annotation(obj, _program.DEFAULT_NAME)]
+    own = [obj for obj in unnamed if project in owners_of(obj)]
+    own += [obj for obj in unnamed if copies & {*owners_of(obj)} and _code(obj) == _code(program.main)]
+    if own:
+        return name_of(own[0])
+    if program.folder_name == project or not is_dns_label(program.folder_name):
+        return project
+    earlier = await cluster.found("Deployment", program.folder_name) or {}
+    # 0.4.0 labeled only the Devices and rules.
+    if _code(earlier) and not owners_of(earlier) and (copies or found.objects_of(project)):
+        return program.folder_name
+    rivals = [await cluster.found(kind, project) for kind in ("Deployment", "Service")]
+    is_taken = any(rival and project not in owners_of(rival) for rival in rivals)
+    return program.folder_name if is_taken or project in map(name_of, wanted.devices) else project
+
+
+def pin(main: Obj, homes: list[str], before: Obj, running_on: list[str]) -> str:
+    """Puts a single pod on the node with most of the Devices, unless the user has chosen. Returns that node, or "".
+
+    `homes` has the node of each Device. A program with a PVC stays with its files.
+    """
+    pod, counts = manifests.pod_of(main), Counter(filter(None, homes))
+    replicas = spec_of(main).get("replicas", spec_of(before).get("replicas", 1))
+    if pod is None or not counts or main["kind"] not in ("Deployment", "Pod") or replicas not in (0, 1):
+        return ""
+    spec, earlier = spec_of(pod), (manifests.pod_of(before) if before else None) or {}
+    if spec.keys() & {"nodeName", "nodeSelector", "affinity"}:
+        return ""
+    node = max(counts, key=lambda name: (counts[name], name in running_on))
+    volumes = spec_of(earlier).get("volumes") or []
+    if any("persistentVolumeClaim" in volume or NAMES.volume_sd in volume for volume in volumes):
+        node = next(iter(running_on), node_of(earlier))
+    if node:
+        spec["nodeName"] = node
+    return node

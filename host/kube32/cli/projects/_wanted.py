@@ -1,0 +1,61 @@
+"""Everything that a project's files ask for."""
+
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from kube32.cli import rules_files
+from kube32.cli.device_file import Entry
+from kube32.cli.errors import CliError
+from kube32.cli.projects._ownership import label
+from kube32.cli.projects._program import Program
+from kube32.formats.objects import Obj, name_of, namespace_of, node_of
+from kube32.rules import RulesError, compile_text
+
+
+@dataclass(slots=True)
+class Wanted:
+    """`project` is "" for a module or a rules file that is deployed by itself.
+
+    `node` is "" or the user's choice for everything. `secrets` is None without a secrets.yaml.
+    `notes` are warnings about the files, such as those that are left out.
+    """
+
+    project: str
+    entries: list[Entry] = field(default_factory=list)
+    rules: Path | None = None
+    node: str = ""
+    program: Program | None = None
+    secrets: dict[str, str] | None = field(default=None, repr=False)
+    notes: list[str] = field(default_factory=list)
+    uses_https: bool = False
+    rules_text: str = field(init=False)
+
+    def __post_init__(self) -> None:
+        self.rules_text = rules_files.read(self.rules) if self.rules else ""  # once, because it may be a pipe
+
+    @property
+    def namespace(self) -> str:
+        """The one that pod.yaml sets, or ""."""
+        return namespace_of(self.program.main) if self.program else ""
+
+    @property
+    def objects(self) -> list[Obj]:
+        """The Devices and the program's objects. Those of the rules depend on the cluster."""
+        return [*(entry.device for entry in self.entries), *(self.program.objects if self.program else ())]
+
+    @property
+    def devices(self) -> list[Obj]:
+        """Those of devices.yaml and of pod.yaml."""
+        return [obj for obj in self.objects if obj["kind"] == "Device"]
+
+    def rule_objects(self, others: list[Obj] | None = None) -> list[Obj]:
+        """The objects that run the rules, which may also use the Devices `others`. Raises CliError."""
+        if not self.rules:
+            return []
+        known = {name_of(device): device for device in (*(others or []), *self.devices)}
+        home = next(filter(None, map(node_of, self.devices)), "")
+        try:
+            compiled = compile_text(self.rules_text, self.rules, list(known.values()), None, self.node, home)
+        except RulesError as error:
+            raise CliError(str(error)) from None
+        return [label(obj, self.project) for obj in compiled.objects]

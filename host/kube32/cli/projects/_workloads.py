@@ -1,0 +1,198 @@
+"""The planner's part for the program, the other objects of pod.yaml, and the Secret. The functions raise CliError."""
+
+import copy
+import sys
+from contextlib import suppress
+from http import HTTPStatus
+
+from kube32.cli import earlier, manifests, memory
+from kube32.cli.cluster import Cluster
+from kube32.cli.errors import CliError
+from kube32.cli.projects import _objects, _placement, _program, _secrets
+from kube32.cli.projects._change import Change
+from kube32.cli.projects._ownership import claim, other_owners
+from kube32.cli.projects._program import Program
+from kube32.cli.projects._wanted import Wanted
+from kube32.cli.projects.inventory import rules_of
+from kube32.cli.projects.plan import Options, Plan
+from kube32.client.api import ApiError
+from kube32.contract import NAMES
+from kube32.formats._projects import WORKLOADS, owners_of
+from kube32.formats.objects import Obj, annotation, labels_of, name_of, node_of, spec_of
+
+
+async def complete(cluster: Cluster, plan: Plan, wanted: Wanted, options: Options) -> None:
+    """Adds to the wanted objects what depends on the cluster: the program's name, earlier options and the Secret."""
+    await _placement.name_program(cluster, wanted, plan.inventory)
+    if program := wanted.program:
+        if program.flags.node:
+            await cluster.check_node(program.flags.node)
+        if program.from_file and (current := await cluster.found("Deployment", program.name)):
+            program.main = program.objects[0] = with_module(current, program)
+        else:
+            _reuse_options(program, await _objects.stored(cluster, program.main))
+        _program.settle_memory(program, program.main)
+        plan.warnings += program.script.warnings(program) if program.script else []
+    await _add_secret(cluster, plan, wanted, options)
+    if wanted.uses_https:
+        await _check_roots(cluster, plan)
+
+
+def with_module(deployment: Obj, program: Program) -> Obj:
+    """A copy of a stored Deployment that runs the module."""
+    changed = copy.deepcopy(deployment)
+    manifests.run_module(changed["spec"]["template"], program.name, program.data, program.info, program.flags)
+    manifests.avoid_rolling_update(changed)
+    return changed
+
+
+def _reuse_options(program: Program, before: Obj) -> None:
+    program.flags, said = earlier.remember(program.main, program.name, program.flags, before)
+    if said:
+        print(
+            f"kube32-cli: reusing earlier options: {said} (to clear one, give an empty value; for --env, KEY-)",
+            file=sys.stderr,
+        )
+        _program.fill(program)
+
+
+async def _add_secret(cluster: Cluster, plan: Plan, wanted: Wanted, options: Options) -> None:
+    """Without the file, as in a new clone, the project keeps using its Secret."""
+    found, copies = plan.inventory, _placement.twins(wanted, plan.inventory)
+    secrets = [obj for obj in found.others if obj["kind"] == "Secret" and annotation(obj, _secrets.REVISION)]
+    own = [obj for obj in secrets if plan.project in owners_of(obj)]
+    if wanted.secrets is not None:
+        data = _secrets.encoded(wanted.secrets)
+        own += [obj for obj in secrets if copies & {*owners_of(obj)} and obj.get("data") == data]
+        name = name_of(own[0]) if own else _secrets.name_for(plan.project)
+        before = await cluster.found("Secret", name) or {}
+        own = [_secrets.manifest(name, wanted.secrets, before)]
+        plan.changes.append(await change_for(cluster, plan, own[0], before))
+    if own and (wanted.secrets is not None or not options.prune):
+        _secrets.attach(wanted, name_of(own[0]), annotation(own[0], _secrets.REVISION) or "")
+
+
+async def _check_roots(cluster: Cluster, plan: Plan) -> None:
+    for name, node in (plan.inventory.nodes or {}).items():
+        if NAMES.label_control_plane in labels_of(node) and annotation(node, NAMES.ann_firmware_kind):
+            with suppress(ApiError):
+                settings = await cluster.client.find("ConfigMap", "kube32-egress", "kube-system")
+                if "ca.crt" not in (settings or {}).get("data", {}):
+                    command = (
+                        "edit configmap kube32-egress"
+                        if settings
+                        else "create configmap kube32-egress --from-file=ca.crt=root.pem"
+                    )
+                    plan.warnings.append(
+                        f"HTTPS calls will fail, because board {name} has no root certificate. Add that of the "
+                        f"server, in PEM format, as ca.crt: kubectl -n kube-system {command}"
+                    )
+
+
+async def add_changes(cluster: Cluster, plan: Plan, program: Program, options: Options) -> bool:
+    """Plans the objects that are not among the steps. Returns whether the program is new on its Devices' node."""
+    joins = False
+    for obj in program.objects:
+        if any(obj is step.manifest for step in plan.steps):
+            continue
+        before = await _objects.stored(cluster, obj)
+        if obj is program.main and not (program.from_file and obj["kind"] == "Deployment"):
+            homes = Change(obj, before, obj, plan.inventory.pods_of(before)).homes
+            node = _placement.pin(obj, [step.node for step in plan.steps], before, homes)
+            earlier_pod = manifests.pod_of(before) if before else None
+            joins = bool(node) and node != node_of(earlier_pod or {})
+        plan.changes.append(await change_for(cluster, plan, obj, before))
+    if main := plan.main:
+        _check_main(plan, program, main, options)
+    return joins
+
+
+def _check_main(plan: Plan, program: Program, main: Change, options: Options) -> None:
+    if main.kind == "Pod" and main.before and not options.replace:
+        raise CliError(
+            f'pods "{name_of(main.before)}" already exists. '
+            "Use --replace to delete it, with its state, and start the new one",
+            1,
+        )
+    pod, nodes = manifests.pod_of(main.manifest) or {}, list((plan.inventory.nodes or {}).values())
+    advice = _program.memory_advice(program, main.manifest)
+    if main.before:
+        memory.check_capacity(pod, nodes, advice)
+    elif not plan.project and (shortage := memory.shortage(pod, nodes, advice)):
+        plan.warnings.append(f"the pod will stay Pending: it {shortage}")
+    if not program.script and "k32_event" in program.info.exports and not manifests.topics_of(main.after):
+        plan.warnings.append(
+            f"{program.file} exports k32_event, but the pod gets no events: subscribe to topics "
+            f"with --topics A,B, or in the pod's annotation {NAMES.ann_topics}"
+        )
+
+
+async def change_for(cluster: Cluster, plan: Plan, manifest: Obj, before: Obj) -> Change:
+    """Has the API server validate an object."""
+    claim(manifest, before, plan.project, force=plan.force or _is_earlier_name(plan, before))
+    is_main = plan.program is not None and manifest is plan.program.main
+    change = Change(manifest, before, manifest, plan.inventory.pods_of(before), is_main)
+    is_applied = not (
+        is_main and plan.program and (plan.program.from_file or (before and change.kind == "Pod"))
+    )
+    if is_applied:
+        change.after = await _preview(cluster, plan, manifest)
+    # The strategy of the last rollout stays until the next one.
+    if (
+        spec_of(before).get("strategy") == _objects.RECREATE
+        and not change.restarts
+        and "strategy" not in spec_of(manifest)
+    ):
+        manifests.avoid_rolling_update(manifest, is_node_small=True)
+    if spec_of(manifest).get("strategy") == _objects.RECREATE:
+        change.after["spec"]["strategy"] = _objects.RECREATE
+    return change
+
+
+def _is_earlier_name(plan: Plan, before: Obj) -> bool:
+    """Whether an object is of this pod.yaml from before it had Devices, when the project had the program's name."""
+    name = name_of(plan.program.main) if plan.program and plan.project else ""
+    has_devices = any(obj["kind"] == "Device" or rules_of(obj) for obj in plan.inventory.objects_of(name))
+    return owners_of(before) == [name] and not has_devices
+
+
+async def _preview(cluster: Cluster, plan: Plan, manifest: Obj) -> Obj:
+    sent = manifest
+    if spec_of(manifest).get("strategy") == _objects.RECREATE:  # it takes two writes to set
+        sent = manifest | {
+            "spec": {key: value for key, value in spec_of(manifest).items() if key != "strategy"}
+        }
+    try:
+        return await _objects.preview(cluster, sent)
+    except ApiError as error:
+        # These can be invalid only until an earlier object is created, or an old one deleted.
+        freed = {port for obj in plan.deleted_others for port in _node_ports(obj)}
+        may_depend = error.code == HTTPStatus.FORBIDDEN and manifest["kind"] in ("Pod", "RoleBinding")
+        if not (may_depend or freed & _node_ports(manifest)):
+            raise
+        return manifest
+
+
+def _node_ports(obj: Obj) -> set[str]:
+    ports = spec_of(obj).get("ports", ()) if obj["kind"] == "Service" else ()
+    return {str(port["nodePort"]) for port in ports if "nodePort" in port}
+
+
+def check_owners(plan: Plan, wanted: Wanted) -> None:
+    """Refuses to change a shared object, and warns of a second program for the same Devices."""
+    for change in plan.changes:
+        others = other_owners(change.manifest, plan.project)
+        if others and _objects.content_of(change.before) != _objects.content_of(change.after):
+            subject = _objects.short_title(change.manifest)
+            raise CliError(
+                f"{subject} belongs to project {others[0]}; rename it, or add --force to take it over", 1
+            )
+    for twin in (
+        sorted(_placement.twins(wanted, plan.inventory)) if plan.main and not plan.main.before else ()
+    ):
+        for obj in plan.inventory.objects_of(twin):
+            if obj["kind"] in WORKLOADS:
+                plan.warnings.append(
+                    f"{_objects.short_title(obj)} of project {twin} has the same Devices, and keeps running; "
+                    f"if that is this project's old name, run kube32-cli remove {twin}"
+                )
