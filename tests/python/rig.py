@@ -139,7 +139,7 @@ class Pod:
         return 0
 
     def k32_state_load(self, out, capacity):
-        self.write(out, self.state or b"")
+        self.write(out, (self.state or b"")[:capacity])
         return NOENT if self.state is None else len(self.state)
 
     def k32_resp_begin(self, status, kind, length):

@@ -164,10 +164,13 @@ def test_the_calendar(seconds):
 
 
 def test_a_driver_reports_describes_and_acts():
-    pod = Pod(DRIVER, memory=60 << 10, env=DEVICE | {"CONFIG_START_LEVEL": "20"})
+    pod = Pod(DRIVER, env=DEVICE | {"CONFIG_START_LEVEL": "20"})
     assert pod.json("GET /")["error"] == "no reading yet"
     assert pod.run(0).json("GET /air")["readings"] == {"level_pct": 20, "on": False}
-    assert pod.json("GET /describe")["actions"] == [{"action": "set", "on": "bool", "level_pct": "number"}]
+    assert pod.json("GET /describe")["actions"] == [
+        {"action": "set", "on": "bool", "for_s": "s", "level_pct": "number"},
+        {"action": "toggle"},
+    ]
     assert pod.json("POST /", {"action": "set", "on": True, "level_pct": 3})["readings"] == {
         "level_pct": 3,
         "on": True,

@@ -15,10 +15,10 @@ static uint32_t write_level(uint32_t percent);
 static int claim_bus(int is_repetition);
 // Returns whether it must be called again soon.
 static int publish_output(void);
-// Memory for STATE_BYTES and the trailer, until the next call of another function.
-static char *state_buffer(void);
+// Memory for the saved state, until the next call of another function.
+static char *state_buffer(uint32_t bytes);
 
-enum { UNKNOWN_LEVEL = 255, STATE_BYTES = 1024, SOON_MS = 50, REPORT_MS = 30000 };
+enum { UNKNOWN_LEVEL = 255, SOON_MS = 50, REPORT_MS = 30000 };
 
 // The driver may have a saved state of its own. The output's number follows that, and this mark.
 static const char trailer_mark[4] = {0, 'o', 'u', 't'};
@@ -43,8 +43,12 @@ static uint32_t wanted_level(void) {
 }
 
 // Loads the saved state. Returns the length of the driver's own part, or an error.
-NOINLINE static int32_t load_state(char *state, uint32_t *number) {
-    const int32_t length = k32_state_load(state, STATE_BYTES);
+NOINLINE static int32_t load_state(char **loaded, uint32_t *number) {
+    char first;
+    int32_t length = k32_state_load(&first, 1);
+    char *state = *loaded = state_buffer((length > 0 ? length : 0) + TRAILER_BYTES);
+    if (length > 0)
+        length = k32_state_load(state, length);
     *number = NO_STATE;
     if (length < TRAILER_BYTES)
         return length == K32_ERR_NOENT ? 0 : length;
@@ -56,9 +60,9 @@ NOINLINE static int32_t load_state(char *state, uint32_t *number) {
 }
 
 static int32_t save_state(void) {
-    char *state = state_buffer();
+    char *state;
     uint32_t saved;
-    const int32_t length = load_state(state, &saved);
+    const int32_t length = load_state(&state, &saved);
     if (length < 0)
         return length;
     __builtin_memcpy(state + length, trailer_mark, sizeof trailer_mark);
@@ -69,11 +73,11 @@ static int32_t save_state(void) {
 // Call it after start_state. The first update then writes the level, because a part on a bus outlives its
 // driver.
 static void start_part(void) {
-    char first;
+    char first, *state;
     part.written = UNKNOWN_LEVEL;
     part.has_timers = variable("DEVICE_ABI", &first, 1); // older nodes would trap
     uint32_t saved = NO_STATE;
-    if ((restores || part.has_timers) && load_state(state_buffer(), &saved) < 0 && restores)
+    if ((restores || part.has_timers) && load_state(&state, &saved) < 0 && restores)
         is_on = 0; // `initial` could be the wrong state
     restore_state(saved);
 }

@@ -37,7 +37,8 @@ static int publish_output(void) {
     return publish();
 }
 
-static char *state_buffer(void) {
+static char *state_buffer(uint32_t bytes) {
+    (void)bytes;
     return out;
 }
 

@@ -20,6 +20,11 @@ PREBUILT = paths.ROOT / "python-runtime"
 """Where kube32_build/bundling.py puts these files."""
 NAME_PREFIX = "python-"
 _DIGEST_CHARS = 12
+# What the port shares with the drivers in C, by its path in firmware/modules.
+_DRIVER_HEADERS = (
+    *("include/answer.h", "include/request.h", "drivers/expiry.h"),
+    *("drivers/output_logic.h", "drivers/output_part.h", "drivers/pin_levels.h"),
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,6 +91,7 @@ def _inputs_digest() -> str:
     package = Path(__file__).parent
     files = [
         *OWN.glob("port/*.[ch]"),
+        *(OWN.parent / path for path in _DRIVER_HEADERS),
         *package.glob("builder/*.py"),
     ]
     digest = hashlib.sha256()

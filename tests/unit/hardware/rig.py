@@ -43,6 +43,8 @@ class Rig:
     `saved` is the node's storage for outputs, and `env` overrides the variables.
     """
 
+    limits = ()
+
     def __init__(self, driver, part=None, *, saved=None, env=(), **config):
         self.memory_bytes = int(quantity.parse(DRIVERS[driver].get("built_in_memory", BUILT_IN_MEMORY)))
         self.may_publish, self.status = True, None
@@ -65,17 +67,21 @@ class Rig:
         }
         self.variables |= {"DEVICE_WIRING": "GPIO 1" if saved else "", **dict(env)}
         limits = {
-            "esp32.io/i2c-bus-0": "1",
+            **dict.fromkeys((*self.limits, "esp32.io/i2c-bus-0"), "1"),
             f"esp32.io/{'adc1-channel-0' if driver == 'analog' else 'gpio-1'}": "1",
         }
         claim = self.board.claim(request_of({"spec": {"containers": [{"resources": {"limits": limits}}]}}))
         self.calls = Calls(self.board, replace(claim, saved=saved), self, self.sleep)
-        self.store, module = wasmtime.Store(ENGINE), compiled(driver)
+        engine, module = self.load(driver)
+        self.store = wasmtime.Store(engine)
         imports = [
             wasmtime.Func(self.store, each.type, self.host(each.name, each.type)) for each in module.imports
         ]
         self.exports = wasmtime.Instance(self.store, module, imports).exports(self.store)
         self.has_started = "k32_init" not in self.exports or self.exports["k32_init"](self.store) == 0
+
+    def load(self, driver):
+        return ENGINE, compiled(driver)
 
     def sleep(self, seconds):
         self.now += seconds
@@ -151,10 +157,14 @@ class Rig:
 class Running(Rig):
     """Ticks as a node does."""
 
+    tick_s = 0
+
     def __init__(self, driver, **options):
         super().__init__(driver, **options)
         assert self.has_started, self.log
-        self.tick_s = int(self.variables["DEVICE_TICK_MS"] or DRIVERS[driver]["interval_ms"]) / 1000
+        self.tick_s = (
+            self.tick_s or int(self.variables["DEVICE_TICK_MS"] or DRIVERS[driver]["interval_ms"]) / 1000
+        )
         self.next_tick = self.now
         self.run(0.001)
 

@@ -5,6 +5,7 @@
 #include "py/objstr.h"
 #include "py/smallint.h"
 
+#include "drivers/pin_levels.h"
 #include "port.h"
 
 MP_REGISTER_ROOT_POINTER(mp_obj_t hooks[4]);

@@ -14,7 +14,6 @@ extern char __heap_base, __stack_high;
 
 enum {
     PAGE_BYTES = 65536,
-    TICK_MS = 100, // as in formats/python_pods.py
     SLICE_MS = 100,
     // Long enough that a program registers its handlers before it gets its first request.
     FIRST_SLICE_MS = 2000,
@@ -258,6 +257,9 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t unused) {
         files_due_ms = now + TICK_MS / 2;
         check_files();
     }
+    if (now >= driver_due_ms()) {
+        run_handler(tick_driver, NULL);
+    }
     if (now >= timer_due_ms && MP_STATE_VM(hooks)[HOOK_TIMER]) {
         timer_due_ms = NEVER;
         run_handler(call_hook, MP_STATE_VM(hooks)[HOOK_TIMER]);
@@ -266,7 +268,7 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t unused) {
         begin_call(SLICE_MS);
         guarded(resume_main, MP_STATE_VM(suspended_frame), true);
     }
-    return MIN(main_due_ms, timer_due_ms) - k32_time_ms() < TICK_MS;
+    return MIN(driver_due_ms(), MIN(main_due_ms, timer_due_ms)) - k32_time_ms() < TICK_MS;
 }
 
 // The build replaces this body with one that sets the stack pointer.

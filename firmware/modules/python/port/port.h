@@ -21,6 +21,12 @@ unsigned program_flags(void);
 #define PROGRAM_FILE "/python/code"
 #define REPL_FILE "/python/repl"
 
+// --- driver.c
+
+enum { TICK_MS = 100 }; // as in formats/python_pods.py
+int64_t driver_due_ms(void);
+void tick_driver(const void *unused);
+
 // --- streams.c
 
 void flush_log(void);

@@ -60,6 +60,8 @@ def read(file: Path) -> Program:
 
 def default_memory(found: Program, *, is_device: bool) -> str:
     """Loaded code takes about twice its size, and a driver also loads 9 KiB of the library."""
+    if "kube32/_driver_switch.py" in found.library:  # an output loads 7 KiB more
+        return "72Ki" if found.code_bytes <= 3584 else "128Ki"
     if is_device and found.code_bytes <= 1536:
         return "60Ki"  # two of these fit on a Cardputer
     return "64Ki" if found.code_bytes <= (3584 if is_device else 4608) else "128Ki"

@@ -12,6 +12,7 @@ from kube32.python.builder import binary as w
 from kube32.python.builder import compiler, source
 from kube32.python.builder.exceptions import lower_exceptions
 from kube32.python.builder.roots import collection_tests, spill_roots
+from kube32.python.runtime import _DRIVER_HEADERS
 
 _PARTS = (
     "py/",
@@ -39,6 +40,7 @@ def build(own: Path, cache: Path, report: Callable[[str], None]) -> tuple[bytes,
     report(f"getting the source of MicroPython {source.VERSION}")
     files = dict(_upstream(cache))
     files |= {f"port/{path.name}": path.read_bytes() for path in (own / "port").glob("*.[ch]")}
+    files |= {path: (own.parent / path).read_bytes() for path in _DRIVER_HEADERS}
     report("compiling")
     with tempfile.TemporaryDirectory() as scratch:
         for name, content in files.items():

@@ -1,24 +1,51 @@
-"""Applies a Device's spec.calibration, which the control plane passes as variables."""
+"""Scales a reading, and applies spec.calibration. It computes with integers, because a float has only 7 digits."""
 
-from kube32.driver import _variable
+from micropython import const
+
+from kube32.driver import _entities, _variable
+
+_PLACES = const(18)
 
 
-def calibrate(values: dict, name: str, are_units: bool) -> None:
-    """Corrects one reading in place. With `are_units`, only adds the unit of an additional reading."""
-    *numbers, added, unit = _variable("CALIBRATION_", name).split(",", 6)
-    value = values[name]
-    if are_units:
-        if added:
-            values[added] = unit
+class _Decimal:
+    """A number that is printed with all its digits, also as JSON."""
+
+    def __init__(self, value: int, places: int) -> None:
+        digits = "0" * (places + 1) + str(abs(value))
+        point = len(digits) - places
+        whole, fraction = digits[:point].lstrip("0") or "0", digits[point:].rstrip("0") or "0"
+        self._text = ("-" if value < 0 else "") + whole + "." + fraction
+
+    def __repr__(self) -> str:
+        return self._text
+
+
+def _fixed(text: str) -> int:
+    """A number in units of the last of _PLACES."""
+    mantissa, _, exponent = text.lower().partition("e")
+    whole, _, fraction = mantissa.partition(".")
+    shift = _PLACES + int(exponent or 0) - len(fraction)
+    return int(whole + fraction) * 10 ** max(shift, 0) // 10 ** max(-shift, 0)
+
+
+def calibrate(values: dict, name: str) -> None:
+    """Corrects one reading in place."""
+    kind, declared = type(values[name]), _entities.get(name, {})
+    if kind not in (int, float):
         return
-    if type(value) not in (int, float):
+    if declared.get("scaled"):
+        values[name] = _Decimal(round(values[name]), declared.get("decimals", 0))
+    if not (entry := _variable("CALIBRATION_", name)):
         return
+    *numbers, added, unit = entry.split(",", 6)
+    value = _fixed(repr(values[name]))
     if valid := _variable("VALID_", name):
-        first, second = map(float, valid.split(","))
+        first, second = map(_fixed, valid.split(","))
         if (value - first) * (value - second) > 0:
             raise ValueError("a reading is outside its valid range: check the sensor and its wires")
-    offset, from1, from2, to1, to2 = map(float, numbers)
-    value = offset + to1 + (value - from1) * (to2 - to1) / (from2 - from1)
+    offset, from1, from2, to1, to2 = map(_fixed, numbers)
+    value = offset + to1 + (value - from1) * (to2 - to1) // (from2 - from1)
+    thousandths = (value // _fixed("0.0005") + 1) // 2
     if unit == "%" or (not added and name.endswith("_pct")):
-        value = min(max(value, 0), 100)
-    values[added or name] = round(value, 3)
+        thousandths = min(max(thousandths, 0), 100000)
+    values[added or name] = _Decimal(thousandths, 3)

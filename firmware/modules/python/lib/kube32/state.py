@@ -9,15 +9,20 @@ _unsaved = None
 
 def load(default: object = None) -> object:
     """The last value that was saved, or the default."""
-    if _unsaved:
-        return json.loads(_unsaved)
-    data = bytearray(1024)
+    data = _unsaved or _stored()[0]
+    return json.loads(data) if data else default
+
+
+def _stored() -> tuple[bytes, bytes, bytes]:
+    """The JSON, and then the mark and the number that a Device's output appends for `restore`."""
     try:
-        return json.loads(data[: _k32.state_load(data)])
+        data = bytearray(_k32.state_load(bytearray(1)))
+        _k32.state_load(data)
     except OSError as error:
         if error.errno != 2:  # ENOENT
             raise
-    return default
+        data = b""
+    return bytes(data).partition(b"\0out")
 
 
 def save(value: object) -> bool:
@@ -33,7 +38,8 @@ def save(value: object) -> bool:
 def _write() -> bool:
     global _unsaved
     data, _unsaved = _unsaved, None
-    if _k32.state_save(data) is None:
+    trailer = b"".join(_stored()[1:]) if _k32.getenv("CONFIG_RESTORE") else b""
+    if _k32.state_save(data + trailer if trailer else data) is None:
         from kube32 import after
 
         _unsaved = data

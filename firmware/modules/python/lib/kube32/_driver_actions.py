@@ -1,0 +1,95 @@
+"""Checks the actions of a driver, and calls their functions."""
+
+import json
+
+import _k32
+from micropython import const
+
+from kube32 import driver
+
+if False:  # for editors
+    from collections.abc import Callable
+
+# How long an action waits for the reading before it, and for that after it. Rules give up after 2 s.
+_BEFORE_MS = const(250)
+_AFTER_MS = const(1000)
+# A part is taken to have finished its reply after a pause of this length.
+_QUIET_MS = const(50)
+
+
+def declare(name: str, function: Callable, members: dict) -> Callable:
+    driver._actions[name] = (function, members)
+    find_switch()
+    return function
+
+
+def find_switch() -> None:
+    """A driver with the reading `on`, and with `on` in its action `set`, is an output."""
+    if not driver._output and "on" in driver._units and members_of("set").get("on") is bool:
+        from kube32._driver_switch import declare
+
+        declare(None, False)
+
+
+def members_of(name: str) -> dict:
+    return driver._actions.get(name, (None, {}))[1]
+
+
+def check(name: str, members: dict) -> None:
+    """Converts the numbers in place. Raises ValueError."""
+    kinds = members_of(name)
+    for key, value in members.items():
+        if key not in kinds:
+            raise ValueError(f"{name} has no member {key}")
+        if type(value) in (int, float) and kinds[key] in (int, float) and not value - value:
+            members[key] = kinds[key](value)
+        if type(members[key]) is not kinds[key] or members[key] != value:
+            raise ValueError(f"{key} must be of type {kinds[key].__name__}")
+        limits = driver._entities.get(key, {}) if name == "set" else {}
+        size = len(value) if type(value) is str else value
+        if value not in limits.get("options", (value,)):
+            raise ValueError(f"{key} must be one of: {', '.join(limits['options'])}")
+        if not limits.get("min", size) <= size <= limits.get("max", size):
+            raise ValueError(f"{key} is outside its limits, {limits.get('min')} to {limits.get('max')}")
+
+
+def call(function: Callable, *arguments: object, **members: object) -> None:
+    if hasattr(function(*arguments, **members), "send"):
+        raise RuntimeError("only a reading can be async")
+
+
+def has_bus() -> bool:
+    return any(map(_k32.getenv, ("UART1_BAUD", "UART2_BAUD", "I2C_ADDR")))
+
+
+def free_bus() -> None:
+    """Lets a reading that is in progress end, or else cancels it, and discards the reply that it waited for."""
+    if driver._is_async() or _k32.join(_BEFORE_MS):
+        return
+    _k32.cancel()
+    _k32.join(0)
+    start = heard = _k32.uptime_ms()
+    while driver._uart and (now := _k32.uptime_ms()) < min(heard + _QUIET_MS, start + _BEFORE_MS):
+        if count := driver._uart.any():
+            driver._uart.read(count)
+            heard = now
+        _k32.sleep(5, False)
+
+
+def act(body: bytes) -> tuple[int, str]:
+    """Returns the status, or 0 if it depends on the readings, and why the action has failed."""
+    try:
+        members = json.loads(body)
+        name = members.pop("action", None) if isinstance(members, dict) else None
+        if name and driver._output and (result := driver._output.command(name, members)):
+            return result
+        if name not in driver._actions:
+            names = set(driver._actions) | set(("set", "toggle") if driver._output else ())
+            raise ValueError("the actions are: " + ", ".join(sorted(names)))
+        check(name, members)
+        call(driver._actions[name][0], **members)
+    except (ValueError, TypeError, OSError) as error:
+        return 503 if isinstance(error, OSError) else 400, driver._message(error)
+    driver._due_ms = 0
+    driver._tick(driver._output.wait_ms(_AFTER_MS) if driver._output else _AFTER_MS)
+    return 0, ""

@@ -1,0 +1,53 @@
+"""GET /describe and GET /metrics of a driver. Both are written in pieces, because they can be long."""
+
+import _k32
+from _k32 import resp_write
+
+from kube32 import driver
+
+
+def serve(path: bytes) -> None:
+    if path == b"describe":
+        _describe()
+        return
+    report = driver._report()
+    _k32.resp_begin(200, "text/plain; version=0.0.4")
+    resp_write('kube32_device_up{device="%s"} %d\n' % (driver._name, report["ok"]))
+    for name, value in report.get("readings", {}).items():
+        if value is not None and type(value) is not str:
+            number = int(value) if type(value) is bool else value
+            resp_write('kube32_device_reading{device="%s",reading="%s"} %r\n' % (driver._name, name, number))
+
+
+def _describe() -> None:
+    units, levels, actions = driver._units.copy(), {}, {}
+    for name in units:
+        fields = (driver._variable("CALIBRATION_", name) or ",,,,,,").split(",", 6)
+        if fields[5]:
+            levels[fields[5]] = fields[6]
+    for name, (_, kinds) in driver._actions.items():
+        actions[name] = members = {"action": name}
+        for key, kind in kinds.items():
+            members[key] = "bool" if kind is bool else "string" if kind is str else "number"
+    if driver._output:
+        actions.setdefault("toggle", {"action": "toggle"})
+        actions.setdefault("set", {}).update(action="set", on="bool", for_s="s")
+        units["on"] = "bool"
+        if driver._output.is_dimmable:
+            units["brightness_pct"] = "%"
+            actions["set"]["brightness_pct"] = "0-100"
+    units.update(levels)
+    _k32.resp_begin(200, "application/json")
+    resp_write('{"driver":' + driver._json(_k32.getenv("DEVICE_DRIVER")) + ',"actions":')
+    resp_write(driver._json([actions[name] for name in sorted(actions)]))
+    for key, members in (("readings", units), ("levels", levels), ("entities", driver._entities)):
+        if members or members is units:
+            resp_write(',"%s":{' % key)
+            for index, name in enumerate(sorted(members)):
+                value = members[name]
+                if type(value) is dict:
+                    value = value.copy()
+                    value.pop("scaled", None)
+                resp_write(("," if index else "") + driver._json({name: value})[1:-1])
+            resp_write("}")
+    resp_write("}")

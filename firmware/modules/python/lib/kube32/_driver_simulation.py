@@ -1,0 +1,47 @@
+"""Stands in for the part of a driver on a simulated board, for `kube32-cli board set`, `unplug` and `plug`."""
+
+import json
+
+from kube32 import driver
+
+_values, _is_plugged = {}, True
+_read_part, _is_async = driver._read, driver._is_async()
+
+
+def apply(change: str) -> None:
+    """The change is JSON: readings, or whether the part is plugged in."""
+    global _is_plugged
+    change = json.loads(change)
+    if type(change) is bool:
+        _is_plugged = change
+    else:
+        for name, text in change.items():
+            _values[name] = _value(text, driver._entities.get(name, {}))
+    if driver._output:
+        driver._output.excused = (OSError,) if _values and _is_plugged else ()
+    driver._read, driver._due_ms = _read, 0
+    driver._is_async = lambda: _is_async
+    driver._tick()
+
+
+def _value(text: str, declared: dict) -> object:
+    if not declared.get("scaled"):
+        return json.loads(text)
+    from kube32._calibration import _fixed
+
+    return _fixed(text) // _fixed(f"1e-{declared.get('decimals', 0)}")
+
+
+def _read() -> dict | None:
+    if not _is_plugged:
+        raise OSError(19)
+    try:
+        if hasattr(values := _read_part(), "send"):
+            from kube32._driver_async import result_of
+
+            values = result_of(values)
+    except Exception:
+        if not _values:
+            raise
+        values = None
+    return (values or {}) | _values if _values else values

@@ -1,0 +1,1 @@
+from tests.python.conftest import built_runtime  # noqa: F401

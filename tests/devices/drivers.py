@@ -1,0 +1,112 @@
+"""The same Device in each language: a relay on GPIO 1 or on a serial port, and a thermometer on I2C.
+
+The thermometer's register can also tell the driver that there is nothing new, or to take 5 s.
+"""
+
+import tempfile
+import textwrap
+from functools import cache
+from pathlib import Path
+
+from kube32.sdk.compilers import c_compiler
+from kube32.sdk.new import new_project
+
+PIN, ADDRESS = 1, 0x48
+THERMOMETER = {"warm": b"00:1500", "silent": b"00:8000", "slow": b"00:1501", "absent": b""}
+
+_C_LEVELS = {
+    "c-pin": "esp32_gpio_write(1, percent > 0) < 0 || esp32_gpio_set_mode(1, K32_GPIO_OUTPUT) < 0",
+    "c-bus": 'esp32_uart_write(1, percent ? "ON;" : "OFF;", percent ? 3 : 4) < 0',
+    "c-light": "k32_pwm_set(1, 1000, percent * 65535 / 100) < 0",
+}
+_C_REGISTER = """
+    static int has_waited;
+    if (bytes[0] == 0x80)
+        return nothing_new;
+    has_waited = bytes[1] && !has_waited;
+    if (has_waited)
+        return resume_in(5000);
+"""
+_PYTHON_THERMOMETER = """
+    import time
+    from kube32 import driver
+    i2c, address = driver.i2c()
+
+    def measure():
+        celsius, is_slow = i2c.readfrom_mem(address, 0, 2)
+        if is_slow:
+            time.sleep(5)
+        return None if celsius == 0x80 else {"temperature_c": celsius}
+"""
+_PYTHON_PIN = """
+    from machine import Pin
+    switch = Pin(driver.pin(), Pin.OUT, value=0).value
+"""
+_PYTHON_BUS = """
+    uart = driver.uart()
+    switch = lambda on: uart.write("ON;" if on else "OFF;")
+"""
+_PYTHON_LIGHT = """
+    from machine import PWM
+    pwm = PWM(driver.pin(), duty_u16=0)
+    driver.output(dimmable=True)(lambda percent: pwm.duty_u16(percent * 65535 // 100))
+    driver.readings(temperature_c="C")(measure)
+"""
+_WITH_OUTPUT = """
+    driver.output(switch)
+    driver.readings(temperature_c="C")(measure)
+"""
+_AS_RELEASED = """
+    is_on = False
+
+    @driver.readings(on="bool", temperature_c="C")
+    def read():
+        was_on, values = is_on, measure()
+        return values and dict(values, on=was_on)
+
+    @driver.action("set", on=bool)
+    def change(on):
+        global is_on
+        switch(on)
+        is_on = on
+"""
+PYTHON = {
+    kind: textwrap.dedent(_PYTHON_THERMOMETER + source)
+    for kind, source in {
+        "python-pin": _PYTHON_PIN + _WITH_OUTPUT,
+        "python-bus": _PYTHON_BUS + _WITH_OUTPUT,
+        "python-light": _PYTHON_LIGHT,
+        "python-0.4.0-pin": _PYTHON_PIN + _AS_RELEASED,
+        "python-0.4.0-bus": _PYTHON_BUS + _AS_RELEASED,
+    }.items()
+}
+OWN = (*_C_LEVELS, *PYTHON)
+OUTPUTS = ("switch", "light", *OWN)
+
+
+def compile_c(edit):
+    """The module of the C template, after `edit` has changed the text of its main.c."""
+    with tempfile.TemporaryDirectory() as scratch:
+        new_project(folder := Path(scratch, "relay"), "c", "driver")
+        source = folder / "main.c"
+        source.write_text(edit(source.read_text()))
+        link = ["--initial-memory=65536", "-z", "stack-size=2048"]
+        c_compiler().build([source], folder / "relay.wasm", [folder], ["-Werror"], link)
+        return (folder / "relay.wasm").read_bytes()
+
+
+@cache
+def c_module(kind):
+    def edit(text):
+        head = f"#define HAS_OUTPUT\n#define IS_DIMMABLE {int(kind == 'c-light')}\n"
+        level = (
+            f'static const char *set_level(uint32_t percent) {{ return {_C_LEVELS[kind]} ? "failed" : 0; }}'
+        )
+        return head + text.replace("    celsius = ", _C_REGISTER + "    celsius = ") + level
+
+    return compile_c(edit)
+
+
+def serial_level(sent):
+    """Whether the last command that the serial relay has received is "on". None if it has received none."""
+    return sent.rfind(b"ON;") > sent.rfind(b"OFF;") if b";" in sent else None
