@@ -31,7 +31,7 @@ std::span<const Session::Command> Session::commands() {
     static constexpr Command all[] = {
         {"module",
          "FILE [pod] [restore] [memory=BYTES] [grants=NAME,...|all] [slice=LOOKS] [claimless] "
-         "[mapped]",
+         "[mapped] [stack=BYTES]",
          "loads and starts a module: ok, refused WHY, trap WHY; mapped: as one that lies in flash", 1, 8,
          false, true, &Session::module},
         {"probe", "FILE [...]", "the same, and forgets it", 1, 8, false, true, &Session::probe},
@@ -153,6 +153,8 @@ std::string Session::load(Words words, std::unique_ptr<Loaded> &into) {
             mapped = true;
         } else if (word.substr(0, 7) == "memory=") {
             start.memory_limit = decimal(word.substr(7));
+        } else if (word.substr(0, 6) == "stack=") {
+            start.stack_bytes = uint32_t(decimal(word.substr(6)));
         } else if (word.substr(0, 6) == "slice=") {
             slice = uint32_t(decimal(word.substr(6)));
         } else if (word.substr(0, 7) == "grants=") {

@@ -184,6 +184,7 @@ async::Task<std::optional<Exit>> Container::start_run(ModulePtr module) {
     std::shared_ptr<Run> run;
     memory::as_records([&] {
         log = std::make_shared<Log>(node_.loop, std::string());
+        log->on_failure = [this](std::string_view cause) { pod_.tell(part(), events::HandlerFailed, cause); };
         run = std::make_shared<Run>(node_.loop, node_.surroundings, module, *log,
                                     node_.surroundings.publisher(pod_.space(), pod_.uid()),
                                     std::move(settings));

@@ -3,8 +3,10 @@
 
 #include "kube32/base/bytes.hpp"
 #include "kube32/base/memory.hpp"
+#include "kube32/formats/utf8.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/names.hpp"
 #include "kube32/json/writer.hpp"
 #include "kube32/platform/system.hpp"
 
@@ -52,6 +54,11 @@ Log::~Log() {
 }
 
 void Log::write(std::string_view text) {
+    const bool is_failure = text.starts_with(names::handler_failed_prefix) && is_utf8(text);
+    if (is_failure && on_failure && loop_.now_ms() >= failure_due_ms_) {
+        failure_due_ms_ = loop_.now_ms() + limits::pod_failure_event_ms;
+        on_failure(text.substr(names::handler_failed_prefix.size()));
+    }
     while (!text.empty() && text.back() == '\n') {
         text.remove_suffix(1);
     }

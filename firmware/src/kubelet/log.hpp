@@ -5,6 +5,7 @@
 #include "kube32/async/signal.hpp"
 #include "kube32/base/array.hpp"
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -75,6 +76,8 @@ class Log {
 
     async::Signal news; // cleared by who waits for it
     std::string container_id;
+    // Gets the cause from a line that reports a handler's exception.
+    std::function<void(std::string_view)> on_failure;
     // The last lines, of so many bytes together.
     std::vector<LogLine> last(size_t bytes) const;
     // Lines of before, which a moved pod brought with it.
@@ -101,6 +104,7 @@ class Log {
     uint64_t next_ = 0;
     uint64_t first_own_ = 0; // the lines before it came with a snapshot
     uint64_t dropped_ = 0;
+    uint64_t failure_due_ms_ = 0;
     Bucket bucket_;
     bool closed_ = false;
 };

@@ -474,6 +474,8 @@ class Limits(Constants):
     """sim 5000, board-psram 10000, board 10000: between looks for a module, ConfigMap or Secret that is missing; doubles up to pod_backoff_max_ms for what is refused"""
     pod_log_ring_bytes: Final[int]
     """sim 262144, board-psram 16384, board 4096: log buffer per container"""
+    pod_failure_event_ms: Final[int]
+    """5000: least time between two HandlerFailed Events of a container"""
     pod_log_line_bytes: Final[int]
     """1024: a longer line is cut"""
     pod_last_words_bytes: Final[int]
@@ -806,6 +808,7 @@ class Limits(Constants):
         volume_refresh_ms: int = ...,
         pod_image_retry_ms: int = ...,
         pod_log_ring_bytes: int = ...,
+        pod_failure_event_ms: int = ...,
         pod_log_line_bytes: int = ...,
         pod_last_words_bytes: int = ...,
         pod_last_log_bytes: int = ...,

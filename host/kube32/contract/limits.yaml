@@ -251,6 +251,7 @@ limits:
   volume_refresh_ms:          {value: {sim: 10000, board-psram: 60000, board: 60000}, note: "between looks at the ConfigMaps and Secrets that a running pod has mounted"}
   pod_image_retry_ms:         {value: {sim: 5000, board-psram: 10000, board: 10000}, note: "between looks for a module, ConfigMap or Secret that is missing; doubles up to pod_backoff_max_ms for what is refused"}
   pod_log_ring_bytes:         {value: {sim: 262144, board-psram: 16384, board: 4096}, note: "log buffer per container"}
+  pod_failure_event_ms:       {value: 5000, note: "least time between two HandlerFailed Events of a container"}
   pod_log_line_bytes:         {value: 1024, note: "a longer line is cut"}
   pod_last_words_bytes:       {value: 4096, note: "of the file terminationMessagePath; later writes are -28"}
   pod_last_log_bytes:         {value: 2048, note: "of the log's end, with terminationMessagePolicy FallbackToLogsOnError"}

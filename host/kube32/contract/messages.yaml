@@ -175,6 +175,7 @@ events:
   Unhealthy:        {type: Warning, message: "{cause}"}
   FailedMount:      {type: Warning, message: "MountVolume.SetUp failed for volume \"{volume}\" : {cause}"}
   DeadlineExceededPod: {reason: DeadlineExceeded, message: "{cause}"}
+  HandlerFailed:    {type: Warning, message: "{cause}"}
   FailedPostStartHook: {type: Warning, message: "PostStartHook failed: {cause}"}
   FailedPreStopHook:   {type: Warning, message: "PreStopHook failed: {cause}"}
   KillingUnhealthy: {reason: Killing, message: "{cause}"}

@@ -75,6 +75,7 @@ class Names:
     ann_rules_spec: Final = "kube32.io/rules-spec"
     rules_spec_key: Final = "spec"
     finalizer_rules: Final = "kube32.io/rules-restart"
+    handler_failed_prefix: Final = "[python] a handler failed: "
     device_topic_prefix: Final = "device."
     label_trigger: Final = "kube32.io/trigger"
     label_control_plane: Final = "node-role.kubernetes.io/control-plane"

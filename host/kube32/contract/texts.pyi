@@ -40,6 +40,7 @@ EventName: TypeAlias = Literal[
     "Unhealthy",
     "FailedMount",
     "DeadlineExceededPod",
+    "HandlerFailed",
     "FailedPostStartHook",
     "FailedPreStopHook",
     "KillingUnhealthy",

@@ -109,7 +109,7 @@ class Starter:
         clock.freeze()
         holds_outputs = annotation(pod, NAMES.ann_hold_outputs) == "true"
         services = HostServices(
-            log=log.write,
+            log=self._log_writer(log),
             clock=clock,
             unix_ms=node.unix_ms,
             env={},
@@ -197,6 +197,21 @@ class Starter:
             volumes = (await asyncio.to_thread(files.quotas, movable=movable)).values()
             for mount in mounts:
                 mount.shared = next((v for v in volumes if mount.source.is_relative_to(v.root)), None)
+
+    def _log_writer(self, log: ContainerLog) -> Callable[[str], None]:
+        """For the pod's thread. A line that reports a handler's exception also becomes an Event."""
+        loop, due_s = asyncio.get_running_loop(), 0.0
+        record = partial(self._context.event, "HandlerFailed", container=self._container().get("name"))
+
+        def write(line: str) -> None:
+            nonlocal due_s
+            log.write(line)
+            if line.startswith(NAMES.handler_failed_prefix) and loop.time() >= due_s:
+                due_s = loop.time() + self._node.limits.pod_failure_event_ms / 1000
+                cause = line.removeprefix(NAMES.handler_failed_prefix)
+                loop.call_soon_threadsafe(partial(record, cause=cause))
+
+        return write
 
     def _call_service(self) -> Callable[[ServiceCall], Future[tuple[int, bytes]]] | None:
         """How the pod's thread asks Services: the node's loop does it."""
