@@ -1,4 +1,4 @@
-"""Bench "hardware": from a key sent through the API server to its pixels in a screenshot, on a simulated Cardputer."""
+"""Bench "hardware": the delays from a key to its pixels and from an edge to its handler, and the cost of frames."""
 
 import asyncio
 import statistics
@@ -9,6 +9,7 @@ from pathlib import Path
 import yaml
 from kube32_build.build import build
 
+from bench import signals
 from bench.cluster import BIN, BenchCluster
 from bench.harness import Report, percentile, sized
 from bench.move import SPACE, push, until_running
@@ -23,7 +24,7 @@ NOTEPAD = paths.ROOT / "examples" / "notepad"
 async def run() -> Path:
     """Measures, prints the table, returns the JSON's path."""
     programs = {"kube32-sim": BIN / "kube32-sim", "k32node": build("native", target="k32node") / "k32node"}
-    report = Report("hardware", "Key press to pixel, with the note pad example")
+    report = Report("hardware", "Keys, edges, SPI and strips on simulated boards")
     with BenchCluster() as cluster:
         await cluster.control_plane()
         client = cluster.client()
@@ -38,6 +39,8 @@ async def run() -> Path:
                 times = [await _key_to_pixel_ms(RemoteBoard(client, name), column) for column in range(KEYS)]
                 report.add(f"key to pixel, {name}", statistics.median(times), "ms", aim=AIM_MS, samples=times)
                 report.add(f"95th percentile, {name}", percentile(times, 0.95), "ms", aim=AIM_MS)
+                await signals.edge_delay(report, client, name)
+            await signals.instructions(report, cluster, client, programs["k32node"])
         finally:
             await client.transport.close()
     return report.finish()

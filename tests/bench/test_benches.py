@@ -130,7 +130,7 @@ def test_alone() -> None:
 
 @pytest.mark.nightly
 def test_hardware() -> None:
-    outcome("hardware").has("key to pixel, kube32-sim", "key to pixel, k32node")
+    outcome("hardware").has("key to pixel, kube32-sim", "key to pixel, k32node", "edge to handler, k32node")
 
 
 @pytest.mark.nightly

@@ -18,8 +18,8 @@ struct StripFrame {
     size_t symbols() const { return 8 * size_t(bytes) + 2; }
 
     // Stores up to `most` symbols from `first` on, and returns their count. A symbol has two pulses of 16
-    // bits: the ticks, and the level in the highest bit.
-    size_t encode(size_t first, size_t most, uint32_t *into) const {
+    // bits: the ticks, and the level in the highest bit. The bench counts this function by its name.
+    [[gnu::noinline]] size_t encode(size_t first, size_t most, uint32_t *into) const {
         const bool is_slow = (flags & abi::K32_STRIP_SLOW) != 0;
         const uint32_t period_ns = is_slow ? 2 * strip_bit_ns : strip_bit_ns;
         const uint32_t zero = symbol(zero_ns, period_ns);
