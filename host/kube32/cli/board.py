@@ -191,7 +191,9 @@ class _WaitCommand(click.Command):
 
 
 @board.command(cls=_WaitCommand)
-@click.argument("kind", type=click.Choice(["text", "pin", "led"]), metavar="text|pin|led")
+@click.argument(
+    "kind", type=click.Choice(["text", "pin", "led", "strip", "spi"]), metavar="text|pin|led|strip|spi"
+)
 @click.argument("value")
 @click.option(
     "--timeout",
@@ -203,10 +205,10 @@ class _WaitCommand(click.Command):
 )
 @_on_board
 async def wait(remote: RemoteBoard, kind: str, value: str, timeout: float) -> None:
-    """Wait for text on the screen, a pin level or an LED color.
+    """Wait for text on the screen, a pin level, LED colors or SPI bytes.
 
     Examples: "text Hello", "pin 2=1", "led ff0000". Text must be on one line of any display, in the built-in
-    font at any size.
+    font at any size. "strip 4=ff0000" is the first pixel on GPIO 4, and "spi 12=2cf8" bytes sent with that clock pin.
     """
     remote.retry_limit_s = timeout
     try:

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import orjson
 
+from kube32.cli import _signal_state
 from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
 from kube32.client.board import RemoteBoard
@@ -160,7 +161,9 @@ async def unplug(remote: RemoteBoard, part: str) -> None:
 
 
 def check_condition(kind: str, value: str) -> None:
-    """Checks the form of a text, pin or led condition."""
+    """Checks the form of a condition."""
+    if kind in _signal_state.CONDITIONS:
+        _signal_state.parse(kind, value)
     if kind == "text" and not (value.strip() and re.fullmatch("[ -~\xa0-\xff]+", value)):
         raise CliError(f"the screen cannot show {value!r}: give printable Latin-1 text")
     if kind == "led" and not re.fullmatch("#?[0-9a-fA-F]{6}", value):
@@ -171,6 +174,8 @@ def check_condition(kind: str, value: str) -> None:
 
 async def holds(remote: RemoteBoard, state: Obj, kind: str, value: str) -> bool:
     """Whether a condition is met in this state of the board."""
+    if kind in _signal_state.CONDITIONS:
+        return _signal_state.holds(state, kind, value)
     if kind == "pin":
         number, _, level = value.partition("=")
         levels = {str(pin["pin"]): pin.get("level") for pin in state["pins"]}

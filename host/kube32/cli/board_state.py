@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from kube32.cli import _signal_state
 from kube32.formats.objects import Obj
 
 
@@ -44,6 +45,7 @@ def _rows(state: Obj) -> Iterator[tuple[str, str, list[str]]]:
             f"{len(frame['durations'])} pulses at {frame['carrier']} Hz on GPIO {frame['pin']}",
             [],
         )
+    yield from _signal_state.rows(state)
     for warning in state.get("warnings", ()):
         yield "Warning", warning, []
 

@@ -1,4 +1,4 @@
-"""The steps `uart` and `i2c`, which script the part at the other end."""
+"""The steps `uart`, `i2c` and `spi`, which script the part at the other end."""
 
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
@@ -54,6 +54,15 @@ def read_i2c(node: yaml.Node, _: Path) -> Exchange:
     if not 0x08 <= address <= 0x77:
         raise error_at(given["address"], "address must be 0x08 to 0x77")
     return _replies(given, "i2c", address, f"{address:#04x}")
+
+
+def read_spi(node: yaml.Node, _: Path) -> Exchange:
+    """Raises YamlError."""
+    given = fields.mapping(node, "spi", ("cs", "replies", "format"))
+    if not given.keys() >= {"cs", "replies"}:
+        raise error_at(node, 'spi needs cs and replies, such as {cs: 10, replies: {"d0": "60"}}')
+    pin = fields.whole(given["cs"], "cs", 0, HARDWARE_LIMITS.pin_count - 1)
+    return _replies(given, "spi", pin, f"on pin {pin}")
 
 
 def _replies(given: dict[str, yaml.Node], bus: str, number: int, summary: str) -> Exchange:

@@ -13,7 +13,7 @@ import yaml
 from kube32.cli import board_actions as actions
 from kube32.cli.errors import CliError
 from kube32.cli.projects.inputs import BOOLEANS
-from kube32.cli.testing import device_steps, fields, peers, screenshots, world
+from kube32.cli.testing import _signals, device_steps, fields, peers, screenshots, world
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.world import Clock, Mock
 from kube32.client.board import RemoteBoard
@@ -170,7 +170,7 @@ def _steps(node: yaml.Node, section: str, file: Path) -> list[Step]:
             raise error_at(
                 item,
                 "setup runs before the pod starts, so it accepts only plug, unplug, set, pin, clock and mock steps, "
-                "and the replies of uart and i2c",
+                "the replies of uart, i2c and spi, and a signal with a trigger",
             )
         if isinstance(action, Disruption):
             if is_stopped != (action.kind == START):
@@ -297,7 +297,9 @@ def _unplug(node: yaml.Node, _: Path) -> tuple[str, Action]:
 
 
 def _wait(node: yaml.Node, _: Path) -> tuple[str, Action]:
-    (kind, value), *others = fields.mapping(node, "wait", ("text", "pin", "led", "log", "reading")).items()
+    (kind, value), *others = fields.mapping(
+        node, "wait", ("text", "pin", "led", "strip", "spi", "log", "reading")
+    ).items()
     if others:
         raise error_at(others[0][1], "wait takes one condition; use a step for each")
     wanted = fields.text(value, kind)
@@ -357,6 +359,11 @@ def _exchange(step: peers.Exchange) -> tuple[str, Action]:
     return step.summary, Input(step.apply, step.is_wiring)
 
 
+def _timed(step: peers.Exchange, seconds: float) -> tuple[str, Action]:
+    action = Input(step.apply, step.is_wiring)
+    return step.summary, action if step.is_wiring else Sleep(seconds, action)
+
+
 _DISRUPTIONS = ("migrate", "restart", "power-cut", STOP, START)
 _READERS: dict[str, Callable[[yaml.Node, Path], tuple[str, Action]]] = {
     "request": _request,
@@ -376,4 +383,7 @@ _READERS: dict[str, Callable[[yaml.Node, Path], tuple[str, Action]]] = {
     "mock": world.read_mock,
     "uart": lambda node, folder: _exchange(peers.read_uart(node, folder)),
     "i2c": lambda node, folder: _exchange(peers.read_i2c(node, folder)),
+    "spi": lambda node, folder: _exchange(peers.read_spi(node, folder)),
+    "signal": lambda node, _: _timed(*_signals.read_signal(node)),
+    "encoder": lambda node, _: _timed(*_signals.read_encoder(node)),
 }

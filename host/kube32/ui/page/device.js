@@ -48,17 +48,32 @@ function take(line) {
   $(".button", dialog).hidden = !state.simulated || state.pins[0]?.pin !== 0;
   screen.hidden = !state.display || !state.simulated;
   drawLed($(".led", dialog), state.led?.color);
+  drawStrips($(".strips", dialog), state.strips ?? {});
   if (line.pixels) drawScreen(atob(line.pixels), state.display);
   drawWiring($(".wiring", dialog), state, send);
 }
 
 // An LED's values are linear in light, and a monitor's are not.
+const glow = (value) => Math.round(255 * Math.min(1, value / 255) ** 0.25);
+
 function drawLed(led, color) {
   led.hidden = !color;
   if (!color) return;
-  const channels = color.match(/\w\w/g).map((hex) => Math.round(255 * (parseInt(hex, 16) / 255) ** 0.25));
+  const channels = color.match(/\w\w/g).map((hex) => glow(parseInt(hex, 16)));
   led.style.color = `rgb(${channels})`;
   led.setAttribute("aria-label", `LED ${color}`);
+}
+
+function drawStrips(parent, strips) {
+  parent.replaceChildren(...Object.entries(strips).map(([pin, { colors, pixelBytes }]) => {
+    const pixels = (colors.match(new RegExp(`\\w{${2 * pixelBytes}}`, "g")) ?? []).map((color, index) => {
+      const [red, green, blue, white = 0] = color.match(/\w\w/g).map((hex) => parseInt(hex, 16));
+      const pixel = el("i", { title: `${index}: #${color}` });
+      pixel.style.color = `rgb(${[red, green, blue].map((value) => glow(value + white))})`;
+      return pixel;
+    });
+    return el("figure", {}, el("figcaption", {}, `Strip on GPIO ${pin}`), ...pixels);
+  }));
 }
 
 function drawScreen(bytes, { width, height }) {
@@ -92,6 +107,7 @@ dialog.addEventListener("keydown", (event) => {
 dialog.addEventListener("close", () => stop.abort());
 $(".close", dialog).addEventListener("click", () => dialog.close());
 $(".case", dialog).addEventListener("click", (event) => event.detail && dialog.focus({ preventScroll: true }));
+$(".case", dialog).after(el("div", { class: "strips" }));
 $(".panel", dialog).append(el("button", {
   type: "button",
   class: "button",
