@@ -16,9 +16,12 @@ static void drive(void);
 static uint32_t interval_ms;
 static uint8_t pin, is_active_low, has_timeout;
 
+// With HAS_OWN_MEMBERS, the driver defines put_readings and act.
+#ifndef HAS_OWN_MEMBERS
 static void put_readings(void) {
     put_level();
 }
+#endif
 
 #ifdef SETTING_CLASS
 // The index of the setting `class`. The first is a plain switch.
@@ -45,6 +48,7 @@ static uint32_t carry_out(uint64_t now_ms) {
     return publish() ? RETRY_MS : failure ? FAILURE_RETRY_MS : interval_ms;
 }
 
+#ifndef HAS_OWN_MEMBERS
 static const char *act(Text body) {
     static const char *const keys[] = {
         "\"action\"", "\"on\"", "\"for_s\"", "\"rule\"", IS_DIMMABLE ? "\"brightness_pct\"" : 0, 0};
@@ -54,6 +58,7 @@ static const char *act(Text body) {
         finish_command();
     return refusal;
 }
+#endif
 
 #ifndef HAS_NO_PIN
 // Reads the common settings and the saved state. A light sets its brightness first.
@@ -63,7 +68,9 @@ static void start_output(void) {
     interval_ms = number_setting("DEVICE_INTERVAL_MS", 30000, 3600000);
     tick_ms = number_setting("DEVICE_TICK_MS", 0, 3600000);
     has_timeout = variable("DEVICE_ABI", &first, 1); // older nodes would trap
+#ifdef SETTING_ACTIVE
     is_active_low = choice_setting(SETTING_ACTIVE);
+#endif
     read_output_settings();
     // Nodes that set no DEVICE_WIRING cannot save either, and would trap.
     if (!is_misconfigured && (restores || variable("DEVICE_WIRING", &first, 1)))

@@ -250,6 +250,27 @@ drivers:
     readings: *climate
     calibration: true
   ssd1306: *oled
+  strip:
+    about: A WS2812 or SK6812 LED strip, as one color light
+    interval_ms: 30000
+    tick_ms: 100
+    pins: [pin]
+    resource: esp32.io/strip
+    built_in_memory: 7Ki
+    readings: {"on": bool, brightness_pct: "%", color: text}
+    entities: {"on": {type: light}}
+    actions:
+      set: {"on": bool, brightness_pct: 0-100, color: string, for_s: s}
+      toggle: {}
+    config:
+      brightness-pct: {type: int, default: 100, max: 100, doc: Its brightness at the start}
+      color: {type: int, default: 0xFFFFFF, max: 0xFFFFFF, doc: "Its color at the start, such as 0xff8000"}
+      curve: {type: choice, of: [square, linear], doc: How the LEDs follow the brightness}
+      initial: *output_initial
+      max-on-s: *max_on
+      order: {type: choice, of: [grb, rgb, brg, rbg, gbr, bgr, grbw, rgbw], doc: The bytes of a pixel}
+      pixels: {type: int, default: 60, min: 1, max: 1024, doc: Its length}
+      restore: *restore
   switch:
     about: A relay or another output
     interval_ms: 30000

@@ -73,11 +73,13 @@ class Strip:
 
     data: bytes = b""
     flags: int = 0
+    is_stale: bool = False
+    """It has the length that an earlier pod gave it."""
 
     def show(self, frame: bytes, flags: int) -> None:
         """Pixels beyond the frame keep their colors, unless it is for another kind of strip."""
-        self.data = frame + (self.data[len(frame) :] if flags == self.flags else b"")
-        self.flags = flags
+        self.data = frame + (self.data[len(frame) :] if flags == self.flags and not self.is_stale else b"")
+        self.flags, self.is_stale = flags, False
 
     def turn_off(self) -> None:
         """Makes every pixel black."""

@@ -281,7 +281,8 @@ class Board:
                 if allocation.buses.get(f"uart-{port}", {}).get("tx", -1) >= 0
             }
             for number in allocation.outputs:  # something else may be wired to it now
-                self.pins[number].strip = None
+                if strip := self.pins[number].strip:
+                    strip.is_stale = True
                 self.spi.pop(number, None)
             self.claims.append(claim)
             self.note_change()

@@ -190,3 +190,22 @@ def test_a_cardputer_keeps_its_workloads_through_migrations_and_ota_updates_over
     for service in services:
         Desk(cluster).wait(service, lambda answer: answer.get("ok"))
     wait(cluster, "tiny", "text", "button-driver")
+
+
+@pytest.mark.nightly
+async def test_the_browser_shows_the_colors_of_a_strip(cluster, tmp_path):
+    cluster.control_plane("desk", "--hardware", "devkit")
+    config = {"pixels": 90, "order": "grbw", "color": 0xFF1010, "initial": True}
+    spec = {"driver": "strip", "nodeName": "desk", "pins": {"pin": 4}, "config": config}
+    devices = "/apis/kube32.io/v1/namespaces/default/devices"
+    World(cluster).json("POST", devices, {"metadata": {"name": "shelf"}, "spec": spec})
+    wait(cluster, "desk", "strip", "4=ef000010")
+    assert "90 pixels: ef000010" in cluster.cli("board", "desk", "show")
+    with shown(cluster) as address:
+        async with browser(tmp_path / "profile") as page:
+            await page.open(address, 800, 860)
+            await page.click("article .hardware")
+            await page.reads("#device .strips", "Strip on GPIO 4")
+            colors = await page.run("[...document.querySelectorAll('.strips i')].map((i) => i.style.color)")
+            await page.picture(tmp_path / "strip.png")
+            assert (colors, page.errors) == (["rgb(255, 128, 128)"] * 90, [])

@@ -22,6 +22,18 @@ PULSE = """(module
     (if (call $pwm (i32.const 2) (i32.const 50) (i32.const 100)) (then unreachable))
     (loop (call $delay (i32.const 10)) (br_if 0 (i32.eqz (call $read (i32.const 1)))))
     i32.const 0))"""
+# Reads one edge of GPIO 0 in each tick.
+EDGES = """(module
+  (import "env" "k32_edges_watch" (func $watch (param i32 i32 i32) (result i32)))
+  (import "env" "k32_edges_read" (func $read (param i32 i32 i32) (result i32)))
+  (import "env" "k32_log" (func $log (param i32 i32)))
+  (memory 1)
+  (data (i32.const 16) "tick")
+  (func (export "k32_init") (result i32) (call $watch (i32.const 0) (i32.const 3) (i32.const 4)))
+  (func (export "k32_tick") (param i32) (result i32)
+    (drop (call $read (i32.const 0) (i32.const 12) (i32.const 0)))
+    (call $log (i32.const 16) (i32.const 4))
+    i32.const 0))"""
 
 
 @pytest.fixture(scope="module")
@@ -32,6 +44,7 @@ def cluster(tmp_path_factory):
         found.worker("simulator", "--hardware", "devkit")
         found.world.push("calls", bytes(wasmtime.wat2wasm(source())))
         found.world.push("pulse", bytes(wasmtime.wat2wasm(PULSE)))
+        found.world.push("edges", bytes(wasmtime.wat2wasm(EDGES)))
         yield found
 
 
@@ -126,3 +139,35 @@ def test_a_uart_buffers_its_input_and_logs_an_overflow(bench, settings, size):
     assert (received(size), log()) == (size, "")
     assert received(size + 1) == size
     assert log().count(f"UART 1 overflowed its receive buffer of {size} bytes") == 1
+
+
+def strip_of(bench):
+    return bytes.fromhex(
+        bench.world.json("GET", bench.hardware).get("strips", {}).get("1", {}).get("colors", "")
+    )
+
+
+def light_strip(bench):
+    assert bench.call("k32_strip_write", 1, 16, 300, 0) == 300  # the text of the request
+    assert any(strip_of(bench))
+
+
+def test_a_crash_turns_a_strip_off_and_ends_spi_and_edges(bench):
+    bench.start(["gpio-1", "gpio-2", "gpio-input-0", "strip", "spi", "edges"])
+    light_strip(bench)
+    assert bench.call("k32_spi_open", 2, -1, -1, 1000, 2) == bench.call("k32_edges_watch", 0, 3, 0) == 0
+    assert bench.cluster.http("PUT", f"{bench.hardware}/pulses/0", b"low 1 1 2")[0] == 200
+    bench.crash()
+    bench.cluster.until("darkness", lambda: strip_of(bench) == bytes(300) and bench.pins() == ["input"] * 2)
+    bench.world.ready("p")
+    assert bench.call("k32_edges_read", BUFFER, 12, 0) == 0
+
+
+def test_an_edge_brings_the_tick_forward_and_an_overflow_is_logged(bench):
+    def log():
+        return bench.cluster.http("GET", f"{PODS}/p/log?container=edges")[2].decode()
+
+    bench.start(["gpio-input-0", "edges"], {"kube32.io/tick-interval": "3600s"}, "edges")
+    bench.cluster.until("the first tick", lambda: "tick" in log())
+    assert bench.cluster.http("PUT", f"{bench.hardware}/pulses/0", b"low 500 1 2")[0] == 200
+    bench.cluster.until("the report", lambda: "edges were lost because the queue of 4 was full" in log())

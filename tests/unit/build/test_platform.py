@@ -110,6 +110,12 @@ def test_flash_work_waits_for_an_infrared_frame_that_needs_the_interrupt(folders
     assert started_at(512, 10**6) == ["100"]  # a lost interrupt costs a second
 
 
+def test_spi_without_a_free_controller_toggles_the_pins_in_each_mode(folders, tmp_path):
+    *modes, lsb_first = model("spi", ["driver_spi.cpp"], folders, tmp_path)()
+    assert modes == [f"c4 1d, 72, {idle}, 121" for idle in (0, 0, 1, 1)]
+    assert lsb_first == "23 1d, 4e, 0, 121"
+
+
 def test_mapped_flash_stays_correct_on_qemus_mmu(folders, tmp_path):
     without, wrapped = model("qemu_flash", ["qemu_flash.cpp"], folders, tmp_path)()
     assert without == "image -1 -1, unmapped 1; data 14 15 16"

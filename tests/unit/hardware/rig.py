@@ -182,6 +182,8 @@ class Running(Rig):
     @property
     def is_high(self):
         pin = self.board.pins[1]
+        if pin.strip:
+            return any(pin.strip.data)
         return bool(pin.pwm[1] if pin.pwm else pin.level)
 
     def stays_on_for(self, seconds):

@@ -6,7 +6,7 @@ from tests.unit.hardware.rig import Running
 ON, OFF, TOGGLE = {"action": "set", "on": True}, {"action": "set", "on": False}, {"action": "toggle"}
 BLOCK, RELEASE = {"action": "block", "rule": "dry run"}, {"action": "release", "rule": "dry run"}
 HOLD = {"action": "hold", "on": True, "for_s": 60, "rule": "frost"}
-pytestmark = pytest.mark.parametrize("driver", ["switch", "light"])
+pytestmark = pytest.mark.parametrize("driver", ["switch", "light", "strip"])
 
 
 def deciders(report):
@@ -39,7 +39,8 @@ def test_a_command_from_outside_learns_of_a_hold_and_is_dated(driver):
     rig = Running(driver)
     assert rig.send(HOLD)["manual_at"] == 0
     report = rig.send(OFF)
-    assert (deciders(report), report["manual_at"]) == ({"held_by": "frost"}, report["uptime_ms"])
+    frame_ms = 2 if driver == "strip" else 0
+    assert (deciders(report), report["manual_at"]) == ({"held_by": "frost"}, report["uptime_ms"] - frame_ms)
     assert rig.send(OFF, rule="night")["manual_at"] == report["manual_at"]
     report = rig.send(ON, rule="boost", for_s=1)
     assert (deciders(report), report["manual_at"]) == ({"set_by": "boost"}, 0)
@@ -83,4 +84,4 @@ def test_the_node_learns_of_each_time_limit(driver, active):
     rig.calls.call = lambda name, *a: calls.append(a) or 0 if name == "k32_gpio_timeout" else call(name, *a)
     for action in (ON | {"for_s": 5}, ON, HOLD, BLOCK):
         rig.send(action)
-    assert calls == [(1, active == "low", ms) for ms in (5000, 0, 60000, 0)]
+    assert calls == [(1, active == "low" and driver != "strip", ms) for ms in (5000, 0, 60000, 0)]

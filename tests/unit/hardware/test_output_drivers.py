@@ -6,7 +6,7 @@ from tests.unit.hardware.rig import Rig, Running
 from kube32.hardware.saved_outputs import SavedOutputs
 
 ON, OFF, TOGGLE = {"action": "set", "on": True}, {"action": "set", "on": False}, {"action": "toggle"}
-outputs = pytest.mark.parametrize("driver", ["switch", "light"])
+outputs = pytest.mark.parametrize("driver", ["switch", "light", "strip"])
 
 
 @pytest.fixture
@@ -106,7 +106,7 @@ def test_the_numbers_that_releases_have_saved(driver, number, readings, initial,
 @outputs
 @pytest.mark.parametrize("between", ["switch", "light"])
 def test_an_outdated_state_is_not_restored(driver, between, saved):
-    for config in ({}, {"restore": "true"})[: 1 if between == driver else 2]:
+    for config in ({}, {"restore": "true"})[: 1 if between == driver.replace("strip", "light") else 2]:
         Running(driver, saved=saved, restore="true").send(ON)
         assert not Running(between, saved=saved, **config).is_high
         assert not Running(driver, saved=saved, restore="true").is_high

@@ -24,7 +24,9 @@ void SignalsModel::rewire(Bits outputs) {
         if (contains(outputs, pin)) {
             neighbors_[pin] = outputs;
             traffic_.erase(pin);
-            strips_.erase(pin);
+        }
+        if (contains(outputs, pin) && strips_.contains(pin)) {
+            strips_[pin].is_stale = true;
         }
     }
 }
@@ -258,7 +260,7 @@ int32_t SignalsModel::send(uint32_t pin, const StripFrame &frame) {
     Strip &strip = strips_[pin];
     if (frame.data == nullptr && !strip.data.empty()) {
         data->resize(std::min(data->size(), strip.data.size()));
-    } else if (frame.flags != strip.flags) {
+    } else if (frame.flags != strip.flags || strip.is_stale) {
         strip = {{}, frame.flags};
     }
     strip.data.replace(0, data->size(), *data);

@@ -41,6 +41,7 @@ class SignalsModel final : public SpiPort, public StripOut {
     struct Strip {
         std::string data;
         uint32_t flags = 0;
+        bool is_stale = false; // it has the length that an earlier pod gave it
     };
     bool put_part(uint32_t pin, std::string_view body);
     bool put_signal(uint32_t pin, std::string_view body);

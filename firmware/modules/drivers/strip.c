@@ -1,0 +1,101 @@
+// A WS2812 or SK6812 strip as one color light.
+#define IS_DIMMABLE 1
+#define HAS_OWN_MEMBERS
+#define USAGE "send toggle, or set with on, brightness_pct 0 to 100 and color #rrggbb"
+#include "output.h"
+
+enum { COLOR_BYTES = 3, NO_COLOR = 1 << 24 };
+
+static uint32_t color, saved_color, pixel_bytes, frame_bytes;
+static uint8_t is_linear;
+static char order[5] = "grb";
+// A frame starts in the text buffer, and continues in the free memory after it.
+static uint8_t *volatile frame = (uint8_t *)out;
+
+static void put_readings(void) {
+    char text[] = ",\"color\":\"#000000\"";
+    for (uint32_t i = 0; i < 6; i++)
+        text[sizeof text - 3 - i] = "0123456789abcdef"[color >> 4 * i & 15];
+    put_level();
+    put(text);
+}
+
+// The value of the JSON string "#rrggbb", or NO_COLOR.
+static uint32_t color_of(Text text) {
+    uint32_t value = 0;
+    if (text.length != 9 || text.at[0] != '"' || text.at[1] != '#' || text.at[8] != '"')
+        return NO_COLOR;
+    for (uint32_t i = 2; i < 8; i++) {
+        const uint32_t digit = text.at[i] - '0', letter = (text.at[i] | 32) - 'a';
+        if (digit > 9 && letter > 5)
+            return NO_COLOR;
+        value = value << 4 | (digit <= 9 ? digit : letter + 10);
+    }
+    return value;
+}
+
+// A white LED takes over what the three colors have in common. Rounding up keeps 1% visible.
+static uint32_t level_of(char channel) {
+    uint32_t white = pixel_bytes == 4 ? 255 : 0, value = 0;
+    for (uint32_t i = 0; i < COLOR_BYTES; i++) {
+        const uint32_t part = color >> 8 * i & 255;
+        white = part < white ? part : white;
+        value = channel == "bgr"[i] ? part : value;
+    }
+    value = channel == 'w' ? white : value - white;
+    return (value * is_on * brightness * (is_linear ? 100 : brightness) + 9999) / 10000;
+}
+
+static void drive(void) {
+    uint8_t *const bytes = frame;
+    for (uint32_t i = 0; i < frame_bytes; i++)
+        bytes[i] = i < pixel_bytes ? level_of(order[i]) : bytes[i - pixel_bytes];
+    const uint32_t flags =
+        (pixel_bytes == 4 ? K32_STRIP_RGBW : 0) | (order[0] == 'r' ? K32_STRIP_RED_FIRST : 0);
+    const int32_t result = k32_strip_write(pin, bytes, frame_bytes, flags);
+    failure = result == K32_ERR_NOMEM ? "the node is out of memory"
+              : result < 0            ? "the pin cannot be written"
+                                      : 0;
+    // The number that is saved with the pin has no space for the color. A later update repeats a refused
+    // write.
+    if (restores && color != saved_color && k32_state_save((const uint8_t *)&color, COLOR_BYTES) >= 0)
+        saved_color = color;
+}
+
+static const char *act(Text body) {
+    static const char *const keys[] = {"\"action\"", "\"on\"", "\"for_s\"", "\"rule\"", "\"brightness_pct\"",
+                                       "\"color\"",  0};
+    Text members[MEMBER_COUNT + 1] = {0};
+    if (!read_members(body, keys, members))
+        return USAGE;
+    const uint32_t wanted = members[MEMBER_COUNT].at ? color_of(members[MEMBER_COUNT]) : color;
+    const char *refusal = wanted == NO_COLOR ? USAGE : take_command(members);
+    if (!refusal) {
+        color = wanted;
+        finish_command();
+    }
+    return refusal;
+}
+
+K32_EXPORT("k32_init") int32_t k32_init(void) {
+    is_linear = choice_setting(SETTING_CURVE);
+    brightness = number_setting(SETTING_BRIGHTNESS_PCT);
+    color = number_setting(SETTING_COLOR);
+    if (choice_setting(SETTING_ORDER))
+        variable("CONFIG_ORDER", order, sizeof order - 1);
+    pixel_bytes = order[3] ? 4 : 3;
+    frame_bytes = pixel_bytes * number_setting(SETTING_PIXELS);
+    uint32_t memory_bytes, limit;
+    k32_mem_stats(&memory_bytes, &limit);
+    if (!is_misconfigured && (!frame_bytes || (uintptr_t)out + frame_bytes > memory_bytes)) {
+        out_length = 0;
+        put("CONFIG_PIXELS");
+        put(" must be at least 1, and fit spec.memory");
+        refuse_setting();
+    }
+    start_output();
+    if (restores && k32_state_load((uint8_t *)&saved_color, COLOR_BYTES) == COLOR_BYTES)
+        color = saved_color;
+    saved_color = color;
+    return is_misconfigured;
+}

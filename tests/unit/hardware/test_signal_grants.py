@@ -1,0 +1,36 @@
+"""Which pods with SPI, strips or edges a node refuses. The conformance scenarios `signals` test the calls."""
+
+import pytest
+
+from kube32.formats import boards
+from kube32.formats.hardware.allocation import refusal
+from kube32.formats.hardware.requests import FAMILIES, request_of
+
+
+def node(without=()):
+    layout = boards.board("devkit").hardware[0]
+    offered = {name: str(n) for name, n in layout.capacity(8).items() if name.split("/")[1] not in without}
+    return {
+        "metadata": {"annotations": {"kube32.io/hardware": layout.offer}},
+        "status": {"capacity": offered},
+    }
+
+
+def request(resource, pin):
+    names = [resource] if resource == "rmt-tx" else [resource, f"gpio-{pin}"]
+    resources = {"requests": {"memory": "8Ki"}, "limits": {f"esp32.io/{name}": "1" for name in names}}
+    metadata = {"name": f"p{pin}", "annotations": {"kube32.io/rmt-tx": f"pin={pin}"}}
+    return request_of({"metadata": metadata, "spec": {"containers": [{"resources": resources}]}})
+
+
+@pytest.mark.parametrize("family", FAMILIES)
+def test_a_node_of_0_4_0_is_refused_by_name(family):
+    assert refusal(node(), [], request(family, 1)) == ""
+    cause = refusal(node(without=FAMILIES), [], request(family, 1))
+    assert cause == f"the node lacks esp32.io/{family}, which needs a board with firmware newer than 0.4.0"
+
+
+def test_all_strips_share_one_rmt_channel():
+    tenants = [request("rmt-tx", 1), request("rmt-tx", 2), request("strip", 4), request("strip", 5)]
+    assert refusal(node(), tenants, request("strip", 6)) == ""
+    assert refusal(node(), tenants, request("rmt-tx", 6)) == "not enough free RMT channels"
