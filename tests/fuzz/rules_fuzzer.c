@@ -110,6 +110,8 @@ static void deliver(const char *prefix, Text chunk, int is_event) {
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     memset(&program, 0, sizeof program);
     memset(devices, 0, sizeof devices);
+    memset(sent, 0, sizeof sent);
+    memset((void *)requests, 0, MAX_DEVICES * sizeof *requests);
     memset(values, 0, sizeof values);
     memset(rules, 0, sizeof rules);
     utc_minute = minute = previous_minute = is_posted = refused_id = file_check_at_ms = pause_ms = 0;

@@ -22,6 +22,33 @@ NOINLINE static int32_t call(uint32_t device, const char *body, uint32_t length,
     return status == K32_ERR_TOOBIG && length ? k32_http_status() : status;
 }
 
+NOINLINE static void add_to_url(uint32_t *length, const char *part) {
+    while (*part && *part != '.' && *length < MAX_PROGRAM_BYTES)
+        inbox[(*length)++] = *part++;
+}
+
+// Like `call`, for a GET. If the report is too large, it asks for only the readings that the rules use.
+static int32_t fetch_report(uint32_t device, uint32_t *response_length) {
+    if (!devices[device].is_large) {
+        const int32_t status = call(device, "", 0, response_length);
+        if (status != K32_ERR_TOOBIG)
+            return status;
+    }
+    uint32_t length = 0;
+    add_to_url(&length, "http://");
+    add_to_url(&length, device_name(device));
+    add_to_url(&length, FLASH("/?only=on,brightness_pct,presses"));
+    for (uint32_t i = 0; i < program.header.readings; i++)
+        if (program.readings[i].device == device) {
+            add_to_url(&length, ",");
+            add_to_url(&length, text(program.readings[i].name));
+        }
+    const int32_t status = k32_http_call("GET", 3, inbox, length, "", 0, "", 0, inbox, MAX_PROGRAM_BYTES,
+                                         response_length, TIMEOUT_MS);
+    devices[device].is_large = status == 200;
+    return status;
+}
+
 // Makes space for a call after the log line, and returns where its body starts.
 static uint32_t begin_command(void) {
     if (line_length > MAX_LOG_BYTES)
@@ -41,7 +68,7 @@ NOINLINE static void put_failure(uint32_t device, int32_t status) {
     if (status == 200)
         return;
     put_device(" (", device);
-    put_number(status > 0 ? " failed with status " : " failed with error ", status);
+    put_number(status > 0 ? FLASH(" failed with status ") : FLASH(" failed with error "), status);
     put(")");
 }
 

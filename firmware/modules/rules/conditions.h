@@ -92,12 +92,12 @@ static void put_term(const Term *term, Truth truth) {
     if (op >= OP_BETWEEN) {
         const int is_reached = op == OP_AT && truth == YES;
         if (truth == FAULT)
-            put("the clock is not set");
+            put(FLASH("the clock is not set"));
         else
             put_time(is_reached ? "at " : "it is ", is_reached ? (uint32_t)term->value >> 16 : minute);
     } else if (is_unknown(truth)) {
         put_reading(missing_reading(term));
-        put(" is unknown");
+        put(FLASH(" is unknown"));
     } else if (op == OP_TRUE) {
         put(is_negated ? "not " : "");
         put_reading(term->left);

@@ -36,8 +36,9 @@ static int64_t text_number_of(Text value) {
     return NONE;
 }
 
-// The report in `inbox`, and its "readings", which are empty if the Device has none.
-static Text report, readings;
+// The report in `inbox`, and its "readings", which are empty if the Device has none. `levels` is the same, or
+// else the "output" of a driver whose sensors have failed.
+static Text report, readings, levels;
 
 NOINLINE static int64_t number_in(const Text *object, const char *name) {
     const int64_t value = thousandths_of(member_of(*object, name));
@@ -52,63 +53,89 @@ NOINLINE static void store_readings(uint32_t device) {
             continue;
         Text value = member_of(member_of(report, "live"), text(reading->name));
         if (!value.length || !readings.length)
-            value = member_of(readings, text(reading->name));
-        values[i] = devices[device].is_starting       ? NO_VALUE
-                    : reading->kind == READING_HEALTH ? readings.length != 0
-                    : !value.length                   ? NO_VALUE
-                    : reading->kind == READING_TEXT   ? text_number_of(value)
-                                                      : thousandths_of(value);
+            value = member_of(levels, text(reading->name));
+        values[i] = devices[device].is_starting && !value.length ? NO_VALUE
+                    : reading->kind == READING_HEALTH            ? readings.length != 0
+                    : !value.length                              ? NO_VALUE
+                    : reading->kind == READING_TEXT              ? text_number_of(value)
+                                                                 : thousandths_of(value);
     }
 }
 
-static void count_presses(DeviceState *state, int64_t count) {
-    const uint16_t added = count - state->count;
+static void count_presses(Observed *state, int64_t count) {
+    const uint16_t added = count - state->presses;
     if (count >= 0 && state->has_presses && added <= MAX_PRESSES &&
         now_ms - state->read_at_ms <= MAX_PRESS_AGE_MS && state->new_presses < MAX_PRESSES)
         state->new_presses += added;
     state->has_presses = count >= 0;
     if (count >= 0)
-        state->count = count;
+        state->presses = count;
+}
+
+static int is_output(uint32_t device) {
+    for (const Action *action = program.actions; action < program.actions + program.header.actions; action++)
+        if (action->device == device)
+            return 1;
+    return program.devices[device].interlocks != 0;
+}
+
+static void log_outside_change(uint32_t device, int has_restarted, int is_new_command) {
+    const Observed *seen = &devices[device];
+    flush();
+    put_device("", device);
+    put(seen->is_on ? " is on" : " is off");
+    put(is_new_command     ? FLASH(": a manual command")
+        : has_restarted    ? FLASH(": its driver has restarted")
+        : seen->is_blocked ? FLASH(": it is blocked")
+        : seen->is_on || !seen->has_control || sent[device].is_pending || member_of(report, "set_by").length
+            ? ""
+            : FLASH(": its time limit has ended"));
+    flush();
 }
 
 // A change that the rules have not made replaces their commands. Holds and blocks take the output back.
-static void observe_output(uint32_t device, int64_t uptime_ms, int has_restarted) {
-    DeviceState *state = &devices[device];
-    const int64_t manual_at_ms = state->has_presses ? -1 : number_in(&report, "manual_at");
-    const uint8_t is_on = text_is(member_of(readings, "on"), "true");
-    const uint8_t brightness = manual_at_ms < 0 ? state->brightness : number_in(&readings, "brightness_pct");
-    const int is_new_command = manual_at_ms > 0 && (uint16_t)manual_at_ms != state->count;
-    const int differs = is_on != state->is_on || (is_on && brightness != state->brightness);
-    state->is_on = is_on, state->brightness = brightness;
-    state->has_control = manual_at_ms >= 0;
-    state->is_blocked = member_of(report, "blocked_by").length != 0;
-    state->is_manual = manual_at_ms > 0 && (uint64_t)(uptime_ms - manual_at_ms) < MAX_AGE_MS;
-    if (is_new_command || !state->was_tried)
-        state->manual_at_ms = now_ms - (uint32_t)(uptime_ms - manual_at_ms);
-    if (state->has_control)
-        state->count = manual_at_ms;
-    if (state->sent_mode == BLOCK && state->has_control && !state->is_blocked)
-        state->renew_at_ms = now_ms;
-    if (!has_restarted && !is_new_command && (!differs || state->is_pending))
-        return;
-    state->timed.rule = 0;
-    state->plain_mode = LEAVE;
-    const int has_expired = state->sent_mode == TIMED && is_due(state->renew_at_ms - RETRY_MS);
-    if (is_new_command || (state->sent_mode % BRIDGED == TIMED && !has_expired))
+static void follow_outside_change(uint32_t device, int has_restarted, int is_new_command) {
+    Sent *last = &sent[device];
+    const int has_expired = last->mode == TIMED && is_due(last->renew_at_ms - RETRY_MS);
+    leave_alone(device);
+    if (is_new_command || (last->mode % BRIDGED == TIMED && !has_expired))
         suspend_holds(device, 1);
-    if (is_on)
+    if (devices[device].is_on)
         promote_device(device);
     // The delay keeps two files that disagree from switching a relay at full speed.
-    if (state->sent_mode != HOLD || has_restarted)
-        state->renew_at_ms = now_ms;
-    else if (!is_due(state->renew_at_ms - RETRY_MS))
-        state->renew_at_ms = now_ms + RETRY_MS;
-    if (!is_renewed(state->sent_mode))
-        state->sent_mode = LEAVE;
+    if (last->mode != HOLD || has_restarted)
+        last->renew_at_ms = now_ms;
+    else if (!is_due(last->renew_at_ms - RETRY_MS))
+        last->renew_at_ms = now_ms + RETRY_MS;
+    if (!is_renewed(last->mode))
+        last->mode = LEAVE;
+}
+
+static void observe_output(uint32_t device, int64_t uptime_ms, int has_restarted) {
+    Observed *seen = &devices[device];
+    const int64_t manual_at_ms = number_in(&report, "manual_at");
+    const uint8_t is_on = text_is(member_of(levels, "on"), "true");
+    const uint8_t brightness = manual_at_ms < 0 ? seen->brightness : number_in(&levels, "brightness_pct");
+    const int is_new_command = manual_at_ms > 0 && (uint16_t)manual_at_ms != seen->manual_stamp;
+    const int differs = is_on != seen->is_on || (is_on && brightness != seen->brightness);
+    seen->is_on = is_on;
+    seen->brightness = brightness;
+    seen->has_control = manual_at_ms >= 0;
+    seen->is_blocked = member_of(report, "blocked_by").length != 0;
+    seen->is_manual = manual_at_ms > 0 && (uint64_t)(uptime_ms - manual_at_ms) < MAX_AGE_MS;
+    seen->manual_stamp = manual_at_ms;
+    if (is_new_command || !seen->was_tried)
+        seen->manual_at_ms = now_ms - (uint32_t)(uptime_ms - manual_at_ms);
+    if (sent[device].mode == BLOCK && seen->has_control && !seen->is_blocked)
+        sent[device].renew_at_ms = now_ms;
+    if (differs && is_output(device))
+        log_outside_change(device, has_restarted, is_new_command);
+    if (has_restarted || is_new_command || (differs && !sent[device].is_pending))
+        follow_outside_change(device, has_restarted, is_new_command);
 }
 
 // Compares the driver's clock with its last report. Returns whether it has restarted.
-static int follow_uptime(DeviceState *state, int64_t uptime_ms) {
+static int follow_uptime(Observed *state, int64_t uptime_ms) {
     const uint32_t uptime_ds = uptime_ms / 100, elapsed_ms = now_ms - state->read_at_ms;
     const int has_restarted = uptime_ms >= 0 && uptime_ds < state->uptime_ds;
     if (uptime_ms >= 0 && state->has_uptime && !has_restarted && elapsed_ms < MAX_COMPARISON_MS)
@@ -119,7 +146,7 @@ static int follow_uptime(DeviceState *state, int64_t uptime_ms) {
 }
 
 // Decides whether a Device without a reading is starting or down. Returns 0 while it may keep its readings.
-static int classify_failure(DeviceState *state, int32_t status, uint32_t start_ms) {
+static int classify_failure(Observed *state, int32_t status, uint32_t start_ms) {
     enum { UNIT_MS = 16 };
     if (!state->is_failing)
         state->is_failing = 1, state->failing_since = start_ms / UNIT_MS;
@@ -130,38 +157,60 @@ static int classify_failure(DeviceState *state, int32_t status, uint32_t start_m
                          (status < 0 ? age_ms < MAX_DRIVER_START_MS &&
                                            (!state->was_read || !state->was_tried || status == K32_ERR_NOENT)
                                      : age_ms < MAX_SENSOR_START_MS &&
-                                           text_is(member_of(report, "error"), "\"no reading yet\""));
+                                           text_is(member_of(report, "error"), FLASH("\"no reading yet\"")));
     return 1;
 }
 
-NOINLINE static void poll(uint32_t device) {
-    DeviceState *state = &devices[device];
-    uint32_t length = 0, start_ms = now_ms = k32_time_ms();
-    int32_t status = call(device, "", 0, &length);
-    now_ms = k32_time_ms();
+// Sets `report`, `readings` and `levels`. Returns the HTTP status or an error.
+static int32_t read_report(uint32_t device) {
+    uint32_t length = 0;
+    const int32_t status = fetch_report(device, &length);
     readings = (Text){inbox, status > 0 ? length : 0};
     report = cut_json(&readings, 0);
     readings = member_of(report, "readings");
     const Text ok = member_of(report, "ok");
-    if (status == 503 && !ok.length) // the node's own response, while the driver's pod starts
-        status = K32_ERR_NOENT;
     if (status != 200 || !text_is(ok, "true"))
         readings.length = 0;
+    levels = readings.length ? readings : member_of(report, "output");
+    devices[device].responds = ok.length != 0;
+    // The node's own response, while the driver's pod starts.
+    return status == 503 && !ok.length ? K32_ERR_NOENT : status;
+}
+
+static void observe(uint32_t device, uint32_t start_ms) {
+    Observed *state = &devices[device];
+    const int64_t uptime_ms = number_in(&report, "uptime_ms");
+    const int has_restarted = follow_uptime(state, uptime_ms);
+    if (!state->has_level && is_renewed(sent[device].mode))
+        sent[device].renew_at_ms = now_ms;
+    if (has_restarted) {
+        state->has_presses = 0;
+        repeat_states(device);
+        begin_resuming(0, 0);
+    }
+    count_presses(state, number_in(&readings, "presses"));
+    observe_output(device, uptime_ms, has_restarted);
+    state->read_at_ms = start_ms;
+}
+
+NOINLINE static void poll(uint32_t device) {
+    Observed *state = &devices[device];
+    const uint32_t start_ms = k32_time_ms();
+    const int32_t status = read_report(device);
+    now_ms = k32_time_ms();
+    if (levels.length)
+        observe(device, start_ms);
+    else if (member_of(report, "manual_at").length) // it can be blocked although its part fails
+        state->has_control = 1;
+    state->has_level = levels.length != 0;
     if (readings.length) {
-        const int64_t uptime_ms = number_in(&report, "uptime_ms");
-        const int has_restarted = follow_uptime(state, uptime_ms);
-        if (state->is_failing && is_renewed(state->sent_mode))
-            state->renew_at_ms = now_ms;
-        if (has_restarted)
-            state->has_presses = 0, repeat_states(device), begin_resuming(0, 0);
-        count_presses(state, number_in(&readings, "presses"));
-        observe_output(device, uptime_ms, has_restarted);
-        state->is_failing = state->is_starting = 0, state->was_read = 1, state->read_at_ms = start_ms;
+        state->is_failing = state->is_starting = 0;
+        state->was_read = 1;
         state->poll_at_ms =
             now_ms + (state->has_presses ? BUTTON_POLL_MS : POLL_MS) / (state->has_events ? 1 : POLL_SPEEDUP);
         // A renewal must not overwrite a manual command whose event was lost.
-        if (state->renew_at_ms - now_ms - 1 < state->poll_at_ms - now_ms)
-            state->poll_at_ms = state->renew_at_ms;
+        if (sent[device].renew_at_ms - now_ms - 1 < state->poll_at_ms - now_ms)
+            state->poll_at_ms = sent[device].renew_at_ms;
     } else if (classify_failure(state, status, start_ms)) {
         // Calls block the other rules, so a Device that times out gets at most a tenth of the time.
         state->poll_at_ms = now_ms + RETRY_MS + 9 * (now_ms - start_ms);
@@ -177,9 +226,10 @@ NOINLINE static void poll(uint32_t device) {
         flush();
         put_device("", device);
         if (state->is_available)
-            put(" is available");
+            put(FLASH(" is available"));
         else
-            put_number(status > 0 ? " is unavailable: no reading, status " : " is unavailable: error ",
+            put_number(status > 0 ? FLASH(" is unavailable: no reading, status ")
+                                  : FLASH(" is unavailable: error "),
                        status);
         flush();
     }

@@ -4,33 +4,6 @@
 
 #include "rules.h"
 
-// Moves entry `from[i] - 1` of a table to `i`, without a copy of the table. An entry without a source is
-// cleared.
-NOINLINE static void rearrange(void *table, uint32_t size, uint8_t *from, uint32_t count) {
-    char *const bytes = table;
-    for (uint32_t i = 0; i < count; i++) {
-        for (uint32_t at = 0; from[i] && at < size; at++) {
-            char *const one = bytes + i * size + at, *const other = bytes + (from[i] - 1) * size + at;
-            const char byte = *one;
-            *one = *other, *other = byte;
-        }
-        for (uint32_t later = i + 1; from[i] && later < count; later++)
-            if (from[later] == i + 1)
-                from[later] = from[i];
-    }
-    for (uint32_t i = 0; i < count; i++)
-        if (!from[i])
-            __builtin_memset(bytes + i * size, 0, size);
-}
-
-// The position of `number` in `from`, counted from 1, or 0. NONE stays as it is.
-NOINLINE static uint8_t successor(const uint8_t *from, uint32_t count, uint32_t number) {
-    for (uint32_t i = 0; number && i < count; i++)
-        if (from[i] == number)
-            return i + 1;
-    return number == NONE ? NONE : 0;
-}
-
 // An unchanged rule keeps all its state. A changed one that has the same actions keeps its outputs and its
 // wait, and its `for` starts again.
 static void match_rules(const Program *next, uint8_t *from) {
@@ -55,9 +28,7 @@ static void retire(uint32_t index) {
     for (uint32_t device = 0; device < program.header.devices; device++)
         withdraw(device, index + 1);
     drop_sequence(index);
-    for (DeviceState *state = devices; state < devices + program.header.devices; state++)
-        if (state->plain.rule == index + 1)
-            state->plain.rule = 0;
+    disown_requests(index + 1);
     __builtin_memset(&rules[index], 0, sizeof *rules);
 }
 
@@ -70,7 +41,6 @@ NOINLINE static void carry_over(const Program *next) {
             retire(old);
     decide();
     for (uint32_t old = 0; old < program.header.devices; old++) {
-        DeviceState *state = &devices[old];
         uint32_t i = 0;
         while (i < next->header.devices &&
                !text_is(whole(device_name(old)), text_in(next, next->devices[i].name)))
@@ -79,13 +49,13 @@ NOINLINE static void carry_over(const Program *next) {
             device_from[i] = old + 1;
         else if (decisions[old].mode <= OFF)
             apply(old);
-        state->plain.rule = successor(rule_from, MAX_RULES, state->plain.rule);
-        state->timed.rule = successor(rule_from, MAX_RULES, state->timed.rule);
-        state->sent.rule = successor(rule_from, MAX_RULES, state->sent.rule);
-        state->new_presses = 0;
+        sent[old].command.rule = successor(rule_from, MAX_RULES, sent[old].command.rule);
+        devices[old].new_presses = 0;
     }
     rearrange(rules, sizeof *rules, rule_from, MAX_RULES);
     rearrange(devices, sizeof *devices, device_from, MAX_DEVICES);
+    rearrange(sent, sizeof *sent, device_from, MAX_DEVICES);
+    renumber_requests(rule_from, device_from);
 }
 
 // Takes the program from the start of `inbox`. Returns 0, and changes nothing, if it is invalid.
@@ -100,9 +70,9 @@ NOINLINE static int load(uint32_t length) {
     locate_tables(&program, program_bytes, length);
     minute = utc_minute ? local_minute(utc_minute) : 0; // the time zone may have changed
     begin_resuming(0, 0);
-    put_number("rules loaded: ", program.header.rules);
+    put_number(FLASH("rules loaded: "), program.header.rules);
     if (program.header.uses_clock && !k32_unix_time_ms())
-        put("; those with times wait until the clock is set");
+        put(FLASH("; those with times wait until the clock is set"));
     flush();
     return 1;
 }

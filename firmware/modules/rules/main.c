@@ -1,5 +1,5 @@
-// The pod that runs a rules file. Its program is in an annotation, which is mounted as a file. A node updates
-// that file only once a minute, so `kube32-cli rules apply` also posts the new program.
+// The pod that runs a rules file. Its program is in an annotation, which is mounted as a file. A node of
+// 0.3.0 updates that file only once a minute, so `kube32-cli rules apply` also posts the new program.
 #include "loading.h"
 #include "status.h"
 
@@ -26,7 +26,8 @@ static int follow_file(void) {
         load(read_file(sizeof inbox)))
         return 1;
     refused_id = id;
-    put("the program in the annotation is invalid: apply the rules again");
+    put(FLASH("the program in the annotation is invalid: "));
+    put(FLASH("apply the rules again"));
     flush();
     return 0;
 }
@@ -144,10 +145,10 @@ K32_EXPORT("k32_handle") int32_t k32_handle(const char *request, uint32_t length
         uid[variable("POD_UID", uid, sizeof uid - 1)] = 0;
         cut(&target, '/');
         if (!text_is(method, "POST") || !*uid || !text_is(target, uid))
-            return refuse(403, "use kube32-cli rules apply\n");
+            return refuse(403, FLASH("use kube32-cli rules apply\n"));
         __builtin_memmove(inbox, body.at, body.length);
         if (!load(body.length))
-            return refuse(400, "the program is invalid\n");
+            return refuse(400, FLASH("the program is invalid\n"));
         is_posted = 1, posted_at_ms = now_ms;
         run();
     }

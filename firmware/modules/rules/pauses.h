@@ -25,7 +25,7 @@ NOINLINE static void begin_resuming(int64_t length_ms, int is_estimated) {
     if (length_ms > pause_ms)
         pause_ms = length_ms < MAX_AGE_MS ? length_ms : MAX_AGE_MS, is_estimate = is_estimated;
     is_resuming = 1;
-    for (DeviceState *state = devices; state < devices + MAX_DEVICES; state++)
+    for (Observed *state = devices; state < devices + MAX_DEVICES; state++)
         state->was_tried = 0, state->poll_at_ms = now_ms;
 }
 
@@ -40,18 +40,14 @@ static void measure_pause(int64_t length_ms) {
 // Forgets the events of a long pause, and lets time limits count it. `for` and `wait` resume where they were.
 static void forget_stale_events(void) {
     utc_minute = 0;
-    for (DeviceState *state = devices; state < devices + program.header.devices; state++) {
+    for (uint32_t device = 0; device < program.header.devices; device++) {
+        Observed *state = &devices[device];
         state->new_presses = 0;
         state->has_presses &= state->is_available;
-        state->has_uptime &= state->is_available;
+        state->has_uptime &= state->has_level;
         state->was_read &= state->is_available;
-        state->timed_until_ms -= pause_ms;
-        state->renew_at_ms -= pause_ms;
-        // A command that a block has kept back may have been cancelled meanwhile, without a trace.
-        if (!state->is_on)
-            state->timed.rule = 0;
-        if (!state->is_on && state->plain_mode == PLAIN)
-            state->plain_mode = OFF, repeat_states(state - devices);
+        sent[device].renew_at_ms -= pause_ms;
+        age_requests(device, pause_ms);
     }
     for (uint32_t i = 0; i < program.header.rules; i++) {
         RuleState *state = &rules[i];

@@ -35,7 +35,7 @@ typedef struct {
     int32_t value;
 } Action;
 
-// `interlocks` has a bit for each group. `lease_s` is 0 if the driver has no time limit.
+// `interlocks` has a bit for each group. `lease_s` is the time limit of a hold, or 0.
 typedef struct {
     uint8_t name, interlocks, lease_s;
 } Device;

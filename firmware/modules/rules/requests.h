@@ -1,8 +1,26 @@
-// What the rules want of each output. Nothing here sends a command: outputs.h does.
+// What the rules want of each output. Only this file changes a request, and nothing here sends a command.
 #ifndef REQUESTS_H
 #define REQUESTS_H
 
 #include "state.h"
+
+enum { LOGGED_OFF = 1, LOGGED_ON = 2, LOGGED_OTHER = 4 };
+
+// The last commands of the rules without `until`. The wishes of the others follow from their phases.
+typedef struct {
+    uint32_t timed_until_ms;
+    Command timed, plain;
+    uint8_t rank;
+    // LEAVE, OFF or PLAIN.
+    uint8_t plain_mode : 2, is_toggled : 1;
+    // In this evaluation: whether there was a command, what the log has said, and the `manual` rule that has
+    // given the last one.
+    uint8_t is_new : 1, logged : 3;
+    uint8_t manual_rule;
+} Requests;
+
+static Requests editable[MAX_DEVICES];
+static const Requests *const requests = editable;
 
 static uint32_t kind_of(const Action *action) {
     return action->kind & ACTION_KIND;
@@ -37,8 +55,9 @@ NOINLINE static const Action *find_action(uint32_t index, uint32_t kind) {
 
 // For how much longer a manual command outranks a rule.
 NOINLINE static uint32_t override_left_ms(uint32_t index, uint32_t device) {
-    const Action *override = devices[device].is_manual ? find_action(index, DO_OVERRIDE) : 0;
-    const uint32_t age_ms = now_ms - devices[device].manual_at_ms;
+    const int is_unsent = requests[device].manual_rule != 0;
+    const Action *override = is_unsent || devices[device].is_manual ? find_action(index, DO_OVERRIDE) : 0;
+    const uint32_t age_ms = is_unsent ? 0 : now_ms - devices[device].manual_at_ms;
     return override && age_ms < (uint32_t) override->value ? override->value - age_ms : 0;
 }
 
@@ -88,7 +107,7 @@ NOINLINE static void repeat_states(uint32_t device) {
 }
 
 static void promote_device(uint32_t device) {
-    promote((uint8_t *)devices + __builtin_offsetof(DeviceState, rank), sizeof *devices, MAX_DEVICES, device);
+    promote((uint8_t *)editable + __builtin_offsetof(Requests, rank), sizeof *editable, MAX_DEVICES, device);
 }
 
 // The latest request wins among holds, among timed commands, and in an interlock.
@@ -97,36 +116,137 @@ NOINLINE static void make_latest(uint32_t index, uint32_t device) {
     promote_device(device);
 }
 
+NOINLINE static void set_plain(uint32_t device, uint32_t mode, Command command) {
+    editable[device].plain_mode = mode;
+    editable[device].plain = command;
+    editable[device].is_toggled = 0;
+}
+
+static void note_logged(uint32_t device, uint32_t what) {
+    editable[device].logged |= what;
+}
+
+// Forgets the commands, so that the output keeps whatever somebody else has set.
+NOINLINE static void leave_alone(uint32_t device) {
+    editable[device].timed.rule = 0;
+    set_plain(device, LEAVE, requests[device].plain);
+}
+
+// A manual command replaces those of the rules.
+NOINLINE static void open_request(uint32_t index, uint32_t device, uint32_t logged) {
+    editable[device].is_new = 1;
+    editable[device].manual_rule = has_flag(index, RULE_MANUAL) ? index + 1 : 0;
+    note_logged(device, logged);
+    if (has_flag(index, RULE_MANUAL)) {
+        leave_alone(device);
+        suspend_holds(device, 1);
+    }
+}
+
 static void request_on(uint32_t index, const Action *action, uint32_t brightness) {
-    DeviceState *state = &devices[action->device];
+    Requests *asked = &editable[action->device];
     const Command command = {index + 1, brightness};
-    if (action->value)
-        state->timed = command, state->timed_until_ms = now_ms + action->value;
-    else
-        state->plain = command, state->plain_mode = PLAIN;
-    state->is_requested = state->is_announced = 1;
+    open_request(index, action->device, LOGGED_ON);
+    if (action->value) {
+        asked->timed = command;
+        asked->timed_until_ms = now_ms + action->value;
+    } else {
+        set_plain(action->device, PLAIN, command);
+        asked->is_toggled = kind_of(action) == DO_TOGGLE;
+    }
     make_latest(index, action->device);
 }
 
 NOINLINE static void request_off(uint32_t index, uint32_t device, int suspends) {
-    DeviceState *state = &devices[device];
-    state->timed.rule = 0;
-    state->plain = (Command){index + 1, 0}, state->plain_mode = OFF;
-    state->is_requested = state->is_announced = 1;
-    if (suspends)
+    open_request(index, device, LOGGED_OFF);
+    editable[device].timed.rule = 0;
+    set_plain(device, OFF, (Command){index + 1, 0});
+    if (suspends && !has_flag(index, RULE_MANUAL))
         suspend_holds(device, 0);
+}
+
+static void request_toggle(uint32_t index, const Action *action) {
+    const Requests *asked = &requests[action->device];
+    if (asked->timed.rule || asked->plain_mode == PLAIN || (devices[action->device].is_on && !asked->is_new))
+        request_off(index, action->device, 1);
+    else
+        request_on(index, action, 0);
+}
+
+// Ends what somebody else has set, once a rule with `until` has a say again.
+static void reclaim(uint32_t index, uint32_t device) {
+    if (requests[device].plain_mode == LEAVE && !override_left_ms(index, device))
+        set_plain(device, OFF, (Command){index + 1, 0});
+}
+
+// Whether a timed command has run out. The driver ends it more exactly than an "off" would.
+static int is_ended_by_driver(uint32_t device) {
+    return sent[device].mode == TIMED && is_due(sent[device].renew_at_ms) && !requests[device].is_new;
+}
+
+// Drops the commands that must not act after a decision has ended. Only a plain "on" outlasts a block.
+static void drop_outranked(uint32_t device, uint32_t mode, uint32_t rule) {
+    Requests *asked = &editable[device];
+    const int returns = asked->plain_mode == PLAIN && !asked->manual_rule && mode != INTERLOCK &&
+                        !(mode == BLOCK && asked->is_toggled);
+    if (mode >= INTERLOCK || is_due(asked->timed_until_ms))
+        asked->timed.rule = 0;
+    if (mode > PLAIN && !returns)
+        set_plain(device, OFF, (Command){rule, 0});
+    if (mode == OFF && is_ended_by_driver(device))
+        leave_alone(device);
+}
+
+// Ends an evaluation.
+static void close_requests(uint32_t device) {
+    editable[device].is_new = 0;
+    editable[device].logged = 0;
+    editable[device].manual_rule = 0;
 }
 
 // Withdraws a rule's commands. If one is in effect, the output stays as it is until the driver's limit.
 NOINLINE static void withdraw(uint32_t device, uint32_t rule) {
-    DeviceState *state = &devices[device];
-    if (state->timed.rule == rule) {
-        state->timed.rule = 0;
-        if (state->sent_mode == TIMED && state->sent.rule == rule && state->plain_mode == OFF)
-            state->plain_mode = LEAVE;
+    Requests *asked = &editable[device];
+    const Sent *last = &sent[device];
+    if (asked->timed.rule == rule) {
+        asked->timed.rule = 0;
+        if (last->mode == TIMED && last->command.rule == rule && asked->plain_mode == OFF)
+            leave_alone(device);
     }
-    if (state->plain.rule == rule && state->plain_mode == PLAIN)
-        state->plain_mode = state->sent_mode == PLAIN ? LEAVE : OFF;
+    if (asked->plain.rule == rule && asked->plain_mode == PLAIN)
+        set_plain(device, last->mode == PLAIN ? LEAVE : OFF, asked->plain);
 }
 
+// After a long pause. A command that is not in effect may have been cancelled meanwhile, without a trace.
+static void age_requests(uint32_t device, uint32_t pause_ms) {
+    Requests *asked = &editable[device];
+    asked->timed_until_ms -= pause_ms;
+    if (devices[device].is_on)
+        return;
+    asked->timed.rule = 0;
+    if (asked->plain_mode == PLAIN) {
+        set_plain(device, OFF, asked->plain);
+        repeat_states(device);
+    }
+}
+
+// The commands of a removed rule no longer have its name.
+static void disown_requests(uint32_t rule) {
+    for (Requests *asked = editable; asked < editable + MAX_DEVICES; asked++) {
+        if (asked->plain.rule == rule)
+            asked->plain.rule = 0;
+        asked->manual_rule = 0;
+    }
+}
+
+// The arguments are those of `rearrange`, for a new program.
+static void renumber_requests(const uint8_t *rule_from, const uint8_t *device_from) {
+    for (Requests *asked = editable; asked < editable + MAX_DEVICES; asked++) {
+        asked->plain.rule = successor(rule_from, MAX_RULES, asked->plain.rule);
+        asked->timed.rule = successor(rule_from, MAX_RULES, asked->timed.rule);
+    }
+    rearrange(editable, sizeof *editable, device_from, MAX_DEVICES);
+}
+
+#pragma GCC poison editable
 #endif

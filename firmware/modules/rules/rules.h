@@ -41,7 +41,7 @@ static int has_lasted(uint32_t index, Truth when) {
             state->outcome = NOTE_MISSED;
             begin_line(index);
             put_cause(rule->when);
-            put(": skipped, because that was already so at the start");
+            put(FLASH(": skipped, because that was already so at the start"));
             flush();
         }
     }
@@ -56,15 +56,25 @@ static int has_lasted(uint32_t index, Truth when) {
 
 // Rules without `until`
 
+// For `changes`, which has an alternative for each state: whether one is true that was false just before. A
+// change while the reading was unknown is stale.
+static int has_flipped(RuleState *state) {
+    const int found = state->was_evaluated && state->armed & true_alternatives;
+    state->was_evaluated = 1;
+    state->armed = false_alternatives;
+    return found;
+}
+
 static int is_triggered(uint32_t index) {
     const Rule *rule = &program.rules[index];
-    if (!has_lasted(index, truth_of(rule->when)))
+    const Truth when = truth_of(rule->when);
+    if (!(has_flag(index, RULE_ON_CHANGE) ? has_flipped(&rules[index]) : has_lasted(index, when)))
         return 0;
     Truth condition = truth_of(rule->condition);
     rules[index].outcome = condition == YES ? NOTE_FIRED : NOTE_SKIPPED;
     if (condition != YES && (condition != NO || !(rule->flags & RULE_REPEATS))) {
         begin_line(index);
-        put("skipped, because ");
+        put(FLASH("skipped, because "));
         put_cause(rule->condition);
         flush();
     }
@@ -75,11 +85,11 @@ static int is_triggered(uint32_t index) {
 static void add_to_number(const Action *action) {
     int64_t *value = &values[action->argument];
     if (*value == NO_VALUE) {
-        put(" (skipped: it is unavailable)");
+        put(FLASH(" (skipped: it is unavailable)"));
         return;
     }
     const uint32_t body_at = begin_command();
-    put_thousandths("{\"action\":\"set\",\"value\":", *value + action->value);
+    put_thousandths(FLASH("{\"action\":\"set\",\"value\":"), *value + action->value);
     put("}");
     const int32_t status = send_command(action->device, body_at);
     put_failure(action->device, status);
@@ -89,7 +99,6 @@ static void add_to_number(const Action *action) {
 
 NOINLINE static void perform(uint32_t index, const Action *action, const char *separator) {
     const uint32_t kind = kind_of(action), device = action->device;
-    const DeviceState *state = &devices[kind == DO_WAIT ? 0 : device];
     put(separator);
     if (kind != DO_WAIT) {
         put(device_name(device));
@@ -107,18 +116,16 @@ NOINLINE static void perform(uint32_t index, const Action *action, const char *s
         put_failure(device, body.length ? call(device, body.at, body.length, &length) : 200);
     } else if (kind > DO_TOGGLE) {
         return;
-    } else if (kind == DO_TOGGLE && state->is_failing) {
-        put(" (skipped: it is unavailable)");
+    } else if (kind == DO_TOGGLE && !devices[device].has_level) {
+        put(FLASH(" (skipped: it is unavailable)"));
     } else if (override_left_ms(index, device)) {
-        put(" (skipped: overridden)");
+        put(FLASH(" (skipped: overridden)"));
     } else if (kind == DO_ON) {
         request_on(index, action, action->argument);
     } else if (kind == DO_OFF) {
         request_off(index, device, action->argument != OFF_ENDS_OWN);
-    } else if (state->timed.rule || state->plain_mode == PLAIN || (state->is_on && !state->is_requested)) {
-        request_off(index, device, 1);
     } else {
-        request_on(index, action, 0);
+        request_toggle(index, action);
     }
 }
 
@@ -160,7 +167,7 @@ NOINLINE static void drop_sequence(uint32_t index) {
     const Action *wait = wait_of(index);
     if (wait) {
         begin_line(index);
-        put("the rest is dropped");
+        put(FLASH("the rest is dropped"));
         run_actions(index, wait + 1, 1);
     }
 }
@@ -174,7 +181,7 @@ static void continue_sequence(uint32_t index) {
         return;
     }
     begin_line(index);
-    put("after the wait");
+    put(FLASH("after the wait"));
     run_actions(index, wait + 1, 0);
 }
 
@@ -218,20 +225,15 @@ static uint32_t next_phase(uint32_t index) {
     return state->phase == FAILED && has_flag(index, RULE_FAILSAFE_KEEP) ? UNSURE : state->phase;
 }
 
-// Ends what somebody else has set, once a rule with `until` has a say again.
-static void reclaim(uint32_t index, uint32_t device) {
-    DeviceState *state = &devices[device];
-    if (state->plain_mode == LEAVE && !override_left_ms(index, device))
-        state->plain_mode = OFF, state->plain = (Command){index + 1, 0};
-}
-
 // Logs an action whose wish has changed, unless another rule keeps its output on.
 static void announce(uint32_t index, const Action *action, uint32_t wish, uint32_t *count) {
     const uint32_t is_block = kind_of(action) == DO_BLOCK;
-    devices[action->device].is_announced = 1;
+    note_logged(action->device, LOGGED_OTHER);
     decide();
     if (!wish && !is_block && is_on_mode(decisions[action->device].mode))
         return;
+    if (wish || !is_block)
+        note_logged(action->device, is_on_mode(wish) ? LOGGED_ON : LOGGED_OFF);
     put((*count)++ ? ", " : ": ");
     put_device(!is_block ? "" : wish ? "block " : "unblock ", action->device);
     if (!is_block) {
@@ -273,13 +275,13 @@ NOINLINE static void follow_hold(uint32_t index) {
     for (const Action *action = first_action(index); action; action = next_action(action)) {
         if (kind_of(action) > DO_ON && kind_of(action) != DO_BLOCK)
             continue;
-        DeviceState *output = &devices[action->device];
+        const Observed *output = &devices[action->device];
         const uint32_t wish = wish_of(index, action), is_block = kind_of(action) == DO_BLOCK;
         const int has_changed = changes & bit_of(index, action) * 0x10001 || (fires && wish) ||
                                 (before == UNSURE && phase != UNSURE && !is_block);
         const int has_lapsed = output->is_manual && phase != UNSURE && find_action(index, DO_OVERRIDE);
         if (is_block) // an earlier pod of these rules may have left it
-            output->has_blocked |= is_resuming && output->is_blocked;
+            sent[action->device].has_blocked |= is_resuming && output->is_blocked;
         else if (!wish && (has_changed || has_lapsed))
             reclaim(index, action->device);
         if (has_changed && is_on_mode(wish) && !resumes)
@@ -317,19 +319,27 @@ NOINLINE static void evaluate(void) {
     settle();
 }
 
-// Shows the rules each press that a button has counted, also if it was over before the button was read.
+// Shows the rules each press that a button has counted, also if it was over before the button was read. A
+// button stays released until its turn, so that no press counts twice.
 static void replay_presses(void) {
-    for (uint32_t i = 0; i < program.header.readings; i++) {
-        DeviceState *button = &devices[program.readings[i].device];
-        if (program.readings[i].kind != READING_PRESS)
-            continue;
-        const int64_t present = values[i];
+    uint32_t waiting = 0, pressed = 0, unknown = 0; // a bit for each reading
+    for (uint32_t i = 0; i < program.header.readings; i++)
+        if (program.readings[i].kind == READING_PRESS && devices[program.readings[i].device].new_presses) {
+            waiting |= 1u << i;
+            pressed |= (uint32_t)(values[i] != 0) << i;
+            unknown |= (uint32_t)(values[i] == NO_VALUE) << i;
+            values[i] = 0;
+        }
+    for (; waiting; waiting &= waiting - 1) {
+        const uint32_t i = __builtin_ctz(waiting);
+        Observed *button = &devices[program.readings[i].device];
         for (uint32_t left = button->new_presses; left; left--)
             for (int is_pressed = 0; is_pressed <= 1; is_pressed++) {
                 values[i] = 1000 * is_pressed;
                 evaluate();
             }
-        values[i] = present, button->new_presses = 0;
+        values[i] = unknown >> i & 1 ? NO_VALUE : (int64_t)(1000 * (pressed >> i & 1));
+        button->new_presses = 0;
     }
 }
 

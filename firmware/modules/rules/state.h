@@ -5,6 +5,7 @@
 
 #include "answer.h"
 #include "json.h"
+#include "literals.h"
 #include "program.h"
 
 #define NOINLINE __attribute__((noinline))
@@ -20,23 +21,30 @@ typedef struct {
     uint8_t rule, brightness;
 } Command;
 
+// What is known about a Device, from its reports and from the commands that it has confirmed.
 typedef struct {
-    uint32_t poll_at_ms, read_at_ms, uptime_ds, renew_at_ms, timed_until_ms, manual_at_ms;
-    // `count` is the low bits of a button's presses, or of the time of an output's last manual command.
-    uint16_t count, failing_since;
-    // The last commands of rules without `until`, and the last decision.
-    Command plain, timed, sent;
-    uint8_t sent_mode, brightness, rank;
-    uint8_t new_presses : 5, plain_mode : 2, has_presses : 1;
+    uint32_t poll_at_ms, read_at_ms, uptime_ds, manual_at_ms;
+    // The low bits of its count of presses, of its "manual_at", and of the time of its first failure.
+    uint16_t presses, manual_stamp, failing_since;
+    uint8_t brightness, new_presses;
+    // The last read gave a report of the driver, the level of its output, or no readings.
+    uint8_t responds : 1, has_level : 1, is_failing : 1;
     // A Device that is failing stays available for a moment. One that is starting is not down.
-    uint8_t was_tried : 1, is_available : 1, is_failing : 1, is_starting : 1, is_down : 1;
-    uint8_t was_read : 1, has_events : 1, has_uptime : 1;
-    // `has_control`: the driver knows blocks, and tells manual commands from those of rules.
-    uint8_t is_on : 1, has_control : 1, is_manual : 1, is_blocked : 1, has_blocked : 1;
-    // A rule has given a command, or has logged a change, in this evaluation. A pending command is
-    // unconfirmed.
-    uint8_t is_requested : 1, is_announced : 1, is_pending : 1;
-} DeviceState;
+    uint8_t was_tried : 1, was_read : 1, is_available : 1, is_starting : 1, is_down : 1;
+    // `is_large`: its whole report exceeds `inbox`. `has_control`: the driver knows blocks, and tells manual
+    // commands from those of rules.
+    uint8_t has_events : 1, has_uptime : 1, has_presses : 1, is_large : 1, has_control : 1;
+    uint8_t is_on : 1, is_manual : 1, is_blocked : 1;
+} Observed;
+
+// The last command for an output. A pending one is unconfirmed. `has_blocked`: the driver may have a block
+// from these rules.
+typedef struct {
+    uint32_t renew_at_ms;
+    Command command;
+    uint8_t mode;
+    uint8_t is_pending : 1, has_failed : 1, has_blocked : 1;
+} Sent;
 
 // Where `when` stands. It is TIMING while `for` runs.
 enum { WAITING, TIMING, DONE };
@@ -61,7 +69,8 @@ typedef struct {
 static _Alignas(4) char program_bytes[MAX_PROGRAM_BYTES];
 static Program program;
 static RuleState rules[MAX_RULES];
-static DeviceState devices[MAX_DEVICES];
+static Observed devices[MAX_DEVICES];
+static Sent sent[MAX_DEVICES];
 static int64_t values[MAX_READINGS];
 
 enum { LINE_BYTES = 320, MAX_LOG_BYTES = 200 };
@@ -131,7 +140,7 @@ NOINLINE static void put_device(const char *before, uint32_t device) {
 // `number` counts from 1. NONE stands for an interlock.
 NOINLINE static void put_rule(uint32_t number) {
     if (!number || number == NONE)
-        put(number ? "interlock" : "a removed rule");
+        put(number ? FLASH("interlock") : FLASH("a removed rule"));
     else if (*text(program.rules[number - 1].name))
         put(text(program.rules[number - 1].name));
     else
@@ -143,6 +152,34 @@ NOINLINE static void promote(uint8_t *first, uint32_t stride, uint32_t count, ui
     for (uint32_t i = 0; i < count; i++)
         first[i * stride] -= first[i * stride] > first[index * stride];
     first[index * stride] = UINT8_MAX;
+}
+
+// Moves entry `from[i] - 1` of a table to `i`, without a copy of the table. An entry without a source is
+// cleared.
+NOINLINE static void rearrange(void *table, uint32_t size, const uint8_t *from, uint32_t count) {
+    char *const bytes = table;
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t source = from[i];
+        while (source && source <= i && from[source - 1]) // an earlier swap has moved it
+            source = from[source - 1];
+        for (uint32_t at = 0; source && at < size; at++) {
+            char *const one = bytes + i * size + at, *const other = bytes + (source - 1) * size + at;
+            const char byte = *one;
+            *one = *other;
+            *other = byte;
+        }
+    }
+    for (uint32_t i = 0; i < count; i++)
+        if (!from[i])
+            __builtin_memset(bytes + i * size, 0, size);
+}
+
+// The position of `number` in `from`, counted from 1, or 0. NONE stays as it is.
+NOINLINE static uint8_t successor(const uint8_t *from, uint32_t count, uint32_t number) {
+    for (uint32_t i = 0; number && i < count; i++)
+        if (from[i] == number)
+            return i + 1;
+    return number == NONE ? NONE : 0;
 }
 
 #endif

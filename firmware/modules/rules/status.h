@@ -32,12 +32,12 @@ static void explain_outputs(uint32_t index, Reason *reason) {
             note = decision->mode == INTERLOCK ? NOTE_INTERLOCK : NOTE_BLOCKED;
         else if (!note && action->argument && action->argument != decision->command.brightness)
             note = NOTE_OUTRANKED;
-        else if (!note && devices[device].is_pending)
+        else if (!note && sent[device].is_pending)
             note = NOTE_UNCONFIRMED;
         if (!note)
             continue;
         reason->note = note, reason->device = device, reason->left_ms = override_left_ms(index, device);
-        reason->rule = note == NOTE_INTERLOCK ? decision->command.brightness : decision->command.rule;
+        reason->rule = note == NOTE_INTERLOCK ? decision->winner : decision->command.rule;
         if (note >= NOTE_MANUAL)
             reason->state = "overridden";
         return;
@@ -77,7 +77,7 @@ NOINLINE static void explain(uint32_t index, Reason *reason) {
 
 static void put_reason(uint32_t index, const Reason *reason) {
     const Action *wait = wait_of(index);
-    put(",\"why\":[\"");
+    put(FLASH(",\"why\":[\""));
     put_cause(reason->condition);
     put_number("\",", reason->note);
     put_number(",", (int32_t)reason->left_ms);
@@ -89,29 +89,29 @@ static void put_reason(uint32_t index, const Reason *reason) {
 
 NOINLINE static void answer_status(int with_reasons) {
     const int is_current = is_ready() && !is_resuming;
-    answer_begin(200, "application/json");
+    answer_begin(200, FLASH("application/json"));
     is_answering = 1;
     put_number("{\"id\":", program.header.id);
-    put(",\"ready\":");
+    put(FLASH(",\"ready\":"));
     put(is_current ? "true" : "false");
-    put(",\"clock\":");
+    put(FLASH(",\"clock\":"));
     put(k32_unix_time_ms() ? "true" : "false");
-    put(",\"unavailable\":[");
+    put(FLASH(",\"unavailable\":["));
     for (uint32_t device = 0, count = 0; device < program.header.devices; device++)
         if (!devices[device].is_available) {
             put_device(count++ ? ",\"" : "\"", device);
             put("\"");
         }
-    put("],\"rules\":[");
+    put(FLASH("],\"rules\":["));
     decide();
     for (uint32_t i = 0; i < program.header.rules; i++) {
         Reason reason = {.state = "unknown"};
         if (is_current)
             explain(i, &reason);
         put(i ? "," : "");
-        put("{\"state\":\"");
+        put(FLASH("{\"state\":\""));
         put(reason.state);
-        put_number("\",\"fired\":", rules[i].fired);
+        put_number(FLASH("\",\"fired\":"), rules[i].fired);
         if (is_current && with_reasons)
             put_reason(i, &reason);
         put("}");

@@ -57,18 +57,16 @@ async def describe(cluster: Cluster, devices: list[Obj], text: str) -> dict[str,
             "switch",
             "light",
             "number",
+            "thermostat",  # its options depend on its settings
         }
         if name_of(device) in words and not is_certain and status_of(device).get("phase") == "Running":
             with suppress(ApiError, OSError):
                 remote = RemoteDevice(cluster.client, device)
                 found = descriptions[name_of(device)] = await remote.description()
-                is_output = "on" in found["actions"].get("set", {})
-                if (
-                    is_output
-                    and words & {"block", "override", "off"}
-                    and (report := await remote.report())["ok"]
-                ):
-                    found["has_control"] = "manual_at" in report
+                if "on" in found["actions"].get("set", {}) and words & {"block", "override", "off", "manual"}:
+                    report = await remote.report()
+                    if report["ok"] or "manual_at" in report:
+                        found["has_control"] = "manual_at" in report
     return descriptions
 
 

@@ -8,7 +8,7 @@ from kube32.client import rules as remote
 from kube32.formats.objects import name_of
 from kube32.formats.rule_reasons import duration_text
 
-_CLAUSES = ("when", "while", "for", "if", "until", "then", "failsafe", "override")
+_CLAUSES = ("when", "while", "for", "if", "until", "then", "failsafe", "override", "manual")
 
 
 async def show(cluster: Cluster, *, as_json: bool) -> None:
@@ -38,7 +38,7 @@ async def show(cluster: Cluster, *, as_json: bool) -> None:
                 item["name"],
                 item["node"] or "<none>",
                 rule["name"],
-                rule["state"],
+                "guarded" if rule["state"] == "blocked" else rule["state"],
                 fired,
                 last,
                 definition,

@@ -13,6 +13,8 @@ from kube32.rules.words import Words, is_number
 _PERCENT = re.compile(r"([0-9]{1,9})%")
 _JSON_SCALAR = re.compile(r"true|false|null|-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,9})?")
 _SWITCHING = {"on": fmt.DO_ON, "off": fmt.DO_OFF, "toggle": fmt.DO_TOGGLE}
+# A raw "set" with these members would bypass the precedence and the interlocks.
+_LEVEL = {"on", "for_s", "brightness_pct"}
 # The module builds a request after the log line, in one buffer.
 _MAX_BODY_BYTES = 128
 
@@ -63,10 +65,14 @@ def _block(words: Words) -> Action:
     return Action(fmt.DO_BLOCK, device.name, "block")
 
 
+def _sets_only_its_level(device: Known) -> bool:
+    members = (device.actions or {}).get("set", {})
+    return "on" in members and members.keys() <= _LEVEL
+
+
 def _verbs(device: Known) -> list[str]:
     verbs = [*_SWITCHING] * device.takes("set", "on") + ["set", "add"] * device.takes("set", "value")
-    # A raw "set" of an output would bypass the interlocks.
-    others = [verb for verb in device.actions or () if verb != "set" or not device.takes("set", "on")]
+    others = [verb for verb in device.actions or () if verb != "set" or not _sets_only_its_level(device)]
     return list(dict.fromkeys(verbs + others))
 
 
@@ -117,7 +123,12 @@ def _other_action(words: Words, device: Known, verb: str) -> Action:
             raise unknown("member", key, device.actions[verb], f"the action {verb}")
         if key in body:
             raise RulesError(f"{quoted(key)} is given twice")
-        body[key] = json.loads(value) if _JSON_SCALAR.fullmatch(value) else value.strip('"')
+        if verb == "set" and key in _LEVEL and device.actions and device.takes("set", "on"):
+            raise RulesError(f"'set' cannot change {key}; write an action such as '{device.name} on for 5m'")
+        options = device.options(key) if verb == "set" else []
+        body[key] = json.loads(value) if _JSON_SCALAR.fullmatch(value) and not options else value.strip('"')
+        if options and body[key] not in options:
+            raise unknown("option", body[key], options, f"{device.name}.{key}")
     return Action(fmt.DO_SEND, device.name, verb, _body(body))
 
 

@@ -1,7 +1,7 @@
 """What the Devices can read and do, from their manifests or from their running drivers."""
 
 import math
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from kube32.contract.devices import DESCRIPTIONS, readings_of, setting_key
 from kube32.formats.objects import Obj
@@ -20,6 +20,9 @@ class Known:
     actions: Obj | None
     has_control: bool = False
     """Whether its driver enforces blocks, and tells manual commands from those of rules."""
+    entities: Obj = field(default_factory=dict)
+    """The declarations of its running driver."""
+    is_built_in: bool = True
 
     def takes(self, action: str, *members: str) -> bool:
         """Whether it has an action with these members. An unknown driver is assumed to."""
@@ -34,10 +37,26 @@ class Known:
         return value if math.isfinite(value) else default
 
     @property
+    def has_time_limit(self) -> bool:
+        """Whether its driver is known to take `for_s`."""
+        return self.has_control if self.actions is None else self.takes("set", "for_s")
+
+    @property
+    def upgrade_advice(self) -> str:
+        """How its driver gets the features of this release."""
+        if self.is_built_in:
+            return f"to upgrade a built-in driver, run kubectl delete pod {self.name}-driver and apply again"
+        return "deploy it again, with this release's Python library or C template"
+
+    def options(self, reading: str) -> list[str]:
+        """The values that a select can have; empty for any other reading."""
+        found = _mapping(self.entities.get(reading)).get("options")
+        return [*map(str, found)] if isinstance(found, list) else []
+
+    @property
     def lease_s(self) -> int:
-        """The time limit with which a rule holds it on, or 0 if its driver has none."""
-        has_limit = self.actions is not None and self.takes("set", "for_s")
-        return max(0, int(min(_LEASE_S, self.setting("max-on-s", _LEASE_S)))) if has_limit else 0
+        """The time limit with which a rule holds it on, or 0 if there is none of a whole second."""
+        return max(0, int(min(_LEASE_S, self.setting("max-on-s", _LEASE_S)))) if self.has_time_limit else 0
 
 
 def known(device: Obj, description: Obj | None = None) -> Known:
@@ -51,9 +70,23 @@ def known(device: Obj, description: Obj | None = None) -> Known:
     elif not spec.get("image") and spec["driver"] in DESCRIPTIONS:
         readings, actions = _built_in(spec)
     node = str(spec.get("nodeName") or _mapping(device.get("status")).get("nodeName") or "")
-    is_output = not spec.get("image") and spec["driver"] in ("switch", "light", "flag")
-    has_control = bool((description or {}).get("has_control", is_output))
-    return Known(device["metadata"]["name"], node, spec["config"], readings, actions, has_control)
+    # A Python driver that is about to be deployed gets this release's library.
+    is_new_python = ("python" in spec or spec["driver"].endswith(".py")) and not device.get("status")
+    is_built_in_output = not spec.get("image") and "toggle" in DESCRIPTIONS.get(spec["driver"], {}).get(
+        "actions", ()
+    )
+    has_control = bool((description or {}).get("has_control", is_built_in_output or is_new_python))
+    entities = _mapping((description or {}).get("entities"))
+    return Known(
+        device["metadata"]["name"],
+        node,
+        spec["config"],
+        readings,
+        actions,
+        has_control,
+        entities,
+        not spec.get("image"),
+    )
 
 
 def _mapping(value: object) -> Obj:

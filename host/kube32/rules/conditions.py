@@ -22,18 +22,16 @@ _COMPARISONS = {
     "!=": (fmt.OP_EQUAL, True),
 }
 _MIRRORED = {fmt.OP_LESS: fmt.OP_MORE, fmt.OP_MORE: fmt.OP_LESS, fmt.OP_EQUAL: fmt.OP_EQUAL}
-_TEXT_UNITS = ("uid", "text", "string")
+_TEXT_UNITS = ("uid", "text", "string", "str")
 _HEALTHY = "healthy"
 NO_EXCLAMATION = "'!' does not negate; write 'not', as in 'not door.open'"
 
 
 def parse_condition(words: Words) -> Condition:
-    """Reads all the words. `and` binds more tightly than `or`."""
-    alternatives = [[_term(words)]]
-    while joint := words.accept("and", "or"):
-        if joint == "or":
-            alternatives.append([])
-        alternatives[-1].append(_term(words))
+    """Reads all the words. `and` binds more tightly than `or`, and `X changes` becomes `X or not X`."""
+    alternatives = _alternative(words)
+    while words.accept("or"):
+        alternatives += _alternative(words)
     if words.next == "for":
         raise RulesError("write the duration as a field of its own, such as 'for: 5m'")
     if words.next == ",":
@@ -42,6 +40,20 @@ def parse_condition(words: Words) -> Condition:
         raise RulesError("write the number without a unit")
     words.end("and", "or")
     return tuple(map(tuple, alternatives))
+
+
+def _alternative(words: Words) -> list[list[Term]]:
+    terms = [_term(words)]
+    while words.accept("and"):
+        terms.append(_term(words))
+    if not words.accept("changes"):
+        return [terms]
+    if len(terms) > 1 or words.next == "and":
+        raise RulesError("'changes' cannot be joined with 'and'; put other conditions in 'if'")
+    if terms[0].op == fmt.OP_AT:
+        raise RulesError("'at' is only a moment; remove 'changes'")
+    words.has_changes = True
+    return [terms, [replace(terms[0], is_negated=not terms[0].is_negated)]]
 
 
 def _term(words: Words) -> Term:
@@ -154,7 +166,9 @@ def _comparison(words: Words) -> Term:
     if not (sign := words.accept(*_COMPARISONS)):
         if words.next == "=":
             raise RulesError("unknown comparison '='; did you mean '=='?")
-        if words.next not in ("", "and", "or", "for", ",") and not (is_alone and left[0][2] == "bool"):
+        if words.next not in ("", "and", "or", "for", ",", "changes") and not (
+            is_alone and left[0][2] == "bool"
+        ):
             raise unknown("comparison", words.next, _COMPARISONS)
         if not is_alone or left[0][2] not in ("bool", None):
             raise RulesError("expected a comparison, as in 'air.temperature_c > 28'")
@@ -182,10 +196,18 @@ def _equality(words: Words, reading: Reading, unit: str | None, *, is_negated: b
     """A comparison with true, false or a text. None if another operand follows."""
     if unit in ("bool", None) and (word := words.accept("true", "false")):
         return Term(fmt.OP_TRUE, reading, is_negated=is_negated != (word == "false"))
-    if len(words.next) < 2 or words.next[0] not in "\"'" or unit not in (*_TEXT_UNITS, None):
+    if len(words.next) < 2 or words.next[0] not in "\"'" or unit == "bool":
         return None
+    options = words.devices[reading.device].options(reading.name)
+    if unit not in (*_TEXT_UNITS, None) and not options:
+        name = f"{reading.device}.{reading.name}"
+        raise RulesError(
+            f"{name} has the unit {quoted(str(unit))}; only one with the unit 'text' equals a text"
+        )
     text = words.take("")[1:-1]
     if not text.isprintable() or {*text} & {"\\", '"'}:
         raise RulesError("a text cannot have control characters, backslashes or double quotes")
+    if options and text not in options:
+        raise unknown("option", text, options, f"{reading.device}.{reading.name}")
     text = text.lower() if unit == "uid" else text
     return Term(fmt.OP_EQUAL, replace(reading, kind=fmt.READING_TEXT), value=text, is_negated=is_negated)

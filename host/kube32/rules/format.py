@@ -14,6 +14,10 @@ ZONE_START_MINUTE: Final = 28_401_120  # 2024-01-01T00:00Z
 RULE_HOLDS, RULE_REPEATS, RULE_FIRES_AT_START, RULE_FAILSAFE_ON, RULE_FAILSAFE_KEEP = 1, 2, 4, 8, 16
 # Its actions only set a state, so it fires again when a driver has lost that.
 RULE_SETS_STATE: Final = 32
+# Each alternative of its `when` fires by itself.
+RULE_ON_CHANGE: Final = 64
+# Its commands count as a person's.
+RULE_MANUAL: Final = 128
 
 OP_LESS, OP_MORE, OP_EQUAL, OP_TRUE, OP_BETWEEN, OP_AT = range(6)
 # TERM_OR ends a conjunction, and TERM_LAST the condition.

@@ -45,8 +45,8 @@ def _in_sequence(actions: Sequence[Action], at: int, devices: Mapping[str, Known
     if action.kind == fmt.DO_OFF:
         ends_own = any(each.device == action.device and each.kind == fmt.DO_ON for each in actions[:at])
         return replace(action, argument=fmt.OFF_ENDS_OWN * ends_own)
-    if action.kind not in (fmt.DO_ON, fmt.DO_TOGGLE) or not devices[action.device].lease_s:
+    if action.kind not in (fmt.DO_ON, fmt.DO_TOGGLE) or not devices[action.device].has_time_limit:
         return action
     limits = [action.value, time_until_off(actions, at), devices[action.device].setting("max-on-s", 0) * 1000]
     limit_ms = min(filter(None, limits), default=math.inf)
-    return replace(action, value=int(limit_ms)) if 1 <= limit_ms <= WEEK_MS else action
+    return replace(action, value=round(limit_ms)) if 1 <= limit_ms <= WEEK_MS else action

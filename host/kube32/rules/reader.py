@@ -23,13 +23,14 @@ from kube32.rules.model import Action, Condition, Rule, RulesError, RuleSet, quo
 from kube32.rules.words import Words, duration
 
 _FILE_FIELDS = ("name", "timezone", "numbers", "flags", "interlocks", "rules")
-_RULE_FIELDS = ("name", "when", "while", "for", "until", "if", "then", "failsafe", "override")
+_RULE_FIELDS = ("name", "when", "while", "for", "until", "if", "then", "failsafe", "override", "manual")
 _FLAG_FIELDS = ("initial", "node")
 _NUMBER_FIELDS = ("min", "max", "step", "initial", "unit", "node")
 _FAILSAFES = {"off": 0, "on": fmt.RULE_FAILSAFE_ON, "keep": fmt.RULE_FAILSAFE_KEEP}
 _MAX_NAME, _MAX_TEXT, _MAX_ITEMS, _MAX_INTERLOCKS, _MAX_NUMBER = 40, 400, 32, 8, 1_000_000
 _LEAST_LEASE_S, _LEAST_PERIOD_MS = 3, 200
-# A rule with this long a `for` also fires for a condition that is true at the start.
+_MAX_CHANGE_ALTERNATIVES = 8
+# A rule with this long a `for` also fires for a condition that is true at the start, unless it toggles or adds.
 _SAFE_DELAY_MS = 60_000
 _UNIT = re.compile(rb'[^"\\]{1,15}')  # as the driver requires
 
@@ -99,7 +100,7 @@ def _zone(node: yaml.Node) -> zoneinfo.ZoneInfo:
 def _flag(name: str, node: yaml.Node) -> Obj:
     """The spec of its Device."""
     fields = {} if node.tag == NULL else _mapping(node, f"the flag {name}", _FLAG_FIELDS)
-    initial = _text(fields["initial"], "initial") if "initial" in fields else "off"
+    initial = _text(fields["initial"], "initial").lower() if "initial" in fields else "off"
     if initial not in ("on", "off", "true", "false"):
         raise error_at(fields["initial"], "initial must be on or off")
     placement = {"nodeName": _text(fields["node"], "node")} if "node" in fields else {}
@@ -178,11 +179,17 @@ def _interlock(node: yaml.Node, devices: Mapping[str, Known]) -> tuple[str, ...]
     return tuple(names)
 
 
+def _is_relative(action: Action) -> bool:
+    """Whether repeating it gives another result."""
+    return action.text.split()[0] in ("toggle", "add")
+
+
 class _RuleReader:
     def __init__(self, node: yaml.Node, devices: Mapping[str, Known], rule_set: RuleSet, text: str) -> None:
         self._node, self._devices, self._set, self._file = node, devices, rule_set, text
         self._fields = _mapping(node, "a rule", _RULE_FIELDS)
         self._holds = "until" in self._fields or "while" in self._fields
+        self._has_changes = False
 
     def read(self) -> Rule:
         fields = self._fields
@@ -193,9 +200,14 @@ class _RuleReader:
         actions = self._actions()
         flags = self._failsafe() | fmt.RULE_HOLDS * self._holds | fmt.RULE_REPEATS * bool(period_ms)
         for_ms = period_ms or self._delay(when)
-        if not period_ms and not self._holds and all(map(self._is_repeatable, actions)):
+        if self._has_changes:
+            flags |= fmt.RULE_ON_CHANGE
+        if self._is_manual(actions):
+            flags |= fmt.RULE_MANUAL
+        if not flags and all(map(self._is_repeatable, actions)):
             flags |= fmt.RULE_SETS_STATE
-        if flags or for_ms >= _SAFE_DELAY_MS:
+        is_delayed = for_ms >= _SAFE_DELAY_MS and not any(map(_is_relative, actions))
+        if is_delayed or flags & (fmt.RULE_HOLDS | fmt.RULE_REPEATS | fmt.RULE_SETS_STATE):
             flags |= fmt.RULE_FIRES_AT_START
         source: Obj = {"line": self._node.start_mark.line + 1}
         for key, node in fields.items():
@@ -230,16 +242,35 @@ class _RuleReader:
         if (node := self._fields.get("override")) is None:
             return 0
         with _at(node):
-            outputs = [self._devices[action.device] for action in actions if action.kind <= fmt.DO_TOGGLE]
-            if not outputs:
-                raise RulesError("'override' needs an action on, off or toggle; nothing overrides a block")
-            for output in outputs:
-                if not output.has_control:
-                    raise RulesError(
-                        f"the driver of {output.name} cannot tell manual commands from those of rules; "
-                        f"to upgrade a built-in driver, run kubectl delete pod {output.name}-driver"
-                    )
+            self._check_control("override", actions)
             return duration(_text(node, "'override'"))
+
+    def _is_manual(self, actions: tuple[Action, ...]) -> bool:
+        if (node := self._fields.get("manual")) is None:
+            return False
+        with _at(node):
+            if (word := _text(node, "manual").lower()) == "false":
+                return False
+            if word != "true":
+                raise RulesError("manual must be true or false")
+            if self._holds or "override" in self._fields:
+                raise RulesError(
+                    "a manual rule takes no 'until', 'while' or 'override'; give the other rules the 'override'"
+                )
+            self._check_control("manual", actions)
+        return True
+
+    def _check_control(self, key: str, actions: tuple[Action, ...]) -> None:
+        """A driver that is not running yet is checked when it is."""
+        outputs = [self._devices[action.device] for action in actions if action.kind <= fmt.DO_TOGGLE]
+        if not outputs:
+            raise RulesError(f"'{key}' needs an action on, off or toggle; nothing overrides a block")
+        for output in outputs:
+            if not output.has_control and output.actions is not None:
+                raise RulesError(
+                    f"the driver of {output.name} cannot tell manual commands from those of rules; "
+                    + output.upgrade_advice
+                )
 
     def _period(self) -> int:
         """That of `when: every ...`, or 0."""
@@ -262,7 +293,15 @@ class _RuleReader:
         if (node := self._fields.get(key)) is None:
             return ()
         with _at(node):
-            condition = parse_condition(Words(_text(node, f"'{key}'"), self._devices))
+            words = Words(_text(node, f"'{key}'"), self._devices)
+            condition = parse_condition(words)
+            self._has_changes |= words.has_changes
+            if words.has_changes and (key != "when" or self._holds or "for" in self._fields):
+                raise RulesError("'changes' is only a moment; use it in 'when', without 'for' or 'until'")
+            if words.has_changes and len(condition) > _MAX_CHANGE_ALTERNATIVES:
+                raise RulesError(
+                    f"a rule can follow {_MAX_CHANGE_ALTERNATIVES // 2} changes; add another rule"
+                )
             ops = {term.op for terms in condition for term in terms}
             if fmt.OP_AT in ops and key in ("if", "while"):
                 raise RulesError(f"'at' is only a moment; in '{key}', write 'between 06:00 and 07:00'")

@@ -5,18 +5,18 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from kube32.rules import format as fmt
 from kube32.rules.catalog import Known
-from kube32.rules.meaning import is_turned_on_by_another, time_until_off
+from kube32.rules.meaning import is_turned_on_by_another, resolved, time_until_off
 from kube32.rules.model import Action, Condition, Rule
 
-_UPGRADE = (
-    "if it is a built-in driver of an earlier release, run kubectl delete pod {0}-driver and apply again"
-)
+
+def _is_set(device: Known, key: str) -> bool:
+    return str(device.config.get(key)).lower() in ("on", "true", "1")
 
 
 def in_interlock(group: Sequence[str], devices: Mapping[str, Known]) -> Iterator[str]:
     """The warnings for an interlock."""
     for name in group:
-        if str(devices[name].config.get("restore")).lower() in ("on", "true", "1"):
+        if _is_set(devices[name], "restore"):
             yield (
                 f"{name} has 'restore', so it can come back on together with another member after a power cut; "
                 "remove that setting"
@@ -26,16 +26,19 @@ def in_interlock(group: Sequence[str], devices: Mapping[str, Known]) -> Iterator
 def in_rule(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Known]) -> Iterator[str]:
     """The warnings for one of `rules`, as they were written."""
     yield from _in_conditions(rule, rules, devices)
+    yield from _in_presses(resolved(rule, rules, devices), rules)
     for at, action in enumerate(rule.actions):
         if not action.device:
             continue
         device, holds = devices[action.device], bool(rule.flags & fmt.RULE_HOLDS)
         yield from _in_held(action, rule, rules, device) if holds else _in_sent(action, device)
+        if rule.override_ms and _is_set(device, "restore"):
+            yield f"a power cut ends the override, although {device.name} has 'restore'; a flag in 'if' would last"
         is_promised = not action.value and (holds or time_until_off(rule.actions, at))
-        if action.kind == fmt.DO_ON and is_promised and not device.lease_s:
+        if action.kind == fmt.DO_ON and is_promised and not device.has_time_limit:
             yield (
                 f"the driver of {device.name} has no time limit, so it stays on if the rules stop; "
-                + _UPGRADE.format(device.name)
+                + device.upgrade_advice
             )
 
 
@@ -72,6 +75,23 @@ def _in_conditions(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Know
                     yield f"{name}.{term.left.name} keeps its value, so it fires only once; add '{name}.present and'"
 
 
+def _in_presses(rule: Rule, rules: Sequence[Rule]) -> Iterator[str]:
+    terms = [term for terms in rule.when for term in terms]
+    presses = [term for term in terms if term.left and term.left.kind == fmt.READING_PRESS]
+    if not presses or rule.flags & (fmt.RULE_HOLDS | fmt.RULE_MANUAL):
+        return
+    held = [action for other in rules if other.flags & fmt.RULE_HOLDS for action in other.actions]
+    blocked = {action.device for action in held if action.kind in (fmt.DO_BLOCK, fmt.DO_OFF)}
+    for name in [action.device for action in rule.actions if action.kind == fmt.DO_ON and not action.value]:
+        if name in blocked:
+            yield (
+                f"a press during a block turns {name} on when the block ends, however much later; "
+                "add 'manual: true', or a time limit"
+            )
+        if rule.flags & fmt.RULE_SETS_STATE and terms == presses and presses[0].is_negated:
+            yield f"this also turns {name} on after each power cut; for a wall switch, add 'manual: true'"
+
+
 def _in_held(action: Action, rule: Rule, rules: Sequence[Rule], device: Known) -> Iterator[str]:
     name, blocks = device.name, action.kind == fmt.DO_BLOCK
     if action.kind == fmt.DO_OFF:
@@ -81,10 +101,13 @@ def _in_held(action: Action, rule: Rule, rules: Sequence[Rule], device: Known) -
             if blocks
             else f"this rule also turns {name} on while it is not active; to only keep it off, write 'block {name}'"
         )
+    for key in ("initial", "restore"):
+        if blocks and _is_set(device, key):
+            yield f"{name} has '{key}', so it can run for a moment after a restart, despite the block; remove that setting"
     if blocks and not device.has_control:
         yield (
             f"the driver of {name} cannot refuse commands, so the block turns it off a moment after each; "
-            + _UPGRADE.format(name)
+            + device.upgrade_advice
         )
 
 

@@ -24,6 +24,8 @@ class Words:
         self._words: list[str] = _WORD.findall(text)[::-1]
         self._last = ""
         self.devices = devices
+        self.has_changes = False
+        """Whether a condition with `changes` was read."""
 
     @property
     def next(self) -> str:

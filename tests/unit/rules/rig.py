@@ -28,6 +28,7 @@ def device(name, driver, node="home", **config):
 DEVICES = [
     *(device(name, "switch") for name in SWITCHES),
     device("pump", "switch", **{"max-on-s": 30}),
+    device("gate", "switch", **{"max-on-s": 0.5}),
     device("lamp", "light"),
     device("button", "button"),
     device("back-bell", "button"),
@@ -96,7 +97,7 @@ class Rig:
     def __init__(self, text, clock="2026-06-01T12:00+02:00", *, tick_ms=1000, start=True, **readings):
         self.now, self.tick_ms, self.has_events = 0, tick_ms, True
         self.log, self.changes, self.pending = [], [], []
-        initial = {name: {"on": False} for name in (*SWITCHES, "pump", "lamp")}
+        initial = {name: {"on": False} for name in (*SWITCHES, "pump", "gate", "lamp")}
         initial |= {name: {"pressed": False, "presses": 0} for name in ("button", "back-bell")}
         initial |= {name: {"temperature_c": 22.0, "humidity_pct": 45.0} for name in ("air", "attic")}
         initial |= {
@@ -225,7 +226,7 @@ class Rig:
         return len(data)
 
     def _k32_http_call(self, *a):
-        name = self._read(*a[2:4]).decode().removeprefix("http://").removesuffix("/")
+        name = self._read(*a[2:4]).decode().removeprefix("http://").partition("/")[0]
         fake = self.fakes[name]
         if isinstance(fake.fault, int) and fake.fault < 0:
             return fake.fault

@@ -18,7 +18,7 @@ class Site(Rig):
         self.fakes["holiday"], self.drivers = Fake({"on": False}), {}
         self.names, self.used = [], []
         self._describe(text)
-        for name in {*SWITCHES, "pump", "lamp", "holiday"} & {*self.used}:
+        for name in {*SWITCHES, "pump", "gate", "lamp", "holiday"} & {*self.used}:
             self.start_driver(name)
         if start:
             self.start()
@@ -29,7 +29,9 @@ class Site(Rig):
         self.used = rule_set.devices
 
     def start_driver(self, name):
-        config = {"lamp": {"curve": "linear"}, "pump": {"max_on_s": 30}}.get(name, {})
+        config = {"lamp": {"curve": "linear"}, "pump": {"max_on_s": 30}, "gate": {"max_on_s": 0.5}}.get(
+            name, {}
+        )
         self.drivers[name] = driver = Running("light" if name == "lamp" else "switch", **config)
         driver.next_tick = driver.now = 0.0  # its uptime
         driver.run(0.001)
@@ -79,7 +81,7 @@ class Site(Rig):
             driver.events.clear()
 
     def _k32_http_call(self, *a):
-        name = self._read(*a[2:4]).decode().removeprefix("http://").removesuffix("/")
+        name = self._read(*a[2:4]).decode().removeprefix("http://").partition("/")[0]
         if name not in self.drivers or self.fakes[name].fault:
             return super()._k32_http_call(*a)
         driver, body = self.drivers[name], self._read(*a[6:8])

@@ -49,6 +49,7 @@ def test_the_example_fires_and_logs_each_cause():
         "rule 2: air.temperature_c (28.01) > 28: fan on",
         "rule 2: air.temperature_c (26.99) < 27: fan off",
         "rule 3: at 06:00: valve on for 5m",
+        "valve is off",
     ]
 
 
@@ -105,7 +106,11 @@ def test_for_needs_an_uninterrupted_condition_and_if_is_checked_at_its_end():
         (20, "relay", True),
         (21, "relay", False),
     ]
-    assert rig.log[1:] == ["close: door.open for 10s: relay on for 1s", "close: skipped, because fan.on"]
+    assert rig.log[1:] == [
+        "close: door.open for 10s: relay on for 1s",
+        "relay is off",
+        "close: skipped, because fan.on",
+    ]
 
 
 def test_for_starts_again_after_an_unknown_reading():
@@ -557,7 +562,7 @@ def test_the_module_fits_its_memory_and_its_stack():
 
     assert max(map(depth, frames)) < leb(wasm, sections[global_section].payload_offset + 4)[0]
     rig = Rig(EXAMPLE)
-    assert rig.exports["__heap_base"].value(rig.store) <= MEMORY_BYTES
+    assert rig.exports["__heap_base"].value(rig.store) <= MEMORY_BYTES - 512  # the margin for fixes
 
 
 def test_the_source_compiles_to_a_module_with_the_same_interface(tmp_path):
