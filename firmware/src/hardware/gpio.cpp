@@ -41,6 +41,7 @@ void Gpio::set_mode(uint32_t pin, PinMode mode) {
         *output = {};
     }
     pins_->set_mode(pin, modes_[pin] = mode);
+    reconfigured_ |= bit(pin);
 }
 
 void Gpio::set_output(uint32_t pin, bool level) {
@@ -100,6 +101,10 @@ void Gpio::keep_level(uint32_t pin, std::optional<bool> level) {
 bool Gpio::take_timed_out(uint32_t pin) {
     apply_timeout(pin);
     return contains(std::exchange(timed_out_, timed_out_ & ~bit(pin)), pin);
+}
+
+bool Gpio::take_reconfigured(uint32_t pin) {
+    return contains(std::exchange(reconfigured_, reconfigured_ & ~bit(pin)), pin);
 }
 
 void Gpio::enforce_timeouts() {

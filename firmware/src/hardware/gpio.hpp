@@ -39,6 +39,8 @@ class Gpio {
     void apply_timeout(uint32_t pin) { keep_level(pin, timeouts_.take_expired(pin)); }
     // Whether a timeout of the pin has passed since the last call.
     bool take_timed_out(uint32_t pin);
+    // The same for a call of `set_mode`, which takes the pin from any peripheral.
+    bool take_reconfigured(uint32_t pin);
     // On another task.
     void enforce_timeouts();
 
@@ -62,7 +64,7 @@ class Gpio {
     std::array<Pwm, pwm_outputs> pwm_;
     std::array<Counter, counter_units> counters_;
     Timeouts timeouts_;
-    Bits watched_ = 0, timed_out_ = 0;
+    Bits watched_ = 0, timed_out_ = 0, reconfigured_ = 0;
 };
 
 // Makes a pin an output without a glitch.

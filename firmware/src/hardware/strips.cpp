@@ -8,6 +8,8 @@
 #include "kube32/hardware/slow_calls.hpp"
 #include "kube32/platform/system.hpp"
 
+#include <bit>
+
 namespace kube32::hardware {
 
 namespace {
@@ -94,7 +96,6 @@ int32_t Strips::open(uint32_t pin) {
 
 async::Task<int32_t> Strips::send(uint32_t pin, StripFrame frame) {
     co_await drivers_.seam.slow->wait_idle(); // the frame of a cancelled call may still be going out
-    drivers_.gpio.set_output(pin, false);
     int32_t error = open(pin);
     for (uint32_t tries = 1; error == abi::K32_ERR_BUSY && tries < strip_open_tries; tries++) {
         co_await drivers_.loop.sleep(strip_retry_ms);
@@ -124,9 +125,14 @@ async::Task<void> Strips::blank_due() {
         }
         due_ |= bit(pin);
         const PinMode before = gpio.mode(pin);
+        gpio.set_output(pin, false);
+        gpio.take_reconfigured(pin);
         const int32_t error = co_await send(pin, {nullptr, lengths_[pin] * unit_bytes, abi::K32_STRIP_SLOW});
-        const bool was_cut = gpio.mode(pin) != PinMode::output; // its container has exited meanwhile
-        gpio.set_mode(pin, was_cut ? gpio.mode(pin) : before);
+        // Its container may have exited or restarted meanwhile.
+        const bool was_cut = gpio.take_reconfigured(pin);
+        if (!was_cut) {
+            gpio.set_mode(pin, before);
+        }
         drivers_.note_change();
         if (error == 0 && !was_cut) {
             due_ &= ~bit(pin);
@@ -156,6 +162,7 @@ async::Task<int32_t> Strips::write(uint32_t pin, StripFrame frame) {
     if (!is_supervised_) {
         tasks_.spawn(supervise());
     }
+    drivers_.gpio.set_output(pin, false);
     const int32_t error = co_await send(pin, frame);
     if (error != 0) {
         co_return error;
@@ -181,6 +188,9 @@ async::Task<void> Strips::release(Bits pins) {
     }
     used_ &= ~pins;
     due_ &= used_;
+    if (used_ != 0) { // now, because the memory for turning the others off may be gone later
+        open(uint32_t(std::countr_zero(used_)));
+    }
     for (uint32_t pin = 0; pin < pin_count; pin++) {
         lengths_[pin] = contains(used_, pin) ? lengths_[pin] : 0;
     }
