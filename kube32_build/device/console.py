@@ -19,6 +19,7 @@ _END_OF = re.compile(r"K32_(?:OK|ERR):([A-Z]+)(?::|$)")
 _COMMAND_LIST = 'K32_ERR:unknown command "?"'
 _PAIR = re.compile(r'(\w+)=("[^"]*"|\S*)')
 _LONGEST = 4096
+_DRAIN_S = 0.5
 # Not printable: a terminal might obey it.
 _CONTROL = {code: None for code in (*range(0x20), 0x7F, *range(0x80, 0xA0)) if code != 0x09}
 
@@ -48,9 +49,11 @@ class Console:
         self._partial: dict[str, dict[str, str]] = {}
 
     def send(self, line: str) -> None:
-        """Sends one line."""
+        """Sends one line. It is dropped if the board accepts no data, so that the board counts as silent."""
         try:
             self._device.write(f"{line}\n".encode())
+        except serial.SerialTimeoutException:
+            _discard_output(self._device)
         except (serial.SerialException, OSError):
             raise self._gone() from None
 
@@ -111,8 +114,25 @@ def opened(port: Port) -> Iterator[Console]:
     try:
         yield Console(port, device)
     finally:
-        with suppress(serial.SerialException, OSError):
-            device.close()
+        _close(device)
+
+
+def _close(device: serial.Serial) -> None:
+    """Linux would wait 30 s for output that the board does not accept."""
+    deadline = time.monotonic() + _DRAIN_S
+    with suppress(serial.SerialException, OSError):
+        while getattr(device, "out_waiting", 0):  # network ports lack it
+            if time.monotonic() > deadline:
+                _discard_output(device)
+                break
+            time.sleep(0.01)
+    with suppress(serial.SerialException, OSError):
+        device.close()
+
+
+def _discard_output(device: serial.Serial) -> None:
+    with suppress(Exception):  # an unplugged port raises termios.error, which exists only on Unix
+        device.reset_output_buffer()
 
 
 def describe(port: Port, patience_s: float = 1) -> str:

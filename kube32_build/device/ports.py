@@ -22,6 +22,7 @@ _BRIDGES = {ESPRESSIF: "USB Serial/JTAG", WCH: "a CH340 bridge", SILICON_LABS: "
 # WCH's newer bridges, by product ID. They keep up at full speed.
 _NEWER_WCH = {0x55D2: "CH342", 0x55D3: "CH343", 0x55D4: "CH9102"}
 CONSOLE_BAUD = 115200
+_WRITE_TIMEOUT_S = 1.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -156,6 +157,9 @@ def open_port(port: Port, baud: int = CONSOLE_BAUD) -> serial.Serial:
     else:
         made.dsrdtr = True
     made.timeout = 0.1
+    # The chip's USB port accepts no more data until its firmware reads. pyserial has no such limit for RFC 2217.
+    if not port.path.lower().startswith("rfc2217://"):
+        made.write_timeout = _WRITE_TIMEOUT_S
     try:
         made.open()
     except (serial.SerialException, OSError, ValueError) as error:
