@@ -3,7 +3,7 @@
 import ipaddress
 import socket
 
-from kube32.system.sockets import bind_as_server
+from kube32.system.sockets import bind_as_server, check_no_overlap
 
 # Kept for documentation: nobody has them. They lie behind the default route, and nothing is sent to them.
 _FAR = ("192.0.2.1", "2001:db8::1")
@@ -52,6 +52,7 @@ def is_free(host: str, port: int) -> bool:
     family = socket.AF_INET6 if ":" in host else socket.AF_INET
     with socket.socket(family) as probe:
         try:
+            check_no_overlap(host, port)
             bind_as_server(probe, (host, port))
         except OSError:
             return False

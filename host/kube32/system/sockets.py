@@ -11,6 +11,7 @@ from contextlib import suppress
 NO_LINGER = struct.pack("HH" if sys.platform == "win32" else "ii", 1, 0)
 """The value of SO_LINGER with which closing a socket resets its connection."""
 CAN_SEND_NOW = sys.platform != "win32"
+_ALLOWS_OVERLAP = sys.platform != "linux"
 
 # Windows' default event loop reports its own numbers, and os.strerror knows none of Winsock's.
 _WINDOWS_NUMBERS = {
@@ -82,6 +83,20 @@ def bind_as_server(sock: socket.socket, address: tuple[str, int]) -> None:
     else:
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     sock.bind(address)
+
+
+def check_no_overlap(host: str, port: int) -> None:
+    """Raises OSError if a listener on this address would share its port with another.
+
+    Linux refuses that itself. macOS and Windows allow a listener on one address beside one on all addresses, and
+    give the former its connections.
+    """
+    if not (_ALLOWS_OVERLAP and port):
+        return
+    is_ipv6 = ":" in host
+    wildcard, loopback = ("::", "::1") if is_ipv6 else ("0.0.0.0", "127.0.0.1")
+    with socket.socket(socket.AF_INET6 if is_ipv6 else socket.AF_INET) as probe:
+        bind_as_server(probe, (loopback if host in (wildcard, "") else wildcard, port))
 
 
 def bind_shared(sock: socket.socket, group: tuple[str, int]) -> None:

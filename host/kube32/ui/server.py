@@ -6,6 +6,7 @@ from aiohttp import web
 
 from kube32.client.api import ApiClient
 from kube32.client.tasks import Tasks
+from kube32.system.sockets import check_no_overlap
 from kube32.ui.actions import Actions
 from kube32.ui.facts import Item
 from kube32.ui.feed import Feed
@@ -19,6 +20,7 @@ _HOST = "127.0.0.1"
 
 def listen(port: int) -> socket.socket:
     """Takes a port of this machine, which other machines do not reach; 0 for a free one. Raises OSError."""
+    check_no_overlap(_HOST, port)
     return socket.create_server((_HOST, port))
 
 

@@ -19,6 +19,7 @@ from kube32.api.listener.upgrade import upgraded
 from kube32.api.schema.bodies import JSON
 from kube32.contract import Limits
 from kube32.formats.abandoned_requests import was_reset
+from kube32.system.sockets import check_no_overlap
 
 _CONTINUE = b"HTTP/1.1 100 Continue\r\n\r\n"
 _BACKLOG = 128
@@ -65,6 +66,7 @@ class HttpsListener:
         tls: dict[str, Any] = {}
         if self._ssl_context is not None:
             tls = {"ssl": self._ssl_context, "ssl_handshake_timeout": self._limits.api_handshake_ms / 1000}
+        check_no_overlap(self._host, self._port)
         self._listening = await loop.create_server(
             self._front.connections, self._host, self._port, backlog=_BACKLOG, **tls
         )

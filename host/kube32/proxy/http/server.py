@@ -5,6 +5,7 @@ import asyncio
 from kube32.contract import Limits
 from kube32.proxy.http.connection import Answer, Connection
 from kube32.proxy.http.reader import BodyRoom
+from kube32.system.sockets import check_no_overlap
 
 _SHUTDOWN_S = 1.0
 _LOOK_S = 1.0
@@ -32,6 +33,7 @@ class HttpServer:
     async def start(self) -> None:
         """Listens. Raises OSError if the address is taken. If `port` was 0, it is the chosen one afterwards."""
         loop = asyncio.get_running_loop()
+        check_no_overlap(self.host, self.port)
         self._server = await loop.create_server(self._connect, self.host, self.port, backlog=128)
         self.port = self._server.sockets[0].getsockname()[1]
 
