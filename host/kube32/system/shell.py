@@ -13,6 +13,8 @@ EXAMPLE_PORT = {"win32": "COM3", "darwin": "/dev/cu.usbmodem1101"}.get(sys.platf
 """A typical name of a board's serial port."""
 CURL = "curl.exe" if sys.platform == "win32" else "curl"
 """In Windows PowerShell, curl is an alias of another command."""
+END_OF_INPUT = "Ctrl-Z and Enter" if sys.platform == "win32" else "Ctrl-D"
+"""The keys that end the input on a terminal."""
 
 _POWERSHELL = sys.platform == "win32"
 _PLAIN = re.compile(r"[\w+=:./\\-]+")

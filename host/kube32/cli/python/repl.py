@@ -16,6 +16,7 @@ from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
 from kube32.contract import NAMES, resource_of
 from kube32.formats.objects import Obj, is_deleting, name_of, status_of
+from kube32.system.shell import END_OF_INPUT
 
 _INPUT_BYTES = 2048
 _POLL_S = 0.05
@@ -30,7 +31,8 @@ def repl(context: click.Context, name: str) -> None:
 
     POD is a Python pod, or the Deployment or Device that has one. Lines see the variables of the main program, which
     keeps running. Their output is also in the pod's log. This needs the permissions to patch the pod and to read
-    its log. Ctrl-D exits. If the input is not a terminal, the first exception exits with 1.
+    its log. Ctrl-D exits, or Ctrl-Z and Enter on Windows. If the input is not a terminal, the first
+    exception exits with 1.
     """
     run_in_cluster(context.obj, lambda cluster: _session(cluster, name))
 
@@ -55,7 +57,7 @@ async def _session(cluster: Cluster, name: str) -> int:
     if is_interactive := sys.stdin.isatty():
         with suppress(ImportError):
             import readline  # noqa: F401 - gives input() editing and a history
-        print(f"MicroPython in pod {name_of(pod)}. Ctrl-D exits, and the program keeps running.")
+        print(f"MicroPython in pod {name_of(pod)}. {END_OF_INPUT} exits, and the program keeps running.")
     try:
         while (source := _statement(is_interactive)) is not None:
             if not source.strip():
