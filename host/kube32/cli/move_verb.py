@@ -9,7 +9,9 @@ from kube32.cli.cluster import Cluster, run_in_cluster
 from kube32.cli.errors import CliError
 from kube32.cli.output import output_option, pairs, print_json, wants_json
 from kube32.cli.words import plain_name
-from kube32.formats.objects import Obj
+from kube32.formats.objects import Obj, name_of, status_of
+
+_EXPLAIN_AFTER_S = 1.0
 
 
 @click.command()
@@ -66,7 +68,7 @@ def move(
             done = result["status"]["phase"] == "Failed"
             words = f"the migration of pod {found} was cancelled"
         else:
-            result = await moving.move(cluster, found, target, None if as_json else _Progress())
+            result = await _move(cluster, found, target, quiet=as_json)
             done = result["status"]["phase"] == "Completed"
             words = result["status"].get("message") or f"pod {found} migrated"
         if as_json:
@@ -80,15 +82,59 @@ def move(
     run_in_cluster(context.obj, verb)
 
 
+async def _move(cluster: Cluster, pod: str, target: Obj, *, quiet: bool) -> Obj:
+    import asyncio
+
+    from kube32.cli import moving
+
+    if quiet:
+        return await moving.move(cluster, pod, target, None)
+    progress = _Progress()
+
+    async def explain_wait() -> None:
+        await asyncio.sleep(_EXPLAIN_AFTER_S)
+        if progress.phase == "Pending" and await _may_be_board(cluster, target):
+            progress.explain()
+
+    explaining = asyncio.create_task(explain_wait())
+    try:
+        return await moving.move(cluster, pod, target, progress)
+    finally:
+        explaining.cancel()
+
+
+async def _may_be_board(cluster: Cluster, target: Obj) -> bool:
+    from kube32.client.api import ApiError
+
+    try:
+        nodes = (await cluster.client.list("Node")).items
+    except (ApiError, OSError):
+        return False
+    return any(
+        status_of(node).get("nodeInfo", {}).get("architecture") == "xtensa"
+        for node in nodes
+        if target.get("nodeName") in (None, name_of(node))
+    )
+
+
 class _Progress:
     """Prints a line for each phase."""
 
     def __init__(self) -> None:
         self._begun = time.monotonic()
+        self.phase = "Pending"
+
+    def explain(self) -> None:
+        if self.phase == "Pending":
+            click.echo(
+                "A board loads the pod's module first, which can take 15 s for Python. The pod keeps running.",
+                err=True,
+            )
 
     def __call__(self, current: Obj) -> None:
         status = current.get("status", {})
+        self.phase = status.get("phase", "Pending")
         target = status.get("targetNode")
         where = f" {status.get('nodeName', '?')} -> {target}" if target else ""
         ms = (time.monotonic() - self._begun) * 1000
-        print(f"{ms:6.0f} ms  {status.get('phase', 'Pending')}{where}", flush=True)
+        print(f"{ms:6.0f} ms  {self.phase}{where}", flush=True)
