@@ -123,6 +123,10 @@ void release_pins() {
     if constexpr (has_pins) {
         for (const hardware::Layout &layout : hardware::layouts) {
             disable_outputs(layout.free);
+            constexpr uint32_t uart0_tx = 43; // its pad bypasses the GPIO matrix until it is configured
+            if (hardware::contains(layout.free, uart0_tx)) {
+                pin_driver().set_mode(uart0_tx, hardware::PinMode::input);
+            }
         }
     }
 }

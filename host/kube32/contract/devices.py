@@ -41,6 +41,7 @@ DESCRIPTIONS: dict[str, dict[str, Any]] = {
 DEFAULTS: dict[str, Any] = _DATA["defaults"]
 BUILT_IN_MEMORY: str = _DATA["built_in_memory"]
 RANGES: dict[str, list[int]] = _DATA["ranges"]
+BOOT_DRIVEN_PIN: int = _DATA["boot_driven_pin"]
 STRAPPING_PINS: dict[str, str] = _DATA["strapping_pins"]
 PIN_COUNT: int = load("hardware.yaml")["limits"]["pin_count"]
 RETRY_FIRST_S: int = _DATA["retry_first_s"]

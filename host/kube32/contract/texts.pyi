@@ -312,6 +312,8 @@ class Devices:
         """must have at most {limit} bytes, and no quote, backslash or control character"""
     def points(self) -> str:
         """must be two different numbers"""
+    def driven_at_boot(self, *, pin: object) -> str:
+        """the chip drives GPIO {pin} high at every boot, before the firmware starts; use another pin for a relay or other load"""
     def strapping(self, *, pin: object, effect: object) -> str:
         """GPIO {pin} is a strapping pin: {effect}; use another pin if the part can pull it to that level"""
     def cross_site(self) -> str:

@@ -31,6 +31,18 @@ async def test_a_strapping_pin_gets_a_warning(servers, spec, pins):
     assert (reply.status, re.findall(r"GPIO (\d+) is a strapping pin", reply.warnings)) == (201, pins)
 
 
+@pytest.mark.parametrize("pin", [43, 44])
+async def test_the_pin_that_is_driven_at_boot_gets_a_warning(servers, pin):
+    container = {"name": "a", "image": "wasm://a", "resources": {"limits": {f"esp32.io/gpio-{pin}": "1"}}}
+    pod = {"metadata": {"name": "door", "labels": {"a": "b"}}, "spec": {"containers": [container]}}
+    deployment = pod | {"spec": {"selector": {"matchLabels": {"a": "b"}}, "template": pod}}
+    replies = [await create(servers, driver="switch", pins={"pin": pin})]
+    for kind, obj in (("Pod", pod), ("Deployment", deployment)):
+        path = resource_of(kind).collection_path("default")
+        replies.append(await servers.compare("POST", f"{path}?dryRun=All", obj))
+    assert {(one.status, "high at every boot" in one.warnings) for one in replies} == {(201, pin == 43)}
+
+
 @pytest.mark.parametrize(("valid", "status"), [([0.5, 3], 201), ([1], 422), ([1, 1], 422), ([1, 2, 3], 422)])
 async def test_a_valid_range_has_two_numbers(servers, valid, status):
     calibration = {"voltage_v": {"valid": valid}}

@@ -126,6 +126,23 @@ bool uses_strapping_pin(const Value &spec, std::string_view pin) {
     return is_used && !(pin == "0" && spec["driver"] == "button" && !spec["config"].has("class"));
 }
 
+// Whether the spec of a Device or a pod names that pin. A UART on it does not count.
+bool uses_boot_driven_pin(const Value &spec) {
+    bool is_used = false;
+    for (const Value &pin : spec["pins"]) {
+        is_used = is_used || pin.str() == devices::boot_driven_pin;
+    }
+    const std::string suffix = cat("/gpio-", devices::boot_driven_pin);
+    for (const Value &container : spec["containers"]) {
+        for (const char *kind : {"limits", "requests"}) {
+            for (const Member &amount : container["resources"][kind]) {
+                is_used = is_used || amount.key().ends_with(suffix);
+            }
+        }
+    }
+    return is_used;
+}
+
 IdleFinder::IdleFinder(const Resource &resource, const Value &object, const Value &known) : known_(known) {
     Problems unused;
     check_fields(shape_of(resource), Cursor(unused, object));
@@ -171,6 +188,10 @@ IdleFinder::IdleFinder(const Resource &resource, const Value &object, const Valu
                 warn(say(text::devices::strapping, pin.key(), pin));
             }
         }
+    }
+    const bool has_own_pins = resource.id == Kind::Device || resource.id == Kind::Pod;
+    if (uses_boot_driven_pin((has_own_pins ? object : pod_template)["spec"])) {
+        warn(text::devices::driven_at_boot, devices::boot_driven_pin);
     }
 }
 

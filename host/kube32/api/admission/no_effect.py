@@ -10,6 +10,7 @@ from typing import Any
 from kube32.api.schema.schemas import Field, Type, dotted, shapes
 from kube32.contract import NAMES, Resource, text
 from kube32.contract.admission import LISTS
+from kube32.contract.devices import BOOT_DRIVEN_PIN
 from kube32.formats import legacy
 from kube32.formats.devices import driver_of, strapping_warnings, variable_name
 from kube32.formats.hardware.requests import request_of
@@ -81,7 +82,21 @@ def warnings(resource: Resource, obj: Obj) -> list[str]:
         found += [text.warnings.label(name=name) for name in labels if name.startswith(_POD_SECURITY)]
     if resource.kind == "Device":
         found += _unused_settings(obj) + strapping_warnings(obj)
+    is_device = resource.kind == "Device"
+    has_containers = resource.kind == "Pod" or len(carriers) > 1
+    if (is_device or has_containers) and _uses_boot_driven_pin(carriers[-1].get("spec") or {}):
+        found.append(text.devices.driven_at_boot(pin=BOOT_DRIVEN_PIN))
     return found + _of_networks(resource.kind, obj)
+
+
+def _uses_boot_driven_pin(spec: Obj) -> bool:
+    """Whether the spec of a Device or a pod names that pin. A UART on it does not count."""
+    return BOOT_DRIVEN_PIN in (spec.get("pins") or {}).values() or any(
+        name.endswith(f"/gpio-{BOOT_DRIVEN_PIN}")
+        for container in spec.get("containers") or ()
+        for kind in ("limits", "requests")
+        for name in (container.get("resources") or {}).get(kind) or ()
+    )
 
 
 def _unused_settings(device: Obj) -> list[str]:

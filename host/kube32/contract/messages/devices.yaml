@@ -9,6 +9,7 @@ readings: "the driver can calibrate {readings}"
 reading_name: "must have 1 to {limit} letters, digits or underscores"
 unit: "must have at most {limit} bytes, and no quote, backslash or control character"
 points: "must be two different numbers"
+driven_at_boot: "the chip drives GPIO {pin} high at every boot, before the firmware starts; use another pin for a relay or other load"
 strapping: "GPIO {pin} is a strapping pin: {effect}; use another pin if the part can pull it to that level"
 cross_site: "a Device takes no commands from the pages of other sites"
 no_node: 'there is no node "{name}": see kubectl get nodes'

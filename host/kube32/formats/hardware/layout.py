@@ -12,7 +12,7 @@ from kube32.formats.hardware.requests import FAMILIES
 
 _ABSENT = range(22, 26)
 _PIN_RANGES = f"(0 to {_ABSENT.start - 1} or {_ABSENT.stop} to {HARDWARE_LIMITS.pin_count - 1})"
-_STRAPPING = (3, 45, 46)  # read at reset, so granted by name only
+_BY_NAME_ONLY = (3, 43, 45, 46)  # read or driven at reset
 _NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?")
 _PANEL_SIZE = (320, 240)  # of an ST7789 in landscape
 _USES = {"led": "LED", "sd": "microSD card", "infrared": "infrared LED", "internal_i2c": "internal I2C bus"}
@@ -118,7 +118,7 @@ class Layout:
         """The Node's annotation kube32.io/hardware."""
         found: dict[str, object] = {
             "pins": self.free,
-            "byName": [pin for pin in self.free if pin in _STRAPPING],
+            "byName": [pin for pin in self.free if pin in _BY_NAME_ONLY],
             "input": self.input,
             "i2c": self.i2c,
             "uart": self.uart,
