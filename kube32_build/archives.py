@@ -58,18 +58,26 @@ def unpack(archive: Location, sha256: str, folder: Path) -> Path:
     return found[0].parent
 
 
+def read_checksums(checksums: Location) -> dict[str, str]:
+    """The digests in a SHA256SUMS, by file name. Raises ArchiveError."""
+    try:
+        lines = decode(checksums.read(_CHECKSUMS_BYTES)).splitlines()
+    except DownloadError as error:
+        raise ArchiveError(str(error)) from None
+    except TextError as error:
+        raise ArchiveError(f"{checksums}: {error}") from None
+    matches = (pattern.fullmatch(line.strip()) for line in lines for pattern in _LINES)
+    return {PurePosixPath(one["name"]).name: one["digest"].lower() for one in matches if one}
+
+
 def _listed_digest(archive: Location, actual: str) -> str:
     """The archive's digest in SHA256SUMS. A file that a browser has renamed is found by its `actual` digest."""
     checksums = archive.sibling(CHECKSUMS)
     try:
-        lines = decode(checksums.read(_CHECKSUMS_BYTES)).splitlines()
-    except DownloadError as error:
+        listed = read_checksums(checksums)
+    except ArchiveError as error:
         cause = str(error)
-    except TextError as error:
-        cause = f"{checksums}: {error}"
     else:
-        matches = (pattern.fullmatch(line.strip()) for line in lines for pattern in _LINES)
-        listed = {PurePosixPath(one["name"]).name: one["digest"].lower() for one in matches if one}
         if archive.name in listed or actual in listed.values():
             return listed.get(archive.name, actual)
         cause = f"{checksums} does not list it"

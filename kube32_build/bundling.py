@@ -12,7 +12,7 @@ from setuptools.command.build_py import build_py
 PATTERNS = (
     *("boards/*.yaml", "boards/*.csv", "partitions.csv", "firmware/**/*"),
     *("examples/*/*.wasm", "examples/*/*.yaml", "examples/*/README.md"),
-    "python-runtime/*",  # added by release.py
+    *("python-runtime/*", "repository.txt"),  # added by release.py
 )
 
 

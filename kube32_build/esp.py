@@ -2,20 +2,22 @@
 one. What is missing is said at once: PlatformIO itself would try for a minute, and not say what.
 """
 
+import http.client
 import json
 import os
 import re
 import shutil
+import ssl
 import subprocess
 import sys
-import threading
 import urllib.error
 import urllib.request
 from collections.abc import Mapping
 from pathlib import Path
 
 from kube32.contract import paths
-from kube32_build import images, pio, project, signing
+from kube32_build import _folders, images, pio, project, signing
+from kube32_build._probes import within
 from kube32_build.boards import Board
 from kube32_build.build import BuildError, alone
 from kube32_build.firmware_signature import key_digest
@@ -28,6 +30,7 @@ IDF_VERSIONS = (IDF_VERSION, "5.5.4", "5.5.5")
 IDF_ADVICE = f"activate ESP-IDF {IDF_VERSION}, or unset IDF_PATH to build with PlatformIO"
 PLATFORM = ("espressif32", "6.13.0")
 REGISTRY = "https://api.registry.platformio.org/"
+_MIRROR = "https://api.registry.nm1.platformio.org/"
 ANSWER_S = 3.0
 
 
@@ -65,38 +68,67 @@ def _is_up_to_date(board: Board, folder: Path) -> bool:
 
 
 def _compile(board: Board, folder: Path) -> None:
-    command = _command(os.environ, folder)
-    tool = "ESP-IDF" if idf_command(os.environ) else "PlatformIO"
+    environment = dict(os.environ)
+    command = _command(environment, folder)
+    uses_platformio = not idf_command(environment)
+    if uses_platformio:
+        environment["PLATFORMIO_CORE_DIR"] = str(_core_dir(environment))
     print(f"Building {folder} with {' '.join(command[:-1])}", file=sys.stderr, flush=True)
-    done = subprocess.run(command, cwd=folder, stdout=sys.stderr, check=False)
-    if done.returncode != 0:
-        raise BuildError(f"{tool} could not build {board.id}: see its output above")
+    done = subprocess.run(command, cwd=folder, env=environment, stdout=sys.stderr, check=False)
+    if done.returncode == 0:
+        return
+    tool = "PlatformIO" if uses_platformio else "ESP-IDF"
+    problem = f"{tool} could not build {board.id}: see its output above"
+    if uses_platformio and pio.discard_incomplete_environment(_core_dir(environment), IDF_VERSION):
+        problem += ". ESP-IDF's Python packages are incomplete; run this again to reinstall them"
+    elif not str(folder).isascii() and not _folders.is_safe(folder):
+        problem += f". ESP-IDF may need an ASCII path; set {paths.BUILD_VARIABLE} to one"
+    raise BuildError(problem)
 
 
 def _command(environment: Mapping[str, str], folder: Path) -> list[str]:
     """What builds the project. Raises BuildError, which says what to do, if nothing can."""
-    if idf := idf_command(environment):
-        if problem := unsupported_idf(environment):
-            raise BuildError(f"{problem}: {IDF_ADVICE}")
-        return [*idf, "build"]
-    for path, variable in ((folder, paths.BUILD_VARIABLE), (_core_dir(environment), "PLATFORMIO_CORE_DIR")):
-        if " " in str(path.resolve()):
-            raise BuildError(
-                f"PlatformIO cannot build ESP-IDF projects with a space in the path {path.resolve()}. "
-                f"Set {variable} to a folder without spaces and run this again"
-            )
-    program = platformio()
-    older_python = pio.fallback_python(program) if program else None
-    if not _has_platform(environment) and (why := _unreachable(REGISTRY)):
-        raise BuildError(
-            f"PlatformIO's {'@'.join(PLATFORM)} is not installed, and its registry cannot be reached: {why}.\n"
-            f"The project is in {folder}. Build it there with `idf.py build` of ESP-IDF {IDF_VERSION}, "
-            "or copy it to a computer with internet access and use `pio run`."
+    if found := obstacles(environment, folder):
+        elsewhere = (
+            f"The project is in {folder}. You can also build it with `idf.py build` of ESP-IDF {IDF_VERSION}, "
+            "or with `pio run` on another computer."
         )
-    if program is None:
-        raise BuildError("PlatformIO is missing. Install it (pip install platformio) and run this again")
+        raise BuildError(".\n".join([*found, elsewhere]))
+    if idf := idf_command(environment):
+        return [*idf, "build"]
+    program = str(platformio())
+    older_python = pio.fallback_python(program)
     pio.discard_unusable_environment(_core_dir(environment), IDF_VERSION)
     return [*(pio.install(older_python) if older_python else [program]), "run"]
+
+
+def obstacles(environment: Mapping[str, str], folder: Path) -> list[str]:
+    """Everything that prevents a build in `folder`, each with its remedy. Downloads nothing. Raises BuildError."""
+    if idf_command(environment):
+        problem = unsupported_idf(environment)
+        return [f"{problem}: {IDF_ADVICE}"] if problem else []
+    found = [
+        f"PlatformIO cannot build ESP-IDF projects with a space in the path {path.resolve()}. "
+        f"Set {variable} to a folder without spaces"
+        for path, variable in (
+            (folder, paths.BUILD_VARIABLE),
+            (_core_dir(environment), "PLATFORMIO_CORE_DIR"),
+        )
+        if _folders.has_space(path)
+    ]
+    if program := platformio():
+        try:
+            pio.fallback_python(program)
+        except BuildError as error:
+            found.append(str(error))
+    else:
+        found.append("PlatformIO is missing. Install it: pip install platformio")
+    if not _has_platform(environment) and (why := _unreachable(REGISTRY)) and _unreachable(_MIRROR):
+        found.append(
+            f"PlatformIO's {'@'.join(PLATFORM)} is not installed, and its registry cannot be reached: {why}. "
+            "Check the internet connection"
+        )
+    return found
 
 
 def idf_command(environment: Mapping[str, str]) -> list[str]:
@@ -124,7 +156,14 @@ def unsupported_idf(environment: Mapping[str, str]) -> str | None:
 
 
 def _core_dir(environment: Mapping[str, str]) -> Path:
-    return Path(environment.get("PLATFORMIO_CORE_DIR") or "~/.platformio").expanduser()
+    """PlatformIO's folder of tools, or a substitute if its default path is unsafe. Raises BuildError."""
+    if chosen := environment.get("PLATFORMIO_CORE_DIR"):
+        return Path(chosen).expanduser().absolute()
+    usual = Path("~/.platformio").expanduser()
+    on_drive = Path(usual.anchor, usual.name)
+    if sys.platform == "win32" and on_drive.is_dir():  # PlatformIO prefers it
+        return on_drive
+    return usual if _folders.is_safe(usual) else _folders.safe_root() / "platformio"
 
 
 def _has_platform(environment: Mapping[str, str]) -> bool:
@@ -141,23 +180,20 @@ def _has_platform(environment: Mapping[str, str]) -> bool:
 
 
 def _unreachable(address: str) -> str | None:
-    """Why a server does not answer; None if it does, whatever it says. Looking up its name may take longer than any
-    time-out, so somebody else waits for that.
-    """
-    answer: list[str | None] = []
+    """Why a server certainly cannot be reached; None if PlatformIO may succeed.
 
-    def ask() -> None:
+    A slow link or a TLS error proves nothing, because PlatformIO waits longer and has its own root certificates.
+    """
+
+    def ask() -> str | None:
         try:
             urllib.request.urlopen(address, timeout=ANSWER_S).close()
-            answer.append(None)
-        except urllib.error.HTTPError:
-            answer.append(None)
-        except urllib.error.URLError as error:
-            answer.append(str(getattr(error.reason, "strerror", None) or error.reason))
-        except OSError as error:
-            answer.append(str(error))
+        except urllib.error.HTTPError as error:
+            error.close()
+        except (OSError, http.client.HTTPException) as error:
+            cause = getattr(error, "reason", None)
+            if isinstance(cause, OSError) and not isinstance(cause, ssl.SSLError | TimeoutError):
+                return cause.strerror or str(cause)
+        return None
 
-    asking = threading.Thread(target=ask, daemon=True)
-    asking.start()
-    asking.join(ANSWER_S)
-    return answer[0] if answer else f"no response in {ANSWER_S:.0f} s"
+    return within(ANSWER_S, ask)

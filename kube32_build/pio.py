@@ -1,7 +1,7 @@
 """Runs PlatformIO with a Python that can build ESP-IDF projects.
 
 Its espressif32 platform creates an environment from the Python that runs it, and installs pydantic<2.12 there, which
-does not support Python 3.14.
+does not support Python 3.14 or later.
 """
 
 import json
@@ -22,7 +22,9 @@ from kube32_build.steps import BuildError, alone, run
 
 OLDEST, NEWEST = (3, 10), (3, 13)
 _PROBE = "import sys, venv, ensurepip; print('%d.%d' % sys.version_info[:2])"
+_IDF_PROBE = "import cryptography, idf_component_manager, kconfgen, pyparsing; print('complete')"
 _PROBE_S = 60
+_VENV_PYTHON = "Scripts/python.exe" if sys.platform == "win32" else "bin/python"
 Version = tuple[int, int]
 
 
@@ -75,7 +77,7 @@ def install(python: Python) -> list[str]:
         wanted = "platformio"
     place = paths.build_dir() / "toolchain" / f"platformio-python{_dotted(python.version)}"
     venv, record = place / "venv", place / "installed"
-    program = venv / ("Scripts/python.exe" if sys.platform == "win32" else "bin/python")
+    program = venv / _VENV_PYTHON
     with alone(place):
         if not (program.exists() and record.exists() and record.read_text(encoding="utf-8") == wanted):
             print(
@@ -91,10 +93,23 @@ def install(python: Python) -> list[str]:
 
 def discard_unusable_environment(core_dir: Path, idf_version: str) -> None:
     """Makes PlatformIO recreate ESP-IDF's environment if a newer Python created it. It would keep it otherwise."""
-    record = core_dir / "penv" / f".espidf-{idf_version}" / "pio-idf-venv.json"
+    record = _environment_record(core_dir, idf_version)
     with suppress(FileNotFoundError, ValueError, KeyError, TypeError):
         if (_version(json.loads(record.read_bytes())["python_version"]) or NEWEST) > NEWEST:
             record.unlink()
+
+
+def discard_incomplete_environment(core_dir: Path, idf_version: str) -> bool:
+    """The same if pip failed in that environment, which PlatformIO does not notice. Returns whether it had."""
+    record = _environment_record(core_dir, idf_version)
+    if not record.is_file() or _output(str(record.parent / _VENV_PYTHON), "-c", _IDF_PROBE):
+        return False
+    record.unlink()
+    return True
+
+
+def _environment_record(core_dir: Path, idf_version: str) -> Path:
+    return core_dir / "penv" / f".espidf-{idf_version}" / "pio-idf-venv.json"
 
 
 def _python_of(program: str) -> Version | None:

@@ -6,6 +6,7 @@ The same board gives the same bytes. What somebody has changed in a rendered fil
 
 import hashlib
 import json
+import os
 import shutil
 from collections.abc import Iterator
 from pathlib import Path, PurePosixPath
@@ -14,7 +15,7 @@ from kube32 import __version__, caches
 from kube32.contract import paths
 from kube32.formats.components import all_components, is_selected
 from kube32.formats.disk import write_atomic
-from kube32_build import firmware, partitions, tcp
+from kube32_build import _folders, firmware, partitions, tcp
 from kube32_build.boards import Board
 from kube32_build.build import BuildError
 from kube32_build.templating import environment
@@ -68,9 +69,17 @@ ALWAYS_INTERNAL_BYTES = 256
 
 
 def default_folder(board: Board) -> Path:
-    """Where a board's project is built and looked for: one rendered in the current folder, else the build folder."""
+    """Where a board's project is built and looked for: one rendered in the current folder, else the build folder.
+
+    If PlatformIO cannot build in that path, another folder takes its place. Raises BuildError.
+    """
     rendered = render_folder(board)
-    return rendered if (rendered / RECORD).is_file() else paths.build_dir() / "firmware" / board.id
+    usual = rendered if (rendered / RECORD).is_file() else paths.build_dir() / "firmware" / board.id
+    if _folders.is_safe(usual) or os.environ.get(paths.BUILD_VARIABLE) or os.environ.get("IDF_PATH"):
+        return usual
+    if (usual / "build" / "kube32.bin").is_file() or (usual / "image").is_dir():
+        return usual
+    return _folders.safe_root() / _digest(bytes(usual.parent))[:8] / board.id
 
 
 def render_folder(board: Board) -> Path:

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from kube32.python import runtime
 from kube32.sdk.errors import SdkError
-from kube32_build import image
+from kube32_build import _origin, image
 from kube32_build.archives import CHECKSUMS as CHECKSUMS
 from kube32_build.build import ROOT, BuildError, alone, run
 
@@ -48,6 +48,8 @@ def make_wheel(folder: Path) -> Path:
             else:
                 shutil.copy(ROOT / name, sources)
         _add_python_runtime(sources)
+        if os.environ.get(_origin.VARIABLE):
+            (sources / _origin.RECORD).write_text(_origin.repository(), encoding="utf-8")
         _same_modes(sources)
         environment = {**os.environ, "SOURCE_DATE_EPOCH": str(epoch())}
         command = [

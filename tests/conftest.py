@@ -47,6 +47,7 @@ pytest_plugins = [
 ]
 # Such as build/native/k32node: then clusters have nodes of both kinds.
 OTHER_PROGRAM = os.environ.get("KUBE32_NODE_PROGRAM", "")
+os.environ["KUBE32_REPOSITORY"] = ""  # setup must not look for a release at the clone's remote
 
 # The same examples in every run, so that a test that fails was broken by what changed; `make fuzz` looks for new ones.
 # How long an example takes says more about the machine than about the code.

@@ -47,6 +47,8 @@ jobs:
           python-version: "3.11"
       - run: make test
       - name: Build the wheel, with the Python runtime
+        env:
+          KUBE32_REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
         run: .venv/bin/python -c 'import pathlib, kube32_build.release as r; r.make_wheel(pathlib.Path("dist"))'
       - uses: actions/download-artifact@v5
         with:

@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from importlib import metadata
 from pathlib import Path
 
-from kube32_build import esp, pio
+from kube32_build import esp, pio, project
+from kube32_build.boards import board
 from kube32_build.steps import BuildError
 
 _ESPTOOL = (5, 7)
@@ -92,12 +93,13 @@ def _builder() -> Finding:
         if problem := esp.unsupported_idf(os.environ):
             return Finding("ESP-IDF", problem, esp.IDF_ADVICE, is_needed=False)
         return Finding("ESP-IDF", idf[-1])
-    if (program := pio.platformio()) is None:
-        return Finding(
-            "PlatformIO", "not installed", "run pip install platformio to build the firmware", is_needed=False
-        )
+    program = pio.platformio()
     try:
-        python = pio.fallback_python(program)
+        obstacles = esp.obstacles(os.environ, project.default_folder(board("devkit")).parent)
     except BuildError as error:
-        return Finding("PlatformIO", f"{program} cannot build the firmware", str(error), is_needed=False)
+        obstacles = [str(error)]
+    if obstacles or program is None:
+        found = f"{program} cannot build the firmware" if program else "not installed"
+        return Finding("PlatformIO", found, ". ".join(obstacles), is_needed=False)
+    python = pio.fallback_python(program)
     return Finding("PlatformIO", f"{program}; builds run it with {python}" if python else program)

@@ -14,7 +14,7 @@ from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.loader import Facts, connected
 from kube32_build.device.ports import Port, whereabouts
 from kube32_build.device.verbs import given_image, wifi_password
-from kube32_build.setup import questions
+from kube32_build.setup import _source, questions
 from kube32_build.signing import SigningKey
 
 _DOWNLOAD_MODE = "unplug it, hold BOOT (G0 on a Cardputer), plug it in, release the button"
@@ -34,6 +34,7 @@ class Options:
     ignore_psram: bool
     sha256: str = ""
     signing_key: SigningKey | None = None
+    release: bool | None = None
 
 
 class BoardSetup(ABC):
@@ -48,6 +49,7 @@ class BoardSetup(ABC):
         self._lacks_psram = False
         self._board = options.board
         self._image: firmware.Firmware | None = None
+        self._released: dict[str, str] = {}
 
     @abstractmethod
     def _prepare(self, board: Board, former_name: str) -> Callable[[], None]:
@@ -57,6 +59,8 @@ class BoardSetup(ABC):
         if not self._options.wifi:
             raise DeviceError("--wifi is empty: give the name of the network", Exit.INPUT)
         provisioning.check(self._settings)
+        if self._options.release and (self._options.source or self._options.signing_key):
+            raise DeviceError("--release cannot be combined with --from or --signing-key", Exit.INPUT)
         self._image = given_image(self._options.source, self._options.sha256, self._screen.say)
         if self._image is not None:
             self._image = firmware.signed(self._image, self._options.signing_key)
@@ -67,6 +71,25 @@ class BoardSetup(ABC):
     def _check_image(self, board: Board, image: firmware.Firmware) -> None:
         if warning := firmware.check_for(board, image, self._known):
             self._screen.say(warning)
+
+    def _choose_source(self) -> None:
+        """Finds what prevents a build or a download, while the board is still untouched."""
+        possible = [self._board] if self._board else [one for one in self._known if one.network == "wifi"]
+        # A released image cannot verify signatures.
+        release = False if self._options.signing_key else self._options.release
+        self._released = _source.choose(possible, release, self._screen.say)
+        if self._board is not None:
+            self._download(self._board)
+
+    def _download(self, board: Board) -> None:
+        if url := self._released.get(board.id):
+            self._screen.say(f"Downloading and verifying {url}...")
+            self._image = firmware.load(url)
+            self._check_image(board, self._image)
+        elif self._options.release:
+            raise _source.no_release([board])
+        elif self._released:
+            self._screen.say(f"The release has no image for {board.id}, so it will be built.")
 
     def _ask_password(self) -> None:
         self._settings = replace(self._settings, password=wifi_password(self._options.wifi))
@@ -93,6 +116,8 @@ class BoardSetup(ABC):
     def _flash(self, former_name: str) -> str:
         """Identifies, builds and flashes. Returns the node name that the board then has."""
         options, port = self._options, self._port
+        if self._image is None:
+            self._choose_source()
         wishes = flashing.Wishes(
             patience_s=options.wait_s,
             ignore_psram=options.ignore_psram,
@@ -103,7 +128,9 @@ class BoardSetup(ABC):
         with connected(port, recipe, wishes.patience_s) as loader:
             with flashing.restarted_on_error(loader):
                 board = self._identify(loader.facts, wishes)
-                if self._image is not None and self._board is None:
+                if self._image is None:
+                    self._download(board)
+                elif self._board is None:
                     self._check_image(board, self._image)
                 commit = self._prepare(board, former_name)
                 image = self._image or firmware.read_for(board, self._build(board), self._known)

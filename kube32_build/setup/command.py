@@ -53,6 +53,11 @@ _PATH = click.Path(path_type=Path)
     metavar="IMAGE",
     help="Flash a release's image archive, as a file or URL, or an image directory, instead of building.",
 )
+@click.option(
+    "--release/--no-release",
+    default=None,
+    help="Flash this version's released image, or build without looking for one (default: ask on a terminal).",
+)
 @sha256_option
 @signing_commands.option
 @click.option(

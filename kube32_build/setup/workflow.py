@@ -83,7 +83,8 @@ class Setup(BoardSetup):
         """Flashing resets the chip without saving its pods."""
         if has_pods(status):
             return True
-        requested = self._options.board or self._options.source or self._options.signing_key
+        options = self._options
+        requested = options.board or options.source or options.signing_key or options.release
         return is_member and not requested and not is_older(status["version"], __version__)
 
     def _prepare(self, board: Board, former_name: str) -> Callable[[], None]:

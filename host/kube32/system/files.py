@@ -34,8 +34,10 @@ else:
 
 if sys.platform == "win32":
     O_NONBLOCK = 0
+    _OUTSIDE_HOME = Path(os.environ.get("SYSTEMDRIVE", "C:") + os.sep)
 else:
     O_NONBLOCK = os.O_NONBLOCK
+    _OUTSIDE_HOME = Path("/var/tmp")
 
 
 def open_fd(path: str | Path, flags: int, mode: int = PRIVATE) -> int:
@@ -210,6 +212,15 @@ def make_private_folder(folder: Path) -> None:
             with suppress(FileExistsError):
                 _windows.make_private_folder(folder)
     folder.mkdir(mode=_PRIVATE_FOLDER, parents=True, exist_ok=True)
+
+
+def private_folder_outside_home(name: str) -> Path:
+    """Creates a private folder whose path does not contain the user's name, unless it exists."""
+    folder = _OUTSIDE_HOME / name
+    make_private_folder(folder)
+    if sys.platform != "win32" and folder.lstat().st_uid != os.geteuid():
+        raise PermissionError(errno.EACCES, "it belongs to another user", str(folder))
+    return folder
 
 
 def restrict_folder(folder: Path) -> None:

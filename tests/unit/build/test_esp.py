@@ -43,7 +43,8 @@ def test_a_build_is_needed_only_after_a_change(sources, tmp_path, monkeypatch):
 
 @pytest.mark.parametrize("variable", ["KUBE32_BUILD_DIR", "PLATFORMIO_CORE_DIR"])
 def test_a_space_in_a_path_is_refused_before_any_download(sources, tmp_path, monkeypatch, variable):
-    monkeypatch.setattr(esp, "_unreachable", pytest.fail)
+    monkeypatch.setattr(esp, "_unreachable", lambda address: None)
+    monkeypatch.setattr(esp.pio, "discard_unusable_environment", pytest.fail)
     monkeypatch.delenv("IDF_PATH", raising=False)
     monkeypatch.setenv("KUBE32_BUILD_DIR", str(tmp_path))
     monkeypatch.setenv(variable, str(tmp_path / "my files"))

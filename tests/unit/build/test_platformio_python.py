@@ -4,6 +4,9 @@ Scripts stand in for the programs, and record their calls.
 """
 
 import json
+import ssl
+import urllib.error
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -60,7 +63,6 @@ def computer(tmp_path, monkeypatch):
 
 
 def test_without_an_older_python_the_remedy_comes_before_any_download(computer, run, usb, monkeypatch):
-    monkeypatch.setattr(esp, "_unreachable", pytest.fail)
     monkeypatch.setattr("kube32_build.device.provisioning.ANSWER_S", 0)
     monkeypatch.setenv("KUBE32_WIFI_PASSWORD", "correct horse")
     chip = new_chip(psram_mb=2)
@@ -114,3 +116,61 @@ def test_an_esp_idf_environment_that_python_3_14_left_is_recreated(computer, run
     record.write_text(json.dumps({"version": "1.0.0", "python_version": version}))
     assert run("build", "devkit").code == 0
     assert record.exists() == is_kept
+
+
+@pytest.mark.parametrize("is_complete", [False, True])
+def test_an_esp_idf_environment_in_which_pip_failed_is_recreated(computer, run, tmp_path, is_complete):
+    computer.add("pio", "exit 1")
+    record = tmp_path / f"core/penv/.espidf-{esp.IDF_VERSION}/pio-idf-venv.json"
+    (record.parent / "bin").mkdir(parents=True)
+    record.write_text("{}")
+    computer.add(record.parent / "bin/python", "echo complete" if is_complete else "exit 1")
+    ended = run("build", "devkit")
+    assert ended.code == 2 and ("run this again to reinstall" in ended.err) != is_complete
+    assert record.exists() == is_complete
+
+
+def test_all_obstacles_are_named_before_the_board_is_reset(computer, run, usb, tmp_path, monkeypatch):
+    monkeypatch.setattr("kube32_build.device.provisioning.ANSWER_S", 0)
+    monkeypatch.setattr("kube32_build.setup.board.connected", lambda *_: pytest.fail("it was reset"))
+    monkeypatch.setattr(esp, "_unreachable", lambda address: "no route")
+    monkeypatch.setenv("KUBE32_BUILD_DIR", str(tmp_path / "my builds"))
+    monkeypatch.setenv("PLATFORMIO_CORE_DIR", str(tmp_path / "my tools"))
+    usb.plug(new_chip())
+    ended = run("setup", "--wifi", "Home")
+    assert ended.code == 2
+    for said in (ended.err, run("doctor").out):
+        assert all(cause in said for cause in ("my builds", "my tools", "Python 3.14", "no route")), said
+
+
+@pytest.mark.parametrize("user", ["two words", "José"])
+def test_an_unsafe_home_folder_is_avoided(computer, run, tmp_path, monkeypatch, user):
+    computer.add("pio", PIO.format(version="3.13").replace('"pio $*"', '"$PWD $PLATFORMIO_CORE_DIR"'))
+    home = tmp_path / user
+    monkeypatch.setenv("HOME", str(home))
+    monkeypatch.delenv("KUBE32_BUILD_DIR")
+    monkeypatch.delenv("PLATFORMIO_CORE_DIR")
+    monkeypatch.setattr("kube32.contract.paths.build_dir", lambda: home / "build")
+    monkeypatch.setattr("kube32.caches.user_dir", lambda: home / "cache/1.0")
+    monkeypatch.setattr("kube32.system.files._OUTSIDE_HOME", tmp_path / "drive")
+    monkeypatch.setattr("kube32_build._folders.locale", SimpleNamespace(getencoding=lambda: "cp1252"))
+    assert run("build", "devkit").code == 0
+    assert run("image", "devkit").code == 0  # a later command finds the build
+    (private,) = (tmp_path / "drive").iterdir()
+    assert private.stat().st_mode & 0o077 == 0
+    assert [Path(used).is_relative_to(private) for used in computer.calls()[0].split()] == [True, True]
+
+
+def test_the_second_registry_mirror_is_enough(computer, run, monkeypatch):
+    computer.add("pio", PIO.format(version="3.13"))
+    monkeypatch.setattr(esp, "_unreachable", {esp.REGISTRY: "no route"}.get)
+    assert run("build", "devkit").code == 0
+
+
+@pytest.mark.parametrize("cause", [ssl.SSLCertVerificationError(1, "no roots"), TimeoutError("timed out")])
+def test_a_probe_that_proves_nothing_does_not_stop_a_build(monkeypatch, cause):
+    def fail(address, timeout):
+        raise urllib.error.URLError(cause)
+
+    monkeypatch.setattr("urllib.request.urlopen", fail)
+    assert esp._unreachable(esp.REGISTRY) is None

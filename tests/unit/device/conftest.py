@@ -78,10 +78,17 @@ class Usb:
 def usb(monkeypatch: pytest.MonkeyPatch) -> Iterator[Usb]:
     """The USB ports of this computer, without what really is there."""
     made = Usb()
+    monkeypatch.setattr("kube32_build.esp._unreachable", lambda address: None)  # for doctor and setup
     for place in ("serial.tools.list_ports.comports", "esp_pylib.serial_ports._comports"):
         monkeypatch.setattr(place, lambda: made.devices)
     yield made
     made.cut()
+
+
+@pytest.fixture
+def can_build(monkeypatch: pytest.MonkeyPatch) -> None:
+    """setup finds no obstacle to a build, whatever tools and network this computer has."""
+    monkeypatch.setattr("kube32_build.esp.obstacles", lambda environment, folder: [])
 
 
 @pytest.fixture

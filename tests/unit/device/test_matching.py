@@ -7,7 +7,7 @@ ESPRESSIF, CP210X = 0x303A, 0x10C4
 
 
 @pytest.fixture
-def setup(run, usb, tmp_path, monkeypatch):
+def setup(run, usb, tmp_path, monkeypatch, can_build):
     """Runs setup without a terminal, up to its first question."""
     monkeypatch.setenv("HOME", str(tmp_path))
     monkeypatch.setenv("KUBE32_WIFI_PASSWORD", "correct horse")

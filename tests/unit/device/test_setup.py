@@ -13,7 +13,7 @@ CP210X = 0x10C4
 
 
 @pytest.fixture
-def refused(run, usb, tmp_path, monkeypatch, three_boards):
+def refused(run, usb, tmp_path, monkeypatch, three_boards, can_build):
     monkeypatch.setenv("HOME", str(tmp_path))
     monkeypatch.setenv("KUBE32_WIFI_PASSWORD", "short")  # the last check before the build
     monkeypatch.delenv("KUBECONFIG", raising=False)

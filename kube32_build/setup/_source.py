@@ -1,0 +1,64 @@
+"""Chooses between a released image and a build, before setup resets the board."""
+
+import os
+import sys
+from collections.abc import Callable, Sequence
+
+import click
+
+from kube32 import __version__
+from kube32_build import _origin, boards, esp, images, project
+from kube32_build.boards import Board
+from kube32_build.device.errors import DeviceError, Exit
+
+_Say = Callable[[str], None]
+
+
+def choose(possible: Sequence[Board], release: bool | None, say: _Say) -> dict[str, str]:
+    """Returns the released images to use, by board ID, or nothing for a build. Raises DeviceError.
+
+    `possible` are the boards that may be connected, and `release` is the flag --release, if it was given.
+    """
+    released = {} if release is False else _released(possible)
+    if release and not released:
+        raise no_release(possible)
+    if released and (release or _accepts(released, say)):
+        return released
+    _check_tools(possible, say)
+    return {}
+
+
+def no_release(possible: Sequence[Board]) -> DeviceError:
+    """The error for --release without an image."""
+    if address := _origin.repository():
+        which = f" for this definition of {possible[0].id}" if len(possible) == 1 else ""
+        cause = f"no image of version {__version__}{which} was found at {address}"
+    else:
+        cause = f"the repository of this installation is unknown; set {_origin.VARIABLE}"
+    return DeviceError(f"--release: {cause}. Nothing was written", Exit.INPUT)
+
+
+def _released(possible: Sequence[Board]) -> dict[str, str]:
+    """A user's board file may replace a shipped one, whose image would then drive other pins."""
+    shipped = boards.names()
+    unchanged = {board.id for board in possible if board.id in shipped and board == boards.board(board.id)}
+    return {name: url for name, url in _origin.released_images().items() if name in unchanged}
+
+
+def _accepts(released: dict[str, str], say: _Say) -> bool:
+    folder = next(iter(released.values())).rpartition("/")[0]
+    offer = f"Firmware {__version__} is released at {folder}"
+    if sys.stdin.isatty():
+        return click.confirm(f"{offer}. Flash it instead of building?", default=True, err=True)
+    say(f"{offer}. To flash it instead of building, add --release.")
+    return False
+
+
+def _check_tools(possible: Sequence[Board], say: _Say) -> None:
+    folders = [project.default_folder(board) for board in possible]
+    if not folders or not (obstacles := esp.obstacles(os.environ, folders[0])):
+        return
+    problem = "this computer cannot build the firmware:" + "".join(f"\n- {one}" for one in obstacles)
+    if not any(map(images.built_programs, possible, folders)):
+        raise DeviceError(f"{problem}\nThe board was not changed. --from IMAGE needs no build", Exit.INPUT)
+    say(f"warning: {problem}\nAn earlier build will be used if it is up to date.")
