@@ -183,6 +183,7 @@ def _wrapped(board: Board) -> list[str]:
         "memmove",
         "poll",
         "mbedtls_strerror",
+        "esp_reset_reason",
         *(("heap_caps_aligned_alloc", "sdmmc_init_spi_crc") if "sd" in board.components else ()),
         *(("lwip_connect",) if board.is_emulated else ()),
         *(("mmu_hal_unmap_region", "spi_flash_check_and_flush_cache") if _is_emulated_s3(board) else ()),

@@ -1,4 +1,4 @@
-// Translates ESP-IDF's reset reasons.
+// Translates ESP-IDF's reset reasons, and remembers a brownout.
 #include "reset.hpp"
 
 #include <esp_app_desc.h>
@@ -13,15 +13,26 @@ namespace kube32::board {
 namespace {
 
 RTC_NOINIT_ATTR uint32_t last_image; // survives a reset, and is random after a power cut
+RTC_NOINIT_ATTR uint32_t supply;
+constexpr uint32_t weak_supply = 0x4B333242; // "K32B": there has been a brownout since power-on
 
 } // namespace
+
+extern "C" esp_reset_reason_t __real_esp_reset_reason();
+
+// ESP-IDF lowers the transmit power only in the boot after a brownout. This keeps it low until the next
+// power cut, or each restart would repeat the brownout, and so roll back every OTA update.
+extern "C" esp_reset_reason_t __wrap_esp_reset_reason() {
+    return supply == weak_supply ? ESP_RST_BROWNOUT : __real_esp_reset_reason();
+}
 
 node::Reset read_reset() {
     uint32_t image = 0;
     std::memcpy(&image, esp_app_get_description()->app_elf_sha256, sizeof image);
     const bool is_new_image = std::exchange(last_image, image) != image;
-    switch (esp_reset_reason()) {
+    switch (__real_esp_reset_reason()) {
     case ESP_RST_POWERON:
+        supply = 0;
         return node::Reset::power_on;
     case ESP_RST_SW:
         return node::Reset::software;
@@ -37,6 +48,7 @@ node::Reset read_reset() {
         return node::Reset::watchdog;
     case ESP_RST_BROWNOUT:
     case ESP_RST_PWR_GLITCH:
+        supply = weak_supply;
         return node::Reset::brownout;
     default:
         return node::Reset::other;

@@ -116,6 +116,11 @@ def test_spi_without_a_free_controller_toggles_the_pins_in_each_mode(folders, tm
     assert lsb_first == "23 1d, 4e, 0, 121"
 
 
+def test_the_transmit_power_stays_low_from_a_brownout_until_a_power_cut(folders, tmp_path):
+    boots = model("brownout", ["reset.cpp"], folders, tmp_path)("power", "brownout", "restart", "power")
+    assert boots == ["full", "low crash", "low", "full"]
+
+
 def test_mapped_flash_stays_correct_on_qemus_mmu(folders, tmp_path):
     without, wrapped = model("qemu_flash", ["qemu_flash.cpp"], folders, tmp_path)()
     assert without == "image -1 -1, unmapped 1; data 14 15 16"

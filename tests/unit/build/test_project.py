@@ -305,6 +305,10 @@ def test_a_sockets_mailbox_holds_a_window_of_the_smallest_segments(name):
     assert int(options["CONFIG_LWIP_TCP_WND_DEFAULT"]) <= segments * (tcp.SMALL_MTU - 40)
 
 
+def test_esp_idf_lowers_the_transmit_power_after_a_brownout():
+    assert _options("cardputer")["CONFIG_ESP_PHY_REDUCE_TX_POWER"] == "y"
+
+
 def test_the_event_task_has_a_kib_more_stack_than_by_default():
     assert int(_options("cardputer")["CONFIG_ESP_SYSTEM_EVENT_TASK_STACK_SIZE"]) >= 2304 + 1024
 
