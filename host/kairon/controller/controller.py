@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Awaitable, Callable
 
+from kairon.controller._admitted import is_admitted, oldest_first
 from kairon.controller.budgets import Evacuation
 from kairon.controller.claims import Claims
 from kairon.controller.drain import DrainGuards
@@ -66,6 +67,8 @@ class Controller:
             for watch in watches:
                 self._tasks.spawn(watch.run, name=f"watch {watch.kind}")
             await asyncio.gather(*(watch.synced.wait() for watch in watches))
+            for machine in oldest_first(view.machines()):
+                self._queue.add(("Machine", key_of(machine)))
             view.watches["Machine"].subscribe(self._on_machine)
             view.watches["MachineMigration"].subscribe(self._on_migration)
             view.watches["MachineMigration"].subscribe(self._metrics.on_migration, replay=False)
@@ -96,7 +99,7 @@ class Controller:
                 self._queue.add(("MachineMigration", key_of(migration)))
         if kind == "DELETED" or holder_of(machine) != holder_of(old or {}):
             self._update_drain_guards()
-        if kind == "DELETED":
+        if kind == "DELETED" or (is_admitted(old or {}) and not is_admitted(machine)):
             self._wake_waiting()
         self._tally()
 
@@ -148,7 +151,7 @@ class Controller:
 
     def _wake_waiting(self) -> None:
         """Something has changed that may help those who wait: for a node, for their turn, for a budget."""
-        for machine in self.view.machines():
+        for machine in oldest_first(self.view.machines()):
             waits = status_of(machine).get("phase") == "Pending" or refusal_of(machine)
             if waits or not spec_of(machine).get("nodeName"):
                 self._queue.add(("Machine", key_of(machine)))

@@ -2,7 +2,8 @@
 
 from collections.abc import Callable, Iterable, Iterator
 
-from kairon.kinds.machine import Impossible, charged_size, node_of, requested_size, wants_power
+from kairon.controller._admitted import is_admitted
+from kairon.kinds.machine import Impossible, charged_size, requested_size
 from kairon.kinds.tables import words
 from kube32.client.objects import Obj, key_of, name_of, namespace_of, spec_of, to_int, to_millis
 
@@ -15,7 +16,7 @@ def used(machines: Iterable[Obj], namespace: str, but: tuple[str, str] = ("", ""
     for machine in machines:
         if namespace_of(machine) != namespace or key_of(machine) == but:
             continue
-        if node_of(machine) and wants_power(machine):
+        if is_admitted(machine):
             try:
                 own_cores, own_mib = charged_size(machine)
             except Impossible:

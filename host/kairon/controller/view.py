@@ -4,6 +4,7 @@ import json
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
+from kairon.controller._admitted import is_admitted
 from kairon.kinds.machine import machine_of, node_of, nodes_of, wants_power
 from kairon.kinds.tables import (
     BUDGET,
@@ -32,6 +33,7 @@ class Settings:
     migrations_per_node: int = 0
     evacuate_cordoned: bool = False
     cilium_policy_sync: bool = False
+    pause_image: str = "registry.k8s.io/pause:3.10"
 
 
 class View:
@@ -140,13 +142,11 @@ class View:
         return found if isinstance(found, dict) else {}
 
     def placed(self) -> Iterator[tuple[str, Obj]]:
-        """Yields (node, machine) for whatever takes room on a node: machines that are on or will be, and those that
-        are on their way, at both ends.
-        """
+        """Yields (node, machine) for each admitted machine, and for both ends of a migration."""
         coming = {machine_of(m): nodes_of(m)[1] for m in self.migrations() if phase_of(m).active}
         for machine in self.machines():
             node, target = node_of(machine), coming.get(key_of(machine), "")
-            if node and wants_power(machine):
+            if is_admitted(machine) or (target and node and wants_power(machine)):
                 yield node, machine
             if target and target != node:
                 yield target, machine

@@ -139,9 +139,10 @@ async def test_a_quota_holds_for_machines_that_are_made_at_once_and_for_starts(w
     assert world.on(first) == []
 
     async def counted() -> bool:
-        return (await world.client.get(QUOTA, "small", "default")).get("status", {}).get("usedMachines") == 3
+        return (await world.client.get(QUOTA, "small", "default")).get("status", {}).get("usedMachines") == 2
 
-    # The third one has its node, and would like to run.
+    await asyncio.sleep(5)
+    # The third one still names its node, but was refused.
     await eventually(counted)
 
 
