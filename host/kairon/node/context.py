@@ -38,6 +38,8 @@ class Options:
     # users, admins or off.
     exec_access: str = "users"
     relay: bool = True
+    # The runtime's directory, which outlasts the agent's Pod.
+    root: Path | None = None
 
 
 @dataclass(frozen=True, slots=True)

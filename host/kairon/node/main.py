@@ -85,7 +85,9 @@ class Agent:
         context.told[NAMES.ann_relay] = await self._relay.start() if options.relay else RELAY_OFF
         if options.health_port:
             await context.health.serve(options.address, options.health_port)
-        context.told[NAMES.ann_instance] = await take_name(context.client, options.node, options.state)
+        context.told[NAMES.ann_instance] = await take_name(
+            context.client, options.node, options.state, options.root
+        )
         if self._register is not None:
             labels, size = self._register.labels, self._register.size
             self._tasks.spawn(keep_node, context.client, options.node, options.address, labels, size)
@@ -349,6 +351,7 @@ def main(
         console=not no_console,
         exec_access=exec_access,
         relay=not no_relay,
+        root=root,
         csi_drivers=drivers,
         csi_secret_namespace=third_party_csi_secret_namespace,
     )

@@ -30,11 +30,15 @@ _NODE_LEASE_S = 5.0
 _ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
 
-async def take_name(client: ApiClient, node: str, state: Path) -> str:
+async def take_name(client: ApiClient, node: str, state: Path, root: Path | None = None) -> str:
     """Returns what tells this computer from others, once no other one has the node: both would run its machines."""
+    state.mkdir(parents=True, exist_ok=True, mode=0o700)
     file = state / "instance"
+    if not file.exists() and root is not None and os.access(root, os.W_OK):
+        # The chart's default state directory is lost with each Pod.
+        file = root / "node" / "instance"
     if not file.exists():
-        state.mkdir(parents=True, exist_ok=True, mode=0o700)
+        file.parent.mkdir(exist_ok=True, mode=0o700)
         files.write(file, secrets.token_hex(16).encode())
     own = file.read_text(encoding="ascii")
     while True:
@@ -43,7 +47,7 @@ async def take_name(client: ApiClient, node: str, state: Path) -> str:
                 return own
             _LOG.error(
                 "another host is already registered as node %s: choose a different --name; "
-                "if this host has a new --state directory, wait for its previous Lease to expire",
+                "if this host has a new --root or --state directory, wait for its previous Lease to expire",
                 node,
             )
         except ApiError as error:
