@@ -39,7 +39,8 @@ class DrainGuards:
                 deleted = await client.get("Pod", name_of(pod), NAMES.drain_namespace)
                 await remove_finalizer(Written(client, "Pod"), deleted, NAMES.drain_guard)
         for node in occupied.values():
-            await client.create("Pod", _placeholder(node), NAMES.drain_namespace)
+            pod = _placeholder(node, self._view.settings.pause_image)
+            await client.create("Pod", pod, NAMES.drain_namespace)
         return _RESYNC_S if enabled else None
 
     def _occupied(self) -> dict[str, Obj]:
@@ -49,7 +50,7 @@ class DrainGuards:
         return {name: node for (_, name), node in view.nodes.items.items() if name in names}
 
 
-def _placeholder(node: Obj) -> Obj:
+def _placeholder(node: Obj, image: str) -> Obj:
     # Drain demands --force for a pod without a controller.
     owner = {
         "apiVersion": "v1",
@@ -77,8 +78,6 @@ def _placeholder(node: Obj) -> Obj:
             "nodeName": name_of(node),
             "automountServiceAccountToken": False,
             "tolerations": [{"operator": "Exists"}],
-            "containers": [
-                {"name": "pause", "image": "registry.k8s.io/pause:3.10", "securityContext": restricted}
-            ],
+            "containers": [{"name": "pause", "image": image, "securityContext": restricted}],
         },
     }

@@ -44,6 +44,11 @@ _PATH = click.Path(path_type=Path)
     help="Migrate machines off every cordoned node, and make kubectl drain wait for them.",
 )
 @click.option(
+    "--pause-image",
+    default=Settings().pause_image,
+    help="Image of the placeholder pods that make kubectl drain wait.",
+)
+@click.option(
     "--cilium-policy-sync",
     is_flag=True,
     help="Mirror MachineNetworkPolicies with spec.cilium.sync into CiliumNetworkPolicies.",
@@ -69,10 +74,13 @@ def main(
     health_port: int,
     identity: str,
     cilium_policy_sync: bool = False,
+    pause_image: str = Settings().pause_image,
 ) -> None:
     """Schedule Machines and coordinate their migrations."""
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s")
-    settings = Settings(max_migrations, max_migrations_per_node, evacuate_cordoned, cilium_policy_sync)
+    settings = Settings(
+        max_migrations, max_migrations_per_node, evacuate_cordoned, cilium_policy_sync, pause_image
+    )
     try:
         name = identity or f"{socket.gethostname()}_{os.getpid()}"
         asyncio.run(_run(kubeconfig, settings, name, health_host, health_port))

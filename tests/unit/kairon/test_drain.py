@@ -14,11 +14,12 @@ async def pods_on(world, node):
 
 @pytest.mark.parametrize("end", ["migrated", "deleted", "disabled"])
 async def test_an_evicted_placeholder_stays_until_the_node_is_empty(world, end):
-    controller = await world.control(evacuate_cordoned=True)
+    controller = await world.control(evacuate_cordoned=True, pause_image="own/pause")
     await world.node("a", live=False)
     await world.machine("web", image=None, runtime={"kernel": "disk.img"})
     await world.reach("web", "Running")
     (pod,) = await pods_on(world, "a")
+    assert pod["spec"]["containers"][0]["image"] == "own/pause"
     await world.client.patch("Node", "a", {"spec": {"unschedulable": True}})
     await world.client.delete("Pod", pod["metadata"]["name"], pod["metadata"]["namespace"], grace_s=0)
     assert [one["metadata"]["uid"] for one in await pods_on(world, "a")] == [pod["metadata"]["uid"]]

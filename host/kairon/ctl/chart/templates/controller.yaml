@@ -7,6 +7,7 @@
   (print "--max-migrations-per-node=" .Values.migration.maxConcurrentPerNode)
 }}
 {{- if .Values.controller.evacuateCordoned }}{{ $args = append $args "--evacuate-cordoned" }}{{ end }}
+{{- with .Values.controller.pauseImage }}{{ $args = append $args (print "--pause-image=" .) }}{{ end }}
 {{- if .Values.network.ciliumPolicySync.enabled }}
   {{- $args = append $args "--cilium-policy-sync" }}
   {{- include "kairon.role" (list "controller" "" (list "cilium.io ciliumnetworkpolicies get,create,update,delete")) }}
