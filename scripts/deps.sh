@@ -8,13 +8,15 @@ base="python3 python3-venv python3-dev git curl ca-certificates"
 native="cmake g++ gcc make libmbedtls-dev doctest-dev"
 sanitizers="clang lld libclang-rt-dev llvm"
 machines="qemu-system-x86 qemu-utils qemu-block-extra libaio-dev libibverbs1 librdmacm1"
-machines="$machines iproute2 nftables conntrack e2fsprogs openssh-client"
+machines="$machines iproute2 nftables conntrack e2fsprogs openssh-client ovmf bzip2 xz-utils zstd"
 linters="clang-tidy shellcheck"
 tests="ccache wabt mmdebstrap cargo libstd-rust-dev-wasm32"
 tests="$tests wasi-libc libc++-dev-wasm32 libclang-rt-dev-wasm32 wrk valgrind"
 # The Xtensa test toolchain is built from files of Debian 12 (kube32_build/toolchain.yaml).
 bookworm="binutils-source binutils-xtensa-lx106 gcc-12-source gcc-xtensa-lx106 libstdc++-arm-none-eabi-dev patchelf
-    picolibc-xtensa-lx106-elf qemu-system-misc xz-utils lld-14"
+    picolibc-xtensa-lx106-elf qemu-system-misc lld-14"
+# For the container tools of `make kairon-kubelet`.
+bookworm="$bookworm libdevmapper1.02.1 libgpgme11 libsubid4 libyajl2"
 
 packages="$base $native $sanitizers $linters $machines $tests"
 if grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release; then packages="$packages $bookworm"; fi

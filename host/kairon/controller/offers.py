@@ -1,6 +1,7 @@
 """Whether a runtime can run a machine or receive it live, by the capabilities that its agent reports."""
 
 from kairon.controller.nodes import Refusal
+from kairon.kinds import _boot
 from kairon.kinds.machine import attached_volumes, backend_of, cpu_model, lost_cpu_features
 from kube32.client.objects import Obj, status_of
 
@@ -34,7 +35,12 @@ def missing_hardware(target: Obj, machine: Obj, source: Obj | None = None) -> st
 
 
 def cpu_refusal(target: Obj, machine: Obj, *, recreated: bool = False) -> Refusal | None:
-    """Refuses a node that lacks the machine's CPU model. A node that reports no models decides for itself."""
+    """Refuses a node that lacks the machine's firmware, disk size or CPU model.
+
+    A node that reports no models decides on the model itself.
+    """
+    if missing := _boot.missing_feature(target, machine, recreated=recreated):
+        return "placement_hardware", (("missing", missing),)
     model = cpu_model(machine, recreated=recreated)
     if model and model not in target.get("cpuModels", [model]):
         return "placement_hardware", (("missing", f"CPU model {model}"),)

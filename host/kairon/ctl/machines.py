@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from kairon.ctl.cluster import Cluster, error_text
 from kairon.ctl.errors import CtlError
+from kairon.kinds import _boot
 from kairon.kinds.machine import (
     Impossible,
     cpus,
@@ -143,6 +144,8 @@ class NewMachine:
     cpu_model: str = ""
     # Which of `cpu` and `memory` override the instance type.
     overrides: Sequence[str] = ()
+    disk_size: str = ""
+    firmware: str = ""
 
 
 def _kept(obj: Obj) -> Obj:
@@ -192,10 +195,17 @@ def manifest(name: str, namespace: str, new: NewMachine) -> Obj:
     if new.instance_type:
         resources = {key: resources[key] for key in (*new.overrides, "cpuPinning")}
     spec = {
-        "image": _image(new.image) if new.image else None,
+        "image": _image(new.image) | _kept({"diskSize": new.disk_size}) if new.image else None,
         "instanceTypeName": new.instance_type,
         "resources": _kept(resources),
-        "runtime": _kept({"kernel": new.kernel, "backend": new.backend, "cpuModel": new.cpu_model}),
+        "runtime": _kept(
+            {
+                "kernel": new.kernel,
+                "backend": new.backend,
+                "cpuModel": new.cpu_model,
+                "firmware": new.firmware,
+            }
+        ),
         "network": _kept(
             {"mode": "tap" if new.tap else "", "forwards": [_forward(text) for text in new.forwards]}
         ),
@@ -216,6 +226,8 @@ def manifest(name: str, namespace: str, new: NewMachine) -> Obj:
         spec["sandbox"] = sandbox
     elif not (new.image or new.kernel or new.claim):
         raise CtlError("nothing to boot from: pass --image, --kernel or --claim", 2)
+    if new.disk_size and not new.image:
+        raise CtlError("--disk-size needs --image; a PVC has the size of its request", 2)
     if new.tap and new.forwards:
         raise CtlError(
             "--forward needs --network user: with --network tap, connect to the guest's own IP address", 2
@@ -227,6 +239,7 @@ def manifest(name: str, namespace: str, new: NewMachine) -> Obj:
         "spec": spec,
     }
     try:
+        _boot.disk_size_mib(machine)
         for key, check in (("cpu", cpus), ("memory", memory_mib)):
             if resources.get(key) or not (new.template or new.instance_type):
                 check(machine)

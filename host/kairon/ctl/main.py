@@ -88,6 +88,12 @@ def doctor(target: Target) -> None:
     show_default=False,
     help="Disk image: a file in the node's image directory, or URL#sha256:DIGEST.",
 )
+@click.option("--disk-size", help="Size of the local disk, such as 20Gi.  [default: that of the image]")
+@click.option(
+    "--firmware",
+    type=click.Choice(["bios", "uefi"]),
+    help="Guest firmware.  [default: uefi for an image that needs it, otherwise bios]",
+)
 @click.option(
     "--claim",
     multiple=True,
@@ -198,6 +204,8 @@ def create(
     http_port: Sequence[int] = (),
     egress: bool = False,
     cpu_model: str = "",
+    disk_size: str | None = None,
+    firmware: str | None = None,
 ) -> None:
     """Create a machine and wait until it is running."""
     source = click.get_current_context().get_parameter_source
@@ -213,6 +221,8 @@ def create(
         claim=claims[0],
         more_claims=claims[1:],
         cpu_model=cpu_model,
+        disk_size=disk_size or "",
+        firmware=firmware or "",
         kernel=kernel,
         backend=backend,
         node=node,

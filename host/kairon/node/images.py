@@ -14,7 +14,11 @@ from kube32.client.queue import NotYet
 from kube32.client.tasks import Tasks
 from kube32.formats.disk import commit_file
 
-_ENDINGS = ("", ".qcow2", ".img", ".raw")
+_ENDINGS = tuple(
+    disk + compression
+    for compression in ("", ".xz", ".gz", ".zst", ".bz2")
+    for disk in ("", ".qcow2", ".img", ".raw", ".vmdk", ".vhdx", ".vhd", ".vdi")
+)
 CATALOG = "catalog"
 _DOWNLOADS = "downloads"
 _BLOCK = 1 << 20

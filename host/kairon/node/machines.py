@@ -24,6 +24,7 @@ from kairon.kinds.machine import (
 from kairon.kinds.network import address_of, wants_tap
 from kairon.kinds.tables import MACHINE, NAMES, TEXTS, action, phase_of, ready_text, words
 from kairon.node import network
+from kairon.node._boot_volume import misplaced_format
 from kairon.node.bound_volumes import BoundVolumes
 from kairon.node.context import Context
 from kairon.node.devices import Devices
@@ -69,6 +70,7 @@ _VM_FIELDS = (
     "machineType",
     "accelerator",
     "cpuVendor",
+    "firmware",
     "pendingChanges",
 )
 _RESTART_FIRST_S = 10.0
@@ -362,6 +364,8 @@ class Machines:
             await self._confirm(machine)
             if fields := ineffective_fields(machine):
                 self._context.events.record(machine, TEXTS["fields_ignored"], fields=", ".join(fields))
+            if found := await asyncio.to_thread(misplaced_format, request):
+                self._context.events.record(machine, TEXTS["boot_volume_not_raw"], found=found)
             return await runtime.create(request)
         if verb == "delete":
             deleted = await runtime.delete(record)
@@ -469,7 +473,8 @@ class Machines:
             status["cpuVendor"] = record.cpu_vendor or None
             # It outlasts the VM, so that the next one gets the same model.
             status["cpuModel"] = record.cpu_model or None
-            status["ownDisk"] = bool(record.request.get("image"))
+            status["firmware"] = "uefi" if record.has_uefi else None
+            status["ownDisk"] = bool(record.request.get("image")) or record.has_uefi
             volumes = record.request.get("volumes") or []
             status["claims"] = [disks.claim_in(one) for one in volumes]
             status["volumes"] = [

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from typing import Any
 
-from kairon.kinds import disks
+from kairon.kinds import _boot, disks
 from kairon.kinds.machine import (
     Impossible,
     backend_of,
@@ -76,6 +76,8 @@ def request_for(machine: Obj, parts: Parts) -> Obj:
             "tenant": spec.get("tenant"),
             "backend": "" if backend == "auto" else backend,
             "image": parts.image,
+            "disk_size_mib": _boot.disk_size_mib(machine) or None,
+            "firmware": _boot.firmware(machine),
             "kernel": parts.kernel,
             "cpu_model": specified_cpu_model(machine) or parts.cpu_model,
             "vcpus": cpus(machine),
@@ -156,6 +158,14 @@ def host_limits(limits: Obj) -> Obj:
     return _kept({theirs: limits.get(ours) for ours, theirs in names.items()})
 
 
+def _disk_size(machine: Obj) -> int | None:
+    """None for an invalid size, which must not fail a machine that already runs."""
+    try:
+        return _boot.disk_size_mib(machine)
+    except Impossible:
+        return None
+
+
 def changed_since(machine: Obj, request: Obj, cpu_model: str = "") -> list[str]:
     """Returns the fields of the spec that count only when a machine is made, and have changed since then."""
     spec = spec_of(machine)
@@ -167,6 +177,8 @@ def changed_since(machine: Obj, request: Obj, cpu_model: str = "") -> list[str]:
     pairs = {
         "spec.volumes": (claims, has_claims),
         "spec.image": (has_image if image is None else image, has_image),
+        "spec.image.diskSize": (_disk_size(machine), request.get("disk_size_mib") or 0),
+        "spec.runtime.firmware": (_boot.firmware(machine), request.get("firmware") or ""),
         "spec.runtime.cpuModel": (specified_cpu_model(machine) or cpu_model, cpu_model),
         "spec.network.mode": (now["mode"], then.get("mode", "user")),
         "spec.network.staticNetwork": (

@@ -54,6 +54,7 @@ class Record:
     forced_off: str = ""
     storage_error: str = ""
     cpu_vendor: str = ""
+    has_uefi: bool = False
 
     @property
     def state(self) -> str:
@@ -84,6 +85,7 @@ class Record:
             memory_mib=mib,
             machine_type=str(now.get("machine_type") or ""),
             accelerator=str(now.get("accelerator") or ""),
+            has_uefi=any(disk.get("kind") == "nvram" for disk in now.get("disks") or ()),
             cpu_model=str(now.get("cpu_model") or ""),
         )
 
@@ -159,7 +161,13 @@ class Runtime:
     async def create(self, request: Obj) -> Record:
         """Makes and starts a machine; the same one if it is there already."""
         path = "/v1/sandboxes" if "sandbox" in request else "/v1/vms"
-        return Record.of(await self._call("POST", path, request))
+        try:
+            return Record.of(await self._call("POST", path, request))
+        except TimeoutError:
+            # The daemon may still be copying or converting the image.
+            if (record := await self.find(request["name"])).id:
+                return record
+            raise
 
     async def templates(self) -> list[Record]:
         """Returns the name and request of every sandbox template."""

@@ -59,7 +59,7 @@ def keep(digest: str, folder: Path, candidates: Iterable[Path] = ()) -> Path | N
     with _locks.setdefault(digest, threading.Lock()):
         if copy.exists():
             return copy
-        for kind in ("vms", "templates"):
+        for kind in ("vms", "templates", "conversions"):
             for other in folder.parent.parent.glob(f"{kind}/*/{copy.name}"):
                 with suppress(OSError):  # deleted meanwhile, or on another file system
                     copy.hardlink_to(other)

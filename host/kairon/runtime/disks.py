@@ -15,26 +15,37 @@ _QCOW2 = b"QFI\xfb"
 _digests: dict[tuple[int, ...], str] = {}
 
 
-async def overlay(name: str, image: Path, path: Path) -> Disk:
-    """A new disk on an image. Raises BadRequest for an image that names other files of the node."""
+async def overlay(name: str, image: Path, path: Path, size: int = 0, base: str = "") -> Disk:
+    """A new disk on a raw or qcow2 image, by default with the image's size and digest.
+
+    Raises BadRequest for an image that names other files of the node, or is larger than `size`.
+    """
     kind = await asyncio.to_thread(_format, image)
     facts = await _facts(image, kind)
-    details = facts.get("format-specific", {}).get("data", {})
-    if "backing-filename" in facts or "data-file" in details:
+    if other := _other_file(facts):
+        raise BadRequest(f"image {image} {_not_self_contained(other)}")
+    least = int(facts["virtual-size"])
+    size = size or least
+    if size < least:
         raise BadRequest(
-            f"image {image} is not self-contained: it needs "
-            f"{facts.get('backing-filename') or details['data-file']}; "
-            "if you trust the image, flatten it with qemu-img convert"
+            f"a disk of {size >> 20} MiB is smaller than its image: "
+            f"raise spec.image.diskSize to at least {-(-least >> 20)}Mi"
         )
-    size = int(facts["virtual-size"])
     await _create(path, size, image, kind)
-    return Disk(
-        name=name,
-        kind="own",
-        path=str(path),
-        format="qcow2",
-        size=size,
-        base=await asyncio.to_thread(digest, image),
+    base = base or await asyncio.to_thread(digest, image)
+    return Disk(name=name, kind="own", path=str(path), format="qcow2", size=size, base=base)
+
+
+def _other_file(facts: dict[str, Any]) -> str:
+    """A further file that an image refers to, "" if it has none."""
+    details = facts.get("format-specific", {}).get("data", {})
+    extents = [one["filename"] for one in details.get("extents", ()) if one["filename"] != facts["filename"]]
+    return str(facts.get("backing-filename") or details.get("data-file") or next(iter(extents), ""))
+
+
+def _not_self_contained(other: str) -> str:
+    return (
+        f"is not self-contained: it needs {other}; if you trust the image, flatten it with qemu-img convert"
     )
 
 

@@ -52,6 +52,7 @@ class Machines:
     async def open(self) -> None:
         """Finds the machines of a former daemon, with those that still run."""
         self.root.mkdir(parents=True, exist_ok=True, mode=0o700)
+        shutil.rmtree(self.root.with_name("conversions"), ignore_errors=True)
         await self.taps.open()
         for folder in sorted(self.root.iterdir()):
             if not _is_identity(folder.name):

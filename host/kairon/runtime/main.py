@@ -122,6 +122,12 @@ class Daemon:
     f"[default: {COMMON_MACHINE_TYPE}, or else this QEMU's newest]",
 )
 @click.option(
+    "--max-image-gib",
+    type=click.IntRange(min=1),
+    default=Host().max_image_gib,
+    help="Largest size to which an image is decompressed or converted.",
+)
+@click.option(
     "--address",
     default="127.0.0.1",
     help="IP address of this node on which forwarded guest ports and incoming migrations listen. "
@@ -201,6 +207,7 @@ def main(
     tap_dns: Sequence[str] = (),
     cgroup_parent: Path | None = None,
     machine_type: str = "",
+    max_image_gib: int = Host().max_image_gib,
 ) -> None:
     """Manage a node's QEMU processes.
 
@@ -222,6 +229,7 @@ def main(
         accelerator="" if accelerator == "auto" else accelerator,
         ports=_ports(migration_ports),
         machine_type=machine_type,
+        max_image_gib=max_image_gib,
     )
     daemon = Daemon(
         root, Fake() if vmm == "fake" else Qemu(host), listen, adapter_socket, token, uplink=uplink

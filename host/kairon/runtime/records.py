@@ -20,12 +20,12 @@ _LONGEST_KEY = 26
 
 
 class Disk(Strict):
-    """A drive as the guest sees it. `kind`: own (in the machine's folder, on an image), volume or seed. `base`: the
-    image's SHA-256.
+    """A drive as the guest sees it. `kind`: own (in the machine's folder, on an image), volume, seed or nvram
+    (UEFI variables). `base`: the image's SHA-256, with a suffix if it was converted.
     """
 
     name: str
-    kind: Literal["own", "volume", "seed"]
+    kind: Literal["own", "volume", "seed", "nvram"]
     path: str
     format: Literal["qcow2", "raw"]
     size: int = 0

@@ -187,6 +187,16 @@ class VmRequest(Strict):
     sandbox: Sandbox | None = None
     # The node's default if empty.
     cpu_model: str = ""
+    # That of the image if 0.
+    disk_size_mib: Annotated[int, Field(ge=0, le=64 << 20)] = 0
+    # Chosen by the image's partitions if empty.
+    firmware: Literal["", "bios", "uefi"] = ""
+
+    @model_serializer(mode="wrap")
+    def _without_unused(self, serialize: SerializerFunctionWrapHandler) -> dict[str, Any]:
+        """Older runtimes refuse unknown fields."""
+        optional = ("disk_size_mib", "firmware")
+        return {name: value for name, value in serialize(self).items() if value or name not in optional}
 
     @property
     def template(self) -> str:
@@ -201,6 +211,8 @@ class VmRequest(Strict):
             raise ValueError("a sandbox needs a kernel or a template")
         for feature, given in (
             ("PCI devices", self.vfio_devices),
+            ("UEFI", self.firmware == "uefi"),
+            ("another disk size than its template", self.template and self.disk_size_mib),
             ("CPU hotplug (a maximum CPU count)", self.max_vcpus),
             ("memory hotplug (a maximum memory size)", self.max_memory_mib),
             (f"network mode {self.network.mode}", self.network.mode != "user"),
@@ -220,6 +232,8 @@ class VmRequest(Strict):
                 f"max_memory_mib {self.max_memory_mib} is less than memory_mib {self.memory_mib}: "
                 "raise it (spec.resources.maxMemory)"
             )
+        if self.disk_size_mib and not self.image:
+            raise ValueError("disk_size_mib (spec.image.diskSize) requires an image")
         if not (self.image or self.kernel or self.volumes or self.template):
             raise ValueError("nothing to boot from: image, kernel or volumes is required")
         return self

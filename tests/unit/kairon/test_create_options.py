@@ -77,3 +77,16 @@ async def test_every_claim_must_exist(world):
     with pytest.raises(CtlError, match="typo not found"):
         await machines.create(Cluster(world.client, "default"), "db", new, 0)
     assert await world.client.find(MACHINE, "db", "default") is None
+
+
+def test_the_disk_size_and_the_firmware_are_set(spec_of):
+    spec = spec_of("--image a --disk-size 20Gi --firmware uefi")
+    assert (spec["image"], spec["runtime"]) == ({"path": "a", "diskSize": "20Gi"}, {"firmware": "uefi"})
+
+
+@pytest.mark.parametrize(
+    ("line", "cause"), [("--image a --disk-size 20", "20Gi"), ("--claim a --disk-size 1Gi", "needs --image")]
+)
+def test_an_unusable_disk_size_is_refused(spec_of, line, cause):
+    with pytest.raises(CtlError, match=cause):
+        spec_of(line)

@@ -39,6 +39,7 @@ spec:
                   properties:
                     path: {type: string, minLength: 1, description: "Path relative to the node's image directory."}
                     digest: {type: string, pattern: "^sha256:[0-9a-f]{64}$", description: "Expected digest of the image."}
+                    diskSize: {x-kubernetes-int-or-string: true, description: "Size of the local disk, such as 20Gi; at least that of the image, which is the default. Fixed at creation."}
                     catalogName: {type: string, minLength: 1, description: "Name of an image on the node, without its extension."}
                     source:
                       type: object
@@ -71,11 +72,12 @@ spec:
                         pidsMax: {type: integer, format: int64, minimum: 1, description: "Maximum number of QEMU threads."}
                 runtime:
                   type: object
-                  description: "Hypervisor, CPU model and direct kernel boot."
+                  description: "Hypervisor, CPU model, firmware and direct kernel boot."
                   default: {}
                   properties:
                     backend: {type: string, default: auto, enum: [auto, qemu, cloud-hypervisor, firecracker, flux-vm], description: "Hypervisor. Only auto and qemu are supported."}
                     cpuModel: {type: string, description: "Guest CPU: x86-64-v2, x86-64-v3, x86-64-v4 or a named QEMU model. The default is status.cpuModel, or an x86-64-v2 model for a new machine."}
+                    firmware: {type: string, enum: [bios, uefi], description: "The default is uefi for an image with an EFI system partition and no BIOS boot code, and otherwise bios. Fixed at creation."}
                     kernel: {type: string, description: "Kernel for direct boot, relative to the node's image directory."}
                 network:
                   type: object
@@ -234,7 +236,7 @@ spec:
                 phase: {type: string, description: "Current lifecycle phase."}
                 nodeName: {type: string, description: "Node that last ran the machine."}
                 runtimeID: {type: string, description: "ID of the machine in kairon-runtime."}
-                ownDisk: {type: boolean, description: "Whether the machine has a local overlay disk on its node."}
+                ownDisk: {type: boolean, description: "Whether the machine has a local overlay disk or UEFI variables on its node."}
                 claims: {type: array, items: {type: string}, description: "PVCs attached when the machine was created."}
                 volumes:
                   type: array
@@ -249,6 +251,7 @@ spec:
                 machineType: {type: string, description: "QEMU machine type, which the target of a live migration must support."}
                 cpuModel: {type: string, description: "Guest CPU model, which the target of a migration must support. It is kept while the machine is stopped."}
                 accelerator: {type: string, description: "QEMU accelerator: kvm or tcg. The target of a live migration must use the same one."}
+                firmware: {type: string, description: "uefi if the VM has that firmware, and otherwise absent."}
                 cpuVendor: {type: string, description: "Vendor of the host's CPU, which a guest sees with KVM. The target of a live migration must have the same one."}
                 relay: {type: string, description: "Address and certificate fingerprint of the node's relay for console and exec."}
                 guestIP: {type: string, description: "IPv4 address of the guest. In mode user it is private to the machine."}

@@ -67,6 +67,8 @@ class Host:
     ports: tuple[int, int] = (0, 0)
     # Of new machines; COMMON_MACHINE_TYPE if empty.
     machine_type: str = ""
+    # Of an image after its conversion.
+    max_image_gib: int = 64
 
     def image(self, name: str) -> Path:
         """A file below the node's folder of images. Raises NotOffered for any other."""

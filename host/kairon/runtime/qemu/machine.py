@@ -421,7 +421,7 @@ class QemuGuest:
     async def take_over(self, paused: bool) -> None:
         if self.status != "paused" and await self.look() == "receiving":
             raise VmmFault("the migrated VM state has not been fully received yet")
-        if any(disk.kind == "own" for disk in self.machine.hardware.disks):
+        if any(disk.kind in ("own", "nvram") for disk in self.machine.hardware.disks):
             with suppress(VmmFault):  # an earlier attempt has stopped it
                 await self.monitor.ask("nbd-server-stop")
         await self.monitor.ask("cont")

@@ -55,7 +55,7 @@ class Storage:
     async def watch(self) -> None:
         """Reports a disk that completes none of its requests between two polls. Runs until it is cancelled."""
         hardware = self._machine.hardware
-        drives = [f"drive-{hardware.key(disk)}" for disk in hardware.disks if disk.kind != "seed"]
+        drives = [f"drive-{hardware.key(disk)}" for disk in hardware.disks if disk.kind in ("own", "volume")]
         before: set[tuple[str, int, int]] = set()
         while drives:
             await asyncio.sleep(POLL_S)

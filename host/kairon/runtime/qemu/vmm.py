@@ -5,12 +5,14 @@ import errno
 import functools
 import logging
 import socket
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from kairon.runtime import bases, disks, seed
+from kairon.kinds import _boot
+from kairon.runtime import _conversion, bases, disks, seed
 from kairon.runtime.errors import BadRequest, NotOffered, RuntimeFault, VmmFault
-from kairon.runtime.qemu import cpus, microvm, process, tls, transfer
+from kairon.runtime.qemu import _uefi, cpus, microvm, process, tls, transfer
 from kairon.runtime.qemu import host as hosts
 from kairon.runtime.qemu.command import MICROVM, ODD_KIB, command, credentials, own_option
 from kairon.runtime.qemu.host import Host
@@ -36,6 +38,7 @@ class Qemu:
         self._why_emulated = forced[host.accelerator] if host.accelerator else hosts.why_not_kvm()
         self._accelerator = "tcg" if self._why_emulated else "kvm"
         self._tasks: set[asyncio.Task[None]] = set()
+        self._conversions = _conversion.Conversions(host.max_image_gib << 30)
 
     @functools.cached_property
     def _cpu_models(self) -> list[str]:
@@ -89,6 +92,7 @@ class Qemu:
             "accelerator": self._accelerator,
             "machineTypes": self.machine_types(),
             "cpuModels": self._cpu_models,
+            "features": [_boot.DISK_SIZE, _boot.UEFI] if _uefi.is_installed() else [_boot.DISK_SIZE],
             "migration": [
                 {
                     "backend": "qemu",
@@ -111,9 +115,13 @@ class Qemu:
         hardware.machine_type = (
             MICROVM if request.sandbox else (await asyncio.to_thread(self.machine_types))[0]
         )
+        has_uefi = request.firmware == _boot.UEFI
         if request.image:
-            image = self.host.image(request.image)
-            hardware.disks.append(await disks.overlay("own", image, folder / "disk.qcow2"))
+            image, base = await self._conversions.base(self.host.image(request.image), request.image, folder)
+            own = await disks.overlay("own", image, folder / "disk.qcow2", request.disk_size_mib << 20, base)
+            hardware.disks.append(own)
+            if not request.firmware and not request.kernel:
+                has_uefi = await _uefi.is_required(own)
         for volume in request.volumes:
             if sum(other.name == volume.name for other in request.volumes) > 1:
                 raise BadRequest(f"two volumes are named {volume.name}: rename one of them")
@@ -125,6 +133,8 @@ class Qemu:
             path = folder / "seed.iso"
             await asyncio.to_thread(seed.write, path, machine)
             hardware.disks.append(Disk(name="seed", kind="seed", path=str(path), format="raw"))
+        if has_uefi:
+            hardware.disks.append(await _uefi.new_variables(folder))
         self._check(machine)
 
     def _use_accelerator(self, machine: Machine) -> None:
@@ -160,7 +170,10 @@ class Qemu:
             self._use_accelerator(machine)
         await self._attach_image(machine)
         guest = QemuGuest(machine, folder, self.host, changed)
-        return await self._launch(guest, command(machine, folder, self.host, tag=tag, still=still))
+        await self._launch(guest, command(machine, folder, self.host, tag=tag, still=still))
+        for disk in machine.hardware.disks:
+            self._conversions.release(disk.base)
+        return guest
 
     async def _attach_image(self, machine: Machine) -> None:
         for disk in machine.hardware.disks:
@@ -184,7 +197,8 @@ class Qemu:
                 f"but this node now uses {self._accelerator}"
             )
         for disk in hardware.disks:
-            if await asyncio.to_thread(disks.digest, self.host.image(machine.request.image)) != disk.base:
+            digest = await asyncio.to_thread(disks.digest, self.host.image(machine.request.image))
+            if digest != disk.base.removesuffix(_conversion.SUFFIX):
                 raise NotOffered(f"{stale}: image {machine.request.image} has changed")
             # A template from an earlier release has no copy of its image yet.
             await asyncio.to_thread(
@@ -268,16 +282,27 @@ class Qemu:
         copies: dict[str, str] = {}
         for disk in machine.hardware.disks:
             if disk.kind == "own":
-                try:
-                    image: Path | None = self.host.image(machine.request.image)
-                except NotOffered:
-                    image = None
                 disk.path = str(folder / "disk.qcow2")
-                copies[disk.name] = await disks.again(disk, image, Path(disk.path))
+                copies[disk.name] = await self._incoming_disk(disk, machine.request.image)
+            elif disk.kind == "nvram":
+                disk.path = str(folder / _uefi.FILE)
+                copies[disk.name] = await disks.again(disk, None, Path(disk.path))
             elif disk.kind == "seed":
                 disk.path = str(folder / "seed.iso")
                 await asyncio.to_thread(seed.write, Path(disk.path), machine)
         return copies
+
+    async def _incoming_disk(self, disk: Disk, name: str) -> str:
+        """Creates the empty local disk. The source waits meanwhile, so no image is converted for it."""
+        path = Path(disk.path)
+        image = None
+        if not disk.base.endswith(_conversion.SUFFIX):
+            with suppress(NotOffered):
+                image = self.host.image(name)
+        elif converted := await asyncio.to_thread(bases.keep, disk.base, path.parent):
+            await disks.overlay(disk.name, converted, path, disk.size, disk.base)
+            return "top"
+        return await disks.again(disk, image, path)
 
     async def _listen(self, guest: QemuGuest, source: str, copies: dict[str, str]) -> str:
         monitor, address = guest.monitor, self.host.address

@@ -1,0 +1,41 @@
+"""A Machine's firmware and disk size, and the runtime features that they need."""
+
+from kairon.kinds.machine import Impossible, holder_of
+from kairon.kinds.tables import words
+from kube32.client.objects import Obj, spec_of, status_of, to_int
+
+# In `features` of a runtime's capabilities.
+UEFI = "uefi"
+DISK_SIZE = "diskSize"
+_MIB = 1 << 20
+
+
+def firmware(machine: Obj) -> str:
+    """bios or uefi; "" leaves the choice to the runtime."""
+    return str((spec_of(machine).get("runtime") or {}).get("firmware") or "")
+
+
+def disk_size_mib(machine: Obj) -> int:
+    """The size of the local disk, rounded up; 0 for that of the image. Raises Impossible."""
+    value = (spec_of(machine).get("image") or {}).get("diskSize")
+    if value is None:
+        return 0
+    try:
+        size = to_int(str(value))
+    except ValueError:
+        size = 0
+    if size < _MIB:
+        raise Impossible(words("bad_quantity", field="spec.image.diskSize", value=value, example="20Gi"))
+    return -(-size // _MIB)
+
+
+def missing_feature(offers: Obj, machine: Obj, *, recreated: bool = False) -> str:
+    """What a runtime lacks for the existing VM, or for one `recreated` from the spec. Raises Impossible."""
+    features = offers.get("features") or ()
+    exists = holder_of(machine) and not recreated
+    wanted = status_of(machine).get("firmware") if exists else firmware(machine)
+    if wanted == UEFI and UEFI not in features:
+        return "UEFI, which needs the package ovmf"
+    if not exists and disk_size_mib(machine) and DISK_SIZE not in features:
+        return "spec.image.diskSize, which needs a newer kairon-runtime"
+    return ""
