@@ -140,7 +140,10 @@ Failure read_page(Call &call, Value &items, Value &metadata) {
         version = uint64_t(position["rv"].integer());
     }
     const uint64_t current = call.cluster.store.revision();
-    if (version > current || (version < current && call.q("resourceVersionMatch") == "Exact")) {
+    if (version > current) {
+        return {410, say(text::answers::future, version, current)};
+    }
+    if (version < current && call.q("resourceVersionMatch") == "Exact") {
         return {410, say(text::answers::expired, version, current)};
     }
     const std::string_view limit = call.q("limit");

@@ -54,6 +54,8 @@ class Watch final : WatchStream {
         if (marks_end || (since == 0 && call_.q("sendInitialEvents").empty())) {
             initial_events_ = begin_with_objects();
             initial_revision_ = marks_end ? current : 0;
+        } else if (since > current) {
+            return {410, say(text::answers::future, since, current)};
         } else if (!resume(since == 0 ? current : since)) {
             return {410, say(text::answers::expired, since, oldest())};
         }

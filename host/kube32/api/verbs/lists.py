@@ -124,7 +124,7 @@ def read(call: Call) -> Page:
             raise expired(text.answers.expired(asked=asked, oldest=current))
     position = _decode(request.q("continue"))
     if position.revision > call.reads.revision:
-        raise expired(text.answers.expired(asked=position.revision, oldest=call.reads.revision))
+        raise expired(text.answers.future(asked=position.revision, current=call.reads.revision))
     return _page(call, match, _limit(request), position)
 
 

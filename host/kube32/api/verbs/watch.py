@@ -65,7 +65,10 @@ def handle(call: Call) -> Response:
     except TooManyStreams as error:
         raise too_many_requests(str(error)) from None
     except WatchExpired as error:
-        return Response(200, _only(_error_frame(expired(str(error)))))
+        message = str(error)
+        if error.asked > call.reads.revision:
+            message = text.answers.future(asked=error.asked, current=call.reads.revision)
+        return Response(200, _only(_error_frame(expired(message))))
     encode = _encoder(call.resource, view, include)
     if not call.resource.builtin or call.resource.form:
         encode = _shown(call, encode)

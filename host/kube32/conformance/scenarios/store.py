@@ -108,18 +108,19 @@ async def watch(s: Session) -> None:
         s.expect("object kinds received by a Table watch until its timeout", kinds, ["Table"])
 
 
-async def _expired(s: Session, step: str, kind: str, version: int) -> None:
+async def _expired(s: Session, step: str, kind: str, version: int, cause: str = "too old") -> None:
     async with s.watch(f"{s.path(kind)}?watch=1&resourceVersion={version}") as events:
         event = await anext(events)
         status = event["object"]
         s.expect(step, (event["type"], status.get("code"), status.get("reason")), ("ERROR", 410, "Expired"))
+        s.expect(f"{step}: cause", status["message"].partition(" resource version")[0], cause)
         s.observe(step, {**status, "message": without_numbers(status["message"])})
         s.expect(f"{step}: next event", await anext(events, None), None)
 
 
 @scenario()
 async def watch_from_the_future(s: Session) -> None:
-    await _expired(s, "watch", "Secret", 2**62)
+    await _expired(s, "watch", "Secret", 2**62, "Too large")
     await s.compare("list", 504, "GET", f"{s.path('Secret')}?resourceVersion={2**62}", ignore=("message",))
 
 
