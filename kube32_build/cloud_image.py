@@ -20,6 +20,10 @@ _PACKAGES = (
     "linux-image-cloud-amd64",
     "tiny-initramfs",
     "grub-pc-bin",
+    "grub-efi-amd64-bin",
+    "fdisk",
+    "mtools",
+    "cloud-guest-utils",
     "systemd-sysv",
     "systemd-resolved",
     "udev",
@@ -59,12 +63,36 @@ mktirfs -o "$(readlink -f /initrd.img)" --include-modules=virtio_pci,virtio_blk 
     "$(ls /lib/modules)"
 grub-mkimage -O i386-pc -o /boot/core.img -p /boot/grub -c /boot/early.cfg biosdisk part_msdos ext2 linux boot
 """
+_ESP_BYTES = 8 << 20
+_UEFI_ROOT_START = _PARTITION_START + _ESP_BYTES
+_UEFI_ROOT_BYTES = _DISK_BYTES - _UEFI_ROOT_START - _PARTITION_START  # the backup GPT is at the end
+# Runs in the image. As in the official images, the root partition has number 1 and lies last, so that it can grow.
+_UEFI_LAYOUT = f"""\
+set -e
+cd /tmp
+sed s/msdos1/gpt1/ /boot/early.cfg >early.cfg
+mkdir -p EFI/BOOT
+grub-mkimage -O x86_64-efi -o EFI/BOOT/BOOTX64.EFI -p /boot/grub -c early.cfg part_gpt ext2 linux boot
+truncate -s {_DISK_BYTES} disk
+sfdisk -q --no-tell-kernel disk <<END
+label: gpt
+start={_UEFI_ROOT_START // _SECTOR}, size={_UEFI_ROOT_BYTES // _SECTOR}, type=linux
+start={_PARTITION_START // _SECTOR}, size={_ESP_BYTES // _SECTOR}, type=uefi
+END
+mformat -i disk@@{_PARTITION_START} -T {_ESP_BYTES // _SECTOR} -h 64 -s 32
+mcopy -i disk@@{_PARTITION_START} -s EFI ::
+rm -r EFI early.cfg
+"""
 
 
-def cloud_image() -> Path:
-    """Returns the raw disk, which is built again only when this file changes. Raises BuildError."""
-    folder = paths.build_dir() / "cloud-image"
-    image = folder / f"debian-{hashlib.sha256(Path(__file__).read_bytes()).hexdigest()[:12]}.raw"
+def cloud_image(uefi: bool = False) -> Path:
+    """Returns the raw disk, which is built again only when this file changes. Raises BuildError.
+
+    With `uefi`, it has no BIOS boot code and is compressed with xz.
+    """
+    folder = paths.build_dir() / ("cloud-image-uefi" if uefi else "cloud-image")
+    suffix = ".raw.xz" if uefi else ".raw"
+    image = folder / f"debian-{hashlib.sha256(Path(__file__).read_bytes()).hexdigest()[:12]}{suffix}"
     with alone(folder.with_name("cloud-image-lock")):
         if not image.exists():
             _check_host()
@@ -73,7 +101,8 @@ def cloud_image() -> Path:
             with tempfile.TemporaryDirectory(dir=folder) as work:
                 root, draft = Path(work) / "root", Path(work) / "disk"
                 _install(root)
-                _write_disk(root, draft)
+                write = _write_uefi_disk if uefi else _write_disk
+                write(root, draft)
                 draft.rename(image)
     return image
 
@@ -102,7 +131,19 @@ def _write_disk(root: Path, disk: Path) -> None:
     mbr = (boot_code + bytes(6) + partition).ljust(_SECTOR - 2, b"\0") + b"\x55\xaa"
     disk.write_bytes(mbr + (root / "boot" / "core.img").read_bytes())
     os.truncate(disk, _DISK_BYTES)
-    layout = f"offset={_PARTITION_START},nodiscard"
+    _write_file_system(root, disk, _PARTITION_START, size)
+
+
+def _write_uefi_disk(root: Path, disk: Path) -> None:
+    run(["chroot", str(root), "sh", "-c", _UEFI_LAYOUT])
+    (root / "tmp" / "disk").rename(disk)
+    _write_file_system(root, disk, _UEFI_ROOT_START, _UEFI_ROOT_BYTES)
+    run(["xz", "-0", "--threads=0", str(disk)])
+    disk.with_suffix(".xz").rename(disk)
+
+
+def _write_file_system(root: Path, disk: Path, offset: int, size: int) -> None:
+    layout = f"offset={offset},nodiscard"
     run(["mke2fs", "-q", "-F", "-t", "ext4", "-E", layout, "-d", str(root), str(disk), f"{size >> 10}k"])
 
 

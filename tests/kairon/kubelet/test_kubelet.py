@@ -1,0 +1,140 @@
+"""Kairon's chart and Kube32's image under real kubelets. `make kairon-kubelet` runs this."""
+
+import json
+import os
+import re
+import time
+from pathlib import Path
+
+import pytest
+from kube32_build.cloud_image import cloud_image
+
+from tests.conftest import ROOT
+from tests.kairon.kubelet import images
+from tests.kairon.kubelet.cluster import NODES, WAIT_S, cluster
+
+pytestmark = [pytest.mark.nightly, pytest.mark.timeout(7200)]
+SYSTEM = "--namespace=kairon-system"
+TIMEOUT = f"--timeout={WAIT_S}s"
+WAIT = f"--wait={WAIT_S}"
+VARIABLE = "/sys/firmware/efi/efivars/Note-5d1c4a52-0b7e-4c39-9f0a-6b1e2d3c4f50"
+
+
+def host_settings():
+    """What a kubelet changes unless it is confined."""
+    sysctls = ("vm/overcommit_memory", "kernel/panic", "kernel/panic_on_oops", "kernel/keys/root_maxkeys")
+    groups = [path for path, _, _ in os.walk("/sys/fs/cgroup") if re.search(r"kubepods|k8s\.io", path)]
+    return [Path("/proc/sys", name).read_text() for name in sysctls], groups
+
+
+@pytest.fixture(scope="module")
+def debian():
+    if os.geteuid() != 0:
+        pytest.skip("kubelets need root")
+    return cloud_image(uefi=True)
+
+
+@pytest.fixture(scope="module")
+def site(debian, tmp_path_factory):
+    before = host_settings()
+    with cluster(tmp_path_factory.mktemp("n"), images.archives()) as found:
+        yield found
+    assert host_settings() == before
+
+
+def test_the_image_of_kube32_runs_as_the_manual_says(site):
+    manifest = re.search(r"```yaml\n(.*?)```", (ROOT / "docs/guide/container.md").read_text(), re.DOTALL)[1]
+    data = site.folder / "a/var/lib/kube32"
+    data.mkdir()
+    os.chown(data, 1000, 1000)
+    spec = {"accessModes": ["ReadWriteOnce"], "capacity": {"storage": "1Gi"}, "hostPath": {"path": str(data)}}
+    volume = {"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "data"}, "spec": spec}
+    site.run("kubectl", "apply", "-f", "-", stdin=f"{manifest}---\n{json.dumps(volume)}")
+    site.run("kubectl", "rollout", "status", "statefulset/kube32", TIMEOUT)
+    kubeconfig = site.folder / "inner.kubeconfig"
+    kubeconfig.write_text(site.run("kubectl", "exec", "kube32-0", "--", "cat", "/data/kubeconfig"))
+    site.start("forward", "kubectl", "port-forward", "kube32-0", "6443")
+    nodes = ("kubectl", "--kubeconfig", kubeconfig, "get", "nodes")
+    site.until("the inner node is Ready", lambda: " Ready " in site.run(*nodes, check=False))
+    site.run("kubectl", "delete", "statefulset/kube32", "pod/kube32-0", TIMEOUT)
+
+
+def helm(site, verb, *flags):
+    site.run("helm", verb, "kairon", site.folder / "chart", SYSTEM, *flags)
+
+
+def agents(site):
+    """The log of each agent's pod, once all are ready."""
+    site.run("kubectl", "rollout", "status", "daemonset/kairon-node", SYSTEM, TIMEOUT)
+    pods = site.run("kubectl", "get", "pods", SYSTEM, "-o=name", "-l=app.kubernetes.io/name=kairon-node")
+    return {pod: site.run("kubectl", "logs", SYSTEM, pod) for pod in pods.split()}
+
+
+def shell(site, script, check=True):
+    return site.run("kaironctl", "exec", "web", "--", "/bin/sh", "-ec", script, check=check)
+
+
+def wait_for_boot(site):
+    def result():
+        time.sleep(10)  # each attempt takes CPU time from the emulated guest
+        return shell(site, "cat /run/cloud-init/result.json", check=False)
+
+    assert '"errors": []' in site.until("cloud-init has finished", result)
+
+
+def write(site, text):
+    """Stores the text in a file and in a non-volatile UEFI variable."""
+    variable = rf"chattr -i {VARIABLE} || true; printf '\7\0\0\0{text}' >{VARIABLE}"
+    shell(site, f"echo {text} >/root/note; {variable}")
+
+
+def stored(site):
+    return shell(
+        site, f"sync; echo 3 >/proc/sys/vm/drop_caches; cat /root/note; tail -c +5 {VARIABLE}"
+    ).split()
+
+
+def test_a_compressed_uefi_image_survives_a_drain_an_upgrade_and_a_halt(site, debian):
+    site.run("kaironctl", "chart", site.folder / "chart")
+    helm(
+        site,
+        "install",
+        "--create-namespace",
+        f"--set=image={images.KAIRON},controller.pauseImage={images.PAUSE}",
+    )
+    for name in NODES:
+        site.start_runtime(name, debian)
+    before = agents(site)
+
+    options = ("--disk-size=2Gi", "--memory=384Mi", "--guest-agent", "--hostname=shed", "--node=a")
+    site.run("kaironctl", "create", "web", "--image", debian.name, *options, WAIT)
+    assert site.get("machine", "web")["status"]["firmware"] == "uefi"
+    wait_for_boot(site)
+    disk, file_system = shell(site, "blockdev --getsize64 /dev/vda; df -B1 --output=size / | tail -1").split()
+    assert int(disk) == 2 << 30
+    assert int(file_system) > 0.9 * int(disk)
+
+    write(site, "saved")
+    site.run("kaironctl", "state", "save", "web", "first")
+    write(site, "later")
+    site.run("kaironctl", "state", "restore", "web", "first")
+    assert stored(site) == ["saved", "saved"]
+    site.run("kaironctl", "state", "delete", "web", "first")
+
+    write(site, "kept")
+    boot = shell(site, "cat /proc/sys/kernel/random/boot_id")
+    site.run("kubectl", "wait", "--for=condition=Ready", "pods", "--all", "--namespace=kairon-drain", TIMEOUT)
+    site.run("kubectl", "drain", "a", "--ignore-daemonsets", "--delete-emptydir-data", TIMEOUT)
+    assert site.get("machine", "web")["status"]["nodeName"] == "b"
+
+    helm(site, "upgrade", "--reuse-values", "--set=console.enabled=true")
+    after = agents(site)
+    assert len(after.keys() - before.keys()) == len(NODES)
+    assert not re.search("already registered|is forbidden|Traceback", "".join(after.values())), after
+    assert shell(site, "cat /proc/sys/kernel/random/boot_id") == boot
+    assert stored(site) == ["kept", "kept"]
+
+    site.run("kaironctl", "halt", "web", WAIT)
+    site.run("kaironctl", "start", "web", WAIT)
+    wait_for_boot(site)
+    assert stored(site) == ["kept", "kept"]
