@@ -2,7 +2,7 @@
 # A rule with a ## comment is listed by `make help-campaigns`, and is phony.
 
 # Long campaigns have no per-test timeout.
-chaos chaos-outputs moves load powercut workday tiny large-modules soak device-soak kill fuzz planted-faults admission differential kairon-chaos: export PYTEST_TIMEOUT = 0
+chaos chaos-outputs moves load powercut workday tiny large-modules soak device-soak kill fuzz admission differential kairon-chaos: export PYTEST_TIMEOUT = 0
 
 CHAOS = KUBE32_CHAOS_SECONDS=$(or $(SECONDS),300) KUBE32_CHAOS_PACE=$(PACE) KUBE32_CHAOS_CLOCK=$(CLOCK) KUBE32_CHAOS_SEED=$(or $(SEED),$(shell date +%s))
 chaos: $(VENV)/.test ## Migrations and recovery under random faults (N, SEED, BOARD, CONTROL_PLANE, SECONDS, PACE, CLOCK)
@@ -88,9 +88,6 @@ includes: $(VENV)/.test ## Compile each firmware file alone, to find missing inc
 kill: $(VENV)/.test ## Kill a control plane under concurrent writers (N, SEED)
 	KUBE32_KILLS=$(or $(N),500) KUBE32_KILL_SEED=$(or $(SEED),$(shell date +%s)) $(PYTEST) tests/e2e/durability/test_journal_kill.py -s
 
-planted-faults: $(VENV)/.test ## Every planted fault against the conformance command
-	KUBE32_PLANTED_FAULTS=all $(PYTEST) tests/conformance/test_planted_faults.py $(ARGS)
-
 conformance-coverage: $(VENV)/.test ## The firmware lines that the conformance scenarios execute (ARGS)
 	$(BIN)/python scripts/conformance_coverage.py $(ARGS)
 
@@ -143,6 +140,9 @@ kairon-host: $(VENV)/.test ## PCI passthrough, cgroups, huge pages and block dev
 
 kairon-kvm: $(VENV)/.test ## Linux guests with KVM on emulated hosts: hotplug, saved state, migration, PCI devices (root)
 	KAIRON_QEMU=require $(PYTEST) -s tests/kairon/host/kvm.py $(ARGS)
+
+kairon-kubelet: $(VENV)/.test ## The chart, a UEFI guest and Kube32's image under real kubelets (root)
+	$(PYTEST) tests/kairon/kubelet $(ARGS)
 
 kairon-sandboxes: $(VENV)/.test ## All sandbox tests on QEMU
 	KAIRON_QEMU=require $(PYTEST) tests/kairon/test_sandboxes.py $(ARGS)

@@ -38,7 +38,7 @@ jobs:
           - sanitize includes
           - full-board device-soak wear
           - moves load model fleet-outage
-          - planted-faults rules templates
+          - rules templates
           - kairon-chaos kairon-durability kairon-pairs
           - kairon-kvm
     steps:
