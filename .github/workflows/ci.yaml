@@ -52,6 +52,8 @@ jobs:
           fetch-depth: 0
       - uses: ./.github/actions/dependencies
       - run: .ci/run
+        env:
+          BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
 
   firmware:
     uses: ./.github/workflows/firmware.yaml

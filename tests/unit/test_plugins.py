@@ -10,7 +10,8 @@ import pytest
 import yaml
 from tests import edited, leases
 from tests.conftest import ROOT, own_port
-from tests.plugins.share import COSTLY_S
+from tests.plugins import affected
+from tests.plugins.share import BUDGET_S, COSTLY_S, balance, for_change
 from tests.plugins.tiers import MAIN_JOB, NOT_DEFERRED
 
 pytestmark = pytest.mark.long
@@ -110,6 +111,58 @@ def test_a_costly_file_gets_a_share_of_its_own(tmp_path):
     assert [name for name in COSTLY_S if not (ROOT / name).is_file()] == []
 
 
+NIGHTLY = {(name, 0): 1 for name in (*COSTLY_S, *(f"tests/other/test_{n}.py" for n in range(24)))}
+
+
+@pytest.mark.parametrize(
+    ("changed", "prefix"),
+    [
+        ("host/kairon/node/main.py", "tests/kairon/"),
+        ("host/kube32/system/names.py", "tests/portability/"),
+        ("firmware/src/json/parser.cpp", "tests/fuzz/test_fuzz.py"),
+        ("tests/kairon/test_versions.py", "tests/kairon/test_versions.py"),
+        ("docs/guide/pods.md", "nothing"),
+    ],
+)
+def test_a_change_selects_its_costly_tests_in_turn_within_the_budget(changed, prefix):
+    heavy = {name for name, seconds in COSTLY_S.items() if 60 < seconds <= BUDGET_S}
+    seen = set()
+    for number in range(1, 13):
+        chosen, _ = for_change([changed], NIGHTLY, number, 12)
+        names = {name for name, _ in chosen}
+        assert sum(COSTLY_S[name] for name in names & heavy) <= BUDGET_S
+        assert names - heavy, "the small share"
+        seen |= names & heavy
+    assert seen == {name for name in heavy if name.startswith(prefix)}
+
+
+@pytest.mark.parametrize("changed", [None, ["README.md", "pyproject.toml"]])
+def test_an_unclassified_change_gets_the_whole_share(changed):
+    sizes = {key: size for key, size in NIGHTLY.items() if key[0] not in COSTLY_S}
+    assert for_change(changed, sizes, 1, 2)[0] == balance(sizes, 2)[0]
+
+
+def test_every_pattern_of_an_area_matches_a_file():
+    folders = (".github", "bench", "docs", "examples", "firmware", "host", "kube32_build", "tests")
+    names = [path.relative_to(ROOT).as_posix() for folder in folders for path in (ROOT / folder).rglob("*")]
+    patterns = {*chain(*affected.AREAS, *affected.AREAS.values())}
+    assert [one for one in patterns if not any(affected.matches(name, [one]) for name in names)] == []
+
+
+def test_the_selection_for_recent_commits_is_printed(tmp_path):
+    git = ["git", "-c", "user.name=test", "-c", "user.email=test@example.invalid"]
+    for day, name in ((1, "tests/kairon/test_it.py"), (2, "host/kairon/a.py"), (2, "README.md")):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text("def test_it(): pass\n")
+        environment = os.environ | {"GIT_COMMITTER_DATE": f"2026-01-0{day}T12:00:00Z"}
+        for command in (["init"], ["add", "."], ["commit", "--no-gpg-sign", "-m", "Edit"]):
+            subprocess.run([*git, *command], cwd=tmp_path, env=environment, check=True, capture_output=True)
+    done = run(tmp_path, "share", "-p", "xdist.plugin", "-n1", "--share=1/12", "--changed-since=")
+    assert "Affected by the change: tests/kairon/test_it.py" in done.stdout, done.stdout + done.stderr
+    assert affected.changed_files(tmp_path, "HEAD~") == ["README.md"]
+    assert affected.changed_files(tmp_path, "unknown") is None
+
+
 def test_reverse_keeps_the_order_of_the_files(tmp_path):
     for name in "ab":
         (tmp_path / f"test_{name}.py").write_text("def test_1(): pass\ndef test_2(): pass\n")
@@ -165,5 +218,5 @@ def test_the_nightly_workflow_runs_every_campaign():
     targets = " ".join(workflow["jobs"]["campaign"]["strategy"]["matrix"]["target"]).split()
     # These repeat a part of the tiers without any change. Coverage has its own job.
     in_tiers = {"home-assistant", "kairon-cloud-image", "kairon-deaths", "kairon-host", "kairon-kubernetes"}
-    in_tiers |= {"kairon-sandboxes", "projects"}
+    in_tiers |= {"kairon-kubelet", "kairon-sandboxes", "projects"}
     assert campaigns - {*targets} == in_tiers | {"coverage"}
