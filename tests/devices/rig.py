@@ -115,7 +115,7 @@ class Driver(Stored, Running):
         self.run(seconds - 0.05)
         assert self.is_on
         self.run(0.1)
-        assert self.is_on is False
+        assert self.is_on is False, self.log
 
     def restarted(self, **config):
         return Driver(self.kind, env=self._env, state=self.state, saved=self._saved, **config)

@@ -3,12 +3,13 @@
 Each test runs on a fake clock, which checks exact times, and as a Device on the simulator and on the firmware.
 """
 
+import re
 from functools import partial
 
 import pytest
 
 from kube32.hardware.saved_outputs import SavedOutputs
-from tests.conftest import SimCluster
+from tests.conftest import ROOT, SimCluster
 from tests.devices import drivers, nodes, rig
 from tests.e2e.support.desk import CORE, DEVICES, Desk
 
@@ -109,7 +110,8 @@ def test_the_output_works_while_the_readings_fail(start):
     device.until(lambda: not is_healthy(device))
     for action, is_on in ((ON, True), (OFF, False), (HOLD, True), (BLOCK, False)):
         assert (device.send(action)["output"]["on"], device.status, device.is_on) == (is_on, 200, is_on)
-    assert (device.send(ON)["error"], device.is_on) == ("blocked by dry run", False)
+    refusal = device.send(ON)
+    assert (refusal["error"], "output" in refusal, device.is_on) == ("blocked by dry run", False, False)
     report = device.request("GET /")
     assert (device.status, report["output"]["on"], report["blocked_by"]) == (503, False, "dry run")
 
@@ -193,3 +195,42 @@ def test_a_measurement_expires_after_five_intervals_and_a_minute(kind, interval_
 def test_an_invalid_setting_stops_the_driver(kind, config):
     with pytest.raises(rig.python.Exit, match=r"(?i)max.(on|age).s must be"):
         rig.Driver(kind, **config)
+
+
+@pytest.mark.parametrize(("language", "sent"), [("python", b"OFF;ON;OFF;"), ("c", b"010")])
+def test_the_outputs_of_the_manual(language, sent):
+    page = (ROOT / "docs/reference/own-drivers.md").read_text(encoding="utf-8")
+    source = re.search(f"```{language}\n(.*?)```", page, re.DOTALL)[1]
+    device = rig.Driver(drivers.compile_c(lambda _: source) if language == "c" else source, max_on_s=0.05)
+    assert device.request("GET /describe")["readings"] == {"on": "bool"}
+    device.send(TOGGLE)
+    device.run(0.07)
+    assert device.board.uarts[1].sent == sent
+
+
+def test_a_c_output_has_further_members_and_entities():
+    source = r"""
+        #define HAS_OUTPUT
+        #define HAS_ACTIONS
+        #define DESCRIPTION "\"readings\":{\"speed_pct\":\"%\"},\"entities\":{\"on\":{\"type\":\"fan\"}}," \
+            "\"actions\":[{\"action\":\"set\",\"speed_pct\":\"number\"}]"
+        #include "runtime/sensor.h"
+        static uint32_t speed;
+        static const char *measure(void) { return 0; }
+        static void put_readings(void) { put_number("\"speed_pct\":", speed); }
+        static const char *set_level(uint32_t on) { k32_pwm_set(1, 1000, on ? speed : 0); return 0; }
+        static const char *act(Text body) {
+            select_member(&body, (Text){"speed_pct", 9});
+            if (!(real_of(body) <= 100))
+                return "too fast";
+            speed = real_of(body);
+            return 0;
+        }
+    """
+    device = rig.Driver(drivers.compile_c(lambda _: source))
+    described = device.request("GET /describe")
+    assert described["entities"] == {"on": {"type": "fan"}}
+    assert {"action": "set", "on": "bool", "for_s": "s", "speed_pct": "number"} in described["actions"]
+    assert (device.send(ON, speed_pct=200)["error"], device.status, device.is_on) == ("too fast", 400, False)
+    assert device.send({"action": "set"}, speed_pct=20)["readings"] == {"on": False, "speed_pct": 20}
+    assert (device.send(ON, speed_pct=30)["readings"], device.is_on) == ({"on": True, "speed_pct": 30}, True)

@@ -250,7 +250,8 @@ static void put_report(const char *error, uint32_t detail) {
         put("\"");
         if (detail >= WITH_UPTIME)
             put_number(",\"uptime_ms\":", k32_time_ms());
-        put_output_state();
+        if (error == DEVICE_FAILURE) // and not a refusal, so the level shows that a command has succeeded
+            put_output_state();
         if (detail >= WITH_WIRING)
             put_control();
         put("}\n");

@@ -22,6 +22,7 @@ def apply(change: str) -> None:
     driver._read, driver._due_ms = _read, 0
     driver._is_async = lambda: _is_async
     driver._tick()
+    print("the part is simulated")
 
 
 def _value(text: str, declared: dict) -> object:

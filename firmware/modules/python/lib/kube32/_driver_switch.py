@@ -82,7 +82,12 @@ def _call_set(is_on: bool, members: dict) -> None:
             raise
         if _earlier:
             function(**(_earlier | members))
-    _earlier.update(members if is_on else ())
+        elif writes > 1 or driver._readings.get("on"):  # the start goes ahead without its "off"
+            raise
+        return
+    _earlier.update(members)
+    if "for_s" in _earlier:
+        _earlier["for_s"] = 0
 
 
 def _write(percent: int) -> int:
@@ -147,7 +152,7 @@ def command(name: str, members: dict) -> tuple[int, str] | None:
         return None
     texts = [json.dumps(name)]
     for key in ("on", "for_s", "rule", "brightness_pct" if is_dimmable else None):
-        is_own = key == "for_s" and key in kinds and not (members.get("on") and members.get(key))
+        is_own = key == "for_s" and key in kinds and not (texts[1] == "true" and members.get(key))
         texts.append(json.dumps(members.pop(key)) if key in members and not is_own else None)
     check("set", members)
     if texts[2] and not _set_level and "for_s" in members_of("set"):

@@ -16,7 +16,7 @@ _CHUNKS = const(32)  # in one turn, so that an endless stream cannot block the d
 
 
 class Frames:
-    """The result of `driver.frames`. It reads ten times a second, because a full port drops the newest bytes."""
+    """The result of `driver.frames`. It reads every 50 ms, because a full port drops the newest bytes."""
 
     def __init__(self, port: UART, start: bytes, length: object, end: bytes, check: Callable | None) -> None:
         if not (type(start) is type(end) is bytes and ((start or check) if length else end)):
@@ -26,7 +26,7 @@ class Frames:
         # Without a start, only a pause shows that the next byte begins a frame.
         _k32.sleep(9, False)
         self._is_partial = not (start or length) and port.any()
-        every(0.1)(self._receive)
+        every(0.05)(self._receive)
 
     def newest(self) -> bytes | None:
         """The latest intact frame, with its start and end. None if none has arrived since the last call."""

@@ -257,7 +257,7 @@ def _report(refusal: str = "") -> dict:
         report["error"] = error
     else:
         report["at"], report["readings"] = _read_at, _readings
-    if _output:
+    if _output and not refusal:  # so the level shows that a command has succeeded
         _output.add_level(report)
     return report
 
