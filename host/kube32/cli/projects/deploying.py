@@ -7,7 +7,7 @@ from kube32.cli import rollout, rules_files
 from kube32.cli.cluster import Cluster
 from kube32.cli.modules import push
 from kube32.cli.output import print_json
-from kube32.cli.projects import _deletions, _objects, _replacing, planning, removal, values
+from kube32.cli.projects import _deletions, _objects, _outputs, _replacing, planning, removal, values
 from kube32.cli.projects._change import Change
 from kube32.cli.projects._objects import warn
 from kube32.cli.projects.inventory import home_of, rules_of
@@ -183,6 +183,9 @@ async def _run_devices(cluster: Cluster, plan: Plan, transfers: dict[str, Transf
     for step in steps:
         if (transfer := transfers.get(step.name)) and transfer.is_copied:
             await values.copy(cluster, step)
+        if step.moves and step.before["spec"].get("image") and not found.is_down(home_of(step.before)):
+            for warning in await _outputs.turn_off(cluster.client, step.before):
+                warn(warning)
         applied.append(await _objects.apply(cluster, step.manifest, step.before))
         if step.outcome != "unchanged" or not rules_of(step.manifest):
             report(f"device/{step.name} {_outcome(step, transfer)}")

@@ -2,7 +2,6 @@
 
 import sys
 from collections.abc import Callable
-from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -14,6 +13,7 @@ from kube32.cli.projects import (
     _deletions,
     _lookup,
     _objects,
+    _outputs,
     _ownership,
     _replacing,
     inventory,
@@ -23,15 +23,13 @@ from kube32.cli.projects import (
 from kube32.cli.projects.inventory import Inventory, home_of, project_of, rules_of
 from kube32.cli.projects.plan import Plan
 from kube32.client.api import ApiError
-from kube32.client.devices import RemoteDevice
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, name_of, node_of, spec_of, uid_of
+from kube32.formats.objects import Obj, name_of, node_of, uid_of
 from kube32.rules import RulesError, pod_name
 from kube32.rules.objects import name_in
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import DEVICES, RULES, Project
 
-_OUTPUTS = ("switch", "light")
 # They hold data, or the objects of others.
 _KEPT_KINDS = ("Namespace", "PersistentVolumeClaim")
 
@@ -200,9 +198,9 @@ async def delete_devices(
         name, node, fate = name_of(device), home_of(device), await fate_of(cluster, found, device)
         if found.is_down(node) and node in (found.nodes or ()):
             print(f"kube32-cli: warning: device/{name} may run until node {node} reconnects", file=sys.stderr)
-        elif spec_of(device)["driver"] in _OUTPUTS:
-            with suppress(ApiError, OSError):  # its pin is released in any case
-                await RemoteDevice(cluster.client, device).act({"action": "set", "on": False})
+        else:
+            for warning in await _outputs.turn_off(cluster.client, device):
+                _objects.warn(warning)
         await _delete(cluster, device)
         report(f"device/{name} {fate}")
     drivers = [found.driver(name_of(device)) for device in devices if not found.is_down(home_of(device))]
