@@ -4,14 +4,14 @@ import os
 import re
 import reprlib
 import unicodedata
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from hashlib import sha256
 from pathlib import Path
 from typing import Any
 
 import yaml
 
-from kube32.cli import device_settings
+from kube32.cli import _unused_settings, device_settings
 from kube32.cli.errors import CliError
 from kube32.cli.testing import fields
 from kube32.contract import NAMES, resource_of
@@ -35,10 +35,11 @@ _ZERO_PADDED = re.compile(r"[-+]?0[0-9]{1,18}")
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """A Device's manifest. `place` is its file and, in the short form, its line."""
+    """A Device's manifest. `place` is its file and, in the short form, its line. `notes` are warnings."""
 
     device: Obj
     place: str
+    notes: list[str] = field(default_factory=list, compare=False)
 
 
 def read(file: Path, *, is_project: bool = True) -> list[Entry]:
@@ -71,7 +72,9 @@ def _with_programs(entries: list[Entry], folder: Path) -> list[Entry]:
         if str(spec_of(entry.device).get("driver")).endswith(".py"):
             from kube32.cli.python import devices  # slow to import
 
+            file = folder / entry.device["spec"]["driver"]
             devices.resolve(entry.device, folder)
+            entry.notes.extend(_unused_settings.in_python(entry.device, file))
     return entries
 
 

@@ -6,7 +6,7 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from kube32.cli import device_file, device_project, drivers
+from kube32.cli import _unused_settings, device_file, device_project, drivers
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _placement, _program, _secrets
@@ -37,6 +37,7 @@ def read(source: Path, name: str, flags: PodFlags) -> Wanted:
         _add_program(wanted, project, name, replace(flags, node=node))
     elif name or flags != PodFlags(node=flags.node):
         raise CliError("only --node applies to a project with only Devices and rules")
+    wanted.notes += [note for entry in wanted.entries for note in entry.notes]
     _add_secrets(wanted, source / _secrets.FILE)
     roots = [*project.python_drivers, *([PYTHON_MAIN] if project.is_python else [])]
     sources = _imports.reachable(source, roots)
@@ -53,6 +54,10 @@ def _add_program(wanted: Wanted, project: Project, name: str, flags: PodFlags) -
     else:
         program = _program.read_compiled(project.folder, name, flags)
     wanted.program = program
+    if program.main["kind"] == "Device" and program.script:
+        wanted.notes += _unused_settings.in_python(program.main, program.script.program.file)
+    elif program.main["kind"] == "Device":
+        wanted.notes += _unused_settings.in_module(program.main, program.data)
     wanted.project = wanted.project or _placement.project_for(program.main)
     # A Device has a Service of its own name.
     if is_dns_label(program.folder_name) and program.name in map(name_of, wanted.devices):

@@ -7,7 +7,7 @@ from dataclasses import replace
 from http import HTTPStatus
 from pathlib import Path
 
-from kube32.cli import manifests, rules_files
+from kube32.cli import _unused_settings, manifests, rules_files
 from kube32.cli.cluster import Cluster
 from kube32.cli.device_file import Entry
 from kube32.cli.errors import CliError
@@ -83,6 +83,7 @@ async def _add_devices(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
     _choose_nodes([entry.device for entry in wanted.entries], plan.inventory)
     for entry in wanted.entries:
         plan.steps.append(await _step(cluster, plan, entry))
+    plan.warnings += await _unused_settings.in_cluster(cluster.client, [e.device for e in wanted.entries])
     for obj in wanted.program.objects if wanted.program else ():
         if resource_for(obj).kind == "Device" and namespace_of(obj) in ("", cluster.namespace):
             plan.steps.append(await _step(cluster, plan, Entry(obj, MANIFEST), may_wait=True))
