@@ -19,8 +19,9 @@ from kube32.cli.words import plain_name
 from kube32.client.api import ApiError
 from kube32.client.board import RemoteBoard, part_screens
 from kube32.formats.disk import write_atomic
-from kube32.formats.duration import duration_ms
-from kube32.formats.objects import node_of, status_of
+from kube32.formats.duration import _duration_us
+from kube32.formats.names import is_dns_label
+from kube32.formats.objects import Obj, node_of, status_of
 
 
 @click.group(cls=InOrder)
@@ -89,9 +90,9 @@ async def pin(remote: RemoteBoard, number: int, level: str) -> None:
 
 
 def _seconds(_context: click.Context, _option: click.Parameter, value: str) -> float:
-    if not (milliseconds := duration_ms(value)):
-        raise click.BadParameter(f"{value!r} is not a duration of at least 1ms, such as 5ms or 2s")
-    return milliseconds / 1000
+    if not (microseconds := _duration_us(value)):
+        raise click.BadParameter(f"{value!r} is not a duration, such as 250us, 5ms or 2s")
+    return microseconds / 1e6
 
 
 @board.command()
@@ -146,39 +147,83 @@ def set_values(context: click.Context, target: str, values: Sequence[str]) -> No
     For a Device, give its reading: "air temperature_c=30", "soil moisture_pct=20" or "door open=true".
     Other examples: "bme688 temperature_c=30", "bme688 state=stuck" (ok, absent, slow or stuck), "adc 0=2048",
     "rfid tag=04a1b2c3" (or none), "chip temperature_c=55", and "uart 1=hello", which sends text to the pod.
+    "adc 0='2048 500 50'" is a sine wave: its mean, amplitude and frequency.
     """
-    from kube32.cli.projects.inputs import set_target
+    from kube32.cli.projects._simulation import measure
+
+    _on_target(context, target, functools.partial(measure, values=pairs(values, "set")))
+
+
+def _on_target(context: click.Context, target: str, action: Callable[..., Awaitable[None]]) -> None:
+    """The action gets the Device of this name in `devices`, if the board has one."""
 
     async def verb(cluster: Cluster) -> int:
-        node, devices = plain_name("Node", context.meta["node"]), {}
-        with suppress(ApiError):
-            device = await cluster.client.get("Device", target, cluster.namespace)
-            if node in (node_of(device), status_of(device).get("nodeName")):
-                devices[target] = device
-        await set_target(RemoteBoard(cluster.client, node), target, pairs(values, "set"), devices)
+        node = plain_name("Node", context.meta["node"])
+        await action(
+            cluster, RemoteBoard(cluster.client, node), target, devices=await _named(cluster, node, target)
+        )
         return 0
 
     run_in_cluster(context.obj, verb)
 
 
+async def _named(cluster: Cluster, node: str, name: str) -> dict[str, Obj]:
+    with suppress(ApiError):
+        device = await cluster.client.get("Device", name, cluster.namespace) if is_dns_label(name) else {}
+        if node in (node_of(device), status_of(device).get("nodeName")):
+            return {name: device}
+    return {}
+
+
 @board.command()
-@click.argument("part", metavar="PART|FILE.yaml")
-@_on_board
-async def plug(remote: RemoteBoard, part: str) -> None:
+@click.argument("part", metavar="DEVICE|PART|FILE.yaml")
+@click.pass_context
+def plug(context: click.Context, part: str) -> None:
     """Connect a part to I2C bus 0 or to a pin.
 
     PART is the name of an unplugged part, or a new part in the syntax of kube32-sim --sim-i2c, such as
     bme688:0x76@2, or ds18b20:4 for GPIO 4. FILE.yaml defines a custom part and its registers.
     """
-    await actions.plug(remote, part)
+    from kube32.cli.projects._simulation import connect
+
+    _on_target(context, part, functools.partial(connect, is_plugged=True))
 
 
 @board.command()
-@click.argument("part")
-@_on_board
-async def unplug(remote: RemoteBoard, part: str) -> None:
+@click.argument("part", metavar="DEVICE|PART")
+@click.pass_context
+def unplug(context: click.Context, part: str) -> None:
     """Disconnect a part until it is plugged in again."""
-    await actions.unplug(remote, part)
+    from kube32.cli.projects._simulation import connect
+
+    _on_target(context, part, functools.partial(connect, is_plugged=False))
+
+
+@board.command("script")
+@click.argument("file", type=PATH, default="test.yaml")
+@_on_board
+async def _script(remote: RemoteBoard, file: Path) -> None:
+    """Connect the parts in the setup of a test.yaml.
+
+    If a part sends repeatedly, the command runs until you interrupt it.
+    """
+    from kube32.cli.testing import plan
+    from kube32.cli.testing._streams import Streams
+
+    if not (setup := plan.read(file).setup):
+        raise CliError(f"{file} has no setup")
+    streams = Streams(remote)
+    try:
+        for step in setup:
+            if not isinstance(step.action, plan.Input):
+                print(f"{step.title}: skipped, because it is not a part")
+                continue
+            if not await streams.take(step.action):
+                await step.action.apply(remote)
+            print(step.title, flush=True)
+        await asyncio.gather(*streams.tasks.values())
+    finally:
+        await streams.close()
 
 
 class _WaitCommand(click.Command):

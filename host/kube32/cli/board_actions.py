@@ -4,6 +4,7 @@ import asyncio
 import math
 import re
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 
 import orjson
@@ -156,8 +157,20 @@ def read_part(file: Path) -> dict[str, Obj]:
 
 
 async def unplug(remote: RemoteBoard, part: str) -> None:
-    """Disconnects a part."""
-    await remote.request("PUT", "parts", part, body=b'{"state":"absent"}')
+    """Disconnects a part. It takes the part's name, or what `plug` took."""
+    parts, names = (await remote.state()).get("parts", {}), [part]
+    if part.endswith(PART_FILES):
+        names = [Path(part).stem]
+    elif part not in parts:
+        with suppress(ValueError):
+            places = [_place(each) for each in from_option(part).values()]
+            names = [name for name, each in parts.items() if _place(each) in places] or names
+    for name in names:
+        await remote.request("PUT", "parts", name, body=b'{"state":"absent"}')
+
+
+def _place(part: Obj) -> list[object]:
+    return [part.get(key) for key in (("pin",) if "pin" in part else ("address", "channel"))]
 
 
 def check_condition(kind: str, value: str) -> None:

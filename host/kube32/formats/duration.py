@@ -21,8 +21,20 @@ _MAX_TEXT = 64
 
 def parse_ms(text: str) -> int:
     """Milliseconds of a Go duration without a sign ("1m30s", "1.5s", "0"), rounded down; else ValueError."""
+    return int(_exact_ms(text))
+
+
+def _duration_us(text: str) -> int | None:
+    """As duration_ms, in microseconds."""
+    try:
+        return int(1000 * _exact_ms(text))
+    except ValueError:
+        return None
+
+
+def _exact_ms(text: str) -> Fraction:
     if text == "0":
-        return 0
+        return Fraction(0)
     total, end = Fraction(0), 0
     for part in _PART.finditer(text) if len(text) <= _MAX_TEXT else ():
         if part.start() != end:
@@ -31,7 +43,7 @@ def parse_ms(text: str) -> int:
         end = part.end()
     if not text or end != len(text):
         raise ValueError(texts.text.admission.duration(value=text[:_MAX_TEXT]))
-    return int(total)
+    return total
 
 
 def duration_ms(text: str | None) -> int | None:

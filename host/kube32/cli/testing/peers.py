@@ -1,7 +1,7 @@
 """The steps `uart`, `i2c` and `spi`, which script the part at the other end."""
 
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import yaml
@@ -16,28 +16,41 @@ _SCRIPT_BYTES = 4096
 
 @dataclass(frozen=True, slots=True)
 class Exchange:
-    """What a step does to the board. Replies are wiring, and so apply again after a restart."""
+    """What a step does to the board. Replies are wiring, and so apply again after a restart.
+
+    `port` is the serial port whose part it scripts or `disconnects`. With `every_s`, it is repeated.
+    """
 
     summary: str
     apply: Callable[[RemoteBoard], Awaitable[None]]
     is_wiring: bool
+    port: int = 0
+    disconnects: bool = False
+    every_s: float = 0
 
 
 def read_uart(node: yaml.Node, _: Path) -> Exchange:
     """Raises YamlError."""
-    given = fields.mapping(node, "uart", ("port", "replies", "send", "format"))
+    given = fields.mapping(node, "uart", ("port", "replies", "send", "every", "format"))
     last = HARDWARE_LIMITS.uart_ports - 1
     port = fields.whole(given["port"], "port", 1, last) if "port" in given else 1
     if ("send" in given) == ("replies" in given):
         raise error_at(node, "uart needs either replies or send")
     if "replies" in given:
-        return _replies(given, "uart", port, f"port {port}")
+        if "every" in given:
+            raise error_at(given["every"], "every applies only to send")
+        exchange = _replies(given, "uart", port, f"port {port}")
+        return replace(exchange, port=port, disconnects=not given["replies"].value)
     data = _bytes(given["send"], given)
 
     async def send(board: RemoteBoard) -> None:
         await board.request("PUT", "uart", str(port), body=data)
 
-    return Exchange(f"{len(data)} bytes to port {port}", send, is_wiring=False)
+    summary = f"{len(data)} bytes to port {port}"
+    if "every" not in given:
+        return Exchange(summary, send, is_wiring=False)
+    every_s = fields.seconds(given["every"], "every")
+    return Exchange(f"{summary} every {every_s:g}s", send, is_wiring=True, port=port, every_s=every_s)
 
 
 def read_i2c(node: yaml.Node, _: Path) -> Exchange:

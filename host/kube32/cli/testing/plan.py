@@ -18,6 +18,7 @@ from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.world import Clock, Mock
 from kube32.client.board import RemoteBoard
 from kube32.formats import yaml_io
+from kube32.formats.duration import _duration_us
 from kube32.formats.text_files import TextError, read_text
 from kube32.formats.yaml_io.nodes import error_at
 
@@ -49,6 +50,12 @@ class Input:
     apply: Callable[[RemoteBoard], Awaitable[None]]
     is_wiring: bool = True
     plugs: bool = False
+    part: str = ""
+    """What it plugs in or unplugs, which may be the name of a Device."""
+    port: int = 0
+    disconnects: bool = False
+    every_s: float = 0
+    """These three are as in peers.Exchange."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -170,7 +177,7 @@ def _steps(node: yaml.Node, section: str, file: Path) -> list[Step]:
             raise error_at(
                 item,
                 "setup runs before the pod starts, so it accepts only plug, unplug, set, pin, clock and mock steps, "
-                "the replies of uart, i2c and spi, and a signal with a trigger",
+                "a send with every, the replies of uart, i2c and spi, and a signal with a trigger",
             )
         if isinstance(action, Disruption):
             if is_stopped != (action.kind == START):
@@ -267,12 +274,13 @@ def _pin(node: yaml.Node, _: Path) -> tuple[str, Action]:
     return " ".join(f"{pin}={level}" for pin, level in levels.items()), Input(apply)
 
 
-def _set(node: yaml.Node, _: Path) -> tuple[str, Action]:
+def _set(node: yaml.Node, folder: Path) -> tuple[str, Action]:
     targets = {
         target: {name: fields.text(value, name) for name, value in fields.mapping(values, target).items()}
         for target, values in fields.mapping(node, "set").items()
     }
-    for target, values in targets.items():
+    may_have_text = any(folder.glob("*.py"))  # only a running Python driver tells the units of its readings
+    for target, values in () if may_have_text else targets.items():
         for name, value in values.items():
             if target not in ("adc", "uart") and name not in ("state", "tag") and value not in BOOLEANS:
                 actions.number_of(name, value)
@@ -288,12 +296,12 @@ def _plug(node: yaml.Node, folder: Path) -> tuple[str, Action]:
     if part.endswith(actions.PART_FILES):
         actions.read_part(folder / part)
         part = str(folder / part)
-    return name, Input(partial(actions.plug, part=part), plugs=True)
+    return name, Input(partial(actions.plug, part=part), plugs=True, part=part)
 
 
 def _unplug(node: yaml.Node, _: Path) -> tuple[str, Action]:
     part = fields.text(node, "unplug")
-    return part, Input(partial(actions.unplug, part=part))
+    return part, Input(partial(actions.unplug, part=part), part=part)
 
 
 def _wait(node: yaml.Node, _: Path) -> tuple[str, Action]:
@@ -314,14 +322,20 @@ def _sleep(node: yaml.Node, _: Path) -> tuple[str, Action]:
     return fields.text(node, "sleep"), Sleep(fields.seconds(node, "sleep"))
 
 
+def _pulse_seconds(node: yaml.Node, what: str) -> float:
+    if not 0 < (microseconds := _duration_us(fields.text(node, what)) or 0) <= 3600e6:
+        raise error_at(node, f"{what} must be a duration from 1us to 1h, such as 250us or 5ms")
+    return microseconds / 1e6
+
+
 def _pulse(node: yaml.Node, _: Path) -> tuple[str, Action]:
     given = fields.mapping(node, "pulse", ("pin", "count", "width", "every", "level", "wait"))
     if "pin" not in given:
         raise error_at(node, "pulse needs a pin, such as {pin: 4, count: 10}")
     pin = fields.whole(given["pin"], "pin", 0, 99)
     count = fields.whole(given["count"], "count", 1, 100_000) if "count" in given else 1
-    width_s = fields.seconds(given["width"], "width") if "width" in given else 0.005
-    period_s = fields.seconds(given["every"], "every") if "every" in given else 0.1
+    width_s = _pulse_seconds(given["width"], "width") if "width" in given else 0.005
+    period_s = _pulse_seconds(given["every"], "every") if "every" in given else 0.1
     level = fields.text(given["level"], "level") if "level" in given else "low"
     if level not in ("low", "high"):
         raise error_at(given["level"], "level must be low or high")
@@ -356,7 +370,9 @@ def _screenshot(node: yaml.Node, folder: Path) -> tuple[str, Action]:
 
 
 def _exchange(step: peers.Exchange) -> tuple[str, Action]:
-    return step.summary, Input(step.apply, step.is_wiring)
+    return step.summary, Input(
+        step.apply, step.is_wiring, port=step.port, disconnects=step.disconnects, every_s=step.every_s
+    )
 
 
 def _timed(step: peers.Exchange, seconds: float) -> tuple[str, Action]:

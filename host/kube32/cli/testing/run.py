@@ -21,6 +21,7 @@ from kube32.cli.testing.world import Mock
 from kube32.client.api import ApiError
 from kube32.client.transport import TransportError
 from kube32.conformance.runner import Result
+from kube32.contract.hardware import PARTS
 from kube32.formats.objects import name_of
 
 SIDES = ("simulator", "firmware")
@@ -99,10 +100,11 @@ class Run:
             has_rules=bool(subject.name) and not subject.has_code,
             zone=subject.zone,
         )
+        by_device = subject.devices.keys() - PARTS.keys()
         try:
             # A test that plugs parts itself may rely on their absence before that.
             if not subject.has_code and not self.plan.first(
-                lambda action: isinstance(action, Input) and action.plugs
+                lambda action: isinstance(action, Input) and action.plugs and action.part not in by_device
             ):
                 await steps.plug_devices()
             await self._through(steps, subject, side.name)

@@ -16,9 +16,10 @@ from kube32.cli.cluster import Cluster
 from kube32.cli.device_actions import action_of, usage_of
 from kube32.cli.devices import readings_text
 from kube32.cli.errors import CliError
-from kube32.cli.projects.inputs import set_target
+from kube32.cli.projects import _simulation
 from kube32.cli.source_lines import SourceLines
 from kube32.cli.testing import screenshots
+from kube32.cli.testing._streams import Streams
 from kube32.cli.testing.cluster import TemporaryCluster
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.offline import Bypass
@@ -42,6 +43,7 @@ from kube32.client.devices import RemoteDevice
 from kube32.client.transport import TransportError
 from kube32.contract import resource_of, text
 from kube32.contract.devices import NO_READING, setting_key
+from kube32.contract.hardware import PARTS
 from kube32.formats.devices import problem_of, readings_of
 from kube32.formats.disk import write_atomic
 from kube32.formats.objects import (
@@ -113,6 +115,12 @@ class Steps:
         self._last_pod: Obj = {}
         self._board = RemoteBoard(self.cluster.client, self.node)
         self._wiring: list[Input] = []
+        self._scripted_ports: set[int] = set()
+        self._streams = Streams(self._board)
+        # What is told to Python drivers, by Device, and how many of these the running drivers have got.
+        self._simulated: list[tuple[str, Input]] = []
+        self._told = 0
+        self._has_started = False
 
     async def run(self, action: Action) -> Observation:
         """Raises CliError or ApiError if the step fails."""
@@ -123,11 +131,18 @@ class Steps:
             case Screenshot():
                 pixels = await self._until(lambda: self._screenshot(action))
                 return pixels if action.compare else None
+            case Input(part=name) if name in self.devices and not (action.plugs and name in PARTS):
+                await self._change(name, partial(_simulation.connect, is_plugged=action.plugs))
             case Input():
-                await self._until(lambda: self._input(action))
-                self._wiring += [action] * action.is_wiring
+                self._scripted_ports.add(action.port)
+                if action.disconnects:
+                    self._scripted_ports.remove(action.port)
+                if not await self._streams.take(action):
+                    await self._until(lambda: self._input(action))
+                    self._wiring += [action] * action.is_wiring
             case Measure():
-                await self.run(Input(partial(self._measure, action)))
+                for target, values in action.targets.items():
+                    await self._change(target, partial(_simulation.measure, values=values))
             case Wait():
                 await self._until(lambda: self._check(action))
             case Sleep(seconds, after):
@@ -157,11 +172,14 @@ class Steps:
         return None
 
     async def close(self) -> None:
-        """Closes the connection to the kubelet, if the control plane is still stopped."""
+        """Ends the streams, and the connection to the kubelet if the control plane is still stopped."""
+        await self._streams.close()
         await self._bypass.close()
 
     async def started(self) -> Obj:
         """Waits for the Devices' first reports, and for a pod that is Ready or has completed. {} without a workload."""
+        self._has_started = True
+        await self._tell_drivers()
         for name in self.devices.keys() - {self.name}:
             await self._until(partial(self._first_report, name), _STARTS_S)
         pod = await self._until(self._running_pod, _STARTS_S) if self.name else {}
@@ -245,9 +263,23 @@ class Steps:
         problem = f"expected {expected}, got {response}"
         raise NotYet(problem) if request.eventually else CliError(problem, 1)
 
-    async def _measure(self, action: Measure, board: RemoteBoard) -> None:
-        for target, values in action.targets.items():
-            await set_target(board, target, values, self.devices)
+    async def _change(self, target: str, change: Callable[..., Awaitable[None]]) -> None:
+        """A change for a Python Device waits until its driver runs."""
+        action = Input(lambda board: change(self.cluster, board, target, devices=self.devices))
+        if not await _simulation.is_python_device(self._board, target, self.devices):
+            await self.run(action)
+            return
+        if self._bypass.kubelet:
+            raise CliError(f"the Python Device {target} cannot be simulated without the control plane", 1)
+        self._simulated.append((target, action))
+        if self._has_started:
+            await self._tell_drivers()
+
+    async def _tell_drivers(self) -> None:
+        for name, action in self._simulated[self._told :]:
+            await self._until(partial(self._report, name), _STARTS_S)
+            await action.apply(self._board)
+        self._told = len(self._simulated)
 
     async def plug_devices(self) -> None:
         """Connects the parts that the Devices describe."""
@@ -295,9 +327,15 @@ class Steps:
             raise NotYet(f"device {name}: {status_of(device or {}).get('message') or error}") from None
 
     async def _first_report(self, name: str) -> None:
-        """An error counts too, since a test may leave a part unplugged."""
-        if (await self._report(name)).get("error") == NO_READING:
+        """An error counts too, since a test may leave a part unplugged. A later step may send the first bytes."""
+        is_waiting = (await self._report(name)).get("error") == NO_READING
+        if is_waiting and not self._only_listens(name):
             raise NotYet(f"device {name}: {NO_READING}")
+
+    def _only_listens(self, name: str) -> bool:
+        """Whether a Device waits for a serial part that the setup has not scripted."""
+        uart = spec_of(self.devices[name]).get("uart")
+        return uart is not None and uart.get("port", 1) not in self._scripted_ports
 
     async def _readings(self, name: str) -> Obj:
         if not (report := await self._report(name))["ok"]:
@@ -325,7 +363,7 @@ class Steps:
         actions = (await device.description())["actions"]
         if (action := action_of(step.word, step.members, actions)) is None:
             raise CliError(f"the actions of {step.device} are: {', '.join(usage_of(actions)) or 'none'}", 1)
-        if not (report := await device.act(action))["ok"]:
+        if not (report := await device.act(action))["ok"] and "output" not in report:
             raise CliError(f"device {step.device}: {problem_of(report)}", 1)
 
     async def _click(self, click: Click) -> None:
@@ -393,6 +431,7 @@ class Steps:
         await self._until(self._reach_board, _STARTS_S)
         for action in self._wiring:
             await action.apply(self._board)
+        self._told = 0
         await self.started()
         await self._cordon(others, False)
 

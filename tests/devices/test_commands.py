@@ -1,0 +1,178 @@
+"""What deploy, remove, board and test do for a Device with its own driver."""
+
+import json
+import subprocess
+
+import pytest
+
+from kube32.cli import _unused_settings
+from kube32.cli.errors import CliError
+from kube32.cli.manifests import PodFlags
+from kube32.cli.projects import _folder, _outputs
+from kube32.cli.testing import plan
+from kube32.client.devices import RemoteDevice
+from tests.conftest import BIN
+from tests.devices import drivers
+from tests.devices.rig import Driver
+from tests.e2e.support.desk import CORE, HARDWARE, Desk
+from tests.python.cluster import write
+
+CONFIG = {"max-on-s": 3, "max-age-s": 9, "GAIN_1": 2}
+PROBE = """
+    from kube32 import driver
+    lines = driver.frames(driver.uart())
+
+    @driver.readings(temperature_c="C", mode="text")
+    def read():
+        return (line := lines.newest()) and {"temperature_c": float(line)}
+"""
+
+
+def named(warnings):
+    return [warning.partition("the setting ")[2].partition(",")[0] for warning in warnings]
+
+
+@pytest.mark.parametrize(
+    ("source", "unused"),
+    [
+        (
+            "driver.readings(on='bool')\ndriver.action('beep', on=bool)\nprint('gain-1')",
+            ["max-on-s", "GAIN_1"],
+        ),
+        (drivers.PYTHON["python-0.4.0-bus"], ["GAIN_1"]),
+        ("@driver.output\ndef f(on): driver.setting('gain-1')", []),
+        ("[driver.setting(f'gain-{n}') for n in (1, 2)]", ["max-on-s"]),
+        ("from kube32.driver import setting as get\n[get(key) for key in ['gain.1']]", ["max-on-s"]),
+        ("import os\ndriver.pin(os.getenv('CONFIG_GAIN_1'))", ["max-on-s"]),
+    ],
+)
+def test_the_settings_that_python_does_not_use_are_named(source, unused, tmp_path):
+    device = {"driver": "own.py", "i2c": {"address": 72}, "config": CONFIG}
+    files = {
+        "devices.yaml": json.dumps({"devices": {"a": device}}),
+        "own.py": f"from kube32 import driver\n{source}",
+    }
+    write(tmp_path / "project", files)
+    assert named(_folder.read(tmp_path / "project", "", PodFlags()).notes) == unused
+
+
+def test_the_settings_that_c_does_not_use_are_named():
+    device = {"metadata": {"name": "a"}, "spec": {"config": CONFIG}}
+    assert named(_unused_settings.in_module(device, drivers.c_module("c-pin"))) == ["GAIN_1"]
+    assert named(_unused_settings.in_module(device, drivers.compile_c(str))) == ["max-on-s", "GAIN_1"]
+
+
+async def turn_off(device, monkeypatch):
+    async def send(_, method, path, body=None):
+        device.request(f"{method} /{path}", body and json.loads(body))
+        return device.status, device.reply
+
+    monkeypatch.setattr(RemoteDevice, "_send", send)
+    return await _outputs.turn_off(None, {"metadata": {"name": "a"}, "spec": {"image": "own"}})
+
+
+@pytest.mark.parametrize("kind", ["c-bus", "python-0.4.0-bus"])
+async def test_a_removal_keeps_an_unhealthy_output_off_or_warns(kind, monkeypatch):
+    device = Driver(kind)
+    device.send({"action": "toggle"})
+    device.sense("absent")
+    device.run(4)
+    assert await turn_off(device, monkeypatch) == []
+    device.send({"action": "toggle"})
+    assert device.is_on is False
+    device.calls.call = lambda *_: -5
+    assert "may still be on" in (await turn_off(device, monkeypatch))[0]
+
+
+async def test_a_removal_turns_further_switches_off(monkeypatch):
+    device = Driver("""
+        from kube32 import driver
+        values = dict(pump=True, lock=True, other=True)
+        driver.entity("pump", "switch")
+        driver.entity("lock", "switch", category="config")
+        driver.readings(pump="bool", lock="bool", other="bool")(lambda: values)
+        driver.action("set", pump=bool, lock=bool, other=bool)(values.update)
+    """)
+    (warning,) = await turn_off(device, monkeypatch)
+    assert warning.startswith("device/a: other stays on")
+    assert device.request("GET /")["readings"] == {"pump": False, "lock": True, "other": True}
+
+
+@pytest.mark.parametrize(
+    ("step", "error"),
+    [
+        ("uart: {send: '00'}", "a send with every"),
+        ("uart: {replies: {}, every: 1s}", "every applies only to send"),
+        ("uart: {send: '00', every: 0}", "every must be a duration"),
+        ("pulse: {pin: 1, width: 250us, every: 200us}", "must be shorter"),
+    ],
+)
+def test_an_invalid_script_is_refused(step, error, tmp_path):
+    (file := tmp_path / "test.yaml").write_text(f"setup: [{step}]\nsteps: [sleep: 1s]")
+    with pytest.raises(CliError, match=error):
+        plan.read(file)
+
+
+@pytest.mark.nightly
+def test_a_test_scripts_and_simulates_a_part_that_only_sends(own_cluster, tmp_path):
+    files = {
+        "probe.py": PROBE,
+        "devices.yaml": """
+            devices:
+              probe: {driver: probe.py, uart: {tx: 17, rx: 18}, intervalMs: 200, config: {max-age-s: 3}}
+              heater: {driver: switch, pins: {pin: 4}}
+        """,
+        "rules.yaml": "rules: [{while: probe.temperature_c < 20, then: heater on}]",
+        "test.yaml": r"""
+            timeout: 120
+            setup:
+              - uart: {send: "15.0\n", format: text, every: 200ms}
+            steps:
+              - wait: {pin: 4=1}
+              - uart: {replies: {}}
+              - wait: {pin: 4=0}
+              - set: {probe: {temperature_c: 16, mode: eco}}
+              - power-cut
+              - wait: {reading: probe.mode == eco}
+              - wait: {pin: 4=1}
+              - unplug: probe
+              - wait: {pin: 4=0}
+        """,
+    }
+    assert " 0 failed" in own_cluster.cli("test", write(tmp_path / "shed", files))
+
+
+def test_a_project_is_tried_on_a_simulated_board_and_removed(own_cluster, tmp_path):
+    own_cluster.control_plane()
+    own_cluster.board("card", "--hardware", "devkit")
+    desk, probe = Desk(own_cluster), f"{CORE}/pods/probe-driver/proxy/"
+    files = {
+        "probe.py": PROBE
+        + "    from kube32 import publish; driver.output(lambda on: on or publish('relay', 'off'))",
+        "devices.yaml": """
+            devices:
+              probe: {driver: probe.py, uart: {tx: 17, rx: 18}, intervalMs: 200, memory: 128Ki}
+              water: {driver: ds18b20, pins: {pin: 4}}
+        """,
+        "test.yaml": "{setup: [uart: {send: 31350a, every: 100ms}], steps: [sleep: 1s]}",
+    }
+    own_cluster.cli("deploy", folder := write(tmp_path / "tank", files), "--node", "card")
+    command = [BIN / "kube32-cli", "board", "card", "script", f"{folder}/test.yaml"]
+    with subprocess.Popen(command, env=own_cluster.environment) as script:
+        try:
+            desk.reads(probe, temperature_c=15, on=False)
+        finally:
+            script.kill()
+    own_cluster.cli("board", "card", "set", "probe", "temperature_c=7.1", 'mode=it\'s "ü"')
+    own_cluster.cli("board", "card", "unplug", "probe")
+    desk.has_health("probe", "Unhealthy")
+    own_cluster.cli("board", "card", "plug", "probe")
+    desk.reads(probe, temperature_c=7.1, mode='it\'s "ü"', on=False)
+    for verb, name, state in (("unplug", "ds18b20:4", "absent"), ("plug", "water", "ok")):
+        own_cluster.cli("board", "card", verb, name)
+        assert desk.send("GET", HARDWARE)[1]["parts"]["ds18b20"]["state"] == state
+
+    desk.send("POST", probe, {"action": "toggle"})
+    heard = desk.listen("relay")
+    own_cluster.cli("remove", folder, "--yes")
+    own_cluster.until("the relay is turned off", lambda: heard() == ["off"])
