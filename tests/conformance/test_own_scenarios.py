@@ -8,6 +8,7 @@ import pytest
 
 from kube32.conformance import helpers, own
 from kube32.conformance.errors import CannotRun
+from kube32.python import runtime
 from tests.conftest import ROOT, SimCluster
 
 EXAMPLE = ROOT / "examples/conformance"
@@ -37,6 +38,23 @@ def test_the_example_migrates_its_module_and_leaves_nothing_behind(tested):
     output = tested.cli("conformance", "--strict", "--scenarios", "examples/conformance")
     assert "[1/1] counter/keeps-its-count ... ok" in output and "2 comparisons: 1 matching" in output
     assert tested.kubectl("get", "modules,pods,checkpoints", "-A", "-o", "name") == ""
+
+
+def test_a_scenario_deploys_a_project_with_a_python_device(tested, tmp_path):
+    runtime.runtime()  # so that no command has to build it within its time limit
+    (project := tmp_path / "tank").mkdir()
+    (project / "devices.yaml").write_text("devices: {tank: {driver: sonar.py}}")
+    write(project, sonar="from kube32 import driver\ndriver.readings(cm='cm')(lambda: {'cm': 70})")
+    source = f"""\
+        @scenario()
+        async def reads(s):
+            await deploy(s, {str(project)!r})
+            report = await s.until("a reading", lambda: request(s, "tank-driver"), lambda r: r.code == 200)
+            s.expect("readings", report.body["readings"], dict(cm=70))
+    """
+    write(tmp_path, mine=IMPORTS + textwrap.dedent(source))
+    assert "mine/reads ... ok" in tested.cli("conformance", "--strict", "--scenarios", str(tmp_path))
+    assert tested.kubectl("get", "modules,pods,devices", "-A", "-o", "name") == ""
 
 
 def test_the_guide_shows_the_example_and_every_helper():

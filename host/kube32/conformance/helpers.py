@@ -5,22 +5,24 @@ The names in `__all__` stay compatible across releases. docs/guide/own-scenarios
 
 import hashlib
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from os import PathLike
 from pathlib import Path
 from typing import Any
 
 from kube32.conformance import own, pods
 from kube32.conformance.errors import CannotRun, Skipped, Unmet
-from kube32.conformance.kubectl import kubectl
+from kube32.conformance.kubectl import cli, kubectl
 from kube32.conformance.scenario import Scenario, Steps
 from kube32.conformance.session import OCTETS, Response, Session
-from kube32.formats.objects import Obj, is_finished, is_true, status_of
+from kube32.formats.objects import Obj, is_finished, is_true, name_of, status_of
 
 __all__ = [
     "Response",
     "Session",
     "Skipped",
     "Unmet",
+    "deploy",
     "kubectl",
     "logs",
     "migrate",
@@ -79,6 +81,28 @@ async def run_pod(
     if not is_true(pod, "Ready"):
         raise Unmet(f"pod {name} did not start: {_failure(pod)}")
     return pod
+
+
+async def deploy(s: Session, folder: str | PathLike[str], *options: str, node: str = "") -> None:
+    """Runs `kube32-cli deploy` on a project's folder, and returns once the project runs.
+
+    It runs on `node`, by default the first of `s.nodes`. It is removed after the scenario, which turns its outputs
+    off, and the Modules that it has added are deleted after the run.
+    """
+    path = Path(folder).resolve()
+    if not path.is_dir():
+        raise CannotRun(f"{folder} is not a folder")
+    before = set(map(name_of, await s.items("Module")))
+    s.cleanup.push_async_callback(_remove, s, path)
+    try:
+        await cli(s, "deploy", str(path), "--node", node or s.nodes[0], *options)
+    finally:
+        s.side.modules |= set(map(name_of, await s.items("Module"))) - before
+
+
+async def _remove(s: Session, folder: Path) -> None:
+    with suppress(Unmet):  # nothing was deployed, or an earlier call has removed it
+        await cli(s, "remove", str(folder), "--yes", "--force")
 
 
 def _failure(pod: Obj) -> str:
