@@ -152,8 +152,11 @@ async def change_for(cluster: Cluster, plan: Plan, manifest: Obj, before: Obj) -
 def _is_earlier_name(plan: Plan, before: Obj) -> bool:
     """Whether an object is of this pod.yaml from before it had Devices, when the project had the program's name."""
     name = name_of(plan.program.main) if plan.program and plan.project else ""
-    has_devices = any(obj["kind"] == "Device" or rules_of(obj) for obj in plan.inventory.objects_of(name))
-    return owners_of(before) == [name] and not has_devices
+    return owners_of(before) == [name] and not _has_devices(plan, name)
+
+
+def _has_devices(plan: Plan, project: str) -> bool:
+    return any(obj["kind"] == "Device" or rules_of(obj) for obj in plan.inventory.objects_of(project))
 
 
 async def _preview(cluster: Cluster, plan: Plan, manifest: Obj) -> Obj:
@@ -179,20 +182,24 @@ def _node_ports(obj: Obj) -> set[str]:
 
 
 def check_owners(plan: Plan, wanted: Wanted) -> None:
-    """Refuses to change a shared object, and warns of a second program for the same Devices."""
+    """Refuses to change a shared object, and warns of a program that seems to be an old copy."""
     for change in plan.changes:
-        others = other_owners(change.manifest, plan.project)
+        # A PVC or a Namespace keeps the label of a removed project.
+        others = list(filter(plan.inventory.objects_of, other_owners(change.manifest, plan.project)))
         if others and _objects.content_of(change.before) != _objects.content_of(change.after):
             subject = _objects.short_title(change.manifest)
             raise CliError(
                 f"{subject} belongs to project {others[0]}; rename it, or add --force to take it over", 1
             )
-    for twin in (
-        sorted(_placement.twins(wanted, plan.inventory)) if plan.main and not plan.main.before else ()
-    ):
+    if not (plan.program and plan.main) or plan.main.before:
+        return
+    earlier_names = _placement.twins(wanted, plan.inventory)
+    if not _has_devices(plan, plan.program.folder_name):
+        earlier_names.add(plan.program.folder_name)
+    for twin in sorted(earlier_names - {plan.project}):
         for obj in plan.inventory.objects_of(twin):
             if obj["kind"] in WORKLOADS:
                 plan.warnings.append(
-                    f"{_objects.short_title(obj)} of project {twin} has the same Devices, and keeps running; "
+                    f"{_objects.short_title(obj)} of project {twin} keeps running; "
                     f"if that is this project's old name, run kube32-cli remove {twin}"
                 )

@@ -22,7 +22,7 @@ from kube32.controllers.scheduling import about_node, choose, reasons_against
 from kube32.formats.devices import driver_of
 from kube32.formats.footprint import pool_overhead, reserved_bytes
 from kube32.formats.hardware import allocation
-from kube32.formats.hardware.requests import request_of
+from kube32.formats.hardware.requests import is_pin_resource, request_of
 from kube32.formats.objects import (
     Obj,
     annotation,
@@ -38,6 +38,8 @@ from kube32.rules import pod_name
 
 _CAPACITY_S = 10.0
 _MOST_REPLICAS = 32  # more than a board runs
+# Earlier releases let any new pod wait for capacity, but did not have these.
+_SIGNALS = {"esp32.io/spi", "esp32.io/strip", "esp32.io/edges"}
 _ADVICE = "Drop one, or move some to another node"
 
 
@@ -87,30 +89,20 @@ def _fit(plan: Plan, budgets: dict[str, Obj]) -> None:
     def problem(among: list[_Start], staying: set[tuple[str, str]]) -> str:
         return _problem(plan, among, gone - staying, budgets)
 
-    required = [start for start in starts if not start.may_wait]
-    if cause := problem(required, set()):
-        if (
-            plan.program
-            and plan.main
-            and "memory" in cause
-            and (hint := _program.memory_advice(plan.program, plan.main.manifest))
-        ):
-            cause += f"; {hint}"
-        if plan.unlisted:
-            cause += f"; --prune removes {', '.join(plan.unlisted)}"
-        raise CliError(cause, 1)
-    for change in plan.changes:
-        if change.restarts and change.homes:
-            old = _keys(change.pods)
-            others = [start for start in parts if not start.may_wait]
-            change.stops_first = bool(problem(others, old))
-            # Without a node of its own, the new pod can take the old one's place.
-            new = _starts_of(plan, change)[:1]
-            in_place = [replace(start, node=start.node or change.homes[0]) for start in new]
-            is_tight = problem(others + new, old) or any(_is_full(plan, start, budgets) for start in new)
-            if is_tight and not problem(others + in_place, set()):
-                manifests.avoid_rolling_update(change.manifest, is_node_small=True)
-                starts = [start for start in starts if start not in new] + in_place
+    if cause := problem([start for start in starts if not start.may_wait], set()):
+        raise _refusal(plan, cause)
+    others = [start for start in parts if not start.may_wait]
+    for change in [change for change in plan.changes if change.restarts and change.homes]:
+        old, new = _keys(change.pods), _starts_of(plan, change)[:1]
+        change.stops_first = bool(problem(others, old))
+        if not (problem(others + new, old) or any(_is_full(plan, start, budgets) for start in new)):
+            continue
+        in_place = [_in_place(start, change.homes[0]) for start in new]
+        if not problem(others + in_place, set()):
+            manifests.avoid_rolling_update(change.manifest, is_node_small=True)
+            starts = [start for start in starts if start not in new] + in_place
+        elif change.is_main and change.kind == "Deployment" and (cause := problem(others + new, set())):
+            raise _refusal(plan, cause)
     if cause := problem(starts, set()):
         plan.warnings.append(f"not all pods can start now: {cause}")
     # Otherwise the old objects stay until the new Devices run, so that the old rules work meanwhile.
@@ -119,6 +111,24 @@ def _fit(plan: Plan, budgets: dict[str, Obj]) -> None:
     plan.deletes_first = bool(
         problem(drivers, old_drivers | old_rules | running | _keys([plan.rules_pod]))
         or problem(parts, old_drivers | running)
+    )
+
+
+def _refusal(plan: Plan, cause: str) -> CliError:
+    parts = [cause]
+    if plan.program and plan.main and "memory" in cause:
+        parts.append(_program.memory_advice(plan.program, plan.main.manifest))
+    if plan.unlisted:
+        parts.append(f"--prune removes {', '.join(plan.unlisted)}")
+    return CliError("; ".join(filter(None, parts)), 1)
+
+
+def _in_place(start: _Start, node: str) -> _Start:
+    """A pod without a node of its own can take the old pod's, whose memory pressure then ends."""
+    spec = spec_of(start.pod)
+    tolerations = [*spec.get("tolerations", ()), {"key": NAMES.taint_memory_pressure, "operator": "Exists"}]
+    return replace(
+        start, node=start.node or node, pod=start.pod | {"spec": spec | {"tolerations": tolerations}}
     )
 
 
@@ -150,6 +160,8 @@ def _starts_of(plan: Plan, change: Change) -> list[_Start]:
         change.kind == "Deployment" and change.homes
     )
     may_wait = not (change.is_main and change.node and is_needed)
+    if change.is_main and not change.homes and requests(template).keys() & _SIGNALS:
+        may_wait = False
     subject, starts = _objects.short_title(change.manifest), []
     for number in range(min(change.replicas, _MOST_REPLICAS)):
         identity = {"name": f"{subject}/{number}", "uid": f"{subject}/{number}"}
@@ -286,10 +298,10 @@ def _place(start: _Start, nodes: dict[str, Obj], load: Load) -> tuple[str, str]:
     node, request = nodes[start.node], request_of(start.pod)
     if request and (cause := allocation.refusal(node, load.hardware(start.node, start.pod), request)):
         return start.node, cause
-    if start.memory and (missing := sorted(requests(start.pod).keys() - {"cpu", *allocatable(node)})):
-        return start.node, f"node {start.node} has no {missing[0]}"
-    if node_of(start.pod) or start.memory:  # the scheduler has no say, or has already chosen this node
-        return start.node, ""
+    if node_of(start.pod):  # the scheduler has no say
+        named = [name for name in requests(start.pod) if "/" in name and not is_pin_resource(name)]
+        missing = [name for name in named if name not in allocatable(node)]
+        return start.node, f"node {start.node} has no {missing[0]}" if missing else ""
     reasons = reasons_against(start.pod, [node], load, extra_selector=None, exclude="")[start.node]
     return start.node, (
         reasons and f"node {start.node} cannot run it: {', '.join(map(about_node, reasons))}"

@@ -77,10 +77,13 @@ class Inventory:
         return [summary for summary in self.summaries.values() if device in names_in(summary, "devices")]
 
 
-async def read(cluster: Cluster) -> Inventory:
-    """Leaves out the kinds that the user may not list. Raises ApiError."""
+async def read(cluster: Cluster, *, needs_devices: bool = True) -> Inventory:
+    """Leaves out the kinds that the user may not list, except Devices if they are needed. Raises ApiError."""
     namespace = cluster.namespace
-    devices = await _if_allowed(cluster, "Device", namespace) or []
+    if needs_devices:
+        devices = (await cluster.client.list("Device", namespace)).items
+    else:
+        devices = await _if_allowed(cluster, "Device", namespace) or []
     summaries = await _if_allowed(cluster, "ConfigMap", namespace, LABEL) or []
     pods = await _if_allowed(cluster, "Pod") or await _if_allowed(cluster, "Pod", namespace) or []
     nodes = await _if_allowed(cluster, "Node")

@@ -74,7 +74,7 @@ async def _inventory(cluster: Cluster, wanted: Wanted) -> Inventory:
     """A module that becomes a bare pod is checked only against the nodes, which spares a board many requests."""
     program = wanted.program
     if wanted.project or program is None or await cluster.found("Deployment", program.name):
-        return await inventory.read(cluster)
+        return await inventory.read(cluster, needs_devices=bool(wanted.entries or wanted.rules))
     nodes = await inventory._if_allowed(cluster, "Node")
     return Inventory(cluster.namespace, {}, {}, {}, None if nodes is None else {name_of(n): n for n in nodes})
 

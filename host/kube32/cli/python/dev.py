@@ -82,6 +82,8 @@ class Loop:
             if before and before.rest == version.rest and await self._reload(before, version):
                 self._running, self._is_reloaded = version, True
                 return
+            if self._is_reloaded:  # after a refusal, `finish` must still store the running version
+                await _deploy.plan(self._cluster, version.wanted, Options(replace=True))
             self._running, self._is_reloaded = None, False
             await self._deploy(version, quiet=before is not None)
             self._running = version
@@ -98,7 +100,8 @@ class Loop:
         self._cluster = _deploy.home(self._cluster, wanted)
         if (program := wanted.program) and program.folder_name:
             if wanted.project not in self._names:
-                await _placement.name_program(self._cluster, wanted, await inventory.read(self._cluster))
+                found = await inventory.read(self._cluster, needs_devices=False)
+                await _placement.name_program(self._cluster, wanted, found)
             _program.use_default_objects(program, self._names.setdefault(wanted.project, program.name))
         objects = copy.deepcopy(wanted.objects)
         programs = {name_of(obj): code for obj in objects if (code := installing.program_of(obj))}

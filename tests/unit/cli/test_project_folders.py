@@ -1,0 +1,135 @@
+"""Each file of a project is deployed or named as left out, and no output has a secret's value."""
+
+import json
+import shutil
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from kube32.cli.command import app
+from kube32.cli.projects import _secrets
+from kube32.sdk.new import new_project
+from kube32.sdk.projects import Project
+
+DEVICES = "node: shed\ndevices: {fan: {driver: switch, pins: {pin: 4}}}\n"
+
+
+def dry_run(folder, files):
+    for name, text in files.items():
+        (folder / name).write_text(text)
+    return CliRunner().invoke(app, ["deploy", str(folder), "--dry-run", "-o", "json"], catch_exceptions=False)
+
+
+@pytest.fixture
+def compiled(tmp_path):
+    new_project(folder := tmp_path / "attic", "c")
+    (folder / "build").mkdir()
+    shutil.copy(Path(__file__).parents[3] / "examples/counter/counter.wasm", folder / "build/attic.wasm")
+    return folder
+
+
+@pytest.mark.parametrize(
+    ("main", "setting", "is_program"),
+    [
+        (b"import time, kube32", "", True),
+        (b"from kube32.mqtt import publish", "", True),
+        (b"try:\n  import machine as m\nexcept ImportError: pass", "", True),
+        (b"import helper", "", True),
+        (b"# \xb0C\nfrom kube32 import every", "", True),
+        ("import kube32".encode("utf-16"), "", True),
+        (b"from kube32 import (\n every)\ndef f(:", "", True),
+        (b"k = __import__('kube32')", "", True),
+        (b"import requests", "program: main.py", True),
+        (b"import requests", "", False),
+        (b"'''\nimport kube32\n'''", "", False),
+        (b"import kube32.client.api", "", False),
+        (b"import kube32", "program: none", False),
+    ],
+)
+def test_main_py_is_the_program_in_any_spelling(tmp_path, main, setting, is_program):
+    (tmp_path / "main.py").write_bytes(main)
+    (tmp_path / "helper.py").write_text("import main, kube32")
+    (tmp_path / "devices.yaml").write_text(DEVICES + setting)
+    assert Project(tmp_path).is_python == is_program
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "cause"),
+    [
+        ("main.py", "import requests", '"program: main.py" to devices.yaml'),
+        ("boot.py", "", "no program or driver imports"),
+        ("pod.yml", "", "end in .yaml"),
+        ("night.yaml", "rules: []", "rules apply"),
+        ("secrets.yaml", "A: b", "no program or driver"),
+    ],
+)
+def test_a_file_that_is_not_deployed_is_named(tmp_path, name, text, cause):
+    done = dry_run(tmp_path, {"devices.yaml": DEVICES, name: text})
+    assert done.exit_code == 0 and f"{name} is left out" in done.stderr and cause in done.stderr
+
+
+@pytest.mark.parametrize("line", ["program: app.py", "program: main.py", "programNode: desk"])
+def test_a_setting_for_a_missing_program_is_refused(tmp_path, line):
+    done = dry_run(tmp_path, {"devices.yaml": DEVICES + line})
+    assert done.exit_code == 2 and "devices.yaml:3: " in done.stderr
+
+
+@pytest.mark.parametrize(("line", "node"), [("", "shed"), ("programNode: desk", "desk")])
+def test_compiled_code_has_devices_and_secrets_too(compiled, line, node):
+    done = dry_run(
+        compiled, {"devices.yaml": DEVICES + line, "secrets.yaml": "TOKEN: hunter2", "main.py": ""}
+    )
+    objects = {obj["kind"]: obj for obj in json.loads(done.stdout)["items"]}
+    assert list(objects) == ["Device", "Deployment", "Service"]
+    assert all(obj["metadata"]["labels"] == {"kube32.io/project": "attic"} for obj in objects.values())
+    pod = objects["Deployment"]["spec"]["template"]["spec"]
+    assert pod["nodeName"] == node and pod["containers"][0]["envFrom"] == [
+        {"secretRef": {"name": "attic-secrets"}}
+    ]
+    assert "hunter2" not in done.output and "main.py is left out" in done.stderr
+
+
+@pytest.mark.parametrize("name", ["secrets.yaml", "devices.yaml"])
+def test_a_manifest_for_kubectl_is_still_left_alone(compiled, name):
+    done = dry_run(compiled, {name: "apiVersion: v1\nkind: Secret\nmetadata: {name: a}"})
+    assert done.exit_code == 0 and f"{name} is left out" in done.stderr
+
+
+def test_secrets_that_git_would_commit_get_a_warning(compiled):
+    (compiled / ".git").mkdir()
+    assert ".gitignore" not in dry_run(compiled, {"secrets.yaml": "A: b"}).stderr
+    assert "add it to .gitignore" in dry_run(compiled, {".gitignore": ""}).stderr
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "hunter2",
+        "A: *hunter2",
+        "A: !hunter2 x",
+        "A: {hunter2}",
+        "A: #hunter2",
+        "A: &hunter2 x",
+        "A: 'hunter2",
+        "A=hunter2: x",
+        "A: x\nA: hunter2",
+    ],
+)
+def test_a_mistake_in_the_secrets_is_refused_without_its_value(compiled, text):
+    done = dry_run(compiled, {"secrets.yaml": text})
+    assert done.exit_code == 2 and "secrets.yaml" in done.stderr
+    assert "hunter2" not in done.output.replace(str(compiled), "")
+
+
+def test_secrets_stay_as_typed(tmp_path):
+    (tmp_path / "secrets.yaml").write_text(
+        "PIN: 0070\nB: no\nC: ''\nD: 1.50\nE: null", "utf-16", newline="\r\n"
+    )
+    assert _secrets.read(tmp_path / "secrets.yaml") == {
+        "PIN": "0070",
+        "B": "no",
+        "C": "",
+        "D": "1.50",
+        "E": "null",
+    }

@@ -1,0 +1,156 @@
+"""Owners, deletions and capacity, decided without a cluster."""
+
+import pytest
+
+from kube32.cli.errors import CliError
+from kube32.cli.projects import _deletions, _placement, _workloads, capacity, owners
+from kube32.cli.projects._change import Change
+from kube32.cli.projects._ownership import claim
+from kube32.cli.projects._wanted import Wanted
+from kube32.cli.projects.inventory import Inventory
+from kube32.cli.projects.plan import Options, Plan, Step
+from kube32.formats._projects import owners_of
+
+
+def made(kind, name, projects="", rules="", **spec):
+    """Each letter of `projects` is an owner."""
+    labels = {"kube32.io/rules": rules} if rules else {}
+    metadata = {"name": name, "namespace": "default", "uid": f"{kind}/{name}", "labels": labels}
+    if projects:
+        labels["kube32.io/project"] = projects[0]
+        metadata["annotations"] = {"kube32.io/shared-with": ",".join(projects[1:])}
+    return {"kind": kind, "metadata": metadata, "spec": spec}
+
+
+@pytest.mark.parametrize("kind", ["Device", "Deployment", "Secret"])
+@pytest.mark.parametrize(
+    ("before", "changes", "force", "after"),
+    [
+        ("", True, False, "a"),
+        ("a", True, False, "a"),
+        ("b", False, False, "ba"),
+        ("ba", False, False, "ba"),
+        ("b", True, False, None),
+        ("ab", True, False, None),
+        ("bc", True, True, "a"),
+    ],
+)
+def test_only_an_unchanged_object_is_shared(kind, before, changes, force, after):
+    stored, manifest = made(kind, "x", before, value=False), made(kind, "x", value=changes)
+    claim(manifest, stored, "a", force=force)
+    plan = Plan("a", Inventory("default", {}, {}, {}, {}, [stored]))
+    if kind == "Device":
+        plan.steps.append(Step(manifest, "devices.yaml:1", stored, manifest, ""))
+    else:
+        plan.changes.append(Change(manifest, stored, manifest, []))
+
+    def check():
+        owners.check_devices(plan, "", Options(force=force))
+        _workloads.check_owners(plan, Wanted("a"))
+
+    if after:
+        check()
+        assert owners_of(manifest) == list(after)
+    else:
+        with pytest.raises(CliError, match="x belongs to project b"):
+            check()
+
+
+@pytest.mark.parametrize(
+    ("stored", "rules", "plain", "pruned"),
+    [
+        (made("Device", "x", "a"), "", "unlisted", "deleted"),
+        (made("Deployment", "x", "a"), "r", "unlisted", "deleted_others"),
+        (made("Secret", "x", "a"), "", "unlisted", "deleted_others"),
+        (made("Device", "x", "ab"), "", "unlisted", "released"),
+        (made("Service", "x", "ba"), "", "unlisted", "released"),
+        (made("Deployment", "x", "b"), "", "", ""),
+        (made("Device", "x"), "r", "", ""),
+        (made("Device", "x", "a", "r"), "r", "deleted", "deleted"),
+        (made("Device", "x", "a", "r"), "", "unlisted", "deleted"),
+        (made("Device", "x", "b", "other"), "r", "", ""),
+        (made("ConfigMap", "r-rules", "a", "r"), "r", "", ""),
+        (made("ConfigMap", "r-rules", "a", "r"), "", "unlisted", "deleted_rules"),
+        (made("ConfigMap", "r-rules", "a", "r"), "new", "deleted_rules", "deleted_rules"),
+        (made("ConfigMap", "r-rules", "ab", "r"), "new", "released", "released"),
+    ],
+)
+def test_what_becomes_of_an_object_that_is_no_longer_listed(stored, rules, plain, pruned):
+    for prune, expected in ((False, plain), (True, pruned)):
+        plan = Plan("a", Inventory("default", {}, {}, {}, {}, [stored]))
+        _deletions.add(plan, rules, prune=prune)
+        fates = ("unlisted", "released", "deleted", "deleted_rules", "deleted_others")
+        assert " ".join(fate for fate in fates if getattr(plan, fate)) == expected
+
+
+def test_a_deletion_names_the_driver_of_another_project_that_reads_the_device():
+    devices = {"air": made("Device", "air", "a"), "dew": made("Device", "dew", "b", inputs=["air"])}
+    plan = Plan("a", Inventory("default", devices, {}, {}, {}))
+    _deletions.add(plan, "", prune=True)
+    assert plan.warnings == ["device/dew reads the Device air, and will fail without it"]
+
+
+def deployment(kib, image="new", **spec):
+    container = {"name": "app", "image": image, "resources": {"limits": {"memory": f"{kib}Ki"}}}
+    return made("Deployment", "app", template={"metadata": {}, "spec": {"containers": [container], **spec}})
+
+
+@pytest.mark.parametrize(
+    ("free", "slots", "old", "new", "driver", "node", "expected"),
+    [
+        (65, 9, 64, 64, 0, "board", "rolls"),
+        (64, 9, 64, 64, 0, "board", "recreates"),
+        (0, 9, 64, 64, 0, "board", "recreates"),
+        (0, 9, 64, 64, 0, "", "recreates"),
+        (99, 1, 64, 64, 0, "board", "recreates"),
+        (63, 9, 64, 128, 0, "board", "lacks 1024 bytes"),
+        (63, 9, 64, 128, 0, "", "lacks 1024 bytes"),
+        (0, 9, 128, 64, 60, "board", "stops first"),
+        (100, 9, 0, 64, 60, "board", "lacks 26624 bytes"),
+        (200, 1, 0, 64, 60, "board", "runs at most 1 pods"),
+        (0, 9, 0, 64, 0, "board", "waits"),
+    ],
+)
+def test_a_program_counts_with_the_devices(free, slots, old, new, driver, node, expected):
+    """Sizes are in KiB, and each pod takes one more."""
+    board = made("Node", "board")
+    board["metadata"]["labels"]["kubernetes.io/hostname"] = "board"
+    offers = {"pods": str(slots), "memory": "279Ki", "hardware.kube32.io/ipc": "9"}
+    board["status"] = {"allocatable": offers, "conditions": [{"type": "Ready", "status": "True"}]}
+    before, manifest = deployment(old, "old", nodeName="board"), deployment(new, nodeName=node)
+    pod = made("Pod", "old", **before["spec"]["template"]["spec"]) | {"status": {"phase": "Running"}}
+    pods = {("default", "old"): pod} if old else {}
+    change = Change(manifest, before if old else {}, manifest, list(pods.values()), is_main=True)
+    plan = Plan("a", Inventory("default", {}, {}, pods, {"board": board}), changes=[change])
+    if driver:
+        device = made("Device", "part", driver="own", image="own", memory=f"{driver}Ki", nodeName="board")
+        plan.steps.append(Step(device, "devices.yaml:1", {}, device, "board"))
+    held = {"default/old": (old + 1) << 10} if old else {}
+    try:
+        capacity._fit(plan, {"board": {"freeBytes": free << 10, "podOverheadBytes": 1024, "pods": held}})
+        found = {
+            "waits": plan.warnings,
+            "stops first": change.stops_first,
+            "recreates": "strategy" in manifest["spec"],
+        }
+        result = next(filter(found.get, found), "rolls")
+    except CliError as error:
+        result = str(error)
+    assert expected in result
+
+
+@pytest.mark.parametrize(
+    ("spec", "homes", "node"),
+    [
+        ({}, [], None),
+        ({}, ["a", "b", "b"], "b"),
+        ({}, ["a", "desk"], "desk"),
+        ({"nodeName": "c"}, ["a"], "c"),
+        ({"nodeSelector": {"k": "v"}}, ["a"], None),
+        ({"volumes": [{"persistentVolumeClaim": {}}]}, ["a"], "desk"),
+    ],
+)
+def test_a_program_that_runs_on_the_desk_joins_its_devices_unless_it_is_tied(spec, homes, node):
+    manifest = deployment(64, **spec)
+    _placement.pin(manifest, homes, deployment(64, **spec), ["desk"])
+    assert manifest["spec"]["template"]["spec"].get("nodeName") == node
