@@ -21,7 +21,7 @@ from kube32.cli.firmware_verbs import firmware
 from kube32.cli.journal_app import journal_app
 from kube32.cli.mqtt_verbs import mqtt
 from kube32.cli.output import PATH, output_option, print_json, wants_json
-from kube32.cli.projects.verbs import projects, remove
+from kube32.cli.projects.verbs import logs, projects, remove
 from kube32.cli.python.repl import repl
 from kube32.cli.rules_verbs import rules
 from kube32.cli.testing.command import run_test
@@ -41,6 +41,7 @@ from kube32.formats.help_sections import InSections
             "rules",
             "ui",
             "projects",
+            "logs",
             "remove",
             "mqtt",
         ),
@@ -362,6 +363,7 @@ def node_remove(context: click.Context, name: str, no_drain: bool, timeout: floa
 app.add_command(backup)
 app.add_command(board)
 app.add_command(projects)
+app.add_command(logs)
 app.add_command(remove)
 app.add_command(devices)
 app.add_command(rules)

@@ -59,10 +59,13 @@ class PodLogs:
             except (ApiError, TransportError, TimeoutError):
                 continue  # the server is away, or busy
 
+    def _is_ours(self, pod: Obj) -> bool:
+        return self._name in (name_of(pod), (controller_of(pod) or {}).get("name"))
+
     async def _look(self, *, from_now: bool) -> None:
         """Begins to follow the runs that are new."""
         pods = (await self._cluster.client.list("Pod", self._namespace)).items
-        ours = [pod for pod in pods if self._name in (name_of(pod), (controller_of(pod) or {}).get("name"))]
+        ours = [pod for pod in pods if self._is_ours(pod)]
         self._many = sum(not is_deleting(pod) for pod in ours) > 1
         for pod in ours:
             for container in status_of(pod).get("containerStatuses") or []:

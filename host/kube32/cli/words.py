@@ -7,7 +7,6 @@ from kube32.system import shell
 _OF_KUBECTL = (
     "get",
     "describe",
-    "logs",
     "apply",
     "create",
     "delete",
@@ -18,7 +17,7 @@ _OF_KUBECTL = (
     "top",
     "expose",
 )
-# "logs" is one too, but whoever types it here wants those of a pod.
+# "logs" is one too, but whoever types it here wants those of a project.
 _OF_SIM = ("up", "invite", "join", "ls", "stop", "start", "rm")
 _OF_ALL_VERBS = ("-n", "--namespace", "--context", "--kubeconfig")
 # Its --namespace is that of a role.
@@ -53,15 +52,12 @@ def of_another(words: list[str]) -> str:
     instead = f"{words[at]} is a command of kubectl; run: kubectl {shell.join(words)}"
     verb, *arguments = words[at:]
     names = [word for word in arguments if not word.startswith("-")]
-    if verb not in ("logs", "delete") or len(names) != 1 or "/" in names[0] or _is_kind(names[0]):
+    if verb != "delete" or len(names) != 1 or "/" in names[0] or _is_kind(names[0]):
         return instead
-    # A deployed project is a Deployment, and a deployed module a bare pod.
-    project, pod = (
-        shell.join(["kubectl", *words[:at], verb, *(f"{kind}/{w}" if w in names else w for w in arguments)])
-        for kind in ("deployment", "pod")
-    )
-    if verb == "delete" and {"-f", "--filename", "-l", "--all"} & set(arguments):
+    if {"-f", "--filename", "-l", "--all"} & set(arguments):
         return instead
+    project = shell.join(["kube32-cli", *words[:at], "remove", *names])
+    pod = shell.join(["kubectl", *words[:at], verb, *(f"pod/{w}" if w in names else w for w in arguments)])
     return f"{verb} is a command of kubectl; for a project, run: {project}; for a single pod: {pod}"
 
 

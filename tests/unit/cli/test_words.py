@@ -48,7 +48,7 @@ def test_each_program_knows_the_commands_of_the_other(
 ) -> None:
     for verb in {verb.name for verb in VERBS} - {"logs"}:
         assert f"kube32-sim {verb}" in of_another([str(verb)])
-    for verb in app.commands:
+    for verb in app.commands.keys() - {"logs"}:
         monkeypatch.setattr("sys.argv", ["kube32-sim", verb, "hello"])
         with pytest.raises(SystemExit):
             run()
@@ -63,11 +63,10 @@ def test_users_are_listed_and_removed_in_the_words_of_kube32_sim() -> None:
 @pytest.mark.parametrize(
     ("typed", "hint"),
     [
-        ("logs todo -f", "run: kubectl logs deployment/todo -f; for a single pod: kubectl logs pod/todo -f"),
-        ("-n shop delete todo", "run: kubectl -n shop delete deployment/todo;"),
+        ("-n shop delete todo", "run: kube32-cli -n shop remove todo;"),
+        ("delete todo", "for a single pod: kubectl delete pod/todo"),
         ("delete pod todo", "run: kubectl delete pod todo"),
         ("delete -f pod.yaml", "run: kubectl delete -f pod.yaml"),
-        ("logs pod/todo", "run: kubectl logs pod/todo"),
     ],
 )
 def test_a_bare_name_gets_the_kind_that_kubectl_needs(typed, hint):

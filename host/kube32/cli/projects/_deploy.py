@@ -129,6 +129,8 @@ async def _next(cluster: Cluster, plan: Program, done: Obj) -> str:
         return f"kubectl get --raw /api/v1/namespaces/{cluster.namespace}/services/{name}/proxy/"
     if done["kind"] == "Device":
         return f"kubectl get --raw /api/v1/namespaces/{cluster.namespace}/services/{done['metadata']['name']}/proxy/"
+    if project := inventory.project_of(done):
+        return f"kube32-cli{cluster.namespace_option} logs {project}"
     space = "" if cluster.namespace == "default" else f"-n {cluster.namespace} "
     if done["kind"] == "Pod":
         return f"kubectl {space}wait --for=condition=Ready pod/{plan.name}"

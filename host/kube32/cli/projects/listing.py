@@ -2,16 +2,51 @@
 
 import sys
 
+from kube32.cli import rollout
 from kube32.cli.cluster import Cluster
 from kube32.cli.output import print_json
 from kube32.cli.projects import inventory
-from kube32.cli.projects.inventory import Inventory, home_of, project_of
-from kube32.formats.objects import Obj, is_deleting, is_true, status_of
+from kube32.cli.projects._objects import short_title
+from kube32.cli.projects.inventory import Inventory, home_of
+from kube32.cli.rules_log import local_line
+from kube32.client._exceptions import last_exceptions
+from kube32.formats._projects import WORKLOADS, owners_of
+from kube32.formats.objects import (
+    Key,
+    Obj,
+    is_deleting,
+    is_finished,
+    is_true,
+    key_of,
+    name_of,
+    node_of,
+    spec_of,
+    status_of,
+    uid_of,
+)
 
 
-def _item(found: Inventory, project: str) -> Obj:
-    devices = {name: device for name, device in found.devices.items() if project_of(device) == project}
-    rules = [name for name, summary in found.summaries.items() if project_of(summary) == project]
+def _state(found: Inventory, workload: Obj) -> str:
+    """Why a workload does not run as deployed, or ""."""
+    pods = [pod for pod in found.pods_of(workload) if not is_deleting(pod)]
+    if spec_of(workload).get("replicas") == 0:
+        return "scaled to zero"
+    for pod in [pod for pod in pods if status_of(pod).get("phase") != "Failed"] or pods:
+        if found.is_down(node_of(pod)) and not is_finished(pod):
+            return f"on node {node_of(pod)}, which is not Ready"
+        if not is_true(pod, "Ready") and status_of(pod).get("phase") != "Succeeded":
+            reasons = [reason for reason, _ in rollout.troubles_of(pod)]
+            return str(reasons[0] if reasons else status_of(pod).get("reason", "not ready"))
+    return "" if pods or is_true(workload, "Complete") else "not running"
+
+
+def _item(found: Inventory, project: str, exceptions: dict[Key, Obj]) -> Obj:
+    def is_own(obj: Obj) -> bool:
+        return project in (owners_of(obj) or [""])
+
+    devices = {name: device for name, device in found.devices.items() if is_own(device)}
+    rules = [name for name, summary in found.summaries.items() if is_own(summary)]
+    programs = [obj for obj in found.others if is_own(obj) and obj["kind"] in WORKLOADS]
     problems = [
         f"device/{name} is {status.get('health') or status.get('phase', 'Pending')}"
         for name, device in devices.items()
@@ -22,26 +57,53 @@ def _item(found: Inventory, project: str) -> Obj:
         for name in rules
         if not is_true(pod := found.rules_pod(name), "Ready") or is_deleting(pod)
     ]
-    nodes = sorted({home_of(device) for device in devices.values()} - {""})
-    return {"name": project, "nodes": nodes, "devices": list(devices), "rules": rules, "problems": problems}
+    problems += [f"{short_title(obj)} is {state}" for obj in programs if (state := _state(found, obj))]
+    nodes = {home_of(device) for device in devices.values()}
+    nodes |= {node_of(pod) for obj in programs for pod in found.pods_of(obj) if not is_finished(pod)}
+    raised = [
+        {"object": short_title(obj)} | {key: last[key] for key in ("message", "count", "time")}
+        for obj in (*programs, *devices.values())
+        for pod in found.pods_of(obj)
+        # A driver's next version has a pod of the same name. A migrated program has only a new UID.
+        if (last := exceptions.get(key_of(pod)))
+        and (last["uid"] == uid_of(pod) or obj["kind"] == "Deployment")
+    ]
+    return {
+        "name": project,
+        "nodes": sorted(nodes - {""}),
+        "devices": list(devices),
+        "rules": rules,
+        "programs": list(map(name_of, programs)),
+        "problems": problems,
+        "exceptions": raised,
+    }
 
 
 async def show(cluster: Cluster, *, as_json: bool) -> None:
     """Objects without a project are listed under an empty name. Raises ApiError."""
     found = await inventory.read(cluster)
-    names = {project_of(obj) for obj in (*found.devices.values(), *found.summaries.values())}
-    items = [_item(found, name) for name in sorted(names)]
+    names = {owner for obj in found.objects for owner in owners_of(obj) or [""]}
+    exceptions = await last_exceptions(cluster.client, cluster.namespace)
+    items = [_item(found, name, exceptions) for name in sorted(names)]
     if as_json:
         print_json({"items": items})
         return
     if not items:
         print(f"No projects found in namespace {cluster.namespace}.", file=sys.stderr)
         return
-    table = [["NAME", "NODES", "DEVICES", "RULES", "STATUS"]]
+    table = [["NAME", "NODES", "DEVICES", "RULES", "PROGRAM", "STATUS"]]
     for item in items:
-        nodes, rules = (",".join(item[key]) or "<none>" for key in ("nodes", "rules"))
-        status = "; ".join(item["problems"]) or "Running"
-        table.append([item["name"] or "<none>", nodes, str(len(item["devices"])), rules, status])
+        nodes, rules, programs = (",".join(item[key]) or "<none>" for key in ("nodes", "rules", "programs"))
+        status = "; ".join(item["problems"]) or (
+            "Running, with exceptions" if item["exceptions"] else "Running"
+        )
+        table.append([item["name"] or "<none>", nodes, str(len(item["devices"])), rules, programs, status])
     widths = [max(map(len, column)) for column in zip(*table, strict=True)]
     for row in table:
         print("   ".join(map(str.ljust, row, widths)).rstrip())
+    if raised := [last for item in items for last in item["exceptions"]]:
+        print("\nLast exceptions:")
+    for last in raised:
+        print(
+            local_line(f"{last['time']} {last['object']}: {last['message']} (count {last['count']})", None)[1]
+        )

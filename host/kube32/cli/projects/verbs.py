@@ -47,11 +47,31 @@ def remove(context: click.Context, project: str, yes: bool, plan: bool, force: b
 @output_option
 @click.pass_context
 def projects(context: click.Context, output: str) -> None:
-    """List the deployed projects, with their status and last exception."""
+    """List the projects, with their status and exceptions."""
     from kube32.cli.projects import listing
 
     async def verb(cluster: Cluster) -> int:
         await listing.show(cluster, as_json=wants_json(output))
+        return 0
+
+    run_in_cluster(context.obj, verb)
+
+
+@click.command()
+@click.argument("project", metavar="[DIR|NAME]", default=".")
+@click.option(
+    "-f", "--follow", is_flag=True, help="Keep printing new lines, also after a restart or migration."
+)
+@click.pass_context
+def logs(context: click.Context, project: str, follow: bool) -> None:
+    """Print the logs of a project's program, drivers and rules.
+
+    The lines have this computer's local time. DIR defaults to the current directory.
+    """
+    from kube32.cli.projects import _logs
+
+    async def verb(cluster: Cluster) -> int:
+        await _logs.show(cluster, project, follows=follow)
         return 0
 
     run_in_cluster(context.obj, verb)

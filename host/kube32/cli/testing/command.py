@@ -47,7 +47,7 @@ def run_test(
 ) -> None:
     """Build a project and run its test.yaml in a temporary cluster.
 
-    The project has source code, or only devices.yaml and rules.yaml.
+    A compiled program is built first.
     Your own clusters and kubeconfig are not used. Screenshots are saved in build/test. Exits with 1 if the
     build or a step fails or the firmware differs from the simulator, and with 2 if the test could not run.
     """
