@@ -9,6 +9,7 @@ from kube32.formats.objects import (
     annotation,
     condition,
     containers,
+    controller_of,
     is_deleting,
     is_finished,
     is_true,
@@ -79,6 +80,7 @@ def pod_item(pod: Obj) -> Item:
             str(c["name"]) for c in (*containers(pod), *(spec_of(pod).get("initContainers") or []))
         ],
         "owner": _owner(pod),
+        "ownerName": str((controller_of(pod) or {}).get("name", "")),
         "blockers": [_DRIVER_STAYS] if _owner(pod) == "Device" else blockers_of(pod),
         "created": str(metadata_of(pod).get("creationTimestamp") or ""),
     }

@@ -1,4 +1,4 @@
-"""Polls what is not worth one of a board's few watch slots: rules, the URLs of pods, and restores."""
+"""Polls what is not worth one of a board's few watch slots: rules, programs, exceptions, URLs and restores."""
 
 import asyncio
 from collections.abc import Awaitable, Callable
@@ -7,8 +7,11 @@ from http import HTTPStatus
 from urllib.parse import quote
 
 from kube32.client import rules
+from kube32.client._exceptions import last_exceptions
 from kube32.client.api import ApiClient, ApiError
-from kube32.formats.objects import Obj, key_of, name_of, namespace_of, spec_of, status_of
+from kube32.contract import NAMES
+from kube32.formats.objects import Obj, key_of, labels_of, name_of, namespace_of, spec_of, status_of
+from kube32.formats.rule_sets import LABEL
 from kube32.ui.facts import Item
 from kube32.ui.feed import Feed
 
@@ -44,8 +47,33 @@ async def _rule_sets(client: ApiClient, feed: Feed, namespace: str) -> dict[str,
         found["/".join(key_of(summary))] = item | {
             "namespace": namespace_of(summary),
             "pod": name_of(summary),
+            "project": labels_of(summary).get(NAMES.label_project, ""),
         }
     return found
+
+
+async def _programs(client: ApiClient, feed: Feed, namespace: str) -> dict[str, Item]:
+    """The workloads of projects."""
+    bare = [pod for pod in feed.all("pod") if not pod["owner"] and LABEL not in pod["labels"]]
+    objects = [{"kind": "Pod", "metadata": pod} for pod in bare]
+    for kind in ("Deployment", "DaemonSet", "Job"):
+        objects += (
+            await client.list(kind, namespace, label_selector=NAMES.label_project, metadata_only=True)
+        ).items
+    return {
+        f"{namespace_of(obj)}/{obj['kind']}/{name_of(obj)}": {
+            "namespace": namespace_of(obj),
+            "kind": obj["kind"],
+            "name": name_of(obj),
+            "project": project,
+        }
+        for obj in objects
+        if (project := labels_of(obj).get(NAMES.label_project))
+    }
+
+
+async def _exceptions(client: ApiClient, _: Feed, namespace: str) -> dict[str, Item]:
+    return {"/".join(pod): item for pod, item in (await last_exceptions(client, namespace)).items()}
 
 
 async def _services(client: ApiClient, feed: Feed, namespace: str) -> dict[str, Item]:
@@ -102,6 +130,8 @@ async def _restores(client: ApiClient, _: Feed, namespace: str) -> dict[str, Ite
 
 LOOKUPS: dict[str, tuple[Lookup, float]] = {
     "rules": (_rule_sets, 2),
+    "program": (_programs, 10),
+    "exception": (_exceptions, 10),
     "service": (_services, 10),
     "restore": (_restores, 5),
 }

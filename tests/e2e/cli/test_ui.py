@@ -221,7 +221,7 @@ async def test_devices_in_the_browser(own_cluster: SimCluster, tmp_path: Path) -
             )
             await page.reads('[data-device="default/scale"]', "Unhealthy")
             await page.reads('[data-node="card"]', "5 Device drivers")
-            assert await page.run("document.querySelector('main h2').innerText") == "Devices"
+            assert await page.run("document.querySelector('main > :not([hidden]) h2').innerText") == "Devices"
             assert await page.run("""document.querySelectorAll('#nodes [data-pod$="-driver"]').length""") == 0
             await page.reads("#devices", hostile)
             assert await page.run("document.querySelectorAll('#devices img').length") == 0
@@ -244,14 +244,29 @@ async def test_devices_in_the_browser(own_cluster: SimCluster, tmp_path: Path) -
             await page.reads("#outcome", "cannot migrate: it is the driver of a Device")
             await page.click("#pod .main")
             await page.press("Escape")
-            own_cluster.kubectl("label", "device", "lamp", "kube32.io/project=attic")
-            await page.reads("#devices > ul", "attic")
-            assert (
-                await page.run("document.querySelector('#devices > ul > li + li').dataset.device")
-                == "default/lamp"
+            own_cluster.kubectl(
+                "label", "device/lamp", "device/scale", "pod/talker", "cm/rules", "kube32.io/project=attic"
             )
-            await page.click('[data-project="attic"] button')
-            await page.until(f"document.querySelector('{lamp}') === null")
+            talker = {
+                "kind": "Pod",
+                "namespace": "default",
+                "name": "talker",
+                "uid": own_cluster.get("pod", "talker")["metadata"]["uid"],
+            }
+            event = {
+                "metadata": {"name": "failed"},
+                "involvedObject": talker,
+                "reason": "HandlerFailed",
+                "message": f"main.py:3: {hostile} (count 7, last 60 s ago)",
+                "lastTimestamp": "2026-06-01T03:00:00Z",
+            }
+            assert desk.send("POST", "/api/v1/namespaces/default/events", event)[0] == 201
+            for text in (f"talker: main.py:3: {hostile} (7 times, last at ", "2 problems", "then lamp off"):
+                await page.reads('[data-project="attic"]', text)
+            parts = "[...document.querySelector('#projects details > ul').children]"
+            assert await page.run(f"{parts}.map(({{dataset: d}}) => d.device ?? d.program ?? d.rules)") == [
+                f"default/{name}" for name in ("scale", "lamp", "talker", "rules")
+            ]
             await page.size(390, 800)
             assert await page.run("document.documentElement.scrollWidth") <= 390
             assert await page.run(OVERFLOWING) == []

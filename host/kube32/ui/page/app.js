@@ -7,8 +7,7 @@ import { askToLeave, onNode } from "./leaving.js";
 import { follow } from "./link.js";
 import { drawMoves, move } from "./moves.js";
 import { choosePod, drawPod } from "./pod.js";
-import { drawDevices } from "./readings.js";
-import { drawRules } from "./rules.js";
+import { drawProjects } from "./projects.js";
 import { cluster, items, take } from "./state.js";
 
 let due = false;
@@ -22,8 +21,7 @@ function redraw() {
 function draw() {
   due = false;
   drawBoard({ choose: choosePod, leave: askToLeave, back: (node) => onNode(node, "uncordon") });
-  drawDevices(choosePod);
-  drawRules(choosePod);
+  drawProjects(choosePod);
   drawMoves();
   drawPod();
   const { name, user, namespace, trouble } = cluster();

@@ -113,17 +113,17 @@ async function followLog() {
         [shown, where] = [run, pod.node];
         write($(".log-trouble", panel), "");
       };
-      const isDated = Boolean(item("rules", id));
-      const query = `container=${encodeURIComponent($("#container").value)}${isDated ? "&timestamps" : ""}`;
+      const query = `container=${encodeURIComponent($("#container").value)}&timestamps`;
       let rest = "";
       try {
         await read(`/api/pods/${path(pod.namespace, pod.name)}/log?${query}`, (text) => {
           begin();
           const lines = (rest + text).split("\n");
-          rest = isDated ? lines.pop() : "";
-          put(isDated ? lines.map(withLocalTime).join("") : text);
+          rest = lines.pop();
+          put(lines.map(withLocalTime).join(""));
         }, mine.signal);
         begin();
+        if (rest) put(withLocalTime(rest));
       } catch (error) {
         if (!mine.signal.aborted) write($(".log-trouble", panel), error.message);
         pause = 3000;

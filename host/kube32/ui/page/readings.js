@@ -11,40 +11,15 @@ const UNITS = new Map([["C", "°C"], ["ohm", "Ω"], ["bool", ""], ["count", ""],
 const NO_READING = { units: {}, actions: {}, problem: "", history: [], ranges: {}, classes: {} };
 const STATES = new Map([["on", ["off", "on"]], ["open", ["closed", "open"]], ["detected", ["clear", "detected"]]]);
 const cards = new Map();
-const headings = new Map();
 
-// `choose` opens the panel of a pod.
+// Returns each Device with its card. `choose` opens the panel of a pod.
 export function drawDevices(choose) {
   const devices = items("device").sort(byName);
   for (const id of cards.keys()) if (!item("device", id)) cards.delete(id);
-  $("#devices").hidden = !devices.length;
-  const projects = [...new Set(devices.map(projectOf))].sort((a, b) => !a - !b || a.localeCompare(b));
-  for (const project of headings.keys()) if (!projects.includes(project)) headings.delete(project);
-  arrange($("#devices > ul"), projects.flatMap((project) => {
-    const members = devices.filter((device) => projectOf(device) === project).map((device) => {
-      if (!cards.has(idOf(device))) cards.set(idOf(device), newCard(device, choose));
-      return drawCard(cards.get(idOf(device)), device, item("reading", idOf(device)) ?? NO_READING);
-    });
-    if (!projects[0]) return members;
-    if (!headings.has(project)) headings.set(project, newHeading(project, () => drawDevices(choose)));
-    const heading = headings.get(project);
-    return $("button", heading).getAttribute("aria-expanded") === "true" ? [heading, ...members] : [heading];
-  }));
-}
-
-const projectOf = ({ project, namespace }) =>
-  (!project || ["default", cluster().namespace].includes(namespace) ? project : `${namespace}/${project}`);
-
-// A click hides or shows the project's cards.
-function newHeading(project, redraw) {
-  const button = el("button", {
-    type: "button", "aria-expanded": "true",
-    onclick: () => {
-      button.setAttribute("aria-expanded", button.getAttribute("aria-expanded") !== "true");
-      redraw();
-    },
-  }, project || "Without a project");
-  return el("li", { "data-project": project }, button);
+  return devices.map((device) => {
+    if (!cards.has(idOf(device))) cards.set(idOf(device), newCard(device, choose));
+    return [device, drawCard(cards.get(idOf(device)), device, item("reading", idOf(device)) ?? NO_READING)];
+  });
 }
 
 function newCard(device, choose) {

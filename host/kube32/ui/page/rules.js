@@ -7,12 +7,11 @@ const CLAUSES = ["when", "while", "for", "if", "until", "then", "failsafe", "ove
 const LOOKS = new Map([["active", "good"], ["waiting", "busy"], ["blocked", "busy"], ["overridden", "busy"], ["unknown", "bad"]]);
 const cards = new Map();
 
-// `choose` opens the panel of a pod.
+// Returns each rules file with its card. `choose` opens the panel of a pod.
 export function drawRules(choose) {
   const sets = items("rules").sort(byName);
   for (const id of cards.keys()) if (!item("rules", id)) cards.delete(id);
-  $("#rules").hidden = !sets.length;
-  arrange($("#rules > ul"), sets.map((set) => {
+  return sets.map((set) => {
     const id = `${set.namespace}/${set.pod}`;
     if (!cards.has(id)) {
       cards.set(id, el("li", { "data-rules": id },
@@ -20,8 +19,8 @@ export function drawRules(choose) {
           el("button", { type: "button", class: "log", "aria-label": `Log of ${set.name}`, onclick: () => choose(id) }, "Log")),
         el("p", { class: "message" }), el("ol")));
     }
-    return drawCard(cards.get(id), set);
-  }));
+    return [set, drawCard(cards.get(id), set)];
+  });
 }
 
 function drawCard(card, { namespace, name, node, message, rules }) {

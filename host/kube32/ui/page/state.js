@@ -28,12 +28,19 @@ export const byName = (a, b) => numbered.compare(a.name, b.name) || numbered.com
 // The Device whose card stands for this pod, if it is a driver.
 export const deviceOf = (pod) => (pod.owner === "Device" ? item("device", idOf(pod).replace(/-driver$/, "")) : undefined);
 
+// A driver's next version has a pod of the same name. A migrated program has only a new UID.
+export function exceptionOf(pod) {
+  const last = item("exception", idOf(pod));
+  return last?.uid === pod.uid || pod.owner === "Deployment" ? last : undefined;
+}
+
 // How a pod looks, and the word that says why it is not simply running.
 export function lookOf(pod) {
   const move = moveOf(pod);
   if (move) return ["busy", { Saving: "saving", Moving: "migrating" }[move.phase] ?? "migration pending"];
   if (pod.ended) return pod.state === "Completed" || pod.state === "Succeeded" ? ["ended", "done"] : ["bad", pod.state];
   if (deviceOf(pod)?.health === "Unhealthy") return ["bad", "unhealthy"];
+  if (pod.ready && exceptionOf(pod)) return ["bad", "exception"];
   if (pod.ready) return ["good", pod.state === "Running" ? "" : pod.state];
   if (pod.state === "Running") return ["busy", "not ready"];
   return [["Pending", "ContainerCreating", "Terminating", "PodInitializing"].includes(pod.state) ? "busy" : "bad", pod.state];

@@ -1,0 +1,81 @@
+// One card for each project: its readings, then its controls, its program and its rules.
+
+import { $, arrange, el, some, write } from "./dom.js";
+import { drawDevices } from "./readings.js";
+import { drawRules } from "./rules.js";
+import { byName, cluster, exceptionOf, idOf, item, items, lookOf } from "./state.js";
+
+const cards = new Map();
+const programs = new Map();
+
+const projectOf = ({ project, namespace }) =>
+  (!project || ["default", cluster().namespace].includes(namespace) ? project : `${namespace}/${project}`);
+const hasControls = (device) => Boolean(item("reading", idOf(device))?.actions.set);
+const podsOf = ({ namespace, kind, name }) => items("pod").filter((pod) =>
+  pod.namespace === namespace && (pod.owner || "Pod") === kind && (pod.ownerName || pod.name) === name);
+
+// `choose` opens the panel of a pod. What has no project keeps a card of its own.
+export function drawProjects(choose) {
+  const devices = drawDevices(choose).sort(([a], [b]) => hasControls(a) - hasControls(b));
+  const rules = drawRules(choose);
+  const parts = [...devices, ...drawPrograms(choose), ...rules];
+  const of = (pairs, project) => pairs.filter(([part]) => projectOf(part) === project);
+  for (const [section, pairs] of [["#devices", of(devices, "")], ["#rules", of(rules, "")]]) {
+    $(section).hidden = !pairs.length;
+    arrange($(`${section} > ul`), pairs.map(([, element]) => element));
+  }
+  const names = [...new Set(parts.map(([part]) => projectOf(part)))].filter(Boolean).sort();
+  for (const name of cards.keys()) if (!names.includes(name)) cards.delete(name);
+  $("#projects").hidden = !names.length;
+  arrange($("#projects > ul"), names.map((name) => {
+    if (!cards.has(name)) cards.set(name, newCard(name));
+    return drawCard(cards.get(name), of(parts, name));
+  }));
+}
+
+const newCard = (name) => el("li", { "data-project": name }, el("details", { open: true },
+  el("summary", {}, el("h3", {}, name), el("span", { class: "status" })), el("div", { class: "exceptions" }), el("ul")));
+
+function drawCard(card, pairs) {
+  const exceptions = pairs.flatMap(([part]) =>
+    podsOf({ kind: part.driver && "Device", ...part }).filter(exceptionOf).map((pod) => describe(part.name, exceptionOf(pod))));
+  const list = $(".exceptions", card);
+  arrange(list, exceptions.map((text, at) => {
+    const line = list.children[at] ?? el("p");
+    write(line, text);
+    return line;
+  }));
+  const failing = pairs.filter(([part, element]) => element.dataset.look === "bad" || (part.rules && part.message));
+  write($(".status", card), failing.length ? some(failing.length, "problem") : "");
+  arrange($("ul", card), pairs.map(([, element]) => element));
+  return card;
+}
+
+// A board without a clock counts from 1970.
+function describe(name, { message, count, time }) {
+  const last = new Date(time);
+  return `${name}: ${message} (${some(count, "time")}${last.getFullYear() > 2000 ? `, last at ${last.toLocaleString()}` : ""})`;
+}
+
+// Of several pods, one that does not work says most.
+const podOf = (program) => podsOf(program).sort((a, b) => a.ended - b.ended || a.ready - b.ready)[0];
+
+function drawPrograms(choose) {
+  for (const id of programs.keys()) if (!item("program", id)) programs.delete(id);
+  return items("program").sort(byName).map((program) => {
+    const id = `${program.namespace}/${program.kind}/${program.name}`;
+    if (!programs.has(id)) {
+      programs.set(id, el("li", { "data-program": idOf(program) },
+        el("span", { class: "dot", "aria-hidden": "true" }), el("b", {}, program.name), el("span", { class: "facts quiet" }),
+        el("button", { type: "button", class: "log", "aria-label": `Log of ${program.name}`, onclick: () => choose(idOf(podOf(program))) }, "Log")));
+    }
+    const row = programs.get(id);
+    const pod = podOf(program);
+    const [look, word] = pod ? lookOf(pod) : ["bad", "not running"];
+    row.dataset.look = look;
+    const place = pod?.node ? `program on ${pod.node}` : "program";
+    write($(".facts", row), [place, word, pod?.restarts && some(pod.restarts, "restart")].filter(Boolean).join(" · "));
+    $(".log", row).hidden = !pod;
+    return [program, row];
+  });
+}
