@@ -23,7 +23,7 @@ _PATH = click.Path(path_type=Path)
 )
 @click.option("--link", is_flag=True, help="Symlink the firmware sources instead of copying them.")
 def render_board(board: Board, output: Path | None, link: bool) -> None:
-    """Generate a board's PlatformIO and ESP-IDF project.
+    """Generate a board's firmware build directory.
 
     Build it with `pio run` or `idf.py build`.
     """

@@ -74,7 +74,7 @@ def app(boards: Path | None) -> None:  # chosen.own_folder reads it
 
 @app.group()
 def render() -> None:
-    """Generate firmware projects, headers and type stubs."""
+    """Generate build directories, headers and type stubs."""
 
 
 @render.command("abi")

@@ -1,4 +1,4 @@
-# The sensor and the relay of docs/guide/thermostat.md, on the node `home`.
+# A sensor and a relay on the node `home`, for pod.yaml or for the rules in thermostat.yaml.
 apiVersion: kube32.io/v1
 kind: Device
 metadata:

@@ -36,8 +36,8 @@ def test_the_page_as_it_is(shell, kind):
     board = ""
     if kind == "firmware":
         shell.environment["KUBE32_K32NODE"], board = str(k32node()), " --control-plane devkit"
-    for language, block in re.findall(r"```(yaml|console)\n(.*?)```", GUIDE, re.DOTALL):
-        if language == "yaml":
+    for language, block in re.findall(r"```(yaml|python|console)\n(.*?)```", GUIDE, re.DOTALL):
+        if language != "console":
             (shell.folder / block.splitlines()[0].removeprefix("# ")).write_text(block)
             continue
         for command, *shown in (
@@ -45,7 +45,12 @@ def test_the_page_as_it_is(shell, kind):
         ):
             options = f" --listen 127.0.0.1:{own_port()}{board}" * command.startswith("kube32-sim up")
             follow(shell, command + options, shown)
-            if command == "kube32-cli deploy attic":  # the sensor must be there after a restart, too
+            if command == "kube32-cli logs attic":
+                shell.until(command, lambda printed: "deployment/attic: new record: 12" in printed)
+                shell.until("kube32-cli remove attic --plan", lambda printed: "saved state" in printed)
+            if "device/air created" in shown:  # the sensor must be there after a restart, too
                 assert "cannot save" not in shell.run("kube32-sim stop").stdout
                 follow(shell, "kube32-sim start", [])
                 shell.until("kube32-cli devices", lambda printed: printed.count("Healthy") == 3)
+    if kind == "simulator":
+        follow(shell, "kube32-cli test attic", [])

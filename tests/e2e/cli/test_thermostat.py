@@ -37,6 +37,10 @@ def shell(tmp_path):
 @pytest.mark.nightly
 def test_the_tutorial_as_it_is(shell, control_plane_kind):
     for command, shown in session():
+        if command.startswith("kube32-cli deploy"):
+            (shell.folder / "heating/devices.yaml").write_text(
+                re.findall(r"```yaml\n(.*?)```", GUIDE, re.DOTALL)[0]
+            )
         if command.startswith("kube32-sim up"):
             board = " --control-plane devkit" * (control_plane_kind == "firmware")
             done = shell.run(f"{command} --listen 127.0.0.1:{own_port()}{board}")
