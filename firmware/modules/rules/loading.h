@@ -17,6 +17,8 @@ static void match_rules(const Program *next, uint8_t *from) {
                     continue;
                 from[i] = old + 1;
                 if (!is_exact) {
+                    if (b->flags & RULE_SETS_STATE)
+                        state->repeated = 0;
                     state->was_evaluated = state->edge == TIMING && a->for_ms;
                     state->armed = UINT8_MAX, state->edge = WAITING;
                 }

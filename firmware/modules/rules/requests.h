@@ -84,7 +84,7 @@ NOINLINE static uint32_t objection_to(uint32_t index, const Action *action, uint
         return 0;
     if (wish == TIMED && is_due(state->at_ms + action->value))
         return NOTE_EXPIRED;
-    if (state->progress & bit_of(index, action))
+    if (state->suspended & bit_of(index, action))
         return NOTE_SUSPENDED;
     return state->awaits_sensor && !devices[action->device].is_on ? NOTE_STARTING : 0;
 }
@@ -94,16 +94,19 @@ NOINLINE static void suspend_holds(uint32_t device, int only_timed) {
     for (uint32_t i = 0; i < program.header.rules; i++)
         for (const Action *action = first_action(i); action; action = next_action(action))
             if (has_flag(i, RULE_HOLDS) && action->device == device && (action->value || !only_timed))
-                rules[i].progress |= bit_of(i, action);
+                rules[i].suspended |= bit_of(i, action);
 }
 
-// After an output has lost its level, the rules that only set a state apply again, as after a power cut.
+// After an output has lost its level, the rules that only set a state apply to it again.
 NOINLINE static void repeat_states(uint32_t device) {
     for (uint32_t i = 0; i < program.header.rules; i++)
         for (const Action *action = first_action(i); action; action = next_action(action))
             if (has_flag(i, RULE_SETS_STATE) && action->device == device && kind_of(action) <= DO_ON &&
-                rules[i].edge == DONE)
-                rules[i].edge = WAITING, rules[i].was_evaluated = 0;
+                (rules[i].edge == DONE || rules[i].repeated)) {
+                rules[i].repeated |= bit_of(i, action);
+                rules[i].edge = WAITING;
+                rules[i].was_evaluated = 0;
+            }
 }
 
 static void promote_device(uint32_t device) {

@@ -1,4 +1,4 @@
-// Follows each rule's conditions, and turns its actions into requests (docs/guide/rules.md).
+// Follows each rule's conditions, and turns its actions into requests (docs/reference/rules.md).
 #ifndef RULES_H
 #define RULES_H
 
@@ -68,6 +68,8 @@ static int has_flipped(RuleState *state) {
 static int is_triggered(uint32_t index) {
     const Rule *rule = &program.rules[index];
     const Truth when = truth_of(rule->when);
+    if (has_flag(index, RULE_SETS_STATE) && (when == NO || rules[index].edge == DONE))
+        rules[index].repeated = 0;
     if (!(has_flag(index, RULE_ON_CHANGE) ? has_flipped(&rules[index]) : has_lasted(index, when)))
         return 0;
     Truth condition = truth_of(rule->condition);
@@ -139,7 +141,7 @@ NOINLINE static uint32_t waited_ms(uint32_t index, const Action *end) {
 
 // The wait that a sequence is in, or 0.
 NOINLINE static const Action *wait_of(uint32_t index) {
-    const uint32_t step = has_flag(index, RULE_HOLDS) ? 0 : rules[index].progress;
+    const uint32_t step = has_flag(index, RULE_HOLDS | RULE_SETS_STATE) ? 0 : rules[index].progress;
     return step && program.rules[index].action + step < program.header.actions
                ? first_action(index) + step - 1
                : 0;
@@ -150,10 +152,13 @@ NOINLINE static const Action *wait_of(uint32_t index) {
 NOINLINE static void run_actions(uint32_t index, const Action *action, int is_dropped) {
     RuleState *state = &rules[index];
     const char *separator = ": ";
+    const uint32_t repeated = has_flag(index, RULE_SETS_STATE) ? state->repeated : 0;
     state->progress = 0;
     state->at_ms = is_dropped ? state->at_ms : now_ms - waited_ms(index, 0);
     for (; action && !state->progress; action = next_action(action)) {
         if (is_dropped ? kind_of(action) != DO_OFF : kind_of(action) > DO_WAIT)
+            continue;
+        if (repeated && !(repeated & bit_of(index, action)))
             continue;
         perform(index, action, separator);
         separator = ", ";
@@ -261,7 +266,7 @@ NOINLINE static void follow_hold(uint32_t index) {
     if (is_started && !state->is_started)
         state->at_ms = now_ms;
     if (fires || is_started != state->is_started)
-        state->progress = 0;
+        state->suspended = 0;
     state->is_started = is_started;
     state->fired += fires;
     uint32_t count = 0;

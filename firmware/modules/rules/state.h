@@ -56,9 +56,11 @@ typedef struct {
     // When `for` began. When the rule last fired, or when its present wait began.
     uint32_t since_ms, at_ms;
     uint16_t fired;
-    // Of a sequence: the number of the action after the present wait, or 0. Of a rule with `until`: a bit for
-    // each action that another command has suspended.
-    uint16_t progress;
+    union {
+        uint16_t progress;  // of a sequence: the number of the action after the present wait, or 0
+        uint16_t suspended; // with RULE_HOLDS: a bit for each action that another command has suspended
+        uint16_t repeated;  // with RULE_SETS_STATE: a bit for each action whose output has lost its level
+    };
     // `armed` has a bit for each alternative of `when` that has been false since it was last true.
     uint8_t armed, rank;
     uint8_t edge : 2, phase : 3, outcome : 2, was_evaluated : 1;

@@ -103,7 +103,7 @@ def _in_held(action: Action, rule: Rule, rules: Sequence[Rule], device: Known) -
         )
     for key in ("initial", "restore"):
         if blocks and _is_set(device, key):
-            yield f"{name} has '{key}', so it can run for a moment after a restart, despite the block; remove that setting"
+            yield f"{name} has '{key}', so it can run for a moment after a restart, despite the block; remove it"
     if blocks and not device.has_control:
         yield (
             f"the driver of {name} cannot refuse commands, so the block turns it off a moment after each; "

@@ -5,13 +5,15 @@ from dataclasses import dataclass, replace
 from tests.unit.rules import world as w
 
 LAMP, HEALTH, PRESSED = 2, "healthy", "pressed"
+FAN, PULSE_S = 1, 0.5
 
 
 @dataclass(frozen=True)
 class Rule:
     """A condition has alternatives of terms (sensor, test, limit). An action is (verb, output, brightness, seconds).
 
-    All durations end in half a second, so that they never run out at the moment of a step.
+    All durations end in half a second, so that they never run out at the moment of a step. `others` are actions for
+    further outputs.
     """
 
     when: tuple
@@ -22,6 +24,12 @@ class Rule:
     lasts: float = 0
     failsafe: str = "off"
     override: float = 0
+    others: tuple = ()
+
+    def parts(self):
+        """A rule for each output."""
+        whole = (*self.others, *self.actions)
+        return [replace(self, actions=each, others=whole) for each in (*zip(self.others), self.actions)]
 
 
 def _term(dice):
@@ -72,6 +80,27 @@ def _rule(dice, is_released):
     )
 
 
+def _extended(dice, rule):
+    """At most one member of the interlock is turned on, as the compiler requires."""
+    first = rule.actions[-1][1]
+    outputs = dice.sample([each for each in range(3) if each != first], dice.choice([0, 0, 0, 1, 1, 2]))
+    others = [("block" if rule.holds else "off", output, 0, 0) for output in outputs]
+    if outputs and LAMP in (first, outputs[0]) and dice.random() < 0.8:
+        others[0] = _on(dice, outputs[0], dice.choice([0, 4.5]))
+    return replace(rule, others=tuple(others))
+
+
+def _pulsed(rule):
+    """For a fan whose max-on-s is PULSE_S, which cannot be held or given a longer limit."""
+
+    def adapted(action):
+        return ("block" if rule.holds else "on", FAN, 0, 0) if action[:2] == ("on", FAN) else action
+
+    actions = tuple(map(adapted, rule.actions))
+    override = 0 if actions[0][0] == "block" else rule.override
+    return replace(rule, actions=actions, others=tuple(map(adapted, rule.others)), override=override)
+
+
 def _written(condition):
     def term(sensor, test, limit):
         if test == PRESSED:
@@ -86,7 +115,7 @@ def _text(rules, has_interlock, is_released):
     lines = [f"interlocks: {'[[relay, fan]]' if has_interlock else '[]'}", f"rules:{' []' * (not rules)}"]
     for rule in rules:
         actions = []
-        for verb, output, brightness, seconds in rule.actions:
+        for verb, output, brightness, seconds in (*rule.others, *rule.actions):
             name = w.OUTPUTS[output]
             if verb == "block":
                 actions.append(f"{name} off" if is_released else f"block {name}")
@@ -109,17 +138,19 @@ def _text(rules, has_interlock, is_released):
     return "\n".join(lines)
 
 
-def versions(dice, is_released):
+def versions(dice, is_released, has_pulse=False):
     """Three versions of a file, as (rules, has_interlock, text). The last one is what `rules delete` loads.
 
     `is_released`: they use only the words of 0.3.0, where a held `off` beside another rule's `on` is a block.
     """
     first = [_rule(dice, is_released) for _ in range(dice.randint(2, 6))]
+    first = first if is_released else [_extended(dice, rule) for rule in first]
     second = [*first[1:], _rule(dice, is_released)]
     second[0] = replace(second[0], when=_condition(dice))
     dice.shuffle(second)
     found = []
     for rules in (first, second):
+        rules = [*map(_pulsed, rules)] if has_pulse else rules
         turned_on = {action[1] for rule in rules for action in rule.actions if action[0] == "on"}
         rules = [
             rule
@@ -127,7 +158,8 @@ def versions(dice, is_released):
             if not is_released or rule.actions[0][0] != "block" or rule.actions[0][1] in turned_on
         ]
         has_interlock = dice.random() < 0.3
-        found.append((rules, has_interlock, _text(rules, has_interlock, is_released)))
+        parts = [part for rule in rules for part in rule.parts()]
+        found.append((parts, has_interlock, _text(rules, has_interlock, is_released)))
     return [*found, ([], False, _text([], False, is_released))]
 
 

@@ -1,11 +1,11 @@
-"""What docs/guide/rules.md promises about the pins, whatever the module's design.
+"""What docs/reference/rules.md promises about the pins, whatever the module's design.
 
 1. An output is on only if a user or a rule has asked for that. While a block is active, it is off.
 2. Whatever rules hold, or promise to turn off later, goes off in time after they stop, change or are deleted.
 3. An active hold that nothing outranks has its output, at its brightness.
 4. A known condition decides, whatever else is unknown. A sensor that is starting has no fault, and a fault
    neither restarts a time limit nor loses a hysteresis.
-5. Nothing fires for a stale event, or from a program that was replaced.
+5. Nothing fires for a stale event, or from a program that was replaced. A block cancels pulses and toggles.
 
 The observer does not decide outputs. It keeps who may have asked for one, and who certainly has. A wrong level
 counts against 4 or 5 if a sensor's fault or the end of a pause has led to it.
@@ -15,7 +15,7 @@ from copy import copy
 from math import inf
 
 from tests.unit.rules import world as w
-from tests.unit.rules.cases import HEALTH, PRESSED
+from tests.unit.rules.cases import FAN, HEALTH, PRESSED, PULSE_S
 
 NO, FAULT, STARTING, YES = range(4)
 LEASE_S, BRIDGE_S, TAKE_BACK_S, MANUAL_LIMIT_S, LONG_PAUSE_S = 60, 2, 1, 6.5, 300
@@ -41,7 +41,9 @@ class Seen:
 
 
 class Observer:
-    def __init__(self, versions):
+    def __init__(self, versions, has_pulse=False):
+        self.limits = [PULSE_S if has_pulse and output == FAN else inf for output in OUTPUTS]
+        self.has_plain_on = [False] * 3
         self.versions, self.version = versions, 0
         self.now = self.pod_time = 0
         self.sensed, self.is_pressed = [22, 22], False
@@ -111,7 +113,10 @@ class Observer:
 
     def follow_trigger(self, seen):
         rule, truths = seen.rule, self.alternatives(seen.rule.when)
-        sets_state = len(rule.actions) == 1 and rule.actions[0][0] != "toggle" and not rule.actions[0][3]
+        sets_state = all(
+            verb == "off" or (verb == "on" and not seconds and self.limits[output] == inf)
+            for verb, output, _, seconds in rule.others
+        )
         became_true = [
             known for known, truth in zip(seen.known, truths, strict=True) if truth == YES and known != YES
         ]
@@ -146,12 +151,15 @@ class Observer:
             for other in self.seen:
                 other.may_be_suspended |= other.rule.actions[0][1] == output
         if verb == "toggle":
-            self.ask(("on", output, 0, 0), self.now)
+            self.ask((verb, output, 0, 0), self.now)
         if verb == "off" and is_sure:
             self.asked_until[output] = self.manual_until[output] = -inf
 
     def ask(self, action, at):
-        _, output, _, seconds = action
+        verb, output, _, seconds = action
+        if self.limits[output] < inf:
+            seconds = self.limits[output]
+        self.has_plain_on[output] |= verb == "on" and not seconds
         self.asked_until[output] = max(self.asked_until[output], at + seconds if seconds else inf)
         self.timed_until[output] = max(self.timed_until[output], at + seconds)
         self.may_be_asked[output] = True
@@ -214,6 +222,7 @@ class Observer:
             self.manual_until[target] = (
                 -inf if not is_on else inf if value == 1 else self.now + MANUAL_LIMIT_S
             )
+            self.manual_until[target] = min(self.manual_until[target], self.now + self.limits[target])
             self.manual_at[target] = self.now
             self.may_be_asked[target] |= bool(is_on)
             if not is_on:
@@ -242,6 +251,7 @@ class Observer:
 
     def start(self, sensors, *, is_power_cut):
         if is_power_cut:
+            self.has_plain_on = [False] * 3
             self.sensed = [sensors, sensors] if sensors else self.sensed
             self.has_fault = [value == w.FAULTY for value in self.sensed]
             self.asked_until, self.timed_until, self.leased_until, self.blocked_until = (
@@ -267,6 +277,8 @@ class Observer:
         has_rival = self.versions[self.version][1] and output < 2 and levels[1 - output] > 0
         if level and any(seen.is_sure for seen in blocks):
             raise ViolationError(cause or 1, f"{name} is on although it is blocked")
+        if any(seen.is_sure for seen in blocks) and not self.has_plain_on[output]:
+            self.asked_until[output] = -inf
         if level and has_rival and not self.is_frozen:
             raise ViolationError(1, "both members of the interlock are on")
         if level and not holds and not self.is_asked(output):

@@ -88,6 +88,15 @@ def test_the_log_has_the_changes_that_no_rule_has_announced():
     ]
 
 
+def test_a_driver_that_restarts_gets_its_state_again_and_no_other_output_does():
+    site = Site(rules("when: not door.open, then: [relay on, fan on]"))
+    site.command("relay", on=False)
+    site.run(6)
+    site.start_driver("fan")
+    site.run(1)
+    assert (site.level("relay"), site.level("fan")) == (0, 100)
+
+
 def test_each_change_of_either_rocker_toggles_but_no_start_fault_or_pause():
     site = Site(rules("when: button.pressed changes or back-bell.pressed changes, then: relay toggle"))
     for name in ("button", "button", "back-bell", "button", "back-bell"):

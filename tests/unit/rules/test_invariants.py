@@ -11,7 +11,7 @@ from collections import Counter
 import pytest
 from tests.unit.rules import cases, world
 from tests.unit.rules.invariants import Observer, ViolationError
-from tests.unit.rules.rig import compiled
+from tests.unit.rules.rig import DEVICES, compiled, device
 
 from kube32.contract.devices import driver_module
 from kube32.rules import objects
@@ -20,6 +20,7 @@ CASES, SEED = (
     int(os.environ.get(f"KUBE32_RULES_{name}", value)) for name, value in (("CASES", 1000), ("SEED", 1))
 )
 HISTORIES_PER_FILE = 10
+PULSED = [*DEVICES, device("fan", "switch", **{"max-on-s": cases.PULSE_S})]
 
 
 @pytest.fixture(scope="module")
@@ -32,10 +33,15 @@ def violations(rig, count, *, is_released=False):
     found, reports, checks = Counter(), {}, 0
     for file in range(count // HISTORIES_PER_FILE):
         dice = random.Random(SEED * 1_000_000 + file)
-        versions = cases.versions(dice, is_released or file % 4 == 0)
-        rig.load([compiled(text).program for *_, text in versions])
+        rig.has_pulse = not is_released and file % 4 == 1
+        versions = cases.versions(dice, is_released or file % 4 == 0, rig.has_pulse)
+        rig.load([compiled(text, PULSED if rig.has_pulse else DEVICES).program for *_, text in versions])
         for _ in range(HISTORIES_PER_FILE):
-            steps, has_clock, observer = cases.history(dice), dice.random() < 0.7, Observer(versions)
+            steps, has_clock, observer = (
+                cases.history(dice),
+                dice.random() < 0.7,
+                Observer(versions, rig.has_pulse),
+            )
             samples = rig.play(steps, has_clock)
             try:
                 observer.watch(steps, samples)
@@ -57,3 +63,12 @@ def test_the_invariants_hold_at_the_pins(node):
     found, reports, checks = violations(rig, CASES, is_released=bool(os.environ.get("KUBE32_RULES_RELEASED")))
     assert not found, "\n\n".join([str(found), *reports.values()])
     assert checks > 3 * CASES
+
+
+@pytest.mark.long
+def test_they_hold_for_python_outputs_whose_sensors_fail(node):
+    rig = world.World(node, objects.module(), None, driver_module("light"))
+    count = min(CASES // 8, 5000)  # each start of a Python pod grows its memory by a page
+    found, reports, checks = violations(rig, count)
+    assert not found, "\n\n".join([str(found), *reports.values()])
+    assert checks > 2 * count

@@ -1,4 +1,4 @@
-"""The behavior that docs/guide/rules.md promises, on the compiled module."""
+"""The behavior that docs/reference/rules.md promises, on the compiled module."""
 
 import base64
 import runpy

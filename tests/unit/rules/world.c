@@ -5,9 +5,16 @@
 
 #define EXPORT(name) __attribute__((export_name(#name))) name
 
-enum { OUTPUTS = 3, LAMP = 2, RULES = OUTPUTS, PODS, AIR = OUTPUTS, ATTIC, BUTTON, DEVICES };
+enum { OUTPUTS = 3, FAN = 1, LAMP = 2, RULES = OUTPUTS, PODS, AIR = OUTPUTS, ATTIC, BUTTON, DEVICES };
 enum { INIT, ALLOC, HANDLE, TICK, EVENT, RESTORED, READ, WRITE, SLOTS, FIRST_SLOT = 8 };
-enum { TICK_MS = 500, FILE_DELAY_MS = 60000, MEMORY_BYTES = 8192, FAULTY = -1, STARTING = -2 };
+enum {
+    TICK_MS = 500,
+    FILE_DELAY_MS = 60000,
+    MEMORY_BYTES = 8192,
+    PAGE_BYTES = 65536,
+    FAULTY = -1,
+    STARTING = -2
+};
 // The same order as in world.py.
 enum { SENSE, PRESS, COMMAND, EDIT, FREEZE, THAW, CHECKPOINT, FAILOVER, RESTART, POWER_CUT, DRIVER, MIGRATE };
 
@@ -32,12 +39,15 @@ static struct {
     Sample samples[128];
     uint32_t log_length;
     char log[65536];
+    // The program of the relay and the fan, if they are Python Devices.
+    uint32_t code_length;
+    char code[65536];
 } shared;
 
 static const char *const names[] = {"relay", "fan", "lamp", "air", "attic", "button"};
-static char pristine[PODS][MEMORY_BYTES], checkpoint[MEMORY_BYTES], out[4096], reply[2048], word[64];
+static char pristine[PODS][PAGE_BYTES], checkpoint[MEMORY_BYTES], out[4096], reply[2048], word[64];
 static uint32_t pod, out_length, reply_length, pending, rose, presses, version, mounted, unread;
-static uint32_t has_clock, is_frozen, is_logging, was_started;
+static uint32_t has_clock, has_pulse, is_frozen, is_logging, was_started;
 static int32_t status, http_status, sensed[DEVICES];
 static int64_t now, boot[DEVICES + 1], checkpoint_pod_ms, frozen_at, mount_at;
 static uint8_t level[OUTPUTS];
@@ -50,6 +60,10 @@ typedef int32_t (*Call2)(uint32_t, uint32_t);
 typedef int32_t (*Call4)(uint32_t, uint32_t, uint32_t, uint32_t);
 typedef void (*Read)(void *, uint32_t, uint32_t);
 typedef void (*Write)(uint32_t, const void *, uint32_t);
+
+static int is_python(void) {
+    return pod < LAMP && shared.code_length;
+}
 
 static void put(const char *text) {
     while (*text)
@@ -158,16 +172,27 @@ void EXPORT(k32_log)(uint32_t at, uint32_t length) {
     shared.log_length += out_length + length, out_length = 0;
 }
 
+static int32_t give_variable(uint32_t at, uint32_t capacity, const char *value, uint32_t length) {
+    give(at, capacity, value, length);
+    return (int32_t)length;
+}
+
 int32_t EXPORT(k32_env_get)(uint32_t key, uint32_t length, uint32_t at, uint32_t capacity) {
     read_word(key, length);
-    return is_word("POD_UID")          ? (int32_t)give(at, capacity, "uid", 3)
-           : is_word("DEVICE_TICK_MS") ? (int32_t)give(at, capacity, "100", 3)
-           : is_word("CONFIG_CURVE")   ? (int32_t)give(at, capacity, "linear", 6)
+    if (pod == FAN && has_pulse && is_word("CONFIG_MAX_ON_S"))
+        return give_variable(at, capacity, "0.5", 3);
+    if (is_python() && (is_word("DEVICE_NAME") || is_word("DEVICE_TOPIC") || is_word("DEVICE_INTERVAL_MS") ||
+                        is_word(pod == FAN ? "UART1_BAUD" : "CONFIG_ON_PIN")))
+        return give_variable(at, capacity, "1200", 4);
+    return is_word("POD_UID")          ? give_variable(at, capacity, "uid", 3)
+           : is_word("DEVICE_TICK_MS") ? give_variable(at, capacity, "100", 3)
+           : is_word("CONFIG_CURVE")   ? give_variable(at, capacity, "linear", 6)
                                        : -1;
 }
 
 int32_t EXPORT(k32_mem_stats)(uint32_t used, uint32_t limit) {
-    const uint32_t bytes = 3072;
+    const uint32_t bytes = is_python() ? 2 * PAGE_BYTES : 3072;
+    give(limit, 4, (const char *)&bytes, 4);
     return (int32_t)give(used, 4, (const char *)&bytes, 4);
 }
 
@@ -187,12 +212,21 @@ int32_t EXPORT(k32_publish)(uint32_t topic, uint32_t topic_length, uint32_t data
 }
 
 int32_t EXPORT(k32_fs_open)(uint32_t path, uint32_t length, uint32_t flags) {
-    return (int32_t)(unread = 0);
+    read_word(path, length);
+    unread = 0;
+    return !is_python() || is_word("/python/code") ? 0 : -2;
+}
+
+int32_t EXPORT(k32_fs_seek)(uint32_t file, uint32_t offset, uint32_t origin) {
+    unread = offset < shared.code_length ? offset : shared.code_length;
+    return (int32_t)unread;
 }
 
 int32_t EXPORT(k32_fs_read)(uint32_t file, uint32_t at, uint32_t capacity) {
     const Program *program = &shared.programs[mounted];
-    const uint32_t length = give(at, capacity, program->file + unread, program->file_length - unread);
+    const uint32_t length = is_python()
+                                ? give(at, capacity, shared.code + unread, shared.code_length - unread)
+                                : give(at, capacity, program->file + unread, program->file_length - unread);
     unread += length;
     return (int32_t)length;
 }
@@ -200,6 +234,17 @@ int32_t EXPORT(k32_fs_read)(uint32_t file, uint32_t at, uint32_t capacity) {
 int32_t EXPORT(esp32_gpio_write)(uint32_t pin, uint32_t is_high) {
     set_level(100 * is_high);
     return 0;
+}
+
+int32_t EXPORT(esp32_uart_write)(uint32_t port, uint32_t at, uint32_t length) {
+    read_word(at, length);
+    set_level(is_word("ON") ? 100 : 0);
+    return (int32_t)length;
+}
+
+// The sensor of a Python output, which fails together with the attic's.
+int32_t EXPORT(esp32_gpio_read)(uint32_t pin) {
+    return sensed[ATTIC] != FAULTY;
 }
 
 int32_t EXPORT(k32_pwm_set)(uint32_t pin, uint32_t hz, uint32_t duty) {
@@ -238,7 +283,7 @@ static void tick_rules(void) {
 
 static void start(uint32_t which) {
     pod = which;
-    give(0, MEMORY_BYTES, pristine[which], MEMORY_BYTES);
+    give(0, is_python() ? PAGE_BYTES : MEMORY_BYTES, pristine[which], PAGE_BYTES);
     boot[which == RULES ? DEVICES : which] = now - 1;
     if (which == RULES)
         mounted = version, is_frozen = 0;
@@ -319,9 +364,10 @@ void *EXPORT(shared_memory)(void) {
 }
 
 // The first step must be a power cut.
-void EXPORT(play)(uint32_t count, uint32_t with_clock, uint32_t with_log) {
+void EXPORT(play)(uint32_t count, uint32_t with_clock, uint32_t with_log, uint32_t with_pulse) {
+    has_pulse = with_pulse;
     for (uint32_t which = 0; which < PODS && !was_started; which++)
-        SLOT(Read, which, READ)(pristine[which], 0, MEMORY_BYTES);
+        SLOT(Read, which, READ)(pristine[which], 0, PAGE_BYTES);
     was_started = 1, has_clock = with_clock, is_logging = with_log;
     now = version = pending = shared.log_length = 0, sensed[AIR] = sensed[ATTIC] = 22;
     for (uint32_t i = 0; i < count; i++) {

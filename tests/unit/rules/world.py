@@ -5,6 +5,7 @@ import struct
 from pathlib import Path
 
 import wasmtime
+from tests.python import rig as python
 
 from kube32.contract import ABI
 from kube32.sdk.compilers import c_compiler
@@ -20,6 +21,27 @@ _PROGRAM, _STEP = struct.Struct("<II2048s2752s"), struct.Struct("<bbbxi")
 _COPY = """(module (import "" "world" (memory $world 1)) (import "" "pod" (memory $pod 1))
   (func (export "read") (param i32 i32 i32) (memory.copy $world $pod (local.get 0) (local.get 1) (local.get 2)))
   (func (export "write") (param i32 i32 i32) (memory.copy $pod $world (local.get 0) (local.get 1) (local.get 2))))"""
+_LOG_BYTES = 65536
+_PYTHON_OUTPUT = """
+    from kube32 import driver
+    from machine import Pin
+    sensor = Pin(2, Pin.IN)
+    if driver.setting("on-pin"):
+        driver.output(Pin(1, Pin.OUT, value=0).value)
+    else:
+        uart = driver.uart()
+        driver.output(lambda on: uart.write("ON" if on else "OFF"))
+
+    @driver.readings(current_a="A")
+    def read():
+        if not sensor.value():
+            raise OSError(19)
+        return {"current_a": 1}
+"""
+
+
+def _stub(store, signature):
+    return wasmtime.Func(store, signature, lambda *_: 0 if signature.results else None)
 
 
 def build(folder):
@@ -37,7 +59,10 @@ def build(folder):
 
 class World:
     def __init__(self, world, rules, switch, light):
-        self.store = store = wasmtime.Store()
+        """Without `switch`, the relay is a Python Device on a pin, and the fan one on a serial port."""
+        engine, runtime = (wasmtime.Engine(), None) if switch else python._loaded()
+        self.store = store = wasmtime.Store(engine)
+        self.has_pulse = False
         pods = (switch, switch, light, rules)
         limits = wasmtime.Limits(_FIRST_SLOT + len(pods) * len(_ENTRIES), None)
         table = wasmtime.Table(store, wasmtime.TableType(wasmtime.ValType.funcref(), limits), None)
@@ -46,10 +71,8 @@ class World:
         )
         copy = wasmtime.Module(store.engine, _COPY)
         for number, wasm in enumerate(pods):
-            module = wasmtime.Module(store.engine, wasm)
-            imports = [
-                node.get(each.name) or wasmtime.Func(store, each.type, None) for each in module.imports
-            ]
+            module = wasmtime.Module(store.engine, wasm) if wasm else runtime
+            imports = [node.get(each.name) or _stub(store, each.type) for each in module.imports]
             pod = wasmtime.Instance(store, module, imports).exports(store)
             glue = wasmtime.Instance(store, copy, [node["memory"], pod["memory"]]).exports(store)
             for slot, name in enumerate(_ENTRIES, _FIRST_SLOT + number * len(_ENTRIES)):
@@ -59,6 +82,8 @@ class World:
         self._programs = whole[node["shared_memory"](store) :]
         self._steps = self._programs[3 * _PROGRAM.size :]
         self._samples = self._steps[8 * _MAX_STEPS :]
+        code = b"" if switch else python.packed(_PYTHON_OUTPUT)
+        struct.pack_into("<I65536s", self._samples, 8 * _MAX_STEPS + 4 + _LOG_BYTES, len(code), code)
 
     def load(self, programs):
         for number, program in enumerate(programs):
@@ -68,7 +93,7 @@ class World:
     def play(self, steps, has_clock, *, with_log=False):
         """A step is (operation, target, value, seconds). Returns world.c's Sample for each."""
         self._steps[: 8 * len(steps)] = b"".join([_STEP.pack(*step) for step in steps])
-        self._play(self.store, len(steps), has_clock, with_log)
+        self._play(self.store, len(steps), has_clock, with_log, self.has_pulse)
         samples = bytes(self._samples[: 8 * len(steps)])
         return [
             (samples[at : at + 3], samples[at + 3 : at + 6], samples[at + 6])
