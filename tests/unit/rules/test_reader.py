@@ -297,6 +297,7 @@ def test_check_promises_no_failover_for_devices_that_deploy_will_place(tmp_path,
 
 
 def test_the_examples_of_the_manual_compile():
-    blocks = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/guide/rules.md").read_text(), re.DOTALL)
+    manual = "".join((ROOT / "docs" / page).read_text() for page in ("guide/rules.md", "reference/rules.md"))
+    blocks = re.findall(r"```yaml\n(.*?)```", manual, re.DOTALL)
     devices = [*DEVICES, *(device(name, "switch") for name in ("lawn", "beds", "opener"))]
-    assert [compiled(block, devices).rule_set.warnings for block in blocks] == [()] * 7
+    assert [compiled(block, devices).rule_set.warnings for block in blocks] == [()] * 8
