@@ -1,6 +1,6 @@
 devices:
-  left-door: {driver: button, pins: {pin: 4}, config: {class: garage_door}}
-  right-door: {driver: button, pins: {pin: 5}, config: {class: garage_door}}
+  left-door: {driver: cover, pins: {pin: 4}, config: {opener: left-opener, pulse-ms: 1000, travel-s: 20}}
+  right-door: {driver: cover, pins: {pin: 5}, config: {opener: right-opener, pulse-ms: 1000, travel-s: 20}}
   left-button: {driver: button, pins: {pin: 6}}
   right-button: {driver: button, pins: {pin: 7}}
   # The driver ends each pulse, whoever has started it.

@@ -23,3 +23,7 @@ steps:
   - pin: {7: low}
   - wait: {pin: 16=high}
   - wait: {pin: 16=low}
+  # Home Assistant operates each door as a cover.
+  - device: left-door open
+  - wait: {pin: 15=high}
+  - wait: {pin: 15=low}

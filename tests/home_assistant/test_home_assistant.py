@@ -15,6 +15,7 @@ from kube32.conformance.broker import USERNAME, Broker
 from kube32.python import runtime
 from tests.conftest import ROOT, SimCluster
 from tests.python.cluster import HEATER, write
+from tests.support.entities import APPLIANCE
 
 pytestmark = [pytest.mark.nightly, pytest.mark.both_control_planes]
 INSTALLATION = Path(os.environ.get("KUBE32_HOME_ASSISTANT") or ROOT / "build/toolchain/home-assistant")
@@ -45,6 +46,30 @@ PROJECT = {
         "calibration": {"voltage_v": {"from": [3, -1], "to": [0, 100], "name": "moisture_pct", "unit": "%"}},
     },
 }
+TYPED = {
+    "appliance.py": APPLIANCE,
+    "devices.yaml": """
+        devices:
+          box: {driver: appliance.py, memory: 128Ki}
+          bulb: {driver: switch, pins: {pin: 4}, config: {class: light}}
+          tap: {driver: switch, pins: {pin: 5}, config: {class: valve}}
+          vent: {driver: switch, pins: {pin: 6}, config: {class: fan}}
+          opener: {driver: switch, pins: {pin: 7}}
+          garage: {driver: cover, pins: {pin: 15}, config: {opener: opener, pulse-ms: 10000}}
+          shelf: {driver: strip, pins: {pin: 16}}
+          air: {driver: bme688}
+          heater: {driver: switch, pins: {pin: 17}}
+          room:
+            driver: thermostat
+            config: {target: "{goal.value}", temperature: "{air.temperature_c}",
+                     output: "{heater.on}", enabled: "{heating.on}"}
+    """,
+    "rules.yaml": """
+        numbers: {goal: {min: 5, max: 30, step: 0.5, initial: 20}}
+        flags: [heating]
+        rules: [{while: air.temperature_c < goal, if: heating and box.program == "eco", then: heater on}]
+    """,
+}
 
 
 class HomeAssistant:
@@ -54,6 +79,14 @@ class HomeAssistant:
     async def call(self, *call):
         self.process.stdin.write(json.dumps(call).encode() + b"\n")
         return json.loads(await self.process.stdout.readline())
+
+    async def operate(self, entity, service, **data):
+        async with asyncio.timeout(WAIT_S):
+            state = None
+            while state in (None, "unavailable"):
+                await asyncio.sleep(0.1)
+                state = (await self.call()).get(entity, {}).get("state")
+        await self.call(entity.partition(".")[0], service, {"entity_id": entity, **data})
 
     async def shows(self, entity, state, **attributes):
         """Waits for a state, which is None for an entity that does not exist."""
@@ -86,6 +119,7 @@ async def house(tmp_path, control_plane_kind, python):
         process = await asyncio.create_subprocess_exec(
             *(python, "-P", Path(__file__).with_name("instance.py")),
             *(tmp_path / "config", str(broker.port), USERNAME, broker.password),
+            limit=1 << 20,
             stdin=asyncio.subprocess.PIPE,
             stdout=asyncio.subprocess.PIPE,
             stderr=stack.enter_context((tmp_path / "home-assistant.txt").open("wb")),
@@ -192,6 +226,68 @@ async def test_a_python_device(house, tmp_path):
     await hass.call("switch", "toggle", {"entity_id": "switch.heater"})
     await hass.shows("switch.heater", "on")
     assert pin(cluster, 4)["level"] == 1
+    check_log(tmp_path)
+
+
+async def operate_built_in_types(cluster, hass):
+    for entity, number, states in (
+        ("light.bulb", 4, ("off", "on")),
+        ("valve.tap", 5, ("closed", "open")),
+        ("fan.vent", 6, ("off", "on")),
+    ):
+        await hass.shows(entity, states[0])
+        for level in (1, 0):
+            await hass.operate(entity, "toggle")
+            await hass.shows(entity, states[level])
+            assert pin(cluster, number)["level"] == level
+
+    await hass.operate("light.shelf", "turn_on", rgb_color=[255, 128, 0], brightness_pct=40)
+    await hass.shows("light.shelf", "on", rgb_color=[255, 128, 0], brightness=102)
+
+    await hass.shows("cover.garage", "open", device_class="garage")
+    await hass.operate("cover.garage", "close_cover")
+    await hass.shows("cover.garage", "closing")
+    assert pin(cluster, 7)["level"] == 1
+    cluster.http("PUT", f"{HARDWARE}/pins/15", b"low")
+    await hass.shows("cover.garage", "closed")
+
+    await hass.shows("climate.room", "off", temperature=20, current_temperature=22, hvac_action="off")
+    await hass.operate("climate.room", "set_temperature", temperature=23.5, hvac_mode="heat")
+    await hass.shows("climate.room", "heat", temperature=23.5, hvac_action="heating")
+    assert pin(cluster, 17)["level"] == 1
+
+
+async def operate_declared_types(hass):
+    await hass.shows("sensor.box_used", "1431649.718", device_class="gas", state_class="total_increasing")
+    for entity, service, data, state, attributes in (
+        ("switch.box_lock", "turn_on", {}, "on", {"device_class": "outlet"}),
+        ("switch.box_ionizer", "turn_on", {}, "on", {}),
+        ("number.box_timer_h", "set_value", {"value": 8}, "8", {"max": 24}),
+        ("select.box_program", "select_option", {"option": '<b>"dry"'}, '<b>"dry"', {}),
+        ("text.box_label", "set_value", {"value": 'ü "{{ 1 }}"'}, 'ü "{{ 1 }}"', {"max": 20}),
+        ("fan.box", "set_percentage", {"percentage": 70}, "on", {"percentage": 70}),
+        ("fan.box", "set_preset_mode", {"preset_mode": "night"}, "on", {"preset_mode": "night"}),
+        ("fan.box", "set_percentage", {"percentage": 0}, "off", {}),
+        ("cover.box", "open_cover", {}, "opening", {}),
+        ("cover.box", "stop_cover", {}, "open", {"current_position": 40}),
+        ("cover.box", "set_cover_position", {"position": 75}, "open", {"current_position": 75}),
+        ("climate.box", "set_hvac_mode", {"hvac_mode": "cool"}, "cool", {"min_temp": 16}),
+        ("climate.box", "set_fan_mode", {"fan_mode": "high"}, "cool", {"fan_mode": "high"}),
+    ):
+        await hass.operate(entity, service, **data)
+        await hass.shows(entity, state, **attributes)
+    await hass.operate("button.box_reset", "press")
+    await hass.shows("sensor.box_resets", "1")
+    await hass.shows("binary_sensor.box_ionizer", "on")
+
+
+async def test_each_type_of_entity(house, tmp_path):
+    cluster, hass = house
+    runtime.runtime()
+    cluster.cli("deploy", write(tmp_path / "project", TYPED), "--node", "card")
+    await operate_built_in_types(cluster, hass)
+    await operate_declared_types(hass)
+    await hass.shows("climate.room", "heat", hvac_action="idle")  # the rule has read the select
     check_log(tmp_path)
 
 

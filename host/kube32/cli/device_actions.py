@@ -10,7 +10,8 @@ from kube32.cli.devices import find
 from kube32.cli.errors import CliError
 from kube32.cli.output import pairs
 from kube32.client.devices import RemoteDevice
-from kube32.formats.devices import problem_of, readings_of
+from kube32.formats._entities import Description, state_of
+from kube32.formats.devices import problem_of
 from kube32.formats.duration import duration_ms
 from kube32.formats.objects import Obj, status_of
 from kube32.formats.rule_reasons import duration_text
@@ -50,7 +51,7 @@ async def decider_of(cluster: Cluster, name: str) -> str:
     report = await (await _running(cluster, name)).report()
     if not isinstance(manual_at := report.get("manual_at"), int):
         return ""
-    state = "on" if readings_of(report).get("on") else "off"
+    state = "on" if state_of(report).get("on") else "off"
     if (rule := report.get("blocked_by")) is not None:
         return f"{_rule(rule)} blocks it"
     if (rule := report.get("held_by")) is not None:
@@ -79,12 +80,14 @@ def _rule(name: object) -> str:
 
 
 def reading_lines(description: Obj) -> list[str]:
-    """Each reading with its unit, and its class or range if it has one."""
+    """Each reading with its unit, and its type, class, range or options if it has them."""
     lines = []
+    described = Description.of_remote({"actions": {}} | description)
     for name, unit in description["readings"].items():
-        details = [unit, description.get("classes", {}).get(name)]
-        if isinstance(limits := description.get("ranges", {}).get(name), dict):
-            details += [f"{key} {limits[key]}" for key in ("min", "max", "step") if key in limits]
+        declared = described.declared(name)
+        details = list(dict.fromkeys([str(unit or ""), declared.get("type"), declared.get("class")]))
+        details += [f"{key} {declared[key]}" for key in ("min", "max", "step") if key in declared]
+        details.append("|".join(declared.get("options", ())))
         lines.append(f"{name} ({', '.join(str(detail) for detail in details if detail)})")
     return lines
 
@@ -101,8 +104,16 @@ def usage_of(actions: Obj) -> list[str]:
     return found
 
 
+def _member(text: str, kind: object) -> object:
+    if kind == "bool" and text in ("on", "off"):
+        return text == "on"
+    return json.loads(text) if kind != "string" and _JSON_SCALAR.fullmatch(text) else text
+
+
 def action_of(word: str, members: Sequence[str], actions: Obj) -> Obj | None:
     """The body for POST /; None if `actions` has no such action or member. Raises CliError for bad syntax."""
+    if "=" in word and word not in actions:
+        return action_of("set", [word, *members], actions)
     action: Obj = {"action": word}
     if word in ("on", "off") and word not in actions:
         action = {"action": "set", "on": word == "on"}
@@ -119,7 +130,7 @@ def action_of(word: str, members: Sequence[str], actions: Obj) -> Obj | None:
     for key, value in pairs(members, "the argument").items():
         if key in action:
             raise CliError(f"{key}={value} conflicts with {word}")
-        action[key] = json.loads(value) if _JSON_SCALAR.fullmatch(value) else value
+        action[key] = _member(value, actions.get(action["action"], {}).get(key))
     known = actions.get(action["action"])
     return action if known is not None and action.keys() <= {"action", *known} else None
 
@@ -147,6 +158,6 @@ async def operate(
             f'device {name} does not support "{typed}"; its actions are: {", ".join(usage_of(actions))}'
         )
     report = await device.act(action)
-    if not report["ok"]:
+    if not report["ok"] and not report.get("done"):
         raise CliError(f"device {name}: {problem_of(report)}", 1)
     return report

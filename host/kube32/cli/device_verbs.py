@@ -92,7 +92,7 @@ def describe(context: click.Context, name: str, output: str) -> None:
 # Unknown options pass, because click takes a negative number for one.
 @devices.command("set", context_settings={"ignore_unknown_options": True})
 @click.argument("name")
-@click.argument("action", metavar="on|off|toggle|PERCENT%|NUMBER|ACTION")
+@click.argument("action", metavar="on|off|toggle|PERCENT%|NUMBER|KEY=VALUE|ACTION")
 @click.argument("members", nargs=-1, metavar="[KEY=VALUE]...")
 @click.option(
     "--for", "duration", metavar="DURATION", help="Turn off again after this time, such as 500ms or 5m."
@@ -109,11 +109,14 @@ def set_device(
 ) -> None:
     """Operate a switch or a light, set a number, or send another action.
 
-    A percentage such as 40% turns a light on at that brightness. `describe` lists the other actions, such as
-    `led r=0 g=32 b=0` for the LED of a weighing scale. Prints the new readings.
+    A percentage such as 40% turns a light on at that brightness, and KEY=VALUE sets an entity, as in `mode=dry`.
+    `describe` lists the other actions, such as `led r=0 g=32 b=0` for the LED of a weighing scale.
+    Prints the new readings.
     """
     from kube32.cli.device_actions import NUMBER, hold_warning, operate
     from kube32.cli.devices import readings_text
+    from kube32.formats._entities import state_of
+    from kube32.formats.devices import problem_of
 
     for word in (name, action, *members):
         if word.startswith("-") and not NUMBER.fullmatch(word.removesuffix("%")):
@@ -128,7 +131,11 @@ def set_device(
         if as_json:
             print_json(report)
         else:
-            print(f"device/{device} {readings_text(report.get('readings'))}")
+            print(f"device/{device} {readings_text(state_of(report))}")
+        if not report["ok"]:
+            click.echo(
+                f"kube32-cli: warning: device {device} has no readings: {problem_of(report)}", err=True
+            )
         if warning := hold_warning(device, report):
             click.echo(f"kube32-cli: warning: {warning}", err=True)
         return 0

@@ -52,8 +52,14 @@ class RemoteDevice:
         }
 
     async def act(self, action: Obj) -> Obj:
-        """Sends an action once. The report has an error if the driver refuses it or the part does not answer."""
-        return self._report_in(*await self._send("POST", "", orjson.dumps(action)))
+        """Sends an action once. The report has an error if the driver refuses it or the part does not answer.
+
+        It has `done` if an output has carried the action out although the Device's readings fail.
+        """
+        status, body = await self._send("POST", "", orjson.dumps(action))
+        report = self._report_in(status, body)
+        is_done = status == HTTPStatus.OK and not report["ok"] and isinstance(report.get("output"), dict)
+        return report | {"done": True} if is_done else report
 
     def _report_in(self, status: int, body: bytes) -> Obj:
         if report := parse_report(body):

@@ -154,3 +154,8 @@ class Description:
             return self.declared(name) | {"type": "select"}
         limits: Obj = {"min": 0, "max": 100, "step": 1} if name.endswith("_pct") else {}
         return limits | self.declared(name) | {"type": "number"}
+
+
+def state_of(report: Obj) -> Obj:
+    """The readings of a report, or else the level of an output whose sensors have failed."""
+    return mapping(report.get("readings" if report.get("ok") else "output"))

@@ -1,4 +1,4 @@
-"""Parses actions, and checks them against their Devices (docs/guide/rules.md). The functions raise RulesError."""
+"""Parses actions, and checks them against their Devices (docs/reference/rules.md). The functions raise RulesError."""
 
 import json
 import math
@@ -129,6 +129,8 @@ def _other_action(words: Words, device: Known, verb: str) -> Action:
         body[key] = json.loads(value) if _JSON_SCALAR.fullmatch(value) and not options else value.strip('"')
         if options and body[key] not in options:
             raise unknown("option", body[key], options, f"{device.name}.{key}")
+    if verb == "set" and device.is_built_in and device.takes("set", "on", "color"):
+        body["rule"] = "set color"  # without a name, it would be a manual command
     return Action(fmt.DO_SEND, device.name, verb, _body(body))
 
 

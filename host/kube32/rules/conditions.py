@@ -1,4 +1,4 @@
-"""Parses conditions (docs/guide/rules.md). The functions raise RulesError."""
+"""Parses conditions (docs/reference/rules.md). The functions raise RulesError."""
 
 import re
 from dataclasses import replace

@@ -7,7 +7,8 @@ from http import HTTPStatus
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.devices import RemoteDevice
-from kube32.formats.devices import problem_of, readings_of
+from kube32.formats._entities import Description, state_of
+from kube32.formats.devices import problem_of
 from kube32.formats.objects import Obj
 from kube32.ui.facts import Item
 from kube32.ui.feed import Feed
@@ -58,9 +59,9 @@ class Readings:
         known = self._known_of(device)
         async with known.turn:
             report = await self._remote(device).act(action)
-            if not report["ok"]:
+            if not report["ok"] and not report.get("done"):
                 raise ApiError(HTTPStatus.BAD_GATEWAY, "BadGateway", problem_of(report))
-            self._show(device, known, readings_of(report), "")
+            self._show(device, known, state_of(report), "" if report["ok"] else problem_of(report))
         return {"heldBy": report.get("held_by")}
 
     async def _poll(self, devices: list[Item]) -> None:
@@ -83,7 +84,7 @@ class Readings:
             return {}, denied if is_denied else error.message or str(error)
         except OSError:
             return {}, "The cluster or the Device's driver is not responding."
-        return readings_of(report), "" if report["ok"] else problem_of(report)
+        return state_of(report), "" if report["ok"] else problem_of(report)
 
     def _known_of(self, device: Item) -> _Known:
         known = self._known.get(_id_of(device))
@@ -105,6 +106,7 @@ class Readings:
         description = known.description or {"readings": {}, "actions": {}}
         item = {"units": description["readings"], "actions": description["actions"], "problem": problem}
         item |= {key: description.get(key, {}) for key in ("ranges", "classes")}
+        item["controls"] = Description.of_remote(description).controls()
         self._feed.put("reading", _id_of(device), item | {"history": known.history})
 
 

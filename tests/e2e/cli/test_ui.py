@@ -8,11 +8,14 @@ from urllib.parse import urlsplit
 
 import pytest
 
+from kube32.python import runtime
 from tests.conftest import SimCluster
 from tests.e2e.support.browser import browser
 from tests.e2e.support.desk import Desk
 from tests.e2e.support.ui import shown
 from tests.patience import PATIENCE, PATIENCE_S
+from tests.python.cluster import write
+from tests.support.entities import APPLIANCE
 
 COUNTER = "examples/counter/counter.wasm"
 ENTRY = "examples/entry/entry.wasm"
@@ -271,4 +274,37 @@ async def test_devices_in_the_browser(own_cluster: SimCluster, tmp_path: Path) -
             assert await page.run("document.documentElement.scrollWidth") <= 390
             assert await page.run(OVERFLOWING) == []
             assert own_cluster.get("checkpoints")["items"] == []
+            assert page.errors == []
+
+
+async def test_entities_in_the_browser_and_in_rules(own_cluster: SimCluster, tmp_path: Path) -> None:
+    """The Device's report is larger than the buffer of the rules."""
+    own_cluster.control_plane("card", "--hardware", "devkit")
+    runtime.runtime()  # so that deploy need not build it within its time limit
+    project = {
+        "box.py": APPLIANCE,
+        "devices.yaml": "devices: {box: {driver: box.py, memory: 128Ki}, shelf: {driver: strip, pins: {pin: 4}}}",
+        "rules.yaml": """rules: [{when: box.lock changes, then: 'shelf set color="#ff8000", shelf toggle'}]""",
+    }
+    deployed = own_cluster.cli("deploy", write(tmp_path / "project", project), code=None)
+    assert "created: 1 rule" in deployed, deployed
+    assert "device/box: the entity 'absent': a switch needs a reading absent" in deployed
+    with shown(own_cluster) as address:
+        async with browser(tmp_path / "profile") as page:
+            await page.open(address)
+            await page.size(900, 1400)
+            await page.reads("#devices", "1431649.718 m³")
+            for name, typed in (("timer_h", "8"), ("label", "12")):
+                await page.click(f"[data-entity={name}] input")
+                await page.run("document.activeElement.select()")
+                await page.call("Input.insertText", text=typed)
+                await page.click(f"[data-entity={name}] button")
+            await page.run("""{ const select = document.querySelector('[data-entity=program] select');
+                select.selectedIndex = 1; select.dispatchEvent(new Event('change', {bubbles: true})); }""")
+            await page.click("[data-entity=lock] button")
+            await page.until("document.querySelector('[data-entity=color] input')?.value === '#ff8000'")
+            printed = own_cluster.cli("devices", "set", "box", "mode=cool").split()
+            assert {"timer_h=8", 'label="12"', r'program="<b>\"dry\""', "lock=true"} <= {*printed}
+            await page.until("document.querySelector('[data-entity=mode] select').value === 'cool'")
+            assert await page.run(OVERFLOWING) == []
             assert page.errors == []

@@ -6,7 +6,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, replace
 
-from kube32.cli import manifests, rollout
+from kube32.cli import _entity_checks, manifests, rollout
 from kube32.cli.cluster import Cluster
 from kube32.cli.projects import _lock, _objects, _program, deploying, inventory, planning
 from kube32.cli.projects._program import Program
@@ -112,6 +112,8 @@ async def settle(
         await rollout.wait(cluster, done["metadata"]["name"], advice, translate)
     elif done["kind"] == "Device":
         await rollout.wait_for_driver(cluster, done, translate)
+        for warning in await _entity_checks.warnings(cluster.client, done):
+            _objects.warn(f"{_objects.title(done)}: {warning}")
     if not quiet:
         print(f"next: {await _next(cluster, plan, done)}", flush=True)
 

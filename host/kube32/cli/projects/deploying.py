@@ -2,8 +2,8 @@
 
 from collections.abc import Callable
 
+from kube32.cli import _entity_checks, rollout, rules_files
 from kube32.cli import _rule_pods as rule_sets
-from kube32.cli import rollout, rules_files
 from kube32.cli.cluster import Cluster
 from kube32.cli.modules import push
 from kube32.cli.output import print_json
@@ -199,6 +199,8 @@ async def _run_devices(cluster: Cluster, plan: Plan, transfers: dict[str, Transf
             warn(f"device/{step.name} is on node {step.node}, which is not Ready")
             continue
         await rollout.wait_for_driver(cluster, device)
+        for warning in await _entity_checks.warnings(cluster.client, device):
+            warn(f"device/{step.name}: {warning}")
         if (transfer := transfers.get(step.name)) and not (transfer.is_copied or transfer.obstacle):
             await values.put_back(cluster, transfer.value)
 

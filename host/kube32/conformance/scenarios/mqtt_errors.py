@@ -9,10 +9,11 @@ import orjson
 import wasmtime
 
 from kube32.conformance import pods
+from kube32.conformance._entity_samples import DESCRIPTION
 from kube32.conformance.broker import HOST
 from kube32.conformance.mqtt_site import STATUS, Site, with_broker
 from kube32.conformance.session import OCTETS
-from kube32.contract.mqtt import BOUNDS
+from kube32.contract.mqtt import BOUNDS, ENTITIES
 
 _ACCEPTED = b"\x20\x02\x00\x00"
 
@@ -112,7 +113,7 @@ def _driver(description: Any, report: Any) -> bytes:
       (import "env" "k32_resp_write" (func $write (param i32 i32) (result i32)))
       (memory 1)
       (data (i32.const 0) "{data}")
-      (func (export "k32_alloc") (param i32) (result i32) (i32.const 2048))
+      (func (export "k32_alloc") (param i32) (result i32) (i32.const {len(data) // 3}))
       (func (export "k32_handle") (param $request i32) (param i32) (result i32)
         (call $begin (i32.const 200) (i32.const 0) (i32.const 0))
         (if (result i32) (i32.eq (i32.load8_u offset=5 (local.get $request)) (i32.const {ord("d")}))
@@ -170,7 +171,7 @@ async def own_drivers(site: Site) -> None:
     s.observe("metrics", [line for line in page.splitlines() if s.namespace in line])
 
     events = f"/apis/kube32.io/v1/namespaces/{s.namespace}/topics/device.odd"
-    await s.call("POST", events, b"x" * BOUNDS["report_bytes"], OCTETS)
+    await s.call("POST", events, b"x" * (BOUNDS["report_bytes"] // 2), OCTETS)
     await site.problem("lastWarning", "InvalidReading")
     await s.call("POST", events, b'{"ok":false,"error":"forged"}', OCTETS)
     await s.until("the event", client.flush, lambda _: "forged" in "".join(client.payloads(state)))
@@ -181,6 +182,34 @@ async def own_drivers(site: Site) -> None:
     await run("mute", [], s.patch)
     await site.problem("lastWarning", "InvalidDescription", "describe")
     await site.sees(client, site.config("light", "odd_on"), None)
+
+
+@with_broker(pods=1)
+async def entity_types(site: Site) -> None:
+    """Each type is announced, up to the limit. A total keeps its digits, also in a report too large for an event."""
+    s, client, state = site.s, await site.client(), f"{site.base}/all/state"
+    report = {"ok": True, "readings": dict.fromkeys(DESCRIPTION["readings"], 1431649.718)}
+    image = await pods.uploaded(s, "all", _driver(DESCRIPTION, report))
+    spec = {"driver": "own", "image": image, "nodeName": s.nodes[0], "memory": "12Ki"}
+    await s.create("Device", "all", spec=spec)
+    await site.connect()
+    await site.problem("lastWarning", "InvalidDescription", "only some")
+    await site.sees(client, site.config("switch", "all_ionizer"), bool)  # the last that fits
+    await site.sees(client, f"{site.base}/all/availability", "online")
+    configs = {topic: text for topic, text in (await site.retained()).items() if topic.endswith("/config")}
+    s.expect("number of entities", len(configs), BOUNDS["entities"])
+    s.expect("types", {topic.split("/")[1] for topic in configs}, {*ENTITIES["types"], "binary_sensor"})
+    site.observe("entities", configs)
+
+    events = f"/apis/kube32.io/v1/namespaces/{s.namespace}/topics/device.all"
+    await s.call("POST", events, b'{"ok":true,"readings":{}}', OCTETS)
+    await s.until("the event", client.flush, lambda _: '"readings":{}' in "".join(client.payloads(state)))
+    await s.call("POST", events, b'{"ok":true,"more":true}', OCTETS)
+    await site.sees(client, state, lambda found: found == report)
+    s.expect("states without readings", [text for text in client.payloads(state) if "more" in text], [])
+    await s.delete("Device", "all")
+    await site.sees(client, f"{site.base}/all/availability", None)
+    s.expect("entities of a deleted Device", configs.keys() & await site.retained(), set())
 
 
 @with_broker(pods=1)

@@ -1,14 +1,17 @@
 // A card for each Device: its health, its readings with their plots, and its controls.
 
 import { $, arrange, el, write } from "./dom.js";
+import { drawEntities } from "./entities.js";
 import { act, path } from "./link.js";
 import { notice } from "./notices.js";
 import { byName, cluster, idOf, item, items } from "./state.js";
 
 const SVG = "http://www.w3.org/2000/svg";
 const [WIDTH, HEIGHT] = [100, 24];
-const UNITS = new Map([["C", "°C"], ["ohm", "Ω"], ["bool", ""], ["count", ""], ["uid", ""], ["adc", ""]]);
-const NO_READING = { units: {}, actions: {}, problem: "", history: [], ranges: {}, classes: {} };
+const UNITS = new Map([["C", "°C"], ["ohm", "Ω"], ["bool", ""], ["count", ""], ["uid", ""], ["adc", ""], ["text", ""], ["str", ""], ["string", ""]]);
+const NO_READING = { units: {}, actions: {}, problem: "", history: [], ranges: {}, classes: {}, controls: {} };
+// These readings have controls in every card.
+const COMMON = ["on", "brightness_pct", "value"];
 const STATES = new Map([["on", ["off", "on"]], ["open", ["closed", "open"]], ["detected", ["clear", "detected"]]]);
 const cards = new Map();
 
@@ -22,10 +25,14 @@ export function drawDevices(choose) {
   });
 }
 
-function newCard(device, choose) {
-  const send = (action) => act(`/api/devices/${path(device.namespace, device.name)}`, action)
+function sendTo(device, action) {
+  return act(`/api/devices/${path(device.namespace, device.name)}`, action)
     .then(({ heldBy }) => heldBy && notice(`A rule holds ${device.name}`, [`"${heldBy}" takes it back in a moment, because it has no override.`]))
     .catch((error) => notice(`Could not send the command to ${device.name}`, [error.message]));
+}
+
+function newCard(device, choose) {
+  const send = (action) => sendTo(device, action);
   const toggle = el("button", {
     type: "button", role: "switch", "aria-label": device.name,
     onclick: () => send({ action: "set", on: toggle.getAttribute("aria-checked") !== "true" }),
@@ -58,11 +65,11 @@ function newCard(device, choose) {
     el("header", {}, el("h3"), el("span", { class: "dot", "aria-hidden": "true" }), el("span", { class: "health" })),
     el("div", { class: "driver", "data-pod": driver }, el("p", { class: "facts quiet" }),
       el("button", { type: "button", class: "log", "aria-label": `Log of ${device.name}`, onclick: () => choose(driver) }, "Log")),
-    el("p", { class: "message" }), el("div", { class: "power" }, el("b"), toggle), el("ul"),
+    el("p", { class: "message" }), el("div", { class: "power" }, el("b"), toggle), el("div", { class: "entities" }), el("ul"),
     el("div", { class: "controls" }, dimmer, number, buttons));
 }
 
-function drawCard(card, device, { units, actions, problem, history, ranges, classes }) {
+function drawCard(card, device, { units, actions, problem, history, ranges, classes, controls }) {
   const isRunning = device.phase === "Running";
   const health = (isRunning && device.health) || device.phase;
   const readings = (isRunning && history.at(-1)?.[1]) || {};
@@ -78,10 +85,18 @@ function drawCard(card, device, { units, actions, problem, history, ranges, clas
   $(".power", card).hidden = !possible.set?.on;
   write($(".power b", card), readings.on === true ? "on" : "off");
   $("[role=switch]", card).setAttribute("aria-checked", readings.on === true);
+  const own = Object.fromEntries(Object.entries(isRunning && !problem ? controls : {}).filter(([name]) => !COMMON.includes(name)));
+  drawEntities($(".entities", card), own, readings, (action) => sendTo(device, action), (name) => {
+    const unit = UNITS.get(units[name]) ?? units[name];
+    return (unit ? `${withoutUnit(name)} (${unit})` : name).replaceAll("_", " ");
+  });
   const list = $("ul", card);
-  arrange(list, Object.entries(readings).filter(([name]) => name !== "on" || !possible.set?.on).map(([name, value], at) =>
-    drawReading(list.children[at] ?? newReading(), name, value, String(units[name] ?? ""), history, classes[name])));
-  drawControls($(".controls", card), possible, readings, ranges.value);
+  const hasControl = (name) => Object.hasOwn(own, name) || (name === "on" && possible.set?.on);
+  // In the order of the description, because that of a Python driver's report is arbitrary.
+  const names = Object.keys({ ...units, ...readings }).filter((name) => Object.hasOwn(readings, name) && !hasControl(name));
+  arrange(list, names.map((name, at) =>
+    drawReading(list.children[at] ?? newReading(), name, readings[name], String(units[name] ?? ""), history, classes[name])));
+  drawControls($(".controls", card), possible, readings, controls.value ?? ranges.value);
   return card;
 }
 
@@ -94,6 +109,8 @@ function newReading() {
   return el("li", {}, el("span", { class: "name quiet" }), plot, el("b"));
 }
 
+// A name such as temperature_c ends with its unit.
+const withoutUnit = (name) => name.replace(/(_per)?_[^_]+$/, "");
 const isPlottable = (value) => typeof value === "number";
 
 function textOf(name, value) {
@@ -103,8 +120,7 @@ function textOf(name, value) {
 
 function drawReading(row, name, value, described, history, kind) {
   const unit = UNITS.get(described) ?? described;
-  // A name such as temperature_c ends with its unit.
-  const label = kind ?? (STATES.has(name) ? "state" : unit ? name.replace(/(_per)?_[^_]+$/, "") : name);
+  const label = kind ?? (STATES.has(name) ? "state" : unit ? withoutUnit(name) : name);
   write($(".name", row), String(label).replaceAll("_", " "));
   write($("b", row), `${textOf(name, value)} ${unit}`.trim());
   const values = history.map(([, readings]) => readings[name]).filter(isPlottable);

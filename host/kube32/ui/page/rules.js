@@ -3,7 +3,7 @@
 import { $, arrange, el, some, write } from "./dom.js";
 import { byName, cluster, item, items } from "./state.js";
 
-const CLAUSES = ["when", "while", "for", "if", "until", "then", "failsafe", "override"];
+const CLAUSES = ["when", "while", "for", "if", "until", "then", "failsafe", "override", "manual"];
 const LOOKS = new Map([["active", "good"], ["waiting", "busy"], ["blocked", "busy"], ["overridden", "busy"], ["unknown", "bad"]]);
 const cards = new Map();
 
@@ -49,7 +49,8 @@ function drawRule(row, rule) {
   }
   row.dataset.look = LOOKS.get(rule.state) ?? "ended";
   const last = Number.isFinite(rule.firedSecondsAgo) ? `, ${ago(rule.firedSecondsAgo)}` : "";
-  write($(".state", row), rule.fired ? `${rule.state} · fired ${some(rule.fired, "time")}${last}` : rule.state);
+  const state = rule.state === "blocked" ? "guarded" : rule.state;
+  write($(".state", row), rule.fired ? `${state} · fired ${some(rule.fired, "time")}${last}` : state);
   write($(".reason", row), rule.reason ? `${rule.name}: ${rule.reason}` : rule.name);
   return row;
 }

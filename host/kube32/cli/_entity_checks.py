@@ -1,0 +1,85 @@
+"""Names the entities of a driver that Home Assistant will not get as they are declared."""
+
+from collections.abc import Iterator
+
+import orjson
+
+from kube32.client.api import ApiClient, ApiError
+from kube32.client.devices import RemoteDevice
+from kube32.contract.data import load
+from kube32.contract.mqtt import BOUNDS, ENTITIES
+from kube32.formats._entities import TYPES, Description, is_valid_member
+from kube32.formats.objects import Obj, spec_of
+from kube32.rules.model import quoted, unknown
+
+_CHOICES: Obj = load("entities.yaml")["choices"]
+_LEAST_STEP, _LONGEST_TEXT = 0.001, 255  # in Home Assistant
+
+
+async def warnings(client: ApiClient, device: Obj) -> list[str]:
+    """For a Device whose driver runs."""
+    if not spec_of(device).get("image"):
+        return []
+    try:
+        description = await RemoteDevice(client, device).description()
+    except (ApiError, OSError):
+        return []
+    return list(problems(Description.of_remote(description)))
+
+
+def problems(description: Description) -> Iterator[str]:
+    if (size := len(orjson.dumps(description.body))) > BOUNDS["description_bytes"]:
+        yield (
+            f"Home Assistant gets no entities, because their description has {size} bytes; "
+            f"the limit is {BOUNDS['description_bytes']}"
+        )
+    for name, declared in description.declarations.items():
+        for problem in _in_declaration(description, name, declared):
+            yield f"the entity {quoted(name)}: {problem}"
+    if left_out := description.announced()[1]:
+        names = ", ".join(f"{entity.type} {quoted(entity.name)}" for entity in left_out)
+        yield (
+            f"Home Assistant does not get {names}: a Device has at most {BOUNDS['entities']} entities, "
+            "whose names have only letters, digits, _ and -"
+        )
+
+
+def _in_declaration(description: Description, name: str, declared: object) -> Iterator[str]:
+    if not isinstance(declared, dict):
+        yield "its declaration must be an object"
+        return
+    kind = str(declared.get("type", "sensor"))
+    if kind not in TYPES:
+        yield str(unknown("type", kind, TYPES))
+        return
+    if lack := description.lack(TYPES[kind], name):
+        yield f"a {kind} needs {lack}"
+    members = ["type", *ENTITIES["members"], *TYPES[kind].get("members", ())]
+    if kind == "sensor":
+        members.append("total")
+    if kind == "number":
+        members.append("decimals")  # for a Python driver's scaled integer
+    for key, value in declared.items():
+        if key not in members:
+            yield str(unknown("member", key, members, f"a {kind}"))
+        elif not is_valid_member(key, value):
+            yield f"{key} has the wrong type"
+    yield from _in_values(kind, description.declared(name))
+
+
+def _in_values(kind: str, declared: Obj) -> Iterator[str]:
+    allowed = {"category": ["diagnostic"] if kind == "sensor" else _CHOICES["category"]}
+    if kind in _CHOICES["class"]:
+        allowed["class"] = _CHOICES["class"][kind]
+    for key, choices in allowed.items():
+        if key in declared and declared[key] not in choices:
+            yield str(unknown(key, declared[key], choices, f"a {kind}"))
+    for mode in declared.get("options", ()) if kind == "climate" else ():
+        if mode not in _CHOICES["modes"]:
+            yield str(unknown("mode", mode, _CHOICES["modes"]))
+    if kind == "number" and not (declared.keys() >= {"min", "max"} and declared["min"] < declared["max"]):
+        yield "a number needs min and a greater max"
+    if declared.get("step", 1) < _LEAST_STEP:
+        yield f"step must be at least {_LEAST_STEP}"
+    if kind == "text" and not 0 < declared.get("max", 1) <= _LONGEST_TEXT:
+        yield f"max must be from 1 to {_LONGEST_TEXT}"
