@@ -1,12 +1,13 @@
 """Names the entities of a driver that Home Assistant will not get as they are declared."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 import orjson
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.devices import RemoteDevice
 from kube32.contract.data import load
+from kube32.contract.devices import DESCRIPTIONS, setting_key
 from kube32.contract.mqtt import BOUNDS, ENTITIES
 from kube32.formats._entities import TYPES, Description, is_valid_member
 from kube32.formats.objects import Obj, spec_of
@@ -25,6 +26,18 @@ async def warnings(client: ApiClient, device: Obj) -> list[str]:
     except (ApiError, OSError):
         return []
     return list(problems(Description.of_remote(description)))
+
+
+def missing_peers(device: Obj, names: Collection[str]) -> Iterator[str]:
+    """The settings of a `cover` or `thermostat` that name no existing Device."""
+    spec = spec_of(device)
+    if spec.get("image") or spec.get("driver") not in ("cover", "thermostat"):
+        return
+    settings = DESCRIPTIONS[spec["driver"]]["config"]
+    for key, value in spec.get("config", {}).items():
+        peer = str(value).lstrip("{").partition(".")[0]
+        if settings.get(setting_key(key), {}).get("type") == "text" and peer not in names:
+            yield f"{key}: {unknown('Device', peer, names)}"
 
 
 def problems(description: Description) -> Iterator[str]:

@@ -11,6 +11,7 @@ from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options, Plan
 from kube32.cli.projects.planning import bind as bind
 from kube32.contract.devices import DRIVERS
+from kube32.formats.devices import built_in_of
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.rules.model import unknown
 from kube32.sdk.projects import DEVICES, MISNAMED, RULES
@@ -57,7 +58,8 @@ def check_drivers(project: DeviceProject) -> None:
     """Checks the names of drivers and pins, for a command that has no API server to ask. Raises CliError."""
     for entry in project.entries:
         spec, subject = spec_of(entry.device), f"{entry.place}: {name_of(entry.device)}"
-        if (driver := str(spec.get("driver"))) in DRIVERS:
+        driver = str(spec.get("driver"))
+        if built_in_of(spec):
             wanted, pins = DRIVERS[driver].get("pins", []), spec.get("pins") or {}
             if not isinstance(pins, dict) or pins.keys() != {*wanted}:
                 needs = (

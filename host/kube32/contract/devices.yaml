@@ -7,6 +7,7 @@
 #   tick_ms: its longest tick interval, if it keeps `interval_ms` itself and needs ticks in between
 #   built_in_memory: its own, if it needs more
 #   topics: it calls other Devices, and subscribes to at most this many that its settings name as {NAME.READING}
+#   yields_to_image: with spec.image, its name is an own driver's. A new driver needs this: users may have taken the name.
 #   readings: the unit of each reading, as in GET /describe
 #   readings_by: a setting of the type choice, and the readings that replace those above for some of its values
 #   unit_by: the setting that gives the unit of its reading
@@ -84,6 +85,7 @@ drivers:
     readings: {temperature_c: C}
     calibration: true
   cover:
+    yields_to_image: true
     about: A garage door or gate, from its contact and the switch that pulses its opener
     interval_ms: 50
     pins: [pin]
@@ -251,6 +253,7 @@ drivers:
     calibration: true
   ssd1306: *oled
   strip:
+    yields_to_image: true
     about: A WS2812 or SK6812 LED strip, as one color light
     interval_ms: 30000
     tick_ms: 100
@@ -285,6 +288,7 @@ drivers:
       max-on-s: *max_on
       restore: *restore
   thermostat:
+    yields_to_image: true
     about: Shows the sensor, setpoint and output of a thermostat's rules as one climate entity
     interval_ms: 10000
     tick_ms: 250

@@ -9,9 +9,15 @@ from kube32.formats.objects import Obj, spec_of
 FIRST_MUX_ADDRESS = "0x70"
 
 
+def built_in_of(spec: Obj) -> Obj:
+    """The driver's entry in devices.yaml; {} for an own driver."""
+    entry = DRIVERS.get(str(spec.get("driver")), {})
+    return {} if entry.get("yields_to_image") and spec.get("image") else entry
+
+
 def driver_of(device: Obj) -> Obj:
     """The driver's entry in devices.yaml, with the defaults."""
-    return DEFAULTS | DRIVERS.get(spec_of(device).get("driver", ""), {})
+    return DEFAULTS | built_in_of(spec_of(device))
 
 
 def i2c_of(device: Obj) -> Obj:

@@ -7,7 +7,10 @@ from urllib.parse import urlsplit
 import pytest
 from tests.unit.hardware.rig import Running
 
+from kube32.cli._entity_checks import missing_peers
 from kube32.contract import ABI
+from kube32.contract.devices import DEFAULTS
+from kube32.formats.devices import driver_of
 from kube32.mqtt.discovery import entities_of
 
 OPEN, CLOSE, SET = ({"action": name} for name in ("open", "close", "set"))
@@ -87,3 +90,17 @@ def test_a_thermostat_shows_and_sets_its_devices():
         assert (room.send(SET | wrong)["ok"], peers["heating"].is_high) == (False, True)
     assert room.send(SET, mode="off", target_c=21.5)["readings"]["mode"] == "off"
     assert (peers["goal"].events[-1]["readings"], peers["heating"].is_high) == ({"value": 21.5}, False)
+
+
+@pytest.mark.parametrize("name", ["cover", "strip", "thermostat"])
+def test_an_own_driver_of_0_4_0_is_not_affected_by_a_built_in_one_of_its_name(name):
+    assert driver_of({"spec": {"driver": name, "image": "wasm://own"}}) == DEFAULTS
+
+
+def test_deploy_names_a_device_that_they_need_and_that_does_not_exist():
+    cover = {"spec": {"driver": "cover", "config": {"opener": "openr"}}}
+    room = {"spec": {"driver": "thermostat", "config": {"target": "{goal.value}", "output": "{opener.on}"}}}
+    assert [problem for device in (cover, room) for problem in missing_peers(device, ["opener"])] == [
+        "opener: unknown Device 'openr'; did you mean 'opener'?",
+        "target: unknown Device 'goal'; choose from opener",
+    ]

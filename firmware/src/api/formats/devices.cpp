@@ -4,9 +4,14 @@
 
 namespace kube32::api::devices {
 
+Value built_in_of(const Value &spec) {
+    const Value entry = Value::wrap(drivers)[spec["driver"]];
+    return entry["yields_to_image"] && spec["image"] ? Value() : entry;
+}
+
 Value driver_of(const Value &device) {
     Value driver = Value::wrap(defaults);
-    driver.update(Value::wrap(drivers)[device.at("spec.driver")]);
+    driver.update(built_in_of(device["spec"]));
     return driver;
 }
 

@@ -34,7 +34,7 @@ void default_device(Value &device) {
 
 void check_driver(const Cursor &spec) {
     const Cursor name = spec["driver"], pins = spec["pins"];
-    if (const Value driver = Value::wrap(devices::drivers)[*name]) {
+    if (const Value driver = devices::built_in_of(*spec)) {
         const std::string unused = say(text::devices::not_used, *name);
         if (spec->has("i2c") && !driver["address"]) {
             spec["i2c"].forbidden(unused);
@@ -123,7 +123,7 @@ void check_points(const Cursor &points) {
 
 void check_calibration(const Cursor &spec) {
     const Cursor all = spec["calibration"];
-    const Value driver = Value::wrap(devices::drivers)[spec->at("driver")];
+    const Value driver = devices::built_in_of(*spec);
     Value taken = driver["calibrates"];
     const std::string known = taken ? join(taken, ", ") : "nothing";
     for (const Member &reading : *all) {

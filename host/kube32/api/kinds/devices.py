@@ -12,7 +12,7 @@ from kube32.api.kinds.strategy import Strategy
 from kube32.contract import ABI, NAMES, Resource, text
 from kube32.contract.devices import CALIBRATION, DRIVERS, PIN_COUNT, RANGES
 from kube32.formats import quantity
-from kube32.formats.devices import FIRST_MUX_ADDRESS, i2c_of
+from kube32.formats.devices import FIRST_MUX_ADDRESS, built_in_of, i2c_of
 from kube32.formats.objects import Obj, name_of, spec_of
 
 _ADDRESS = re.compile(r"0x[0-9a-fA-F]{2}")
@@ -57,7 +57,7 @@ class DeviceStrategy(Strategy):
 
 def _check_driver(spec: Obj, problems: Problems) -> None:
     name, pins = spec.get("driver", ""), spec.get("pins", {})
-    if name in DRIVERS:
+    if built_in_of(spec):
         wanted, unused = DRIVERS[name].get("pins", ()), text.devices.not_used(driver=name)
         if "i2c" in spec and "address" not in DRIVERS[name]:
             problems.forbidden("spec.i2c", unused)
@@ -105,7 +105,7 @@ def _check_pair(part: Obj, path: str, pair: tuple[str, str], problems: Problems)
 
 
 def _check_calibration(spec: Obj, problems: Problems) -> None:
-    driver = DRIVERS.get(spec.get("driver", ""))
+    driver = built_in_of(spec) or None
     known = list((driver or {}).get("calibrates", ()))
     taken = known + list(spec.get("calibration", ()))
     name_rule = text.devices.reading_name(limit=CALIBRATION["name_bytes"])

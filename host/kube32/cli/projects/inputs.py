@@ -26,8 +26,8 @@ async def set_readings(board: RemoteBoard, device: Obj, values: Mapping[str, str
         if not 0 <= raw <= HARDWARE_LIMITS.adc_max:
             raise CliError(f"{name}: that would be {volts:.3g} V at its pin, which measures 0 to 3.1 V")
         await actions.set_values(board, "adc", {str(spec["pins"]["pin"] - 1): str(raw)})
-    elif driver == "button":
-        reading = next(iter(described.readings or ()))
+    elif driver in ("button", "cover"):
+        reading = "open" if driver == "cover" else next(iter(described.readings or ()))
         if measured.keys() != {reading} or measured[reading] not in BOOLEANS:
             raise CliError(f"{name}: give {reading}=true or {reading}=false")
         is_closed = BOOLEANS[measured[reading]] != (reading == "open")

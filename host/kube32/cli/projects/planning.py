@@ -8,6 +8,7 @@ from http import HTTPStatus
 from pathlib import Path
 
 from kube32.cli import _unused_settings, manifests, rules_files
+from kube32.cli._entity_checks import missing_peers
 from kube32.cli.cluster import Cluster
 from kube32.cli.device_file import Entry
 from kube32.cli.errors import CliError
@@ -67,6 +68,9 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         if not (joins and await _schedule_elsewhere(cluster, plan, str(error))):
             raise
     _workloads.check_owners(plan, wanted)
+    names = sorted({*plan.inventory.devices, *(step.name for step in plan.steps)})
+    for step in plan.steps:
+        plan.warnings += [f"device/{step.name}: {each}" for each in missing_peers(step.after, names)]
     return plan
 
 

@@ -25,7 +25,8 @@ def resolve(device: Obj, folder: Path) -> None:
     if "\0" in driver or not (folder / driver).is_file():
         raise CliError(f"{name_of(device)}: its driver {folder / driver} does not exist")
     label = re.sub(r"[^a-z0-9]+", "-", Path(driver).stem.lower())[:_LABEL_CHARS].strip("-") or "script"
-    device["spec"]["driver"] = f"{label}-py" if label in DRIVERS else label
+    is_reserved = label in DRIVERS and not DRIVERS[label].get("yields_to_image")
+    device["spec"]["driver"] = f"{label}-py" if is_reserved else label
     run_program(device, program := installing.read(folder / driver))
     device["spec"].setdefault("memory", installing.default_memory(program, is_device=True))
     drivers.settle_memory(device, name_of(device), installing.MINIMUM)

@@ -190,7 +190,14 @@ async def entity_types(site: Site) -> None:
     s, client, state = site.s, await site.client(), f"{site.base}/all/state"
     report = {"ok": True, "readings": dict.fromkeys(DESCRIPTION["readings"], 1431649.718)}
     image = await pods.uploaded(s, "all", _driver(DESCRIPTION, report))
-    spec = {"driver": "own", "image": image, "nodeName": s.nodes[0], "memory": "12Ki"}
+    # The built-in `cover` needs a pin and takes no calibration, but 0.4.0 allowed an own driver of that name.
+    spec = {
+        "driver": "cover",
+        "image": image,
+        "nodeName": s.nodes[0],
+        "memory": "12Ki",
+        "calibration": {"level_l": {"offset": 1}},
+    }
     await s.create("Device", "all", spec=spec)
     await site.connect()
     await site.problem("lastWarning", "InvalidDescription", "only some")
