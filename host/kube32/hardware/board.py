@@ -131,6 +131,7 @@ class Board:
         self.clock: Callable[[], float] = time.monotonic
         self.claims: list[Claim] = []
         self.pins = {number: Pin(number in layout.input) for number in sorted(layout.free + layout.input)}
+        self.adc_waves: dict[int, tuple[int, int]] = {}  # the amplitude and frequency of a sine around `adc`
         self.adc = {pin - 1: 0 for pin in layout.free if 1 <= pin <= HARDWARE_LIMITS.adc_channels}
         if "battery" in layout.parts:
             self.adc[layout.parts["battery"]["pin"] - 1] = HARDWARE_LIMITS.simulated_battery

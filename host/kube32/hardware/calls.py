@@ -1,5 +1,6 @@
 """The host functions for hardware. firmware/src/hardware/calls.cpp gives the same results."""
 
+import math
 import struct
 import time
 import zlib
@@ -221,7 +222,11 @@ class Calls:
         return self._saved.load(pin) if self._saved else NODEV
 
     def _esp32_adc_read(self, channel: int) -> int:
-        return self._board.adc[channel] if channel in self._held.channels else DENIED
+        if channel not in self._held.channels:
+            return DENIED
+        amplitude, hz = self._board.adc_waves.get(channel, (0, 0))
+        offset = round(amplitude * math.sin(math.tau * hz * self._board.now_us / 1e6))
+        return min(max(self._board.adc[channel] + offset, 0), int(HARDWARE_LIMITS.adc_max))
 
     def _k32_adc_millivolts(self, channel: int) -> int:
         raw = self._esp32_adc_read(channel)

@@ -65,7 +65,7 @@ async def set_input(board: Board, path: str, body: bytes) -> None:
         elif kind in INPUTS and number in board.pins:
             INPUTS[kind](board, number, body)
         elif kind == "adc" and number in board.adc:
-            board.adc[number] = _number(path, body, 0, HARDWARE_LIMITS.adc_max)
+            _set_analog(board, number, path, body.strip())
         elif path == "temperature":
             board.milli_degrees = _number(path, body, -40000, 125000)
         elif kind == "uart" and number in board.uarts:
@@ -95,6 +95,14 @@ def remove_input(board: Board, path: str) -> None:
         else:
             raise no_input(path)
         board.note_change()
+
+
+def _set_analog(board: Board, channel: int, path: str, body: bytes) -> None:
+    """The body is "VALUE" or "MEAN AMPLITUDE HZ"."""
+    words = [*body.split(b" ", 2), b""][:3] if b" " in body else [body, b"0", b"0"]
+    mean, amplitude, hz = (_number(path, word, 0, HARDWARE_LIMITS.adc_max) for word in words)
+    board.adc[channel] = mean
+    board.adc_waves[channel] = amplitude, hz
 
 
 def _number(path: str, body: bytes, least: int, most: int) -> int:

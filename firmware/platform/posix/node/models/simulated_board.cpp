@@ -22,6 +22,21 @@ Error set_number(int32_t &into, std::string_view path, std::string_view body, in
     return {};
 }
 
+// "VALUE" or "MEAN AMPLITUDE HZ"
+Error set_analog(Wires &wires, uint32_t channel, std::string_view path, std::string_view body) {
+    std::array<int32_t, 3> numbers{};
+    const size_t count = body.find(' ') == std::string_view::npos ? 1 : numbers.size();
+    for (size_t i = 0; i < count; i++) {
+        const std::string_view word = i + 1 < count ? consume_until(body, ' ') : body;
+        if (Error error = set_number(numbers[i], path, word, 0, adc_max)) {
+            return error;
+        }
+    }
+    wires.adc[channel] = numbers[0];
+    wires.adc_waves[channel] = {numbers[1], numbers[2]};
+    return {};
+}
+
 // "low COUNT WIDTH_US PERIOD_US"
 std::optional<Wires::Train> train_of(std::string_view body) {
     const std::string_view level = consume_until(body, ' ');
@@ -103,7 +118,7 @@ Error SimulatedBoard::input(std::string_view path, std::string_view body) {
         return signals_.input(kind, number, body);
     }
     if (kind == "adc" && contains(analog_pins(wires.layout), number + 1)) {
-        return set_number(wires.adc[number], path, body, 0, adc_max);
+        return set_analog(wires, number, path, stripped(body));
     }
     if (path == "temperature") {
         return set_number(wires.temperature, path, body, -40000, 125000);

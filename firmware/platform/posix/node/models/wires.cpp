@@ -9,6 +9,10 @@
 #include "kube32/platform/heap.hpp"
 #include "kube32/platform/system.hpp"
 
+#include <algorithm>
+#include <cmath>
+#include <numbers>
+
 namespace kube32::hardware::models {
 
 DriverMemory driver_memory(size_t bytes) {
@@ -288,7 +292,10 @@ int32_t Wires::read_adc(uint32_t channel) {
     if (!contains(analog_, channel + 1)) {
         warn("ADC channel " + decimal(channel) + " was read while its pin was digital");
     }
-    return adc.at(channel);
+    const Wave wave = adc_waves.at(channel);
+    const double turns = double(platform::monotonic_ns() / 1000 % 1000000) * wave.hz / 1e6;
+    const auto offset = int32_t(std::lround(wave.amplitude * std::sin(2 * std::numbers::pi * turns)));
+    return std::clamp(adc.at(channel) + offset, 0, int32_t(adc_max));
 }
 
 int32_t Wires::read_millivolts(uint32_t channel) {

@@ -84,6 +84,11 @@ class Wires final : public Pins, public Thermometer, public EdgeInputs {
     const Layout &layout;
     std::array<Pin, pin_count> pins;
     std::array<int32_t, adc_channels> adc{};
+    // A sine wave around each value of `adc`.
+    struct Wave {
+        int32_t amplitude = 0, hz = 0;
+    };
+    std::array<Wave, adc_channels> adc_waves{};
     int32_t temperature = abi::chip_milli_degrees;
     uint32_t settled_us = 0; // waited since an output last changed
     KeysModel *keys = nullptr;
