@@ -48,7 +48,7 @@ def test_an_endless_handler_gets_an_exception_with_its_line():
 
 
 def test_a_sleep_that_cannot_suspend_says_so_once():
-    pod = Pod("import time\nclass A:\n    def __init__(self): time.sleep(0.5)\nA(), A()")
+    pod = Pod("import time\nlist(map(time.sleep, [0.5, 0.5]))")
     assert pod.now_ms == 1000
     assert len(pod.log) == 1 and "a sleep of 500 ms cannot suspend" in pod.log[0]
 
@@ -67,7 +67,8 @@ def test_an_exhausted_stack_or_heap_is_a_python_error(source, error):
     pod = Pod(source)
     assert pod.exit_code == 1
     assert any(line.startswith(error) for line in pod.log), pod.log[-3:]
-    assert ("[python] the pod's memory limit is 64Ki" in pod.log) == (error == "MemoryError")
+    advice = "[python] the pod's memory limit is 64Ki: raise --memory, or a Device's memory, to 128Ki"
+    assert (advice in pod.log) == (error == "MemoryError")
 
 
 def test_a_traceback_names_the_module_and_the_line():

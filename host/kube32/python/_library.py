@@ -1,6 +1,7 @@
 """Selects and compiles the library modules that a program reaches. They are packed with the program."""
 
 import ast
+import re
 from collections.abc import Iterable, Iterator, Mapping
 from functools import cache
 
@@ -17,6 +18,9 @@ FOR_DYNAMIC_CODE = (
 )
 """What text that is passed to `exec` or `eval` can always import. A `?` stands for every name of a package."""
 _DENIED = "_denied"  # the port imports it when a host function lacks its grant
+_MICROPYTHON_EXTRAS = {
+    f"micropython.{name}" for name in ("alloc_emergency_exception_buf", "mem_info", "schedule", "?")
+}
 _DRIVER = "kube32.driver"  # works only in a Device, whose program must name it
 
 
@@ -50,7 +54,24 @@ def references(path: str) -> References:
 @cache
 def compiled(path: str) -> bytes:
     """A library module, without line numbers."""
-    return runtime.compiler().compile(path, sources()[path], is_stripped=True)
+    return runtime.compiler().compile(path, _shortened(sources()[path]), is_stripped=True)
+
+
+@cache
+def _shared_names() -> set[str]:
+    """The private names that appear as an attribute, in an import or as a string."""
+    uses = re.findall(
+        r"""[."']_\w+|import \([^)]*\)|^ *(?:from|import) .*""", "\n".join(sources().values()), re.MULTILINE
+    )
+    return set(re.findall(r"\b_\w+", " ".join(uses)))
+
+
+def _shortened(source: str) -> str:
+    """Each distinct name takes about 20 bytes of a pod's heap, so all modules call their variables _0, _1 and so on."""
+    targets = " ".join(re.findall(r"^(_[\w, =]*) = ", source, re.MULTILINE))
+    private = sorted(set(re.findall(r"\b_[A-Za-z]\w*", targets)) - _shared_names())
+    names = {name: f"_{number}" for number, name in enumerate(private)}
+    return re.sub(r"\b_\w+", lambda word: names.get(word[0], word[0]), source)
 
 
 def modules_for(program: Mapping[str, References]) -> dict[str, bytes]:
@@ -74,6 +95,8 @@ def reached(program: Mapping[str, References], *, is_dynamic: bool = False) -> l
             names.update(name for name, user in file.imports if is_dynamic or not user or user in words)
         if names & _granted_functions():
             names.add(_DENIED)
+        if names & _MICROPYTHON_EXTRAS:
+            names.add("_micropython")
     return sorted(found)
 
 

@@ -16,6 +16,7 @@ _STACK_BYTES = 1 << 18
 _HEAP_BYTES = 1 << 23
 _CACHED_FILES = 4
 _STRIPPING_LEVEL = 3  # of micropython.opt_level
+_TOO_DEEP = "SyntaxError: the code is nested too deeply"
 _PLACE = re.compile(r'File ".*", line (\d+)')
 
 
@@ -61,6 +62,10 @@ class Instance:
         if data:
             self._memory.write(self._store, data, address)
 
+    def close(self) -> None:
+        """Frees its memory. The host functions refer to the instance, so it is never collected."""
+        self._store.close()
+
     def grow(self, size: int) -> int:
         """Adds at least this many bytes of memory, and returns their address."""
         return int(self._memory.grow(self._store, -(-size // _PAGE_BYTES))) * _PAGE_BYTES
@@ -86,7 +91,9 @@ class Compiler:
         def note(address: int, length: int) -> None:
             log.append(instance.read(address, length).decode(errors="replace"))
 
-        instance = Instance(self._loaded, {"k32_resp_write": write, "k32_log": note})
+        instance = Instance(
+            self._loaded, {"k32_resp_write": write, "k32_log": note, "k32_time_ms": lambda: 0}
+        )
         path, text = name.encode(), source.encode()
         start = instance.grow(len(path) + len(text) + _STACK_BYTES)
         heap = instance.grow(_HEAP_BYTES)
@@ -97,7 +104,10 @@ class Compiler:
             if not instance.call("py_compile", start, len(path), len(text), heap, heap + _HEAP_BYTES, level):
                 return bytes(output)
         except wasmtime.Trap:
-            log = ["SyntaxError: the code is nested too deeply"]
+            log = [_TOO_DEEP]
+        finally:
+            instance.close()
         lines = _PLACE.findall("\n".join(log))
         cause = next((line for line in log if re.match(r"\w+Error", line)), log[-1])
+        cause = cause.replace("RuntimeError: maximum recursion depth exceeded", _TOO_DEEP)
         raise SdkError(f"{shown or name}{f':{lines[-1]}' if lines else ''}: {cause}", 1)

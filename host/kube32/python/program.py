@@ -17,10 +17,10 @@ from kube32.sdk.errors import SdkError
 MAIN = "main.py"
 BUILT_IN = frozenset({
     "array", "asyncio", "binascii", "builtins", "collections", "errno", "framebuf", "gc", "hashlib",
-    "heapq", "io", "json", "math", "micropython", "random", "re", "struct", "sys",
+    "heapq", "io", "json", "math", "micropython", "random", "re", "struct", "sys", "uctypes",
 })  # fmt: skip
 """MicroPython's own modules. The library adds those in firmware/modules/python/lib."""
-_WITHOUT_ALIAS = {"builtins", "framebuf", "gc", "math", "micropython"}
+_WITHOUT_ALIAS = {"builtins", "framebuf", "gc", "math", "micropython", "uctypes"}
 # A folder without __init__.py cannot replace these modules.
 _RESERVED = {*BUILT_IN, *(name.partition(".")[0] for name in _library.FOR_DYNAMIC_CODE)}
 _SOURCE_BYTES = 1 << 18

@@ -15,7 +15,7 @@ def remove(path: str) -> None:
     _k32.fs_remove(path)
 
 
-rmdir = remove
+rmdir = unlink = remove
 
 
 def stat(path: str) -> tuple[int, ...]:
@@ -31,3 +31,22 @@ def stat(path: str) -> tuple[int, ...]:
 
 def urandom(count: int) -> bytes:
     return bytes([_k32.random_byte() for _ in range(count)])
+
+
+def rename(old: str, new: str) -> None:
+    import _files
+
+    _files.rename(old, new)
+
+
+def __getattr__(name: str) -> object:
+    import _files
+
+    return getattr(_files, name)
+
+
+try:  # a power cut may have interrupted rename()
+    open(".renaming").close()
+    __import__("_files").finish_renaming()
+except OSError:
+    pass

@@ -27,9 +27,15 @@ class poll:
         for stream, mask in self._masks.items():
             if events := stream.ioctl(_POLL_REQUEST, mask):
                 ready.append((stream, events))
-        # asyncio stops when no task sleeps and no stream is open, but a handler can still wake a task.
-        if (core := sys.modules.get("asyncio.core")) and _k32.hook():
-            core._io_queue.map[0] = (None, None, None)
+        core = sys.modules.get("asyncio.core")
+        if core and self is core._io_queue.poller:
+            # asyncio stops when no task sleeps and no stream is open, but a handler can still wake a task.
+            if _k32.hook():
+                core._io_queue.map[0] = (None, None, None)
+            core.cur_task = None  # or a handler could not cancel the task that ran last
+            if task := core.__dict__.pop("cancel", None):  # see port/tasks.c
+                task.cancel()
+                return []
         if self._masks and not 0 <= ms < _POLL_MS:
             ms = _POLL_MS
         if not ready and _k32.sleep(ms, True):  # the VM suspends at this branch

@@ -1,17 +1,16 @@
-"""MicroPython's time module. The epoch is 1970, and local time is UTC."""
+"""MicroPython's time module. The epoch is 1970, and local time is UTC. An unset clock counts from the start."""
 
-from _k32 import sleep as _sleep
+import _k32
 from _k32 import ticks_add as ticks_add
 from _k32 import ticks_diff as ticks_diff
 from _k32 import ticks_ms as ticks_ms
 from _k32 import ticks_us as ticks_us
-from _k32 import unix_time_ms as _unix_time_ms
 
 ticks_cpu = ticks_us
 
 
 def sleep_ms(ms: int) -> None:
-    if _sleep(max(ms, 0), False):  # the VM suspends at this branch
+    if _k32.sleep(max(ms, 0), False):  # the VM suspends at this branch
         return
 
 
@@ -20,15 +19,17 @@ def sleep(seconds: float) -> None:
 
 
 def sleep_us(us: int) -> None:
-    sleep_ms((us + 999) // 1000)
+    if us >= 1000:
+        sleep_ms(us // 1000)
+    _k32.spin(max(us, 0) % 1000)
 
 
 def time() -> int:
-    return _unix_time_ms() // 1000
+    return (_k32.unix_time_ms() or _k32.uptime_ms()) // 1000
 
 
 def time_ns() -> int:
-    return _unix_time_ms() * 1000000
+    return (_k32.unix_time_ms() or _k32.uptime_ms()) * 1000000
 
 
 def gmtime(seconds: int | None = None) -> tuple[int, ...]:

@@ -10,7 +10,8 @@
 #include "py/objfun.h"
 #include "py/objlist.h"
 #include "py/objtype.h"
-#include "py/runtime.h"
+
+#include "port.h"
 
 #define INLINE static inline __attribute__((always_inline))
 
@@ -82,74 +83,24 @@ INLINE mp_obj_t subscript(mp_obj_t object, mp_obj_t index, mp_obj_t value) {
 
 mp_obj_t other_binary_op(mp_binary_op_t op, mp_obj_t left, mp_obj_t right);
 
-// A small integer n is stored as 2n + 1, which most operations need not decode.
-INLINE mp_obj_t binary_op(mp_binary_op_t op, mp_obj_t left, mp_obj_t right) {
-    const mp_int_t a = (mp_int_t)left, b = (mp_int_t)right;
-    mp_int_t result;
-    if (a & b & 1) {
-        switch (op) {
-        case MP_BINARY_OP_LESS:
-            return mp_obj_new_bool(a < b);
-        case MP_BINARY_OP_MORE:
-            return mp_obj_new_bool(a > b);
-        case MP_BINARY_OP_EQUAL:
-            return mp_obj_new_bool(a == b);
-        case MP_BINARY_OP_LESS_EQUAL:
-            return mp_obj_new_bool(a <= b);
-        case MP_BINARY_OP_MORE_EQUAL:
-            return mp_obj_new_bool(a >= b);
-        case MP_BINARY_OP_NOT_EQUAL:
-            return mp_obj_new_bool(a != b);
-        case MP_BINARY_OP_AND:
-        case MP_BINARY_OP_INPLACE_AND:
-            return (mp_obj_t)(a & b);
-        case MP_BINARY_OP_OR:
-        case MP_BINARY_OP_INPLACE_OR:
-            return (mp_obj_t)(a | b);
-        case MP_BINARY_OP_XOR:
-        case MP_BINARY_OP_INPLACE_XOR:
-            return (mp_obj_t)((a ^ b) | 1);
-        case MP_BINARY_OP_ADD:
-        case MP_BINARY_OP_INPLACE_ADD:
-            if (!__builtin_add_overflow(a, b - 1, &result)) {
-                return (mp_obj_t)result;
-            }
-            break;
-        case MP_BINARY_OP_SUBTRACT:
-        case MP_BINARY_OP_INPLACE_SUBTRACT:
-            if (!__builtin_sub_overflow(a, b - 1, &result)) {
-                return (mp_obj_t)result;
-            }
-            break;
-        case MP_BINARY_OP_MULTIPLY:
-        case MP_BINARY_OP_INPLACE_MULTIPLY:
-            if (!__builtin_mul_overflow(a >> 1, b - 1, &result)) {
-                return (mp_obj_t)(result | 1);
-            }
-            break;
-        case MP_BINARY_OP_FLOOR_DIVIDE:
-        case MP_BINARY_OP_INPLACE_FLOOR_DIVIDE:
-            if (a > 0 && b > 1) {
-                return MP_OBJ_NEW_SMALL_INT((a >> 1) / (b >> 1));
-            }
-            break;
-        case MP_BINARY_OP_MODULO:
-        case MP_BINARY_OP_INPLACE_MODULO:
-            if (a > 0 && b > 1) {
-                return MP_OBJ_NEW_SMALL_INT((a >> 1) % (b >> 1));
-            }
-            break;
-        case MP_BINARY_OP_RSHIFT:
-        case MP_BINARY_OP_INPLACE_RSHIFT:
-            if ((mp_uint_t)b < 64) {
-                return (mp_obj_t)(a >> (b >> 1) | 1);
-            }
-            break;
-        default:
-            break;
-        }
+void load_method(mp_obj_t object, qstr name, mp_obj_t *method);
+
+INLINE mp_obj_t next_item(mp_obj_t iterator) {
+    const mp_obj_type_t *type = type_of(iterator);
+    if ((type->flags & MP_TYPE_FLAG_ITER_IS_STREAM) == MP_TYPE_FLAG_ITER_IS_ITERNEXT) {
+        return ((mp_fun_1_t)MP_OBJ_TYPE_GET_SLOT(type, iter))(iterator);
     }
-    return other_binary_op(op, left, right);
+    return mp_iternext_allow_raise(iterator);
+}
+
+// As mp_pystack_alloc, for a multiple of its alignment.
+INLINE void *push_bytes(size_t size) {
+    uint8_t *start = MP_STATE_THREAD(pystack_cur);
+    if (start + size > MP_STATE_THREAD(pystack_end)) {
+        mp_raise_recursion_depth();
+    }
+    MP_STATE_THREAD(pystack_cur) += size;
+    return start;
 }
 
 mp_code_state_t *new_frame(mp_obj_t function, size_t count, size_t keywords, const mp_obj_t *arguments);

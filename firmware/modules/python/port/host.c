@@ -8,8 +8,8 @@
 #include "drivers/pin_levels.h"
 #include "port.h"
 
-MP_REGISTER_ROOT_POINTER(mp_obj_t hooks[4]);
-_Static_assert(HOOK_COUNT == 4, "the root pointer's size is a literal");
+MP_REGISTER_ROOT_POINTER(mp_obj_t hooks[5]);
+_Static_assert(HOOK_COUNT == 5, "the root pointer's size is a literal");
 
 // Generated from the contract: HOST_FUNCTIONS(X) has X(name, signature, grant, call) for each function. In a
 // signature, i is an integer, r and w are a readable or writable buffer with its length, and R and W without.
@@ -57,7 +57,11 @@ static mp_obj_t call_host(mp_obj_t self, size_t count, size_t keywords, const mp
     }
     const int32_t result = dispatch(function->number, words);
     if (function->grant != MP_QSTR_) { // such a call may take long
+        may_have_blocked = true;
         request_check();
+    }
+    if (function->number == NUMBER_uart_write) { // an RS-485 driver must release its bus next
+        extend_slice();
     }
     if (result == K32_ERR_PERM && function->grant != MP_QSTR_) {
         const mp_obj_t errors = mp_import_name(MP_QSTR__denied, mp_const_none, MP_OBJ_NEW_SMALL_INT(0));
@@ -70,7 +74,8 @@ static mp_obj_t call_host(mp_obj_t self, size_t count, size_t keywords, const mp
     return result < 0 ? mp_const_none : mp_obj_new_int(result);
 }
 
-static MP_DEFINE_CONST_OBJ_TYPE(host_function_type, MP_QSTR_function, MP_TYPE_FLAG_NONE, call, call_host);
+static MP_DEFINE_CONST_OBJ_TYPE(host_function_type, MP_QSTR_function, MP_TYPE_FLAG_BUILTIN_FUN, call,
+                                call_host);
 
 #define OBJECT(name, signature, grant, call)                                                                 \
     {{&host_function_type}, signature, NUMBER_##name, MP_QSTR_##grant},
@@ -86,13 +91,33 @@ mp_uint_t mp_hal_ticks_ms(void) {
 
 enum { TICKS_MASK = MP_SMALL_INT_POSITIVE_MASK, HALF_TICKS = TICKS_MASK / 2 + 1 };
 
+// While the handler of an edge runs, the ticks show the time of that edge. This ends after a few readings or
+// at a sleep, so that the handler can still wait.
+static int64_t held_us;
+static uint32_t held_readings;
+
+// A negative value ends the hold.
+static mp_obj_t hold_us(mp_obj_t ticks) {
+    enum { READINGS = 16 };
+    const mp_int_t edge = mp_obj_get_int(ticks);
+    const int64_t now = esp32_get_time_us();
+    held_us = now - ((now - edge) & TICKS_MASK);
+    held_readings = edge < 0 ? 0 : READINGS;
+    return mp_const_none;
+}
+static MP_DEFINE_CONST_FUN_OBJ_1(hold_us_obj, hold_us);
+
+static bool takes_held_reading(void) {
+    return held_readings && held_readings--;
+}
+
 static mp_obj_t ticks_ms(void) {
-    return MP_OBJ_NEW_SMALL_INT(k32_time_ms() & TICKS_MASK);
+    return MP_OBJ_NEW_SMALL_INT((takes_held_reading() ? held_us / 1000 : k32_time_ms()) & TICKS_MASK);
 }
 static MP_DEFINE_CONST_FUN_OBJ_0(ticks_ms_obj, ticks_ms);
 
 static mp_obj_t ticks_us(void) {
-    return MP_OBJ_NEW_SMALL_INT(esp32_get_time_us() & TICKS_MASK);
+    return MP_OBJ_NEW_SMALL_INT((takes_held_reading() ? held_us : esp32_get_time_us()) & TICKS_MASK);
 }
 static MP_DEFINE_CONST_FUN_OBJ_0(ticks_us_obj, ticks_us);
 
@@ -143,6 +168,7 @@ static MP_DEFINE_CONST_FUN_OBJ_VAR_BETWEEN(get_variable_obj, 1, 2, get_variable)
 
 // The VM suspends at the next branch, so the caller tests the result.
 static mp_obj_t sleep_ms(mp_obj_t ms, mp_obj_t is_wakeable) {
+    held_readings = 0;
     pod_sleep(mp_obj_get_int(ms), mp_obj_is_true(is_wakeable));
     return mp_const_false;
 }
@@ -154,7 +180,7 @@ static mp_obj_t hook(size_t count, const mp_obj_t *arguments) {
     if (count) {
         hooks[(mp_uint_t)mp_obj_get_int(arguments[0]) % HOOK_COUNT] = arguments[count - 1];
     }
-    return mp_obj_new_bool(hooks[HOOK_REQUEST] || hooks[HOOK_EVENT] || hooks[HOOK_TIMER]);
+    return mp_obj_new_bool(hooks[HOOK_REQUEST] || hooks[HOOK_EVENT] || hooks[HOOK_TIMER] || hooks[HOOK_TICK]);
 }
 static MP_DEFINE_CONST_FUN_OBJ_VAR_BETWEEN(hook_obj, 0, 2, hook);
 
@@ -163,6 +189,58 @@ static mp_obj_t set_timer(mp_obj_t ms) {
     return mp_const_none;
 }
 static MP_DEFINE_CONST_FUN_OBJ_1(set_timer_obj, set_timer);
+
+// A node sleeps only in milliseconds, so this polls the clock. It gives up on a clock that has been paused.
+static mp_obj_t spin(mp_obj_t us) {
+    enum { MOST_EQUAL_READINGS = 200 };
+    held_readings = 0;
+    int64_t now = esp32_get_time_us();
+    const int64_t end = now + mp_obj_get_int(us);
+    for (unsigned equal = 0; now < end && equal < MOST_EQUAL_READINGS;) {
+        const int64_t before = now;
+        now = esp32_get_time_us();
+        equal = now == before ? equal + 1 : 0;
+    }
+    return mp_const_none;
+}
+static MP_DEFINE_CONST_FUN_OBJ_1(spin_obj, spin);
+
+// Ends the program with SystemExit, past all its `except` and `finally` clauses.
+static mp_obj_t exit_now(mp_obj_t code) {
+    while (MP_STATE_THREAD(nlr_top)->prev) {
+        nlr_pop();
+    }
+    mp_raise_type_arg(&mp_type_SystemExit, code);
+}
+static MP_DEFINE_CONST_FUN_OBJ_1(exit_now_obj, exit_now);
+
+static mp_obj_t failed(mp_obj_t exception) {
+    note_failure(mp_make_raise_obj(exception));
+    return mp_const_none;
+}
+static MP_DEFINE_CONST_FUN_OBJ_1(failed_obj, failed);
+
+static mp_obj_t set_archive(mp_obj_t offset) {
+    repl_archive_at = mp_obj_get_int(offset);
+    return mp_const_none;
+}
+static MP_DEFINE_CONST_FUN_OBJ_1(set_archive_obj, set_archive);
+
+static mp_obj_t job_spawn(mp_obj_t function, mp_obj_t is_exclusive) {
+    return mp_obj_new_bool(spawn(function, mp_obj_is_true(is_exclusive)));
+}
+static MP_DEFINE_CONST_FUN_OBJ_2(job_spawn_obj, job_spawn);
+
+static mp_obj_t job_join(mp_obj_t ms) {
+    return mp_obj_new_bool(join_job(mp_obj_get_int(ms)));
+}
+static MP_DEFINE_CONST_FUN_OBJ_1(job_join_obj, job_join);
+
+static mp_obj_t job_cancel(void) {
+    cancel_job();
+    return mp_const_none;
+}
+static MP_DEFINE_CONST_FUN_OBJ_0(job_cancel_obj, job_cancel);
 
 #define ENTRY(name, signature, grant, call)                                                                  \
     {MP_ROM_QSTR(MP_QSTR_##name), MP_ROM_PTR(&host_functions[NUMBER_##name])},
@@ -180,6 +258,14 @@ static const mp_rom_map_elem_t members[] = {
     {MP_ROM_QSTR(MP_QSTR_sleep), MP_ROM_PTR(&sleep_ms_obj)},
     {MP_ROM_QSTR(MP_QSTR_hook), MP_ROM_PTR(&hook_obj)},
     {MP_ROM_QSTR(MP_QSTR_set_timer), MP_ROM_PTR(&set_timer_obj)},
+    {MP_ROM_QSTR(MP_QSTR_hold_us), MP_ROM_PTR(&hold_us_obj)},
+    {MP_ROM_QSTR(MP_QSTR_spin), MP_ROM_PTR(&spin_obj)},
+    {MP_ROM_QSTR(MP_QSTR_exit), MP_ROM_PTR(&exit_now_obj)},
+    {MP_ROM_QSTR(MP_QSTR_failed), MP_ROM_PTR(&failed_obj)},
+    {MP_ROM_QSTR(MP_QSTR_archive), MP_ROM_PTR(&set_archive_obj)},
+    {MP_ROM_QSTR(MP_QSTR_spawn), MP_ROM_PTR(&job_spawn_obj)},
+    {MP_ROM_QSTR(MP_QSTR_join), MP_ROM_PTR(&job_join_obj)},
+    {MP_ROM_QSTR(MP_QSTR_cancel), MP_ROM_PTR(&job_cancel_obj)},
     HOST_FUNCTIONS(ENTRY)};
 static MP_DEFINE_CONST_DICT(members_dict, members);
 

@@ -4,6 +4,7 @@
 
 #include "lib/uzlib/uzlib.h"
 #include "py/builtin.h"
+#include "py/cstack.h"
 #include "py/lexer.h"
 #include "py/mperrno.h"
 #include "py/reader.h"
@@ -14,9 +15,11 @@ enum { CHUNK_BYTES = 48, CHUNK_CHARS = CHUNK_BYTES / 3 * 4 };
 
 typedef struct {
     int32_t file;
-    uint32_t at, loaded_chunk;
+    uint32_t start, at, loaded_chunk;
     uint8_t chunk[CHUNK_CHARS];
 } Archive;
+
+uint32_t repl_archive_at;
 
 static uint32_t base64_digit(uint8_t c) {
     return c >= 'a' ? c - 'a' + 26 : c >= 'A' ? c - 'A' : c >= '0' ? c - '0' + 52 : c == '+' ? 62 : 63;
@@ -26,7 +29,7 @@ static void load_chunk(Archive *archive, uint32_t number) {
     uint8_t *chunk = archive->chunk;
     archive->loaded_chunk = number;
     memset(chunk, 'A', CHUNK_CHARS); // zeros follow the end of the file
-    if (k32_fs_seek(archive->file, (int32_t)(number * CHUNK_CHARS), K32_SEEK_SET) >= 0) {
+    if (k32_fs_seek(archive->file, (int32_t)(archive->start + number * CHUNK_CHARS), K32_SEEK_SET) >= 0) {
         k32_fs_read(archive->file, chunk, CHUNK_CHARS);
     }
     uint32_t bits = 0;
@@ -51,8 +54,11 @@ static uint32_t next_size(Archive *archive) {
     return low | next_byte(archive) << 8;
 }
 
-static void open_archive(Archive *archive) {
-    archive->file = k32_fs_open(PROGRAM_FILE, sizeof PROGRAM_FILE - 1, K32_FS_O_RDONLY);
+// With a `start`, the archive is the one in the REPL's input.
+static void open_archive(Archive *archive, uint32_t start) {
+    const char *path = start ? REPL_FILE : PROGRAM_FILE;
+    archive->start = start;
+    archive->file = k32_fs_open(path, strlen(path), K32_FS_O_RDONLY);
     if (archive->file < 0) {
         mp_raise_OSError(-archive->file);
     }
@@ -65,9 +71,9 @@ static void close_archive(Archive *archive) {
 }
 
 // Leaves the archive open. For a file, the next field is its unpacked size.
-static mp_import_stat_t find(Archive *archive, const char *path) {
+static mp_import_stat_t find_in(Archive *archive, uint32_t start, const char *path) {
     const size_t length = strlen(path);
-    open_archive(archive);
+    open_archive(archive, start);
     for (size_t name_length; (name_length = next_byte(archive)) != 0;) {
         const uint32_t name_end = archive->at + name_length;
         size_t same = 0;
@@ -87,6 +93,15 @@ static mp_import_stat_t find(Archive *archive, const char *path) {
     return MP_IMPORT_STAT_NO_EXIST;
 }
 
+static mp_import_stat_t find(Archive *archive, const char *path) {
+    const mp_import_stat_t found = find_in(archive, 0, path);
+    if (found != MP_IMPORT_STAT_NO_EXIST || !repl_archive_at) {
+        return found;
+    }
+    close_archive(archive);
+    return find_in(archive, repl_archive_at, path);
+}
+
 mp_import_stat_t mp_import_stat(const char *path) {
     const size_t length = strlen(path);
     if (length > 3 && !strcmp(path + length - 3, ".py")) {
@@ -98,31 +113,45 @@ mp_import_stat_t mp_import_stat(const char *path) {
     return found;
 }
 
+// The inflater is on the stack, because the heap is fullest during an import.
+__attribute__((noinline)) static bool inflate(Archive *archive, uint8_t *code, size_t size) {
+    uzlib_uncomp_t inflater = {0};
+    uzlib_uncompress_init(&inflater, NULL, 0);
+    inflater.source_read_data = archive;
+    inflater.source_read_cb = next_byte;
+    inflater.dest_start = inflater.dest = code;
+    inflater.dest_limit = code + size;
+    return uzlib_uncompress(&inflater) >= 0 && inflater.dest == code + size;
+}
+
 void mp_reader_new_file(mp_reader_t *reader, qstr path) {
+    if (mp_cstack_usage() + sizeof(uzlib_uncomp_t) > MP_STATE_THREAD(stack_limit)) {
+        mp_raise_recursion_depth();
+    }
     Archive archive;
     const bool is_found = find(&archive, qstr_str(path)) == MP_IMPORT_STAT_FILE;
     const uint32_t size = is_found ? next_size(&archive) : 0;
-    uzlib_uncomp_t *inflater = m_new_maybe(uzlib_uncomp_t, 1);
     uint8_t *code = m_new_maybe(uint8_t, size);
-    bool is_read = false;
-    if (inflater && code) { // the collector has zeroed both
-        uzlib_uncompress_init(inflater, NULL, 0);
-        inflater->source_read_data = &archive;
-        inflater->source_read_cb = next_byte;
-        inflater->dest_start = inflater->dest = code;
-        inflater->dest_limit = code + size;
-        is_read = uzlib_uncompress(inflater) >= 0 && inflater->dest == code + size;
-    }
+    const bool is_read = code && inflate(&archive, code, size);
     close_archive(&archive);
-    if (size && !(inflater && code)) {
+    if (size && !code) {
         m_malloc_fail(size);
     }
-    m_del_obj(uzlib_uncomp_t, inflater);
     if (!is_read) {
         mp_raise_OSError(is_found ? MP_EIO : MP_ENOENT);
     }
     mp_reader_new_mem(reader, code, size, size);
 }
+
+// The rarely used functions of the module `micropython` are in the library.
+void micropython_attribute(mp_obj_t module, qstr name, mp_obj_t *result) {
+    (void)module;
+    if (result[0] == MP_OBJ_NULL && mp_import_stat("_micropython.mpy") == MP_IMPORT_STAT_FILE) {
+        mp_load_method_maybe(mp_import_name(MP_QSTR__micropython, mp_const_none, MP_OBJ_NEW_SMALL_INT(0)),
+                             name, result);
+    }
+}
+MP_REGISTER_MODULE_DELEGATION(mp_module_micropython, micropython_attribute);
 
 // Archives have no source files.
 mp_lexer_t *mp_lexer_new_from_file(qstr path) {
@@ -132,7 +161,7 @@ mp_lexer_t *mp_lexer_new_from_file(qstr path) {
 
 unsigned program_flags(void) {
     Archive archive;
-    open_archive(&archive);
+    open_archive(&archive, 0);
     archive.at = PROGRAM_FLAGS_AT;
     const unsigned flags = next_byte(&archive);
     close_archive(&archive);

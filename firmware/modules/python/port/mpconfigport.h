@@ -17,8 +17,10 @@
 #define MICROPY_NLR_SETJMP 1
 #define MICROPY_ENABLE_GC 1
 #define MICROPY_STACK_CHECK 1
-#define MICROPY_STACK_CHECK_MARGIN 1280
-#define MICROPY_OPT_COMPUTED_GOTO 1
+#define MICROPY_STACK_CHECK_MARGIN 1024
+#define MICROPY_OPT_COMPUTED_GOTO 0 // a switch is one WebAssembly instruction
+#define MICROPY_PYSTACK_ALIGN 4
+#define MICROPY_OPT_MAP_LOOKUP_CACHE_SIZE 251 // names would use only half of an even number
 
 // Programs arrive compiled. The same module compiles them, on the user's computer.
 #define MICROPY_PERSISTENT_CODE_LOAD 1
@@ -28,6 +30,7 @@
 #define MICROPY_ALLOC_PATH_MAX 96
 #define MICROPY_ALLOC_PARSE_CHUNK_INIT 32
 
+#define MICROPY_PY_ALL_INPLACE_SPECIAL_METHODS 1
 #define MICROPY_PY_RE_MATCH_GROUPS 1
 #define MICROPY_PY_RANDOM_SEED_INIT_FUNC pod_random()
 #define MICROPY_PY_SYS_PLATFORM "kube32"
@@ -44,14 +47,11 @@
 #define MICROPY_ENABLE_SCHEDULER 0
 #define MICROPY_HELPER_REPL 0
 #define MICROPY_KBD_EXCEPTION 0
-#define MICROPY_PY_BINASCII_CRC32 0
 #define MICROPY_PY_BUILTINS_COMPLEX 0
 #define MICROPY_PY_BUILTINS_EXECFILE 0
 #define MICROPY_PY_BUILTINS_HELP 0
 #define MICROPY_PY_BUILTINS_INPUT 0
 #define MICROPY_PY_CMATH 0
-#define MICROPY_PY_DEFLATE 0
-#define MICROPY_PY_MATH_SPECIAL_FUNCTIONS 0
 #define MICROPY_PY_MICROPYTHON_MEM_INFO 0
 #define MICROPY_PY_MICROPYTHON_RINGIO 0
 #define MICROPY_OPT_MATH_FACTORIAL 0
@@ -59,7 +59,6 @@
 #define MICROPY_PY_PLATFORM 0
 #define MICROPY_PY_SYS_PS1_PS2 0
 #define MICROPY_PY_SYS_STDIO_BUFFER 0
-#define MICROPY_PY_UCTYPES 0
 
 #define MP_STATE_PORT MP_STATE_VM
 #define MP_SSIZE_MAX INT32_MAX
@@ -68,3 +67,12 @@ typedef uintptr_t mp_uint_t;
 typedef long mp_off_t;
 
 uint32_t pod_random(void);
+
+// The port replaces these functions.
+#ifndef IS_PORT_FILE
+#pragma weak mp_cstack_check
+#pragma weak mp_decompress_rom_string
+#pragma weak qstr_find_strn
+#pragma weak qstr_hash
+#pragma weak re1_5_recursiveloopprog
+#endif

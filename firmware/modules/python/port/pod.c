@@ -1,6 +1,7 @@
 // The exports that a node calls, and the one that compiles on the user's computer.
 #include <string.h>
 
+#include "py/builtin.h"
 #include "py/compile.h"
 #include "py/cstack.h"
 #include "py/gc.h"
@@ -14,17 +15,23 @@ extern char __heap_base, __stack_high;
 
 enum {
     PAGE_BYTES = 65536,
-    SLICE_MS = 100,
     // Long enough that a program registers its handlers before it gets its first request.
     FIRST_SLICE_MS = 2000,
     REPL_ID_CHARS = 8,
 };
+
+#define BOOT_PATH "__boot__.mpy"
+#define MAIN_PATH "main.mpy"
 
 MP_REGISTER_ROOT_POINTER(char *inbox);
 
 static uint32_t memory_end, flags;
 static char program_id[PROGRAM_ID_CHARS], repl_id[REPL_ID_CHARS];
 static int64_t files_due_ms;
+static bool is_booting;
+
+// What an uncaught exception does, unless it is SystemExit.
+typedef enum { IS_LOGGED, IS_COUNTED, IS_FATAL } Severity;
 
 // The build has made each function store its live pointers on the C stack: see
 // kube32/python/builder/roots.py.
@@ -32,8 +39,29 @@ __attribute__((noinline, export_name("py_collect"))) void gc_collect(void) {
     void *volatile bottom = NULL;
     gc_collect_start();
     gc_collect_root((void **)&bottom, (MP_STATE_THREAD(stack_top) - (char *)&bottom) / sizeof(void *));
+    mark_threads();
     gc_collect_end();
     close_dropped_files(false);
+    fuel -= FUEL_OF_C_CALL * 16;
+}
+
+// The build replaces each call of this with the stack pointer.
+__attribute__((noinline, export_name("py_get_stack"))) char *get_stack(void) {
+    char *volatile unknown = NULL;
+    return unknown;
+}
+
+// The build adds a call of this to each recursion that MicroPython does not check: see builder/_recursion.py.
+__attribute__((noinline, export_name("py_check_stack"))) void check_stack(void) {
+    if ((size_t)(MP_STATE_THREAD(stack_top) - get_stack()) >= MP_STATE_THREAD(stack_limit)) {
+        mp_raise_recursion_depth();
+    }
+}
+
+// MicroPython calls this at each step of an iterator, of a sort and of printing.
+__attribute__((always_inline)) void mp_cstack_check(void) {
+    check_stack();
+    note_c_step();
 }
 
 void nlr_jump_fail(void *exception) {
@@ -42,7 +70,7 @@ void nlr_jump_fail(void *exception) {
 }
 
 static void start_vm(char *stack_top, size_t stack_bytes, char *heap, char *heap_end) {
-    const size_t frame_bytes = MAX(2048, (heap_end - heap) / 32 & ~15);
+    const size_t frame_bytes = 512 + MAX(2048, (heap_end - heap) / 32 & ~15);
     memset(&mp_state_ctx, 0, sizeof mp_state_ctx);
     mp_cstack_init_with_top(stack_top, stack_bytes);
     mp_pystack_init(heap, heap + frame_bytes);
@@ -56,13 +84,22 @@ static void exit_pod(int32_t code) {
         mp_printf(&mp_plat_print, "[python] the program has exited with code %d\n", (int)code);
         memset(MP_STATE_VM(hooks), 0, sizeof MP_STATE_VM(hooks));
         reset_schedule();
+        mp_globals_set(&MP_STATE_VM(dict_main));
     } else {
         k32_exit(code);
     }
 }
 
-// Logs an uncaught exception. SystemExit and, with `is_fatal`, any other end the pod.
-static void report(mp_obj_t exception, bool is_fatal) {
+void log_exception(mp_obj_t exception) {
+    mp_obj_print_exception(&mp_plat_print, exception);
+    if (mp_obj_exception_match(exception, MP_OBJ_FROM_PTR(&mp_type_MemoryError))) {
+        mp_printf(&mp_plat_print,
+                  "[python] the pod's memory limit is %dKi: raise --memory, or a Device's memory, to %dKi\n",
+                  (int)(memory_end / 1024), (int)(memory_end / PAGE_BYTES + 1) * (PAGE_BYTES / 1024));
+    }
+}
+
+static void report(mp_obj_t exception, Severity severity) {
     flush_log();
     nlr_buf_t handler;
     int32_t code = 1;
@@ -71,24 +108,23 @@ static void report(mp_obj_t exception, bool is_fatal) {
         const mp_obj_t value = mp_obj_exception_get_value(exception);
         if (is_exit && (value == mp_const_none || mp_obj_is_small_int(value))) {
             code = value == mp_const_none ? 0 : MP_OBJ_SMALL_INT_VALUE(value);
+        } else if (severity == IS_COUNTED && !is_exit) {
+            note_failure(exception);
         } else {
-            mp_obj_print_exception(&mp_plat_print, exception);
-        }
-        if (mp_obj_exception_match(exception, MP_OBJ_FROM_PTR(&mp_type_MemoryError))) {
-            mp_printf(&mp_plat_print, "[python] the pod's memory limit is %dKi\n", (int)(memory_end / 1024));
+            log_exception(exception);
         }
         nlr_pop();
     }
-    if (is_exit || is_fatal) {
+    if (is_exit || severity == IS_FATAL) {
         exit_pod(code);
     }
 }
 
 // Returns false after an exception.
-static bool guarded(void (*work)(const void *), const void *argument, bool is_fatal) {
+static bool guarded(void (*work)(const void *), const void *argument, Severity severity) {
     nlr_buf_t handler;
     if (nlr_push(&handler)) {
-        report(handler.ret_val, is_fatal);
+        report(handler.ret_val, severity);
         return false;
     }
     work(argument);
@@ -96,9 +132,31 @@ static bool guarded(void (*work)(const void *), const void *argument, bool is_fa
     return true;
 }
 
-static void resume_main(const void *frame) {
-    run_main((mp_code_state_t *)frame);
-    if (!MP_STATE_VM(suspended_frame)) {
+// Makes the top level of a file the main thread.
+static void load_main(const void *path) {
+    mp_compiled_module_t module;
+    module.context = m_new_obj(mp_module_context_t);
+    module.context->module.globals = &MP_STATE_VM(dict_main);
+    mp_raw_code_load_file(qstr_from_str(path), &module);
+    start_thread(THREAD_MAIN, mp_make_function_from_proto_fun(module.rc, module.context, NULL));
+}
+
+// An exception in boot.py is logged, and main.py still runs.
+static void resume_main(const void *unused) {
+    (void)unused;
+    mp_obj_t exception = run_thread(THREAD_MAIN, MP_OBJ_NULL);
+    if (is_booting && !is_alive(THREAD_MAIN)) {
+        is_booting = false;
+        if (exception) {
+            log_exception(exception);
+        }
+        load_main(MAIN_PATH);
+        exception = run_thread(THREAD_MAIN, MP_OBJ_NULL);
+    }
+    if (exception) {
+        nlr_raise(exception);
+    }
+    if (!is_alive(THREAD_MAIN)) {
         flush_log();
         if (flags & PROGRAM_EXITS_AT_END) {
             exit_pod(0);
@@ -106,17 +164,23 @@ static void resume_main(const void *frame) {
     }
 }
 
-static void start_main(const void *unused) {
+static void resume_job(const void *unused) {
     (void)unused;
+    const mp_obj_t exception = run_thread(THREAD_JOB, MP_OBJ_NULL);
+    if (!is_alive(THREAD_JOB)) {
+        wake_threads();
+    }
+    if (exception) {
+        nlr_raise(exception);
+    }
+}
+
+static void start_main(const void *unused) {
     flags = program_flags();
-    mp_compiled_module_t module;
-    module.context = m_new_obj(mp_module_context_t);
-    module.context->module.globals = mp_globals_get();
-    mp_raw_code_load_file(qstr_from_str("main.mpy"), &module);
-    const mp_obj_t function = mp_make_function_from_proto_fun(module.rc, module.context, NULL);
-    mp_code_state_t *frame = mp_obj_fun_bc_prepare_codestate(function, 0, 0, NULL);
-    frame->prev = NULL;
-    resume_main(frame);
+    repl_archive_at = 0;
+    is_booting = mp_import_stat(BOOT_PATH) == MP_IMPORT_STAT_FILE;
+    load_main(is_booting ? BOOT_PATH : MAIN_PATH);
+    resume_main(unused);
 }
 
 static void start_program(void) {
@@ -124,7 +188,7 @@ static void start_program(void) {
     start_vm(&__stack_high, (uintptr_t)&__stack_high, &__heap_base, (char *)NULL + memory_end);
     reset_schedule();
     begin_call(FIRST_SLICE_MS);
-    guarded(start_main, NULL, true);
+    guarded(start_main, NULL, IS_FATAL);
 }
 
 K32_EXPORT("k32_init") int32_t k32_init(void) {
@@ -178,8 +242,8 @@ static void call_hook(const void *hook) {
 
 static bool run_handler(void (*work)(const void *), const void *argument) {
     begin_call(SLICE_MS);
-    const bool is_ok = guarded(work, argument, false);
-    wake_main();
+    const bool is_ok = guarded(work, argument, IS_COUNTED);
+    wake_threads();
     return is_ok;
 }
 
@@ -244,9 +308,24 @@ static void check_files(void) {
         start_program();
     }
     if (has_changed(REPL_FILE, repl_id, sizeof repl_id)) {
-        run_handler(evaluate_input, NULL);
+        begin_call(SLICE_MS);
+        guarded(evaluate_input, NULL, IS_LOGGED);
+        wake_threads();
         flush_log();
         mp_printf(&mp_plat_print, "[python] end of input %.8s\n", repl_id);
+    }
+}
+
+static void summarize(const void *unused) {
+    (void)unused;
+    summarize_failures();
+}
+
+static void resume_if_due(ThreadId thread, int64_t now) {
+    if (now >= due_ms(thread)) {
+        begin_call(SLICE_MS);
+        guarded(thread == THREAD_MAIN ? resume_main : resume_job, NULL,
+                thread == THREAD_MAIN ? IS_FATAL : IS_COUNTED);
     }
 }
 
@@ -256,19 +335,27 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t unused) {
     if (now >= files_due_ms) {
         files_due_ms = now + TICK_MS / 2;
         check_files();
+        guarded(summarize, NULL, IS_LOGGED);
     }
     if (now >= driver_due_ms()) {
         run_handler(tick_driver, NULL);
     }
-    if (now >= timer_due_ms && MP_STATE_VM(hooks)[HOOK_TIMER]) {
+    if (MP_STATE_VM(hooks)[HOOK_TICK]) {
+        run_handler(call_hook, MP_STATE_VM(hooks)[HOOK_TICK]);
+    }
+    resume_if_due(THREAD_JOB, now);
+    const bool is_held = is_job_holding();
+    if (!is_held && now >= timer_due_ms && MP_STATE_VM(hooks)[HOOK_TIMER]) {
         timer_due_ms = NEVER;
         run_handler(call_hook, MP_STATE_VM(hooks)[HOOK_TIMER]);
     }
-    if (now >= main_due_ms && MP_STATE_VM(suspended_frame)) {
-        begin_call(SLICE_MS);
-        guarded(resume_main, MP_STATE_VM(suspended_frame), true);
+    if (!is_held) {
+        resume_if_due(THREAD_MAIN, now);
+        resume_if_due(THREAD_JOB, 0); // one that has just been spawned
     }
-    return MIN(driver_due_ms(), MIN(main_due_ms, timer_due_ms)) - k32_time_ms() < TICK_MS;
+    const int64_t own_due_ms = MIN(driver_due_ms(), due_ms(THREAD_JOB));
+    const int64_t others_due_ms = is_job_holding() ? NEVER : MIN(due_ms(THREAD_MAIN), timer_due_ms);
+    return MIN(others_due_ms, own_due_ms) - k32_time_ms() < TICK_MS;
 }
 
 // The build replaces this body with one that sets the stack pointer.
@@ -300,5 +387,5 @@ int32_t py_compile(char *name, size_t name_length, size_t source_length, char *h
     const char *source = name + name_length;
     start_vm(heap, heap - source - source_length, heap, heap_end);
     MP_STATE_VM(mp_optimise_value) = optimization;
-    return !guarded(compile_source, &(Message){0, name, source, name_length, source_length}, false);
+    return !guarded(compile_source, &(Message){0, name, source, name_length, source_length}, IS_LOGGED);
 }

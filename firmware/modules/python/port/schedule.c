@@ -1,102 +1,296 @@
-// Suspends the main program, so that the node can call the pod's handlers and migrate it.
+// Suspends the main program, so that the node can call the pod's handlers and migrate it. A second thread,
+// the job, does the same for a driver's reading.
 //
-// The program can be suspended only while all its frames are Python frames. Below a C function, such as a
-// constructor or an import, a sleep blocks instead.
-#include "port.h"
+// A thread can be suspended only while all its frames are Python frames. Below a C function, such as a
+// property or `exec`, a sleep blocks instead.
+#include "py/gc.h"
+
+#include "calls.h"
 
 enum {
     // The node cannot resume a pod sooner, so a shorter sleep blocks.
     SHORTEST_SUSPENSION_MS = 10,
-    // Code that cannot be suspended gets an exception after so much CPU time.
+    // Code that cannot be suspended gets an exception after so much CPU time, and some more to handle it.
     UNSUSPENDED_LIMIT_MS = 10000,
-    // Two checks that are further apart had a blocking call between them.
+    CLEANUP_MS = 1000,
+    // A longer time between two checks does not count as CPU time if a blocking call lies in it.
     LONGEST_CHECK_GAP_MS = 250,
+    // The fuel between two checks adapts, so that they are about this far apart.
+    CHECK_GAP_MS = 4,
+    LEAST_FUEL = 32,
+    MOST_FUEL = 2048,
+    EXTENSION_MS = 20,
+    MOST_EXTENSIONS = 4,
+    JOB_STACK_BYTES = 1536,
 };
 
-MP_REGISTER_ROOT_POINTER(struct _mp_code_state_t *suspended_frame);
-MP_REGISTER_ROOT_POINTER(struct _mp_obj_dict_t *suspended_globals);
+// The part of MicroPython's state that each thread has for itself.
+typedef struct {
+    uint8_t *stack_start, *stack_end, *stack_top;
+    mp_obj_dict_t *globals, *locals;
+    Call *call;
+} Context;
 
-int64_t main_due_ms, timer_due_ms;
-bool is_slice_over;
+typedef struct {
+    Context context; // while the thread runs, that of the code which resumed it
+    mp_code_state_t *first_frame, *suspended_frame;
+    const nlr_buf_t *handler;
+    mp_obj_t function; // until the thread has its first frame
+    int64_t due_ms;
+    bool is_sleeping, is_wakeable;
+} Thread;
 
-static nlr_buf_t *main_handler; // set while the main program runs
-static mp_code_state_t *main_frame;
+int32_t fuel;
+int64_t timer_due_ms;
+uint8_t slice_number;
+bool is_slice_over, may_have_blocked;
+
+static Thread threads[THREAD_COUNT], *running;
 static int64_t slice_end_ms, checked_ms;
-static uint32_t computed_ms, reported_block_ms;
-static bool is_sleeping, is_wakeable, has_wake_up;
+static uint32_t computed_ms, reported_block_ms, full_fuel, extensions;
+static bool has_wake_up, is_job_exclusive;
 
 void reset_schedule(void) {
-    MP_STATE_VM(suspended_frame) = NULL;
-    main_due_ms = timer_due_ms = NEVER;
-    main_frame = NULL;
+    __builtin_memset(threads, 0, sizeof threads);
+    running = NULL;
+    current_call = NULL;
+    timer_due_ms = NEVER;
     reported_block_ms = 0;
-    is_sleeping = is_wakeable = has_wake_up = false;
+    has_wake_up = false;
+}
+
+void mark_threads(void) {
+    const Context *other = &threads[THREAD_JOB].context;
+    gc_collect_root((void **)threads, sizeof threads / sizeof(void *));
+    gc_collect_root((void **)other->stack_start, (other->stack_top - other->stack_start) / sizeof(void *));
+    gc_collect_root((void **)&MP_STATE_THREAD(pystack_start), 1); // the job's stack is in the heap
 }
 
 void begin_call(uint32_t slice_ms) {
     checked_ms = k32_time_ms();
     slice_end_ms = checked_ms + slice_ms;
-    computed_ms = 0;
+    slice_number++;
+    computed_ms = extensions = 0;
+    fuel = full_fuel = LEAST_FUEL;
     is_slice_over = false;
-    main_handler = NULL;
+}
+
+void extend_slice(void) {
+    const int64_t end = k32_time_ms() + EXTENSION_MS;
+    if (end > slice_end_ms && extensions++ < MOST_EXTENSIONS) {
+        slice_end_ms = end;
+    }
+}
+
+bool is_in_main(void) {
+    return running == &threads[THREAD_MAIN];
 }
 
 // Each activation of the VM pushes one handler.
 static bool can_suspend(void) {
-    return main_handler && MP_STATE_THREAD(nlr_top)->prev == main_handler;
+    return running && MP_STATE_THREAD(nlr_top)->prev == running->handler;
+}
+
+// An import or a step of a generator that began in this slice gets another one, so that handlers rarely see a
+// module that is half imported, and a short step of a task is never interrupted.
+static bool should_finish_call(void) {
+    for (const Call *call = current_call; call; call = call->outer) {
+        if (call->kind >= CALL_IMPORT && call->slice == slice_number) {
+            return checked_ms < slice_end_ms + SLICE_MS;
+        }
+    }
+    return false;
+}
+
+static void read_clock(void) {
+    const int64_t now = k32_time_ms();
+    const uint32_t gap = now - checked_ms;
+    checked_ms = now;
+    computed_ms += may_have_blocked && gap > LONGEST_CHECK_GAP_MS ? 0 : gap;
+    may_have_blocked = false;
+    if (gap > CHECK_GAP_MS) {
+        full_fuel = MAX(LEAST_FUEL, full_fuel * CHECK_GAP_MS / gap);
+    } else if (fuel > FUEL_OF_REQUEST) {
+        full_fuel = MIN(MOST_FUEL, full_fuel * 2);
+    }
+    fuel = full_fuel;
+    is_slice_over = running && now >= slice_end_ms;
+}
+
+static void limit_computing(void) {
+    if (computed_ms > UNSUSPENDED_LIMIT_MS) {
+        computed_ms = UNSUSPENDED_LIMIT_MS - CLEANUP_MS;
+        mp_raise_msg(&mp_type_RuntimeError,
+                     MP_ERROR_TEXT("this code cannot be suspended, and has run for 10 s"));
+    }
+}
+
+void note_c_step(void) {
+    static uint8_t steps;
+    fuel--;
+    if (++steps == 0 && fuel < 0) {
+        read_clock();
+        if (is_slice_over || (running && running->is_sleeping)) {
+            request_check();
+        }
+        limit_computing();
+    }
 }
 
 bool suspend_if_due(mp_code_state_t *frame) {
-    MP_STATE_THREAD(mp_pending_exception) = MP_OBJ_NULL;
-    if (!is_sleeping) {
-        const int64_t now = k32_time_ms();
-        computed_ms += now - checked_ms > LONGEST_CHECK_GAP_MS ? 0 : now - checked_ms;
-        checked_ms = now;
-        is_slice_over = main_handler && now >= slice_end_ms;
-        if (!is_slice_over || !can_suspend()) {
-            if (computed_ms > UNSUSPENDED_LIMIT_MS) {
-                mp_raise_msg(&mp_type_RuntimeError,
-                             MP_ERROR_TEXT("this code cannot be suspended, and has run for 10 s"));
-            }
+    if (!running || !running->is_sleeping) {
+        read_clock();
+        if (!is_slice_over || !can_suspend() || should_finish_call()) {
+            limit_computing();
             return false;
         }
-        main_due_ms = now;
+        running->due_ms = checked_ms;
     }
-    is_sleeping = false;
-    MP_STATE_VM(suspended_frame) = frame;
+    running->is_sleeping = false;
+    running->suspended_frame = frame;
     return true;
 }
 
-void run_main(mp_code_state_t *frame) {
-    if (main_frame) {
-        mp_globals_set(MP_STATE_VM(suspended_globals));
-    } else {
-        main_frame = frame;
+#define SWAP(a, b)                                                                                           \
+    do {                                                                                                     \
+        void *const kept = (a);                                                                              \
+        (a) = (b);                                                                                           \
+        (b) = kept;                                                                                          \
+    } while (0)
+
+// Handlers put their frames above those of the main program, so only the job has a stack of its own.
+static void switch_context(Context *context) {
+    if (context->stack_start) {
+        SWAP(context->stack_start, MP_STATE_THREAD(pystack_start));
+        SWAP(context->stack_end, MP_STATE_THREAD(pystack_end));
+        SWAP(context->stack_top, MP_STATE_THREAD(pystack_cur));
     }
-    MP_STATE_VM(suspended_frame) = NULL;
-    main_due_ms = NEVER;
-    is_wakeable = false;
-    main_handler = MP_STATE_THREAD(nlr_top);
-    const mp_vm_return_kind_t kind = mp_execute_bytecode(frame, MP_OBJ_NULL);
-    main_handler = NULL;
-    MP_STATE_VM(suspended_globals) = mp_globals_get();
-    mp_globals_set(&MP_STATE_VM(dict_main));
-    if (kind == MP_VM_RETURN_EXCEPTION) {
-        nlr_raise(main_frame->state[0]);
+    SWAP(context->globals, MP_STATE_THREAD(dict_globals));
+    SWAP(context->locals, MP_STATE_THREAD(dict_locals));
+    SWAP(context->call, current_call);
+}
+
+bool is_alive(ThreadId id) {
+    return threads[id].function || threads[id].first_frame;
+}
+
+bool is_job_holding(void) {
+    return is_job_exclusive && is_alive(THREAD_JOB);
+}
+
+int64_t due_ms(ThreadId id) {
+    return is_alive(id) ? threads[id].due_ms : NEVER;
+}
+
+void start_thread(ThreadId id, mp_obj_t function) {
+    Thread *thread = &threads[id];
+    thread->context.globals = thread->context.locals = &MP_STATE_VM(dict_main);
+    thread->context.call = NULL;
+    thread->function = function;
+    thread->due_ms = 0;
+}
+
+bool spawn(mp_obj_t function, bool is_exclusive) {
+    Context *context = &threads[THREAD_JOB].context;
+    if (is_alive(THREAD_JOB)) {
+        return false;
     }
+    if (!context->stack_start) {
+        context->stack_start = context->stack_top = m_new(uint8_t, JOB_STACK_BYTES);
+        context->stack_end = context->stack_start + JOB_STACK_BYTES;
+    }
+    is_job_exclusive = is_exclusive;
+    start_thread(THREAD_JOB, function);
+    return true;
+}
+
+// Returns the exception that has ended the thread, or MP_OBJ_NULL.
+static mp_obj_t continue_thread(Thread *thread, mp_obj_t injected) {
+    mp_code_state_t *frame = thread->suspended_frame;
+    thread->suspended_frame = NULL;
+    if (!frame) {
+        frame = thread->first_frame = frame_for(thread->function, MP_OBJ_NULL, 0, 0, NULL);
+    }
+    if (!frame) {
+        mp_call_function_0(thread->function);
+        return MP_OBJ_NULL;
+    }
+    thread->handler = MP_STATE_THREAD(nlr_top);
+    return run_vm(frame, injected, NULL) == MP_VM_RETURN_EXCEPTION ? thread->first_frame->state[0]
+                                                                   : MP_OBJ_NULL;
+}
+
+mp_obj_t run_thread(ThreadId id, mp_obj_t injected) {
+    Thread *thread = &threads[id], *outer = running;
+    running = thread;
+    thread->is_wakeable = false;
+    switch_context(&thread->context);
+    nlr_buf_t handler;
+    if (nlr_push(&handler) == 0) {
+        handler.ret_val = continue_thread(thread, injected);
+        nlr_pop();
+    }
+    thread->function = MP_OBJ_NULL;
+    thread->handler = NULL;
+    if (!thread->suspended_frame) { // cleared, so that the stack keeps no garbage alive
+        uint8_t *stack = MP_STATE_THREAD(pystack_start);
+        __builtin_memset(stack, 0, mp_pystack_limit());
+        mp_pystack_free(stack);
+        thread->first_frame = NULL;
+    }
+    switch_context(&thread->context);
+    running = outer;
+    return handler.ret_val;
+}
+
+static void delay(mp_int_t ms) {
+    const int64_t before = k32_time_ms();
+    esp32_delay_ms(ms);
+    checked_ms += k32_time_ms() - before;
+}
+
+bool join_job(mp_int_t ms) {
+    const Thread *job = &threads[THREAD_JOB];
+    const int64_t deadline = k32_time_ms() + ms;
+    while (is_alive(THREAD_JOB) && running != job && ms >= 0 && job->due_ms <= deadline) {
+        const int64_t wait = job->due_ms - k32_time_ms();
+        if (wait > 0) {
+            delay(wait);
+        }
+        const mp_obj_t exception = run_thread(THREAD_JOB, MP_OBJ_NULL);
+        if (exception) {
+            nlr_raise(exception);
+        }
+    }
+    return !is_alive(THREAD_JOB);
+}
+
+// The exception lets `finally` clauses run. A job that survives it is dropped.
+void cancel_job(void) {
+    Thread *job = &threads[THREAD_JOB];
+    if (running == job) {
+        return;
+    }
+    if (job->suspended_frame) {
+        run_thread(THREAD_JOB, MP_OBJ_FROM_PTR(&mp_type_KeyboardInterrupt));
+    }
+    job->function = MP_OBJ_NULL;
+    job->first_frame = job->suspended_frame = NULL;
+    job->context.stack_top = job->context.stack_start;
 }
 
 static void block(mp_int_t ms) {
     if (ms >= SHORTEST_SUSPENSION_MS && (uint32_t)ms / 4 >= reported_block_ms) {
         reported_block_ms = ms;
         mp_printf(&mp_plat_print,
-                  "[python] a sleep of %d ms cannot suspend inside a handler, constructor, closure, "
-                  "coroutine or import, so requests and migration wait for it\n",
+                  "[python] a sleep of %d ms cannot suspend inside a handler, property or built-in function, "
+                  "so requests and migration wait for it\n",
                   (int)ms);
     }
-    const int64_t before = k32_time_ms();
-    esp32_delay_ms(ms);
-    checked_ms += k32_time_ms() - before;
+    delay(ms);
+    if (running) {
+        computed_ms = 0;
+    }
 }
 
 void pod_sleep(mp_int_t ms, bool wakeable) {
@@ -104,9 +298,9 @@ void pod_sleep(mp_int_t ms, bool wakeable) {
     if (wakeable && has_wake_up) {
         has_wake_up = false;
     } else if (can_suspend() && (ms < 0 || ms >= SHORTEST_SUSPENSION_MS)) {
-        main_due_ms = ms < 0 ? NEVER : k32_time_ms() + ms;
-        is_sleeping = true;
-        is_wakeable = wakeable;
+        running->due_ms = ms < 0 ? NEVER : k32_time_ms() + ms;
+        running->is_sleeping = true;
+        running->is_wakeable = wakeable;
     } else if (ms < 0) {
         mp_raise_msg(&mp_type_RuntimeError, MP_ERROR_TEXT("only the main program can wait for a handler"));
     } else if (ms > 0) {
@@ -115,10 +309,12 @@ void pod_sleep(mp_int_t ms, bool wakeable) {
 }
 
 // A handler may have scheduled an asyncio task.
-void wake_main(void) {
-    if (is_wakeable) {
-        main_due_ms = 0;
-    } else {
-        has_wake_up = true;
+void wake_threads(void) {
+    has_wake_up = true;
+    for (Thread *thread = threads; thread < threads + THREAD_COUNT; thread++) {
+        if (thread->is_wakeable) {
+            thread->due_ms = 0;
+            has_wake_up = false;
+        }
     }
 }

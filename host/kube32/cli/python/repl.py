@@ -1,5 +1,6 @@
 """The subcommand `repl`. Input reaches the pod as an annotation, and output returns through its log."""
 
+import ast
 import asyncio
 import codeop
 import secrets
@@ -7,6 +8,7 @@ import signal
 import sys
 import time
 import warnings
+from collections.abc import Awaitable
 from contextlib import suppress
 
 import click
@@ -15,7 +17,8 @@ from kube32.cli.cluster import Cluster, run_in_cluster
 from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
 from kube32.contract import NAMES, resource_of
-from kube32.formats.objects import Obj, is_deleting, name_of, status_of
+from kube32.formats.objects import Obj, is_deleting, name_of, spec_of, status_of
+from kube32.sdk.errors import SdkError
 from kube32.system.shell import END_OF_INPUT
 
 _INPUT_BYTES = 2048
@@ -54,6 +57,7 @@ async def _session(cluster: Cluster, name: str) -> int:
     from kube32.cli.python.installing import annotate
 
     pod, is_used = await _pod(cluster, name), False
+    statements: list[str] = []
     if is_interactive := sys.stdin.isatty():
         with suppress(ImportError):
             import readline  # noqa: F401 - gives input() editing and a history
@@ -66,10 +70,9 @@ async def _session(cluster: Cluster, name: str) -> int:
                 raise CliError(
                     f"a statement can have at most {_INPUT_BYTES} bytes; put longer code in a module"
                 )
-            pod, number = await _pod(cluster, name), secrets.token_hex(4)  # a migration may rename the pod
-            await annotate(cluster, pod, NAMES.ann_python_repl, f"{number}\n{source}\n")
-            is_used = True
-            lines = await _output(cluster, pod, number)
+            pod, is_used = await _pod(cluster, name), True  # a migration may rename the pod
+            statements.append(source)
+            lines = await _interruptibly(_evaluate_last(cluster, pod, statements), is_interactive)
             print(
                 *(line for line in lines if not line.startswith('  File "_repl.py"')),
                 sep="\n",
@@ -82,6 +85,61 @@ async def _session(cluster: Cluster, name: str) -> int:
             with suppress(ApiError):
                 await annotate(cluster, pod, NAMES.ann_python_repl, None)
     return 0
+
+
+async def _interruptibly(work: Awaitable[list[str]], is_interactive: bool) -> list[str]:
+    """At a terminal, Ctrl-C ends only the wait for this statement."""
+    if not is_interactive:
+        return await work
+    task = asyncio.ensure_future(work)
+    handler = signal.signal(signal.SIGINT, lambda *_: task.get_loop().call_soon_threadsafe(task.cancel))
+    try:
+        await asyncio.wait([task])
+    finally:
+        signal.signal(signal.SIGINT, handler)
+    return (
+        ["", "KeyboardInterrupt: the statement continues in the pod"] if task.cancelled() else task.result()
+    )
+
+
+async def _evaluate(cluster: Cluster, pod: Obj, source: str) -> list[str]:
+    """Returns the output. The caller removes the annotation."""
+    from kube32.cli.python.installing import annotate
+
+    number = secrets.token_hex(4)
+    await annotate(cluster, pod, NAMES.ann_python_repl, f"{number}\n{source}\n")
+    return await _output(cluster, pod, number)
+
+
+async def _evaluate_last(cluster: Cluster, pod: Obj, statements: list[str]) -> list[str]:
+    """A program has only the library modules that it imports, so the input brings those that the session needs."""
+    from kube32.cli.python.installing import image
+    from kube32.python import _library, archive
+
+    source, paths = statements[-1], _library_paths(statements)
+    if paths and any(container["image"] == image() for container in spec_of(pod)["containers"]):
+        listing = "print(*__import__('sys').modules)"
+        loaded = "".join(await _evaluate(cluster, pod, listing)).split()
+        missing = {
+            path: _library.compiled(path) for path in paths if _library.module_name(path) not in loaded
+        }
+        source += f"\n#library\n{archive.program(missing)}" if missing else ""
+    return await _evaluate(cluster, pod, source)
+
+
+def _library_paths(statements: list[str]) -> list[str]:
+    from kube32.python import _library
+    from kube32.python._references import References, references_of
+
+    # The program may have imported these.
+    files = {"": References(bindings={(name, name) for name in ("asyncio", "kube32", "machine", "time")})}
+    for number, source in enumerate(statements):
+        with suppress(SyntaxError, ValueError, RecursionError), warnings.catch_warnings(action="ignore"):
+            files[str(number)] = references_of(ast.parse(source), "")
+    try:
+        return [path for path in _library.reached(files) if path != "_repl.py"]
+    except SdkError:  # this installation has no runtime, but the program's own modules still work
+        return []
 
 
 def _statement(is_interactive: bool) -> str | None:

@@ -10,6 +10,8 @@ from pathlib import Path
 from kube32.contract import limits_for
 from kube32.python.builder import binary as w
 from kube32.python.builder import compiler, source
+from kube32.python.builder._recursion import guard_recursion, reserve_frames
+from kube32.python.builder._shrinking import shrink
 from kube32.python.builder.exceptions import lower_exceptions
 from kube32.python.builder.roots import collection_tests, spill_roots
 from kube32.python.runtime import _DRIVER_HEADERS
@@ -26,6 +28,13 @@ _PARTS = (
 )
 # The others are for sockets, or have a replacement in C.
 _ASYNCIO = ("__init__", "core", "event", "funcs", "lock", "stream")
+# A program's data can make these call themselves through a function pointer, and MicroPython does not check them.
+_INDIRECTLY_RECURSIVE = (
+    *("mp_call_function_n_kw", "mp_seq_cmp_objs", "dict_binary_op", "set_binary_op", "set_unary_op"),
+    *("mp_obj_tuple_unary_op", "bound_meth_attr", "compile_node"),
+)
+# These recurse once to grow a table, or along the bases of a class, whose depth was checked when it was defined.
+_SHALLOW = ("mp_map_lookup", "mp_set_lookup", "mp_obj_class_lookup", "mp_obj_is_subclass_fast")
 _NOTICES = {
     "re1.5 (BSD-3-Clause)": ("lib/re1.5/re1.5.h", r"// Copyright.*?LICENSE file\."),
     "uzlib (Zlib)": ("lib/uzlib/tinflate.c", r"/\*.*?\*/"),
@@ -66,13 +75,31 @@ def _upstream(cache: Path) -> dict[str, bytes]:
 
 def finish(linked: bytes, own: Path, files: dict[str, bytes]) -> bytes:
     """Rewrites the linker's output for nodes. The other arguments are unused."""
-    module = w.Module(linked)
-    may_collect = collection_tests(module, module.exports.pop("py_collect")[1])
+    return _rewritten(w.Module(linked)).encoded()
+
+
+def _fill_placeholders(module: w.Module, check: int) -> None:
+    """Adds the instructions that C cannot express."""
+    code = module.functions[check].code
+    code[code.index((w.CALL, module.exports.pop("py_get_stack")[1]))] = (w.GLOBAL_GET, w.STACK_POINTER)
+    arguments: list[w.Instruction] = [(w.LOCAL_GET, index) for index in range(3)]
+    set_stack = module.functions[module.exports["py_set_stack"][1]]
+    set_stack.code = [arguments[0], (w.GLOBAL_SET, w.STACK_POINTER), (w.END, None)]
+    segment = module.add_passive_data(module.custom["messages"])
+    read_messages = module.functions[module.exports.pop("py_read_messages")[1]]
+    read_messages.code = [*arguments, (w.PREFIX, (w.MEMORY_INIT, segment, 0)), (w.END, None)]
+
+
+def _rewritten(module: w.Module) -> w.Module:
+    collector, check = module.exports.pop("py_collect")[1], module.exports.pop("py_check_stack")[1]
+    _fill_placeholders(module, check)
+    guard_recursion(module, check, _INDIRECTLY_RECURSIVE, _SHALLOW)
+    may_collect = collection_tests(module, collector)
     lower_exceptions(module)
     spill_roots(module, may_collect)
-    set_stack = module.functions[module.exports["py_set_stack"][1]]
-    set_stack.code = [(w.LOCAL_GET, 0), (w.GLOBAL_SET, w.STACK_POINTER), (w.END, None)]
-    return module.encoded()
+    reserve_frames(module, check)
+    shrink(module)
+    return module
 
 
 def _notices(files: dict[str, bytes], own: Path) -> str:

@@ -45,6 +45,7 @@ TYPES, IMPORTS, FUNCTIONS, GLOBALS, EXPORTS, ELEMENTS, CODE, DATA, DATA_COUNT, T
     13,
 )
 _SECTION_ORDER = (1, 2, 3, 4, 5, TAGS, 6, 7, 8, 9, DATA_COUNT, 10, 11)
+_CUSTOM, _FUNCTION_NAMES = 0, 1
 _FUNCTION = 0  # the kind of an export
 _HEADER = b"\0asm\1\0\0\0"
 _ONE_INDEX = {
@@ -110,6 +111,20 @@ class _Reader:
         raise ValueError(f"unsupported WebAssembly instruction {op:#x}")
 
 
+def _custom_section(name: str, content: bytes) -> bytes:
+    return bytes([_CUSTOM]) + _sized(_sized(name.encode()) + content)
+
+
+def _function_names(section: bytes) -> dict[int, str]:
+    r = _Reader(section)
+    while r.position < len(r.data):
+        kind, size = r.byte(), r.unsigned()
+        if kind == _FUNCTION_NAMES:
+            return dict(r.vector(lambda: (r.unsigned(), r.sized().decode())))
+        r.take(size)
+    return {}
+
+
 def _signed(value: int) -> bytes:
     out = bytearray()
     while not -64 <= value < 64:
@@ -170,14 +185,20 @@ class Function:
 
 
 class Module:
-    """A module without its custom sections. `functions` has those with a body, by index."""
+    """`functions` has those with a body, by index. The `custom` sections are not encoded again."""
 
     def __init__(self, data: bytes) -> None:
         self.sections: dict[int, bytes] = {}
+        self.custom: dict[str, bytes] = {}
         r = _Reader(data, len(_HEADER))
         while r.position < len(data):
             number = r.byte()
             self.sections[number] = r.sized()
+            if number == _CUSTOM:
+                section = _Reader(self.sections.pop(number))
+                name = section.sized().decode()
+                self.custom[name] = section.data[section.position :]
+        self.names = _function_names(self.custom.get("name", b""))
 
         r = _Reader(self.sections[TYPES])
         self.types: list[Signature] = r.vector(lambda: (r.byte(), r.sized(), r.sized())[1:])
@@ -204,6 +225,11 @@ class Module:
         while r.position < len(body):
             function.code.append(r.instruction())
         return function
+
+    @property
+    def entry_points(self) -> set[int]:
+        """The functions that are exported or in the table, and so have callers that the code does not show."""
+        return {*self._table, *(index for kind, index in self.exports.values() if kind == _FUNCTION)}
 
     def signature_of(self, call: Instruction) -> Signature:
         """The parameters and results of a direct or indirect call's target."""

@@ -1,6 +1,6 @@
 """Generates host_functions.h, from which the port makes the module _k32, out of the pod ABI."""
 
-from kube32.contract import ABI
+from kube32.contract import ABI, NAMES
 from kube32.contract.abi import AbiFunction
 
 # The port wraps a few others itself.
@@ -17,6 +17,7 @@ _FUNCTIONS = (
 def header() -> str:
     """The text of the file."""
     return (
+        f'#define HANDLER_FAILED_PREFIX "{NAMES.handler_failed_prefix}"\n'
         "#define HOST_FUNCTIONS(X) \\\n"
         + " \\\n".join(_row(ABI.functions[name]) for name in _FUNCTIONS)
         + "\n"

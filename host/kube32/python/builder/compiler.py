@@ -11,21 +11,24 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from kube32.python.builder import bindings as host_functions
+from kube32.python.builder._messages import packed_messages
 from kube32.python.builder._objects import ObjectCache
+from kube32.python.builder.binary import _custom_section
 from kube32.python.builder.source import VERSION
 from kube32.sdk.errors import SdkError
 from kube32.sdk.rendering import C_HEADER, bindings
 
 ZIGLANG_VERSION = "0.17.1"
 """Pinned, because the passes read this LLVM's encoding of exceptions, and so that all builds are identical."""
-STACK_BYTES = 6144
+STACK_BYTES = 5376
 """MicroPython raises RuntimeError before it has used this much, and so before a board's 8 KiB call stack ends."""
 
-_MODULES = ("asyncio", "binascii", "framebuf", "hashlib", "heapq", "json", "random", "re")
+_MESSAGES = "genhdr/messages.bin"
+_MODULES = ("asyncio", "binascii", "framebuf", "hashlib", "heapq", "json", "random", "re", "uctypes")
 _OTHER_PROCESSORS = re.compile(r"asm.*|emitn.*|emitinline.*|nlr(?!setjmp).+")
-_UNUSED = {"vm", "ef_sqrt", "thumb_vfp_sqrtf", "erf_lgamma", "wf_lgamma", "wf_tgamma"}
+_UNUSED = {"ef_rem_pio2", "kf_rem_pio2", "ef_sqrt", "thumb_vfp_sqrtf", "erf_lgamma", "wf_lgamma", "wf_tgamma"}
 # Most of the run time is spent in these files. The others are optimized for size.
-_HOT = {"vm", "fast_paths", "gc", "map", "libc"}
+_HOT = {"vm", "fast_paths", "gc", "map", "libc", "interning", "tinflate"}
 _TARGET = (
     *("--target=wasm32-wasip1", "-mcpu=mvp", "-msign-ext", "-mbulk-memory", "-mmutable-globals"),
     *("-mnontrapping-fptoint", "-mexception-handling"),
@@ -35,11 +38,11 @@ _NEWLIB_TYPES = ("-D__int32_t=int", "-D__uint32_t=unsigned", "-D__uint8_t=uint8_
 _SETJMP = ("-mllvm", "-wasm-enable-sjlj")
 _LINK = (
     "--no-entry",
+    *("-mllvm", "-disable-lsr"),  # its extra loop variables cost both space and time
     "--stack-first",
     "-z",
     f"stack-size={STACK_BYTES}",
     "--initial-memory=65536",
-    "--strip-debug",
 )
 
 
@@ -74,7 +77,8 @@ def link(tree: Path, zig: Path, cache: Path | None = None) -> bytes:
         types = _NEWLIB_TYPES if source.startswith("lib/libm/") else ()
         # The code generator adds calls of libc.c's functions, after link-time optimization would have dropped them.
         stage = "-fno-lto" if source == "port/libc.c" else "-flto"
-        options = [*_SETJMP, *types, stage, level, "-c", source, "-o", f"{source}.o"]
+        own = ("-DIS_PORT_FILE",) if source.startswith("port/") else ()
+        options = [*_SETJMP, *types, *own, stage, level, "-c", source, "-o", f"{source}.o"]
         key = kept.key(source, [VERSION, ZIGLANG_VERSION, *_TARGET, *_OPTIONS, *options])
         if not kept.restore(key, tree / f"{source}.o"):
             _run([*clang, *options], tree)
@@ -98,7 +102,7 @@ def link(tree: Path, zig: Path, cache: Path | None = None) -> bytes:
         ],
         tree,
     )
-    return (tree / "linked.wasm").read_bytes()
+    return (tree / "linked.wasm").read_bytes() + _custom_section("messages", (tree / _MESSAGES).read_bytes())
 
 
 def _sources(tree: Path) -> list[str]:
@@ -109,7 +113,9 @@ def _sources(tree: Path) -> list[str]:
         if path.stem not in _UNUSED and not _OTHER_PROCESSORS.fullmatch(path.stem)
     ]
     found = [path.relative_to(tree).as_posix() for path in (*sorted((tree / "port").glob("*.c")), *library)]
-    return [*found, *(f"extmod/mod{name}.c" for name in _MODULES), "lib/uzlib/tinflate.c"]
+    found += [*(f"extmod/mod{name}.c" for name in _MODULES), "lib/uzlib/tinflate.c", "lib/uzlib/crc32.c"]
+    port = "".join(path.read_text(encoding="utf-8") for path in (tree / "port").glob("*.c"))
+    return [source for source in found if f'#include "{source}"' not in port]
 
 
 def _generate_headers(tree: Path, clang: list[str], sources: Sequence[str]) -> None:
@@ -143,7 +149,9 @@ def _generate_headers(tree: Path, clang: list[str], sources: Sequence[str]) -> N
     modules = re.findall(r"MP_REGISTER_(?:EXTENSIBLE_)?MODULE(?:_DELEGATION)?\(.*?\);", code)
     generate("moduledefs.h", "makemoduledefs.py", "\n".join(modules))
     messages = re.findall(r'MP_COMPRESSED_ROM_TEXT\("([^"]*)"\)', code)
-    generate("compressed.data.h", "makecompresseddata.py", "\n".join(sorted(messages)))
+    header, segment = packed_messages(messages)
+    write("genhdr/compressed.data.h", header)
+    (tree / _MESSAGES).write_bytes(segment)
     roots = re.findall(r"MP_REGISTER_ROOT_POINTER\(.*?\);", code)
     generate("root_pointers.h", "make_root_pointers.py", "\n".join(roots))
 

@@ -2,7 +2,8 @@
 
 The collector scans the C stack, but cannot see locals or the operand stack. So a value that may be a pointer, and is
 live across a call that may collect, is also stored in a frame on the C stack where it is defined. As on other
-platforms, only the address of a block keeps it alive, so a pointer plus a constant is no root.
+platforms, only the address of a block keeps it alive, so a pointer plus a constant is no root. A parameter is not stored
+if every caller keeps it alive.
 """
 
 from collections.abc import Iterator
@@ -45,9 +46,12 @@ def _returning_part(function: Function) -> Iterator[Instruction]:
 
 def spill_roots(module: Module, tests: dict[int, CallTest]) -> None:
     """Rewrites the module in place. Exceptions must have been lowered."""
-    for index, function in module.functions.items():
-        if any(map(tests[index], function.code)):
-            _spill(module, function, tests[index])
+    analyses = {
+        index: _Analysis(module, function, tests[index]) for index, function in module.functions.items()
+    }
+    exposed = _exposed_parameters(module, analyses)
+    for index, analysis in analyses.items():
+        _spill(analysis, exposed[index])
 
 
 @dataclass(slots=True)
@@ -133,14 +137,21 @@ def _flow_of(module: Module, function: Function, may_collect: CallTest) -> _Flow
 class _Pointers:
     """Tells which values may be, or in the case of 64 bits may contain, the address of a block."""
 
-    def __init__(self, module: Module, function: Function, flow: _Flow) -> None:
+    def __init__(self, module: Module, function: Function, flow: _Flow, parameters: set[int]) -> None:
+        """Only these `parameters` count as pointers."""
         self._module, self._function, self._flow = module, function, flow
-        self._variables = {index for index, kind in enumerate(function.signature[0]) if kind == w.I32}
-        assignments = [
-            (at, variable) for at, (op, variable) in enumerate(function.code) if op in _ASSIGNMENTS
-        ]
-        while more := {v for at, v in assignments if v not in self._variables and self.type_of_operand(at)}:
-            self._variables |= more
+        self._variables = {0: sum(1 << index for index in parameters)}  # before each instruction, as bits
+        has_changed = True
+        while has_changed:
+            has_changed = False
+            for at, (op, variable) in enumerate(function.code):
+                after = self._variables.get(at, 0)
+                if op in _ASSIGNMENTS:
+                    after = after & ~(1 << variable) | bool(self.type_of_operand(at)) << variable
+                for successor in flow.successors[at]:
+                    before = self._variables.get(successor, 0)
+                    self._variables[successor] = before | after
+                    has_changed |= successor <= at and before != before | after
 
     def type_of_operand(self, at: int, index: int = 0) -> int:
         return self.type_of(self._flow.operands[at][index])
@@ -157,7 +168,7 @@ class _Pointers:
         if op in (w.CALL, w.CALL_INDIRECT):
             return w.I32 if self._module.signature_of(instruction)[1] == bytes([w.I32]) else 0
         if op == w.LOCAL_GET:
-            return self._function.variables[immediate] if immediate in self._variables else 0
+            return self._function.variables[immediate] if self._variables.get(at, 0) >> immediate & 1 else 0
         if op in (w.LOCAL_TEE, w.I64_SHR_U):
             return self.type_of_operand(at)
         if op == w.I32_WRAP:
@@ -173,8 +184,8 @@ class _Pointers:
         return self.type_of_operand(at) or self.type_of_operand(at, 1)
 
 
-def _needed(function: Function, flow: _Flow, may_collect: CallTest) -> list[int]:
-    """Before each instruction, the variables whose current value will be live across a collection, as a bit set."""
+def _liveness(function: Function, flow: _Flow, may_collect: CallTest) -> tuple[list[int], list[int]]:
+    """Before each instruction, the live variables, and those that will be live across a collection, as bit sets."""
     live, needed = [0] * len(function.code), [0] * len(function.code)
     collects = list(map(may_collect, function.code))
     has_changed = True
@@ -195,13 +206,58 @@ def _needed(function: Function, flow: _Flow, may_collect: CallTest) -> list[int]
                 now_needed |= now_live
             if (now_live, now_needed) != (live[at], needed[at]):
                 live[at], needed[at], has_changed = now_live, now_needed, True
-    return needed
+    return live, needed
 
 
-def _spill(module: Module, function: Function, may_collect: CallTest) -> None:
-    flow = _flow_of(module, function, may_collect)
-    pointers, needed = _Pointers(module, function, flow), _needed(function, flow, may_collect)
-    parameters = [i for i, kind in enumerate(function.signature[0]) if kind == w.I32 and needed[0] >> i & 1]
+class _Analysis:
+    """What is known of one function without its callers."""
+
+    def __init__(self, module: Module, function: Function, may_collect: CallTest) -> None:
+        self.module, self.function, self.may_collect = module, function, may_collect
+        self.flow = _flow_of(module, function, may_collect)
+        self.live, self.needed = _liveness(function, self.flow, may_collect)
+
+    def unprotected_arguments(self, exposed: set[int]) -> Iterator[tuple[int, int]]:
+        """Each callee and parameter that gets a pointer which this function does not keep alive for it."""
+        pointers = _Pointers(self.module, self.function, self.flow, exposed)
+        for at, (op, callee) in enumerate(self.function.code):
+            if op == w.CALL and callee in self.module.functions:
+                for parameter, source in enumerate(self.flow.operands[at]):
+                    if source is not None and pointers.type_of(source) and not self._is_kept(source, at):
+                        yield callee, parameter
+
+    def _is_kept(self, source: int, call: int) -> bool:
+        """Whether an argument is the value of a variable that is stored because it is live after the call."""
+        code = self.function.code
+        op, variable = code[source]
+        if op not in (w.LOCAL_GET, w.LOCAL_TEE) or not self.may_collect(code[call]):
+            return False
+        is_replaced = any((each, variable) in code[source + 1 : call] for each in _ASSIGNMENTS)
+        return not is_replaced and bool(self.live[call + 1] >> variable & 1)
+
+
+def _exposed_parameters(module: Module, analyses: dict[int, _Analysis]) -> dict[int, set[int]]:
+    """For each function, the parameters that may hold the only pointer to a block."""
+    words = {
+        index: {at for at, kind in enumerate(function.signature[0]) if kind == w.I32}
+        for index, function in module.functions.items()
+    }
+    entry_points = module.entry_points
+    exposed = {index: set(words[index] if index in entry_points else ()) for index in words}
+    pending = set(words)
+    while pending:
+        caller = pending.pop()
+        for callee, parameter in analyses[caller].unprotected_arguments(exposed[caller]):
+            if parameter in words[callee] - exposed[callee]:
+                exposed[callee].add(parameter)
+                pending.add(callee)
+    return exposed
+
+
+def _spill(analysis: _Analysis, exposed: set[int]) -> None:
+    function, flow, needed = analysis.function, analysis.flow, analysis.needed
+    pointers = _Pointers(analysis.module, function, flow, exposed)
+    parameters = [index for index in sorted(exposed) if needed[0] >> index & 1]
     assignments = {
         at
         for at, (op, variable) in enumerate(function.code)
@@ -240,6 +296,12 @@ def _spill(module: Module, function: Function, may_collect: CallTest) -> None:
                 body.append((w.LOCAL_TEE, operand))
             body += store(("operand", at), operand)
 
+    _set_frame(function, body, frame, frame_bytes)
+
+
+def _set_frame(function: Function, body: list[Instruction], frame: int, frame_bytes: int) -> None:
+    """Replaces the function's code with a prologue and `body`, which lacks the existing prologue."""
+    existing = _frame_of(function.code)
     frame_bytes += -frame_bytes % _STACK_ALIGNMENT
     if existing:
         old, new = _epilogue(*existing), _epilogue(frame, frame_bytes)

@@ -70,6 +70,13 @@ def _call(handler: Callable, *arguments: object) -> None:
             core = sys.modules.get("asyncio.core")
             if not (core and core._io_queue.map):
                 raise RuntimeError("an async handler needs asyncio.run() in the main program")
-            core.create_task(result)
+            core.create_task(_awaited(result))
     except Exception as error:
-        sys.print_exception(error)
+        _k32.failed(error)
+
+
+async def _awaited(coroutine: object) -> None:
+    try:
+        await coroutine
+    except Exception as error:
+        _k32.failed(error)
