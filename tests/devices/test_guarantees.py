@@ -116,7 +116,7 @@ def test_the_output_works_while_the_readings_fail(start):
     assert (device.status, report["output"]["on"], report["blocked_by"]) == (503, False, "dry run")
 
 
-@everywhere("c-pin")
+@everywhere(*drivers.OWN)
 def test_a_slow_reading_keeps_the_last_one_and_disturbs_no_output(start):
     device = start(max_age_s=0)
     device.sense("slow")

@@ -67,7 +67,7 @@ def free_bus() -> None:
     if driver._is_async() or _k32.join(_BEFORE_MS):
         return
     _k32.cancel()
-    _k32.join(0)
+    driver._due_ms = 0
     start = heard = _k32.uptime_ms()
     while driver._uart and (now := _k32.uptime_ms()) < min(heard + _QUIET_MS, start + _BEFORE_MS):
         if count := driver._uart.any():
@@ -87,6 +87,7 @@ def act(body: bytes) -> tuple[int, str]:
             names = set(driver._actions) | set(("set", "toggle") if driver._output else ())
             raise ValueError("the actions are: " + ", ".join(sorted(names)))
         check(name, members)
+        free_bus()
         call(driver._actions[name][0], **members)
     except (ValueError, TypeError, OSError) as error:
         return 503 if isinstance(error, OSError) else 400, driver._message(error)

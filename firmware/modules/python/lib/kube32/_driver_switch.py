@@ -8,7 +8,7 @@ import _k32driver
 from micropython import const
 
 from kube32 import driver
-from kube32._driver_actions import call, check, has_bus, members_of
+from kube32._driver_actions import call, check, free_bus, has_bus, members_of
 
 if False:  # for editors
     from collections.abc import Callable
@@ -19,7 +19,7 @@ _FAILED = const(1)
 _REFUSED = const(2)
 _AFTER_MS = const(250)  # how long a command waits for the next reading
 
-is_dimmable = _has_started = _has_failed = False
+is_dimmable = _has_started = _has_failed = _is_renewal = False
 writes = 0
 excused = ()  # the exceptions of a part that is only simulated
 _set_level = None  # without one, the driver's action `set` takes `on`
@@ -65,8 +65,11 @@ def start() -> None:
 
 
 def _claim(is_repetition: bool, is_on_pins: bool) -> bool:
-    if is_repetition and not _others:
-        return True
+    """A rule's renewal does not cancel a reading, or a slow one might never end."""
+    if is_repetition and _is_renewal and not (_others or driver._failures):
+        return _k32.join(-1)
+    if _others or not is_on_pins:
+        free_bus()
     return True
 
 
@@ -140,7 +143,7 @@ def wait_ms(most: int) -> int:
 
 def command(name: str, members: dict) -> tuple[int, str] | None:
     """As `act`, or None for an action that is the driver's own."""
-    global _others
+    global _others, _is_renewal
     kinds = members_of(name)
     if name == "set":
         is_ours = "on" in members or not kinds or (is_dimmable and "brightness_pct" in members)
@@ -150,6 +153,8 @@ def command(name: str, members: dict) -> tuple[int, str] | None:
         is_ours = "rule" in members and "rule" not in kinds
     if not is_ours:
         return None
+    control, rule = _k32driver.state()[4:6]
+    _is_renewal = control and members.get("rule") == rule
     texts = [json.dumps(name)]
     for key in ("on", "for_s", "rule", "brightness_pct" if is_dimmable else None):
         is_own = key == "for_s" and key in kinds and not (texts[1] == "true" and members.get(key))

@@ -187,8 +187,6 @@ def _measure() -> None:
             _read_at, _read_ms = _k32.unix_time_ms(), _k32.uptime_ms()
             if _output and _output.writes == writes:
                 _output.observe(values.get("on"))
-    except KeyboardInterrupt:  # an action needs the bus
-        _due_ms = 0
     except Exception as error:
         _failures += 1
         if _failures < _ATTEMPTS:
@@ -219,10 +217,10 @@ def _tick(wait_ms: int = 0) -> None:
     if _output:
         _output.start()
     now, interval_ms = _k32.uptime_ms(), int(_getenv("DEVICE_INTERVAL_MS"))
-    if now >= _due_ms:
+    if now >= _due_ms and _k32.spawn(_measure, not _is_async()):
         _due_ms = (_due_ms if _due_ms and now - _due_ms < interval_ms else now) + interval_ms
-        _measure()
-    next_ms = _due_ms
+        _k32.join(0 if _is_async() else wait_ms)
+    next_ms = _due_ms if _k32.join(-1) else now + _RETRY_MS
     if _failures < _ATTEMPTS and (age_ms := _max_age_ms(interval_ms)):
         next_ms = min(next_ms, _read_ms + age_ms)
         if now >= _read_ms + age_ms:
