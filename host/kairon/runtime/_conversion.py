@@ -118,7 +118,7 @@ class Conversions:
             )
             assert process.stdout is not None
             try:
-                while block := await process.stdout.read(_BLOCK):
+                while block := await _next_block(process.stdout):
                     self._check_size(target.tell() + len(block))
                     await asyncio.to_thread(_append, target, block, result.parent)
                 target.truncate()
@@ -149,6 +149,14 @@ class Conversions:
                 f"is larger than {self._limit_bytes / (1 << 30):g} GiB when converted: "
                 "raise kairon-runtime --max-image-gib, or convert it to qcow2 yourself"
             )
+
+
+async def _next_block(stream: asyncio.StreamReader) -> bytes:
+    """A pipe delivers 64 KiB at a time, which is too little for a thread switch and a check of the free space."""
+    try:
+        return await stream.readexactly(_BLOCK)
+    except asyncio.IncompleteReadError as end:
+        return end.partial
 
 
 def _append(target: BinaryIO, block: bytes, folder: Path) -> None:
