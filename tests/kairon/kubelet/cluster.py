@@ -147,7 +147,7 @@ class Cluster:
         user += ["--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search"]
         options = ["--root=/var/lib/kairon", "--token-file=/var/lib/kairon/token", "--accelerator=tcg"]
         runtime = ["kairon-runtime", *options, f"--address=192.0.2.{NODES[name]}"]
-        self.start(f"runtime-{name}", "nsenter", "-mnpuiC", f"--target={first}", "setpriv", *user, *runtime)
+        self.start(f"runtime-{name}", "nsenter", "--all", f"--target={first}", "setpriv", *user, *runtime)
 
 
 @contextmanager
