@@ -1,6 +1,7 @@
 """A strip keeps its colors while its board restarts, so the firmware turns it off without a pod's help."""
 
 import json
+import signal
 from contextlib import closing
 
 import wasmtime
@@ -27,8 +28,9 @@ def test_a_board_that_crashed_sends_a_black_frame_once(tmp_path):
         head = HEAD.pack(FUNCTIONS.index("k32_strip_write"), 4, BUFFER, 960, 0, 0, 0, 0)
         cluster.http("POST", f"{PODS}/p/proxy/", head + b"\xff" * (MEMORY - BUFFER))
         assert colors() == "ff" * 960
-        (record,) = tmp_path.rglob("outputs/strips")
-        board.kill()
-        cluster.boot("--hardware", "devkit")
-        cluster.until("a black frame", lambda: colors() == "00" * 960)
-        cluster.until("the record to be removed", lambda: not record.exists())
+        idle = HEAD.pack(FUNCTIONS.index("k32_gpio_load"), 4, 0, 0, 0, 0, 0, 0) + bytes(MEMORY - BUFFER)
+        for sent in ("00" * 960, None):  # before the pod gets its pin again
+            board.stop(signal.SIGKILL)
+            board = cluster.boot("--hardware", "devkit")
+            cluster.until("the pod", lambda: cluster.http("POST", f"{PODS}/p/proxy/", idle)[0] == 200)
+            assert colors() == sent
