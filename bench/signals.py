@@ -15,7 +15,7 @@ from bench.move import SPACE, push, until_running
 from kube32.client.api import ApiClient
 from kube32.client.board import RemoteBoard
 
-EDGES, FRAMES = sized(100, 2), sized(50, 2)
+EDGES, FRAMES = sized(100, 2), sized(10, 2)
 # A request ends with a kind (1 for SPI, 2 for the strip) and a count. The response has the delay of each edge.
 _POD = """(module
   (import "env" "k32_spi_open" (func $open (param i32 i32 i32 i32 i32) (result i32)))
