@@ -190,7 +190,8 @@ std::string bus_annotation(uint32_t bus) {
 
 bool is_pin_resource(std::string_view name) {
     const std::string_view suffix = chip_resource(name);
-    return counted_kind(suffix) < Request::counted_kinds || named_resource(suffix) != nullptr;
+    return counted_kind(suffix) < Request::counted_kinds || named_resource(suffix) != nullptr ||
+           std::ranges::count(families, wasm::grant_for(abi::GrantSource::resources, name)) != 0;
 }
 
 bool Request::needs_pins() const {

@@ -4,7 +4,7 @@ import pytest
 
 from kube32.formats import boards
 from kube32.formats.hardware.allocation import refusal
-from kube32.formats.hardware.requests import FAMILIES, request_of
+from kube32.formats.hardware.requests import FAMILIES, is_pin_resource, request_of
 
 
 def node(without=()):
@@ -28,6 +28,7 @@ def test_a_node_of_0_4_0_is_refused_by_name(family):
     assert refusal(node(), [], request(family, 1)) == ""
     cause = refusal(node(without=FAMILIES), [], request(family, 1))
     assert cause == f"the node lacks esp32.io/{family}, which needs a board with firmware newer than 0.4.0"
+    assert is_pin_resource(f"esp32.io/{family}")  # or the scheduler would only report it as insufficient
 
 
 def test_all_strips_share_one_rmt_channel():

@@ -50,7 +50,7 @@ class Request:
 
 def is_pin_resource(name: str) -> bool:
     """Whether a node with the annotation kube32.io/hardware grants this resource by pin, not by count."""
-    return _RESOURCE.fullmatch(name) is not None
+    return _RESOURCE.fullmatch(name) is not None or any(name in ABI.grants[f].resources for f in FAMILIES)
 
 
 def request_of(pod: Obj) -> Request | None:
