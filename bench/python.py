@@ -4,8 +4,10 @@ Both run the same compiled file with the same heap, and the count of an empty pr
 program is Debian 13's build of the same version. The profiles are kept in build/bench/python.
 """
 
+import ast
 import shutil
 import statistics
+import sys
 from pathlib import Path
 from urllib.parse import quote, unquote
 
@@ -15,7 +17,9 @@ from kube32_build.build import BuildError, build
 from bench.callgrind import Profile
 from bench.harness import OUTPUT, Report, sized
 from bench.programs import BenchFailed, output
-from kube32.python import archive, runtime
+from kube32.contract import limits_for
+from kube32.python import _library, archive, runtime
+from kube32.python._references import references_of
 from kube32.python.builder import source
 
 MEMORY_BYTES = 256 << 10
@@ -37,6 +41,24 @@ _PARAMETERS = {
     "misc_aes": "(2, 32)",
     "misc_raytrace": "(6, 6, 2)",
 }
+# These load their modules as applications do. The others are in bench/python_applications.
+_CORE_PARAMETERS = {
+    "core_str": "(4,)",
+    "core_yield_from": "(2000,)",
+    "core_qstr": "(400,)",
+    "core_locals": "(2,)",
+}
+_APPLICATIONS = {
+    "applications that it was tuned on": (
+        "routes",
+        "reports",
+        "pressure_driver",
+        "core_str",
+        "core_yield_from",
+    ),
+    "other applications": ("dates", "drawing", "power_driver", "core_qstr", "core_locals"),
+}
+_DRIVERS = {"pressure_driver": "micropython-bmp581==0.1.3", "power_driver": "micropython-ina228==0.1.0"}
 
 
 def run() -> Path:
@@ -54,7 +76,7 @@ def run() -> Path:
         return report.finish()
     core = build("native", target="k32core") / "k32core"
     empty = _counts("empty", "", core, native)
-    for title, programs in _programs().items():
+    for title, programs in (_programs() | _applications()).items():
         ratios = []
         for name, text in sized(list(programs.items()), list(programs.items())[:1]):
             ours, theirs = (
@@ -63,16 +85,58 @@ def run() -> Path:
             ratios.append(ours / theirs)
             report.add(name, ratios[-1], "x", note=f"of {theirs / 1e6:.1f} million")
         report.add(f"geomean, {title}", statistics.geometric_mean(ratios), "x", aim=AIM)
-    report.add("size of the runtime", len(runtime.runtime().data), "bytes")
+    size = len(runtime.runtime().data)
+    report.add(
+        "size of the runtime",
+        size,
+        "bytes",
+        note=f"{limits_for('board').module_bytes - size} below the limit",
+    )
     return report.finish()
 
 
-def _programs() -> dict[str, dict[str, str]]:
+def _from_suite(parameters: dict[str, str]) -> dict[str, str]:
     files = source.files_of(source.archive(runtime.cache_dir()), [_SUITE])
-    suite = {
-        name: files[f"{_SUITE}{name}.py"].decode() + f"\nbm_setup({parameters})[0]()\nprint('done')\n"
-        for name, parameters in _PARAMETERS.items()
+    return {
+        name: files[f"{_SUITE}{name}.py"].decode() + f"\nbm_setup({values})[0]()\nprint('done')\n"
+        for name, values in parameters.items()
     }
+
+
+def _applications() -> dict[str, dict[str, str]]:
+    own = Path(__file__).with_name("python_applications").glob("*.py")
+    texts = {file.stem: file.read_text(encoding="utf-8") for file in own} | _from_suite(_CORE_PARAMETERS)
+    return {title: {name: texts[name] for name in names} for title, names in _APPLICATIONS.items()}
+
+
+def _imported(name: str, text: str) -> dict[str, bytes]:
+    """The compiled modules of a program: those of the library, or a driver from PyPI."""
+    if name not in _DRIVERS:
+        paths = _library.reached({"main.py": references_of(ast.parse(text), "main.py")})
+        return {path: _library.compiled(path) for path in paths}
+    folder = runtime.cache_dir() / "drivers" / _DRIVERS[name]
+    if not folder.exists():
+        output(
+            [
+                sys.executable,
+                "-m",
+                "pip",
+                "install",
+                "--no-deps",
+                "--only-binary=:all:",
+                f"--target={folder}",
+                _DRIVERS[name],
+            ]
+        )
+    files = {file.relative_to(folder).as_posix(): file for file in folder.rglob("*.py")}
+    return {
+        path: runtime.compiler().compile(path, file.read_text(encoding="utf-8"))
+        for path, file in files.items()
+    }
+
+
+def _programs() -> dict[str, dict[str, str]]:
+    suite = _from_suite(_PARAMETERS)
     own = sorted(Path(__file__).with_name("python_programs").glob("*.py"))
     tuned = {file.stem: file.read_text(encoding="utf-8") for file in own} | {_TUNED_ON: suite.pop(_TUNED_ON)}
     return {"programs that it was tuned on": tuned, "other programs": suite}
@@ -116,7 +180,13 @@ def _counts(name: str, text: str, core: Path, native: list[str]) -> tuple[int, i
     _FOLDER.mkdir(parents=True, exist_ok=True)
     code = runtime.compiler().compile("main.py", text)
     (_FOLDER / "program.mpy").write_bytes(code)
-    script = session(_FOLDER, [archive.program({"main.py": code})], MEMORY_BYTES)
+    modules = _imported(name, text)
+    for path, compiled in modules.items():
+        if path != "time.py":  # the native program has its own
+            (_FOLDER / path).parent.mkdir(exist_ok=True)
+            (_FOLDER / path).with_suffix(".mpy").write_bytes(compiled)
+    (_FOLDER / "_k32.mpy").write_bytes(runtime.compiler().compile("_k32.py", "def hook(*_): pass"))
+    script = session(_FOLDER, [archive.program({"main.py": code} | modules)], MEMORY_BYTES)
     ours, printed = _count(f"{name}.pod", [str(core), "script", str(script)])
     theirs, expected = _count(f"{name}.native", [*native, "-m", "program"])
     if logs_of(printed) != [expected.splitlines()]:
