@@ -25,9 +25,14 @@ def _loaded():
 def packed(sources, flags=0, is_indented=True):
     sources = {"main.py": sources} if isinstance(sources, str) else sources
     sources = {name: textwrap.dedent(text) if is_indented else text for name, text in sources.items()}
-    compiled = {name: runtime.compiler().compile(name, text) for name, text in sources.items()}
+    compiled = {name: _compiled(name, text) for name, text in sources.items()}
     library = _library.modules_for({name: _references(name, text) for name, text in sources.items()})
     return archive.program(compiled | library, flags).encode()
+
+
+@cache
+def _compiled(name, text):
+    return runtime.compiler().compile(name, text)
 
 
 def _references(name, text):

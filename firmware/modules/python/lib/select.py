@@ -22,20 +22,25 @@ class poll:
         self._masks.pop(stream, None)
 
     def ipoll(self, ms: int = -1, flags: int = 0) -> list:
-        """Waits at most once. A handler of the pod ends the wait early."""
+        core = sys.modules.get("asyncio.core")
+        if not core or self is not core._io_queue.poller:
+            return self.poll(ms)
+        # asyncio stops when no task sleeps and no stream is open, but a handler can still wake a task.
+        if _k32.hook():
+            core._io_queue.map[0] = (None, None, None)
+        core.cur_task = None  # or a handler could not cancel the task that ran last
+        if (task := core.__dict__.pop("cancel", None)) and task.cancel():  # see port/tasks.c
+            return []
+        while True:  # after an endless wait, asyncio expects a task to run
+            if (ready := self._wait_once(ms)) or ms >= 0 or core._task_queue.peek():
+                return ready
+
+    def _wait_once(self, ms: int) -> list:
+        """A handler of the pod ends the wait early."""
         ready = []
         for stream, mask in self._masks.items():
             if events := stream.ioctl(_POLL_REQUEST, mask):
                 ready.append((stream, events))
-        core = sys.modules.get("asyncio.core")
-        if core and self is core._io_queue.poller:
-            # asyncio stops when no task sleeps and no stream is open, but a handler can still wake a task.
-            if _k32.hook():
-                core._io_queue.map[0] = (None, None, None)
-            core.cur_task = None  # or a handler could not cancel the task that ran last
-            if task := core.__dict__.pop("cancel", None):  # see port/tasks.c
-                task.cancel()
-                return []
         if self._masks and not 0 <= ms < _POLL_MS:
             ms = _POLL_MS
         if not ready and _k32.sleep(ms, True):  # the VM suspends at this branch
@@ -46,5 +51,5 @@ class poll:
         start = _k32.ticks_ms()
         while True:
             left = -1 if ms < 0 else max(0, ms - _k32.ticks_diff(_k32.ticks_ms(), start))
-            if (ready := self.ipoll(left)) or not left:
+            if (ready := self._wait_once(left)) or not left:
                 return ready

@@ -1,4 +1,4 @@
-// Makes float literals exact. MicroPython would save them with 7 digits, and parse them in single precision.
+// Makes literals exact. MicroPython would save floats with 7 digits, and parse them in single precision.
 #include <math.h>
 
 #include "py/parsenum.h"
@@ -35,9 +35,18 @@ static void print_exactly(const mp_print_t *print, mp_obj_t number, mp_print_kin
     }
 }
 
+// The parser makes a big integer of the least small one, which is the value of uctypes.ARRAY.
+static mp_obj_t load_integer(const char *text, size_t length, int base, mp_lexer_t *lexer) {
+    const mp_obj_t least = MP_OBJ_NEW_SMALL_INT(MP_SMALL_INT_MIN);
+    const mp_obj_t value = mp_parse_num_integer(text, length, base, lexer);
+    return mp_obj_equal(value, least) ? least : value;
+}
+
+#define mp_parse_num_integer load_integer
 #define mp_obj_print_helper print_exactly
 #include "py/persistentcode.c"
 #undef mp_obj_print_helper
+#undef mp_parse_num_integer
 
 #ifndef NO_QSTR // that pass reads all files as one, and would keep these macros
 #undef MICROPY_FLOAT_IMPL

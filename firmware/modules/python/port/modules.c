@@ -2,7 +2,6 @@
 // kube32/python/archive.py describes the format.
 #include <string.h>
 
-#include "lib/uzlib/uzlib.h"
 #include "py/builtin.h"
 #include "py/cstack.h"
 #include "py/lexer.h"
@@ -14,39 +13,48 @@
 enum { CHUNK_BYTES = 48, CHUNK_CHARS = CHUNK_BYTES / 3 * 4 };
 
 typedef struct {
+    ByteSource source;
     int32_t file;
-    uint32_t start, at, loaded_chunk;
+    uint32_t start; // in the file
+    uint32_t at;    // the position of source.end in the decoded archive
     uint8_t chunk[CHUNK_CHARS];
 } Archive;
 
 uint32_t repl_archive_at;
 
-static uint32_t base64_digit(uint8_t c) {
-    return c >= 'a' ? c - 'a' + 26 : c >= 'A' ? c - 'A' : c >= '0' ? c - '0' + 52 : c == '+' ? 62 : 63;
+// The offset of a digit depends only on its upper four bits, except for "/".
+static inline __attribute__((always_inline)) uint32_t base64_digit(uint8_t c) {
+    static const int8_t offsets[16] = {0, 0, 62 - '+', 52 - '0', -'A', -'A', 26 - 'a', 26 - 'a'};
+    return c == '/' ? 63 : c + offsets[c >> 4];
 }
 
-static void load_chunk(Archive *archive, uint32_t number) {
-    uint8_t *chunk = archive->chunk;
-    archive->loaded_chunk = number;
+void refill(ByteSource *source) {
+    Archive *archive = (Archive *)source;
+    uint8_t *chunk = archive->chunk, *out = chunk;
     memset(chunk, 'A', CHUNK_CHARS); // zeros follow the end of the file
-    if (k32_fs_seek(archive->file, (int32_t)(archive->start + number * CHUNK_CHARS), K32_SEEK_SET) >= 0) {
+    if (k32_fs_seek(archive->file, (int32_t)(archive->start + archive->at / 3 * 4), K32_SEEK_SET) >= 0) {
         k32_fs_read(archive->file, chunk, CHUNK_CHARS);
     }
-    uint32_t bits = 0;
-    for (uint32_t in = 0, out = 0; in < CHUNK_CHARS; in++) {
-        bits = bits << 6 | base64_digit(chunk[in]);
-        if (in % 4) {
-            chunk[out++] = bits >> (6 - in % 4 * 2);
-        }
+    for (const uint8_t *in = chunk; in < chunk + CHUNK_CHARS; in += 4, out += 3) {
+        const uint32_t bits = base64_digit(in[0]) << 18 | base64_digit(in[1]) << 12 |
+                              base64_digit(in[2]) << 6 | base64_digit(in[3]);
+        out[0] = bits >> 16;
+        out[1] = bits >> 8;
+        out[2] = bits;
     }
+    source->next = chunk + archive->at % 3;
+    source->end = out;
+    archive->at += out - source->next;
 }
 
-static int next_byte(void *data) {
-    Archive *archive = data;
-    if (archive->at / CHUNK_BYTES != archive->loaded_chunk) {
-        load_chunk(archive, archive->at / CHUNK_BYTES);
-    }
-    return archive->chunk[archive->at++ % CHUNK_BYTES];
+static uint32_t next_byte(Archive *archive) {
+    return take_byte(&archive->source);
+}
+
+static void skip(Archive *archive, size_t count) {
+    const size_t buffered = MIN(count, (size_t)(archive->source.end - archive->source.next));
+    archive->source.next += buffered;
+    archive->at += count - buffered;
 }
 
 static uint32_t next_size(Archive *archive) {
@@ -63,7 +71,7 @@ static void open_archive(Archive *archive, uint32_t start) {
         mp_raise_OSError(-archive->file);
     }
     archive->at = PROGRAM_HEADER_BYTES;
-    archive->loaded_chunk = UINT32_MAX;
+    archive->source = (ByteSource){0};
 }
 
 static void close_archive(Archive *archive) {
@@ -75,20 +83,23 @@ static mp_import_stat_t find_in(Archive *archive, uint32_t start, const char *pa
     const size_t length = strlen(path);
     open_archive(archive, start);
     for (size_t name_length; (name_length = next_byte(archive)) != 0;) {
-        const uint32_t name_end = archive->at + name_length;
-        size_t same = 0;
-        while (same < length && same < name_length && next_byte(archive) == (uint8_t)path[same]) {
-            same++;
+        size_t taken = 0;
+        bool is_same = name_length >= length;
+        for (; is_same && taken < length; taken++) {
+            is_same = next_byte(archive) == (uint8_t)path[taken];
         }
-        if (same == length && name_length > length && next_byte(archive) == '/') {
-            return MP_IMPORT_STAT_DIR;
+        if (is_same && taken < name_length) {
+            taken++;
+            if (next_byte(archive) == '/') {
+                return MP_IMPORT_STAT_DIR;
+            }
         }
-        archive->at = name_end;
+        skip(archive, name_length - taken);
         const uint32_t packed_bytes = next_size(archive);
-        if (same == length && name_length == length) {
+        if (is_same && name_length == length) {
             return MP_IMPORT_STAT_FILE;
         }
-        archive->at += 2 + packed_bytes;
+        skip(archive, 2 + packed_bytes);
     }
     return MP_IMPORT_STAT_NO_EXIST;
 }
@@ -113,26 +124,15 @@ mp_import_stat_t mp_import_stat(const char *path) {
     return found;
 }
 
-// The inflater is on the stack, because the heap is fullest during an import.
-__attribute__((noinline)) static bool inflate(Archive *archive, uint8_t *code, size_t size) {
-    uzlib_uncomp_t inflater = {0};
-    uzlib_uncompress_init(&inflater, NULL, 0);
-    inflater.source_read_data = archive;
-    inflater.source_read_cb = next_byte;
-    inflater.dest_start = inflater.dest = code;
-    inflater.dest_limit = code + size;
-    return uzlib_uncompress(&inflater) >= 0 && inflater.dest == code + size;
-}
-
 void mp_reader_new_file(mp_reader_t *reader, qstr path) {
-    if (mp_cstack_usage() + sizeof(uzlib_uncomp_t) > MP_STATE_THREAD(stack_limit)) {
+    if (mp_cstack_usage() + INFLATE_STACK_BYTES > MP_STATE_THREAD(stack_limit)) {
         mp_raise_recursion_depth();
     }
     Archive archive;
     const bool is_found = find(&archive, qstr_str(path)) == MP_IMPORT_STAT_FILE;
     const uint32_t size = is_found ? next_size(&archive) : 0;
     uint8_t *code = m_new_maybe(uint8_t, size);
-    const bool is_read = code && inflate(&archive, code, size);
+    const bool is_read = code && inflate(&archive.source, code, size);
     close_archive(&archive);
     if (size && !code) {
         m_malloc_fail(size);

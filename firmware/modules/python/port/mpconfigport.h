@@ -19,6 +19,7 @@
 #define MICROPY_STACK_CHECK 1
 #define MICROPY_STACK_CHECK_MARGIN 1024
 #define MICROPY_OPT_COMPUTED_GOTO 0 // a switch is one WebAssembly instruction
+#define MICROPY_WRAP_MP_OBJ_GET_TYPE(name) __attribute__((noinline)) name
 #define MICROPY_PYSTACK_ALIGN 4
 #define MICROPY_OPT_MAP_LOOKUP_CACHE_SIZE 251 // names would use only half of an even number
 

@@ -75,6 +75,7 @@ static void start_vm(char *stack_top, size_t stack_bytes, char *heap, char *heap
     mp_cstack_init_with_top(stack_top, stack_bytes);
     mp_pystack_init(heap, heap + frame_bytes);
     gc_init(heap + frame_bytes, heap_end);
+    forget_interned();
     mp_init();
 }
 

@@ -15,6 +15,19 @@ enum { PROGRAM_EXITS_AT_END = 1, PROGRAM_SURVIVES_ERRORS = 2 };
 
 // --- modules.c
 
+// The part of an archive that has been decoded from base64.
+typedef struct {
+    const uint8_t *next, *end;
+} ByteSource;
+void refill(ByteSource *source);
+
+static inline __attribute__((always_inline)) uint32_t take_byte(ByteSource *source) {
+    if (source->next == source->end) {
+        refill(source);
+    }
+    return *source->next++;
+}
+
 // Reads the start of a file, zero-padded. Returns whether the file could be opened.
 bool read_file_start(const char *path, char *out, size_t size);
 unsigned program_flags(void);
@@ -22,6 +35,17 @@ unsigned program_flags(void);
 #define REPL_FILE "/python/repl"
 // Where the REPL's input has an archive of further modules, or 0.
 extern uint32_t repl_archive_at;
+
+// --- inflate.c
+
+// Its tables are on the stack, because the heap is fullest during an import.
+enum { INFLATE_STACK_BYTES = 1024 };
+// Returns false if the data is damaged.
+bool inflate(ByteSource *source, uint8_t *start, size_t size);
+
+// --- interning.c
+
+void forget_interned(void);
 
 // --- pod.c
 

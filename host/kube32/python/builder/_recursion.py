@@ -17,9 +17,9 @@ _PROLOGUE_LENGTH = 5
 
 
 def guard_recursion(module: Module, check: int, names: Sequence[str], exempt: Sequence[str] = ()) -> None:
-    """Adds a call of `check` to the named functions, and to each cycle of direct calls that has none and no `exempt` function.
+    """Adds a call of `check` to the named functions, and to each cycle of direct calls that has none.
 
-    Raises SdkError if the compiler has inlined a named function.
+    A cycle with an `exempt` function gets none. Raises SdkError if the compiler has inlined a named function.
     """
     indexes = {name: index for index, name in module.names.items()}
     if missing := [name for name in names if name not in indexes]:

@@ -37,7 +37,7 @@ _INDIRECTLY_RECURSIVE = (
 _SHALLOW = ("mp_map_lookup", "mp_set_lookup", "mp_obj_class_lookup", "mp_obj_is_subclass_fast")
 _NOTICES = {
     "re1.5 (BSD-3-Clause)": ("lib/re1.5/re1.5.h", r"// Copyright.*?LICENSE file\."),
-    "uzlib (Zlib)": ("lib/uzlib/tinflate.c", r"/\*.*?\*/"),
+    "uzlib (Zlib)": ("lib/uzlib/crc32.c", r"/\*.*?\*/"),
     "libm, from newlib": ("lib/libm/kf_cos.c", r"/\*\n \* =====.*?\*/"),
     "SHA-256": ("lib/crypto-algorithms/sha256.c", r"/\*.*?\*/"),
 }

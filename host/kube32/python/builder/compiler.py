@@ -28,7 +28,7 @@ _MODULES = ("asyncio", "binascii", "framebuf", "hashlib", "heapq", "json", "rand
 _OTHER_PROCESSORS = re.compile(r"asm.*|emitn.*|emitinline.*|nlr(?!setjmp).+")
 _UNUSED = {"ef_rem_pio2", "kf_rem_pio2", "ef_sqrt", "thumb_vfp_sqrtf", "erf_lgamma", "wf_lgamma", "wf_tgamma"}
 # Most of the run time is spent in these files. The others are optimized for size.
-_HOT = {"vm", "fast_paths", "gc", "map", "libc", "interning", "tinflate"}
+_HOT = {"vm", "fast_paths", "gc", "map", "libc", "interning", "inflate"}
 _TARGET = (
     *("--target=wasm32-wasip1", "-mcpu=mvp", "-msign-ext", "-mbulk-memory", "-mmutable-globals"),
     *("-mnontrapping-fptoint", "-mexception-handling"),
@@ -113,7 +113,7 @@ def _sources(tree: Path) -> list[str]:
         if path.stem not in _UNUSED and not _OTHER_PROCESSORS.fullmatch(path.stem)
     ]
     found = [path.relative_to(tree).as_posix() for path in (*sorted((tree / "port").glob("*.c")), *library)]
-    found += [*(f"extmod/mod{name}.c" for name in _MODULES), "lib/uzlib/tinflate.c", "lib/uzlib/crc32.c"]
+    found += [*(f"extmod/mod{name}.c" for name in _MODULES), "lib/uzlib/crc32.c"]
     port = "".join(path.read_text(encoding="utf-8") for path in (tree / "port").glob("*.c"))
     return [source for source in found if f'#include "{source}"' not in port]
 

@@ -2,8 +2,8 @@
 
 The collector scans the C stack, but cannot see locals or the operand stack. So a value that may be a pointer, and is
 live across a call that may collect, is also stored in a frame on the C stack where it is defined. As on other
-platforms, only the address of a block keeps it alive, so a pointer plus a constant is no root. A parameter is not stored
-if every caller keeps it alive.
+platforms, only the address of a block keeps it alive, so a pointer plus a constant is no root. A parameter is not
+stored if every caller keeps it alive.
 """
 
 from collections.abc import Iterator
