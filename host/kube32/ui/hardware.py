@@ -2,25 +2,29 @@
 
 import asyncio
 import base64
-from collections.abc import AsyncGenerator
+from collections.abc import AsyncGenerator, Sequence
 
 import orjson
 from aiohttp import web
 
 from kube32.client.api import ApiError
 from kube32.client.board import RemoteBoard, part_screens
+from kube32.client.simulated_parts import part_name
 from kube32.contract.hardware import ARROW_CODES, KEYBOARD
+from kube32.formats.objects import Obj, name_of
 
 _FRAME_S = 1 / 60
 _PHYSICAL_FRAME_S = 0.25  # each request takes CPU time from the board's pods
 
 
-async def frames(board: RemoteBoard) -> AsyncGenerator[bytes, None]:
+async def frames(board: RemoteBoard, devices: Sequence[Obj] = ()) -> AsyncGenerator[bytes, None]:
     """JSON lines: the key layout, then each state, with the pixels if they have changed. An error ends them."""
     yield orjson.dumps({"layout": vars(KEYBOARD) | {"arrow_codes": ARROW_CODES}}) + b"\n"
     shown = shown_part = None
     try:
         async for state in board.states():
+            for name, part in state.get("parts", {}).items():
+                part["devices"] = [name_of(device) for device in devices if part_name(state, device) == name]
             line: dict[str, object] = {"state": state}
             if "display" not in state and (attached := next(iter(part_screens(state).values()), None)):
                 line["state"] = state | {"display": {"width": attached.width, "height": attached.height}}

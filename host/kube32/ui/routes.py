@@ -11,6 +11,7 @@ from aiohttp import web
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.board import RemoteBoard
 from kube32.client.polling import followed_log
+from kube32.formats.objects import status_of
 from kube32.ui import hardware
 from kube32.ui.actions import Actions
 from kube32.ui.feed import Feed
@@ -45,7 +46,11 @@ def routes(client: ApiClient, feed: Feed, actions: Actions) -> list[web.RouteDef
         return await actions.move(request.match_info["namespace"], request.match_info["name"], to)
 
     async def watch_board(request: web.Request) -> web.StreamResponse:
-        async with aclosing(hardware.frames(RemoteBoard(client, request.match_info["name"]))) as lines:
+        node, devices = request.match_info["name"], []
+        with suppress(ApiError, OSError):  # they only label the parts
+            listed = (await client.list("Device")).items
+            devices = [device for device in listed if status_of(device).get("nodeName") == node]
+        async with aclosing(hardware.frames(RemoteBoard(client, node), devices)) as lines:
             return await _stream(request, "application/x-ndjson", lines)
 
     async def operate_board(request: web.Request) -> None:

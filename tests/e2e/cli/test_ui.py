@@ -273,6 +273,12 @@ async def test_devices_in_the_browser(own_cluster: SimCluster, tmp_path: Path) -
             await page.size(390, 800)
             assert await page.run("document.documentElement.scrollWidth") <= 390
             assert await page.run(OVERFLOWING) == []
+            own_cluster.cli("board", "card", "plug", "sht4x")
+            await page.size(1280, 3000)
+            await page.click('[data-node="card"] .hardware')
+            await page.reads('[data-row="bme688 temperature_c"]', "air")
+            await page.click('[aria-label="sht4x checksum wrong"]')
+            await page.reads('[data-row="sht4x checksum"] output', "wrong")
             assert own_cluster.get("checkpoints")["items"] == []
             assert page.errors == []
 

@@ -49,13 +49,18 @@ function pinRow({ pin, mode, level, hz, duty, owners }, state, send) {
   return select(made, now !== idle || made.dataset.chosen === now ? now : "open");
 }
 
+const checksumRow = (name, now, change) =>
+  select(row(name, "checksum", now, [], choices(name, ["right", "wrong"], (to) => change({ corrupt: Number(to === "wrong") }))), now);
+
 function partRows([name, part], send) {
   const change = (fields) => send(`parts/${name}`, JSON.stringify(fields));
   const place = "pin" in part ? `GPIO ${part.pin}` : `0x${part.address.toString(16)}${part.channel < 0 ? "" : `, channel ${part.channel}`}`;
   return [
-    select(row(name, "part", part.state, [place], choices(name, ["ok", "absent", "stuck"], (state) => change({ state }))), part.state),
+    select(row(name, "part", part.state, [...(part.devices ?? []), place], choices(name, ["ok", "absent", "stuck"], (state) => change({ state }))), part.state),
     ...(part.tag ? [select(row(`${name} tag`, "tag", part.tag, [], choices(`${name} tag`, TAGS, (tag) => change({ tag }))), part.tag)] : []),
-    ...Object.entries(part.values).map(([key, value]) => sliderRow(`${name} ${key}`, value, 0.1, [], (to) => change({ [key]: Number(to) }))),
+    ...Object.entries(part.values).map(([key, value]) => (key === "corrupt"
+      ? checksumRow(`${name} checksum`, value.value ? "wrong" : "right", change)
+      : sliderRow(`${name} ${key}`, value, 0.1, part.devices ?? [], (to) => change({ [key]: Number(to) })))),
   ];
 }
 
