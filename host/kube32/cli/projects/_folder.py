@@ -83,9 +83,11 @@ def _add_secrets(wanted: Wanted, file: Path) -> None:
     if not (wanted.program or any(map(drivers.has_own_driver, wanted.objects))):
         wanted.notes.append(f"{file} is left out: the project has no program or driver that could read it")
         return
-    wanted.secrets = _secrets.read(file)
+    wanted.secrets = _secrets.read(file) or None
     if wanted.secrets is None:
-        wanted.notes.append(f"{file} is left out: it has nested values; write NAME: 'VALUE' on each line")
+        wanted.notes.append(
+            f"{file} is left out: it is empty or has nested values; write NAME: 'VALUE' on each line"
+        )
     elif _secrets.is_exposed(file):
         wanted.notes.append(f"{file} could be committed; add it to .gitignore")
 
