@@ -7,6 +7,8 @@ from kube32.formats.objects import is_deleting
 from tests.conftest import SimCluster
 from tests.e2e.support.desk import CORE, DEVICES, Desk
 
+DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
+
 
 class House(Desk):
     def write(self, project, devices, rules=None):
@@ -36,7 +38,7 @@ class House(Desk):
                 item.get("spec"),
                 item.get("data"),
             )
-            for path in (DEVICES, f"{CORE}/pods", f"{CORE}/configmaps")
+            for path in (DEVICES, DEPLOYMENTS, f"{CORE}/pods", f"{CORE}/configmaps", f"{CORE}/secrets")
             for name, item in self.items(path + query).items()
             if not is_deleting(item)
         }

@@ -1,0 +1,175 @@
+"""A program is part of its project: its place, saved state, secrets, status, logs and removal."""
+
+import json
+import re
+import shutil
+import subprocess
+from contextlib import closing
+
+import pytest
+
+from kube32.python import runtime
+from tests.conftest import BIN, SimCluster
+from tests.e2e.support.desk import CORE, DEVICES
+from tests.e2e.support.projects import DEPLOYMENTS, House
+from tests.python.cluster import ask, pod_of, write
+
+pytestmark = pytest.mark.both_control_planes
+PROGRAM = """
+    import time, kube32
+    kube32.state.save(starts := kube32.state.load(0) + 1)
+    print("start", starts)
+
+    @kube32.route("/")
+    def index(request):
+        return [starts, kube32.env("TOKEN"), %d]
+
+    @kube32.route("/fail")
+    def fail(request):
+        raise ValueError("at night")
+"""
+DRIVER = "from kube32 import driver, env\ndriver.readings(n='')(lambda: {'n': len(env('TOKEN', ''))})"
+RULES = "numbers: {level: {max: 9}}\nrules: [{while: level > 5, then: fan on}]"
+
+
+@pytest.fixture(scope="module")
+def shared_house(tmp_path_factory, control_plane_kind):
+    """The node card has memory for one pod of 128 KiB."""
+    with closing(
+        SimCluster(tmp_path_factory.mktemp("house"), control_plane_kind=control_plane_kind, long_leases=True)
+    ) as cluster:
+        cluster.control_plane("control", "--hardware", "devkit")
+        house = House(cluster)
+        house.add_board("card", "--profile", "board-psram", "--memory", "184320")
+        yield house
+
+
+@pytest.fixture
+def house(shared_house):
+    yield shared_house
+    for item in listed(shared_house).values():
+        shared_house.cluster.cli("remove", item["name"], "--yes")
+    assert not shared_house.items(DEPLOYMENTS) and not shared_house.items(f"{CORE}/pods")
+
+
+def listed(house):
+    return {item["name"]: item for item in json.loads(house.cluster.cli("projects", "-o", "json"))["items"]}
+
+
+def project(folder, head="", device="fan: {driver: switch, pins: {pin: 4}}", version=1):
+    folder.parent.mkdir(exist_ok=True)
+    return write(folder, {"devices.yaml": f"{head}\ndevices: {{{device}}}", "main.py": PROGRAM % version})
+
+
+def test_a_program_lives_and_moves_with_its_devices(house, tmp_path):
+    cli, folder = house.cluster.cli, project(tmp_path / "K\u00fcche", "node: card")
+    assert "deployment.apps/kuche would be created: on node card, also offline" in cli(
+        "deploy", folder, "--plan"
+    )
+    assert "bytes of memory" in house.refusal("deploy", folder, "--node", "card", "--memory", "192Ki")
+    cli("deploy", folder, "--memory", "128Ki")
+    assert ask(house.cluster, "kuche") == [1, None, 1]
+    cli("deploy", project(tmp_path / "K\u00fcche", version=2))
+    assert ask(house.cluster, "kuche") == [2, None, 2]
+    assert "bytes of memory" in house.refusal("deploy", folder, "--memory", "192Ki")
+    assert "would" not in cli("deploy", folder, "--plan")
+
+    assert "moved from card to control with its saved state" in cli("deploy", folder, "--node", "control")
+    assert "deployment.apps/kuche unchanged: on node control" in cli("deploy", folder)
+    assert ask(house.cluster, "kuche") == [3, None, 2]
+
+    house.cluster.http("GET", f"{CORE}/services/kuche/proxy/fail")
+    house.wait(f"{CORE}/events?fieldSelector=reason%3DHandlerFailed", lambda events: events["items"])
+    assert re.search(
+        r"\d:\d\d  deployment/kuche: main.py:12: ValueError: at night \(count 1\)", cli("projects")
+    )
+    assert re.search(r"\d:\d\d  deployment/kuche: start 3\n", cli("logs", "kuche"))
+
+    (tmp_path / "K\u00fcche/main.py").unlink()
+    assert "no longer lists deployment/kuche, service/kuche" in cli("deploy", folder, code=None)
+    assert "service/kuche deleted" in cli("deploy", folder, "--prune")
+    assert not house.items(DEPLOYMENTS)
+
+
+def test_a_project_of_0_4_0_is_adopted_and_no_other_inherits_its_program(house, tmp_path):
+    cli, kitchen = house.cluster.cli, project(tmp_path / "kitchen/app", "name: kitchen\nnode: card")
+    write(tmp_path / "kitchen/app", {"rules.yaml": RULES})
+    cli("push", str(runtime.runtime().file), "--name", runtime.runtime().name)
+    released = json.loads(cli("deploy", kitchen, "--name", "app", "--dry-run", "-o", "json"))
+    deployment, service = released["items"][-2:]
+    del deployment["metadata"]["labels"], service["metadata"]["labels"]
+    deployment["spec"]["template"]["spec"]["nodeName"] = "control"  # as the scheduler chose
+    house.cluster.kubectl(
+        "apply", "--server-side", "--field-manager=kube32-cli", "-f", "-", stdin=json.dumps(released)
+    )
+    assert ask(house.cluster, "app")[0] == 1 and house.readings("level")
+    house.act("level", action="set", value=7)
+
+    garage = project(tmp_path / "garage/app", "name: garage\nnode: control", "door: {driver: flag}")
+    cli("deploy", garage)
+    assert "deployment.apps/app moved from control to card with its saved state" in cli("deploy", kitchen)
+    assert (ask(house.cluster, "app")[0], ask(house.cluster, "garage")[0]) == (2, 1)
+    assert house.readings("level") == {"value": 7}
+    cli("remove", kitchen, "--yes")
+    assert house.items(DEPLOYMENTS).keys() == {"garage"} and not house.is_high("card", 4)
+
+
+def test_the_same_files_from_another_folder_share_their_objects(house, tmp_path):
+    cli, first = house.cluster.cli, project(tmp_path / "v1", "node: control")
+    write(tmp_path / "v1", {"rules.yaml": RULES, "secrets.yaml": "TOKEN: a"})
+    cli("deploy", first)
+    pods = {pod["metadata"]["uid"] for pod in house.items(f"{CORE}/pods").values()}
+    cli("deploy", str(shutil.copytree(first, tmp_path / "v2")))
+    assert [item["programs"] for item in listed(house).values()] == [["v1"], ["v1"]]
+    second = project(tmp_path / "v2", "node: control", version=2)
+    assert "deployment/v1 belongs to project v1" in house.refusal("deploy", second)
+    assert "deleted" not in cli("remove", "v1", "--yes")
+    assert {pod["metadata"]["uid"] for pod in house.items(f"{CORE}/pods").values()} == pods
+    cli("deploy", second)
+    assert ask(house.cluster, "v1") == [2, "a", 2] and listed(house).keys() == {"v2"}
+
+
+def test_secrets_reach_the_program_and_its_drivers(house, tmp_path):
+    cli, folder = house.cluster.cli, project(tmp_path / "vault", "node: control", "part: {driver: part.py}")
+    for token in ("hunter2", "https://hunter2/$(A)"):
+        write(tmp_path / "vault", {"part.py": DRIVER, "secrets.yaml": f"TOKEN: {token}"})
+        said = cli("deploy", folder, "-o", "json", code=None)
+        assert "hunter2" not in said + json.dumps([house.items(DEVICES), house.items(f"{CORE}/pods")])
+        assert ask(house.cluster, "vault")[1] == token and house.readings("part") == {"n": len(token)}
+    assert ("create configmap kube32-egress" in said) == (house.cluster.control_plane_kind == "firmware")
+    assert "would" not in cli("deploy", folder, "--plan")
+    (tmp_path / "vault/secrets.yaml").unlink()
+    said = cli("deploy", folder, code=None)
+    assert "configured" not in said and "no longer lists secret/vault-secrets" in said
+    assert "secret/vault-secrets deleted" in cli("remove", "vault", "--yes")
+
+
+@pytest.mark.nightly
+def test_a_program_that_outgrows_the_board_and_then_crashes_says_so(house, tmp_path):
+    cli, folder = house.cluster.cli, project(tmp_path / "big", "node: card")
+    assert "another node than its Devices" in cli("deploy", folder, "--memory", "192Ki", code=None)
+    assert pod_of(house.cluster, "big")["spec"]["nodeName"] == "control"
+    command = [BIN / "kube32-cli", "logs", "-f", folder]
+    with subprocess.Popen(command, env=house.cluster.environment, stdout=subprocess.PIPE, text=True) as logs:
+        try:
+            next(line for line in logs.stdout if "start 1" in line)
+            cli("deploy", write(tmp_path / "big", {"main.py": "import kube32\n1 / 0"}), code=1)
+            assert "Zero" in next(line for line in logs.stdout if "Zero" in line or "start 1" in line)
+        finally:
+            logs.kill()
+    assert listed(house)["big"]["problems"][0].startswith("deployment/big is ")
+
+
+@pytest.mark.nightly
+def test_the_next_command_completes_one_that_was_killed_during_a_move(house, tmp_path):
+    cli, folder = house.cluster.cli, project(tmp_path / "app")
+    cli("deploy", folder, "--node", "control")
+    stopped = {
+        "metadata": {"annotations": {"kube32.io/stopped-for-deploy": "1,control"}},
+        "spec": {"replicas": 0},
+    }
+    house.cluster.kubectl("patch", "deployment", "app", "-p", json.dumps(stopped))
+    lease = {"metadata": {"name": "kube32-deploy"}, "spec": {"holderIdentity": "project app"}}
+    house.send("POST", "/apis/coordination.k8s.io/v1/namespaces/default/leases", lease)
+    assert "waiting for another command" in cli("deploy", folder, "--node", "card", code=None)
+    assert ask(house.cluster, "app")[0] == 2
