@@ -22,6 +22,7 @@ from kube32.cli.journal_app import journal_app
 from kube32.cli.mqtt_verbs import mqtt
 from kube32.cli.output import PATH, output_option, print_json, wants_json
 from kube32.cli.projects.verbs import logs, projects, remove
+from kube32.cli.python._install import install as _install
 from kube32.cli.python.repl import repl
 from kube32.cli.rules_verbs import rules
 from kube32.cli.testing.command import run_test
@@ -45,7 +46,7 @@ from kube32.formats.help_sections import InSections
             "remove",
             "mqtt",
         ),
-        "Commands for your own code": ("dev", "repl", "build", "check", "push", "board"),
+        "Commands for your own code": ("dev", "repl", "install", "build", "check", "push", "board"),
         "Cluster commands": ("node", "user", "backup", "firmware", "find"),
         "Migration commands": ("move", "checkpoint", "restore", "inspect"),
     },
@@ -68,6 +69,7 @@ def app(context: click.Context, kubeconfig: Path | None, cluster: str, namespace
 for _verb in (pod_verbs.new, pod_verbs.build, pod_verbs.check, pod_verbs.deploy, pod_verbs.dev, run_test):
     app.add_command(_verb)
 app.add_command(repl)
+app.add_command(_install)
 
 
 @app.command()

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from kube32.formats.text_files import TextError, read_text
 from kube32.python import _library, archive, runtime
+from kube32.python._advice import advice_for
 from kube32.python._references import References, references_of
 from kube32.python.needs import Needs, needs_of, nodes_of
 from kube32.sdk.errors import SdkError
@@ -24,18 +25,6 @@ _WITHOUT_ALIAS = {"builtins", "framebuf", "gc", "math", "micropython", "uctypes"
 # A folder without __init__.py cannot replace these modules.
 _RESERVED = {*BUILT_IN, *(name.partition(".")[0] for name in _library.FOR_DYNAMIC_CODE)}
 _SOURCE_BYTES = 1 << 18
-_NO_SOCKETS = "a pod has no sockets: use kube32.route, requests or kube32.mqtt"
-_ADVICE = {
-    **dict.fromkeys(
-        ("socket", "usocket", "ssl", "http", "urllib", "flask", "microdot", "umqtt"), _NO_SOCKETS
-    ),
-    **dict.fromkeys(("network", "ntptime"), "the node manages the network and the clock"),
-    **dict.fromkeys(("dht", "onewire", "ds18x20"), "use a built-in Device, and read it with kube32.Device"),
-    **dict.fromkeys(("_thread", "threading"), "a pod has no threads: use asyncio"),
-    **dict.fromkeys(
-        ("bluetooth", "esp", "esp32", "espnow", "neopixel"), "a pod has no access to this hardware"
-    ),
-}
 # The runtime has no machine code emitter, and this decorator only asks for speed.
 _NATIVE = re.compile(r"^[ \t]*@micropython\.native[ \t]*$", re.MULTILINE)
 
@@ -90,7 +79,7 @@ def read(file: Path) -> Program:
         for line, name, is_required in _imports(trees[source], package, source == file):
             found = _located(file.parent, name)
             if is_required and not found and name[0] not in available():
-                advice = _ADVICE.get(name[0], "copy a MicroPython version of it into the project")
+                advice = advice_for(name[0])
                 raise SdkError(f"{source}:{line}: there is no module {name[0]}; {advice}", 1)
             pending |= found
     return Program(

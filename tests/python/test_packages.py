@@ -1,0 +1,101 @@
+"""kube32-cli install, against a local server."""
+
+import hashlib
+import json
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+import pytest
+
+from kube32.cli.errors import CliError
+from kube32.cli.python._install import install
+from kube32.python import _packages, program
+
+
+class Site:
+    def __init__(self, project):
+        self.project, self.pages = project, {}
+
+    def publish(self, name, version="latest", **files):
+        digests = {module: hashlib.sha256(data).hexdigest()[:8] for module, data in files.items()}
+        self.pages |= {f"/file/{digest[:2]}/{digest}": files[module] for module, digest in digests.items()}
+        self.pages[f"/package/py/{name}/{version}.json"] = {"hashes": [[f"{m}.py", d] for m, d in digests.items()]}
+
+    def install(self, *arguments):
+        install.main([*arguments, "--project", str(self.project), "--index", self.url], standalone_mode=False)
+        lib = self.project / "lib"
+        return {file.relative_to(lib).as_posix(): file.read_bytes() for file in lib.rglob("*.py")}
+
+
+@pytest.fixture
+def site(tmp_path, monkeypatch):
+    made = Site(tmp_path / "app")
+    made.project.mkdir()
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self):
+            page = made.pages.get(self.path)
+            self.send_response_only(404 if page is None else 200)
+            self.end_headers()
+            if page is not None:
+                self.wfile.write(page if isinstance(page, bytes) else json.dumps(page).encode())
+
+    with HTTPServer(("127.0.0.1", 0), Handler) as server:
+        made.url = f"http://127.0.0.1:{server.server_port}"
+        monkeypatch.setenv("no_proxy", "127.0.0.1")
+        monkeypatch.setitem(_packages._HOSTS, "github", made.url + "/{repository}/{version}/{path}")
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        yield made
+        server.shutdown()
+
+
+def test_a_package_comes_with_its_dependencies_and_is_deployed(site):
+    site.publish("base", "1.0", base=b"x = 1", onewire=b"import _onewire")
+    site.pages["/me/part/v2/package.json"] = {
+        "urls": [["part/__init__.py", "github:me/part/src/a.py"], ["part/b.py", "src/b.py"]],
+        "deps": [["base", "1.0"], ["github:me/part", "v2"]],
+    }
+    site.pages |= {"/me/part/v2/src/a.py": b"from . import b", "/me/part/v2/src/b.py": b"import base, onewire"}
+    assert site.install("github:me/part@v2").keys() == {"base.py", "part/__init__.py", "part/b.py"}
+    (site.project / "main.py").write_text("import part")
+    assert "base.py" in program.read(site.project / "main.py").modules
+
+
+def test_local_folders_and_files(site, tmp_path):
+    files = {"a/package.json": '{"urls": [["one.py", "x.py"]]}', "a/x.py": "1", "b/__init__.py": "2", "c.py": "3"}
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_text(text)
+    installed = site.install(*(str(tmp_path / name) for name in ("a", "b", "c.py")))
+    assert installed == {"one.py": b"1", "b/__init__.py": b"2", "c.py": b"3"}
+
+
+def test_an_edited_file_is_replaced_only_on_request(site):
+    site.publish("a", a=b"1")
+    assert site.install("a") == site.install("a") == {"a.py": b"1"}
+    (site.project / "lib/a.py").write_text("mine")
+    with pytest.raises(CliError, match="pass --force"):
+        site.install("a")
+    assert (site.project / "lib/a.py").read_text() == "mine"
+    assert site.install("a", "--force") == {"a.py": b"1"}
+
+
+@pytest.mark.parametrize(
+    ("manifest", "message"),
+    [
+        (None, "status 404"),
+        (b"<html>", "invalid JSON"),
+        ({"urls": ["a.py"]}, "list of pairs"),
+        ({"urls": [["../main.py", "/file/00/0000"]]}, "not a valid path"),
+        ({"urls": [["a.mpy", "/file/00/0000"]]}, "needs its source"),
+        ({"urls": [["good.py", "/file/00/0000"]]}, "a different good.py"),
+        ({"hashes": [["a.py", "0000"]]}, "does not match its hash"),
+        ({"deps": [["./local.py", ""]]}, "is not a package name"),
+    ],
+)
+def test_a_bad_package_installs_nothing(site, manifest, message):
+    site.publish("good", good=b"1")
+    site.pages |= {"/package/py/bad/latest.json": manifest, "/file/00/0000": b"2"}
+    with pytest.raises(CliError, match=message):
+        site.install("good", "bad")
+    assert not list(site.project.iterdir())
