@@ -44,7 +44,7 @@ class Memory(Protocol):
 
 
 def _signed(*values: int) -> list[int]:
-    return [value - (value >> 31 << 32) for value in values]
+    return [(value + 2**31) % 2**32 - 2**31 for value in values]
 
 
 def _scaled(sample: int, percent: int) -> int:
