@@ -253,7 +253,6 @@ def test_machine_calls_the_hardware():
         *[
             ("write", 4, 1),
             ("mode", 4, 1),
-            ("write", 4, 1),
             ("mode", 5, 2),
             ("pwm", 6, 50, 32768),
             ("pwm", 6, 50, 4915),
@@ -280,17 +279,17 @@ def test_a_uart_reads_lines_also_through_asyncio():
             print(await reader.readline(), await reader.readline(), uart.read())
         asyncio.run(main())
     """
-    pod = Pod(source, esp32_uart_read=read).run(100)
+    pod = Pod(source, env={"UART1_BAUD": "9600"}, esp32_uart_read=read).run(100)
     assert pod.log == ["b'on' b'e\\n' 10", "b'two\\n' b'three\\n' None"]
 
 
 @pytest.mark.parametrize(
     ("call", "error"),
     [
-        ("machine.SPI(1)", "NotImplementedError: a pod has no machine.SPI"),
-        ("machine.Pin(4).irq(print)", "NotImplementedError: a pod has no interrupts"),
-        ("machine.UART(1, parity=0)", "NotImplementedError: a pod's UART has 8 data bits"),
-        ("machine.UART(1, 4800)", "ValueError: UART 1 was deployed with 9600 baud"),
+        ("machine.I2S(1)", "NotImplementedError: a pod has no machine.I2S: use kube32.tone"),
+        ("machine.UART(1, flow=1)", "NotImplementedError: a pod's UART has no flow control"),
+        ("machine.SPI(1).write(b'a')", "ValueError: SPI has no default pins"),
+        ("machine.Timer(0, period=1, callback=print)", "ValueError: a periodic Timer needs"),
         (
             "machine.Pin(4).on()",
             "OSError: [Errno 1] EPERM: the pod has no permission for gpio-4: deploy it with --hardware",
@@ -298,7 +297,7 @@ def test_a_uart_reads_lines_also_through_asyncio():
     ],
 )
 def test_what_is_missing_says_so(call, error):
-    pod = Pod(f"import machine\n{call}", env={"UART1_BAUD": "9600"}, esp32_gpio_write=lambda *_: -1)
+    pod = Pod(f"import machine\n{call}", esp32_gpio_write=lambda *_: -1)
     assert pod.log[-1].startswith(error)
 
 

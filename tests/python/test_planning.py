@@ -65,9 +65,18 @@ def test_permissions_follow_the_code(project):
         "kube32.io/event-topics": "alarm,device.air,mqtt.a/#",
         "kube32.io/mqtt-subscribe": "a/#",
         "kube32.io/mqtt-publish": "b",
-        "kube32.io/i2c-bus-0": "scl=9,sda=8",
+        "kube32.io/i2c-bus-0": "scl=9,sda=8,hz=400000",
         "kube32.io/uart-2": "baud=9600,tx=17,rx=18",
     }
+
+
+def test_an_earlier_option_gives_the_same_wiring_as_a_new_one(project):
+    folder = project("import machine, os\nmachine.I2C(0, os.getenv('A'), os.getenv('B'))")
+    plan = deploy.planned(folder, "", PodFlags())
+    assert "grant it with --hardware gpio-N" in plan.script.warnings(plan)[0]
+    plan.flags = PodFlags(hardware="i2c-bus-0")
+    plan.script.fill(plan)
+    assert plan.main == deploy.planned(folder, "", plan.flags).main
 
 
 def test_only_imported_modules_are_deployed(project):
@@ -86,6 +95,7 @@ def test_only_imported_modules_are_deployed(project):
         ("import bad", "bad.py:2: IndentationError"),
         ("match 1:\n    case 1: pass", "main.py:1: SyntaxError"),
         ("\nimport numpy", "main.py:2: there is no module numpy; copy"),
+        ("import logging", "kube32-cli install logging"),
         ("import socket", "a pod has no sockets"),
         ("open('bad.py')", "main.py:1: only the project's Python files are deployed"),
         (
@@ -95,7 +105,7 @@ def test_only_imported_modules_are_deployed(project):
         ("from kube32 import driver\ndriver.i2c()", "name the file as a driver in devices.yaml"),
         (f"x = '{os.urandom(24000).hex()}'", "and the limit is 24576; its largest module is main.py"),
     ],
-    ids=range(9),
+    ids=range(10),
 )
 def test_a_mistake_is_named_with_its_place(project, main, message):
     with pytest.raises(CliError) as error:
@@ -115,7 +125,7 @@ def test_a_driver_completes_its_device(project):
     driver = """
         from kube32 import Device, driver
         from machine import UART, Pin
-        Device("air"), driver.pin(), UART(2, 4800), Pin(7)
+        Device("air"), driver.pin(), UART(2, 4800), Pin(7), Pin(0, Pin.IN).irq(print)
     """
     folder = project(
         **{"devices.yaml": "devices: {m: {driver: switch.py, pins: {pin: 4}}}", "switch.py": driver}
@@ -126,8 +136,9 @@ def test_a_driver_completes_its_device(project):
         "driver": "switch-py",
         "pins": {"pin": 4, "gpio7": 7},
         "uart": {"port": 2, "baud": 4800},
+        "hardware": {"edges": "", "gpio-input-0": ""},
         "inputs": ["air"],
-        "memory": "60Ki",
+        "memory": "72Ki",
     }
 
 

@@ -5,7 +5,18 @@ import ast
 from kube32.contract import paths
 
 _LIBRARY = paths.FIRMWARE / "modules" / "python" / "lib"
-_PATTERNS = ("kube32/*.py", "machine/*.py", "requests.py")
+_PATTERNS = (
+    "kube32/*.py",
+    "machine/*.py",
+    "requests.py",
+    "umqtt/*.py",
+    "dht.py",
+    "ds18x20.py",
+    "esp32.py",
+    "neopixel.py",
+    "network.py",
+    "onewire.py",
+)
 
 
 def stubs() -> dict[str, str]:
@@ -25,7 +36,7 @@ def _interface(body: list[ast.stmt]) -> list[ast.stmt]:
         match node:
             case ast.If(ast.Constant(False), imports):
                 kept += imports
-            case ast.ImportFrom(str(module)) if module.startswith("machine."):
+            case ast.ImportFrom(str(module)) if module.startswith(("machine.", "umqtt.", "onewire")):
                 kept.append(node)
             case ast.ClassDef(name) if not name.startswith("_"):
                 node.body = _interface(node.body)

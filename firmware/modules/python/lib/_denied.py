@@ -5,6 +5,7 @@ _RESOURCES = {
     "adc": "adc1-channel-{}",
     "i2c": "i2c-bus-{}",
     "uart": "uart-{}",
+    "rmt_tx": "rmt-tx",
     "display": "tft-display",
 }
 _DEVICE_FIELDS = {"gpio": "pins", "adc": "adc", "i2c": "i2c", "uart": "uart", "call": "inputs"}
@@ -14,12 +15,34 @@ def error(grant: str, arguments: tuple) -> OSError:
     from _k32 import getenv
 
     what = _RESOURCES.get(grant, grant).format(*arguments)
+    pins = arguments[:1] if grant in ("spi", "strip", "edges") else ()
+    if all(isinstance(each, int) for each in arguments):  # a call that sets up a bus
+        pins = {"spi": arguments[:3], "i2c": arguments[1:3], "uart": arguments[1:3] + arguments[5:6]}.get(
+            grant, pins
+        )
+    for pin in pins:
+        if isinstance(pin, int) and pin >= 0:
+            what += f",gpio-{pin}"
     advice = "deploy it with --hardware " + what
     if grant == "call":
         what, advice = (
             "this call",
             "it needs SERVICE_CALL, an allowed address and a NetworkPolicy that matches",
         )
-    if getenv("DEVICE_NAME") and grant in _DEVICE_FIELDS:
-        advice = f"check '{_DEVICE_FIELDS[grant]}' of the Device"
+    if getenv("DEVICE_NAME"):
+        advice = f"check '{_DEVICE_FIELDS.get(grant, 'hardware')}' of the Device"
     return OSError(1, f"the pod has no permission for {what}: {advice}")
+
+
+def take_pin(number: int, denial: OSError) -> bool:
+    """Takes a pin from the pod's bus. False for the pin of its transmitter, which is always a low output."""
+    import _k32
+
+    if f"pin={number}" in _k32.getenv("WIRING_RMT_TX", "").split(","):
+        return False
+    try:
+        if denial.errno == 1 and int(_k32.getenv("DEVICE_ABI", "0")) >= 5:
+            return _k32.bus_release(number) == 0
+    except OSError:
+        pass
+    raise denial

@@ -1,19 +1,27 @@
 """Turns a Device whose driver is a Python file into one that runs the Python runtime."""
 
 import re
+import sys
 from pathlib import Path
 
 from kube32.cli import drivers
 from kube32.cli.errors import CliError
-from kube32.cli.python import installing
+from kube32.cli.python import _wiring, installing
 from kube32.contract import NAMES
 from kube32.contract.devices import DRIVERS
 from kube32.formats.objects import Obj, name_of
-from kube32.python.needs import Needs
 from kube32.python.program import Program
 
 _LABEL_CHARS = 56
-_ONLY_PODS = ("kube32.mqtt", "kube32.screen", "kube32.keyboard", "kube32.led", "kube32.tone", "kube32.route")
+_ONLY_PODS = (
+    "kube32.mqtt",
+    "kube32.screen",
+    "kube32.keyboard",
+    "kube32.led",
+    "kube32.tone",
+    "kube32.route",
+    "umqtt",
+)
 
 
 def resolve(device: Obj, folder: Path) -> None:
@@ -29,6 +37,8 @@ def resolve(device: Obj, folder: Path) -> None:
     device["spec"]["driver"] = f"{label}-py" if is_reserved else label
     run_program(device, program := installing.read(folder / driver))
     device["spec"].setdefault("memory", installing.default_memory(program, is_device=True))
+    for warning in _wiring.warnings(device, program.needs):
+        print(f"kube32-cli: warning: {warning}", file=sys.stderr)
     drivers.settle_memory(device, name_of(device), installing.MINIMUM)
 
 
@@ -43,11 +53,18 @@ def run_program(device: Obj, program: Program) -> None:
     unsupported = [name for name in _ONLY_PODS if name in needs.names]
     if unsupported := [*unsupported, *(f"the topic {topic}" for topic in other_topics), *needs.paths]:
         raise CliError(f"{program.file}: a Device cannot use {unsupported[0]}; do that in a pod", 1)
-    for field, kind in (("pins", dict), ("adc", dict), ("uart", dict), ("i2c", dict), ("inputs", list)):
+    for field, kind in (
+        ("pins", dict),
+        ("adc", dict),
+        ("uart", dict),
+        ("i2c", dict),
+        ("hardware", dict),
+        ("inputs", list),
+    ):
         if not isinstance(spec.get(field, kind()), kind):
             raise CliError(f"{name_of(device)}: {field} must be a {'list' if kind is list else 'mapping'}")
     spec["image"], spec["python"] = installing.image(), program.packed()
-    _add_wiring(device, needs, program.file)
+    _wiring.wire_device(device, needs, program.file)
     named = needs.devices | {topic.removeprefix(NAMES.device_topic_prefix) for topic in needs.topics}
     if "kube32.Device" in needs.names and not (named or spec.get("inputs")):
         raise CliError(
@@ -58,23 +75,3 @@ def run_program(device: Obj, program: Program) -> None:
         name_of(device) for _ in needs.grants & {"call"}
     }:
         spec["inputs"] = sorted(inputs)
-
-
-def _add_wiring(device: Obj, needs: Needs, file: Path) -> None:
-    spec = device["spec"]
-    for field, numbers in (("pins", needs.inputs | needs.outputs), ("adc", needs.analog)):
-        for number in sorted(numbers):
-            if number not in spec.get(field, {}).values():
-                spec.setdefault(field, {})[f"gpio{number}"] = number
-    if "i2c" not in spec and needs.names & {"kube32.driver.i2c", "machine.I2C", "machine.SoftI2C"}:
-        raise CliError(f"{name_of(device)}: {file.name} uses I2C, so the Device needs i2c: {{address: ...}}")
-    if "kube32.driver.uart" in needs.names:
-        spec.setdefault("uart", {})
-    for bus, settings in needs.buses.items():
-        field, _, index = bus.partition("-")
-        given = {key: value for key, value in settings.items() if key not in ("hz", "buffer")}
-        for key, value in {"port" if field == "uart" else "bus": int(index), **given}.items():
-            if spec.setdefault(field, {}).setdefault(key, value) != value:
-                raise CliError(
-                    f"{name_of(device)}: {field}.{key} is {spec[field][key]}, but {file.name} uses {value}"
-                )

@@ -48,7 +48,7 @@ def read(file: Path) -> Program:
         found = program.read(file)
     except SdkError as error:
         raise CliError(str(error), error.code) from None
-    if (size := len(found.packed())) > PROGRAM_CHARS:
+    if (size := len(archive.program(found.modules))) > PROGRAM_CHARS:
         largest = max(found.modules, key=lambda name: len(found.modules[name]))
         raise CliError(
             f"{file}: the program takes {size} bytes with its modules, compiled and packed, and the limit is "

@@ -1,6 +1,7 @@
 """Deploys a folder with main.py: the objects that run it, with the permissions that its code needs."""
 
 import re
+from contextlib import ExitStack
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -10,7 +11,7 @@ from kube32.cli.errors import CliError
 from kube32.cli.modules import Needs, check_name, read_module
 from kube32.cli.projects import _objects, _program
 from kube32.cli.projects.plan import Options
-from kube32.cli.python import devices, installing
+from kube32.cli.python import _wiring, devices, installing
 from kube32.contract import ABI, NAMES
 from kube32.formats import topics
 from kube32.formats.names import is_dns_label
@@ -34,6 +35,7 @@ class Script:
     devices: device_project.DeviceProject | None
     options: Options = field(default_factory=Options)
     minimum: MinimumMemory = installing.MINIMUM
+    _wired: ExitStack = field(default_factory=ExitStack, init=False, repr=False, compare=False)
 
     def fill(self, plan: _program.Program) -> None:
         """Makes the plan's objects run the program. It is called again when earlier options are known."""
@@ -43,7 +45,9 @@ class Script:
             drivers.run_module(plan.main, plan.name, plan.info.digest, plan.flags)
             devices.run_program(plan.main, self.program)
             return
+        self._wired.close()  # the earlier options may change the wiring
         _run_program(pod, plan.name, self.program, plan.flags)
+        _wiring.wire_pod(pod, plan.name, self.program.needs, self._wired)
         manifests.avoid_rolling_update(plan.main)
         if plan.flags.port:
             manifests.expose(plan.objects, pod, plan.name, plan.flags.port)
@@ -73,7 +77,7 @@ class Script:
 
 def _warnings(main: Obj, program: Program) -> list[str]:
     annotations = (manifests.pod_of(main) or main)["metadata"].get("annotations") or {}
-    return [
+    return _wiring.warnings(main, program.needs) + [
         f"{place}: this topic is not a literal, so list it in the pod's annotation {key}"
         for key, place in program.needs.unknown.items()
         if key not in annotations and "inputs" not in spec_of(main)
@@ -136,7 +140,6 @@ def _run_program(pod: Obj, name: str, program: Program, flags: manifests.PodFlag
         annotations, NAMES.ann_mqtt_subscribe, {t[len(_MQTT) :] for t in subscribed if t.startswith(_MQTT)}
     )
     _list_topics(annotations, NAMES.ann_mqtt_publish, needs.mqtt_topics)
-    _request_hardware(container, annotations, program)
     if any(not path.startswith("/") for path in needs.paths):
         manifests.add_claim(pod, name)
     is_mounted = any(mount.get("mountPath") == _TEMPORARY for mount in container["volumeMounts"])
@@ -149,29 +152,3 @@ def _list_topics(annotations: Obj, key: str, wanted: set[str]) -> None:
     listed = [topic.strip() for topic in str(annotations.get(key, "")).split(",") if topic.strip()]
     if wanted:
         annotations[key] = ",".join([*listed, *sorted(wanted - set(listed))])
-
-
-def _request_hardware(container: Obj, annotations: Obj, program: Program) -> None:
-    needs, resources = program.needs, container.setdefault("resources", {})
-    asked = {*resources.get("limits", ()), *resources.get("requests", ())}
-    wanted = [f"gpio-{pin}" for pin in sorted(needs.outputs)]
-    wanted += [f"gpio-input-{pin}" for pin in sorted(needs.inputs) if f"esp32.io/gpio-{pin}" not in asked]
-    wanted += [f"adc1-channel-{pin - 1}" for pin in sorted(needs.analog)]
-    for bus, settings in sorted(needs.buses.items()):
-        if bus.startswith("i2c") and NAMES.ann_i2c_device in annotations:
-            continue
-        resource = bus.replace("i2c-", "i2c-bus-")
-        wanted.append(resource)
-        if settings:
-            annotations.setdefault(f"kube32.io/{resource}", ",".join(f"{k}={v}" for k, v in settings.items()))
-    for resource in wanted:
-        if f"esp32.io/{resource}" not in asked:
-            resources.setdefault("requests", {})[f"esp32.io/{resource}"] = "1"
-    # So that UART() can refuse another speed than the port has.
-    for port in (1, 2):
-        baud, variable = (
-            re.search(r"baud=(\d+)", str(annotations.get(f"kube32.io/uart-{port}"))),
-            f"UART{port}_BAUD",
-        )
-        if baud and all(entry.get("name") != variable for entry in container.get("env", ())):
-            container.setdefault("env", []).append({"name": variable, "value": baud[1]})

@@ -11,6 +11,9 @@ _FUNCTIONS = (
     "esp32_gpio_set_mode", "esp32_gpio_write", "esp32_gpio_read", "k32_gpio_timeout", "k32_pwm_set",
     "esp32_adc_read", "k32_adc_millivolts", "esp32_i2c_write", "esp32_i2c_read", "k32_i2c_transfer",
     "esp32_uart_write", "esp32_uart_read",
+    "k32_i2c_setup", "k32_uart_setup", "k32_uart_receive", "k32_bus_release", "k32_onewire_transfer",
+    "k32_pulse_capture", "esp32_rmt_send", "k32_spi_open", "k32_spi_transfer", "k32_strip_write",
+    "k32_edges_watch", "k32_edges_read",
 )  # fmt: skip
 
 
@@ -37,4 +40,6 @@ def _row(function: AbiFunction) -> str:
         previous = c_type
     arguments = ", ".join(f"({c_type})a[{index}]" for index, (_, c_type) in enumerate(function.params))
     call = f"{function.name}({arguments})" if function.signature[1] else f"({function.name}({arguments}), 0)"
-    return f'    X({function.name.partition("_")[2]}, "{signature}", {function.grant}, {call})'
+    return (
+        f'    X({function.name.partition("_")[2]}, "{signature}", {function.grant.replace("-", "_")}, {call})'
+    )

@@ -85,4 +85,4 @@ class PWM:
 
     def deinit(self) -> None:
         """Makes the pin a low output."""
-        _k32.gpio_write(self._number, 0)
+        Pin(self._number, Pin.OUT, value=0)

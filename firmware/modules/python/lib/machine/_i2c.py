@@ -2,21 +2,51 @@
 
 import _k32
 
+from machine._wiring import IS_FIXED, number_of
+
+_set_up = max if IS_FIXED else _k32.i2c_setup  # `max` stands for a call without effect
+
 
 class I2C:
-    """A bus. Its pins and speed are set when the pod is deployed."""
+    """A bus. Pins and a speed that are left out are as deployed."""
 
     def __init__(
         self, id: int = 0, scl: object = None, sda: object = None, freq: int = 0, timeout: int = 0
     ) -> None:
-        self._bus, self._unsent = id, b""
+        self._bus = int(_k32.getenv("I2C_BUS", "0")) if id == -1 else id
+        self._wiring, self._unsent = (0, -2, -2, 0), b""
+        I2C.init(self, scl, sda, freq)
+
+    def init(self, scl: object = None, sda: object = None, freq: int = 0, timeout: int = 0) -> None:
+        """Changes the settings that are given. `freq` is an upper limit, and the node sets the timeout."""
+        sda = self._wiring[1] if sda is None else number_of(sda)
+        scl = self._wiring[2] if scl is None else number_of(scl)
+        wiring = self._bus, sda, scl, min(freq, 1000000) or self._wiring[3]
+        if IS_FIXED:
+            from machine._deployed import require_deployed
+
+            require_deployed(f"I2C_BUS_{self._bus}", sda=sda, scl=scl, hz=freq or -1)
+        else:
+            try:
+                if not _set_up(*wiring):
+                    raise ValueError("I2C needs scl and sda")
+            except OSError as error:
+                if error.errno == 16:  # EBUSY
+                    error = OSError(16, "a shared bus has fixed pins and 100 kHz")
+                raise error
+        self._wiring = wiring
+
+    def _call(self, function: object, *arguments: object) -> None:
+        """Objects share a controller. Without a branch between the two calls, no handler can rewire it."""
+        _set_up(*self._wiring)
+        function(self._bus, *arguments)
 
     def scan(self) -> list[int]:
         """The addresses that answer, of those that the pod may use."""
         found, denial, is_allowed = [], None, False
         for address in range(8, 0x78):
             try:
-                _k32.i2c_write(self._bus, address, b"")
+                self._call(_k32.i2c_write, address, b"")
                 found.append(address)
             except OSError as error:
                 if error.errno == 1:  # EPERM
@@ -31,9 +61,9 @@ class I2C:
         """Without `stop`, the bytes are sent with the next read, before a repeated start."""
         if self._unsent:
             unsent, self._unsent = self._unsent, b""
-            _k32.i2c_write(self._bus, addr, unsent)
+            self._call(_k32.i2c_write, addr, unsent)
         if stop:
-            _k32.i2c_write(self._bus, addr, buf)
+            self._call(_k32.i2c_write, addr, buf)
         else:
             self._unsent = bytes(buf)
         return len(buf)
@@ -46,13 +76,13 @@ class I2C:
         """Fills the buffer."""
         unsent, self._unsent = self._unsent, b""
         if unsent:
-            _k32.i2c_transfer(self._bus, addr, unsent, buf)
+            self._call(_k32.i2c_transfer, addr, unsent, buf)
         else:
-            _k32.i2c_read(self._bus, addr, buf)
+            self._call(_k32.i2c_read, addr, buf)
 
     def readfrom(self, addr: int, nbytes: int, stop: bool = True) -> bytes:
         """Reads this many bytes."""
-        buf = bytearray(nbytes)
+        buf = bytearray(int(nbytes))
         self.readfrom_into(addr, buf)
         return bytes(buf)
 
@@ -62,15 +92,10 @@ class I2C:
 
     def readfrom_mem_into(self, addr: int, memaddr: int, buf: bytearray, *, addrsize: int = 8) -> None:
         """Fills the buffer from a register on."""
-        _k32.i2c_transfer(self._bus, addr, memaddr.to_bytes(addrsize // 8, "big"), buf)
+        self._call(_k32.i2c_transfer, addr, memaddr.to_bytes(addrsize // 8, "big"), buf)
 
     def readfrom_mem(self, addr: int, memaddr: int, nbytes: int, *, addrsize: int = 8) -> bytes:
         """Reads from a register on."""
-        buf = bytearray(nbytes)
+        buf = bytearray(int(nbytes))
         self.readfrom_mem_into(addr, memaddr, buf, addrsize=addrsize)
         return bytes(buf)
-
-
-def SoftI2C(scl: object, sda: object, freq: int = 0, timeout: int = 0) -> I2C:
-    """Uses the hardware's bus 0, or the bus of the Device."""
-    return I2C(int(_k32.getenv("I2C_BUS", "0")))

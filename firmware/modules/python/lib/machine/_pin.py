@@ -2,37 +2,67 @@
 
 import _k32
 
+_pins = {}
+_edges = None  # the module machine._edges, once it is loaded
+
 
 class Pin:
-    """A GPIO by its number. Without a mode, the pin is left as it is."""
+    """A GPIO by its number. There is one object for each. Without a mode, the pin is left as it is."""
 
     IN, OUT, OPEN_DRAIN, PULL_UP, PULL_DOWN, IRQ_RISING, IRQ_FALLING = 1, 3, 7, 2, 1, 1, 2
+    _mode = _input_mode = 0
+
+    def __new__(cls, id: int = 0, *arguments: object, **keywords: object) -> "Pin":
+        made = object.__new__(cls)
+        return _pins.setdefault(getattr(id, "_number", id), made) if cls is Pin else made
 
     def __init__(self, id: int, mode: int = -1, pull: int | None = -1, *, value: object = None) -> None:
-        self._number = id._number if isinstance(id, Pin) else id + 0
-        self._mode = self._input_mode = 0
+        self._number = getattr(id, "_number", id)
+        if not (isinstance(self._number, int) and 0 <= self._number <= 48):
+            raise ValueError("invalid pin")
         self.init(mode, pull, value=value)
 
     def init(self, mode: int = -1, pull: int | None = -1, *, value: object = None) -> None:
         """Changes the settings that are given."""
         if pull != -1:
-            self._input_mode = {None: 0, Pin.PULL_UP: 2, Pin.PULL_DOWN: 3}[pull]
+            self._input_mode = (0, 3, 2)[pull or 0]
         if mode not in (-1, None):
             self._mode = mode
-        if self._mode == Pin.OUT and value is not None:  # first, so that the pin never shows the other level
-            self.value(value)
-        if mode not in (-1, None) or pull != -1:
-            _k32.gpio_set_mode(self._number, 1 if self._mode == Pin.OUT else self._input_mode)
-        if value is not None:
-            self.value(value)
+        elif pull == -1:
+            if value is not None:
+                self.value(value)
+            return
+        try:
+            self._configure(value)
+        except OSError as error:
+            from _denied import take_pin
 
-    def value(self, level: object = None) -> int | None:
+            if take_pin(self._number, error):
+                self._configure(value)
+        wanted = _k32.getenv("WIRING_EDGES", "").split(",")
+        if self._mode == Pin.IN and (str(self._number) in wanted or "all" in wanted):
+            # time_pulse_us would begin to watch too late. deploy packs that module only with its callers.
+            __import__("machine." + "_pulse", None, None, True).prepare(self._number)
+        if _edges and self._mode != Pin.OUT:
+            _edges.watch(self._number)
+
+    def _configure(self, value: object) -> None:
+        if value is not None:  # first, so that the pin never shows the other level
+            self.value(value)
+        if value is None or self._mode != Pin.OPEN_DRAIN:
+            _k32.gpio_set_mode(self._number, 1 if self._mode == Pin.OUT else self._input_mode)
+
+    def value(self, level: object = ...) -> int | None:
         """Returns the level, or sets it."""
-        if level is None:
-            return _k32.gpio_read(self._number)
-        _k32.gpio_write(self._number, 1 if level else 0)
+        if level is ...:
+            return _edges.level_of(self) if _edges else _k32.gpio_read(self._number)
+        if _edges:
+            _edges.note_write()
         if self._mode == Pin.OPEN_DRAIN:
+            _k32.gpio_write(self._number, 0)
             _k32.gpio_set_mode(self._number, self._input_mode if level else 1)
+        else:
+            _k32.gpio_write(self._number, 1 if level else 0)
         return None
 
     __call__ = value
@@ -49,11 +79,11 @@ class Pin:
         """Inverts the level."""
         self.value(not self.value())
 
-    def irq(self, *arguments: object, **keywords: object) -> None:
-        """Not available."""
-        raise NotImplementedError(
-            "a pod has no interrupts: poll the pin, or use a button or pulse-meter Device"
-        )
+    def irq(self, handler: object = None, trigger: int = 3, *, hard: bool = False) -> None:
+        """Calls the handler with the pin for each edge, in order. No handler is hard: each may allocate."""
+        from machine._edges import set_handler
+
+        set_handler(self, handler, trigger)
 
     def __repr__(self) -> str:
         return f"Pin({self._number})"

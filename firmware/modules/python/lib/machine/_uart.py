@@ -2,73 +2,118 @@
 
 import _k32
 
+from machine._wiring import IS_FIXED, number_of
+
+_settings = {}  # by port: tx, rx, baudrate, bits, parity, stop, invert, de and rxbuf
+
 
 class UART:
-    """A port with 8 data bits, no parity and 1 stop bit. Its pins and speed are set when the pod is deployed.
+    """A port. What no call has set is as deployed, with 8 data bits, no parity and 1 stop bit."""
 
-    A call that finds too few bytes waits 50 ms for more, even with a timeout of 0.
-    """
+    INV_RX, INV_TX = 4, 32
 
-    def __init__(self, id: int, baudrate: int = 0, *arguments: object, **keywords: object) -> None:
-        self._port, self._received, self._timeout = id, b"", 0
-        self.init(baudrate, *arguments, **keywords)
+    def __init__(self, id: int, *arguments: object, **keywords: object) -> None:
+        self._port, self._received, self._timeout, self._gap = id, b"", 0, 0
+        _settings[id] = _settings.get(id, [None, None])[:2] + [0, 8, None, 1, 0, None, 0]  # noqa: RUF005
+        self.init(*arguments, **keywords)
 
     def init(
         self,
-        baudrate: int = 0,
-        bits: int = 8,
-        parity: int | None = None,
-        stop: int = 1,
+        baudrate: int = -1,
+        bits: int = -1,
+        parity: int | None = -1,
+        stop: int = -1,
         *,
-        timeout: int | None = None,
-        timeout_char: int = 0,
-        tx: object = None,
-        rx: object = None,
-        txbuf: int = 0,
-        rxbuf: int = 0,
+        tx: object = -1,
+        rx: object = -1,
+        de: object = -1,
+        invert: int = -1,
+        timeout: int = -1,
+        timeout_char: int = -1,
+        txbuf: int = -1,
+        rxbuf: int = -1,
+        rts: object = -1,
+        cts: object = -1,
+        flow: int = 0,
     ) -> None:
-        """`timeout` is the wait for the first byte, in ms. A pause of 50 ms ends a read."""
-        if (bits, parity, stop) != (8, None, 1):
-            raise NotImplementedError("a pod's UART has 8 data bits, no parity and 1 stop bit")
-        actual = int(_k32.getenv(f"UART{self._port}_BAUD", "0"))
-        if baudrate and actual and baudrate != actual:
-            raise ValueError(
-                f"UART {self._port} was deployed with {actual} baud, and cannot change to {baudrate}"
-            )
-        if timeout is not None:
+        """Changes the settings that are given. The chip holds the pin `de` high while it sends, for RS-485."""
+        if flow or max(number_of(rts), number_of(cts)) >= 0:
+            raise NotImplementedError("a pod's UART has no flow control; for RS-485, pass de=PIN")
+        settings = _settings[self._port][:]
+        for index, value in enumerate((tx, rx, baudrate or -1, bits, parity, stop, invert, de, rxbuf)):
+            if value != -1:
+                settings[index] = value
+        self._connect(settings)
+        _settings[self._port] = settings
+        if timeout not in (-1, None):
             self._timeout = timeout
+        if timeout_char != -1:
+            self._gap = timeout_char
 
-    def _receive(self, count: int) -> int:
-        chunk = bytearray(min(count, 256))
-        count = _k32.uart_read(self._port, chunk)
-        self._received += chunk[:count]
+    def _connect(self, settings: list) -> None:
+        tx, rx, baud, bits, parity, stop, invert, de, rxbuf = settings
+        if not (5 <= bits <= 8 and stop in (1, 2)) or invert & ~36:
+            raise ValueError("invalid bits, stop or invert")
+        # The flags K32_UART_* of the pod ABI.
+        flags = 8 - bits | (stop - 1) << 4 | (invert & 4) << 3 | (invert & 32) << 1
+        flags |= 0 if parity is None else 4 << (parity & 1)
+        tx, rx, de = number_of(tx), number_of(rx), number_of(de)
+        if IS_FIXED:
+            from machine._deployed import require_deployed
+
+            require_deployed(f"UART_{self._port}", tx=tx, rx=rx, baud=baud or -1, format=flags, de=de)
+        else:
+            baud = _k32.uart_setup(self._port, tx, rx, baud, flags, de, rxbuf)
+        self._batch_ms = 6 + 130000 // (baud or 9600)  # the chip passes bytes on after a pause of ten
+
+    def _call(self, function: object, *arguments: object) -> int:
+        try:
+            return function(self._port, *arguments)
+        except OSError as error:
+            if error.errno != 9:  # EBADF, as after a Pin has taken one of its pins
+                raise
+        self._connect(_settings[self._port])
+        return function(self._port, *arguments)
+
+    def _receive(self, wait_ms: int) -> int:
+        if IS_FIXED:  # waits 50 ms unless the buffer fills
+            count = _k32.uart_read(self._port, chunk := bytearray(256))
+        elif count := self._call(_k32.uart_receive, bytearray(), wait_ms):
+            count = _k32.uart_receive(self._port, chunk := bytearray(min(count, 512)), 0)
+        if count:
+            self._received += memoryview(chunk)[:count]
         return count
 
-    def _take(self, count: int, is_line: bool) -> bytes | None:
-        start = _k32.ticks_ms()
+    def _take(self, nbytes: int, is_line: bool) -> bytes | None:
+        count = nbytes if nbytes >= 0 else max(1024, _settings[self._port][8])
+        gap = max(self._gap, self._timeout if is_line or nbytes >= 0 else min(self._timeout, 50))
+        gap, since = gap and max(gap, self._batch_ms), _k32.ticks_ms()
         while len(self._received) < count and not (is_line and b"\n" in self._received):
-            if not self._receive(count - len(self._received)) and (
-                self._received or _k32.ticks_diff(_k32.ticks_ms(), start) >= self._timeout
-            ):
+            left = (gap if self._received else self._timeout) - _k32.ticks_diff(_k32.ticks_ms(), since)
+            if self._receive(max(0, min(left, 20))):  # short waits, so that handlers can run between them
+                since = _k32.ticks_ms()
+            elif left <= 0:
                 break
         if is_line:
-            count = self._received.find(b"\n") + 1 or count
+            count = self._received.find(b"\n", 0, count) + 1 or count
         data, self._received = self._received[:count], self._received[count:]
-        return data or None
+        return data if data or not count else None
 
     def any(self) -> int:
         """The number of bytes that can be read at once."""
+        if not IS_FIXED:
+            return len(self._received) + self._call(_k32.uart_receive, bytearray(), 0)
         if len(self._received) < 256:
-            self._receive(256)
+            self._receive(0)
         return len(self._received)
 
     def read(self, nbytes: int = -1) -> bytes | None:
-        """Up to this many bytes, or up to 1,024 without a number. None if there are none."""
-        return self._take(1024 if nbytes < 0 else nbytes, False)
+        """Up to this many bytes; without a number, up to 1,024 or `rxbuf`. None if there are none."""
+        return self._take(nbytes, False)
 
-    def readline(self) -> bytes | None:
+    def readline(self, size: int = -1) -> bytes | None:
         """Up to a line break."""
-        return self._take(1024, True)
+        return self._take(size, True)
 
     def readinto(self, buf: bytearray, nbytes: int = -1) -> int | None:
         """As `read`. Returns the number of bytes."""
@@ -79,12 +124,16 @@ class UART:
 
     def write(self, buf: bytes | str) -> int:
         """Sends the bytes, and returns their number."""
-        return _k32.uart_write(self._port, buf)
+        return self._call(_k32.uart_write, buf)
 
     def flush(self) -> None:
         """Does nothing, because `write` waits."""
 
-    deinit = flush
+    def deinit(self) -> None:
+        """Releases the pins until the next call."""
+        self._received = b""
+        if not IS_FIXED:
+            _k32.uart_setup(self._port, -1, -1, 0, 0, -1, 0)
 
     def txdone(self) -> bool:
         """Always true, because `write` waits."""
@@ -92,4 +141,4 @@ class UART:
 
     def ioctl(self, request: int, mask: int) -> int:
         """For select.poll and asyncio's streams."""
-        return mask & 4 or (mask & 1 and min(len(self._received) or self._receive(1), 1))
+        return mask & 4 | (mask & 1 and min(len(self._received) or self.any(), 1))

@@ -1,0 +1,51 @@
+"""The node manages the network, so a program's station is always connected."""
+
+import _k32
+
+STA_IF, AP_IF = 0, 1
+STAT_IDLE, STAT_CONNECTING, STAT_GOT_IP, STAT_NO_AP_FOUND, STAT_WRONG_PASSWORD = 1000, 1001, 1010, 201, 202
+
+
+def hostname(name: str = "") -> str:
+    """The pod's name, which cannot be changed."""
+    return _k32.getenv("HOSTNAME", "")
+
+
+class WLAN:
+    """Settings have no effect. The access point is always off."""
+
+    IF_STA, IF_AP, PM_NONE, PM_PERFORMANCE, PM_POWERSAVE = 0, 1, 0, 1, 2
+
+    def __init__(self, interface_id: int = STA_IF) -> None:
+        self._is_station = interface_id == STA_IF
+
+    def active(self, is_active: bool = False) -> bool:
+        """True for the station."""
+        if is_active and not self._is_station:
+            raise NotImplementedError("a pod has no access point: serve pages with kube32.route")
+        return self._is_station
+
+    isconnected = active
+
+    def connect(self, *arguments: object, **keywords: object) -> None:
+        """Does nothing."""
+
+    disconnect = connect
+
+    def config(self, param: str = "", **settings: object) -> None:
+        """A query raises ValueError."""
+        if param:
+            raise ValueError(f"a pod has no {param}: the node manages the network")
+
+    def status(self, param: str = "") -> int:
+        """STAT_GOT_IP for the station."""
+        self.config(param)
+        return STAT_GOT_IP if self._is_station else STAT_IDLE
+
+    def ifconfig(self, addresses: tuple = ()) -> tuple[str, str, str, str]:
+        """A loopback address, because requests reach a pod through its Service."""
+        return "127.0.0.1", "255.0.0.0", "127.0.0.1", "127.0.0.1"
+
+    def ipconfig(self, param: str = "", **settings: object) -> tuple[str, str] | None:
+        """The same for "addr4"."""
+        return self.ifconfig()[:2] if param == "addr4" else self.config(param)

@@ -1,0 +1,1 @@
+"""MicroPython's MQTT clients, over the cluster's broker."""
