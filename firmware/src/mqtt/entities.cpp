@@ -79,6 +79,9 @@ Value Description::of_reading(std::string_view name) const {
             }
         }
     } else if (name == "on" && supports(table_.at("types.switch"), name)) {
+        if (!body_["entities"].has(name)) { // `classes` has those of sensors, which a switch cannot have
+            entity.erase("declared");
+        }
         const bool is_dimmable = supports(Value::none(), "brightness_pct");
         entity.update(
             make_json(is_dimmable ? "{type:'light',features:['brightness_pct']}" : "{type:'switch'}"));

@@ -89,6 +89,8 @@ class Description:
             present = tuple(key for key, feature in features.items() if not self.lack(feature, key))
             return Entity(declared["type"], name, declared, present)
         if name == "on" and not self.lack(TYPES["switch"], name):
+            if name not in self.declarations:  # `classes` has those of sensors, which a switch cannot have
+                declared = {}
             if "brightness_pct" in self.readings and "brightness_pct" in self.settable:
                 return Entity("light", name, declared, ("brightness_pct",))
             return Entity("switch", name, declared)

@@ -18,7 +18,10 @@ def test_a_released_driver_keeps_its_entities_and_gains_controls():
         "color": "string",
         "timer_h": "number",
     }
-    found, _ = entities_of({"readings": readings, "actions": [{"action": "set", **members}]})
+    found, _ = entities_of(
+        {"readings": readings, "actions": [{"action": "set", **members}], "classes": {"on": "running"}}
+    )
+    assert "device_class" not in found["light/on"]
     released = ["light/on", "binary_sensor/lock", "sensor/color", "sensor/timer_h"]
     assert list(found) == [*released, "switch/lock", "text/color", "number/timer_h"]
     assert "state_class" not in found["sensor/color"]

@@ -153,7 +153,7 @@ async def own_drivers(site: Site) -> None:
         {"action": "toggle"},
         {"action": "self_test"},
     ]
-    classes = {"level": "volume_storage"}
+    classes = {"level": "volume_storage", "on": "running"}
     await run(
         "odd",
         {"readings": readings, "actions": actions, "levels": {"stock_l": "L"}, "classes": classes},
