@@ -71,10 +71,10 @@ def known(device: Obj, description: Obj | None = None) -> Known:
         readings, actions = _built_in(spec)
     node = str(spec.get("nodeName") or _mapping(device.get("status")).get("nodeName") or "")
     # A Python driver that is about to be deployed gets this release's library.
-    is_new_python = ("python" in spec or spec["driver"].endswith(".py")) and not device.get("status")
-    is_built_in_output = not spec.get("image") and "toggle" in DESCRIPTIONS.get(spec["driver"], {}).get(
-        "actions", ()
-    )
+    is_python = "python" in spec or spec["driver"].endswith(".py")
+    is_new_python = is_python and not _mapping(device.get("status")).get("podName")
+    built_in_actions = {} if spec.get("image") else DESCRIPTIONS.get(spec["driver"], {}).get("actions", {})
+    is_built_in_output = "toggle" in built_in_actions
     has_control = bool((description or {}).get("has_control", is_built_in_output or is_new_python))
     entities = _mapping((description or {}).get("entities"))
     return Known(

@@ -172,6 +172,13 @@ def test_settings_that_a_restart_defeats_are_named():
     ]
 
 
+def test_a_python_output_that_does_not_run_yet_gets_no_false_warning():
+    planned = device("mill", "relay") | {"status": {"phase": "Pending"}}
+    planned["spec"] |= {"image": "wasm://python", "python": "AAAA"}
+    text = rules("while: door.open, then: mill on, override: 1h", "while: pir.detected, then: block mill")
+    assert warnings(text, [*DEVICES, planned]) == []
+
+
 DRYER = {
     "readings": {"on": "bool", "mode": "text", "code": ""},
     "actions": {"set": {"on": "bool", "mode": "string"}},
