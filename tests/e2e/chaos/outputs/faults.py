@@ -9,6 +9,7 @@ import wasmtime
 
 from kube32.contract import NAMES
 from kube32.contract.limits import CONSTANTS
+from tests.e2e.chaos.outputs import drivers
 from tests.e2e.chaos.outputs.broker import CLUSTER, STATUS, URL
 from tests.e2e.chaos.outputs.commands import CALLER, MQTT, ROUTES, Commands, Route
 from tests.e2e.chaos.outputs.house import BOARD, CONTROL, NODES, WORKERS
@@ -66,6 +67,7 @@ class Run:
         house, names = self.house, [output.name for output in self.model.outputs]
         (module := house.folder / "caller.wasm").write_bytes(wasmtime.wat2wasm(CALLER))
         house.cli("push", module)
+        drivers.push_runtime(house)
         for output in self.model.outputs:
             house.must("POST", DEVICES, {"metadata": {"name": output.name}, "spec": output.spec()})
         for node in WORKERS:
@@ -257,6 +259,9 @@ class Run:
         """After the backup, outputs are switched and a Device is rewired. Only that edit is undone."""
         house = self.house
         edited = self.chance.choice([output for output in self.model.outputs if not output.restores])
+        for output in self.model.on(CONTROL):  # a backup has the saved state of a Python output
+            self._command(output, False)
+        self._await_saved_states()
         backup = house.create_backup()
         self._command(edited, False)  # otherwise an inverted pin would keep its level
         edited.rewire()

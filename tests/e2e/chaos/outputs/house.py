@@ -14,6 +14,7 @@ from pathlib import Path
 from kube32.backup import archive, survivors
 from kube32.contract import NAMES
 from tests.conftest import BIN, SimCluster, node_program
+from tests.devices.drivers import serial_level
 from tests.e2e.chaos.outputs.broker import Broker
 from tests.e2e.chaos.outputs.network import Network, is_retransmitting, listening_ports
 from tests.e2e.support.chip import Chip
@@ -24,6 +25,7 @@ from tests.support.waiting import poll
 CONTROL, BOARD, LAPTOP = NODES = ("control", "board", "laptop")
 WORKERS = (BOARD, LAPTOP)
 INGRESS_PORT = 8080
+SERIAL_RELAY = "serial relay"
 UNREACHABLE = (OSError, http.client.HTTPException)
 # A folder with another version of the sources, whose simulator and CLI are tested instead.
 SOURCES = os.environ.get("KUBE32_CHAOS_SOURCES")
@@ -164,7 +166,7 @@ class House:
         return answer
 
     def outputs(self, node):
-        """The level of each output pin, or None if the node does not respond.
+        """The level of each output pin and of SERIAL_RELAY, or None if the node does not respond.
 
         A worker is asked directly, so that its pins are also seen while the control plane cannot reach it.
         """
@@ -177,7 +179,8 @@ class House:
         if status != 200:
             self._disconnect(node)
             return None
-        return {pin["pin"]: pin["level"] for pin in board["pins"] if pin["mode"] == "output"}
+        levels = {pin["pin"]: pin["level"] for pin in board["pins"] if pin["mode"] == "output"}
+        return levels | {SERIAL_RELAY: serial_level(bytes.fromhex(board.get("uart", {}).get("1", "")))}
 
     def _kubelet(self, node):
         if node in self.processes and node not in self._kubelets:

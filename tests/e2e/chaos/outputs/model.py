@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 
 from kube32.contract.mqtt import STATUS_PATH
 from kube32.formats.objects import is_true, name_of, status_of, uid_of
+from tests.e2e.chaos.outputs import drivers
 from tests.e2e.chaos.outputs.house import BOARD, CONTROL, LAPTOP
 from tests.e2e.support.desk import CORE, DEVICES
 from tests.patience import PATIENCE_S
@@ -30,6 +31,7 @@ class Output:
     """The pin that it uses, and perhaps a spare one."""
     restores: bool = False
     is_active_low: bool = False
+    python: str = field(default="", repr=False)
     possible: set = field(default_factory=lambda: {FLOATING})
     driver_uid: str = ""
     """Empty while its pod may be replaced."""
@@ -37,7 +39,11 @@ class Output:
 
     def spec(self):
         config = {"restore": self.restores, "active": "low" if self.is_active_low else "high"}
-        return {"driver": "switch", "nodeName": self.node, "pins": {"pin": self.pins[0]}, "config": config}
+        return drivers.spec_for(self.python) | {
+            "nodeName": self.node,
+            "pins": {"pin": self.pins[0]},
+            "config": config,
+        }
 
     def rewire(self):
         """Moves it to the spare pin, or else inverts it. A second call undoes that."""
@@ -56,10 +62,10 @@ class Output:
 def outputs():
     """The names have the same length, which the calling pod relies on."""
     return [
-        Output("bell", CONTROL, (4, 5), restores=True),
+        Output("bell", CONTROL, (4, 5), restores=True, python=drivers.ON_PIN),
         Output("pump", BOARD, (1,)),
         Output("lamp", BOARD, (2,), restores=True, is_active_low=True),
-        Output("vent", LAPTOP, (4, 5), is_active_low=True),
+        Output("vent", LAPTOP, (4, 5), is_active_low=True, python=drivers.ON_PIN),
         Output("gate", LAPTOP, (6, 7), restores=True),
     ]
 

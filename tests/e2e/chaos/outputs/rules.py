@@ -1,21 +1,23 @@
-"""Two rules files that run during every round. Each holds a pump on, and blocks it while its flag is on.
+"""Two rules files that run during every round. Each holds a pump on, and blocks it and a door while its flag is on.
 
 `near` has its Devices on the control plane. `far` has them on two workers, so its pod is fenced and fails over.
+Its pump is a serial relay in Python. A door only takes pulses, and that of `near` is in Python.
 """
 
 from dataclasses import dataclass
 
-from tests.e2e.chaos.outputs.house import BOARD, CONTROL, LAPTOP
+from tests.e2e.chaos.outputs import drivers
+from tests.e2e.chaos.outputs.house import BOARD, CONTROL, LAPTOP, SERIAL_RELAY
 from tests.e2e.support.desk import CORE, DEVICES
 
-PIN = 15
+PIN, DOOR_PIN = 15, 16
 # The flag starts on, so that losing its value cannot start the pump.
 _TEXT = """
 name: {name}
 flags: {{{name}-dry: {{initial: on, node: {flag_node}}}}}
 rules:
 - {{while: {negation} {name}-pump.healthy, then: {name}-pump on}}
-- {{name: dry run, while: {name}-dry, then: block {name}-pump}}
+- {{name: dry run, while: {name}-dry, then: [block {name}-pump, block {name}-door]}}
 """
 
 
@@ -28,6 +30,7 @@ class Pump:
     flag_node: str
     is_dry: bool = True
     must_be_off: bool = False
+    door_may_be_on: bool = False
 
 
 class Rules:
@@ -38,11 +41,26 @@ class Rules:
         model.on_levels = self._check
 
     def deploy(self):
+        door = {"pins": {"pin": DOOR_PIN}, "config": {"max-on-s": 0.3}}
+        specs = {
+            "near-pump": {"driver": "switch", "pins": {"pin": PIN}},
+            "near-door": drivers.spec_for(drivers.ON_PIN) | door,
+            "far-pump": drivers.spec_for(drivers.ON_BUS) | {"uart": {"tx": 17, "rx": 18}},
+            "far-door": {"driver": "switch", **door},
+        }
         for pump in self.pumps:
-            spec = {"driver": "switch", "nodeName": pump.node, "pins": {"pin": PIN}}
-            self.house.must("POST", DEVICES, {"metadata": {"name": f"{pump.name}-pump"}, "spec": spec})
+            for name in (f"{pump.name}-pump", f"{pump.name}-door"):
+                spec = specs[name] | {"nodeName": pump.node}
+                self.house.must("POST", DEVICES, {"metadata": {"name": name}, "spec": spec})
+                self._await_health(name)  # the rules are compiled from its description
             self.apply(pump)
         self.await_agreement()
+
+    def _await_health(self, name):
+        def is_healthy(_):
+            return self.house.must("GET", f"{DEVICES}/{name}").get("status", {}).get("health") == "Healthy"
+
+        self.model.watch_pins(f"{name} is Healthy", is_healthy)
 
     def apply(self, pump, *, holds=True):
         file = self.house.folder / f"{pump.name}.yaml"
@@ -51,10 +69,10 @@ class Rules:
 
     def _check(self, node, levels):
         for pump in [pump for pump in self.pumps if pump.node == node]:
-            self._levels[pump.name] = levels.get(PIN)
-            assert not (pump.must_be_off and levels.get(PIN)), (
-                f"wrong pin: {pump.name}-pump is on against its rules"
-            )
+            pump.door_may_be_on &= bool(levels.get(DOOR_PIN))
+            assert pump.door_may_be_on or not levels.get(DOOR_PIN), f"wrong pin: {pump.name}-door is on"
+            level = self._levels[pump.name] = levels.get(SERIAL_RELAY if pump is self.far else PIN)
+            assert not (pump.must_be_off and level), f"wrong pin: {pump.name}-pump is on against its rules"
 
     def await_level(self, pump, level):
         self._levels[pump.name] = None
@@ -95,3 +113,12 @@ class Rules:
         pump.must_be_off = pump.is_dry
         if pump.is_dry:
             assert self._request(name, {"action": "set", "on": True}).get("error") == "blocked by dry run"
+        self._pulse(pump)
+
+    def _pulse(self, pump):
+        name = f"{pump.name}-door"
+        if pump.is_dry:
+            self.model.watch_pins(f"{name} is blocked", lambda _: "blocked_by" in self._request(name))
+        self.house.api("POST", f"{CORE}/services/{name}/proxy/", {"action": "toggle"})
+        pump.door_may_be_on = not pump.is_dry
+        self.model.watch_pins(f"the pulse of {name} ends", lambda _: not pump.door_may_be_on)
