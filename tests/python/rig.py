@@ -170,6 +170,8 @@ class Pod:
         return descriptor
 
     def k32_fs_seek(self, descriptor, offset, origin):
+        content, at = self.open[descriptor]
+        offset += (0, at, len(content))[origin]
         self.open[descriptor][1] = offset
         return offset
 

@@ -59,6 +59,20 @@ def test_a_loop_continues_on_another_node(desk, tmp_path):
     desk.kubectl("delete", "deployment", "counter")
 
 
+@pytest.mark.parametrize("node", ["control", "board"])
+def test_a_loop_under_an_import_is_ready_and_reports_its_failures(desk, tmp_path, node):
+    name, failing = f"below-{node}", "from kube32 import after\nafter(0, lambda: 1 / 0)\nimport app"
+    desk.cli("deploy", write(tmp_path / name, {"main.py": failing, "app.py": COUNTER}), "--node", node)
+    assert ask(desk, name)["count"] >= 1
+    selector = f"reason%3DHandlerFailed,involvedObject.name%3D{pod_of(desk, name)['metadata']['name']}"
+    found = desk.wait(
+        f"/api/v1/namespaces/default/events?fieldSelector={selector}", lambda events: events["items"]
+    )
+    assert found["items"][0]["message"].startswith("main.py:2: ZeroDivisionError: divide by zero (count 1, ")
+    assert desk.cli("repl", name, stdin="import os; len(os.urandom(3))\n") == "3\n"
+    desk.kubectl("delete", "deployment", name)
+
+
 def test_only_a_user_who_may_change_the_pod_can_give_it_code(desk, tmp_path):
     desk.cli("deploy", write(tmp_path / "guarded", {"main.py": COUNTER}), "--node", "control")
     desk.kubectl("create", "serviceaccount", "guest")

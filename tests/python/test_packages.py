@@ -19,7 +19,9 @@ class Site:
     def publish(self, name, version="latest", **files):
         digests = {module: hashlib.sha256(data).hexdigest()[:8] for module, data in files.items()}
         self.pages |= {f"/file/{digest[:2]}/{digest}": files[module] for module, digest in digests.items()}
-        self.pages[f"/package/py/{name}/{version}.json"] = {"hashes": [[f"{m}.py", d] for m, d in digests.items()]}
+        self.pages[f"/package/py/{name}/{version}.json"] = {
+            "hashes": [[f"{m}.py", d] for m, d in digests.items()]
+        }
 
     def install(self, *arguments):
         install.main([*arguments, "--project", str(self.project), "--index", self.url], standalone_mode=False)
@@ -55,14 +57,22 @@ def test_a_package_comes_with_its_dependencies_and_is_deployed(site):
         "urls": [["part/__init__.py", "github:me/part/src/a.py"], ["part/b.py", "src/b.py"]],
         "deps": [["base", "1.0"], ["github:me/part", "v2"]],
     }
-    site.pages |= {"/me/part/v2/src/a.py": b"from . import b", "/me/part/v2/src/b.py": b"import base, onewire"}
+    site.pages |= {
+        "/me/part/v2/src/a.py": b"from . import b",
+        "/me/part/v2/src/b.py": b"import base, onewire",
+    }
     assert site.install("github:me/part@v2").keys() == {"base.py", "part/__init__.py", "part/b.py"}
     (site.project / "main.py").write_text("import part")
     assert "base.py" in program.read(site.project / "main.py").modules
 
 
 def test_local_folders_and_files(site, tmp_path):
-    files = {"a/package.json": '{"urls": [["one.py", "x.py"]]}', "a/x.py": "1", "b/__init__.py": "2", "c.py": "3"}
+    files = {
+        "a/package.json": '{"urls": [["one.py", "x.py"]]}',
+        "a/x.py": "1",
+        "b/__init__.py": "2",
+        "c.py": "3",
+    }
     for name, text in files.items():
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_text(text)

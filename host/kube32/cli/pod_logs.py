@@ -15,6 +15,8 @@ from kube32.formats.objects import Obj, controller_of, is_deleting, name_of, sta
 
 _LOOK_S = 0.5
 
+_REPL_MARKERS = ("[python] input ", "[python] end of input ")
+
 
 class PodLogs:
     """Prints what the pods log, as they log it. Use it as an async context manager, which ends that.
@@ -100,4 +102,6 @@ class PodLogs:
     def _say(self, pod: Obj, line: bytes) -> None:
         whose = f"{name_of(pod)}: " if self._many else ""
         words = line.decode("utf-8", "replace")
+        if words.startswith(_REPL_MARKERS):
+            return
         print(whose + (self._translate(words, pod) if self._translate else words), flush=True)

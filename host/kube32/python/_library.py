@@ -2,7 +2,7 @@
 
 import ast
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Set
 from functools import cache
 
 import orjson
@@ -80,19 +80,22 @@ def modules_for(program: Mapping[str, References]) -> dict[str, bytes]:
     return {path: compiled(path) for path in reached(program, is_dynamic=is_dynamic)}
 
 
-def reached(program: Mapping[str, References], *, is_dynamic: bool = False) -> list[str]:
+def reached(
+    program: Mapping[str, References], *, is_dynamic: bool = False, without: Set[str] = frozenset()
+) -> list[str]:
     """The paths of the library modules that a program's files may import, directly or through others."""
     names = {name for file in program.values() for name, _ in file.imports}
     names.update(_attributes(list(program.values())), FOR_DYNAMIC_CODE * is_dynamic, ["_repl"])
-    words = {word for file in program.values() for word in file.words}
+    words = {word for file in program.values() for word in file.words | file.values | file.strings}
     found: set[str] = set()
-    while more := {path for name in names for path in _run_by(name, program)} - found:
+    while more := {path for name in names for path in _run_by(name, program)} - found - without:
         found |= more
         for file in map(references, more):
             words |= file.words
-            names.update(_attributes([file]))
         for file in map(references, found - {f"{alias}.py" for alias in ALIASES}):
-            names.update(name for name, user in file.imports if is_dynamic or not user or user in words)
+            active = {name for name, user in file.imports if is_dynamic or not user or user in words}
+            active |= {name.partition(".")[0] for name in active}
+            names.update(active, (name for name in _attributes([file]) if name.rpartition(".")[0] in active))
         if names & _granted_functions():
             names.add(_DENIED)
         if names & _MICROPYTHON_EXTRAS:

@@ -64,7 +64,9 @@ class Download:
         if not (found := sorted(folder.glob("**/*.py" if is_package else "*.py"))):
             raise SdkError(f"{folder} is not a folder with a {_MANIFEST} or with Python files")
         for file in found:
-            self._put(file.relative_to(folder.parent if is_package else folder).as_posix(), self._read(file), file)
+            self._put(
+                file.relative_to(folder.parent if is_package else folder).as_posix(), self._read(file), file
+            )
 
     def _add_manifest(self, location: Location, version: str) -> None:
         try:
@@ -139,7 +141,9 @@ def _fetched(url: str) -> bytes:
     try:
         with requests.get(url, timeout=_TIMEOUT_S, stream=True) as response:
             if not response.ok:
-                raise SdkError(f"cannot download {url}: status {response.status_code}; check the name and version", 1)
+                raise SdkError(
+                    f"cannot download {url}: status {response.status_code}; check the name and version", 1
+                )
             for chunk in response.iter_content(1 << 16):
                 data += chunk
                 if len(data) > _FILE_BYTES:
@@ -156,7 +160,9 @@ def write(found: dict[str, bytes], folder: Path, *, replaces: bool) -> None:
         if target.is_dir() or any(parent.is_file() for parent in target.parents):
             raise SdkError(f"nothing was installed: a file or folder is in the way of {target}", 1)
         if not replaces and target.exists() and target.read_bytes() != data:
-            raise SdkError(f"nothing was installed: {target} has other content; pass --force to replace it", 1)
+            raise SdkError(
+                f"nothing was installed: {target} has other content; pass --force to replace it", 1
+            )
     with tempfile.TemporaryDirectory(prefix=".install-", dir=folder.parent) as drafts:
         for path, data in found.items():
             Path(drafts, path).parent.mkdir(parents=True, exist_ok=True)

@@ -21,7 +21,9 @@ class References:
     values: set[str] = field(default_factory=set)
     """The variables that are used other than to get an attribute."""
     words: set[str] = field(default_factory=set)
-    """The variables, attributes, imported names and strings."""
+    """The attributes, imported names and variables that may stand for a function."""
+    strings: set[str] = field(default_factory=set)
+    assigned: set[str] = field(default_factory=set)
 
     @property
     def can_import_anything(self) -> bool:
@@ -39,6 +41,7 @@ def references_of(tree: ast.Module, path: str) -> References:
         if isinstance(node, ast.FunctionDef) and not function and not node.name.startswith("_"):
             function = node.name
         pending += [(child, function) for child in _note(found, node, function, package)]
+    found.words |= found.values - found.assigned
     return found
 
 
@@ -80,9 +83,12 @@ def _note(found: References, node: ast.AST, function: str, package: list[str]) -
                 return []
         case ast.Name(name, ast.Load()):
             found.values.add(name)
+        case ast.Name(name) | ast.arg(name):
+            found.assigned.add(name)
+        case ast.Call(ast.Name(name)):
             found.words.add(name)
         case ast.Constant(str(text)):
-            found.words.add(text)
+            found.strings.add(text)
     return [*ast.iter_child_nodes(node)]
 
 

@@ -4,12 +4,12 @@ import ast
 import re
 import warnings
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
 
 from kube32.formats.text_files import TextError, read_text
-from kube32.python import _library, archive, runtime
+from kube32.python import _library, _memory, _mistakes, archive, runtime
 from kube32.python._advice import advice_for
 from kube32.python._references import References, references_of
 from kube32.python.needs import Needs, needs_of, nodes_of
@@ -24,6 +24,8 @@ BUILT_IN = frozenset({
 _WITHOUT_ALIAS = {"builtins", "framebuf", "gc", "math", "micropython", "uctypes"}
 # A folder without __init__.py cannot replace these modules.
 _RESERVED = {*BUILT_IN, *(name.partition(".")[0] for name in _library.FOR_DYNAMIC_CODE)}
+_BOOT, _BOOT_PATH = "boot.py", "__boot__.py"  # the port runs the second before MAIN
+_INTEGER_BITS = 1 << 18  # a larger literal cannot fit a module, and takes minutes to compile
 _SOURCE_BYTES = 1 << 18
 # The runtime has no machine code emitter, and this decorator only asks for speed.
 _NATIVE = re.compile(r"^[ \t]*@micropython\.native[ \t]*$", re.MULTILINE)
@@ -32,13 +34,15 @@ _NATIVE = re.compile(r"^[ \t]*@micropython\.native[ \t]*$", re.MULTILINE)
 @dataclass(frozen=True, slots=True)
 class Program:
     """`modules` has the compiled code by the path from which the runtime imports it. `library` has, in the same way,
-    the library modules that it reaches.
+    the library modules that it reaches. `other_heap_bytes` estimates what they and its buffers take.
     """
 
     file: Path
     modules: dict[str, bytes]
     needs: Needs
     library: dict[str, bytes] = field(default_factory=dict)
+    other_heap_bytes: int = 0
+    warnings: tuple[str, ...] = ()
 
     @property
     def code_bytes(self) -> int:
@@ -61,10 +65,20 @@ def available() -> frozenset[str]:
 
 def read(file: Path) -> Program:
     """Other modules are beside the file, or in `lib` there. Raises SdkError with the file and the line."""
+    found, boot = _read(file, None), file.with_name(_BOOT)
+    if file.name != MAIN or _BOOT in found.modules or not boot.is_file():
+        return found
+    try:
+        return _read(file, boot)
+    except SdkError as error:  # a board's boot.py often only sets up what the node manages
+        return replace(found, warnings=(*found.warnings, f"{_BOOT} does not run: {error}"))
+
+
+def _read(file: Path, boot: Path | None) -> Program:
     modules: dict[str, bytes] = {}
     trees: dict[Path, ast.Module] = {}
     references: dict[str, References] = {}
-    pending: dict[str, Path | None] = {MAIN: file}
+    pending: dict[str, Path | None] = {MAIN: file, _BOOT_PATH: boot} if boot else {MAIN: file}
     while pending:
         path, source = pending.popitem()
         if path in modules:
@@ -73,7 +87,7 @@ def read(file: Path) -> Program:
             modules[path] = runtime.compiler().compile(path, "")
             references[path] = References()
             continue
-        modules[path], trees[source] = _compiled(source, file.name if source == file else path)
+        modules[path], trees[source] = _compiled(source, source.name if source in (file, boot) else path)
         references[path] = references_of(trees[source], path)
         package = path.split("/")[:-1]
         for line, name, is_required in _imports(trees[source], package, source == file):
@@ -82,17 +96,45 @@ def read(file: Path) -> Program:
                 advice = advice_for(name[0])
                 raise SdkError(f"{source}:{line}: there is no module {name[0]}; {advice}", 1)
             pending |= found
-    return Program(
-        file, dict(sorted(modules.items())), needs_of(trees, file), _library.modules_for(references)
-    )
+    if boot:  # both files have the same variables
+        trees[file].body[:0] = [
+            node for node in trees[boot].body if isinstance(node, ast.Import | ast.ImportFrom)
+        ]
+    library = _library.modules_for(references)
+    notes = _checked(file, trees) if "kube32/__init__.py" in library else ()
+    heap_bytes = _memory.other_heap_bytes(references, trees.values())
+    return Program(file, dict(sorted(modules.items())), needs_of(trees, file), library, heap_bytes, notes)
+
+
+def _checked(main: Path, trees: dict[Path, ast.Module]) -> tuple[str, ...]:
+    """Returns warnings. Raises SdkError only for the main file, because another one may never run."""
+    for message in _mistakes.unknown_names(main, trees[main]):
+        raise SdkError(message, 1)
+    checks = (_mistakes.unknown_names, _mistakes.routes_without_request)
+    return tuple(message for file, tree in trees.items() for check in checks for message in check(file, tree))
+
+
+def _parsed(text: str) -> ast.Module:
+    with warnings.catch_warnings(action="ignore"):
+        try:
+            return ast.parse(text)
+        except TabError:  # MicroPython accepts a mix of tabs and spaces
+            return ast.parse(re.sub(r"(?m)^[ \t]+", lambda indent: indent[0].expandtabs(), text))
+
+
+def _check_integers(file: Path, text: str) -> None:
+    if max(map(len, re.findall(r"\w+", text)), default=0) > _INTEGER_BITS // 4:
+        for node in ast.walk(_parsed(text)):
+            if isinstance(node, ast.Constant) and isinstance(node.value, int) and node.value >> _INTEGER_BITS:
+                raise SdkError(f"{file}:{node.lineno}: the number has too many digits", 1)
 
 
 def _compiled(file: Path, name: str) -> tuple[bytes, ast.Module]:
     try:
         text = _NATIVE.sub("", read_text(file, _SOURCE_BYTES).replace("\r\n", "\n"))
+        _check_integers(file, text)
         code = runtime.compiler().compile(name, text, str(file))
-        with warnings.catch_warnings(action="ignore"):
-            tree = ast.parse(text)
+        tree = _parsed(text)
     except OSError as error:
         raise SdkError(f"{file}: {error.strerror}") from None
     except TextError as error:

@@ -46,16 +46,6 @@ def _move(old: str, new: str) -> None:
     os.remove(old)
 
 
-def mkdir(path: str) -> None:
-    try:
-        os.stat(path)
-    except OSError:
-        open(path + "/.new", "w").close()
-        os.remove(path + "/.new")
-    else:
-        raise OSError(17)  # EEXIST
-
-
 def ilistdir(path: str = "") -> object:
     for name in os.listdir(path):
         facts = os.stat(f"{path.rstrip('/')}/{name}" if path else name)

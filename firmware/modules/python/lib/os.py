@@ -1,4 +1,4 @@
-"""Files in the pod's volumes, and its environment. Directories are created with their first file."""
+"""Files in the pod's volumes, and its environment. A pod cannot create directories."""
 
 import _k32
 

@@ -4,6 +4,7 @@
 
 #include "py/builtin.h"
 #include "py/cstack.h"
+#include "py/gc.h"
 #include "py/lexer.h"
 #include "py/mperrno.h"
 #include "py/reader.h"
@@ -127,6 +128,11 @@ mp_import_stat_t mp_import_stat(const char *path) {
 void mp_reader_new_file(mp_reader_t *reader, qstr path) {
     if (mp_cstack_usage() + INFLATE_STACK_BYTES > MP_STATE_THREAD(stack_limit)) {
         mp_raise_recursion_depth();
+    }
+    // Without this, a module's objects would lie between garbage, and leave a small heap with only small
+    // gaps.
+    if (__builtin_wasm_memory_size(0) == 1 && MP_STATE_MEM(gc_auto_collect_enabled) && !gc_is_locked()) {
+        gc_collect();
     }
     Archive archive;
     const bool is_found = find(&archive, qstr_str(path)) == MP_IMPORT_STAT_FILE;

@@ -41,6 +41,8 @@ def read(source: Path, name: str, flags: PodFlags) -> Wanted:
     _add_secrets(wanted, source / _secrets.FILE)
     roots = [*project.python_drivers, *([PYTHON_MAIN] if project.is_python else [])]
     sources = _imports.reachable(source, roots)
+    if wanted.program and wanted.program.script:
+        wanted.notes += wanted.program.script.program.warnings
     wanted.notes += _left_out(project, {source / file for file in used} | sources.keys())
     wanted.uses_https = _uses_https(wanted, list(sources))
     return wanted

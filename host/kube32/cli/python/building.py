@@ -1,5 +1,6 @@
 """`build` for a Python project, which only needs checking."""
 
+import sys
 from pathlib import Path
 
 from kube32.cli import manifests
@@ -12,6 +13,8 @@ def show(folder: Path) -> None:
     plan = pods.planned(folder, "", manifests.PodFlags())
     assert plan.script
     plan.script.add_defaults(plan)
+    for warning in plan.script.program.warnings:
+        print(f"kube32-cli: warning: {warning}", file=sys.stderr)
     pod = manifests.pod_of(plan.main)
     container = manifests.container_of(pod, plan.name) if pod else {}
     resources = container.get("resources", {})

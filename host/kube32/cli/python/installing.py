@@ -25,7 +25,7 @@ from kube32.formats.objects import (
     status_of,
 )
 from kube32.formats.quantity import parse as parse_quantity
-from kube32.python import archive, program, runtime
+from kube32.python import _memory, archive, program, runtime
 from kube32.python.program import Program
 from kube32.sdk.errors import SdkError
 from kube32.wasm.minimum import MinimumMemory
@@ -59,12 +59,8 @@ def read(file: Path) -> Program:
 
 
 def default_memory(found: Program, *, is_device: bool) -> str:
-    """Loaded code takes about twice its size, and a driver also loads 9 KiB of the library."""
-    if "kube32/_driver_switch.py" in found.library:  # an output loads 7 KiB more
-        return "72Ki" if found.code_bytes <= 3584 else "128Ki"
-    if is_device and found.code_bytes <= 1536:
-        return "60Ki"  # two of these fit on a Cardputer
-    return "64Ki" if found.code_bytes <= (3584 if is_device else 4608) else "128Ki"
+    """It covers the program and the library modules that it loads, with a margin."""
+    return f"{_memory.default_bytes(found.code_bytes, found.other_heap_bytes, is_device=is_device) >> 10}Ki"
 
 
 def image() -> str:

@@ -12,7 +12,7 @@ from kube32.cli.cluster import Cluster, connected
 from kube32.cli.errors import CliError
 from kube32.cli.nodes import invite
 from kube32.cli.source_lines import SourceLines
-from kube32.cli.testing import screenshots
+from kube32.cli.testing import _board_memory, screenshots
 from kube32.cli.testing.cluster import NAME, WORKER, TemporaryCluster
 from kube32.cli.testing.plan import START, STOP, Disruption, Input, Plan, Wait
 from kube32.cli.testing.steps import Observation, Steps
@@ -53,6 +53,8 @@ class Run:
         """With `is_alone`, the board is its own control plane. Raises CliError if a cluster does not start."""
         subject = subject_of(self.folder, NAME, self.lines)  # fails before a cluster starts
         subject.check(self.plan)
+        if subject.python_bytes:
+            _board_memory.check(subject.python_bytes, hardware, self.folder)
         pins = ["--hardware", hardware] if hardware else []
         second = ["--nodes", "2"] if subject.has_code else []
         is_worker = self.plan.first(lambda action: action == Disruption(STOP)) is not None

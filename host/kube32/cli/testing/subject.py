@@ -13,6 +13,7 @@ from kube32.cli.projects import _deploy, _folder
 from kube32.cli.projects._program import Program
 from kube32.cli.projects.plan import Options
 from kube32.cli.source_lines import SourceLines
+from kube32.cli.testing import _board_memory
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.plan import Disruption, Plan, Request, Wait
 from kube32.formats import yaml_io
@@ -29,6 +30,7 @@ class Subject:
     send: Callable[[Cluster], Awaitable[None]]
     has_code: bool
     zone: tzinfo = UTC
+    python_bytes: int = 0
 
     def check(self, plan: Plan) -> None:
         """Raises CliError for the first step that cannot apply."""
@@ -75,6 +77,7 @@ def subject_of(folder: Path, node: str, lines: SourceLines) -> Subject:
         send,
         program is not None,
         ZoneInfo(zone) if zone else UTC,
+        _board_memory.python_bytes(wanted),
     )
 
 

@@ -1,0 +1,68 @@
+"""Chooses a program's default memory limit from the code that it loads."""
+
+import ast
+from collections.abc import Iterable, Mapping
+
+from kube32.python import _library
+from kube32.python._references import References
+
+RUNTIME_BYTES = 39_400
+"""What a pod with one page uses before it loads any code."""
+_PAGE_BYTES = 64 << 10
+_SMALL_BYTES = 60 << 10  # two such pods fit a Cardputer
+_HEAP_PER_CODE_BYTE, _HEAP_PER_MODULE = 1.5, 300
+# A driver's data is a few readings, whereas nothing is known about an app's.
+_DRIVER_MARGIN_BYTES, _APP_MARGIN_BYTES = 4 << 10, 7 << 10
+# Longer programs also keep more data.
+_LONG_DRIVER_BYTES, _LONG_APP_BYTES = 3584, 4608
+# These are loaded for an error, a command or a rare setting, and fit in the margin.
+_RARE = {
+    "_repl.py",
+    "_denied.py",
+    "_files.py",
+    "machine/_deployed.py",
+    "kube32/_calibration.py",
+    "kube32/_driver_async.py",
+    "kube32/_driver_simulation.py",
+}
+_OUTPUT = "kube32/_driver_switch.py"
+
+
+def other_heap_bytes(files: Mapping[str, References], trees: Iterable[ast.Module]) -> int:
+    """What a program needs beside its own code: its library modules, and the buffers whose sizes are literals."""
+    words = {word for file in files.values() for word in file.words | file.strings}
+    is_output = "output" in words or {"action", "set"} <= words
+    loaded = _library.reached(files, without=_RARE if is_output else {*_RARE, _OUTPUT})
+    buffers = [_size(node) for tree in trees for node in ast.walk(tree) if isinstance(node, ast.Call)]
+    code_bytes = sum(len(_library.compiled(path)) for path in loaded)
+    largest_buffer = max((size for size in buffers if size <= _PAGE_BYTES), default=0)
+    return (
+        int(code_bytes * _HEAP_PER_CODE_BYTE) + _HEAP_PER_MODULE * (len(loaded) + len(files)) + largest_buffer
+    )
+
+
+def _size(call: ast.Call) -> int:
+    match call:
+        case ast.Call(ast.Name("bytearray" | "bytes"), [length]):
+            return _number(length)
+    return 0
+
+
+def _number(node: ast.expr, depth: int = 8) -> int:
+    match node:
+        case ast.Constant(int(value)):
+            return value
+        case ast.BinOp(left, ast.Mult(), right) if depth:
+            return _number(left, depth - 1) * _number(right, depth - 1)
+    return 0
+
+
+def default_bytes(code_bytes: int, other_bytes: int, *, is_device: bool) -> int:
+    """Above one page, a node gives memory only in whole pages."""
+    needed = RUNTIME_BYTES + int(code_bytes * _HEAP_PER_CODE_BYTE) + other_bytes
+    if needed + (_DRIVER_MARGIN_BYTES if is_device else _APP_MARGIN_BYTES) <= _SMALL_BYTES:
+        size = _SMALL_BYTES
+    else:
+        size = -(-(needed + _DRIVER_MARGIN_BYTES) // _PAGE_BYTES) * _PAGE_BYTES
+    is_long = code_bytes > (_LONG_DRIVER_BYTES if is_device else _LONG_APP_BYTES)
+    return max(size, 2 * _PAGE_BYTES * is_long)

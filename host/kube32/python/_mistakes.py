@@ -1,0 +1,46 @@
+"""Finds uses of the `kube32` package that can only fail in the pod."""
+
+import ast
+import difflib
+from collections.abc import Iterator
+from pathlib import Path
+
+from kube32.python import _library
+
+_PACKAGE = "kube32/__init__.py"
+
+
+def unknown_names(file: Path, tree: ast.Module) -> Iterator[str]:
+    """A message for each name that the top level imports from kube32, and that does not exist."""
+    for node in tree.body:
+        if isinstance(node, ast.ImportFrom) and (node.module, node.level) == ("kube32", 0):
+            package = ast.parse(_library.sources()[_PACKAGE]).body
+            known = [
+                *_library.references(_PACKAGE).lazy,
+                *(each.name for each in package if isinstance(each, ast.FunctionDef)),
+            ]
+            for name in (alias.name for alias in node.names):
+                if name not in known and not name.startswith(("_", "*")):
+                    advice = "".join(
+                        f"; did you mean {close}?" for close in difflib.get_close_matches(name, known, 1)
+                    )
+                    yield f"{file}:{node.lineno}: kube32 has no {name}{advice}"
+
+
+def routes_without_request(file: Path, tree: ast.Module) -> Iterator[str]:
+    """A message for each function that `route` decorates directly, and that takes too few arguments."""
+    for node in ast.walk(tree):
+        match node:
+            case ast.FunctionDef(
+                decorator_list=[
+                    *_,
+                    ast.Call(
+                        ast.Name("route") | ast.Attribute(ast.Name("kube32"), "route"),
+                        [ast.Constant(str(path)), *_],
+                    ),
+                ]
+            ):
+                wanted = ["request", *(part[1:-1] for part in path.split("/") if part.startswith("<"))]
+                given = node.args
+                if not (given.vararg or given.kwarg) and len(given.args + given.kwonlyargs) < len(wanted):
+                    yield f"{file}:{node.lineno}: each request will fail: write def {node.name}({', '.join(wanted)})"
