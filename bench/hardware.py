@@ -40,9 +40,9 @@ async def run() -> Path:
                 report.add(f"key to pixel, {name}", statistics.median(times), "ms", aim=AIM_MS, samples=times)
                 report.add(f"95th percentile, {name}", percentile(times, 0.95), "ms", aim=AIM_MS)
                 await signals.edge_delay(report, client, name)
-            await signals.instructions(report, cluster, client, programs["k32node"])
         finally:
             await client.transport.close()
+    await signals.instructions(report, programs["k32node"])
     return report.finish()
 
 

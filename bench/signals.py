@@ -9,8 +9,9 @@ from pathlib import Path
 import wasmtime
 
 from bench.callgrind import Callgrind
-from bench.cluster import BenchCluster
+from bench.cluster import BenchCluster, free_port
 from bench.harness import OUTPUT, Report, percentile, sized
+from bench.link import plaintext_token
 from bench.move import SPACE, push, until_running
 from kube32.client.api import ApiClient
 from kube32.client.board import RemoteBoard
@@ -88,16 +89,30 @@ async def edge_delay(report: Report, client: ApiClient, node: str) -> None:
     await client.delete("Pod", f"signals-{node}", SPACE)
 
 
-async def instructions(report: Report, cluster: BenchCluster, client: ApiClient, program: Path) -> None:
+async def instructions(report: Report, program: Path) -> None:
     """Adds the firmware's x86-64 instructions for a frame, without the request and the models of the parts."""
     if shutil.which("valgrind") is None:
         print("no figures of valgrind: it is not installed; run `make deps`")
         return
+    with BenchCluster() as cluster:
+        plain = f"127.0.0.1:{free_port()}"  # a TLS handshake can time out under callgrind
+        options = ("--control-plane", "--enable-flash", "--listen", "127.0.0.1:0", "--plain", plain)
+        await cluster.sim("control", *options, "--no-ingress", program=program).until_ready()
+        client = cluster.client()
+        try:
+            token = await plaintext_token(client, "counted")
+            await _count(
+                report, cluster, client, [str(program), "--join", f"http://{plain}", "--token", token]
+            )
+        finally:
+            await client.transport.close()
+
+
+async def _count(report: Report, cluster: BenchCluster, client: ApiClient, worker: list[str]) -> None:
     callgrind, folder = Callgrind(cluster.folder), cluster.folder / "counted"
     process = cluster.spawn(
         "counted",
-        *(*callgrind.command, str(program), "--name", "counted", "--hardware", "devkit", "--worker"),
-        *("--kubeconfig", str(cluster.folder / "control" / "worker.kubeconfig")),
+        *(*callgrind.command, *worker, "--name", "counted", "--hardware", "devkit"),
         *("--data-dir", str(folder), "--ready-file", str(folder / "ready.json")),
     )
     await process.until_ready()
@@ -108,13 +123,12 @@ async def instructions(report: Report, cluster: BenchCluster, client: ApiClient,
         callgrind.reset(process.popen.pid)
         await _request(client, "counted", kind, frames)
         found = callgrind.dump(process.popen.pid, OUTPUT / "hardware" / f"{kind}-{frames}.out")
-        others = found.within(
-            r"^kube32::hardware::models::SignalsModel::(exchange|send)\(|^mbedtls_ssl_handshake$"
-        )
-        return found.total - others + found.within(r"StripFrame::encode\(")
+        models = found.within(r"^kube32::hardware::models::SignalsModel::(exchange|send)\(")
+        return found.total - models + found.within(r"StripFrame::encode\(")
 
     for kind, what in enumerate(("SPI frame of 240 by 135 pixels", "strip update of 300 pixels"), 1):
         await _request(client, "counted", kind, 1)
         # The node's heartbeats only ever add instructions.
         one, many = [min([await count(kind, n) for _ in range(sized(3, 1))]) for n in (1, 1 + FRAMES)]
-        report.add(what, (many - one) / FRAMES, "instructions")
+        # A shortened run has too few samples for a difference.
+        report.add(what, (many - sized(one, 0)) / FRAMES, "instructions")
