@@ -128,7 +128,8 @@ async def carry_out(cluster: Cluster, plan: Plan, report: Report) -> None:
             report(f"{name} {text}")
 
     await _push_modules(cluster, plan)
-    await apply([change for change in plan.changes if change.kind not in _LAST_KINDS])
+    await apply([change for change in plan.changes if change.kind == "Namespace"])
+    await apply([change for change in plan.changes if change.kind not in ("Namespace", *_LAST_KINDS)])
     await removal._delete_others(
         cluster, found, [o for o in plan.deleted_others if o["kind"] in _LAST_KINDS], report
     )
