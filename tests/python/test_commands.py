@@ -128,14 +128,6 @@ def test_a_failure_at_the_start_shows_its_traceback(desk, tmp_path):
     desk.kubectl("delete", "deployment", "broken")
 
 
-def test_a_large_program_is_kept_off_a_small_board(desk, tmp_path):
-    folder = write(tmp_path / "large", {"main.py": f"x = {[n**7 % 99991 for n in range(2500)]!r:.9000}0]"})
-    assert "a board without PSRAM, is" in desk.cli("deploy", folder, code=1)
-    assert "large" not in desk.kubectl("get", "deployments")
-    desk.cli("deploy", folder, "--memory", "256Ki")
-    desk.kubectl("delete", "deployment", "large")
-
-
 @pytest.mark.nightly
 def test_dev_reloads_a_driver(desk, tmp_path):
     driver = "from kube32 import driver\ndriver.readings(n='')(lambda: {'n': 1})\n"

@@ -59,8 +59,8 @@ def checkpoint(context: click.Context, pod: str, output: str, keep: bool) -> Non
             f"checkpoint/{name} saved: {status['sizeBytes']} bytes from node {status['nodeName']}", file=told
         )
         if output:
-            size = await checkpoints.download(cluster, name, output)
-            print(f"{output}: {size} bytes, SHA-256 {status['snapshotSha256']}", file=told)
+            size, digest = await checkpoints.export(cluster, name, output)
+            print(f"{output}: {size} bytes, SHA-256 {digest}", file=told)
         elif status.get("dataLasts") is False:
             print(
                 "Warning: the Checkpoint's data is lost when the control plane restarts. Use -o FILE for a backup.",

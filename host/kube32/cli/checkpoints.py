@@ -3,12 +3,13 @@
 from collections.abc import Callable
 from contextlib import aclosing
 
+from kube32.cli._programs import for_file
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.saved_states import WIDEST_LIMITS
 from kube32.cli.sinks import opened
 from kube32.client.polling import states_of
-from kube32.contract import KUBELET, NAMES, resource_of, text
+from kube32.contract import K32S, KUBELET, NAMES, resource_of, text
 from kube32.formats.k32s import Reader, SnapshotRefused
 from kube32.formats.legacy import with_legacy_events
 from kube32.formats.objects import Obj, containers, node_of
@@ -56,16 +57,22 @@ async def follow(cluster: Cluster, name: str, on_phase: Phase) -> Obj:
 
 async def download(cluster: Cluster, name: str, target: str) -> int:
     """Writes the Checkpoint's data to `target` and returns the number of bytes."""
+    return (await export(cluster, name, target))[0]
+
+
+async def export(cluster: Cluster, name: str, target: str) -> tuple[int, str]:
+    """Writes the Checkpoint's data to `target`, with the pod's Python program. Returns its size and its SHA-256."""
     path = resource_of("Checkpoint").object_path(cluster.namespace, name, "data")
     async with opened(target) as file, await cluster.client.raw("GET", path) as response:
         await cluster.client.check(response)
-        size = 0
-        async for chunk in response.chunks():
-            size += file.write(chunk)
+        data = b"".join([chunk async for chunk in response.chunks()])
+        size = len(data)
         announced = int(response.headers.get("Content-Length", size))
         if size != announced:
             raise CliError(f"{target}: the download stopped after {size} of {announced} bytes; try again", 1)
-    return size
+        data = await for_file(cluster, target, data)
+        file.write(data)
+    return len(data), data[-K32S.trailer_bytes :].hex()
 
 
 def was_not_stored(status: Obj) -> bool:
@@ -83,7 +90,7 @@ async def stream(cluster: Cluster, name: str, target: str) -> tuple[int, str]:
     path = resource_of("Node").object_path("", node_of(pod), "proxy")
     path += endpoint.path(cluster.namespace, name, str(containers(pod)[0].get("name")))
     query = endpoint.query(leave="running", timeoutMs=WIDEST_LIMITS.pod_freeze_timeout_ms)
-    reader, size = Reader(limits=with_legacy_events(WIDEST_LIMITS), keep_memory=False), 0
+    reader, chunks = Reader(limits=with_legacy_events(WIDEST_LIMITS), keep_memory=False), []
     async with (
         opened(target) as file,
         await cluster.client.raw("POST", path, query=query, timeout_s=None) as response,
@@ -92,11 +99,13 @@ async def stream(cluster: Cluster, name: str, target: str) -> tuple[int, str]:
         try:
             async for chunk in response.chunks():
                 reader.feed(chunk)
-                size += file.write(chunk)
+                chunks.append(chunk)
             reader.finish()
         except SnapshotRefused as refusal:
             raise CliError(f"{target}: {refusal.cause}; try again", 1) from None
-    return size, reader.trailer.hex()
+        data = await for_file(cluster, target, b"".join(chunks))
+        file.write(data)
+    return len(data), data[-K32S.trailer_bytes :].hex()
 
 
 def failure(what: str, status: Obj) -> str:

@@ -7,6 +7,7 @@ from http import HTTPStatus
 from pathlib import Path
 
 from kube32.cli import manifests
+from kube32.cli._programs import for_node
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.modules import check_name
@@ -36,7 +37,7 @@ _OWNERS_LABELS = (
 
 async def restore(cluster: Cluster, source: str, name: str, node: str) -> Obj:
     """Returns the pod once it runs. Raises CliError."""
-    state = await load(cluster, source)
+    state = for_node(await load(cluster, source))
     pod = _pod(state, name or _name(state), node)
     name = pod["metadata"]["name"]
     if await _is_taken(cluster, name):

@@ -3,6 +3,8 @@
 The bytes go to the ModuleStore, and "sha256:<digest>" stays in their place. So objects stay small, and applying the
 same file again changes nothing. kubectl sends each module twice, the second time quoted inside of
 last-applied-configuration: both are taken out. Long ones never are in memory as a whole.
+
+An uploaded Python program (formats/_programs.py) is stored in the same way. Its prefix identifies it, in any field.
 """
 
 import binascii
@@ -17,7 +19,7 @@ from kube32.api.http import BodyCut, Request
 from kube32.api.status import ApiFailure, bad_request, too_large
 from kube32.contract import NAMES, Limits, text
 
-CARRIERS = frozenset(("Pod", "Deployment", "DaemonSet", "Job"))
+CARRIERS = frozenset(("Pod", "Deployment", "DaemonSet", "Job", "Device"))
 """The kinds that may bring modules."""
 
 _NAME = NAMES.ann_wasm_base64
@@ -25,9 +27,12 @@ _POINTER = _NAME.replace("/", "~1")  # as a JSON patch writes it in a path
 _LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 _KEPT = "sha256:"
 _DIGEST = re.compile(r"[0-9a-f]{64}")
-_PARTS = (_NAME.encode(), _POINTER.encode())
+_PROGRAM = (NAMES.program_upload_prefix, NAMES.program_reference_prefix)
+_PARTS = tuple(part.encode() for part in (_NAME, _POINTER, *_PROGRAM))
 # Inside of a quoted object, each quote has backslashes before it, and line ends are \n.
-_MARK = re.compile(re.escape(_PARTS[0]) + rb'\\*"\s*:\s*\\*"')
+_MARK = re.compile(
+    re.escape(_PARTS[0]) + rb'\\*"\s*:\s*\\*"|(")(?=%s)' % NAMES.program_upload_prefix.encode()
+)
 _MARK_BYTES = len(_NAME) + 64
 _RUN = re.compile(rb"(?:[A-Za-z0-9+/=\s]+|\\+[nrt/])*")
 _BLANK = re.compile(rb"\\+[nrt]|\\+(?=/)|\s+")
@@ -87,7 +92,13 @@ class InlineModules:
                         parts.append(inner)
                     elif isinstance(inner, str) and _is_module(part, key):
                         part[key], found = await self._kept(inner), True
-                    elif key == _LAST_APPLIED and isinstance(inner, str) and _NAME in inner:
+                    elif isinstance(inner, str) and inner.startswith(_PROGRAM):
+                        part[key], found = await self._kept(inner, NAMES.program_reference_prefix), True
+                    elif (
+                        key == _LAST_APPLIED
+                        and isinstance(inner, str)
+                        and any(mark in inner for mark in (_NAME, *_PROGRAM))
+                    ):
                         part[key], found = await self._unquoted(inner), True
         return found
 
@@ -99,12 +110,14 @@ class InlineModules:
             return written
         return orjson.dumps(quoted).decode() + "\n" if await self._take(quoted) else written
 
-    async def _kept(self, written: str) -> str:
+    async def _kept(self, written: str, prefix: str = _KEPT) -> str:
         """What stands in the module's place."""
-        if not written.startswith(_KEPT):
-            return f"{_KEPT}{await self._keep(_decoded(written.encode()))}"
-        digest = written.removeprefix(_KEPT)
+        if not written.startswith(prefix):
+            return f"{prefix}{await self._keep(_decoded(written.encode()))}"
+        digest = written.removeprefix(prefix)
         if not _DIGEST.fullmatch(digest) or not self._modules.hold(digest):
+            if prefix != _KEPT:
+                raise _Refused(422, text.module_refusals.program_gone(reference=written[:80]))
             raise _refused(text.module_refusals.inline_gone(digest=written[:80]))
         self._held.append(digest)
         return written
@@ -138,10 +151,11 @@ class _Reader:
         while more:
             more = await self._more()
             while found := _MARK.search(self._buffer):
+                prefix = NAMES.program_reference_prefix if found[1] else _KEPT
                 self._pass_on(body, found.end())
                 if await self._is_long():
                     digest = await self._keep(self._module())
-                    body += f"{_KEPT}{digest}".encode()
+                    body += f"{prefix}{digest}".encode()
             # The rest may hold the beginning of a mark.
             self._pass_on(body, max(len(self._buffer) - _MARK_BYTES, 0) if more else len(self._buffer))
         return bytes(body)

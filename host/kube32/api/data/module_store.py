@@ -2,7 +2,7 @@
 
 They come by PUT to a Module, or inside of pods and pod templates (data/inline_modules.py). The answer is sent only
 after the bytes are durable. A file is kept while it is the newest data of a Module, or while a pod or a pod template
-refers to its digest.
+refers to its digest. Devices and Checkpoints also keep their Python programs.
 """
 
 import asyncio
@@ -30,6 +30,7 @@ from kube32.api.status import (
     unprocessable,
 )
 from kube32.contract import NAMES, Limits, resource_of, text
+from kube32.formats._programs import REFERENCE
 from kube32.formats.disk import commit_file, is_full, write_atomic
 from kube32.formats.pins import pins
 from kube32.formats.wasm_module import ModuleInfo, ModuleRefused, parse_module
@@ -46,6 +47,7 @@ _PIECE = 262144
 _OUTLIVE = 8
 # In the object, its template, the templates of its history, and in texts that quote one of them.
 _INLINE = re.compile(NAMES.ann_wasm_base64.encode() + rb'\\*":\\*"sha256:([0-9a-f]{64})')
+_PROGRAM = re.compile(REFERENCE.pattern.encode())
 
 
 class ModuleStore:
@@ -65,7 +67,7 @@ class ModuleStore:
         self._validating = asyncio.Lock()
         self.capacity_bytes: int | None = None
         store.subscribe(resource_of("Module").prefix, self._module_changed)
-        for prefix in (resource_of(kind).prefix for kind in ("Pod", *WORKLOADS)):
+        for prefix in (resource_of(kind).prefix for kind in ("Pod", *WORKLOADS, "Device", "Checkpoint")):
             store.subscribe(prefix, self._user_changed)
             for entry in store.scan(prefix)[0]:
                 self._named.update(_digests_named(entry))
@@ -333,5 +335,5 @@ def _digests_named(entry: Entry) -> list[str]:
 
 
 def _digests_inline(entry: Entry) -> list[str]:
-    """Returns the digests of the modules that came with an object."""
-    return [digest.decode() for digest in _INLINE.findall(entry.value)]
+    """Returns the digests of the modules and programs that came with an object."""
+    return [digest.decode() for pattern in (_INLINE, _PROGRAM) for digest in pattern.findall(entry.value)]

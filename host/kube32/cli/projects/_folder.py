@@ -6,7 +6,7 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from kube32.cli import _unused_settings, device_file, device_project, drivers
+from kube32.cli import _delivery, _unused_settings, device_file, device_project, drivers
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _placement, _program, _secrets
@@ -143,5 +143,7 @@ def manifests_of(wanted: Wanted) -> list[Obj]:
         name = _secrets.name_for(wanted.project)
         _secrets.attach(wanted, name, "0")
         wanted.notes.append(f"{_secrets.FILE} is not printed; create the Secret {name} with its values")
+    for obj in wanted.objects:
+        _delivery.wrap(obj, ())
     objects, count = [label(obj, wanted.project) for obj in wanted.objects], len(wanted.entries)
     return [*objects[:count], *wanted.rule_objects(), *objects[count:]]

@@ -8,6 +8,7 @@ from kube32.cli.projects import _program
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.inventory import Inventory, rules_of
 from kube32.contract import NAMES
+from kube32.formats._programs import as_reference
 from kube32.formats._projects import owners_of
 from kube32.formats.names import is_dns_label
 from kube32.formats.objects import Obj, annotation, labels_of, name_of, node_of, spec_of
@@ -30,7 +31,8 @@ def twins(wanted: Wanted, found: Inventory) -> set[str]:
 
 
 def _code(obj: Obj) -> str | None:
-    return annotation(spec_of(obj).get("template", {}), NAMES.ann_python_code)
+    code = annotation(spec_of(obj).get("template", {}), NAMES.ann_python_code)
+    return code and as_reference(code)
 
 
 async def name_program(cluster: Cluster, wanted: Wanted, found: Inventory) -> None:

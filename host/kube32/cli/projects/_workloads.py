@@ -5,7 +5,7 @@ import sys
 from contextlib import suppress
 from http import HTTPStatus
 
-from kube32.cli import earlier, manifests, memory
+from kube32.cli import _delivery, earlier, manifests, memory
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.projects import _objects, _placement, _program, _secrets
@@ -130,6 +130,7 @@ def _check_main(plan: Plan, program: Program, main: Change, options: Options) ->
 async def change_for(cluster: Cluster, plan: Plan, manifest: Obj, before: Obj) -> Change:
     """Has the API server validate an object."""
     claim(manifest, before, plan.project, force=plan.force or _is_earlier_name(plan, before))
+    _delivery.wrap(manifest, (plan.inventory.nodes or {}).values())
     is_main = plan.program is not None and manifest is plan.program.main
     change = Change(manifest, before, manifest, plan.inventory.pods_of(before), is_main)
     is_applied = not (

@@ -7,7 +7,7 @@ from dataclasses import replace
 from http import HTTPStatus
 from pathlib import Path
 
-from kube32.cli import _unused_settings, manifests, rules_files
+from kube32.cli import _delivery, _unused_settings, manifests, rules_files
 from kube32.cli._entity_checks import missing_peers
 from kube32.cli.cluster import Cluster
 from kube32.cli.device_file import Entry
@@ -155,6 +155,7 @@ async def _step(cluster: Cluster, plan: Plan, entry: Entry, *, may_wait: bool = 
     if not may_wait and nodes is not None and node_of(device) not in ("", *nodes):
         advice = "; to move the project to another node, give --node" * bool(before and plan.project)
         raise CliError(f"node {node_of(device)} not found; the nodes are {', '.join(nodes)}{advice}", 1)
+    _delivery.wrap(device, (nodes or {}).values())
     try:
         after = await cluster.client.apply(
             "Device", device, cluster.namespace, manager=MANAGER, dry_run=True, warn=warnings.append

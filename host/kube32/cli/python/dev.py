@@ -131,11 +131,6 @@ class Loop:
     async def _reload(self, before: _Version, version: _Version) -> bool:
         """Returns False if a pod cannot take its program: it does not run, or is blocked."""
         changed = {name: code for name, code in version.programs.items() if code != before.programs[name]}
-        if any(
-            len(code) > installing.SMALL_BOARD_PROGRAM_CHARS >= len(before.programs[name])
-            for name, code in changed.items()
-        ):
-            return False  # a deployment checks the node's limit
         awaited = set()
         for name, code in changed.items():
             pods = [pod for pod in await installing.pods_of(self._cluster, name) if not is_deleting(pod)]
@@ -143,7 +138,7 @@ class Loop:
                 return False
             code = archive.for_reload(code, os.urandom(8))
             for pod in pods:
-                await installing.annotate(self._cluster, pod, NAMES.ann_python_code, code)
+                await installing.reload(self._cluster, pod, code)
                 awaited.add(f"{name_of(pod)} {archive.START_LINE}{archive.id_of(code)}")
         with suppress(TimeoutError):
             async with asyncio.timeout(_RELOAD_S):

@@ -7,33 +7,32 @@ from pathlib import Path
 
 import orjson
 
-from kube32.cli import manifests
+from kube32.cli import _delivery, manifests
+from kube32.cli._programs import plain_program
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.modules import push
 from kube32.client.api import ApiError
 from kube32.contract import NAMES, limits_for
-from kube32.formats.needs import amounts
+from kube32.formats._programs import as_reference
 from kube32.formats.objects import (
     Obj,
     annotation,
     controller_of,
     labels_of,
     name_of,
-    node_of,
     spec_of,
     status_of,
 )
-from kube32.formats.quantity import parse as parse_quantity
 from kube32.python import _memory, archive, program, runtime
 from kube32.python.program import Program
 from kube32.sdk.errors import SdkError
 from kube32.wasm.minimum import MinimumMemory
 
 PROGRAM_CHARS = 24 << 10
-"""A Deployment's template, and its previous one, must fit in one object of a board's control plane."""
-SMALL_BOARD_PROGRAM_CHARS = 4 << 10
-"""A board without PSRAM has several copies of the annotation in its heap."""
+"""For the project's own modules."""
+SMALL_BOARD_PROGRAM_CHARS = _delivery.SMALL_BOARD_PLAIN_CHARS
+"""For a whole program on a board without PSRAM that still runs release 0.4.0."""
 MINIMUM = MinimumMemory(48 << 10, 64 << 10, "the Python runtime and a small heap", is_exact=False)
 _USERS = ("Pod", "Deployment", "DaemonSet", "Job", "Device", "Checkpoint")
 # With its translated code, each takes about 700 KB of a board's flash, which must also hold the pods at a shutdown.
@@ -69,10 +68,18 @@ def image() -> str:
 
 
 def program_of(obj: Obj) -> str:
-    """The packed program of a Device, a pod or a workload, or ""."""
+    """The packed program of a Device, a pod or a workload, or "". A stored object may have only a reference."""
     if obj["kind"] == "Device":
         return str(spec_of(obj).get("python") or "")
     return annotation(manifests.pod_of(obj) or {}, NAMES.ann_python_code) or ""
+
+
+async def reload(cluster: Cluster, pod: Obj, code: str) -> None:
+    """Gives a running pod another program. Raises CliError if its node needs an update."""
+    nodes = await _listed(cluster, "Node") or []
+    await annotate(
+        cluster, pod, NAMES.ann_python_code, _delivery.form_for(code, pod | {"kind": "Pod"}, nodes)
+    )
 
 
 async def pods_of(cluster: Cluster, name: str) -> list[Obj]:
@@ -90,12 +97,12 @@ async def annotate(cluster: Cluster, pod: Obj, key: str, value: str | None) -> N
 
 
 async def prepare(cluster: Cluster, objects: Sequence[Obj]) -> None:
-    """To be called before the objects are applied. Raises CliError, and then has changed none of them."""
+    """Call it before the objects are applied; it wraps their programs. After a CliError, no workload has changed."""
     if not (scripted := [obj for obj in objects if program_of(obj)]):
         return
     nodes = await _listed(cluster, "Node") or []
     for obj in scripted:
-        _check_size(obj, nodes)
+        _delivery.wrap(obj, nodes)
     await _install(cluster, nodes)
     for obj in scripted:
         await _undo_reload(cluster, obj)
@@ -109,29 +116,6 @@ async def _listed(cluster: Cluster, kind: str) -> list[Obj] | None:
         if error.code != HTTPStatus.FORBIDDEN:
             raise
         return None
-
-
-def _memory_of(node: Obj) -> int:
-    return amounts(status_of(node).get("allocatable")).get("memory", sys.maxsize)
-
-
-def _check_size(obj: Obj, nodes: list[Obj]) -> None:
-    if (size := len(program_of(obj))) <= SMALL_BOARD_PROGRAM_CHARS:
-        return
-    pod = manifests.pod_of(obj)
-    limits = manifests.container_of(pod, name_of(obj))["resources"]["limits"] if pod else spec_of(obj)
-    bound, most = node_of(pod or obj), limits_for("board").node_memory_bytes
-    for node in nodes:
-        is_candidate = (
-            name_of(node) == bound if bound else parse_quantity(str(limits["memory"])) <= _memory_of(node)
-        )
-        if is_candidate and _memory_of(node) <= most:
-            raise CliError(
-                f"{name_of(obj)}: the program takes {size} bytes, compiled and packed, and the limit on "
-                f"{name_of(node)}, a board without PSRAM, is {SMALL_BOARD_PROGRAM_CHARS}; shorten it, choose another "
-                "node, or keep it off such boards with a memory limit of 160Ki",
-                1,
-            )
 
 
 async def _install(cluster: Cluster, nodes: list[Obj]) -> None:
@@ -162,7 +146,9 @@ async def _install(cluster: Cluster, nodes: list[Obj]) -> None:
 
 def _check_flash(nodes: list[Obj], runtimes: list[str], module_bytes: int) -> None:
     """Refuses a further runtime that would leave a board no flash to save its pods in."""
-    boards = [node for node in nodes if _memory_of(node) <= limits_for("board-psram").node_memory_bytes]
+    boards = [
+        node for node in nodes if _delivery.memory_of(node) <= limits_for("board-psram").node_memory_bytes
+    ]
     if boards and len(runtimes) >= _BOARD_RUNTIMES:
         raise CliError(
             f"nothing was changed: a board's flash holds {_BOARD_RUNTIMES} Python runtimes, and "
@@ -202,7 +188,14 @@ async def _remove_unused(cluster: Cluster, names: list[str]) -> list[str]:
 async def _undo_reload(cluster: Cluster, obj: Obj) -> None:
     """`dev` changes only the pods. If it was killed, applying an unchanged object would leave them its program."""
     current = await cluster.found(obj["kind"], name_of(obj))
-    if current is not None and program_of(current | {"kind": obj["kind"]}) == program_of(obj):
-        for pod in await pods_of(cluster, name_of(obj)):
-            if archive.flags_of(annotation(pod, NAMES.ann_python_code) or "") & archive.SURVIVES_ERRORS:
-                await annotate(cluster, pod, NAMES.ann_python_code, program_of(obj))
+    wanted = as_reference(program_of(obj))
+    if current is None or as_reference(program_of(current | {"kind": obj["kind"]})) != wanted:
+        return
+    for pod in await pods_of(cluster, name_of(obj)):
+        running = annotation(pod, NAMES.ann_python_code) or ""
+        if as_reference(running) == wanted:
+            continue
+        # Without the flag, it is a pod of an earlier revision, which its controller replaces.
+        code = await plain_program(cluster, running)
+        if code is None or archive.flags_of(code) & archive.SURVIVES_ERRORS:
+            await annotate(cluster, pod, NAMES.ann_python_code, program_of(obj))

@@ -9,6 +9,7 @@ from kube32.controllers.checkpoint.preparation import Preparation
 from kube32.controllers.checkpoint.record import CheckpointRecord
 from kube32.controllers.checkpoint.retention import Retention
 from kube32.controllers.checkpoint.snapshot import Snapshots
+from kube32.formats._programs import reference_of
 from kube32.formats.objects import node_of, version_of
 from kube32.formats.times import now_rfc3339
 
@@ -45,7 +46,12 @@ class Saves:
         pod = await self._preparation.pod(record)
         async with self._turns.of(node_of(pod or {})):
             plan = await self._preparation.plan(record)
-            await record.write(phase="Saving", nodeName=plan.place.node, footprint=plan.footprint or None)
+            await record.write(
+                phase="Saving",
+                nodeName=plan.place.node,
+                footprint=plan.footprint or None,
+                program=reference_of(plan.pod),
+            )
             # Before the pod is frozen: soon afterwards it goes on, and what it does then is not in the snapshot.
             taken_at = now_rfc3339()
             await self._snapshots.store(plan.place, record)

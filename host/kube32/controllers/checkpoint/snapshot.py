@@ -24,6 +24,7 @@ from kube32.controllers.checkpoint.failure import (
     blocked,
 )
 from kube32.controllers.checkpoint.record import CheckpointRecord
+from kube32.formats._programs import reference_of
 from kube32.formats.blockers import pinned_digest
 from kube32.formats.checkpoints import is_periodic
 from kube32.formats.objects import Obj, containers, node_of, uid_of
@@ -92,7 +93,11 @@ class Snapshots:
         """Has a node download and translate the pod's module. If that fails, the restore reports the cause."""
         endpoint = KUBELET["preload"]
         path = resource_of("Node").object_path("", quote(node, safe=""), "proxy") + endpoint.path()
-        query = endpoint.query(image=str(containers(pod)[0].get("image", "")), digest=pinned_digest(pod))
+        query = endpoint.query(
+            image=str(containers(pod)[0].get("image", "")),
+            digest=pinned_digest(pod),
+            program=reference_of(pod),
+        )
         try:
             timeout_s = self._limits.module_preload_ms / 1000
             async with await self._client.raw("POST", path, query=query, timeout_s=timeout_s) as response:

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
 from kube32.contract import CONSTANTS, text
+from kube32.formats._programs import reference_of
 from kube32.formats.luggage import Files
 from kube32.formats.objects import Obj
 from kube32.kubelet.inputs.config import ConfigError, ConfigSource
@@ -43,9 +44,15 @@ def inside(volume: object, path: str) -> PurePosixPath:
 
 
 class Projections:
-    """Reads what the volumes of one run of a container are to hold."""
+    """Reads what the volumes of one run of a container are to hold. `load_program` resolves a reference."""
 
-    def __init__(self, tokens: AccountTokens, node: NodeFacts) -> None:
+    def __init__(
+        self,
+        tokens: AccountTokens,
+        node: NodeFacts,
+        load_program: Callable[[str], Awaitable[bytes]] | None = None,
+    ) -> None:
+        self._load_program = load_program
         self._tokens = tokens
         self._node = node
 
@@ -90,7 +97,11 @@ class Projections:
         for item in wanted.get("items") or []:
             path = inside(volume["name"], str(item.get("path", "")))
             if ref := item.get("fieldRef"):
-                found[path] = field_value(pod, str(ref.get("fieldPath", "")), self._node).encode()
+                value = field_value(pod, str(ref.get("fieldPath", "")), self._node)
+                if self._load_program and value == reference_of(pod):
+                    found[path] = await self._load_program(value)
+                else:
+                    found[path] = value.encode()
             elif ref := item.get("resourceFieldRef"):
                 found[path] = resource_value(pod, ref, None, self._node).encode()
         return found

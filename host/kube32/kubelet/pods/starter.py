@@ -18,6 +18,7 @@ from kube32.formats.quantity import whole_quantity
 from kube32.formats.service_call import Caller, ServiceCall
 from kube32.kubelet.calls.calls import RunSettings
 from kube32.kubelet.calls.logs import ContainerLog
+from kube32.kubelet.inputs._programs import load_program
 from kube32.kubelet.inputs.config import ConfigError, ConfigSource, SavedSource, arguments, environment
 from kube32.kubelet.inputs.empty_dirs import EmptyDirs
 from kube32.kubelet.inputs.projections import Projections
@@ -174,7 +175,9 @@ class Starter:
             if "DEVICE_DRIVER" in services.env or context.claim.allocation.buses:
                 services.env.setdefault(hardware.NAMES.device_abi, str(hardware.HARDWARE_LIMITS.abi_level))
         services.args = arguments(container, services.env)
-        projections = Projections(context.tokens, node.facts)
+        projections = Projections(
+            context.tokens, node.facts, partial(load_program, node.client, context.directory)
+        )
         mounts, changing = await node.volumes.mounts(pod, container, source, projections, services.env)
         await self._share_quotas(module, mounts)
         words = node.volumes.last_words(pod, container)
