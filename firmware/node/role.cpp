@@ -63,6 +63,7 @@ Error forget_worker(Machine &machine, const std::string &folder) {
     platform::remove_folder(folder + std::string(cache_folder));
     if (platform::folder_entries(folder + "/pki").empty()) { // else it is a control plane's restored backup
         platform::remove_folder(folder + "/modules");
+        platform::remove_folder(folder + "/modules-programs");
     }
     Error error = machine.set("token", "");
     error = error ? std::move(error) : machine.set("api", "");

@@ -160,8 +160,8 @@ class Agent {
             place.most_idle = limits::tls_idle_connections;
             place.spare_needs_bytes = limits::memory_reserve_bytes;
             place.reuse_wait_ms = reuse_wait_ms;
-            place.connect_ms = limits::kubelet_connect_ms; // other requests wait for it
         }
+        place.connect_ms = limits::kubelet_connect_ms; // other requests wait for its slot
         api_.emplace(loop, place, credentials.token, names::agent_kubelet);
         kubelet_ =
             std::make_unique<kubelet::Kubelet>(loop, *api_, kubelet_options(options, credentials.proof));

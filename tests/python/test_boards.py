@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from kube32.cli.python.installing import SMALL_BOARD_PROGRAM_CHARS
-from kube32.python import program
+from kube32.cli.python.installing import PROGRAM_CHARS
+from kube32.python import archive, program
 from tests.conftest import SimCluster
 from tests.e2e.support import cardputer, tiny
 from tests.e2e.support.devkit import Devkit, devkit_program
@@ -61,10 +61,11 @@ def test_a_cardputer_runs_a_screen_app_beside_three_devices(tmp_path, reloads, c
     folder = tmp_path / "panel"
     source = Path(__file__).with_name("panel_app.py").read_text()
     assert len(source.splitlines()) >= 100
-    # Random data makes the program as large as deploy allows on this board.
-    padding = random.Random(1).randbytes(SMALL_BOARD_PROGRAM_CHARS * 3 // 4 - 1650)
-    write(folder, {"main.py": f"PADDING = {padding!r}\n{source}", "devices.yaml": DEVICES})
-    assert 0.9 < len(program.read(folder / "main.py").packed()) / SMALL_BOARD_PROGRAM_CHARS < 1
+    # A module that is never loaded makes the program as large as deploy allows.
+    padding = random.Random(1).randbytes(PROGRAM_CHARS * 3 // 4 - 2000)
+    main = f"def unused():\n    import padding\n{source}"
+    write(folder, {"main.py": main, "padding.py": f"DATA = {padding!r}", "devices.yaml": DEVICES})
+    assert 0.95 < len(archive.program(program.read(folder / "main.py").modules)) / PROGRAM_CHARS < 1
 
     def works(version):
         for text in (f"Panel {version}.", "air: 40.0 C", "lamp: off", "door: open"):
@@ -90,6 +91,7 @@ def test_a_cardputer_runs_a_screen_app_beside_three_devices(tmp_path, reloads, c
             board = cardputer.boot(cluster, "tiny", "--hardware", "cardputer", keeps=True)
             works(reloads)
             cluster.cli("board", "tiny", "wait", "text", "limit: 22 C")
+            assert int(cardputer.facts(cluster, "tiny", "HEAP")["leastFreeBytes"]) >= 8 << 10
 
 
 @pytest.mark.nightly

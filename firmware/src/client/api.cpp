@@ -1,6 +1,8 @@
 // Requests to the API server and what it answers.
 #include "kube32/client/api.hpp"
 
+#include "../net/work_ticket.hpp"
+
 #include "kube32/async/wait_for.hpp"
 #include "kube32/base/memory.hpp"
 #include "kube32/base/pod_pool.hpp"
@@ -22,12 +24,14 @@ namespace kube32::client {
 namespace {
 
 constexpr uint32_t answer_ms = 30000;
-// Each concurrent request needs a connection, and a TLS handshake costs more than dozens of requests.
-constexpr uint16_t queue_slots = 2;
-// Without a response for this long, the requests in the slots may hang, and the others stop waiting.
-constexpr uint32_t queue_stall_ms = 2000;
 constexpr uint32_t memory_wait_ms = 2000;
 constexpr uint32_t memory_poll_ms = 20;
+
+Answer unanswered() {
+    Answer none;
+    none.why = "the API server is not responding";
+    return none;
+}
 
 ErrorCause cause_of(const Answer &refusal) {
     const JsonView status = refusal.object == nullptr ? JsonView() : refusal.object->whole();
@@ -129,60 +133,30 @@ async::Task<bool> wait_for_room(async::Loop &loop, std::string &text, size_t mor
 }
 
 Api::Api(async::Loop &loop, net::Place place, std::string token, std::string_view agent)
-    : loop_(loop), client_(loop, std::move(place)), authorization_(token.empty() ? "" : "Bearer " + token),
-      agent_(agent) {}
-
-class Api::Pending {
-  public:
-    explicit Pending(Api &api) : api_(api), period_(api.period_) { api_.pending_now_++; }
-    Pending(const Pending &) = delete;
-    ~Pending() {
-        if (period_ == api_.period_) {
-            api_.pending_now_--;
-        } else if (uint16_t(period_ + 1) == api_.period_) {
-            api_.pending_before_--;
-        }
+    : writers(loop, limits::node_request_slots), loop_(loop), client_(loop, place),
+      authorization_(token.empty() ? "" : "Bearer " + token), agent_(agent),
+      requests_(loop, limits::node_request_slots), calls_(loop, limits::node_call_slots) {
+    if (place.reuse_wait_ms != 0) {
+        place.reuse_wait_ms = 0;
+        place.most_idle = 1;
+        lease_client_.emplace(loop, std::move(place));
     }
-
-  private:
-    Api &api_;
-    const uint16_t period_;
-};
-
-class Api::Slot {
-  public:
-    explicit Slot(Api &api) : api_(api) {
-        if (api_.slots_taken_++ == 0) {
-            api_.slot_freed_ms_ = api_.loop_.now_ms();
-        }
-    }
-    Slot(const Slot &) = delete;
-    ~Slot() {
-        // One that has overtaken hanging requests frees no slot.
-        api_.slots_taken_--;
-        if (api_.has_free_slot()) {
-            api_.slot_freed_ms_ = api_.loop_.now_ms();
-        }
-        api_.slot_freed_.set();
-    }
-
-  private:
-    Api &api_;
-};
-
-// A small board has only one slot: each request also comes back as a watch event, beside its response.
-bool Api::has_free_slot() const {
-    return slots_taken_ == 0 || (slots_taken_ < queue_slots && memory::has_free(memory::Work::prefers, 0));
 }
 
-bool Api::has_stalled_request() {
-    period_++;
-    return std::exchange(pending_before_, std::exchange(pending_now_, 0)) != 0;
+async::Task<void> Api::turn_of(async::Slot &writer) {
+    co_await writer.granted.wait();
+    co_await net::WorkTicket::yield_to_handshake(loop_);
+}
+
+// The Lease borrows an idle connection. Once it finds none, it opens one that no other request can take.
+net::Client &Api::client_for(Lane lane) {
+    const bool is_apart =
+        lane == Lane::lease && lease_client_ && (lease_client_->has_idle() || !client_.has_idle());
+    return is_apart ? *lease_client_ : client_;
 }
 
 async::Task<Result<net::Response>> Api::open(std::string_view method, std::string path, std::string_view type,
-                                             std::string body) {
-    const Pending pending(*this);
+                                             std::string body, Lane lane) {
     const std::string authorization = authorization_; // `use_token` may replace it while this request waits
     const net::Header headers[] = {
         {"User-Agent", agent_}, {"Accept", "application/json"}, {"Authorization", authorization}};
@@ -192,11 +166,16 @@ async::Task<Result<net::Response>> Api::open(std::string_view method, std::strin
     request.headers = std::span(headers).first(authorization_.empty() ? 2 : 3);
     request.type = type;
     request.body = body;
-    auto response = co_await client_.ask(request);
+    request.is_urgent = lane == Lane::lease;
+    request.response_ms =
+        lane == Lane::lease ? uint32_t(limits::node_lease_renew_ms) : uint32_t(limits::node_response_ms);
+    auto response = co_await client_for(lane).ask(request);
     co_return response;
 }
 
 async::Task<Result<net::Response>> Api::pass(net::Client::Request request, bool as_node) {
+    async::Slot slot(calls_);
+    co_await slot.granted.wait();
     std::vector<net::Header> headers(request.headers.begin(), request.headers.end());
     headers.push_back({"User-Agent", agent_});
     const std::string authorization = as_node ? authorization_ : std::string();
@@ -247,27 +226,22 @@ async::Task<Answer> Api::read(net::Response &response, bool is_kept) {
 }
 
 async::Task<Answer> Api::answer(std::string_view method, std::string path, std::string_view type,
-                                std::string body, bool is_kept, bool is_queued) {
+                                std::string body, bool is_kept, Lane lane) {
     if (body.empty() && method != "DELETE" && type.ends_with("json")) { // a checked JsonText has failed
         Answer none;
         none.why = text::statuses::no_memory_now.text;
         co_return none;
     }
-    while (is_queued && !has_free_slot()) {
-        const uint64_t now_ms = loop_.now_ms(), stalled_ms = slot_freed_ms_ + queue_stall_ms;
-        if (now_ms >= stalled_ms) {
-            break;
+    std::optional<async::Slot> slot;
+    if (lane == Lane::shared && !slot.emplace(requests_).granted.is_set()) {
+        const bool is_granted = co_await async::wait_for(loop_, slot->granted, answer_ms);
+        if (!is_granted) {
+            co_return unanswered();
         }
-        slot_freed_.clear();
-        co_await async::wait_for(loop_, slot_freed_, stalled_ms - now_ms);
-    }
-    std::optional<Slot> slot;
-    if (is_queued) {
-        slot.emplace(*this);
     }
     const auto whole = [](Api &api, std::string_view method_, std::string path_, std::string_view type_,
-                          std::string body_, bool is_kept_) -> async::Task<Answer> {
-        auto response = co_await api.open(method_, std::move(path_), type_, std::move(body_));
+                          std::string body_, bool is_kept_, Lane lane_) -> async::Task<Answer> {
+        auto response = co_await api.open(method_, std::move(path_), type_, std::move(body_), lane_);
         if (!response) {
             Answer none;
             none.why = response.error().text();
@@ -278,11 +252,9 @@ async::Task<Answer> Api::answer(std::string_view method, std::string path, std::
         co_return answer;
     };
     auto found = co_await async::within(
-        loop_, answer_ms, whole(*this, method, std::move(path), type, std::move(body), is_kept));
+        loop_, answer_ms, whole(*this, method, std::move(path), type, std::move(body), is_kept, lane));
     if (!found) {
-        Answer none;
-        none.why = "the API server is not responding";
-        co_return none;
+        co_return unanswered();
     }
     co_return std::move(*found);
 }

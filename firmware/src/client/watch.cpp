@@ -15,7 +15,7 @@ namespace kube32::client {
 namespace {
 
 constexpr uint32_t watch_retry_ms = 1000;
-constexpr uint32_t watch_retry_max_ms = 16000;
+constexpr uint32_t watch_retry_max_ms = 8000;
 // A watch whose bookmark is this late is dead. Other requests may not notice: they can get a new connection.
 constexpr uint64_t silence_ms = limits::watch_bookmark_ms + 10000;
 
@@ -117,7 +117,7 @@ async::Task<void> Watch::follow() {
     }
 }
 
-// A pod with a Python program is larger than an ordinary object. Growing in steps would split the heap's
+// A pod with code in an annotation is larger than an ordinary object. Growing in steps would split the heap's
 // largest free block, until the last step no longer fits.
 static void reserve_for_large_object(std::string &text, size_t more) {
     constexpr size_t capacity = 2 * memory::ordinary_text_bytes;

@@ -134,6 +134,16 @@ bool lacks_abi(const Value &node, const Value &pod) {
     return uses_legacy_abi(pod) && runs_firmware(node);
 }
 
+std::string_view stored_program(const Value &pod) {
+    const std::string_view value = annotation(pod, names::ann_python_code).str();
+    return value.starts_with(names::program_reference_prefix) ? value : "";
+}
+
+bool lacks_stored_programs(const Value &node, const Value &pod) {
+    return !stored_program(pod).empty() &&
+           annotation(node, names::ann_stored_programs).str() != node.str("status.nodeInfo.kubeletVersion");
+}
+
 bool offer_changed(const Value &old, const Value &now) {
     for (const char *path : {"metadata.uid", "metadata.labels", "metadata.annotations", "spec",
                              "status.allocatable", "status.capacity"}) {

@@ -121,6 +121,7 @@ class Container final : public Patient {
     std::shared_ptr<Log> log_;
     std::shared_ptr<Log> previous_log_;
     Config config_; // of the run
+    ProgramPtr program_;
     std::unique_ptr<Mounted> mounted_;
     std::shared_ptr<Run> run_; // who waits for it to freeze, or sends its state, keeps it
     size_t started_with_ = 0;  // its `module_source`

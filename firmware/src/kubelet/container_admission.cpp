@@ -65,7 +65,10 @@ Obstacle Container::memory_obstacle(const wasm::Module &module, std::optional<ui
     }
     reserved_bytes_ = plan.reserved_bytes;
     const uint64_t free = memory::pod_pool_free_bytes();
-    const uint64_t promised = node_.roster != nullptr ? node_.roster->promised_bytes(precedence()) : 0;
+    uint64_t promised = node_.roster != nullptr ? node_.roster->promised_bytes(precedence()) : 0;
+    if (node_.roster != nullptr && precedence() < Precedence::has_run) {
+        promised += node_.roster->object_charge();
+    }
     if (!memory::admits_pod(plan.reserved_bytes, free, promised)) {
         return lacks(free - std::min(free, promised), memory::charge_of(plan.reserved_bytes));
     }

@@ -93,7 +93,8 @@ async::Task<std::optional<Exit>> Container::start_until_running() {
         nudged_.clear();
         std::optional<Exit> exit;
         if (ModulePtr module = co_await load_module()) {
-            const Throttle::Ticket ticket = co_await node_.starts.enter(node_.loop);
+            const bool is_local = has_config_ || pod_.is_resumed_offline || pod_.is_driver();
+            const Throttle::Ticket ticket = co_await node_.starts.enter(node_.loop, is_local);
             exit = co_await start_run(std::move(module));
             is_charged_ = false;
         }
@@ -136,6 +137,9 @@ async::Task<ModulePtr> Container::load_module() {
         is_translating_ = precedence() != Precedence::none;
         module = co_await node_.modules.load(pod, own, obstacle, node_.facts.card);
         is_translating_ = false;
+    }
+    if (!obstacle) {
+        obstacle = co_await node_.modules.load_program(program_digest(*pod), program_);
     }
     if (!obstacle && record_.is_init && wasm::entry_point(*module).empty()) {
         obstacle = config_obstacle(words(text::statuses::init_stays, name()), true);
@@ -228,8 +232,8 @@ async::Task<std::optional<Exit>> Container::start_run(ModulePtr module) {
     // A pod that goes on has restarted as often as it had where it comes from.
     record_.restarts = std::max(record_.restarts, had.restarts);
     const uint32_t count = record_.restarts + uint32_t(has_run_);
-    // A pod with a stored spec has no snapshot that its new containerID must invalidate first.
-    is_lost_ = is_lost_ && !(pod_.is_resumed_offline && pod_.starts_from_spec());
+    // A driver, or a pod with a stored spec, has no snapshot that its new containerID must invalidate first.
+    is_lost_ = is_lost_ && !((pod_.is_resumed_offline || pod_.is_driver()) && pod_.starts_from_spec());
     if (is_lost_ && !failed) {
         const bool is_ours = co_await announce(digest, count);
         if (!is_ours) {
@@ -282,9 +286,12 @@ async::Task<std::optional<Exit>> Container::surround(Run &run, Unpacked &had, Ob
     Variables environment =
         co_await environment_of(pod, own, source, node_.facts, std::move(services), obstacle);
     pod_.add_hardware_variables(environment);
+    if (!obstacle) { // it may have changed since the start began
+        obstacle = co_await node_.modules.load_program(program_digest(*pod), program_);
+    }
     if (!obstacle) {
-        mounted_ =
-            co_await Mounted::make(pod, own, pod_.empty_dirs(), source, node_.facts, environment, obstacle);
+        mounted_ = co_await Mounted::make(pod, program_, own, pod_.empty_dirs(), source, node_.facts,
+                                          environment, obstacle);
     }
     if (!obstacle) {
         if (wasm::may_use_files(run.module())) {
@@ -308,11 +315,19 @@ async::Task<std::optional<Exit>> Container::surround(Run &run, Unpacked &had, Ob
 
 // Updates the mounted ConfigMaps, Secrets and fields periodically, and when the pod's annotations change.
 async::Task<void> Container::renew_files() {
-    while (true) {
-        co_await async::within(node_.loop, limits::volume_refresh_ms, until(nudged_));
+    for (bool lacks_program = false;;) {
+        co_await async::within(
+            node_.loop, lacks_program ? retry_most_ms : uint32_t(limits::volume_refresh_ms), until(nudged_));
         nudged_.clear();
+        const client::ObjectPtr pod = pod_.pod();
+        const Obstacle obstacle = co_await node_.modules.load_program(program_digest(*pod), program_);
+        lacks_program = bool(obstacle);
+        if (lacks_program) { // the old one keeps running
+            pod_.tell(part(), events::Failed, "Error: " + obstacle.message);
+            continue;
+        }
         ConfigSource source(node_.api, node_.tokens, pod_.space());
-        co_await mounted_->renew(pod_.pod(), source, node_.facts);
+        co_await mounted_->renew(pod, program_, source, node_.facts);
         for (auto &[volume, files] : source.given.files) {
             config_.files[volume] = std::move(files);
         }

@@ -93,7 +93,9 @@ async::Task<void> Endpoints::capacity(Request request) {
         }
     }
     put_limits(text);
-    put(text, "freeBytes", has_pool ? memory::pod_pool_free_bytes() : node_.free_bytes());
+    const uint64_t uncharged = memory::pod_pool_free_bytes();
+    put(text, "freeBytes",
+        has_pool ? uncharged - std::min(uncharged, roster_.object_charge()) : node_.free_bytes());
     if (has_pool) {
         put(text, "largestBytes", memory::largest_for_pod());
         put(text, "podOverheadBytes", limits::pod_pool_overhead_bytes);
@@ -116,6 +118,9 @@ async::Task<void> Endpoints::preload(Request request) {
     } else if (!is_sha256(digest)) {
         co_await refuse(request.exchange, "BadRequest", std::string(text::code::digest.text));
     } else {
+        const std::string reference = net::parameter(request.query, "program").value_or("");
+        ProgramPtr program; // if it is missing, the restore reports that
+        co_await node_.modules.load_program(program_digest(reference), program);
         const Obstacle obstacle = co_await node_.modules.preload(image, digest, node_.facts.card);
         const std::string_view reason = obstacle.kind == Obstacle::Kind::memory  ? "InsufficientStorage"
                                         : obstacle.kind == Obstacle::Kind::image ? "NotFound"

@@ -120,7 +120,10 @@ async::Task<void> Events::write() {
         const Event event = std::move(waiting_.front());
         waiting_.pop_front();
         for (int left = tries; left > 0; left--) {
+            async::Slot slot(api_.writers, false);
+            co_await api_.turn_of(slot);
             const client::Answer answer = co_await write_one(event);
+            slot.release();
             if (answer.ok() || answer.is_final()) {
                 break;
             }
@@ -156,7 +159,7 @@ async::Task<client::Answer> Events::write_one(const Event &event) {
         patch.put("lastTimestamp", time);
         patch.json.end_object();
         const std::string path = client::path_of("v1", space, "events", event_name(name, again.suffix));
-        client::Answer answer = co_await api_.tell("PATCH", path, client::patch_type, patch.take(), true);
+        client::Answer answer = co_await api_.tell("PATCH", path, client::patch_type, patch.take());
         if (!answer.is(404)) {
             again.count -= answer.ok() ? 0 : 1;
             written_.push_back(again);
@@ -200,7 +203,7 @@ async::Task<client::Answer> Events::write_one(const Event &event) {
     whole.json.number(uint64_t(1));
     whole.json.end_object();
     client::Answer answer = co_await api_.tell("POST", client::path_of("v1", space, "events", ""),
-                                               client::json_type, whole.take(), true);
+                                               client::json_type, whole.take());
     if (answer.ok()) {
         if (written_.size() >= most_remembered) {
             written_.erase(written_.begin());

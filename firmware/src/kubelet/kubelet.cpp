@@ -13,6 +13,7 @@
 
 #include "kube32/async/wait_for.hpp"
 #include "kube32/base/memory.hpp"
+#include "kube32/base/node_log.hpp"
 #include "kube32/base/pod_pool.hpp"
 #include "kube32/formats/strings.hpp"
 #include "kube32/generated/api_mqtt.hpp"
@@ -99,7 +100,11 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
         node_.is_safe_boot = options_.is_safe_boot;
         memory::set_last_resort(end_largest, this, promised_bytes);
         modules_.is_needed = [this](std::string_view digest) {
-            return PodWorker::resumes_with(options_.folder, digest);
+            const auto has_program = [digest](const PodPtr &pod) {
+                return program_digest(*pod->pod()) == digest;
+            };
+            return std::ranges::any_of(registry_.all(), has_program) ||
+                   PodWorker::resumes_with(options_.folder, digest);
         };
         if (options_.firmware != nullptr) {
             options_.firmware->listen([this] { has_changed_.set(); });
@@ -295,7 +300,8 @@ async::Task<void> Kubelet::State::send_event(std::string space, std::string uid,
         } else if (!local.empty()) {
             path += "?local=" + local;
         }
-        co_await api_.tell("POST", std::move(path), "application/octet-stream", std::move(payload));
+        co_await api_.tell("POST", std::move(path), "application/octet-stream", std::move(payload),
+                           client::Api::Lane::own);
     }
 }
 
@@ -342,10 +348,16 @@ async::Task<void> Kubelet::State::become_ready() {
 }
 
 async::Task<void> Kubelet::State::hand_in() {
+    bool is_reachable = true;
     for (const PodPtr &pod : registry_.all()) {
-        const bool is_saved = !pod->goes_on_elsewhere() || co_await pod->hand_in();
-        if (!is_saved) {
-            co_return; // the control plane is away
+        if (!pod->goes_on_elsewhere()) {
+            continue;
+        }
+        if (is_reachable) {
+            is_reachable = co_await pod->hand_in();
+        }
+        if (!pod->handed_in().is_set()) {
+            node_log::print(words(text::statuses::no_last_checkpoint, pod->space() + "/" + pod->name()));
         }
     }
 }

@@ -56,11 +56,12 @@ std::string Lease::object() const {
 async::Task<bool> Lease::write() {
     constexpr std::string_view group = "coordination.k8s.io/v1";
     const std::string lease = object();
-    client::Answer answer = co_await api_.tell(
-        "PUT", client::path_of(group, names::lease_namespace, "leases", node_), client::json_type, lease);
+    client::Answer answer =
+        co_await api_.tell("PUT", client::path_of(group, names::lease_namespace, "leases", node_),
+                           client::json_type, lease, client::Api::Lane::lease);
     if (answer.is(404)) {
         answer = co_await api_.tell("POST", client::path_of(group, names::lease_namespace, "leases", ""),
-                                    client::json_type, lease);
+                                    client::json_type, lease, client::Api::Lane::lease);
     }
     report(answer);
     co_return answer.ok();
@@ -78,7 +79,8 @@ void Lease::report(const client::Answer &answer) {
 
 async::Task<bool> Lease::renew() {
     const uint64_t sent_ms = platform::boot_ms();
-    const auto written = co_await async::within(loop_, limits::node_lease_renew_ms, write());
+    // The response has a shorter timeout. This one leaves time for a handshake with a slow peer.
+    const auto written = co_await async::within(loop_, limits::node_fence_ms, write());
     if (!written) {
         report(client::Answer());
     }
@@ -110,7 +112,10 @@ async::Task<void> Lease::keep() {
             listener_.recovered();
         }
         was_renewed = is_renewed;
-        co_await loop_.sleep(is_renewed ? uint32_t(limits::node_lease_renew_ms) : renewal_retry_ms);
+        // The period includes the wait for the response, so slow responses do not make the Lease stale.
+        const uint64_t period_ms = limits::node_lease_renew_ms;
+        co_await loop_.sleep(is_renewed ? uint32_t(period_ms - std::min(age_ms(), period_ms))
+                                        : renewal_retry_ms);
     }
 }
 

@@ -18,7 +18,8 @@ class Lease {
         virtual void stale(bool is_overdue) = 0;
         // The node is known to be alive.
         virtual void renewed() = 0;
-        // It is renewed after a failure, or while another request hangs. Older connections may be half-open.
+        // It is renewed after a failure, or after another request has timed out. Older connections may be
+        // half-open.
         virtual void recovered() = 0;
     };
     Lease(async::Loop &loop, client::Api &api, std::string node, Listener &listener)

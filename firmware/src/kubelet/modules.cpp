@@ -25,6 +25,10 @@ namespace {
 constexpr std::string_view ending = ".wasm";
 constexpr uint32_t preload_poll_ms = 100;
 
+std::string file_in(const std::string &folder, const std::string &digest) {
+    return folder + "/" + digest + std::string(ending);
+}
+
 Obstacle refused(std::string_view cause) {
     return config_obstacle(words(text::module_refusals::prefix, cause), true);
 }
@@ -72,13 +76,15 @@ ModulePtr Modules::find(const std::string &digest) {
 }
 
 std::string Modules::file_of(const std::string &digest) const {
-    return folder_ + "/" + digest + std::string(ending);
+    return file_in(folder_, digest);
 }
 
 // Into a file, piece by piece: it takes no more memory than one of them.
-async::Task<bool> Modules::receive(net::Response &response, std::string &digest, Obstacle &obstacle) {
+async::Task<bool> Modules::receive(net::Response &response, const std::string &folder, std::string &digest,
+                                   Obstacle &obstacle) {
     // A module never moves, so it is placed where its translated code fits behind it.
-    const uint64_t with_code = std::min<uint64_t>(response.head.body.length, limits::module_bytes) * 5 / 2;
+    const uint64_t length = std::min<uint64_t>(response.head.body.length, limits::module_bytes);
+    const uint64_t with_code = folder == folder_ ? length * 5 / 2 : length;
     if (platform::free_file_bytes() < with_code) {
         evict(0);
     }
@@ -119,7 +125,7 @@ async::Task<bool> Modules::receive(net::Response &response, std::string &digest,
         co_return false;
     }
     digest = found;
-    if (const Error error = is_shared_ ? Error() : file.keep(file_of(digest))) {
+    if (const Error error = is_shared_ ? Error() : file.keep(file_in(folder, digest))) {
         obstacle = missing(std::string(error.text()));
         evict(0);
         co_return false;
@@ -129,7 +135,8 @@ async::Task<bool> Modules::receive(net::Response &response, std::string &digest,
 }
 
 // Gets the module's file. A digest that is empty is filled in.
-async::Task<bool> Modules::fetch(std::string image, std::string &digest, Obstacle &obstacle) {
+async::Task<bool> Modules::fetch(std::string image, const std::string &folder, std::string &digest,
+                                 Obstacle &obstacle) {
     std::string path = client::path_of("kube32.io/v1", "", "modules", module_of(image));
     path += "/data";
     path += digest.empty() ? "" : "?digest=" + net::escaped(digest);
@@ -140,7 +147,7 @@ async::Task<bool> Modules::fetch(std::string image, std::string &digest, Obstacl
         co_return false;
     }
     if ((*response)->head.status == 200) {
-        const bool is_there = co_await receive(**response, digest, obstacle);
+        const bool is_there = co_await receive(**response, folder, digest, obstacle);
         co_return is_there;
     }
     const client::Answer answer = co_await api_.failure(**response);
@@ -153,6 +160,9 @@ async::Task<bool> Modules::fetch(std::string image, std::string &digest, Obstacl
 
 async::Task<std::string> Modules::why_missing(std::string image, std::string digest) {
     const std::string name = module_of(image);
+    if (name == names::program_module) {
+        co_return words(text::module_refusals::program_gone, digest);
+    }
     const client::Answer answer = co_await api_.get(client::path_of("kube32.io/v1", "", "modules", name));
     if (answer.is(404) && image.starts_with(names::image_stored)) {
         image.erase(0, names::image_stored.size());
@@ -239,6 +249,40 @@ async::Task<ModulePtr> Modules::obtain(const std::string &image, std::string &di
     co_return module;
 }
 
+async::Task<Obstacle> Modules::load_program(std::string digest, ProgramPtr &program) {
+    if (digest.empty()) {
+        program = nullptr;
+    }
+    if (digest.empty() || (program != nullptr && program->digest == digest)) {
+        co_return Obstacle();
+    }
+    const std::string folder = program_folder();
+    ProgramPtr found = open_program(file_in(folder, digest), digest);
+    Obstacle obstacle;
+    if (found == nullptr) {
+        const async::Turn::Taken turn = co_await turn_.take();
+        if (open_program(file_in(folder, digest), digest) == nullptr) { // else a replica has fetched it
+            evict_programs();
+            co_await fetch(std::string(names::program_module), folder, digest, obstacle);
+        }
+        found = open_program(file_in(folder, digest), digest);
+    }
+    if (found == nullptr) {
+        co_return missing(
+            words(text::statuses::program_missing, obstacle ? obstacle.message : "its file is unreadable"));
+    }
+    program = std::move(found);
+    co_return Obstacle();
+}
+
+void Modules::evict_programs() {
+    for (const platform::FolderEntry &entry : platform::folder_entries(program_folder())) {
+        if (!is_shared_ && !is_needed(before_first(entry.name, '.'))) {
+            platform::remove_file(program_folder() + "/" + entry.name);
+        }
+    }
+}
+
 async::Task<Obstacle> Modules::preload(std::string image, std::string digest, hardware::Card *card) {
     Obstacle obstacle;
     ModulePtr module = co_await obtain(image, digest, obstacle, card);
@@ -262,10 +306,10 @@ async::Task<ModulePtr> Modules::load(std::string image, std::string &digest, Obs
     loaded->file = platform::KeptFile(is_digest ? file_of(digest) : std::string());
     if (loaded->file.content().empty()) {
         const size_t before = platform::folder_entries(folder_).size();
-        bool is_there = co_await fetch(image, digest, obstacle);
+        bool is_there = co_await fetch(image, folder_, digest, obstacle);
         if (!is_there && platform::folder_entries(folder_).size() < before) { // others have made room for it
             obstacle = Obstacle();
-            is_there = co_await fetch(image, digest, obstacle);
+            is_there = co_await fetch(image, folder_, digest, obstacle);
         }
         if (!is_there) {
             co_return nullptr;
@@ -313,6 +357,9 @@ void Modules::evict(size_t most_kept, std::string_view spared) {
     if (is_shared_) {
         return;
     }
+    if (most_kept == 0) {
+        evict_programs();
+    }
     const auto all = platform::folder_entries(folder_);
     size_t left = all.size();
     for (const platform::FolderEntry &entry : all) {
@@ -326,9 +373,12 @@ void Modules::evict(size_t most_kept, std::string_view spared) {
 }
 
 bool Modules::make_room() {
-    const size_t before = platform::folder_entries(folder_).size();
+    const auto count = [this] {
+        return platform::folder_entries(folder_).size() + platform::folder_entries(program_folder()).size();
+    };
+    const size_t before = count();
     evict(0);
-    return platform::folder_entries(folder_).size() < before;
+    return count() < before;
 }
 
 void Modules::note(JsonView image, const std::string &digest) {

@@ -5,6 +5,7 @@
 #include "code_cache.hpp"
 #include "image_names.hpp"
 #include "obstacle.hpp"
+#include "program.hpp"
 
 #include "kube32/async/signal.hpp"
 #include "kube32/async/tasks.hpp"
@@ -31,12 +32,14 @@ class Modules {
                                 hardware::Card *card = nullptr);
     // Loads the module of a pod that is about to migrate here, and keeps it loaded for a while.
     async::Task<Obstacle> preload(std::string image, std::string digest, hardware::Card *card);
+    // Makes `program` the stored Python program with this digest, or nullptr if the digest is empty.
+    async::Task<Obstacle> load_program(std::string digest, ProgramPtr &program);
     // The Node's status.images: the largest first.
     std::string images() const;
     // Somebody found the flash full: the modules that no pod has go. False when there were none.
     bool make_room();
 
-    // Whether a module must stay in the store, although it is not loaded.
+    // Whether a module or program must stay in the store, although it is not loaded.
     std::function<bool(std::string_view digest)> is_needed = [](std::string_view) { return false; };
 
   private:
@@ -45,14 +48,19 @@ class Modules {
                                   hardware::Card *card);
     async::Task<void> keep_loaded(ModulePtr module);
     async::Task<ModulePtr> load(std::string image, std::string &digest, Obstacle &obstacle);
-    async::Task<bool> fetch(std::string image, std::string &digest, Obstacle &obstacle);
-    async::Task<bool> receive(net::Response &response, std::string &digest, Obstacle &obstacle);
+    async::Task<bool> fetch(std::string image, const std::string &folder, std::string &digest,
+                            Obstacle &obstacle);
+    async::Task<bool> receive(net::Response &response, const std::string &folder, std::string &digest,
+                              Obstacle &obstacle);
     async::Task<Error> translate(Loaded &into, const std::string &digest);
     async::Task<std::string> why_missing(std::string image, std::string digest);
     async::Task<Obstacle> pin(client::ObjectPtr pod, std::string annotation, std::string digest);
     ModulePtr find(const std::string &digest);
     std::string file_of(const std::string &digest) const;
     void evict(size_t most_kept, std::string_view spared = {});
+    // Programs have their own, so that they do not displace cached modules.
+    std::string program_folder() const { return is_shared_ ? folder_ : folder_ + "-programs"; }
+    void evict_programs();
     void note(JsonView image, const std::string &digest);
 
     async::Loop &loop_;

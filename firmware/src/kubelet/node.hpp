@@ -35,7 +35,6 @@ struct Node {
     uint32_t max_pods = 0;
     bool is_safe_boot = false;
     Throttle starts = {};
-    Throttle status_writes = {};
 };
 
 } // namespace kube32::kubelet

@@ -33,7 +33,8 @@ NodeNow NodeReporter::now() const {
 // Patches the status if it has changed here, if the Node has changed on the server, or after the idle time.
 // A Node takes about 2 KB, so it is released before the next request.
 async::Task<bool> NodeReporter::report() {
-    const Throttle::Ticket ticket = co_await node_.status_writes.enter(node_.loop);
+    async::Slot slot(node_.api.writers);
+    co_await node_.api.turn_of(slot);
     const std::string path = client::path_of("v1", "", "nodes", options_.name);
     client::Answer answer = co_await node_.api.get(path);
     const bool is_new = answer.is(404);
@@ -88,6 +89,7 @@ async::Task<bool> NodeReporter::report() {
     if (answer.ok()) {
         registered.set();
     }
+    slot.release(); // a scan may wait for its bus
     if (answer.ok() && labels != nullptr) {
         std::string patch = co_await options_.hardware->discover(labels->whole());
         if (!patch.empty()) { // the next scan repeats it if it fails

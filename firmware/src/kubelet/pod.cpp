@@ -3,6 +3,7 @@
 
 #include "words.hpp"
 
+#include "kube32/async/wait_for.hpp"
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
@@ -353,7 +354,8 @@ async::Task<void> PodWorker::write_status() {
     uint32_t pause_ms = pod_retry_first_ms;
     while (is_changed_ && !is_silent_) {
         {
-            const Throttle::Ticket ticket = co_await node_.status_writes.enter(node_.loop);
+            async::Slot slot(node_.api.writers);
+            co_await node_.api.turn_of(slot);
             if (is_silent_) {
                 break;
             }
@@ -407,7 +409,7 @@ async::Task<PodWorker::Written> PodWorker::send_status() {
     if (is_shared) {
         answer = co_await node_.api.patch(path, std::move(patch));
     } else {
-        answer = co_await node_.api.tell("PATCH", path, client::patch_type, std::move(patch), true);
+        answer = co_await node_.api.tell("PATCH", path, client::patch_type, std::move(patch));
     }
     if (answer.ok()) {
         sent_ = digest;
@@ -539,14 +541,19 @@ async::Task<bool> PodWorker::hand_in() {
     const std::shared_ptr<Run> kept = containers_.front()->kept_run();
     const bool is_frozen = co_await kept->freeze(Run::move, limits::pod_freeze_timeout_ms);
     if (!is_frozen) {
-        co_return true; // its last periodic checkpoint has to do
+        co_return true;
     }
     refresh();
-    co_await async::within(node_.loop, last_write_ms,
-                           send_status()); // a pod that is saved writes no more by itself
-    const auto wait = [](async::Signal &signal) -> async::Task<void> { co_await signal.wait(); };
-    const bool is_saved = co_await async::within(node_.loop, limits::last_checkpoint_ms, wait(handed_in_));
-    co_return is_saved;
+    const uint64_t began_ms = node_.loop.now_ms();
+    // A pod that is saved writes no more by itself.
+    const auto written = co_await async::within(node_.loop, limits::node_response_ms, send_status());
+    if (written) { // the control plane takes several steps, each about as slow as that write
+        constexpr uint64_t steps = 6;
+        const uint64_t step_ms = written == Written::yes ? node_.loop.now_ms() - began_ms : 0;
+        co_await async::wait_for(node_.loop, handed_in_, limits::last_checkpoint_ms + steps * step_ms);
+    }
+    co_await async::within(node_.loop, limits::snapshot_read_stall_ms, turn.take()); // a transfer in progress
+    co_return handed_in_.is_set() || written.value_or(Written::again) != Written::again;
 }
 
 } // namespace kube32::kubelet

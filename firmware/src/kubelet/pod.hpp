@@ -53,6 +53,7 @@ class PodWorker {
     // Whether it counts towards the node's limit of pods.
     bool holds_slot() const { return !needs_slot_ && !is_away && !is_finished(); }
     bool is_subscribed(std::string_view topic) const;
+    bool is_driver() const { return (*(*pod_)["metadata"]["ownerReferences"].begin())["kind"].is("Device"); }
 
     void start();
     // A newer object of the pod.
@@ -99,7 +100,8 @@ class PodWorker {
     async::Task<std::string> keep();
     // Whether the control plane restores the pod elsewhere when the node is lost.
     bool goes_on_elsewhere() const;
-    // Freezes the pod, says so, and waits until the control plane has its snapshot; whether it has.
+    // Freezes the pod, says so, and waits until the control plane has its snapshot. False: the control plane
+    // does not respond.
     async::Task<bool> hand_in();
     async::Signal &handed_in() { return handed_in_; }
     // The pod that was held when the node stopped, if its folder says so.

@@ -1,11 +1,14 @@
 // What pods publish. The node delivers an event to its own subscribers at once, and the control plane to the
 // others. Each subscriber gets an event at most once, in the order of its publisher.
+// Behind a slow control plane, a Device's waiting readings collapse into the newest.
 #pragma once
 
 #include "log.hpp"
 
+#include "kube32/async/slots.hpp"
 #include "kube32/async/tasks.hpp"
 #include "kube32/base/bytes.hpp"
+#include "kube32/generated/limits.hpp"
 
 #include <functional>
 #include <list>
@@ -30,12 +33,12 @@ struct EventRoutes {
         deliver = {};
 };
 
+class Publishers;
+
 // The events of one pod that wait. It lives until they are sent, also when the pod has ended.
 class Publisher final : public async::Waiter, public std::enable_shared_from_this<Publisher> {
   public:
-    // `sending`: the node's tasks that send.
-    Publisher(async::Loop &loop, async::Tasks &sending, const EventRoutes &routes, std::string space,
-              std::string uid);
+    Publisher(Publishers &node, std::string space, std::string uid);
     const std::string &space() const { return space_; }
     const std::string &uid() const { return uid_; }
     // The pod came back from a migration under another uid.
@@ -54,23 +57,30 @@ class Publisher final : public async::Waiter, public std::enable_shared_from_thi
     struct Event {
         std::string topic;
         std::string payload;
-        std::string local = {}; // the result of `deliver`
+        uint32_t shape; // of a Device's report; else 0
+        uint32_t published_ms;
+        bool is_urgent; // it is not just a further reading
         bool is_routed = false;
+        std::string local = {}; // the result of `deliver`
     };
     bool is_stalled() const;
+    bool is_behind() const;
+    bool can_collapse(uint32_t shape) const;
+    bool is_full(size_t payload_bytes) const;
     void route();
     static async::Task<void> send_all(std::shared_ptr<Publisher> self);
     void wake();
 
-    async::Loop &loop_;
-    async::Tasks &sending_;
-    const EventRoutes &routes_;
+    Publishers &node_;
     const std::string space_;
     std::string uid_;
     Bucket bucket_;
-    std::list<Event> events_; // the first one is being sent, unless the publisher is idle
+    std::list<Event> events_;
+    std::unique_ptr<async::Slot> slot_;
     async::Signal idle_;
-    uint32_t posted_ms_ = 0; // when the first event was sent; it may wrap
+    uint32_t posted_ms_ = 0; // when the first event began to wait for its slot; it may wrap
+    uint32_t last_shape_ = 0;
+    bool is_posting_ = false; // the first event
     bool is_held_ = false;
 };
 using PublisherPtr = std::shared_ptr<Publisher>;
@@ -79,12 +89,14 @@ using PublisherPtr = std::shared_ptr<Publisher>;
 class Publishers {
   public:
     Publishers(async::Loop &loop, EventRoutes routes)
-        : loop_(loop), routes_(std::move(routes)), sending_(loop) {}
+        : loop_(loop), routes_(std::move(routes)), slots_(loop, limits::node_publish_slots), sending_(loop) {}
     PublisherPtr of(const std::string &space, const std::string &uid);
 
   private:
+    friend class Publisher;
     async::Loop &loop_;
     const EventRoutes routes_;
+    async::Slots slots_;
     async::Tasks sending_;
     async::Waiters all_; // each leaves when it is destroyed
 };

@@ -3,6 +3,8 @@
 
 #include "words.hpp"
 
+#include "kube32/async/wait_for.hpp"
+#include "kube32/base/memory.hpp"
 #include "kube32/base/node_log.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/platform/files.hpp"
@@ -35,7 +37,20 @@ void Roster::expect_containers(size_t more) const {
     for (const PodPtr &pod : registry_.all()) {
         more += pod->is_finished() || pod->waits_for_memory() ? 0 : pod->containers().size();
     }
-    memory::expect_containers(more);
+    memory::expect_containers(more + size_t(object_charge() / limits::pod_pool_overhead_bytes));
+}
+
+// One object at a time is received, and is then held twice more: as text, and parsed.
+uint64_t Roster::object_charge() const {
+    uint64_t at_rest = 0;
+    uint64_t largest = 0;
+    for (const PodPtr &pod : registry_.all()) {
+        const uint64_t excess =
+            std::max(pod->pod()->text_bytes(), memory::ordinary_text_bytes) - memory::ordinary_text_bytes;
+        at_rest += excess;
+        largest = std::max(largest, excess);
+    }
+    return std::max<uint64_t>(at_rest + 2 * largest, limits::node_object_bytes) - limits::node_object_bytes;
 }
 
 PodPtr Roster::make_pod(const client::ObjectPtr &object) const {
@@ -44,6 +59,9 @@ PodPtr Roster::make_pod(const client::ObjectPtr &object) const {
 }
 
 void Roster::resume() {
+    if (std::exchange(has_resumed_, true)) {
+        return;
+    }
     for (const client::ObjectPtr &object : PodWorker::resumable_in(node_.folder, node_.facts.name)) {
         const PodPtr pod = make_pod(object);
         pod->was_saved = pod->is_resumable();
@@ -62,6 +80,15 @@ void Roster::resume() {
 void Roster::begin() {
     watching_.spawn(watch_.run());
     tasks_.spawn(look_at_held());
+    tasks_.spawn(resume_unless_listed());
+}
+
+// A control plane that stalls right after the join must not keep the node's outputs and rules from starting.
+async::Task<void> Roster::resume_unless_listed() {
+    const bool is_listed = co_await async::wait_for(node_.loop, known, limits::node_offline_start_ms);
+    if (!is_listed && !node_.is_safe_boot && !is_keeping_ && registry_.all().empty()) {
+        resume();
+    }
 }
 
 void Roster::renew() {

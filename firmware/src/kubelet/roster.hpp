@@ -14,11 +14,13 @@ class Roster final : public client::Watcher {
   public:
     Roster(Node &node, Registry &registry);
 
-    // Starts the pods that need no control plane, before `begin`.
+    // Starts the pods that need no control plane. Only the first call has an effect.
     void resume();
     // What is held of the pod budget for containers of a higher precedence that have yet to start.
     uint64_t promised_bytes(Container::Precedence above) const;
-    // Whether such a container is loading its module.
+    // What the pod budget is charged for Pod objects above the ordinary size.
+    uint64_t object_charge() const;
+    // Whether a container with a precedence is loading its module.
     bool is_translating() const;
     // Tells the pod pool how many containers run or are starting, and `more`.
     void expect_containers(size_t more) const;
@@ -44,6 +46,7 @@ class Roster final : public client::Watcher {
     void changed(const client::ObjectPtr &before, const client::ObjectPtr &now) override;
     void listed() override;
 
+    async::Task<void> resume_unless_listed();
     void sort_leftovers();
     void tell_discarded(std::string_view pod) const;
     PodPtr make_pod(const client::ObjectPtr &object) const;
@@ -63,6 +66,7 @@ class Roster final : public client::Watcher {
     client::Watch watch_;
     std::set<PodPtr> leaving_;
     bool is_keeping_ = false;
+    bool has_resumed_ = false;
     async::Tasks tasks_;
     async::Tasks watching_;
 };

@@ -1,6 +1,5 @@
-// Lets pods take turns with a step whose buffers are large, while the heap is short.
-//
-// After a boot, all pods start and report their status at once. Together that would exhaust a small board.
+// Lets pods take turns to start while the heap is short. All starts of a boot together would exhaust a small
+// board.
 #pragma once
 
 #include "kube32/async/loop.hpp"
@@ -26,7 +25,8 @@ class Throttle {
         Throttle *throttle_;
     };
 
-    async::Task<Ticket> enter(async::Loop &loop);
+    // `is_local`: the start can do without the control plane, so it may overtake any that wait for it.
+    async::Task<Ticket> enter(async::Loop &loop, bool is_local);
 
   private:
     uint32_t inside_ = 0;

@@ -126,11 +126,12 @@ wasm::Volume *Mounted::keep(std::unique_ptr<wasm::Volume> volume) {
     return volumes_.back().get();
 }
 
-async::Task<std::unique_ptr<Mounted>> Mounted::make(client::ObjectPtr pod, JsonView container,
-                                                    EmptyDirs &empty_dirs, ConfigSource &source,
-                                                    NodeFacts node, const Variables &environment,
-                                                    Obstacle &obstacle) {
+async::Task<std::unique_ptr<Mounted>> Mounted::make(client::ObjectPtr pod, ProgramPtr program,
+                                                    JsonView container, EmptyDirs &empty_dirs,
+                                                    ConfigSource &source, NodeFacts node,
+                                                    const Variables &environment, Obstacle &obstacle) {
     auto made = std::make_unique<Mounted>();
+    made->program_ = std::move(program);
     for (const JsonView mount : container["volumeMounts"]) {
         const std::string name = mount["name"].text();
         JsonView volume;
@@ -201,8 +202,9 @@ async::Task<void> Mounted::mount(client::ObjectPtr pod, JsonView mount, JsonView
         if (obstacle) {
             co_return;
         }
-        auto made = std::make_unique<wasm::MemoryVolume>();
-        fill(*made, files);
+        auto made = std::make_unique<GivenVolume>();
+        made->program = program_;
+        fill(made->files, files);
         if (below.empty()) {
             projected_.push_back({name, made.get(), files.size()});
         }
@@ -238,7 +240,9 @@ async::Task<void> Mounted::mount(client::ObjectPtr pod, JsonView mount, JsonView
     mounts_.push_back({mount["mountPath"].text(), whole, is_given || mount["readOnly"].is("true")});
 }
 
-async::Task<void> Mounted::renew(client::ObjectPtr pod, ConfigSource &source, NodeFacts node) {
+async::Task<void> Mounted::renew(client::ObjectPtr pod, ProgramPtr program, ConfigSource &source,
+                                 NodeFacts node) {
+    program_ = std::move(program);
     for (Projected &projected : projected_) {
         for (const JsonView volume : (*pod)["spec"]["volumes"]) {
             if (!volume["name"].is(projected.name)) {
@@ -246,9 +250,12 @@ async::Task<void> Mounted::renew(client::ObjectPtr pod, ConfigSource &source, No
             }
             Obstacle obstacle;
             const Files files = co_await files_of(pod, projected.name, volume, source, node, obstacle);
-            if (!obstacle &&
-                (files.size() != projected.file_count || !has_contents(*projected.volume, files))) {
-                fill(*projected.volume, files);
+            if (obstacle) {
+                continue;
+            }
+            projected.volume->program = program_;
+            if (files.size() != projected.file_count || !has_contents(projected.volume->files, files)) {
+                fill(projected.volume->files, files);
                 projected.file_count = files.size();
             }
         }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "config.hpp"
+#include "program.hpp"
 
 #include "kube32/wasm/memory_volume.hpp"
 
@@ -22,10 +23,10 @@ EmptyDirs empty_dirs_of(const client::Object &pod);
 class Mounted {
   public:
     // Mounts what the container asks for. `obstacle` names the volume that cannot be had.
-    static async::Task<std::unique_ptr<Mounted>> make(client::ObjectPtr pod, JsonView container,
-                                                      EmptyDirs &empty_dirs, ConfigSource &source,
-                                                      NodeFacts node, const Variables &environment,
-                                                      Obstacle &obstacle);
+    static async::Task<std::unique_ptr<Mounted>> make(client::ObjectPtr pod, ProgramPtr program,
+                                                      JsonView container, EmptyDirs &empty_dirs,
+                                                      ConfigSource &source, NodeFacts node,
+                                                      const Variables &environment, Obstacle &obstacle);
 
     // Adds the file terminationMessagePath.
     void add_last_words(JsonView container);
@@ -34,7 +35,7 @@ class Mounted {
     // Whether something of it may change while the container runs.
     bool can_change() const { return !projected_.empty(); }
     // Looks at ConfigMaps, Secrets and the pod again. What cannot be read now stays as it is.
-    async::Task<void> renew(client::ObjectPtr pod, ConfigSource &source, NodeFacts node);
+    async::Task<void> renew(client::ObjectPtr pod, ProgramPtr program, ConfigSource &source, NodeFacts node);
     // What the container has written to its file terminationMessagePath.
     std::string last_words();
 
@@ -42,7 +43,7 @@ class Mounted {
     // A volume whose files are given to the pod. A mount with a subPath keeps what it has.
     struct Projected {
         std::string name;
-        wasm::MemoryVolume *volume;
+        GivenVolume *volume;
         size_t file_count;
     };
     wasm::Volume *keep(std::unique_ptr<wasm::Volume> volume);
@@ -50,6 +51,7 @@ class Mounted {
                             ConfigSource &source, NodeFacts node, const Variables &environment,
                             Obstacle &obstacle);
 
+    ProgramPtr program_;
     std::vector<wasm::Mount> mounts_;
     std::vector<std::unique_ptr<wasm::Volume>> volumes_;
     std::vector<Projected> projected_;

@@ -5,6 +5,7 @@
 
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/limits.hpp"
+#include "kube32/generated/messages_migration.hpp"
 
 #include <array>
 
@@ -74,7 +75,7 @@ void Client::renew() {
 
 // A second idle TLS session only saves a handshake, and its memory may decide whether a pod starts.
 void Client::close_spare_if_short() {
-    if (place_.spare_needs_bytes != 0 && idle_.size() > 1 &&
+    if (place_.spare_needs_bytes != 0 && idle_.size() > 1 && loop_.now_ms() >= spare_until_ms_ &&
         !memory::has_free(memory::Work::queues, place_.spare_needs_bytes)) {
         idle_.erase(idle_.begin(), idle_.end() - 1);
     }
@@ -122,20 +123,30 @@ std::unique_ptr<Response::Connection> Client::take_idle() {
 }
 
 async::Task<Result<std::unique_ptr<Response::Connection>>> Client::reuse_or_connect() {
+    async::Waiter place;
+    in_line_.add(place);
     const async::Turn::Taken turn = co_await connecting_.take();
     const auto wait = [](async::Signal &signal) -> async::Task<void> { co_await signal.wait(); };
-    // A further connection would take what others need. The longest wait still lets a Lease renewal succeed.
+    // A further connection would take what others need. The busy ones may be streams, so the wait ends.
     const uint32_t factor = memory::has_free(memory::Work::grows, limits::tls_handshake_bytes)    ? 1
                             : memory::has_free(memory::Work::queues, limits::tls_handshake_bytes) ? 4
                                                                                                   : 12;
-    const uint64_t until_ms = loop_.now_ms() + uint64_t(place_.reuse_wait_ms) * factor;
+    uint64_t until_ms = loop_.now_ms() + uint64_t(place_.reuse_wait_ms) * factor;
     for (uint64_t now_ms; idle_.empty() && (now_ms = loop_.now_ms()) < until_ms;) {
         has_idle_.clear();
         co_await async::within(loop_, until_ms - now_ms, wait(has_idle_));
+        // A request with a timeout will release its connection, or its memory.
+        if (!timed_.empty() && !memory::has_free(memory::Work::grows, limits::tls_handshake_bytes)) {
+            until_ms = loop_.now_ms() + place_.reuse_wait_ms;
+        }
     }
     if (auto connection = take_idle()) {
         co_return std::move(connection);
     }
+    place.leave();
+    // While the server is slow, the next handshake would take more memory than the idle session.
+    constexpr uint64_t spare_ms = 60000;
+    spare_until_ms_ = loop_.now_ms() + spare_ms;
     auto made = co_await connect();
     co_return made;
 }
@@ -198,8 +209,14 @@ async::Task<Client::Sent> Client::send(Response::Connection &connection, const R
     co_return sent ? Sent::whole : Sent::refused;
 }
 
-async::Task<bool> Client::receive(Response::Connection &connection, const Request &request,
-                                  ResponseHead &head) {
+// Sends the request and reads the head of its response. False: none has come.
+async::Task<bool> Client::exchange(Response::Connection &connection, const Request &request,
+                                   ResponseHead &head) {
+    const Sent sent = co_await send(connection, request);
+    // A server that refuses a body may have said why before it closed the connection.
+    if (sent == Sent::source_failed || (sent == Sent::refused && connection.stream->is_quiet())) {
+        co_return false;
+    }
     do {
         async::Task<Reader::Found> reading = place_.is_outside
                                                  ? connection.reader.lenient_head(connection.head)
@@ -211,16 +228,18 @@ async::Task<bool> Client::receive(Response::Connection &connection, const Reques
         }
     } while (head.status < 200);
     connection.reader.begin_body(head.body);
+    head.keep = head.keep && sent == Sent::whole;
     co_return true;
 }
 
 async::Task<Result<Response>> Client::ask(Request request) {
     while (true) {
         WorkTicket ticket;
-        if (!ticket.take(loop_, WorkTicket::request_bytes)) {
+        if (!request.is_urgent && !ticket.take(loop_, WorkTicket::request_bytes)) {
             co_await ticket.wait(loop_);
         }
-        std::unique_ptr<Response::Connection> connection = take_idle();
+        std::unique_ptr<Response::Connection> connection =
+            in_line_.empty() || request.is_urgent ? take_idle() : nullptr;
         if (!connection) {
             ticket.release(); // a handshake takes its own
             auto connecting = place_.reuse_wait_ms != 0 ? reuse_or_connect() : connect();
@@ -229,7 +248,7 @@ async::Task<Result<Response>> Client::ask(Request request) {
                 co_return made.take_error();
             }
             connection = std::move(*made);
-            if (!ticket.take(loop_, WorkTicket::request_bytes)) {
+            if (!request.is_urgent && !ticket.take(loop_, WorkTicket::request_bytes)) {
                 co_await ticket.wait(loop_);
             }
         }
@@ -237,13 +256,18 @@ async::Task<Result<Response>> Client::ask(Request request) {
         Response response(*this, std::move(connection));
         // If this task is cancelled before the head arrives, the next request must not get that answer.
         response.head.keep = false;
-        const Sent sent = co_await send(*response.connection_, request);
-        // A server that refuses a body may have said why before it closed the connection.
-        const bool may_answer =
-            sent == Sent::whole || (sent == Sent::refused && !response.connection_->stream->is_quiet());
-        const bool answered = may_answer && co_await receive(*response.connection_, request, response.head);
-        if (answered) {
-            response.head.keep = response.head.keep && sent == Sent::whole;
+        async::Waiter timed;
+        if (request.response_ms != 0) {
+            timed_.add(timed);
+        }
+        const auto answered =
+            co_await async::within(loop_, request.response_ms != 0 ? request.response_ms : UINT32_MAX,
+                                   exchange(*response.connection_, request, response.head));
+        if (!answered) {
+            has_timed_out_ = true;
+            co_return Error::of(ErrorKind::cut, text::migration::no_answer);
+        }
+        if (*answered) {
             co_return response;
         }
         response.connection_.reset();

@@ -217,9 +217,19 @@ struct Tls::Context {
             context.is_broken |= code == MBEDTLS_ERR_SSL_INTERNAL_ERROR;
             return context.is_broken ? MBEDTLS_ERR_SSL_CONN_EOF : code;
         });
+        if (!is_header && context.records.body_left() == 0 && context.is_abandoned_hello()) {
+            return MBEDTLS_ERR_SSL_CONN_EOF;
+        }
         const size_t announced = is_header ? context.records.body_left() : 0;
         return announced == 0 || context.receive_buffer.acquire(announced) ? delivered
                                                                            : MBEDTLS_ERR_SSL_ALLOC_FAILED;
+    }
+    // Call it after each record. A client may give up while it waits for the handshake gate. Computing its
+    // handshake would make the next one give up too, without end.
+    bool is_abandoned_hello() {
+        char byte;
+        return !std::exchange(has_record, true) && state->is_server && has_small_records() &&
+               recv(socket.number(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0;
     }
     static int result(ssize_t size, int wait) {
         const bool blocked = errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR;
@@ -234,6 +244,7 @@ struct Tls::Context {
     RecordBuffer receive_buffer, send_buffer;
     size_t received = 0; // bytes
     int step_result = 0;
+    bool has_record = false;
     bool is_broken = false; // by a socket error, which mbedTLS takes for the end of the stream
 };
 
@@ -258,8 +269,9 @@ class Tls::Session final : public Stream {
             co_await ticket.wait(loop_);
         }
         // One that runs out of memory is wasted, and starves the others meanwhile.
+        const auto work = has_small_records() ? memory::Work::queues : memory::Work::keeps;
         for (uint32_t waited_ms = 0;
-             waited_ms < heap_wait_ms && !memory::has_free(memory::Work::keeps, limits::tls_handshake_bytes);
+             waited_ms < heap_wait_ms && !memory::has_free(work, limits::tls_handshake_bytes);
              waited_ms += heap_poll_ms) {
             co_await loop_.sleep(heap_poll_ms);
         }

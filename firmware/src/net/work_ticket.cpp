@@ -7,10 +7,8 @@ namespace kube32::net {
 
 namespace {
 
-// Work that lasts longer has allocated what it needs, and may be waiting for other work.
+// Work that lasts longer has allocated what it needs, so the free heap accounts for it.
 constexpr uint64_t claim_ms = 1000;
-// Well below the timeouts of requests and of a Lease renewal.
-constexpr uint64_t longest_line_ms = 3000;
 constexpr uint32_t line_poll_ms = 5;
 
 // In the order of arrival. Such a board has one loop.
@@ -46,11 +44,9 @@ bool WorkTicket::try_begin(uint64_t now_ms) {
 }
 
 async::Task<void> WorkTicket::wait(async::Loop &loop) {
-    const uint64_t until_ms = loop.now_ms() + longest_line_ms;
-    while (!try_begin(loop.now_ms()) && loop.now_ms() < until_ms) {
+    while (!try_begin(loop.now_ms())) {
         co_await loop.sleep(line_poll_ms);
     }
-    claims_until_ms_ = loop.now_ms() + claim_ms;
 }
 
 async::Task<void> WorkTicket::yield_to_others(async::Loop &loop, uint32_t most_ms) {
@@ -62,6 +58,20 @@ async::Task<void> WorkTicket::yield_to_others(async::Loop &loop, uint32_t most_m
             is_busy = is_busy || claims_until_ms == 0 || now_ms < claims_until_ms;
         });
         if (!is_busy) {
+            break;
+        }
+        co_await loop.sleep(line_poll_ms);
+    }
+}
+
+async::Task<void> WorkTicket::yield_to_handshake(async::Loop &loop) {
+    // One that takes longer has timed out, so a series of them starves nobody.
+    for (const uint64_t until_ms = loop.now_ms() + limits::api_handshake_ms; loop.now_ms() < until_ms;) {
+        bool has_handshake = false;
+        tickets.each([&has_handshake](async::Waiter &entry) {
+            has_handshake = has_handshake || static_cast<const WorkTicket &>(entry).bytes_ > request_bytes;
+        });
+        if (!has_handshake || memory::has_free(memory::Work::grows, 2 * request_bytes)) {
             break;
         }
         co_await loop.sleep(line_poll_ms);

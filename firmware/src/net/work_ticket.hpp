@@ -1,4 +1,5 @@
-// Bounds the requests and handshakes that a board without PSRAM has in flight (docs/internals/memory.md).
+// Staggers the requests and handshakes of a board without PSRAM. Slots and connections bound their number
+// (docs/internals/memory.md).
 //
 // A check of the free heap alone would admit many at once, because each allocates only later. So each claims
 // what it will need, and waits in line until that fits beside the claims of others.
@@ -22,6 +23,8 @@ class WorkTicket final : async::Waiter {
     // For bulk work between two steps that block the loop: waits until the line is idle, for at most
     // `most_ms`.
     static async::Task<void> yield_to_others(async::Loop &loop, uint32_t most_ms);
+    // For work with large buffers that can wait: while the heap is short, it lets a handshake finish first.
+    static async::Task<void> yield_to_handshake(async::Loop &loop);
 
   private:
     bool try_begin(uint64_t now_ms);

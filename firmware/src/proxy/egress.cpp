@@ -1,4 +1,4 @@
-// Requests to /apis/kube32.io/v1/egress. Each has a connection to itself, so none delays the Lease.
+// Requests to /apis/kube32.io/v1/egress.
 #include "kube32/proxy/egress.hpp"
 
 #include "kube32/base/memory.hpp"

@@ -6,6 +6,7 @@
 import os
 import random
 import signal
+import time
 from collections import Counter
 from contextlib import ExitStack, closing
 
@@ -20,6 +21,7 @@ from tests.e2e.support.cardputer import cardputer, facts, provision
 from tests.e2e.support.desk import CORE, DEVICES, Desk
 from tests.e2e.support.flash_board import PODS, Board, followed_log
 from tests.e2e.support.large_modules import large
+from tests.e2e.support.pausing import pausing
 
 DEPLOYS = int(os.environ.get("KUBE32_FULL_DEPLOYS", "8"))
 SEED = int(os.environ.get("KUBE32_FULL_SEED", "1"))
@@ -60,9 +62,9 @@ class FullBoard(Board):
         charge = reserved_bytes(memory_bytes, None) + pool_overhead(LIMITS)
         return charge <= self.capacity()["freeBytes"]
 
-    def add_device(self, driver):
+    def add_device(self, driver, **spec):
         self.desk.wait(
-            self.desk.create(driver, driver=driver, **WIRING[driver]), lambda report: report.get("ok")
+            self.desk.create(driver, driver=driver, **WIRING[driver], **spec), lambda report: report.get("ok")
         )
         self.devices.add(driver)
 
@@ -205,6 +207,42 @@ def test_seven_devices_run_beside_an_app_of_64_kib_and_the_board_still_takes_com
         board.toggle_relay()
         has_never_been_short(board)
     has_spare_heap(board)
+
+
+def test_a_full_board_keeps_its_reserve_while_the_control_plane_pauses(board, monkeypatch):
+    board.deploy("app", large(20_000), "64Ki")
+    for driver in WIRING:
+        board.add_device(driver, **({} if WIRING[driver] else {"intervalMs": 1000}))
+    board.toggle_relay()
+    control = board.cluster.processes["control"].popen
+    monkeypatch.setenv("KUBE32_CPU_SLOWDOWN", "20")
+    for number in range(max(1, DEPLOYS // 8)):
+        board.process.stop(signal.SIGKILL)
+        board.counts["app"] = 0
+        with pausing(control, SEED + number):
+            board.boot()
+            time.sleep(15)
+        control.send_signal(signal.SIGSTOP)  # until every request has timed out
+        time.sleep(LIMITS.node_response_ms / 1000 + 1)
+        control.send_signal(signal.SIGCONT)
+        board.check()
+        print(board.heap())
+        has_never_been_short(board)
+    has_spare_heap(board)
+
+
+def test_large_pod_objects_are_charged_to_the_budget(board):
+    for name in "abc":
+        board.deploy(name, large(500), "8Ki")
+    before = board.capacity()["freeBytes"]
+    for name in "abc":
+        patch = {"metadata": {"annotations": {"notes": "x" * 10_000}}}
+        board.world.json("PATCH", f"{PODS}/{name}", patch)
+    board.cluster.until("they are charged", lambda: board.capacity()["freeBytes"] < before)
+    for name in "abc":
+        board.ask(name)
+        board.world.json("PATCH", f"{PODS}/{name}", {"metadata": {"annotations": {"notes": None}}})
+    board.cluster.until("the charge ends", lambda: board.capacity()["freeBytes"] == before)
 
 
 def test_a_configuration_that_does_not_fit_names_the_cause_and_harms_no_other_pod(board):

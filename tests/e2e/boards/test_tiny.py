@@ -15,9 +15,11 @@ import pytest
 
 from tests.conftest import Process, SimCluster
 from tests.e2e.support import hoarder
-from tests.e2e.support.cardputer import heap_without_connections
+from tests.e2e.support.cardputer import facts, heap_without_connections
 from tests.e2e.support.counters import node_of
+from tests.e2e.support.desk import Desk
 from tests.e2e.support.manifests import DIVIDER
+from tests.e2e.support.pausing import pausing
 from tests.e2e.support.tiny import KEPT_BYTES, set_up, start
 from tests.e2e.support.tiny import cluster as cluster
 from tests.e2e.support.tiny import tiny as tiny
@@ -227,3 +229,25 @@ def test_the_heap_is_back_where_it_began_after_work_with_failing_allocations(clu
         "the heap is as it was", lambda: heap_without_connections(cluster, "worn") < began + KEPT_BYTES
     )
     assert process.stop() == 0, process.log
+
+
+@pytest.mark.nightly
+def test_the_heap_keeps_its_reserve_during_work_behind_a_pausing_control_plane(
+    own_cluster: SimCluster,
+) -> None:
+    """Seven Devices report all the time, and the eighth pod comes, migrates and goes."""
+    cluster = own_cluster
+    set_up(cluster)
+    process = start(cluster, "card")
+    for number in range(7):
+        Desk(cluster).create(f"chip-{number}", driver="chip-temp", intervalMs=250)
+    worker, until = Worker(cluster, "card"), time.monotonic() + SECONDS
+    with pausing(cluster.processes["control"].popen, SEED, awake_s=0.5):
+        while True:
+            worker.create()
+            ready(cluster, worker.any())
+            for step in (worker.ask, worker.move, worker.ask, worker.delete):
+                step()
+            assert int(facts(cluster, "card", "HEAP")["leastFreeBytes"]) >= 8 << 10, process.log
+            if time.monotonic() >= until:
+                break

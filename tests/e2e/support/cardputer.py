@@ -92,4 +92,5 @@ def heap_without_connections(cluster, node="tiny"):
             sockets.add(file.readlink().name)
     rows = [line.split() for line in (tables / "net/tcp").read_text().splitlines()[1:]]
     established = sum(row[3] == "01" and f"socket:[{row[9]}]" in sockets for row in rows)
-    return used - 3072 * min(established, 1 + 2 * LIMITS.tls_idle_connections)
+    # The watch and the Lease have one each.
+    return used - 3072 * min(established, 2 + 2 * LIMITS.tls_idle_connections)

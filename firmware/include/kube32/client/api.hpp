@@ -1,7 +1,7 @@
 // The Kubernetes API as a client: objects by their paths, answers with what the server says.
 #pragma once
 
-#include "kube32/async/signal.hpp"
+#include "kube32/async/slots.hpp"
 #include "kube32/json/view.hpp"
 #include "kube32/net/client.hpp"
 
@@ -79,8 +79,15 @@ async::Task<bool> wait_for_room(async::Loop &loop, std::string &text, size_t mor
 inline constexpr std::string_view json_type = "application/json";
 inline constexpr std::string_view patch_type = "application/merge-patch+json";
 
+// Requests in flight have a fixed number of slots (docs/internals/memory.md).
 class Api {
   public:
+    enum class Lane : uint8_t {
+        shared, // waits for one of `node_request_slots`
+        own,    // the caller has a slot of its own
+        lease,  // waits for nothing
+    };
+
     // `token` proves who we are; empty when a certificate does.
     Api(async::Loop &loop, net::Place place, std::string token, std::string_view agent);
 
@@ -99,49 +106,48 @@ class Api {
     }
     async::Task<Answer> ask(std::string_view method, std::string path, std::string_view type,
                             std::string body) {
-        return answer(method, std::move(path), type, std::move(body), true, true);
+        return answer(method, std::move(path), type, std::move(body), true, Lane::shared);
     }
-    // For whom the status is enough: the response passes by without taking memory. The requests above wait in
-    // a queue, so that many pods share a few connections; this one only with `is_queued`.
+    // For whom the status is enough: the response passes by without taking memory.
     async::Task<Answer> tell(std::string_view method, std::string path, std::string_view type,
-                             std::string body, bool is_queued = false) {
-        return answer(method, std::move(path), type, std::move(body), false, is_queued);
+                             std::string body, Lane lane = Lane::shared) {
+        return answer(method, std::move(path), type, std::move(body), false, lane);
     }
 
-    // An answer that is read piece by piece.
+    // A response that is read piece by piece. It takes no slot: the caller bounds their number.
     async::Task<Result<net::Response>> open(std::string_view method, std::string path,
-                                            std::string_view type = {}, std::string body = {});
-    // A request of somebody else: as it is, with this node's credential or with none of ours.
+                                            std::string_view type = {}, std::string body = {},
+                                            Lane lane = Lane::own);
+    // A request of somebody else: as it is, with this node's credential or with none of ours. It has one of
+    // `node_call_slots` until its response begins.
     async::Task<Result<net::Response>> pass(net::Client::Request request, bool as_node);
     // The failure that an answer tells, read to its end.
     async::Task<Answer> failure(net::Response &response) { return read(response, true); }
 
     void use_token(const std::string &token) { authorization_ = token.empty() ? "" : "Bearer " + token; }
-    // Connections from before are not used again.
+    // The idle connections of all requests but the Lease's are not used again.
     void renew() { client_.renew(); }
     void take_connections(Api &other) { client_.take_connections(other.client_); }
-    // Call it periodically: whether a request of the previous period has been unanswered for all of this one.
-    // Requests of `pass` may take long, and do not count.
-    bool has_stalled_request();
+    // Whether a request has timed out since the last call. Those of `pass` may take long, and do not count.
+    bool has_stalled_request() { return client_.take_timeout(); }
+
+    // A writer of a status or an Event takes one before it builds the body, so that no bodies pile up.
+    async::Slots writers;
+    async::Task<void> turn_of(async::Slot &writer);
 
   private:
-    class Pending;
-    class Slot;
-    bool has_free_slot() const;
+    net::Client &client_for(Lane lane);
     async::Task<Answer> answer(std::string_view method, std::string path, std::string_view type,
-                               std::string body, bool is_kept, bool is_queued);
+                               std::string body, bool is_kept, Lane lane);
     async::Task<Answer> read(net::Response &response, bool is_kept);
 
     async::Loop &loop_;
     net::Client client_;
     std::string authorization_;
     std::string_view agent_;
-    // Unanswered requests, by the period in which they began.
-    uint16_t period_ = 0, pending_now_ = 0, pending_before_ = 0;
-    // The queue.
-    uint16_t slots_taken_ = 0;
-    uint64_t slot_freed_ms_ = 0; // or when the first was taken
-    async::Signal slot_freed_{loop_};
+    std::optional<net::Client> lease_client_; // where requests wait in line for a connection
+    async::Slots requests_;
+    async::Slots calls_;
 };
 
 } // namespace kube32::client

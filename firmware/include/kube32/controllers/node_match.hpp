@@ -23,6 +23,10 @@ bool runs_firmware(const Value &node);
 bool uses_legacy_abi(const Value &pod);
 // Whether the pod uses the legacy ABI, which the node cannot run.
 bool lacks_abi(const Value &node, const Value &pod);
+// The reference to the pod's stored Python program; empty if it has none.
+std::string_view stored_program(const Value &pod);
+// Whether the pod has one, and the node is of a release that cannot read it.
+bool lacks_stored_programs(const Value &node, const Value &pod);
 // Whether a node has changed in a way that matters to scheduling. Heartbeats do not.
 bool offer_changed(const Value &old, const Value &now);
 // Whether the node's Lease has expired. Only the control plane sets Ready to Unknown.

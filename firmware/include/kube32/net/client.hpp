@@ -22,7 +22,7 @@ struct Place {
     bool is_outside = false;          // of the cluster: its responses are read by Reader::lenient_head
     // If not 0, connections are opened one at a time, each after waiting so long for a busy one.
     uint32_t reuse_wait_ms = 0;
-    // With less free heap than this, only one idle connection is kept.
+    // With less free heap than this, only one idle connection is kept, unless a second was needed lately.
     uint32_t spare_needs_bytes = 0;
 };
 
@@ -68,6 +68,9 @@ class Client {
         BodySource *source = nullptr;
         std::optional<uint64_t> source_bytes = {};
         std::string_view host = {}; // for the Host header, instead of the place's
+        // From the first byte sent to the response's head. After it, the request fails as cut. 0: no limit.
+        uint32_t response_ms = 0;
+        bool is_urgent = false; // it does not wait for other work to release memory
     };
     // Error of kind io when there is no connection, of kind cut when it ends without an answer. What the
     // request leads to stays until it is there.
@@ -77,6 +80,9 @@ class Client {
     // Takes over the idle connections of a client with the same server and `tls`, which is about to be
     // destroyed.
     void take_connections(Client &other) { idle_.swap(other.idle_); }
+    bool has_idle() const { return !idle_.empty(); }
+    // Whether a request has exceeded its `response_ms` since the last call.
+    bool take_timeout() { return std::exchange(has_timed_out_, false); }
 
   private:
     friend class Response;
@@ -87,13 +93,17 @@ class Client {
     enum class Sent : uint8_t { whole, refused, source_failed };
     static async::Task<Sent> pump(BodySource &source, Writer &writer);
     async::Task<Sent> send(Response::Connection &connection, const Request &request);
-    async::Task<bool> receive(Response::Connection &connection, const Request &request, ResponseHead &head);
+    async::Task<bool> exchange(Response::Connection &connection, const Request &request, ResponseHead &head);
 
     async::Loop &loop_;
     Place place_;
     std::vector<std::unique_ptr<Response::Connection>> idle_;
     async::Signal has_idle_{loop_};
     async::Turn connecting_{loop_};
+    async::Waiters in_line_; // requests that wait for a connection
+    async::Waiters timed_;   // requests with a `response_ms` that have one
+    uint64_t spare_until_ms_ = 0;
+    bool has_timed_out_ = false;
 };
 
 } // namespace kube32::net

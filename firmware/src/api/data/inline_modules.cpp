@@ -34,6 +34,22 @@ Failure about_annotation(Failure failure) {
     return failure;
 }
 
+std::string_view reference_prefix(bool is_program) {
+    return is_program ? names::program_reference_prefix : "sha256:";
+}
+
+bool mentions_program(std::string_view json) {
+    return contains(json, names::program_upload_prefix) || contains(json, names::program_reference_prefix);
+}
+
+// Where the program begins whose prefix the JSON ends with; else 0.
+size_t program_start(std::string_view json) {
+    constexpr std::string_view prefix = names::program_upload_prefix;
+    const bool has_prefix =
+        json.size() > prefix.size() && json.back() == prefix.back() && json.ends_with(prefix);
+    return has_prefix && json[json.size() - prefix.size() - 1] == '"' ? json.size() - prefix.size() : 0;
+}
+
 // Whether the character can be part of base64 in a JSON string, with escaped line ends.
 bool continues_base64(char c) {
     return base64::count_digits({&c, 1}) == 1 || c == '=' || c == '\\' || c == ' ' ||
@@ -125,7 +141,8 @@ class BodySplitter final : public net::BodySource {
             const char c = input_[at++];
             body_ += c;
             if (value_at_ == 0 || !continues_base64(c)) {
-                value_at_ = c == '"' && opens_module(body_) ? body_.size() : 0;
+                value_at_ = c == '"' && opens_module(body_) ? body_.size() : program_start(body_);
+                is_program = c != '"';
             } else if (body_.size() - value_at_ >= long_module_chars) {
                 input_.replace(0, at, body_, value_at_);
                 body_.resize(std::exchange(value_at_, 0));
@@ -151,6 +168,7 @@ class BodySplitter final : public net::BodySource {
     }
 
     Failure failure;
+    bool is_program = false; // the long module
 
   private:
     // False at the module's end.
@@ -202,10 +220,10 @@ async::Task<Failure> InlineModules::read_body(Call &call) {
             if (!splitter.failure) {
                 splitter.failure = about_annotation(std::move(failure));
             }
-            into += cat("sha256:", status["sha256"]);
+            into += cat(reference_prefix(splitter.is_program), status["sha256"]);
         }
     }
-    has_any_ = contains(into, after_last(names::ann_wasm_base64, '/'));
+    has_any_ = contains(into, after_last(names::ann_wasm_base64, '/')) || mentions_program(into);
     co_return std::move(splitter.failure);
 }
 
@@ -222,7 +240,10 @@ Failure InlineModules::take_from(Value &value, bool is_quoted) {
             continue;
         } else if (key == names::ann_wasm_base64 ||
                    (key == "value" && after_last(value.str("path"), '/') == "kube32.io~1wasm-base64")) {
-            K32_TRY(replace(member));
+            K32_TRY(replace(member, false));
+        } else if (member.str().starts_with(names::program_upload_prefix) ||
+                   member.str().starts_with(names::program_reference_prefix)) {
+            K32_TRY(replace(member, true));
         } else if (!is_quoted && key == "kubectl.kubernetes.io/last-applied-configuration") {
             K32_TRY(take_quoted(member));
         }
@@ -232,7 +253,7 @@ Failure InlineModules::take_from(Value &value, bool is_quoted) {
 
 Failure InlineModules::take_quoted(Value &written) {
     Value quoted;
-    if (!contains(written.str(), names::ann_wasm_base64)) {
+    if (!contains(written.str(), names::ann_wasm_base64) && !mentions_program(written.str())) {
         return {};
     }
     // Every value of the quoted object takes a Member while it is searched.
@@ -248,12 +269,13 @@ Failure InlineModules::take_quoted(Value &written) {
     return {};
 }
 
-Failure InlineModules::replace(Value &written) {
+Failure InlineModules::replace(Value &written, bool is_program) {
     std::string_view rest = written.str();
-    if (consume(rest, "sha256:")) {
-        return hold_.add(rest)
-                   ? Failure()
-                   : inline_refusal(say(text::module_refusals::inline_gone, first_chars(written.str(), 80)));
+    if (consume(rest, reference_prefix(is_program))) {
+        const std::string_view shown = first_chars(written.str(), 80);
+        return hold_.add(rest) ? Failure()
+               : is_program    ? unprocessable(say(text::module_refusals::program_gone, shown))
+                               : inline_refusal(say(text::module_refusals::inline_gone, shown));
     }
     K32_TRY(check_memory(3 * rest.size()));
     PieceDecoder decoder;
@@ -262,7 +284,7 @@ Failure InlineModules::replace(Value &written) {
     K32_TRY(decoder.decode(rest, module));
     K32_TRY(decoder.end());
     K32_TRY(about_annotation(hold_.keep(as_bytes(module), status)));
-    written = Value(cat("sha256:", status["sha256"]));
+    written = Value(cat(reference_prefix(is_program), status["sha256"]));
     return {};
 }
 

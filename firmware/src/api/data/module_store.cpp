@@ -13,7 +13,8 @@ namespace kube32::api {
 
 namespace {
 
-constexpr Kind module_users[] = {Kind::Module, Kind::Pod, Kind::Deployment, Kind::DaemonSet, Kind::Job};
+constexpr Kind module_users[] = {Kind::Module, Kind::Pod,    Kind::Deployment, Kind::DaemonSet,
+                                 Kind::Job,    Kind::Device, Kind::Checkpoint};
 constexpr size_t digest_digits = 64;
 // `kubectl replace --force` deletes an object before it sends it again, with only the digest of its module.
 constexpr size_t most_outliving = 8;
@@ -37,6 +38,14 @@ std::string_view next_digest(std::string_view &text) {
         }
     }
     return {};
+}
+
+// A Checkpoint keeps its pod's program, but not its module, which may be large.
+std::string_view next_reference(Kind kind, std::string_view &text) {
+    if (kind == Kind::Device || kind == Kind::Checkpoint) {
+        text.remove_prefix(std::min(text.find(names::program_reference_prefix), text.size()));
+    }
+    return next_digest(text);
 }
 
 } // namespace
@@ -96,7 +105,8 @@ void ModuleStore::changed(const Change &change) {
         if (is_deleted || !contains(now, digest)) {
             due_.set();
         }
-        if (is_deleted && contains(now, cat(names::ann_wasm_base64, "\":\"sha256:", digest))) {
+        if (is_deleted && (contains(now, cat(names::ann_wasm_base64, "\":\"sha256:", digest)) ||
+                           contains(now, cat(names::program_reference_prefix, digest)))) {
             outliving_.remove(digest);
             outliving_.push(digest);
         }
@@ -171,7 +181,7 @@ void ModuleStore::collect() {
     for (const Kind kind : module_users) {
         for (const EntryPtr &entry : cluster_.store.scan(resource_of(kind).prefix)) {
             std::string_view rest = entry->value;
-            for (std::string_view digest; unused && !(digest = next_digest(rest)).empty();) {
+            for (std::string_view digest; unused && !(digest = next_reference(kind, rest)).empty();) {
                 unused.remove(digest);
             }
         }

@@ -119,7 +119,8 @@ Failure Operation::freeze() {
         preloaded_ = plan_.target;
         transfer_ = Transfer::running;
         task_ = preload(cat("/preload?image=", net::escaped(first_container(pod_).str("image")),
-                            "&digest=", net::escaped(pinned_digest(pod_))));
+                            "&digest=", net::escaped(pinned_digest(pod_)),
+                            "&program=", net::escaped(stored_program(pod_))));
         task_.start();
         return {};
     }

@@ -1,6 +1,7 @@
 // A save: the pod's state becomes the Checkpoint's data, and the pod keeps running.
 #include "kube32/api/formats/checkpoints.hpp"
 #include "kube32/controllers/checkpoint/operation.hpp"
+#include "kube32/controllers/node_match.hpp"
 #include "kube32/formats/times.hpp"
 #include "kube32/generated/events.hpp"
 #include "kube32/generated/limits.hpp"
@@ -33,7 +34,8 @@ Failure Operation::try_save() {
     if (transfer_ == Transfer::none && take_turn(node_of(pod_))) {
         plan_.pod = pod_;
         K32_TRY(prepare(cluster_, *queries_, checkpoint_, plan_));
-        K32_TRY(write(make_json("{phase:'Saving',nodeName:$,footprint:?}", node_of(pod_), plan_.footprint)));
+        K32_TRY(write(make_json("{phase:'Saving',nodeName:$,footprint:?,program:?}", node_of(pod_),
+                                plan_.footprint, stored_program(pod_))));
         taken_at_ = now_rfc3339(); // before the freeze: the snapshot is at least this new
         begin_transfer(0);
     }

@@ -279,3 +279,27 @@ async def local_ports(s: Session) -> None:
         )
 
     await workers.expect_mutual_tls(s, worker)
+
+
+@scenario(pods=1, disruptive=True, may_skip=True)
+async def slow_control_plane(s: Session) -> None:
+    """While the control plane pauses, local subscribers get every event. Others then get the newest reading, and
+    every press in order.
+    """
+    worker = await workers.join(s, relayed=True)
+    topics = agent.topics("device.a")
+    sensor = await agent.start(s, "sensor", nodeName=worker.name)
+    await agent.start(s, "near", None, topics, nodeName=worker.name)
+    await agent.start(s, "far", None, topics)
+    reports = [f'{{"ok":true,"{name}":{number}}}' for name in ("lux", "presses") for number in range(3)]
+    lines = [f"device.a{report}" for report in reports]
+    worker.link.up.clear()
+    await sensor.run(("k32_publish", "device.a", reports[0]))
+    await asyncio.sleep(1.2 * s.side.limits.pod_publish_stall_ms / 1000)
+    for report in reports[1:]:
+        await sensor.run(("k32_publish", "device.a", report))
+    s.expect("events on the node", await containers.logged(s, "near", lines[-1]), ["started", *lines])
+    worker.link.up.set()
+    # The first one was in flight, and is lost if its request has timed out.
+    later = [line for line in await containers.logged(s, "far", lines[-1]) if line != lines[0]]
+    s.expect("events on another node", later, ["started", *lines[2:]])

@@ -85,12 +85,14 @@ class CheckpointEndpoint:
             if hold is not None and self._held.is_stopping():
                 # The pod may be saved already. The next life of the node must not let it go on unasked.
                 await asyncio.to_thread(notes.write, worker.context.directory, worker.pod, hold)
+        worker.snapshots_in_transfer += 1
         try:
             if leave == "frozen":
                 # What the pod published here arrives before what its replacement publishes.
                 await container.drain_published(self._limits.topic_delivery_ms / 1000)
             response = await self._send(request, state)
         finally:
+            worker.snapshots_in_transfer -= 1
             state.release()
         if is_last:
             worker.handed_in.set()

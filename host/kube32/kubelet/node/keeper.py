@@ -5,6 +5,7 @@ last state as well, while it is there.
 """
 
 import asyncio
+import logging
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager, suppress
 
@@ -20,6 +21,7 @@ from kube32.kubelet.pods.luggage import Luggage
 from kube32.kubelet.pods.registry import Registry
 from kube32.kubelet.pods.worker import PodWorker
 
+_LOG = logging.getLogger(__name__)
 _RESTORE_LOOK_S = 0.05
 MakeRoom = Callable[[list[str]], Awaitable[bool]]
 """Is told which pods, as NAMESPACE/NAME, do not fit on the disk. Returns whether there may be more room now."""
@@ -147,17 +149,24 @@ class Keeper:
 
     async def hand_in(self) -> None:
         """Reports the pods with a checkpoint interval as frozen, and waits until the control plane has saved them
-        (controllers/policies/periodic.py), one after the other. It waits `last_checkpoint_ms` at most for the next one.
+        (controllers/policies/periodic.py), one after the other. It logs those that were not saved.
         """
         if not self.is_saving:
             await self.freeze()
         workers = [worker for worker in self._registry.all() if _goes_on_elsewhere(worker)]
         for worker in workers:
             worker.refresh()
-        with suppress(TimeoutError):
-            for worker in workers:
+        # The wait lasts as long as each period brings a checkpoint, or ends during a transfer.
+        while workers:
+            with suppress(TimeoutError):
                 async with asyncio.timeout(self._limits.last_checkpoint_ms / 1000):
-                    await worker.handed_in.wait()
+                    await workers[0].handed_in.wait()
+            left = [worker for worker in workers if not worker.handed_in.is_set()]
+            if left == workers and not any(worker.snapshots_in_transfer for worker in left):
+                break
+            workers = left
+        for worker in workers:
+            _LOG.warning("%s", text.statuses.no_last_checkpoint(pod="/".join(worker.key)))
 
     async def _each(self, work: Callable[[PodWorker, Container], Awaitable[None]]) -> None:
         """Does it for all containers at once that run and are not being deleted."""

@@ -59,6 +59,7 @@ class PodWorker:
         self.turn = asyncio.Lock()
         # Set when the control plane has got the state in which the pod was frozen for its node's stop.
         self.handed_in = asyncio.Event()
+        self.snapshots_in_transfer = 0
         # Whether the pod is bound to another node, and only its copy is here.
         self.away = False
         # The version with which it came back under another uid, until the watch has caught up; else 0.

@@ -1,23 +1,25 @@
 """What pods publish. The node delivers an event to its own subscribers at once, and the control plane to the others.
 
-Each subscriber gets an event at most once, in the order of its publisher.
+Each subscriber gets an event at most once, in the order of its publisher. Behind a slow control plane, a Device's
+waiting readings collapse into the newest.
 """
 
 import asyncio
 import contextlib
 import logging
+import re
 import threading
 import time
 from collections import deque
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from urllib.parse import quote
 
 import orjson
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.tasks import Tasks
-from kube32.contract import ABI, CONSTANTS, Limits
+from kube32.contract import ABI, CONSTANTS, NAMES, Limits
 from kube32.contract.mqtt import WORDS as MQTT
 from kube32.formats.legacy import TOPIC_BYTES, payload_limit
 from kube32.kubelet.calls.buckets import TokenBucket
@@ -26,6 +28,7 @@ _LOG = logging.getLogger(__name__)
 _OCTETS = {"Content-Type": "application/octet-stream"}
 _NO_ROOM = ABI.errors["K32_ERR_AGAIN"]
 _INVALID = ABI.errors["K32_ERR_INVAL"]
+_KEPT_OR_NUMBER = re.compile(rb'("[^"]*presses"[^"]*|"(?:\\.|[^"\\])*")|[-+.0-9eE]+')
 
 DeliverLocally = Callable[[str, str, bytes, list[str] | None], list[str] | None]
 """Takes namespace, topic, payload and the only pods that may get it. Returns the subscribers on this node, or None if
@@ -39,6 +42,17 @@ class _Event:
     payload: bytes
     is_routed: bool = False
     local: list[str] | None = None
+    published_at: float = field(default_factory=time.monotonic)
+
+    def shape(self) -> tuple[str, bytes] | None:
+        """A Device's report without its measured numbers. A count of presses is no measurement."""
+        if (
+            self.topic.startswith(NAMES.device_topic_prefix)
+            and self.payload.startswith(b"{")
+            and b'"ok":' in self.payload
+        ):
+            return self.topic, _KEPT_OR_NUMBER.sub(rb"\1", self.payload)
+        return None
 
 
 async def post_event(
@@ -116,14 +130,16 @@ class PodPublisher:
             return _INVALID
         if len(payload) > payload_limit(self._limits.pod_payload_bytes) or not self._bucket.take():
             return _NO_ROOM
+        event = _Event(topic, payload)
         with self._lock:
+            self._collapse_into(event)
             if len(self._queue) >= self._limits.pod_publish_queue:
                 if not self._can_drop():
                     return _NO_ROOM
                 del self._queue[1]
                 self.lost += 1
             is_awake = bool(self._queue) and not self._queue[-1].is_routed
-            self._queue.append(_Event(topic, payload))
+            self._queue.append(event)
         if not is_awake:
             with contextlib.suppress(RuntimeError):  # the node stops
                 self._loop.call_soon_threadsafe(self._wake)
@@ -141,6 +157,16 @@ class PodPublisher:
                 self._queue.clear()
         elif self._queue:
             self._wake()
+
+    def _collapse_into(self, event: _Event) -> None:
+        """Drops the readings at the end of a slow queue that this one makes obsolete."""
+        queue = self._queue
+        is_behind = (
+            queue and event.published_at - queue[0].published_at > self._limits.pod_publish_stall_ms / 1000
+        )
+        if is_behind and (shape := event.shape()):
+            while len(queue) > 1 and queue[-1].is_routed and queue[-1].shape() == shape:
+                event.published_at = queue.pop().published_at
 
     def _is_stalled(self) -> bool:
         posted_at = self._posted_at

@@ -8,15 +8,17 @@ from collections import Counter
 import wasmtime
 
 from kube32.contract import NAMES
-from kube32.contract.limits import CONSTANTS
+from kube32.contract.limits import CONSTANTS, limits_for
 from tests.e2e.chaos.outputs import drivers
 from tests.e2e.chaos.outputs.broker import CLUSTER, STATUS, URL
 from tests.e2e.chaos.outputs.commands import CALLER, MQTT, ROUTES, Commands, Route
 from tests.e2e.chaos.outputs.house import BOARD, CONTROL, NODES, WORKERS
 from tests.e2e.chaos.outputs.model import FLOATING, Model
+from tests.e2e.chaos.outputs.network import unread_connections
 from tests.e2e.chaos.outputs.rules import Rules
 from tests.e2e.support.asker import CALL_GRANT
 from tests.e2e.support.desk import CORE, DEVICES
+from tests.e2e.support.pausing import pausing
 from tests.patience import PATIENCE_S
 from tests.support.waiting import poll
 
@@ -169,6 +171,26 @@ class Run:
             process.send_signal(signal.SIGCONT)
         if not is_overtaken:
             self.commands.ensure(output, local, not is_on)
+
+    @fault(1)
+    def slow_control_plane(self):
+        """It pauses for 1 to 3 s at a time, then for longer. Workers take commands, and a board keeps to its slots."""
+        control, limits = self.house.processes[CONTROL], limits_for("board")
+        slots = 1 + limits.node_request_slots + limits.node_publish_slots  # the first is the Lease's
+        slots += self.house.must("GET", f"{CORE}/pods/far-rules")["spec"].get("nodeName") == BOARD  # a call
+        with pausing(control, self.chance.random()):
+            for _ in range(3):
+                self.commands.ensure(*self._remote_route())
+        control.send_signal(signal.SIGSTOP)
+        try:
+            for _ in range(10):
+                for output in self.model.on(BOARD):
+                    self.commands.ensure(output, Route("Ingress", BOARD), not output.is_on)
+                time.sleep(1)
+                waiting = unread_connections(control.pid, 6443, self.house.network.addresses[BOARD])
+                assert waiting <= slots, f"{BOARD} has {waiting} requests in flight"
+        finally:
+            control.send_signal(signal.SIGCONT)
 
     @fault(1)
     def outage(self, timed=()):

@@ -2,12 +2,15 @@
 
 import os
 import subprocess
+import sys
+from ipaddress import IPv4Address
 from pathlib import Path
 
 from tests.kairon.network.namespaces import ip, namespace
 
 ROUTER = "10.32.0.1"
 _LISTENING = "0A"
+_ESTABLISHED = "01"
 
 
 class Network:
@@ -63,3 +66,10 @@ def is_retransmitting(pid):
 
 def listening_ports(pid):
     return {int(row[1].rpartition(":")[2], 16) for row in _sockets(pid) if row[3] == _LISTENING}
+
+
+def unread_connections(pid, port, peer):
+    """How many connections from this address to a port of the process hold data that it has not read."""
+    address = f"{int.from_bytes(IPv4Address(peer).packed, sys.byteorder):08X}:"
+    rows = [row for row in _sockets(pid) if row[1].endswith(f":{port:04X}") and address in row[2]]
+    return sum(row[3] == _ESTABLISHED and int(row[4].partition(":")[2], 16) > 0 for row in rows)

@@ -18,7 +18,7 @@ SEED = int(os.environ.get("KUBE32_CHAOS_SEED", "1"))
 ONLY = os.environ.get("KUBE32_CHAOS_FAULTS", "").split()
 # Without SECONDS, each control plane gets the faults that no quicker test combines with it.
 SHORT = {
-    "simulator": ("packet_loss", "stall", "burst", "broker_wipe", "crash_loop"),
+    "simulator": ("packet_loss", "stall", "burst", "broker_wipe", "slow_control_plane", "crash_loop"),
     "firmware": (
         "packet_loss",
         "stall",

@@ -2,6 +2,7 @@
 //
 // The bytes go to the ModuleStore, and "sha256:<digest>" takes their place. kubectl sends each module a
 // second time inside last-applied-configuration; both copies are extracted.
+// A wrapped Python program is stored in the same way. Its prefix identifies it, in whichever field it stands.
 #pragma once
 
 #include "kube32/api/data/module_store.hpp"
@@ -14,7 +15,8 @@ class InlineModules {
     explicit InlineModules(ModuleStore &modules);
 
     static bool is_carrier(Kind kind) {
-        return kind == Kind::Pod || kind == Kind::Deployment || kind == Kind::DaemonSet || kind == Kind::Job;
+        return kind == Kind::Pod || kind == Kind::Deployment || kind == Kind::DaemonSet ||
+               kind == Kind::Job || kind == Kind::Device;
     }
 
     // Reads a body, streaming the long modules of JSON to flash. api_body_bytes limits the rest.
@@ -27,7 +29,7 @@ class InlineModules {
   private:
     Failure take_from(Value &value, bool is_quoted);
     Failure take_quoted(Value &written);
-    Failure replace(Value &written);
+    Failure replace(Value &written, bool is_program);
 
     ModuleStore::Hold hold_;
     bool has_any_ = false;

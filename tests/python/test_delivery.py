@@ -1,0 +1,116 @@
+"""A program is stored apart from its objects, and every way to start a pod gets the right version."""
+
+import json
+import random
+import shutil
+import signal
+from pathlib import Path
+
+import pytest
+
+from kube32.cli import _delivery
+from kube32.cli.errors import CliError
+from kube32.cli.python import installing
+from kube32.contract import NAMES
+from kube32.formats._programs import as_reference, as_upload, is_plain, reference_of
+from tests.e2e.support.offline_site import Site
+from tests.python.cluster import ask, pod_of, write
+
+
+def node(name, is_current):
+    """One that is not current has been downgraded, and still has its annotation."""
+    labels = {NAMES.label_control_plane: ""} if name == "control" else {}
+    return {
+        "metadata": {"name": name, "labels": labels, "annotations": {NAMES.ann_stored_programs: "v9"}},
+        "status": {
+            "nodeInfo": {"kubeletVersion": "v9" if is_current else "v0.4.0"},
+            "allocatable": {"memory": "128Ki" if name == "card" else "1Mi"},
+        },
+    }
+
+
+@pytest.mark.parametrize(
+    ("outdated", "bound", "size", "expected"),
+    [
+        ("", "card", 100, "stored"),
+        ("card", "card", 4096, "plain"),
+        ("card", "card", 4100, "update Kube32 on card;"),
+        ("card", "", 4100, "stored"),
+        ("card", "control", 24576, "plain"),
+        ("card", "control", 30000, "stored"),
+        ("control", "card", 4100, "update Kube32 on control;"),
+        ("card control", "card", 4100, "update Kube32 on card, control;"),
+    ],
+)
+def test_the_form_suits_the_nodes_or_the_update_is_named(outdated, bound, size, expected):
+    nodes = [node(name, name not in outdated) for name in ("control", "card")]
+    spec = {"nodeName": bound, "memory": "64Ki", "python": "A" * size}
+    device = {"kind": "Device", "metadata": {"name": "a"}, "spec": spec}
+    if expected.startswith("update"):
+        with pytest.raises(CliError, match=expected):
+            _delivery.wrap(device, nodes)
+    else:
+        _delivery.wrap(device, nodes)
+        assert is_plain(spec["python"]) == (expected == "plain")
+    assert as_reference(spec["python"]) == as_reference("A" * size)
+
+
+def version(folder, number):
+    """A program of about 22 KiB. It imports its version at each request, so that its file is read."""
+    main = """
+        import sys
+        from kube32 import route
+        seen = []
+
+        @route("/", methods=("GET", "POST"))
+        def index(request):
+            from version import NUMBER
+            del sys.modules["version"]
+            seen.append(NUMBER)
+            return {"seen": seen}
+
+        def unused():
+            import padding
+    """
+    padding = f"DATA = {random.Random(number).randbytes(16_000)!r}"
+    return write(folder, {"main.py": main, "padding.py": padding, "version.py": f"NUMBER = {number}"})
+
+
+@pytest.mark.both_control_planes
+def test_rollbacks_offline_starts_backups_and_files_have_the_right_version(
+    own_cluster, control_plane_kind, tmp_path
+):
+    cluster, file = own_cluster, str(tmp_path / "app.k32s")
+    site = Site(cluster, "board" if control_plane_kind == "firmware" else "simulator")
+
+    for number in (1, 2):
+        cluster.cli("deploy", version(tmp_path / "app", number), "--node", "edge")
+        cluster.until(f"version {number}", lambda number=number: ask(cluster, "app")["seen"][-1] == number)
+    cluster.kubectl("rollout", "undo", "deployment/app")
+    cluster.kubectl("rollout", "status", "deployment/app")
+    pod = pod_of(cluster, "app")
+    name = pod["metadata"]["name"]
+    assert reference_of(pod) and set(ask(cluster, "app")["seen"]) == {1}
+    cluster.cli("checkpoint", name, "-o", file)
+    cluster.cli("backup", "create", backup := str(tmp_path / "cluster.backup"))
+
+    cluster.until("its spec is stored", lambda: pod["metadata"]["uid"] in site.stored_specs())
+    site.control.stop(signal.SIGKILL)
+    site.worker.stop(signal.SIGKILL)
+    site.start_worker()
+    assert json.loads(site.count(name)) == {"seen": [1]}
+
+    shutil.rmtree(folder := cluster.folder / "control")
+    target = ("--control-plane", "devkit") if control_plane_kind == "firmware" else ()
+    cluster.cli("backup", "restore", backup, "--data-dir", str(folder), *target)
+    site.start_control()
+    site.await_join()
+    cluster.kubectl("rollout", "undo", "deployment/app")
+    cluster.until("version 2", lambda: ask(cluster, "app")["seen"][-1] == 2)
+
+    assert (
+        as_upload(installing.read(Path(version(tmp_path / "app", 1), "main.py")).packed()).encode()
+        in Path(file).read_bytes()
+    )
+    cluster.cli("restore", file, "--name", "copy", "--node", "edge")
+    assert json.loads(site.count("copy"))["seen"][-2:] == [1, 1]
