@@ -65,10 +65,9 @@ def test_a_loop_under_an_import_is_ready_and_reports_its_failures(desk, tmp_path
     desk.cli("deploy", write(tmp_path / name, {"main.py": failing, "app.py": COUNTER}), "--node", node)
     assert ask(desk, name)["count"] >= 1
     selector = f"reason%3DHandlerFailed,involvedObject.name%3D{pod_of(desk, name)['metadata']['name']}"
-    found = desk.wait(
-        f"/api/v1/namespaces/default/events?fieldSelector={selector}", lambda events: events["items"]
-    )
-    assert found["items"][0]["message"].startswith("main.py:2: ZeroDivisionError: divide by zero (count 1, ")
+    path = f"/api/v1/namespaces/default/events?fieldSelector={selector}"
+    events = desk.until("the Event exists", lambda: json.loads(desk.http("GET", path)[2])["items"])
+    assert events[0]["message"].startswith("main.py:2: ZeroDivisionError: divide by zero (count 1, ")
     assert desk.cli("repl", name, stdin="import os; len(os.urandom(3))\n") == "3\n"
     desk.kubectl("delete", "deployment", name)
 

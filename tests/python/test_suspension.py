@@ -4,6 +4,7 @@ from itertools import pairwise
 
 import pytest
 
+from kube32.python import archive
 from tests.python.rig import Pod
 
 SERVING = """
@@ -145,6 +146,23 @@ def test_a_handler_cancels_the_task_that_ran_last(pause):
 
 def test_exit_passes_every_except_clause():
     assert Pod("import _k32\ntry: max([3], key=lambda n: _k32.exit(n))\nexcept: pass").exit_code == 3
+
+
+def test_a_job_that_exits_under_dev_leaves_a_usable_heap():
+    pod = Pod("import _k32\n_k32.spawn(lambda: _k32.exit(3), True)", flags=archive.SURVIVES_ERRORS).run(0)
+    pod.files["/python/repl"] = b"00000001\nimport gc; gc.collect(); 42\n"
+    assert pod.run(100).log[::2] == ["[python] the program has exited with code 3", "42"]
+
+
+def test_waiting_for_a_slow_client_is_not_computing():
+    def write(pod, data, length):
+        pod.now_ms += 500
+        return length
+
+    pod = Pod(
+        "from kube32 import route\nroute('/')(lambda r: ('x' for _ in range(99)))", k32_resp_write=write
+    )
+    assert (pod.request("GET /")[0], pod.log) == (200, [])
 
 
 def test_a_failing_handler_is_counted_without_flooding_the_log():

@@ -56,8 +56,8 @@ static mp_obj_t call_host(mp_obj_t self, size_t count, size_t keywords, const mp
         }
     }
     const int32_t result = dispatch(function->number, words);
+    may_have_blocked = true;
     if (function->grant != MP_QSTR_) { // such a call may take long
-        may_have_blocked = true;
         request_check();
     }
     if (function->number == NUMBER_uart_write) { // an RS-485 driver must release its bus next
@@ -207,9 +207,7 @@ static MP_DEFINE_CONST_FUN_OBJ_1(spin_obj, spin);
 
 // Ends the program with SystemExit, past all its `except` and `finally` clauses.
 static mp_obj_t exit_now(mp_obj_t code) {
-    while (MP_STATE_THREAD(nlr_top)->prev) {
-        nlr_pop();
-    }
+    drop_handlers();
     mp_raise_type_arg(&mp_type_SystemExit, code);
 }
 static MP_DEFINE_CONST_FUN_OBJ_1(exit_now_obj, exit_now);

@@ -146,7 +146,8 @@ static void load_main(const void *path) {
 static void resume_main(const void *unused) {
     (void)unused;
     mp_obj_t exception = run_thread(THREAD_MAIN, MP_OBJ_NULL);
-    if (is_booting && !is_alive(THREAD_MAIN)) {
+    const bool is_exit = exception && mp_obj_exception_match(exception, MP_OBJ_FROM_PTR(&mp_type_SystemExit));
+    if (is_booting && !is_exit && !is_alive(THREAD_MAIN)) {
         is_booting = false;
         if (exception) {
             log_exception(exception);
@@ -319,6 +320,7 @@ static void check_files(void) {
 
 static void summarize(const void *unused) {
     (void)unused;
+    fuel = INT16_MAX; // this is outside of any time slice
     summarize_failures();
 }
 

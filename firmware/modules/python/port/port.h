@@ -86,6 +86,8 @@ mp_obj_t run_thread(ThreadId id, mp_obj_t injected);
 bool is_alive(ThreadId id);
 int64_t due_ms(ThreadId id);
 bool is_in_main(void);
+// Makes the next exception end the running thread, or else the call from the node.
+void drop_handlers(void);
 // Starts the job, unless there is one. The main program and the timers wait for an exclusive job.
 bool spawn(mp_obj_t function, bool is_exclusive);
 bool is_job_holding(void);

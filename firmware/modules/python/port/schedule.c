@@ -15,6 +15,8 @@ enum {
     CLEANUP_MS = 1000,
     // A longer time between two checks does not count as CPU time if a blocking call lies in it.
     LONGEST_CHECK_GAP_MS = 250,
+    // The node itself may have been paused, so no gap counts for more.
+    LONGEST_STEP_MS = 2000,
     // The fuel between two checks adapts, so that they are about this far apart.
     CHECK_GAP_MS = 4,
     LEAST_FUEL = 32,
@@ -86,6 +88,12 @@ bool is_in_main(void) {
     return running == &threads[THREAD_MAIN];
 }
 
+void drop_handlers(void) {
+    while (MP_STATE_THREAD(nlr_top)->prev && !(running && MP_STATE_THREAD(nlr_top) == running->handler)) {
+        nlr_pop();
+    }
+}
+
 // Each activation of the VM pushes one handler.
 static bool can_suspend(void) {
     return running && MP_STATE_THREAD(nlr_top)->prev == running->handler;
@@ -106,7 +114,7 @@ static void read_clock(void) {
     const int64_t now = k32_time_ms();
     const uint32_t gap = now - checked_ms;
     checked_ms = now;
-    computed_ms += may_have_blocked && gap > LONGEST_CHECK_GAP_MS ? 0 : gap;
+    computed_ms += may_have_blocked && gap > LONGEST_CHECK_GAP_MS ? 0 : MIN(gap, LONGEST_STEP_MS);
     may_have_blocked = false;
     if (gap > CHECK_GAP_MS) {
         full_fuel = MAX(LEAST_FUEL, full_fuel * CHECK_GAP_MS / gap);
@@ -208,6 +216,7 @@ bool spawn(mp_obj_t function, bool is_exclusive) {
 static mp_obj_t continue_thread(Thread *thread, mp_obj_t injected) {
     mp_code_state_t *frame = thread->suspended_frame;
     thread->suspended_frame = NULL;
+    thread->handler = MP_STATE_THREAD(nlr_top);
     if (!frame) {
         frame = thread->first_frame = frame_for(thread->function, MP_OBJ_NULL, 0, 0, NULL);
     }
@@ -215,7 +224,6 @@ static mp_obj_t continue_thread(Thread *thread, mp_obj_t injected) {
         mp_call_function_0(thread->function);
         return MP_OBJ_NULL;
     }
-    thread->handler = MP_STATE_THREAD(nlr_top);
     return run_vm(frame, injected, NULL) == MP_VM_RETURN_EXCEPTION ? thread->first_frame->state[0]
                                                                    : MP_OBJ_NULL;
 }
