@@ -2,7 +2,6 @@
 
 import copy
 import sys
-from contextlib import suppress
 from pathlib import Path
 
 from kube32.cli.errors import CliError
@@ -24,8 +23,8 @@ def python_bytes(wanted: Wanted) -> int:
         wanted.program.script.add_defaults(program)
         limits.append(_program.limit_of(program, program.main) or 0)
     for spec in map(spec_of, wanted.objects):
-        with suppress(ValueError):  # the API server reports it
-            limits.append(whole_quantity(str(spec.get("memory", 0))) if "python" in spec else 0)
+        if "python" in spec:
+            limits.append(whole_quantity(str(spec.get("memory", 0))) or 0)
     return sum(limit - limit % K32S.page_bytes or limit for limit in limits)
 
 
