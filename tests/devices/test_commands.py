@@ -62,6 +62,16 @@ def test_the_settings_that_c_does_not_use_are_named():
     assert named(_unused_settings.in_module(device, drivers.compile_c(str))) == ["max-on-s", "GAIN_1"]
 
 
+@pytest.mark.parametrize("memory", ["60Ki", "96Ki"])
+def test_a_memory_limit_that_was_enough_in_0_4_0_is_raised(memory, tmp_path, capsys):
+    device = {"driver": "own.py", "i2c": {"address": 72}, "memory": memory}
+    source = drivers.PYTHON["python-0.4.0-bus"]
+    write(tmp_path / "project", {"devices.yaml": json.dumps({"devices": {"a": device}}), "own.py": source})
+    (device,) = _folder.read(tmp_path / "project", "", PodFlags()).devices
+    assert device["spec"]["memory"] == "128Ki"
+    assert f"need more than {memory}" in capsys.readouterr().err
+
+
 async def turn_off(device, monkeypatch):
     async def send(_, method, path, body=None):
         device.request(f"{method} /{path}", body and json.loads(body))
@@ -151,7 +161,7 @@ def test_a_project_is_tried_on_a_simulated_board_and_removed(own_cluster, tmp_pa
         + "    from kube32 import publish; driver.output(lambda on: on or publish('relay', 'off'))",
         "devices.yaml": """
             devices:
-              probe: {driver: probe.py, uart: {tx: 17, rx: 18}, intervalMs: 200, memory: 128Ki}
+              probe: {driver: probe.py, uart: {tx: 17, rx: 18}, intervalMs: 200}
               water: {driver: ds18b20, pins: {pin: 4}}
         """,
         "test.yaml": "{setup: [uart: {send: 31350a, every: 100ms}], steps: [sleep: 1s]}",

@@ -23,6 +23,7 @@ _RARE = {
     "machine/_deployed.py",
     "kube32/_calibration.py",
     "kube32/_driver_async.py",
+    "kube32/_driver_metrics.py",
     "kube32/_driver_simulation.py",
 }
 _OUTPUT = "kube32/_driver_switch.py"
@@ -57,9 +58,14 @@ def _number(node: ast.expr, depth: int = 8) -> int:
     return 0
 
 
+def loaded_bytes(code_bytes: int, other_bytes: int) -> int:
+    """What a pod uses once its program has started, without a margin."""
+    return RUNTIME_BYTES + int(code_bytes * _HEAP_PER_CODE_BYTE) + other_bytes
+
+
 def default_bytes(code_bytes: int, other_bytes: int, *, is_device: bool) -> int:
     """Above one page, a node gives memory only in whole pages."""
-    needed = RUNTIME_BYTES + int(code_bytes * _HEAP_PER_CODE_BYTE) + other_bytes
+    needed = loaded_bytes(code_bytes, other_bytes)
     if needed + (_DRIVER_MARGIN_BYTES if is_device else _APP_MARGIN_BYTES) <= _SMALL_BYTES:
         size = _SMALL_BYTES
     else:

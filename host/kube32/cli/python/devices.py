@@ -7,12 +7,17 @@ from pathlib import Path
 from kube32.cli import drivers
 from kube32.cli.errors import CliError
 from kube32.cli.python import _wiring, installing
-from kube32.contract import NAMES
+from kube32.contract import K32S, NAMES
 from kube32.contract.devices import DRIVERS
 from kube32.formats.objects import Obj, name_of
+from kube32.formats.quantity import parse as parse_quantity
+from kube32.python import _memory
 from kube32.python.program import Program
 
 _LABEL_CHARS = 56
+_LIBRARY_GROWTH_BYTES = 14 << 10  # for an output with a pin and a UART
+_REQUEST_BYTES = 3 << 10  # the least free heap with which a driver can respond
+_LEAST_RELEASED_BYTES = 52 << 10
 _ONLY_PODS = (
     "kube32.mqtt",
     "kube32.screen",
@@ -42,6 +47,25 @@ def resolve(device: Obj, folder: Path) -> None:
     drivers.settle_memory(device, name_of(device), installing.MINIMUM)
 
 
+def _fit_released_limit(device: Obj, program: Program) -> None:
+    """Raises a memory limit that was enough with the smaller library of 0.4.0, and no longer is."""
+    spec = device["spec"]
+    try:
+        limit = int(parse_quantity(str(spec.get("memory"))))
+    except ValueError:  # there is none, or settle_memory refuses it
+        return
+    usable = limit // K32S.page_bytes * K32S.page_bytes or limit
+    missing = _memory.loaded_bytes(program.code_bytes, program.other_heap_bytes) + _REQUEST_BYTES - usable
+    if 0 < missing <= _LIBRARY_GROWTH_BYTES and limit >= _LEAST_RELEASED_BYTES:
+        default = installing.default_memory(program, is_device=True)
+        print(
+            f"kube32-cli: warning: device/{name_of(device)} gets {default}, because its driver and the library "
+            f"need more than {spec['memory']}; change or remove its memory limit",
+            file=sys.stderr,
+        )
+        spec["memory"] = default
+
+
 def run_program(device: Obj, program: Program) -> None:
     """Sets the image and the program, and adds the wiring that the program names. Raises CliError."""
     spec, needs = device["spec"], program.needs
@@ -63,6 +87,7 @@ def run_program(device: Obj, program: Program) -> None:
     ):
         if not isinstance(spec.get(field, kind()), kind):
             raise CliError(f"{name_of(device)}: {field} must be a {'list' if kind is list else 'mapping'}")
+    _fit_released_limit(device, program)
     spec["image"], spec["python"] = installing.image(), program.packed()
     _wiring.wire_device(device, needs, program.file)
     named = needs.devices | {topic.removeprefix(NAMES.device_topic_prefix) for topic in needs.topics}

@@ -1,6 +1,7 @@
 """Checks the actions of a driver, and calls their functions."""
 
 import json
+import sys
 
 import _k32
 from micropython import const
@@ -45,12 +46,8 @@ def check(name: str, members: dict) -> None:
             members[key] = kinds[key](value)
         if type(members[key]) is not kinds[key] or members[key] != value:
             raise ValueError(f"{key} must be of type {kinds[key].__name__}")
-        limits = driver._entities.get(key, {}) if name == "set" else {}
-        size = len(value) if type(value) is str else value
-        if value not in limits.get("options", (value,)):
-            raise ValueError(f"{key} must be one of: {', '.join(limits['options'])}")
-        if not limits.get("min", size) <= size <= limits.get("max", size):
-            raise ValueError(f"{key} is outside its limits, {limits.get('min')} to {limits.get('max')}")
+        if name == "set" and key in driver._entities:
+            sys.modules["kube32._driver_entities"].check(key, value)
 
 
 def call(function: Callable, *arguments: object, **members: object) -> None:

@@ -133,10 +133,9 @@ def output(function: Callable | None = None, *, dimmable: bool = False) -> Calla
 
 def entity(name: str, type: str = "sensor", device_class: str | None = None, **members: object) -> None:
     """Declares what a reading or an action is for Home Assistant and the web UI, such as a number with a range."""
-    members["type"] = type
-    if device_class:
-        members["class"] = device_class
-    _entities[name] = members
+    from kube32._driver_entities import declare
+
+    declare(name, type, device_class, members)
 
 
 def update() -> None:
@@ -267,10 +266,13 @@ def _handle(head: bytes, body: bytes) -> None:
         path = path[len(own) + 1 :]
     if _output:
         _output.start()
-    if path in (b"describe", b"metrics"):
-        from kube32._driver_pages import serve
+    if path == b"describe":
+        _describe()
+        return
+    if path == b"metrics":
+        from kube32._driver_metrics import serve
 
-        serve(path)
+        serve()
         return
     status, refusal = 0, ""
     if path:
@@ -302,5 +304,8 @@ def _simulate(change: str) -> None:
 
 if not 0 <= setting("max-age-s", 0.0) <= 604800:
     raise ValueError("max-age-s must be from 0 to 604800")
+# Loaded now, because later the heap may have no free block of its size.
+from kube32._driver_description import describe as _describe  # noqa: E402
+
 _k32.hook(0, _handle)
 _k32driver.set_timer(_tick, 0)

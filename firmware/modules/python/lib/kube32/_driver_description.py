@@ -1,4 +1,4 @@
-"""GET /describe and GET /metrics of a driver. Both are written in pieces, because they can be long."""
+"""GET /describe of a driver. It is written in pieces, because it can be long."""
 
 import _k32
 from _k32 import resp_write
@@ -6,20 +6,7 @@ from _k32 import resp_write
 from kube32 import driver
 
 
-def serve(path: bytes) -> None:
-    if path == b"describe":
-        _describe()
-        return
-    report = driver._report()
-    _k32.resp_begin(200, "text/plain; version=0.0.4")
-    resp_write('kube32_device_up{device="%s"} %d\n' % (driver._name, report["ok"]))
-    for name, value in report.get("readings", {}).items():
-        if value is not None and type(value) is not str:
-            number = int(value) if type(value) is bool else value
-            resp_write('kube32_device_reading{device="%s",reading="%s"} %r\n' % (driver._name, name, number))
-
-
-def _describe() -> None:
+def describe() -> None:
     units, levels, actions = driver._units.copy(), {}, {}
     for name in units:
         fields = (driver._variable("CALIBRATION_", name) or ",,,,,,").split(",", 6)

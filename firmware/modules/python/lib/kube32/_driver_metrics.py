@@ -1,0 +1,16 @@
+"""GET /metrics of a driver."""
+
+import _k32
+from _k32 import resp_write
+
+from kube32 import driver
+
+
+def serve() -> None:
+    report = driver._report()
+    _k32.resp_begin(200, "text/plain; version=0.0.4")
+    resp_write('kube32_device_up{device="%s"} %d\n' % (driver._name, report["ok"]))
+    for name, value in report.get("readings", {}).items():
+        if value is not None and type(value) is not str:
+            number = int(value) if type(value) is bool else value
+            resp_write('kube32_device_reading{device="%s",reading="%s"} %r\n' % (driver._name, name, number))
