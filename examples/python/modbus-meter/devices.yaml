@@ -1,4 +1,5 @@
-# Connect the meter through an RS-485 transceiver for 3.3 V that switches its direction by itself.
+# Connect the meter through an RS-485 transceiver for 3.3 V. If it has a direction pin, add pins: {de: 4}
+# and see meter.py.
 devices:
   meter:
     driver: meter.py

@@ -6,7 +6,7 @@ from kube32 import driver
 READ_INPUT_REGISTERS = 4
 REGISTERS = {"voltage_v": 0x0000, "power_w": 0x000C, "energy_kwh": 0x0156}
 
-uart = driver.uart(timeout=500)
+uart = driver.uart(timeout=500)  # for a transceiver with a direction pin, add de=driver.pin("de")
 unit = driver.setting("address", 1)
 
 
@@ -25,6 +25,8 @@ def read_float(register):
     request = struct.pack(">BBHH", unit, READ_INPUT_REGISTERS, register, 2)
     uart.write(request + crc(request))
     reply = uart.read(9)
+    if reply and reply[0] == 0:  # some transceivers add this byte when they change their direction
+        reply = reply[1:] + (uart.read(1) or b"")
     if not reply:
         raise OSError("the meter does not answer")
     if len(reply) < 5 or crc(reply[:-2]) != reply[-2:] or reply[0] != unit:

@@ -2,7 +2,7 @@ setup:
   - uart:
       replies:
         "01 04 00 00 00 02 71 cb": "01 04 04 43 66 80 00 6f df"  # 230.5 V
-        "01 04 00 0c 00 02 b1 c8": "01 04 04 44 bb 80 00 fe 91"  # 1500 W
+        "01 04 00 0c 00 02 b1 c8": "00 01 04 04 44 bb 80 00 fe 91"  # 1500 W, after a stray zero
         "01 04 01 56 00 02 90 27": "01 04 04 44 9a 48 00 f9 5b"  # 1234.25 kWh
 steps:
   - wait: {reading: meter.voltage_v == 230.5}
