@@ -11,6 +11,7 @@ MAIN_JOB = (
     "tests/contract/test_interpreter.py::test_a_random_pod_moves_to_the_interpreter_and_back",
     "tests/contract/test_k32l_firmware.py",
     "tests/contract/test_k32s_firmware.py",
+    "tests/e2e/cli/test_readme.py::test_the_session_of_the_readme",
     "tests/e2e/durability/test_keeping.py",
     "tests/e2e/migration/test_drain.py",
     "tests/e2e/migration/test_moves.py::test_a_pod_keeps_its_state_over_many_moves",

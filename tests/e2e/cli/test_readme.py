@@ -11,6 +11,7 @@ import pytest
 
 from kube32.python import runtime
 from tests.conftest import BIN, ROOT
+from tests.e2e.support.projects import House
 from tests.e2e.support.transcripts import comparable
 from tests.patience import PATIENCE_S
 
@@ -58,6 +59,20 @@ def test_the_session_of_the_readme(home: tuple[Path, dict[str, str]]) -> None:
         assert done.returncode == 0, f"{command}\n{done.stdout}{done.stderr}"
         printed = done.stdout.replace(str(folder), "/home/you").splitlines()
         assert comparable(printed) == comparable(shown), f"{command}\n{done.stdout}"
+    program = re.findall(r"```python\n(.*?)```", (ROOT / "README.md").read_text(), re.S)[0]
+    assert program in (folder / "hello/main.py").read_text()
+
+
+def test_the_thermostat_of_the_readme(own_cluster, tmp_path):
+    (tmp_path / "heating").mkdir()
+    for name, text in re.findall(r"```yaml\n# (\S+)\n(.*?)```", (ROOT / "README.md").read_text(), re.S):
+        (tmp_path / name).write_text(text)
+    own_cluster.control_plane("shed", "--hardware", "devkit")
+    own_cluster.cli("deploy", str(tmp_path / "heating"))
+    house = House(own_cluster)
+    house.turns("shed", 15, True)
+    house.act("setpoint", action="set", value=21)
+    house.turns("shed", 15, False)
 
 
 @pytest.mark.parametrize(
