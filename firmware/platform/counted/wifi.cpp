@@ -97,7 +97,8 @@ void receive(Connection &connection) {
         const size_t bytes = std::min(arrived_bytes, segment_bytes);
         void *volatile frame = std::malloc(driver_bytes(bytes)); // the compiler must not remove the call
         const bool is_admitted =
-            received_total < window_segments + 2 || memory::has_free(memory::Work::queues, copy_bytes(bytes));
+            received_total < window_segments + 2 ||
+            memory::has_free(memory::Work::queues, copy_bytes(bytes) + memory::ordinary_text_bytes);
         void *block = frame != nullptr && is_admitted ? std::malloc(copy_bytes(bytes)) : nullptr;
         std::free(frame);
         if (block == nullptr) {

@@ -65,7 +65,9 @@ void free_copy(pbuf *buffer) {
 // instead. CONFIG_LWIP_L2_TO_L3_COPY would do that without a limit. After an error the caller frees `frame`.
 err_t receive_copy(pbuf *frame, netif *interface) {
     const size_t block_bytes = sizeof(FrameCopy) + frame->tot_len;
-    const bool is_heap_short = !memory::has_free(memory::Work::queues, block_bytes);
+    // The object that the frames bring needs memory too.
+    const bool is_heap_short =
+        !memory::has_free(memory::Work::queues, block_bytes + memory::ordinary_text_bytes);
     const size_t most = (is_heap_short ? least_frame_bytes : most_frame_bytes) +
                         (block_bytes <= short_block_bytes ? most_short_bytes : 0);
     auto *copy =

@@ -21,6 +21,7 @@ namespace {
 
 constexpr size_t most_waiting = 32;
 constexpr size_t most_waiting_if_short = 4; // of heap
+constexpr size_t event_bytes = 256;         // about, while it waits
 constexpr size_t most_remembered = 32;
 constexpr int tries = 3;
 constexpr uint32_t event_retry_ms = 500;
@@ -62,8 +63,9 @@ client::ObjectPtr Events::own_node() const {
 
 void Events::add(const client::Object &about, std::string part, std::string_view reason,
                  std::string_view type, std::string message) {
-    if (waiting_.size() >=
-        (memory::has_free(memory::Work::grows, 0) ? most_waiting : most_waiting_if_short)) {
+    if (waiting_.size() >= (memory::has_free(memory::Work::grows, most_waiting * event_bytes)
+                                ? most_waiting
+                                : most_waiting_if_short)) {
         return;
     }
     const std::string space = about.namespace_(), uid = about.uid();

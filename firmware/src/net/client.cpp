@@ -29,7 +29,11 @@ Response::~Response() {
     if (connection_ && head.status == 0) { // the request was abandoned, and must not arrive later
         connection_->stream->reset_on_close();
     }
-    const bool is_wanted = client_->idle_.size() < client_->place_.most_idle;
+    // While memory is short, requests with a timeout take turns on one connection.
+    const uint32_t needs_bytes = client_->place_.spare_needs_bytes;
+    const bool is_surplus =
+        needs_bytes != 0 && !client_->timed_.empty() && !memory::has_free(memory::Work::queues, needs_bytes);
+    const bool is_wanted = !is_surplus && client_->idle_.size() < client_->place_.most_idle;
     // Bytes after the body would be taken for the next response.
     if (connection_ && is_wanted && head.keep && connection_->reader.body_is_read() &&
         !connection_->reader.has_more()) {
@@ -240,7 +244,8 @@ async::Task<Result<Response>> Client::ask(Request request) {
         }
         std::unique_ptr<Response::Connection> connection =
             in_line_.empty() || request.is_urgent ? take_idle() : nullptr;
-        if (!connection) {
+        const bool has_waited = !connection;
+        if (has_waited) {
             ticket.release(); // a handshake takes its own
             auto connecting = place_.reuse_wait_ms != 0 ? reuse_or_connect() : connect();
             auto made = co_await connecting;
@@ -248,18 +253,18 @@ async::Task<Result<Response>> Client::ask(Request request) {
                 co_return made.take_error();
             }
             connection = std::move(*made);
-            if (!request.is_urgent && !ticket.take(loop_, WorkTicket::request_bytes)) {
-                co_await ticket.wait(loop_);
-            }
+        }
+        async::Waiter timed;
+        if (request.response_ms != 0) {
+            timed_.add(timed);
+        }
+        if (has_waited && !request.is_urgent && !ticket.take(loop_, WorkTicket::request_bytes)) {
+            co_await ticket.wait(loop_);
         }
         const bool kept = connection->used;
         Response response(*this, std::move(connection));
         // If this task is cancelled before the head arrives, the next request must not get that answer.
         response.head.keep = false;
-        async::Waiter timed;
-        if (request.response_ms != 0) {
-            timed_.add(timed);
-        }
         const auto answered =
             co_await async::within(loop_, request.response_ms != 0 ? request.response_ms : UINT32_MAX,
                                    exchange(*response.connection_, request, response.head));
