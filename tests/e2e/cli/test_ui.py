@@ -299,7 +299,7 @@ async def test_entities_in_the_browser_and_in_rules(own_cluster: SimCluster, tmp
         async with browser(tmp_path / "profile") as page:
             await page.open(address)
             await page.size(900, 1400)
-            await page.reads("#devices", "1431649.718 m³")
+            await page.reads("#projects", "1431649.718 m³")
             for name, typed in (("timer_h", "8"), ("label", "12")):
                 await page.click(f"[data-entity={name}] input")
                 await page.run("document.activeElement.select()")

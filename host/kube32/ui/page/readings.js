@@ -85,7 +85,8 @@ function drawCard(card, device, { units, actions, problem, history, ranges, clas
   $(".power", card).hidden = !possible.set?.on;
   write($(".power b", card), readings.on === true ? "on" : "off");
   $("[role=switch]", card).setAttribute("aria-checked", readings.on === true);
-  const own = Object.fromEntries(Object.entries(isRunning && !problem ? controls : {}).filter(([name]) => !COMMON.includes(name)));
+  const own = Object.fromEntries(Object.entries(controls).filter(([name]) => !COMMON.includes(name)));
+  $(".entities", card).hidden = !isRunning || Boolean(problem);
   drawEntities($(".entities", card), own, readings, (action) => sendTo(device, action), (name) => {
     const unit = UNITS.get(units[name]) ?? units[name];
     return (unit ? `${withoutUnit(name)} (${unit})` : name).replaceAll("_", " ");
