@@ -3,6 +3,8 @@
 import pytest
 
 from kube32.cli.python import _wiring
+from kube32.formats.hardware.allocation import refusal
+from kube32.formats.hardware.requests import request_of
 from tests.python.board_rig import planned
 
 HEAD = "import os, config, part\nfrom machine import I2C, SPI, UART, Pin, SoftI2C\n"
@@ -88,6 +90,12 @@ def test_no_pin_is_requested_twice():
     assert plan("I2C(0, 4, 5)", "gpio-4")[0] == "gpio-4 gpio-5 i2c-bus-0 hz=400000,wired=0"
     own = {"kube32.io/i2c-bus-0": "sda=5, scl=6, hz=1000"}
     assert plan("I2C(0, 4, 5)", "", own)[0] == "gpio-4 i2c-bus-0 sda=5, scl=6, hz=1000"
+
+
+def test_a_node_of_0_4_is_refused_a_bus_without_pins():
+    request = request_of(planned(HEAD + "SoftI2C(4, 5), SoftI2C(6, 7)")[0])
+    assert "firmware newer than 0.4.0" in refusal({}, [], request)
+    assert refusal({"status": {"capacity": {"esp32.io/spi": "1"}}}, [], request) == ""
 
 
 def test_topics_are_found_by_their_parameter():

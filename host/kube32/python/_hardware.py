@@ -157,7 +157,7 @@ class Hardware:
 
     def _transmitter(self, call: Call) -> None:
         carrier = call.get(None, "tx_carrier") - {None}
-        settings = {
+        settings: dict[str, set[object]] = {
             "pin": self._pins(call, call.get(None, "pin")),
             "carrier": _keys(self._flow.item(carrier, 0)) if carrier else {0},
             "duty": _keys(self._flow.item(carrier, 1)) if carrier else {_RMT_DUTY},

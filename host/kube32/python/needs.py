@@ -89,7 +89,7 @@ def needs_of(trees: Mapping[Path, ast.Module], main: Path) -> Needs:
 
 def _result_of(name: str, call: Call) -> Values:
     if name == "kube32.Device":
-        given = call.arguments.get(0) or call.arguments.get("name", ())
+        given = call.arguments.get(0) or call.arguments.get("name", frozenset())
         return frozenset(Handle(name, each if isinstance(each, str) else None) for each in given)
     return one(Handle(_CLIENTS[0])) if name in _CLIENTS else _hardware.result_of(name, call)
 

@@ -70,12 +70,25 @@ async def stored(cluster: Cluster, obj: Obj) -> Obj:
         return {}
 
 
+def update_advice(error: ApiError) -> str:
+    """Empty, unless the message is that of a 0.4.0 control plane about a field that deploy has added."""
+    unknown = (
+        ".spec.hardware: field not declared",
+        ".spec.secret: field not declared",
+        'invalid field "wired=0"',
+    )
+    is_older = any(text in error.message for text in unknown)
+    return "; if the control plane runs 0.4.0, update it" * is_older
+
+
 async def preview(cluster: Cluster, obj: Obj) -> Obj:
     """What the API server would store. Raises ApiError if it would refuse the object."""
     namespace = namespace_of(obj) or cluster.namespace
     try:
         return await cluster.client.apply(resource_for(obj), obj, namespace, manager=MANAGER, dry_run=True)
     except ApiError as error:
+        if advice := update_advice(error):
+            raise ApiError(error.code, error.reason, error.message + advice, error.body) from None
         # Its namespace may be created with it, and an older server has no server-side apply.
         if error.code not in (HTTPStatus.NOT_FOUND, HTTPStatus.UNSUPPORTED_MEDIA_TYPE):
             raise

@@ -14,7 +14,7 @@ from kube32.cli.device_file import Entry
 from kube32.cli.errors import CliError
 from kube32.cli.projects import _deletions, _workloads, capacity, inventory, owners
 from kube32.cli.projects._objects import MANAGER as MANAGER
-from kube32.cli.projects._objects import resource_for
+from kube32.cli.projects._objects import resource_for, update_advice
 from kube32.cli.projects._ownership import claim
 from kube32.cli.projects._ownership import label as label
 from kube32.cli.projects._wanted import Wanted
@@ -165,7 +165,7 @@ async def _step(cluster: Cluster, plan: Plan, entry: Entry, *, may_wait: bool = 
             raise
         # An older board has no server-side apply, and pod.yaml may create the namespace.
         if error.code != HTTPStatus.UNSUPPORTED_MEDIA_TYPE and not (error.is_not_found and plan.program):
-            raise CliError(f"{entry.place}: {error.message}") from None
+            raise CliError(f"{entry.place}: {error.message}{update_advice(error)}") from None
         after = device
     return Step(
         device, entry.place, before, after, _node_for(after, before, nodes), tuple(warnings), may_wait
