@@ -6,8 +6,8 @@ import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
+from click.testing import CliRunner
 
-from kube32.cli.errors import CliError
 from kube32.cli.python._install import install
 from kube32.python import _packages, program
 
@@ -23,8 +23,18 @@ class Site:
             "hashes": [[f"{m}.py", d] for m, d in digests.items()]
         }
 
+    def run(self, *arguments):
+        options = ["--project", str(self.project), "--index", self.url]
+        return CliRunner().invoke(install, [*arguments, *options], catch_exceptions=False)
+
+    def refusal(self, *arguments):
+        result = self.run(*arguments)
+        assert result.exit_code != 0
+        return result.output
+
     def install(self, *arguments):
-        install.main([*arguments, "--project", str(self.project), "--index", self.url], standalone_mode=False)
+        result = self.run(*arguments)
+        assert result.exit_code == 0, result.output
         lib = self.project / "lib"
         return {file.relative_to(lib).as_posix(): file.read_bytes() for file in lib.rglob("*.py")}
 
@@ -84,8 +94,7 @@ def test_an_edited_file_is_replaced_only_on_request(site):
     site.publish("a", a=b"1")
     assert site.install("a") == site.install("a") == {"a.py": b"1"}
     (site.project / "lib/a.py").write_text("mine")
-    with pytest.raises(CliError, match="pass --force"):
-        site.install("a")
+    assert "pass --force" in site.refusal("a")
     assert (site.project / "lib/a.py").read_text() == "mine"
     assert site.install("a", "--force") == {"a.py": b"1"}
 
@@ -106,6 +115,5 @@ def test_an_edited_file_is_replaced_only_on_request(site):
 def test_a_bad_package_installs_nothing(site, manifest, message):
     site.publish("good", good=b"1")
     site.pages |= {"/package/py/bad/latest.json": manifest, "/file/00/0000": b"2"}
-    with pytest.raises(CliError, match=message):
-        site.install("good", "bad")
+    assert message in site.refusal("good", "bad")
     assert not list(site.project.iterdir())

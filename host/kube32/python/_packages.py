@@ -39,9 +39,9 @@ class Download:
         self._reads = 0
 
     def add(self, package: str, version: str = "", folder: Path | None = None) -> None:
-        """A local path is relative to `folder`. Without one, as for a remote package's dependencies, none is allowed."""
+        """A local path is relative to `folder`. Without one, as in a remote package, none is allowed."""
         is_file = package.endswith((".py", ".mpy"))
-        is_complete = is_file or package.endswith(".json")
+        is_complete = is_file or package.lower().endswith(".json")
         location: Location
         if _NAME.fullmatch(package) and not is_complete:
             location = f"{self._index}/package/py/{package}/{quote(version or 'latest', safe='')}.json"

@@ -4,6 +4,7 @@ from pathlib import Path
 
 import click
 
+from kube32.cli.cluster import run_verb
 from kube32.cli.errors import CliError
 from kube32.cli.output import PATH
 from kube32.contract import paths
@@ -15,7 +16,9 @@ _INDEX = "https://micropython.org/pi/v2"
 @click.command()
 @click.argument("packages", metavar="PACKAGE...", nargs=-1, required=True)
 @click.option("--project", type=PATH, default=".", help="The project's folder (default: the current one).")
-@click.option("--index", metavar="URL", default=_INDEX, help="The package index (default: micropython-lib's).")
+@click.option(
+    "--index", metavar="URL", default=_INDEX, help="The package index (default: micropython-lib's)."
+)
 @click.option("--force", is_flag=True, help="Replace files that have other content, as for an upgrade.")
 def install(packages: tuple[str, ...], project: Path, index: str, force: bool) -> None:
     """Install MicroPython packages into a project's lib folder.
@@ -24,6 +27,10 @@ def install(packages: tuple[str, ...], project: Path, index: str, force: bool) -
     such as ./driver. The first three may end with @VERSION. Dependencies are also installed, except for modules
     that are built in.
     """
+    run_verb(lambda: _install(packages, project, index, force=force))
+
+
+def _install(packages: tuple[str, ...], project: Path, index: str, *, force: bool) -> int:
     from kube32.python import _packages
 
     if not project.is_dir():
@@ -46,4 +53,9 @@ def install(packages: tuple[str, ...], project: Path, index: str, force: bool) -
     except OSError as error:
         raise CliError(f"{error.filename or project}: {error.strerror}", 1) from None
     for path in sorted(download.files):
-        print(f"{project / 'lib' / path} installed" if path in wanted else f"{path} skipped: the module is built in")
+        print(
+            f"{project / 'lib' / path} installed"
+            if path in wanted
+            else f"{path} skipped: the module is built in"
+        )
+    return 0
