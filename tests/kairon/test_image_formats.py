@@ -120,6 +120,16 @@ def test_a_halted_machine_migrates_with_its_converted_image_and_its_variables(pa
     subprocess.run(["qemu-img", "compare", "-U", variables, arrived / variables.name], check=True)
 
 
+def test_a_uefi_machine_restores_a_saved_state_and_migrates(pair, make):
+    make("cp raw os")
+    identity = create(pair.source, firmware="uefi", memory_mib=128)["id"]
+    pair.source.ask("POST", f"/vms/{identity}/snapshot", {"tag": "first"})
+    pair.source.ask("POST", f"/vms/{identity}/restore-snapshot", {"tag": "first"})
+    assert send(pair, identity)["phase"] == "completed"
+    commit(pair)
+    assert pair.target.machine()["status"] == "running"
+
+
 async def test_a_conversion_stops_at_the_size_limit_and_before_the_disk_is_full(
     kernel, tmp_path, monkeypatch
 ):

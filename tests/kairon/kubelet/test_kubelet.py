@@ -74,12 +74,12 @@ def shell(site, script, check=True):
     return site.run("kaironctl", "exec", "web", "--", "/bin/sh", "-ec", script, check=check)
 
 
-def wait_for_boot(site):
-    def result():
-        time.sleep(10)  # each attempt takes CPU time from the emulated guest
-        return shell(site, "cat /run/cloud-init/result.json", check=False)
+def wait_for_file(site, path):
+    def content():
+        time.sleep(20)  # each attempt takes CPU time from the emulated guest
+        return shell(site, f"cat {path}", check=False)
 
-    assert '"errors": []' in site.until("cloud-init has finished", result)
+    return site.until(f"the guest has {path}", content)
 
 
 def write(site, text):
@@ -109,7 +109,7 @@ def test_a_compressed_uefi_image_survives_a_drain_an_upgrade_and_a_halt(site, de
     options = ("--disk-size=2Gi", "--memory=384Mi", "--guest-agent", "--hostname=shed", "--node=a")
     site.run("kaironctl", "create", "web", "--image", debian.name, *options, WAIT)
     assert site.get("machine", "web")["status"]["firmware"] == "uefi"
-    wait_for_boot(site)
+    assert '"errors": []' in wait_for_file(site, "/run/cloud-init/result.json")
     disk, file_system = shell(site, "blockdev --getsize64 /dev/vda; df -B1 --output=size / | tail -1").split()
     assert int(disk) == 2 << 30
     assert int(file_system) > 0.9 * int(disk)
@@ -136,5 +136,5 @@ def test_a_compressed_uefi_image_survives_a_drain_an_upgrade_and_a_halt(site, de
 
     site.run("kaironctl", "halt", "web", WAIT)
     site.run("kaironctl", "start", "web", WAIT)
-    wait_for_boot(site)
+    assert wait_for_file(site, "/proc/sys/kernel/random/boot_id") != boot
     assert stored(site) == ["kept", "kept"]

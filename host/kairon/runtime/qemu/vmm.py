@@ -134,7 +134,8 @@ class Qemu:
             await asyncio.to_thread(seed.write, path, machine)
             hardware.disks.append(Disk(name="seed", kind="seed", path=str(path), format="raw"))
         if has_uefi:
-            hardware.disks.append(await _uefi.new_variables(folder))
+            # A state is saved in the first disk, and -loadvm looks for it in the flash before any other.
+            hardware.disks.insert(0, await _uefi.new_variables(folder))
         self._check(machine)
 
     def _use_accelerator(self, machine: Machine) -> None:
