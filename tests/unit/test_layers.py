@@ -47,7 +47,7 @@ MAY_KNOW = {
     "sdk": {"contract", "formats"},
     "python": {"contract", "formats", "sdk", "wasm"},
     "ui": {"contract", "formats", "client"},
-    "conformance": {"contract", "formats", "client", "rules"},
+    "conformance": {"contract", "formats", "client", "python", "rules", "sdk"},
     "cli": {
         "controllers",
         "mqtt",

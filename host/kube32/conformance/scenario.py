@@ -66,7 +66,7 @@ def scenario(*needs: str, **conditions: Any) -> Callable[[Steps], Scenario]:
     """Makes a scenario of a function, named after it and its module. `conditions` are fields of Scenario."""
 
     def make(steps: Steps) -> Scenario:
-        name = f"{steps.__module__.rpartition('.')[2]}/{steps.__name__}".replace("_", "-")
+        name = f"{steps.__module__.rpartition('.')[2].lstrip('_')}/{steps.__name__}".replace("_", "-")
         return Scenario(name, steps, needs, **conditions)
 
     return make
