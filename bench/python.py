@@ -8,6 +8,7 @@ import ast
 import shutil
 import statistics
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 from urllib.parse import quote, unquote
 
@@ -167,6 +168,15 @@ def session(folder: Path, programs: list[str], memory_bytes: int, stack_bytes: i
     lines = (f"{start}\nput py-cod {quote(program)}\nbegin\nsaid\n" for program in programs)
     script.write_text("".join(lines), encoding="utf-8")
     return script
+
+
+def tuning_scripts(folder: Path) -> Iterator[list[str]]:
+    """The commands of such a script for each program that the runtime is tuned on."""
+    tuned, _ = _programs().values()
+    for name, text in tuned.items():
+        code = runtime.compiler().compile("main.py", text)
+        packed = archive.program({"main.py": code} | _imported(name, text))
+        yield session(folder, [packed], MEMORY_BYTES).read_text(encoding="utf-8").splitlines()
 
 
 def logs_of(printed: str) -> list[list[str]]:

@@ -210,6 +210,8 @@ class _Writer:
 def function(random: Random, row: tuple[str, ...]) -> tuple[tuple[int, ...], bytes]:
     """The result types and the code section's entry of a function that runs `row` up to three times."""
     writer = _Writer(random, small=random.random() < 0.4 or any("load" in op or "store" in op for op in row))
+    if row[0] == "const_64" and row[1].endswith("_sa"):  # the accumulator's value precedes the row
+        writer.pending = writer.operand("a", "i64"), "i64"
     for label in row:
         writer.op(label)
     writer.flush()
