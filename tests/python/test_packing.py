@@ -1,5 +1,8 @@
 """A program pays only for what it imports, and its default memory covers that."""
 
+import asyncio
+import signal
+
 import pytest
 
 from kube32.cli.errors import CliError
@@ -59,6 +62,14 @@ def test_the_repl_brings_the_modules_that_the_program_lacks():
     modules = archive.program({path: _library.compiled(path) for path in repl._library_paths([source])})
     pod.files["/python/repl"] = f"00000001\n{source}\n#library\n{modules}\n".encode()
     assert pod.run(100).log[1:-1] == ["1970", "dir() lists the program's variables"]
+
+
+async def test_ctrl_c_ends_only_the_statement():
+    async def statement():
+        signal.raise_signal(signal.SIGINT)
+        await asyncio.Event().wait()
+
+    assert (await repl._interruptibly(statement(), True))[-1].startswith("KeyboardInterrupt")
 
 
 def test_boot_py_runs_first_with_the_same_variables(read):
@@ -132,3 +143,11 @@ def test_a_test_applies_the_memory_of_its_board(tmp_path):
     with pytest.raises(CliError, match=r"has 188Ki of memory, and a cardputer has \d+Ki for pods"):
         _board_memory.check(needed, "cardputer", folder)
     _board_memory.check(needed, "devkit", folder)
+
+
+def test_the_memory_of_a_device_in_pod_yaml_counts(tmp_path):
+    device = (
+        "{apiVersion: kube32.io/v1alpha1, kind: Device, metadata: {name: a}, spec: {driver: a, image: a}}"
+    )
+    write(tmp_path, {"main.py": SENSOR, "pod.yaml": device})
+    assert subject_of(tmp_path, "node", None).python_bytes == 60 << 10

@@ -10,6 +10,7 @@ import hashlib
 import struct
 import zlib
 from collections.abc import Mapping
+from functools import lru_cache
 
 EXITS_AT_END = 1
 """The pod exits when the main program ends. Otherwise it keeps calling the handlers."""
@@ -25,10 +26,15 @@ _ID_CHARS = 8
 _CHUNK_BYTES = 48  # the runtime reads whole chunks
 
 
+@lru_cache(128)
+def _deflated(code: bytes) -> bytes:
+    return zlib.compress(code, 9, wbits=-15)
+
+
 def _packed(modules: Mapping[str, bytes], flags: int) -> bytes:
     entries = b""
     for path, code in modules.items():
-        name, data = path.removesuffix(".py").encode() + b".mpy", zlib.compress(code, 9, wbits=-15)
+        name, data = path.removesuffix(".py").encode() + b".mpy", _deflated(code)
         entries += bytes([len(name)]) + name + struct.pack("<HH", len(data), len(code)) + data
     return hashlib.sha256(entries).digest()[:_HASH_BYTES] + bytes([flags, 0, 0]) + entries + b"\0"
 

@@ -16,13 +16,15 @@ from kube32.formats.quantity import whole_quantity
 
 def python_bytes(wanted: Wanted) -> int:
     """The memory of the project's Python program and Python drivers together."""
-    limits = []
+    limits, objects = [], wanted.objects
     if wanted.program and wanted.program.script:
         program = copy.copy(wanted.program)
         program.main = copy.deepcopy(program.main)
         wanted.program.script.add_defaults(program)
-        limits.append(_program.limit_of(program, program.main) or 0)
-    for spec in map(spec_of, wanted.objects):
+        objects = [program.main if obj is wanted.program.main else obj for obj in objects]
+        if program.main["kind"] != "Device":
+            limits.append(_program.limit_of(program, program.main) or 0)
+    for spec in map(spec_of, objects):
         if "python" in spec:
             limits.append(whole_quantity(str(spec.get("memory", 0))) or 0)
     return sum(limit - limit % K32S.page_bytes or limit for limit in limits)
