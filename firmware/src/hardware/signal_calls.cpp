@@ -25,7 +25,7 @@ struct SpiTransfer {
 
     // Moves the bytes of about a millisecond between the pod's memory and the FIFO.
     [[gnu::noinline]] void take_turn(SpiPort &port) {
-        const size_t end = std::min(size(), done + port.begin(bus) / 8000 + 1);
+        const size_t end = std::min<size_t>(size(), done + port.begin(bus) / 8000 + 1);
         SpiPort::Chunk chunk;
         while (done < end) {
             const size_t bytes = std::min(end - done, sizeof chunk);
