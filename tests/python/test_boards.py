@@ -75,7 +75,7 @@ def test_a_cardputer_runs_a_screen_app_beside_three_devices(tmp_path, reloads, c
         cluster.control_plane()
         cardputer.provision(cluster, "tiny")
         board = cardputer.boot(cluster, "tiny", "--hardware", "cardputer", keeps=True)
-        with Newcomer(cluster, folder).develops("--node", "tiny") as dev:
+        with Newcomer(cluster, folder).develops("--node", "tiny", "--memory", "64Ki") as dev:
             dev.until("Watching for changes")
             works(0)
             uid = pod_of(cluster, "panel")["metadata"]["uid"]

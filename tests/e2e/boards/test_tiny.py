@@ -7,6 +7,7 @@ nothing ever ends it: what does not fit waits or is refused, with a sentence.
 import json
 import os
 import random
+import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -139,6 +140,20 @@ def test_a_pod_that_is_saved_from_time_to_time_is_saved_once_more_when_its_node_
     cluster.until("it goes on", lambda: node_of(cluster, "saved") != "leaver")
     ready(cluster, "saved")
     assert ask(cluster, "saved") == 2
+
+
+def test_each_pod_without_a_final_checkpoint_is_logged(own_cluster: SimCluster) -> None:
+    set_up(own_cluster)
+    process = start(own_cluster, "tiny")
+    for name in PODS:
+        deploy(own_cluster, name)
+    own_cluster.kubectl("annotate", "pods", *PODS, "kube32.io/checkpoint-interval=1h")
+    deploy(own_cluster, "last")  # once it runs, the node has seen the annotations
+    ready(own_cluster, *PODS, "last")
+    for name in ("laptop", "control"):
+        own_cluster.processes[name].stop(signal.SIGKILL)
+    assert process.stop() == 0
+    assert all(f"no final checkpoint of pod default/{name};" in process.log for name in PODS), process.log
 
 
 class Worker:
