@@ -288,7 +288,7 @@ async def slow_control_plane(s: Session) -> None:
     """
     worker = await workers.join(s, relayed=True)
     topics = agent.topics("device.a")
-    sensor = await agent.start(s, "sensor", nodeName=worker.name)
+    sensor = await agent.start(s, "sensor", grants=["IPC"], nodeName=worker.name)
     await agent.start(s, "near", None, topics, nodeName=worker.name)
     await agent.start(s, "far", None, topics)
     reports = [f'{{"ok":true,"{name}":{number}}}' for name in ("lux", "presses") for number in range(3)]
