@@ -180,4 +180,10 @@ enum { LOAD_CONST_FALSE = MP_BC_LOAD_CONST_FALSE };
 #define mp_store_global(name, value) store_in(mp_globals_get(), name, value)
 #define mp_store_name(name, value) store_in(mp_locals_get(), name, value)
 
+// Many cases start with a loop that decodes an operand. Without a statement before each, LLVM would
+// initialize the variables of all these loops ahead of the switch, for every bytecode.
+// clang-format off
+#define do if (({ __asm__ volatile(""); false; })) {} else do
+// clang-format on
+
 #include "py/vm.c"
