@@ -34,7 +34,11 @@ def finish_renaming() -> None:
 def _is_same_file(old: str, new: str) -> bool:
     """A file in the PVC has a relative and an absolute path."""
     first, second = [[part for part in path.split("/") if part not in ("", ".")] for path in (old, new)]
-    if (old[:1] == "/") != (new[:1] == "/") and first[-1:] == second[-1:] and "tmp" not in first[:1] + second[:1]:
+    if (
+        (old[:1] == "/") != (new[:1] == "/")
+        and first[-1:] == second[-1:]
+        and "tmp" not in first[:1] + second[:1]
+    ):
         raise OSError(22, "rename() takes two relative or two absolute paths")
     return first == second
 
