@@ -179,8 +179,9 @@ class Run:
         slots = 1 + limits.node_request_slots + limits.node_publish_slots  # the first is the Lease's
         slots += self.house.must("GET", f"{CORE}/pods/far-rules")["spec"].get("nodeName") == BOARD  # a call
         with pausing(control, self.chance.random()):
-            for _ in range(3):
-                self.commands.ensure(*self._remote_route())
+            for node in WORKERS * 3:
+                self._command_locally(node)
+                time.sleep(1)
         control.send_signal(signal.SIGSTOP)
         try:
             for _ in range(10):
