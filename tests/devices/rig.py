@@ -32,11 +32,13 @@ class Driver(Stored, Running):
     """`kind` is a built-in driver, one of drivers.OWN, Python source, or a module.
 
     The other arguments are settings, or those of Stored. `may_take` is the size of the largest event.
+    `code` is the packed program, if it is not that with the whole library.
     """
 
     limits = ("esp32.io/uart-1",)
 
-    def __init__(self, kind, *, env=(), memory=96 << 10, **config):
+    def __init__(self, kind, *, env=(), memory=96 << 10, code=None, **config):
+        self._code = code
         self.kind, self.open, self.may_take, self._memory = kind, {}, 1024, memory
         self._is_own = kind not in ("switch", "light", "flag", "sht4x")
         self._env = _VARIABLES | (_BUSES if self._is_own else {}) | dict(env)
@@ -52,7 +54,8 @@ class Driver(Stored, Running):
         if isinstance(self.kind, bytes) or self.kind.startswith("c-"):
             self.tick_s = int(self.variables["DEVICE_INTERVAL_MS"]) / 1000
             return _compiled(self.kind if isinstance(self.kind, bytes) else drivers.c_module(self.kind))
-        self.files = {"/python/code": _packed(drivers.PYTHON.get(self.kind, self.kind)), "/python/repl": b""}
+        code = self._code or _packed(drivers.PYTHON.get(self.kind, self.kind))
+        self.files = {"/python/code": code, "/python/repl": b""}
         self.tick_s = 0.1
         return python._loaded()
 

@@ -62,13 +62,13 @@ def test_the_settings_that_c_does_not_use_are_named():
     assert named(_unused_settings.in_module(device, drivers.compile_c(str))) == ["max-on-s", "GAIN_1"]
 
 
-@pytest.mark.parametrize("memory", ["60Ki", "96Ki"])
-def test_a_memory_limit_that_was_enough_in_0_4_0_is_raised(memory, tmp_path, capsys):
+@pytest.mark.parametrize(("memory", "buffer", "raised"), [("60Ki", 0, "64Ki"), ("96Ki", 4000, "128Ki")])
+def test_a_memory_limit_that_was_enough_in_0_4_0_is_raised(memory, buffer, raised, tmp_path, capsys):
     device = {"driver": "own.py", "i2c": {"address": 72}, "memory": memory}
-    source = drivers.PYTHON["python-0.4.0-bus"]
+    source = drivers.PYTHON["python-0.4.0-bus"] + f"buffer = bytearray({buffer})"
     write(tmp_path / "project", {"devices.yaml": json.dumps({"devices": {"a": device}}), "own.py": source})
     (device,) = _folder.read(tmp_path / "project", "", PodFlags()).devices
-    assert device["spec"]["memory"] == "128Ki"
+    assert device["spec"]["memory"] == raised
     assert f"need more than {memory}" in capsys.readouterr().err
 
 

@@ -6,7 +6,7 @@ import signal
 import pytest
 
 from kube32.cli.errors import CliError
-from kube32.cli.python import installing, repl
+from kube32.cli.python import devices, installing, repl
 from kube32.cli.testing import _board_memory
 from kube32.cli.testing.subject import subject_of
 from kube32.python import _library, _memory, archive
@@ -126,6 +126,8 @@ def test_the_runtime_takes_the_memory_that_the_defaults_assume():
 def test_the_default_memory_covers_the_library(read, main, most_kib):
     program, is_device = read(main), SENSOR in main
     kib = int(installing.default_memory(program, is_device=is_device).removesuffix("Ki"))
+    if is_device:
+        program = devices._form_for({"spec": {}}, program)
     pod = started(program, memory=kib << 10, env=DEVICE)
     statuses = {pod.request(f"GET {path}", bytes(512))[0] for path in ("/", "/describe", "/metrics")}
     assert (kib <= most_kib, statuses) == (True, {200 if is_device else 404}), (kib, pod.log)

@@ -1,7 +1,7 @@
 """Chooses a program's default memory limit from the code that it loads."""
 
 import ast
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Mapping
 
 from kube32.python import _library
 from kube32.python._references import References
@@ -11,10 +11,16 @@ RUNTIME_BYTES = 39_400
 _PAGE_BYTES = 64 << 10
 _SMALL_BYTES = 60 << 10  # two such pods fit a Cardputer
 _HEAP_PER_CODE_BYTE, _HEAP_PER_MODULE = 1.5, 300
+# The same for a compact library, and the part of it that does not grow with its code.
+_COMPACT_PER_CODE_BYTE, _COMPACT_PER_MODULE, _COMPACT_FIXED_BYTES = 1.25, 270, 1200
+REQUEST_BYTES = 3 << 10
+"""The least free heap with which a driver can respond."""
+_TIGHT_BYTES = 5 << 10
 # A driver's data is a few readings, whereas nothing is known about an app's.
 _DRIVER_MARGIN_BYTES, _APP_MARGIN_BYTES = 4 << 10, 7 << 10
 # Longer programs also keep more data.
 _LONG_DRIVER_BYTES, _LONG_APP_BYTES = 3584, 4608
+_SHORT_DRIVER_BYTES = 1536
 # These are loaded for an error, a command or a rare setting, and fit in the margin.
 _RARE = {
     "_repl.py",
@@ -29,17 +35,46 @@ _RARE = {
 _OUTPUT = "kube32/_driver_switch.py"
 
 
-def other_heap_bytes(files: Mapping[str, References], trees: Iterable[ast.Module]) -> int:
-    """What a program needs beside its own code: its library modules, and the buffers whose sizes are literals."""
+def other_heap_bytes(
+    files: Mapping[str, References], trees: Collection[ast.Module], compact: Mapping[str, bytes] | None = None
+) -> int:
+    """What a program needs beside its own code: its library modules, and the buffers whose sizes are literals.
+
+    `compact` is its library, if that is from _compaction.py.
+    """
     words = {word for file in files.values() for word in file.words | file.strings}
-    is_output = "output" in words or {"action", "set"} <= words
-    loaded = _library.reached(files, without=_RARE if is_output else {*_RARE, _OUTPUT})
+    loaded = _library.reached(files, without=_RARE if is_output(trees) else {*_RARE, _OUTPUT})
     buffers = [_size(node) for tree in trees for node in ast.walk(tree) if isinstance(node, ast.Call)]
-    code_bytes = sum(len(_library.compiled(path)) for path in loaded)
     largest_buffer = max((size for size in buffers if size <= _PAGE_BYTES), default=0)
+    if compact:
+        if not words & {"gmtime", "localtime", "mktime"}:
+            loaded = [path for path in loaded if path != "_calendar.py"]
+        code_heap = int(sum(len(compact[path]) for path in loaded) * _COMPACT_PER_CODE_BYTE)
+        return (
+            _COMPACT_FIXED_BYTES
+            + code_heap
+            + _COMPACT_PER_MODULE * (len(loaded) + len(files))
+            + largest_buffer
+        )
+    code_bytes = sum(len(_library.compiled(path)) for path in loaded)
     return (
         int(code_bytes * _HEAP_PER_CODE_BYTE) + _HEAP_PER_MODULE * (len(loaded) + len(files)) + largest_buffer
     )
+
+
+def is_output(trees: Collection[ast.Module]) -> bool:
+    """Whether a driver with these files may load the output logic."""
+    for node in (node for tree in trees for node in ast.walk(tree)):
+        match node:
+            case ast.Attribute(_, "output") | ast.alias("output") | ast.Call(ast.Name("output")):
+                return True
+            case ast.Call(ast.Attribute(_, "action"), [ast.Name()], [_, *_]):  # its name may be "set"
+                return True
+            case ast.Call(_, [ast.Constant("set")], members) if any(
+                each.arg in ("on", None) for each in members
+            ):
+                return True
+    return False
 
 
 def _size(call: ast.Call) -> int:
@@ -63,11 +98,19 @@ def loaded_bytes(code_bytes: int, other_bytes: int) -> int:
     return RUNTIME_BYTES + int(code_bytes * _HEAP_PER_CODE_BYTE) + other_bytes
 
 
-def default_bytes(code_bytes: int, other_bytes: int, *, is_device: bool) -> int:
+def is_tight(code_bytes: int, other_bytes: int) -> bool:
+    """Whether a driver leaves so little of one page free that fragmentation can fail its requests."""
+    return 0 < _PAGE_BYTES - loaded_bytes(code_bytes, other_bytes) < _TIGHT_BYTES
+
+
+def default_bytes(code_bytes: int, other_bytes: int, *, is_device: bool, is_compact: bool = False) -> int:
     """Above one page, a node gives memory only in whole pages."""
     needed = loaded_bytes(code_bytes, other_bytes)
-    if needed + (_DRIVER_MARGIN_BYTES if is_device else _APP_MARGIN_BYTES) <= _SMALL_BYTES:
+    is_small = needed + (_DRIVER_MARGIN_BYTES if is_device else _APP_MARGIN_BYTES) <= _SMALL_BYTES
+    if is_small and not (is_compact and code_bytes > _SHORT_DRIVER_BYTES):
         size = _SMALL_BYTES
+    elif is_compact and needed + REQUEST_BYTES <= _PAGE_BYTES:  # a second page would fill a Cardputer
+        size = _PAGE_BYTES
     else:
         size = -(-(needed + _DRIVER_MARGIN_BYTES) // _PAGE_BYTES) * _PAGE_BYTES
     is_long = code_bytes > (_LONG_DRIVER_BYTES if is_device else _LONG_APP_BYTES)

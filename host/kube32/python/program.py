@@ -9,7 +9,7 @@ from functools import cache
 from pathlib import Path
 
 from kube32.formats.text_files import TextError, read_text
-from kube32.python import _library, _memory, _mistakes, archive, runtime
+from kube32.python import _compaction, _library, _memory, _mistakes, _mpy, archive, runtime
 from kube32.python._advice import advice_for
 from kube32.python._references import References, references_of
 from kube32.python.needs import Needs, needs_of, nodes_of
@@ -27,6 +27,7 @@ _RESERVED = {*BUILT_IN, *(name.partition(".")[0] for name in _library.FOR_DYNAMI
 _BOOT, _BOOT_PATH = "boot.py", "__boot__.py"  # the port runs the second before MAIN
 _INTEGER_BITS = 1 << 18  # a larger literal cannot fit a module, and takes minutes to compile
 _SOURCE_BYTES = 1 << 18
+_COMPACTED_BYTES = 12 << 10  # a longer driver cannot fit in one page
 # The runtime has no machine code emitter, and this decorator only asks for speed.
 _NATIVE = re.compile(r"^[ \t]*@micropython\.native[ \t]*$", re.MULTILINE)
 
@@ -35,6 +36,7 @@ _NATIVE = re.compile(r"^[ \t]*@micropython\.native[ \t]*$", re.MULTILINE)
 class Program:
     """`modules` has the compiled code by the path from which the runtime imports it. `library` has, in the same way,
     the library modules that it reaches. `other_heap_bytes` estimates what they and its buffers take.
+    `compact` is the same driver with a library that takes less heap, but lacks the functions that it does not name.
     """
 
     file: Path
@@ -43,6 +45,8 @@ class Program:
     library: dict[str, bytes] = field(default_factory=dict)
     other_heap_bytes: int = 0
     warnings: tuple[str, ...] = ()
+    compact: "Program | None" = None
+    is_compact: bool = False
 
     @property
     def code_bytes(self) -> int:
@@ -51,7 +55,11 @@ class Program:
 
     def packed(self, flags: int = 0) -> str:
         """As archive.program."""
-        return archive.program(self.modules | self.library, flags)
+        modules = self.modules | self.library
+        if self.is_compact:
+            for path in modules.keys() - _memory._RARE:  # those load into a full heap, and must stay short
+                modules[path] = _mpy.Module(modules[path]).interned()
+        return archive.program(modules, flags)
 
 
 @cache
@@ -103,7 +111,18 @@ def _read(file: Path, boot: Path | None) -> Program:
     library = _library.modules_for(references)
     notes = _checked(file, trees) if "kube32/__init__.py" in library else ()
     heap_bytes = _memory.other_heap_bytes(references, trees.values())
-    return Program(file, dict(sorted(modules.items())), needs_of(trees, file), library, heap_bytes, notes)
+    whole = Program(file, dict(sorted(modules.items())), needs_of(trees, file), library, heap_bytes, notes)
+    if _compaction.DRIVER not in library or whole.code_bytes > _COMPACTED_BYTES:
+        return whole
+    return replace(whole, compact=_compacted(whole, references, list(trees.values())))
+
+
+def _compacted(whole: Program, references: dict[str, References], trees: list[ast.Module]) -> Program:
+    library = _compaction.library_for(whole.library, trees, whole.modules.values(), is_tight=False)
+    heap_bytes = _memory.other_heap_bytes(references, trees, library)
+    if _memory.is_tight(whole.code_bytes, heap_bytes):
+        library = _compaction.library_for(whole.library, trees, whole.modules.values(), is_tight=True)
+    return replace(whole, library=library, other_heap_bytes=heap_bytes, is_compact=True)
 
 
 def _checked(main: Path, trees: dict[Path, ast.Module]) -> tuple[str, ...]:

@@ -16,7 +16,6 @@ from kube32.python.program import Program
 
 _LABEL_CHARS = 56
 _LIBRARY_GROWTH_BYTES = 14 << 10  # for an output with a pin and a UART
-_REQUEST_BYTES = 3 << 10  # the least free heap with which a driver can respond
 _LEAST_RELEASED_BYTES = 52 << 10
 _ONLY_PODS = (
     "kube32.mqtt",
@@ -55,7 +54,9 @@ def _fit_released_limit(device: Obj, program: Program) -> None:
     except ValueError:  # there is none, or settle_memory refuses it
         return
     usable = limit // K32S.page_bytes * K32S.page_bytes or limit
-    missing = _memory.loaded_bytes(program.code_bytes, program.other_heap_bytes) + _REQUEST_BYTES - usable
+    missing = (
+        _memory.loaded_bytes(program.code_bytes, program.other_heap_bytes) + _memory.REQUEST_BYTES - usable
+    )
     if 0 < missing <= _LIBRARY_GROWTH_BYTES and limit >= _LEAST_RELEASED_BYTES:
         default = installing.default_memory(program, is_device=True)
         print(
@@ -64,6 +65,16 @@ def _fit_released_limit(device: Obj, program: Program) -> None:
             file=sys.stderr,
         )
         spec["memory"] = default
+
+
+def _form_for(device: Obj, program: Program) -> Program:
+    """The whole library is preferred, because the REPL may call any of it."""
+    memory = device["spec"].get("memory") or installing.default_memory(program, is_device=True)
+    try:
+        is_short = parse_quantity(str(memory)) < installing._default_bytes(program, is_device=True)
+    except ValueError:  # settle_memory refuses it
+        return program
+    return program.compact if is_short and program.compact else program
 
 
 def run_program(device: Obj, program: Program) -> None:
@@ -87,8 +98,8 @@ def run_program(device: Obj, program: Program) -> None:
     ):
         if not isinstance(spec.get(field, kind()), kind):
             raise CliError(f"{name_of(device)}: {field} must be a {'list' if kind is list else 'mapping'}")
-    _fit_released_limit(device, program)
-    spec["image"], spec["python"] = installing.image(), program.packed()
+    _fit_released_limit(device, program.compact or program)
+    spec["image"], spec["python"] = installing.image(), _form_for(device, program).packed()
     _wiring.wire_device(device, needs, program.file)
     named = needs.devices | {topic.removeprefix(NAMES.device_topic_prefix) for topic in needs.topics}
     if "kube32.Device" in needs.names and not (named or spec.get("inputs")):

@@ -59,7 +59,14 @@ def read(file: Path) -> Program:
 
 def default_memory(found: Program, *, is_device: bool) -> str:
     """It covers the program and the library modules that it loads, with a margin."""
-    return f"{_memory.default_bytes(found.code_bytes, found.other_heap_bytes, is_device=is_device) >> 10}Ki"
+    forms = [found, found.compact] if is_device and found.compact else [found]
+    return f"{min(_default_bytes(form, is_device=is_device) for form in forms) >> 10}Ki"
+
+
+def _default_bytes(found: Program, *, is_device: bool) -> int:
+    return _memory.default_bytes(
+        found.code_bytes, found.other_heap_bytes, is_device=is_device, is_compact=found.is_compact
+    )
 
 
 def image() -> str:

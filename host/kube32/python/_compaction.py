@@ -1,0 +1,72 @@
+"""Compiles the library for one driver, so that it takes less of the pod's heap."""
+
+import ast
+import re
+from collections.abc import Collection, Iterable, Mapping
+from functools import lru_cache
+
+from kube32.python import _library, _memory, _mpy, _pruning, runtime
+
+DRIVER = "kube32/driver.py"
+_COLLECTION_BYTES = 768
+
+
+def library_for(
+    paths: Iterable[str], trees: Collection[ast.Module], own: Iterable[bytes], *, is_tight: bool
+) -> dict[str, bytes]:
+    """The library modules with these paths. `trees` and `own` are the program's files, parsed and compiled."""
+    sources = {path: _library._shortened(_library.sources()[path]) for path in paths}
+    if _memory._OUTPUT in sources and _memory.is_output(trees):
+        # At the end of the driver's set-up, the heap may have no free block of this module's size.
+        sources[DRIVER] += f"__import__({_library.module_name(_memory._OUTPUT)!r})\n"
+    if is_tight:  # frequent collections keep the free heap in one piece
+        sources[DRIVER] += f"__import__('gc').threshold({_COLLECTION_BYTES})\n"
+    if any(map(_pruning.uses_reflection, trees)):
+        return {path: _compiled(path, text) for path, text in sources.items()}
+    sources = _pruning.pruned(sources, trees)
+    modules = {path: _mpy.Module(_compiled(path, text)) for path, text in sources.items()}
+    in_library, in_program = _texts(modules.values()), _texts(map(_mpy.Module, own))
+    # A name that the runtime already has, such as that of a constant of uctypes, takes no heap.
+    built_in = runtime.runtime().data
+    spare = set(re.findall(rb"\0([A-Z][A-Z0-9_]{3,})(?=\0)", built_in)) - in_library - in_program
+    private = [
+        name for name in _private_names(sources) & in_library - in_program if name + b"\0" not in built_in
+    ]
+    private.sort(key=lambda name: (-len(name), name))
+    new_names = dict(zip(private, sorted(spare), strict=False))
+    return {path: module.renamed(new_names) for path, module in modules.items()}
+
+
+@lru_cache(256)
+def _compiled(path: str, source: str) -> bytes:
+    """Tracebacks show the module's name, which is interned anyway, instead of its path."""
+    return runtime.compiler().compile(_library.module_name(path), source, is_stripped=True)
+
+
+def _texts(modules: Iterable[_mpy.Module]) -> set[bytes]:
+    return {
+        text for module in modules for text in (*module.names, *module.strings) if isinstance(text, bytes)
+    }
+
+
+def _private_names(sources: Mapping[str, str]) -> set[bytes]:
+    """The variables, attributes and parameters whose spelling neither a caller nor a traceback depends on."""
+    private: set[str] = set()
+    kept = {part for name in _library.paths() for part in name.split(".")}
+    for path, text in sources.items():
+        is_internal = path.startswith("kube32/_driver_")
+        for node in ast.walk(ast.parse(text)):
+            match node:
+                case ast.FunctionDef(name, arguments) | ast.AsyncFunctionDef(name, arguments):
+                    kept.add(name)
+                    group = private if is_internal or _is_private(name) else kept
+                    group.update(each.arg for each in (*arguments.args, *arguments.kwonlyargs))
+                case ast.ClassDef(name) | ast.Constant(str(name)) | ast.keyword(str(name)):
+                    kept.add(name)
+                case ast.Name(name) | ast.Attribute(_, name) if _is_private(name):
+                    private.add(name)
+    return {name.encode() for name in private - kept}
+
+
+def _is_private(name: str) -> bool:
+    return name.startswith("_") and not name.startswith("__")
