@@ -72,6 +72,15 @@ def test_a_memory_limit_that_was_enough_in_0_4_0_is_raised(memory, buffer, raise
     assert f"need more than {memory}" in capsys.readouterr().err
 
 
+def test_a_driver_with_an_async_reading_can_be_deployed(tmp_path):
+    source = "from kube32 import driver\n@driver.readings(n='')\nasync def read(): return {'n': 1}"
+    write(tmp_path / "project", {"devices.yaml": "devices: {a: {driver: own.py}}", "own.py": source})
+    (device,) = _folder.read(tmp_path / "project", "", PodFlags()).devices
+    running = Driver(source, code=device["spec"]["python"].encode())
+    running.run(0.5)
+    assert running.request("GET /")["readings"] == {"n": 1}
+
+
 async def turn_off(device, monkeypatch):
     async def send(_, method, path, body=None):
         device.request(f"{method} /{path}", body and json.loads(body))

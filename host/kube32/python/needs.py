@@ -122,7 +122,7 @@ def _note(needs: Needs, name: str, call: Call) -> None:
             needs.topics |= _topics(needs, call, devices, NAMES.ann_topics, NAMES.device_topic_prefix)
         case "<async>":
             for each in (value.name for value in call.get(0, "") if isinstance(value, Named)):
-                if each == "kube32.route" or each.startswith("kube32.driver."):
+                if each in ("kube32.route", "kube32.driver.action", "kube32.driver.output"):
                     raise SdkError(f"{call.place}: a function for {each} cannot be async", 1)
 
 
