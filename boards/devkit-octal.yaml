@@ -11,7 +11,6 @@ psram_taken_bytes:
   tls: 55000          # one handshake and four idle sessions
   stacks_and_buffers: 140000
 # From the boot log of an emulated ESP32-S3, adjusted by this image's link map (GCC 13).
-# The interpreter below is in IRAM, which takes its size from this heap.
 heap_bytes: 340195
 heap_taken_bytes:
   margin: 8192        # for silicon and other compilers
@@ -19,8 +18,9 @@ heap_taken_bytes:
   wifi: 25596
   wifi_buffers: 51200 # 32 received frames of 1,600 bytes
   task_stacks: 31792  # those that must be internal
-  interpreter: 42496
-interpreter: iram
+  caches: 49152       # beyond their default sizes
+interpreter: flash
+large_instruction_cache: true
 hardware:
   pins:
     free: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 21, 39, 40, 41, 42, 45, 46, 47, 48]

@@ -9,7 +9,7 @@ psram_bytes: 2097152
 psram_taken_bytes:
   tls: 55000          # one handshake and four idle sessions
   stacks_and_buffers: 140000
-# From the boot log of an emulated ESP32-S3, adjusted by this image's link map (GCC 13).
+# From the boot log of an emulated ESP32-S3, adjusted by this image's link map (GCC 13), with the default caches.
 heap_bytes: 339196
 heap_taken_bytes:
   margin: 8192        # for silicon and other compilers
@@ -19,6 +19,8 @@ heap_taken_bytes:
   task_stacks: 31792  # those that must be internal
 # In flash: this image also boots on boards without PSRAM, where iram would take heap that pods need.
 interpreter: flash
+# Without PSRAM, its 16 KiB fit in what wifi_buffers and task_stacks then leave unused.
+large_instruction_cache: true
 hardware:
   pins:
     free: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 21, 35, 36, 37, 39, 40, 41, 42, 45, 46, 47, 48]

@@ -155,6 +155,7 @@ def _facts(board: Board) -> dict[str, object]:
         "wrapped": _wrapped(board),
         "is_emulated_s3": _is_emulated_s3(board),
         "may_have_psram": _may_have_psram(board),
+        "has_large_data_cache": _has_large_data_cache(board),
         "tcp": tcp.receive_limits(board),
         "platformio_board": PLATFORMIO_BOARDS[board.chip],
         "flash_mb": board.flash_bytes >> 20,
@@ -173,6 +174,15 @@ def _may_have_psram(board: Board) -> bool:
     return board.psram_bytes > 0 or (board.chip == "esp32s3" and not board.flash_in_package)
 
 
+def _has_large_data_cache(board: Board) -> bool:
+    """Whether data_cache.cpp sizes that cache at boot. A board file's own options take precedence."""
+    has_own_choice = any(
+        name.startswith(("CONFIG_ESP32S3_DATA_CACHE", "CONFIG_SPIRAM_BOOT")) or name == "CONFIG_SPIRAM"
+        for name in board.sdkconfig
+    )
+    return board.chip == "esp32s3" and _may_have_psram(board) and not (board.is_emulated or has_own_choice)
+
+
 def _is_emulated_s3(board: Board) -> bool:
     return board.is_emulated and board.chip == "esp32s3"
 
@@ -184,6 +194,7 @@ def _wrapped(board: Board) -> list[str]:
         "poll",
         "mbedtls_strerror",
         "esp_reset_reason",
+        *(("esp_psram_init",) if _has_large_data_cache(board) else ()),
         *(("heap_caps_aligned_alloc", "sdmmc_init_spi_crc") if "sd" in board.components else ()),
         *(("lwip_connect",) if board.is_emulated else ()),
         *(("mmu_hal_unmap_region", "spi_flash_check_and_flush_cache") if _is_emulated_s3(board) else ()),

@@ -217,6 +217,7 @@ void live(void *argument) {
 } // namespace
 
 void run() {
+    add_unused_cache_to_heap();
     release_pins();
     open_console();
     tell_heap("start");

@@ -5,6 +5,8 @@
 
 namespace kube32::board {
 
+// Once, at boot (data_cache.cpp).
+void add_unused_cache_to_heap();
 size_t psram_bytes();
 size_t free_external_bytes();
 // The size of the pool for pods. kube32-sim gives a simulated board the same (sim/boards.py).

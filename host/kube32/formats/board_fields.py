@@ -125,6 +125,7 @@ _FIELDS = {
     "extends": _TEXT,
     "partitions": _TEXT,
     "untested": _FLAG,
+    "large_instruction_cache": _FLAG,
 }
 
 

@@ -55,6 +55,7 @@ class Board:
     flash_in_package: bool = False  # true rules the board out for chips whose eFuses report none
     partitions: str = ""  # the path of its own partition table
     untested: bool = False  # its image has not been run, not even on an emulator
+    large_instruction_cache: bool = False  # 32 KiB instead of 16, on an ESP32-S3
 
     @property
     def partition_table(self) -> Path:

@@ -121,6 +121,12 @@ def test_the_transmit_power_stays_low_from_a_brownout_until_a_power_cut(folders,
     assert boots == ["full", "low crash", "low", "full"]
 
 
+def test_half_of_the_data_cache_becomes_heap_only_without_psram(folders, tmp_path):
+    boot = model("data_cache", ["data_cache.cpp"], folders, tmp_path)
+    assert boot() == ["suspend", "cache 32768", "resume", "heap 3fcf0000 3fcf8000"]
+    assert boot("psram") == []
+
+
 def test_mapped_flash_stays_correct_on_qemus_mmu(folders, tmp_path):
     without, wrapped = model("qemu_flash", ["qemu_flash.cpp"], folders, tmp_path)()
     assert without == "image -1 -1, unmapped 1; data 14 15 16"

@@ -309,6 +309,15 @@ def test_esp_idf_lowers_the_transmit_power_after_a_brownout():
     assert _options("cardputer")["CONFIG_ESP_PHY_REDUCE_TX_POWER"] == "y"
 
 
+@pytest.mark.parametrize(
+    ("name", "large", "pod_kib"),
+    [("devkit", ["INSTRUCTION", "DATA"], 90), ("generic-s3", ["DATA"], 134), ("cardputer", [], 134)],
+)
+def test_larger_caches_cost_no_pod_budget(name, large, pod_kib):
+    assert re.findall(r"CONFIG_ESP32S3_(\w+)_CACHE_", " ".join(_options(name))) == large
+    assert boards.board(name).internal_pod_bytes >= pod_kib << 10
+
+
 def test_the_event_task_has_a_kib_more_stack_than_by_default():
     assert int(_options("cardputer")["CONFIG_ESP_SYSTEM_EVENT_TASK_STACK_SIZE"]) >= 2304 + 1024
 

@@ -25,6 +25,9 @@ const char *esp_err_to_name(esp_err_t code);
 #define CONFIG_SECURE_SIGNED_ON_UPDATE_NO_SECURE_BOOT 1
 #define CONFIG_SECURE_SIGNED_APPS_RSA_SCHEME 1
 #define CONFIG_SPIRAM 1
+#define CONFIG_ESP32S3_DATA_CACHE_64KB 1
+#define CONFIG_ESP32S3_DATA_CACHE_LINE_SIZE 32
+#define CONFIG_ESP32S3_DCACHE_ASSOCIATED_WAYS 8
 
 // --- esp_idf_version.h
 #define ESP_IDF_VERSION_VAL(major, minor, patch) ((major) << 16 | (minor) << 8 | (patch))
@@ -105,6 +108,7 @@ esp_reset_reason_t esp_reset_reason();
 [[noreturn]] void esp_system_abort(const char *why);
 
 // --- esp_heap_caps.h
+constexpr uint32_t MALLOC_CAP_32BIT = 1 << 1;
 constexpr uint32_t MALLOC_CAP_8BIT = 1 << 2;
 constexpr uint32_t MALLOC_CAP_DMA = 1 << 3;
 constexpr uint32_t MALLOC_CAP_SPIRAM = 1 << 10;
@@ -116,6 +120,13 @@ size_t heap_caps_get_free_size(uint32_t caps);
 size_t heap_caps_get_minimum_free_size(uint32_t caps);
 size_t heap_caps_get_largest_free_block(uint32_t caps);
 void esp_heap_trace_alloc_hook(void *block, size_t size, uint32_t caps);
+
+// --- esp_heap_caps_init.h
+esp_err_t heap_caps_add_region_with_caps(const uint32_t by_priority[], intptr_t start, intptr_t end);
+
+// --- esp32s3/rom/cache.h
+uint32_t Cache_Suspend_DCache();
+void Cache_Resume_DCache(uint32_t autoload);
 
 // --- esp_psram.h
 bool esp_psram_is_initialized();
