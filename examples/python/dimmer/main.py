@@ -1,7 +1,8 @@
 """A rotary encoder dims a lamp by 5% for each detent."""
 
-from kube32 import Device, every
 from machine import Pin
+
+from kube32 import Device, every
 
 POSITIONS = (0, 1, 3, 2)  # within a detent, by the levels of A and B
 

@@ -3,8 +3,9 @@
 import time
 
 from esp32 import RMT
-from kube32 import Device, Request, route
 from machine import Pin
+
+from kube32 import Device, Request, route
 
 POWER = 0x45
 

@@ -1,8 +1,9 @@
 """A rainbow moves along a WS2812 strip. POST /stop returns it to its start and holds it, until POST /run."""
 
-from kube32 import Request, route
 from machine import Pin, Timer
 from neopixel import NeoPixel
+
+from kube32 import Request, route
 
 PIXELS, BRIGHTNESS = 60, 40
 

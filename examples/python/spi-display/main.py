@@ -4,8 +4,9 @@ import struct
 import time
 
 import framebuf
-from kube32 import Request, route
 from machine import SPI, Pin
+
+from kube32 import Request, route
 
 WIDTH, HEIGHT, LEFT, TOP, BAND = 240, 135, 40, 53, 9
 RESET, WAKE, INVERT, ON, COLUMNS, ROWS, PIXELS, ROTATION, FORMAT = b"\x01\x11\x21\x29\x2a\x2b\x2c\x36\x3a"

@@ -1,7 +1,8 @@
 """A type K thermocouple on a MAX6675, which sends 16 bits over SPI whenever it is selected."""
 
-from kube32 import driver
 from machine import SPI, Pin
+
+from kube32 import driver
 
 IS_OPEN = 0x04
 
