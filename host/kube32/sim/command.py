@@ -61,6 +61,7 @@ _OF_CLI = (
     "move",
     "ui",
     "inspect",
+    "install",
     "user",
     "node",
     "firmware",
