@@ -2,6 +2,7 @@
 
 from dataclasses import replace as replaced
 from pathlib import Path
+from typing import TypeAlias
 
 from kube32.cli import manifests
 from kube32.cli.cluster import Cluster
@@ -15,7 +16,7 @@ from kube32.cli.python import pods
 from kube32.formats.objects import Obj
 from kube32.sdk.projects import Project
 
-Plan = _program.Program
+Plan: TypeAlias = _program.Program
 
 
 def planned(source: Path, name: str, flags: manifests.PodFlags) -> Plan:
