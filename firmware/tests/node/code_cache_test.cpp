@@ -24,8 +24,8 @@ std::string with_size(const std::string &bytes) {
 }
 
 // A module with about this much code. Each seed gives other code of the same size.
-struct Program {
-    Program(size_t code_bytes, uint8_t seed, size_t functions = 8) {
+struct Generated {
+    Generated(size_t code_bytes, uint8_t seed, size_t functions = 8) {
         using namespace std::string_literals;
         std::string body = "\1\1\x7F";
         while (body.size() < code_bytes / functions) { // local.get 0, local.get 0, i32.store offset=...
@@ -98,7 +98,7 @@ struct FlashNode {
         platform::mount(&files.emplace(*log, space));
         modules.emplace(loop, api, "flash:/modules", false, CodeCache::Options{"flash:/code", firmware});
     }
-    async::Task<void> load_into(const Program &program, ModulePtr &into) {
+    async::Task<void> load_into(const Generated &program, ModulePtr &into) {
         server.says = [&program](auto, auto) {
             return kubelet::testing::ApiServer::Answer{200, program.wasm};
         };
@@ -108,14 +108,14 @@ struct FlashNode {
         obstacle = Obstacle();
         into = co_await modules->load(pod, *(*pod)["spec"]["containers"].begin(), obstacle);
     }
-    ModulePtr load(const Program &program) {
+    ModulePtr load(const Generated &program) {
         ModulePtr module;
         loop.run(load_into(program, module));
         return module;
     }
-    bool runs_from_flash(const Program &program) {
+    bool runs_from_flash(const Generated &program) {
         const ModulePtr module = load(program);
-        return program.is(module) && files->is_here(as_bytes(Program::code_of(*module)));
+        return program.is(module) && files->is_here(as_bytes(Generated::code_of(*module)));
     }
     void idle() {
         while (*files->work_ahead()) {
@@ -137,7 +137,7 @@ struct FlashNode {
 
 TEST_CASE("code cache: 200 deploys of one module erase its sectors once") {
     FlashNode node;
-    const Program program(20'000, 1);
+    const Generated program(20'000, 1);
     for (int deploy = 1; deploy <= 200; deploy++) {
         CHECK(node.runs_from_flash(program));
         node.idle();
@@ -153,7 +153,7 @@ TEST_CASE("code cache: 200 edits of an app spread over the partition") {
         FlashNode node;
         ModulePtr running;
         for (uint8_t edit = 0; edit < 200; edit++) {
-            const Program program(6'000, edit);
+            const Generated program(6'000, edit);
             running = overlaps ? running : nullptr;
             running = node.load(program);
             CHECK(program.is(running));
@@ -165,7 +165,7 @@ TEST_CASE("code cache: 200 edits of an app spread over the partition") {
 }
 
 TEST_CASE("code cache: a power cut in any flash operation of a load leaves a node that loads the module") {
-    const Program old(16'000, 1), program(9'000, 2);
+    const Generated old(16'000, 1), program(9'000, 2);
     const std::vector<uint8_t> state(5'000, 7);
     for (const bool in_journal : {false, true}) {
         uint64_t cut = 1;
@@ -191,7 +191,7 @@ TEST_CASE("code cache: a power cut in any flash operation of a load leaves a nod
 
 TEST_CASE("code cache: a planted or damaged file is replaced, though its checksum is right") {
     FlashNode node;
-    const Program program(9'000, 1), other(9'000, 2);
+    const Generated program(9'000, 1), other(9'000, 2);
     std::string flipped = program.code;
     flipped.back() ^= 1;
     const std::string path = "/code/" + program.digest + ".first";
@@ -201,14 +201,14 @@ TEST_CASE("code cache: a planted or damaged file is replaced, though its checksu
         CHECK(node.runs_from_flash(program));
         CHECK(as_text(node.files->read(path).value()) == program.code);
     }
-    const auto offset = Program::code_of(*node.load(program)).data() - as_text(node.space.image()).data();
+    const auto offset = Generated::code_of(*node.load(program)).data() - as_text(node.space.image()).data();
     node.space.chip.content()[size_t(offset) + 5'000] ^= 4;
     CHECK(node.runs_from_flash(program));
 }
 
 TEST_CASE("code cache: other firmware translates again, and deletes the old code") {
     FlashNode node;
-    const Program program(9'000, 1);
+    const Generated program(9'000, 1);
     REQUIRE(node.runs_from_flash(program));
     node.boot("second");
     CHECK(node.runs_from_flash(program));
@@ -219,7 +219,7 @@ TEST_CASE("code cache: other firmware translates again, and deletes the old code
 
 TEST_CASE("code cache: unused code gives way to any file, and running code never does") {
     FlashNode node(32);
-    const Program running(16'000, 1), unused(16'000, 2);
+    const Generated running(16'000, 1), unused(16'000, 2);
     const ModulePtr module = node.load(running);
     const uint64_t free = node.files->free_bytes();
     REQUIRE(node.runs_from_flash(unused));
@@ -235,12 +235,12 @@ TEST_CASE("code cache: unused code gives way to any file, and running code never
 
 TEST_CASE("code cache: the module of a pod that starts without the control plane is not deleted for space") {
     FlashNode node(16);
-    const Program stored(12'000, 1), unused(12'000, 2);
+    const Generated stored(12'000, 1), unused(12'000, 2);
     node.modules->is_needed = [](auto digest) { return PodWorker::resumes_with("flash:", digest); };
     REQUIRE(!node.files->write("/pods/u/spec.json", as_bytes(R"({"pin":")" + stored.digest + R"("})")));
     REQUIRE(node.runs_from_flash(stored));
     REQUIRE(node.runs_from_flash(unused));
-    CHECK(node.runs_from_flash(Program(20'000, 3)));
+    CHECK(node.runs_from_flash(Generated(20'000, 3)));
     CHECK(node.files->exists("/modules/" + stored.digest + ".wasm"));
     CHECK(!node.files->exists("/modules/" + unused.digest + ".wasm"));
 }
@@ -248,18 +248,18 @@ TEST_CASE("code cache: the module of a pod that starts without the control plane
 TEST_CASE("code cache: modules of mixed sizes take turns on the partition of a 4 MB board") {
     FlashNode node(160);
     tests::Random random(1);
-    const Program resident(8'000, 255);
+    const Generated resident(8'000, 255);
     const ModulePtr module = node.load(resident);
     for (uint8_t deploy = 0; deploy < 30; deploy++) {
-        CHECK(
-            node.runs_from_flash(Program(deploy % 3 == 2 ? 200'000 : 3'000 + random.below(90'000), deploy)));
+        CHECK(node.runs_from_flash(
+            Generated(deploy % 3 == 2 ? 200'000 : 3'000 + random.below(90'000), deploy)));
     }
     CHECK(resident.is(module));
 }
 
 TEST_CASE("code cache: with a full flash, code is in RAM or is refused without an erase") {
     FlashNode node(16);
-    const Program program(50'000, 1);
+    const Generated program(50'000, 1);
     CHECK(program.is(node.load(program)));
     if (heap::use().allocated == 0) { // under a sanitizer the heap has no limit
         return;
@@ -278,7 +278,7 @@ TEST_CASE("code cache: with a full flash, code is in RAM or is refused without a
 
 TEST_CASE("code cache: flash that loses writes is not run from, nor erased at every retry") {
     FlashNode node;
-    const Program program(9'000, 1);
+    const Generated program(9'000, 1);
     REQUIRE(!node.files->write("/modules/" + program.digest + ".wasm", as_bytes(program.wasm)));
     node.space.drops_writes = true;
     for (int retry = 0; retry < 20; retry++) {
@@ -289,7 +289,7 @@ TEST_CASE("code cache: flash that loses writes is not run from, nor erased at ev
 
 TEST_CASE("code cache: other tasks run between the erases, also within one large function") {
     FlashNode node;
-    const Program program(60'000, 1, 1);
+    const Generated program(60'000, 1, 1);
     REQUIRE(!node.files->write("/modules/" + program.digest + ".wasm", as_bytes(program.wasm)));
     node.space.erase_ms = 3; // longer than a slice
     unsigned most_in_a_turn = 0;
@@ -308,7 +308,7 @@ TEST_CASE("code cache: other tasks run between the erases, also within one large
 
 TEST_CASE("code cache: a preloaded module is not translated again for its pod") {
     FlashNode node;
-    const Program program(9'000, 1);
+    const Generated program(9'000, 1);
     node.server.says = [&](auto, auto) { return kubelet::testing::ApiServer::Answer{200, program.wasm}; };
     const auto preload = [&]() -> async::Task<void> {
         node.obstacle = co_await node.modules->preload("wasm://m", program.digest, nullptr);
@@ -323,7 +323,7 @@ TEST_CASE("code cache: a preloaded module is not translated again for its pod") 
 
 TEST_CASE("code cache: a lack of memory does not pause the writes of other modules") {
     FlashNode node;
-    const Program program(9'000, 1, 1);
+    const Generated program(9'000, 1, 1);
     REQUIRE(!node.files->write("/modules/" + program.digest + ".wasm", as_bytes(program.wasm)));
     const uint64_t before = heap::use().allocated;
     REQUIRE(node.runs_from_flash(program));
