@@ -268,7 +268,7 @@ async def create(cluster: Cluster, name: str, new: NewMachine, wait_s: float) ->
                 "or Kairon's CRDs are not installed (run kaironctl install)"
             ) from None
         raise
-    print(f"machine {name} created")
+    print(f"machine {name} created", flush=True)
     return await until(cluster, name, "Running", wait_s)
 
 
@@ -291,7 +291,7 @@ async def until(cluster: Cluster, name: str, power: str, wait_s: float) -> int:
                     return 0
                 text = _says(machine)
                 if text and text != told:
-                    print(f"machine {name}: {text}")
+                    print(f"machine {name}: {text}", flush=True)
                     told, is_printed = text, True
                 await asyncio.sleep(0.2)
     except TimeoutError:
