@@ -90,7 +90,7 @@ def write(site, text):
 
 def stored(site):
     return shell(
-        site, f"sync; echo 3 >/proc/sys/vm/drop_caches; cat /root/note; tail -c +5 {VARIABLE}"
+        site, f"sync; echo 3 >/proc/sys/vm/drop_caches; cat /root/note; cut -b 5- {VARIABLE}"
     ).split()
 
 
