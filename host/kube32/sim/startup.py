@@ -14,7 +14,7 @@ from kube32.sim.options import StartError, parse_listen
 from kube32.system import shell
 
 STATE_LOST = (
-    "was not shut down cleanly, so the state of its pods was not saved. Pods that ran on this node restart, or "
+    "was not shut down cleanly, so the memory of its pods was not saved. Pods that ran on this node restart, or "
     "resume from their last periodic checkpoint. For details: "
     "kubectl get events -A --field-selector reason=StateLost"
 )

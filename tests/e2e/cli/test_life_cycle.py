@@ -63,7 +63,7 @@ def test_a_cluster_lives_in_the_background(home: Home) -> None:
     os.kill(int((folder / "lock").read_text()), signal.SIGKILL)
     assert home.sim("logs", "-f").count("serving https://") == 2
     said = home.sim("up", "desk", "--nodes", "1")
-    assert "not shut down cleanly, so the state of its pods was not saved" in said
+    assert "not shut down cleanly, so the memory of its pods was not saved" in said
     assert "not started, and keep their pods and files: desk-2" in said
     assert "kube32-sim up desk --nodes 2" in said
     said = home.sim("rm", "desk")
