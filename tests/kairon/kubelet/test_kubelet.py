@@ -104,6 +104,7 @@ def test_a_compressed_uefi_image_survives_a_drain_an_upgrade_and_a_halt(site, de
     )
     for name in NODES:
         site.start_runtime(name, debian)
+    site.run("kubectl", "rollout", "restart", "daemonset/kairon-node", SYSTEM)  # they load their certificates
     before = agents(site)
 
     options = ("--disk-size=2Gi", "--memory=384Mi", "--guest-agent", "--hostname=shed", "--node=a")
