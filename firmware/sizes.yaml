@@ -69,7 +69,7 @@ stacks:
     - kube32::wasm::FunctionTranslator::fail 128
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::push_back 32
+    - std::__cxx11::basic_string::append 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -95,7 +95,7 @@ stacks:
     - kube32::wasm::{anonymous}::out_of_memory_trap 96
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::push_back 32
+    - std::__cxx11::basic_string::append 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -114,12 +114,12 @@ stacks:
     - kube32::SnapshotReader::step 64
     - kube32::SnapshotReader::read_section_header 96
     - kube32::SnapshotReader::end_section 48
-    - kube32::SnapshotReader::read_channels 144
+    - kube32::SnapshotReader::read_events 144
     - kube32::SnapshotReader::take_text 144
     - kube32::SnapshotReader::too_many 160
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::push_back 32
+    - std::__cxx11::basic_string::append 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -143,7 +143,7 @@ code:
   formats: 39566
   json: 13056
   storage: 87937
-  wasm: 129203
+  wasm: 135062
 static_ram:
   base: 2112
 functions:
@@ -309,9 +309,9 @@ functions:
   wasm/abi/calls kube32::wasm::HostCall::k32_http_call: 1250
   wasm/abi/files kube32::wasm::HostCall::k32_fs_list: 256
   wasm/abi/files kube32::wasm::HostCall::path: 771
-  wasm/abi/grants kube32::abi::grant_keys: 600
-  wasm/abi/grants kube32::abi::grants: 304
-  wasm/abi/host kube32::abi::grants: 304
+  wasm/abi/grants kube32::abi::grant_keys: 636
+  wasm/abi/grants kube32::abi::grants: 352
+  wasm/abi/host kube32::abi::grants: 352
   wasm/abi/http kube32::wasm::HostCall::k32_resp_begin: 412
   wasm/abi/http kube32::wasm::HostCall::k32_resp_header: 632
   wasm/abi/pod kube32::wasm::Pod::handle: 382
@@ -331,7 +331,7 @@ functions:
   wasm/instance kube32::wasm::Instance::make: 796
   wasm/instance kube32::wasm::plan_memory: 359
   wasm/instance std::__cxx11::basic_string::_M_replace: 323
-  wasm/interpreter kube32::wasm::interpret: 48655
+  wasm/interpreter kube32::wasm::interpret: 54375
   wasm/loader kube32::wasm::Loader::Loader: 328
   wasm/loader kube32::wasm::Loader::finish: 588
   wasm/loader kube32::wasm::Loader::next_section: 496
