@@ -34,7 +34,7 @@ COSTLY_S = {
     "tests/portability/test_pods.py": 300,
     "tests/portability/test_recovery.py": 250,
 }
-# What CI can spend on a share and the affected tests together, and on its small share.
+# What CI can spend on the affected tests, and on its small share.
 BUDGET_S = 560
 SMALL_SHARE_S = 60
 
@@ -84,7 +84,7 @@ def for_change(names, sizes, number, count):
     turn = (number - 1) / count
     if unclassified:
         rotating = balance(affordable, count)[number - 1]
-        left_s = BUDGET_S - sum(cost(key, sizes) for key in rotating)
+        left_s = 0
         title = f"Share {number}/{count}, because no area has {unclassified[0]}"
     else:
         rotating = within(SMALL_SHARE_S, affordable.keys() - wanted, sizes, turn)
