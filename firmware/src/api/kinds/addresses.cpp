@@ -217,10 +217,13 @@ Failure allocate(Call &call, const Value &old, Value &service) {
         return {};
     }
     Value taken_addresses, taken_ports;
+    bool exists = false;
     for (const Value &other : call.cluster.list(Kind::Service)) {
         if (key_of(other) != key_of(service)) {
             taken_addresses.push(other.at("spec.clusterIP"));
             collect_node_ports(other["spec"], taken_ports);
+        } else {
+            exists = true;
         }
     }
     Problems problems;
@@ -230,6 +233,9 @@ Failure allocate(Call &call, const Value &old, Value &service) {
         K32_TRY(allocate_ports(at, old["spec"], taken_ports, spec));
     }
     K32_TRY(problems.failure(*call.resource, name_of(service)));
+    if (exists && !old) {
+        return {}; // the write fails with 409
+    }
     return check_port_limit(old, service, taken_ports);
 }
 
