@@ -260,7 +260,7 @@ def test_the_ssd1306_model_follows_the_data_sheet():
     assert lit("00a1c8", "00210506220102", "40010280") == {(127, 0), (5, 8), (6, 9), (5, 23)}
     assert lit("0048") == {(127, 56), (5, 0), (6, 1), (5, 15)}
     assert len(lit("00a7")) == 128 * 64 - 4
-    assert [parts.transfer(0x3C, data, count) for data, count in ((b"\0\xad", 0), (b"\1", 0), (b"", 1))] == [
+    assert [parts.transfer(0x3C, data, count) for data, count in ((b"\0\xff", 0), (b"\1", 0), (b"", 1))] == [
         IO
     ] * 3
 
