@@ -4,7 +4,7 @@ import math
 from collections.abc import Iterable
 
 from kairon.controller.view import View
-from kairon.kinds.machine import machine_of, node_of, wants_power
+from kairon.kinds.machine import machine_of, node_of, wanted, wants_power
 from kairon.kinds.tables import NAMES, TEXTS, phase_of
 from kube32.client.objects import (
     Key,
@@ -25,7 +25,7 @@ from kube32.client.objects import (
 
 def counts(budget: Obj, machines: Iterable[Obj], moving: set[Key]) -> Obj:
     """Returns the status of a budget. Machines on their way count as away."""
-    own = [machine for machine in machines if _covers(budget, machine) and wants_power(machine)]
+    own = [machine for machine in machines if _covers(budget, machine) and _is_expected(machine, moving)]
     healthy = sum(status_of(m).get("phase") == "Running" and key_of(m) not in moving for m in own)
     least = _share(spec_of(budget).get("minAvailable"), len(own))
     if least is None:
@@ -37,6 +37,11 @@ def counts(budget: Obj, machines: Iterable[Obj], moving: set[Key]) -> Obj:
         "desiredHealthy": max(0, least),
         "disruptionsAllowed": max(0, healthy - max(0, least)),
     }
+
+
+def _is_expected(machine: Obj, moving: set[Key]) -> bool:
+    """A cold migration stops its machine, which still counts as disrupted."""
+    return wants_power(machine) or (wanted(machine) == "Stopped" and key_of(machine) in moving)
 
 
 def _covers(budget: Obj, machine: Obj) -> bool:
