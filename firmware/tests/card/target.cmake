@@ -14,3 +14,4 @@ target_compile_options(k32card PRIVATE -O0)
 foreach(call open read write lseek ftruncate fsync close stat mkdir unlink rmdir rename opendir readdir closedir)
   target_link_options(k32card PRIVATE -Wl,--wrap=${call})
 endforeach()
+target_link_options(k32card PRIVATE -Wl,--wrap=esp_reset_reason) # as in the image
