@@ -3,7 +3,6 @@
 import asyncio
 import base64
 import time
-from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
@@ -14,6 +13,7 @@ PATIENCE_S = 30.0
 # Freezing writes out all that is dirty first.
 _FREEZE_S = 60.0
 _CLOCK_S = 5.0
+_CLOCK_PAUSES_S = (5.0, 10.0, 20.0, 40.0)
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,10 +81,28 @@ def _output(state: dict[str, Any], stream: str) -> dict[str, Any]:
 
 
 async def set_clock(guest: Guest) -> None:
-    """Sets the guest's clock to the host's, if it has an agent that allows that."""
-    with suppress(RuntimeFault):
+    """Sets the guest's clock to the host's, if it has an agent that allows that.
+
+    A guest that was just resumed can be too busy to respond. Pauses between the attempts leave the agent to others.
+    """
+    for pause_s in _CLOCK_PAUSES_S:
+        if await _offer_time(guest) or guest.status != "running":
+            return
+        await asyncio.sleep(pause_s)
+    await _offer_time(guest)
+
+
+async def _offer_time(guest: Guest) -> bool:
+    """Whether the agent received the time. It may have refused it."""
+    try:
         await guest.ask_agent("guest-ping", {}, _CLOCK_S)  # the time must not go stale waiting for the agent
+    except RuntimeFault:
+        return False
+    try:
         await guest.ask_agent("guest-set-time", {"time": time.time_ns()}, _CLOCK_S)
+    except RuntimeFault as fault:
+        return not isinstance(fault, Unheard)
+    return True
 
 
 async def freeze(guest: Guest) -> int:

@@ -17,8 +17,8 @@ from click.testing import CliRunner
 from tests.unit.controllers.peers import eventually
 
 from kairon.node.runtime import Record, Runtime, RuntimeFault
-from kairon.runtime import console_logs, freezes
-from kairon.runtime.errors import BadRequest, VmmFault
+from kairon.runtime import agent, console_logs, freezes
+from kairon.runtime.errors import BadRequest, Unheard, VmmFault
 from kairon.runtime.fake import Fake
 from kairon.runtime.main import Daemon, main
 
@@ -267,6 +267,15 @@ async def test_a_resumed_guest_is_given_the_time_and_may_refuse_it(caller, monke
     assert (await caller.ask("POST", f"{vm}/resume"))["status"] == "running"
     command, arguments, _ = asked.call_args.args
     assert command == "guest-set-time" and arguments["time"] >= before
+
+
+async def test_a_busy_guest_is_given_the_time_once_its_agent_responds(monkeypatch):
+    monkeypatch.setattr(asyncio, "sleep", AsyncMock())
+    guest = AsyncMock(status="running")
+    guest.ask_agent.side_effect = [Unheard("busy"), {}, Unheard("busy"), {}, {}]
+    await agent.set_clock(guest)
+    commands = [call.args[0].removeprefix("guest-") for call in guest.ask_agent.call_args_list]
+    assert commands == ["ping", "ping", "set-time", "ping", "set-time"]
 
 
 @pytest.mark.parametrize("verb", ["start", "stop"])
