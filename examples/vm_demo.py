@@ -204,7 +204,8 @@ class Demo:
             ),
             *("--guest-agent", "--forward", f"{PORT}:80"),
         )
-        self.until("the guest has booted", lambda: ask(self.address("counter")))
+        address = self.address("counter")
+        self.until("the guest has booted", lambda: ask(address))
         self.run("kubectl", "get", "machines")
         self.run("kaironctl", "exec", "counter", "--", "/bin/uname", "-a")
 
