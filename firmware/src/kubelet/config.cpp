@@ -189,19 +189,22 @@ async::Task<std::string> ConfigSource::token(client::ObjectPtr pod, JsonView wan
 namespace {
 
 // Passes the pieces of the expanded value to `put`.
-template <class Put> void expand(std::string_view value, const Variables &known, Put put) {
+template <class Put> void expand(std::string_view value, const Environment &known, Put put) {
     while (!value.empty()) {
         const size_t dollar = std::min(value.find('$'), value.size());
         put(value.substr(0, dollar));
         value.remove_prefix(dollar);
         const size_t end = value.substr(0, 2) == "$(" ? value.find(')') : value.npos;
-        const auto found =
-            end == value.npos ? known.end() : known.find(std::string(value.substr(2, end - 2)));
+        const std::string name(end == value.npos ? std::string_view() : value.substr(2, end - 2));
+        const auto found = end == value.npos ? known.own.end() : known.own.find(name);
         if (value.substr(0, 2) == "$$") {
             put("$");
             value.remove_prefix(2);
-        } else if (found != known.end()) {
+        } else if (found != known.own.end()) {
             put(found->second);
+            value.remove_prefix(end + 1);
+        } else if (const auto link = known.links.find(name)) {
+            put(*link);
             value.remove_prefix(end + 1);
         } else if (!value.empty()) {
             put(value.substr(0, 1));
@@ -210,7 +213,7 @@ template <class Put> void expand(std::string_view value, const Variables &known,
     }
 }
 
-size_t expanded_bytes(std::string_view value, const Variables &known) {
+size_t expanded_bytes(std::string_view value, const Environment &known) {
     size_t bytes = 0;
     expand(value, known, [&bytes](std::string_view piece) { bytes += piece.size(); });
     return bytes;
@@ -227,14 +230,14 @@ bool fits_text(size_t bytes, Obstacle &obstacle) {
 
 } // namespace
 
-std::string expanded(std::string_view value, const Variables &known) {
+std::string expanded(std::string_view value, const Environment &known) {
     std::string text;
     text.reserve(expanded_bytes(value, known));
     expand(value, known, [&text](std::string_view piece) { text += piece; });
     return text;
 }
 
-std::vector<std::string> arguments_of(JsonView container, const Variables &environment) {
+std::vector<std::string> arguments_of(JsonView container, const Environment &environment) {
     std::vector<std::string> found;
     if (container["command"].size() == 0) {
         found.push_back(container["name"].text());
@@ -247,8 +250,9 @@ std::vector<std::string> arguments_of(JsonView container, const Variables &envir
     return found;
 }
 
-async::Task<Variables> environment_of(client::ObjectPtr pod, JsonView container, ConfigSource &source,
-                                      NodeFacts node, Variables found, Obstacle &obstacle) {
+async::Task<void> fill_environment(client::ObjectPtr pod, JsonView container, ConfigSource &source,
+                                   NodeFacts node, Environment &into, Obstacle &obstacle) {
+    Variables &found = into.own;
     found["KUBERNETES_SERVICE_HOST"] = "10.96.0.1";
     found["KUBERNETES_SERVICE_PORT"] = "443";
     static_assert(names::service_cidr == "10.96.0.0/16");
@@ -265,8 +269,8 @@ async::Task<Variables> environment_of(client::ObjectPtr pod, JsonView container,
         if (!origin) {
             // References can double a value's size with each variable.
             const std::string value = entry["value"].text();
-            if (fits_text(expanded_bytes(value, found), obstacle)) {
-                found[name] = expanded(value, found);
+            if (fits_text(expanded_bytes(value, into), obstacle)) {
+                found[name] = expanded(value, into);
             }
         } else if (const JsonView field = origin["fieldRef"]) {
             found[name] = field_of(*pod, field["fieldPath"].text(), node, obstacle);
@@ -281,21 +285,20 @@ async::Task<Variables> environment_of(client::ObjectPtr pod, JsonView container,
             }
         }
         if (obstacle) {
-            co_return found;
+            co_return;
         }
     }
     // The run keeps a copy of the variables in one block, and the arguments.
-    size_t bytes = 0;
+    size_t bytes = into.links.heap_bytes();
     for (const auto &[name, value] : found) {
         bytes += name.size() + value.size();
     }
     for (const std::string_view field : {"command", "args"}) {
         for (const JsonView word : container[field]) {
-            bytes += expanded_bytes(word.text(), found);
+            bytes += expanded_bytes(word.text(), into);
         }
     }
     fits_text(bytes, obstacle);
-    co_return found;
 }
 
 // --- the downward API

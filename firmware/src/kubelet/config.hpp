@@ -3,6 +3,7 @@
 
 #include "account_tokens.hpp"
 #include "obstacle.hpp"
+#include "packed_variables.hpp"
 
 #include "kube32/async/task.hpp"
 #include "kube32/client/api.hpp"
@@ -68,15 +69,15 @@ class ConfigSource {
     std::map<std::pair<bool, std::string>, Keys> found_;
 };
 
-// The container's environment. `found`: the variables that there are before.
-async::Task<Variables> environment_of(client::ObjectPtr pod, JsonView container, ConfigSource &source,
-                                      NodeFacts node, Variables found, Obstacle &obstacle);
+// Adds the container's own variables.
+async::Task<void> fill_environment(client::ObjectPtr pod, JsonView container, ConfigSource &source,
+                                   NodeFacts node, Environment &into, Obstacle &obstacle);
 
 // The container's argv: its command, or else its name, then its args. $(NAME) is replaced.
-std::vector<std::string> arguments_of(JsonView container, const Variables &environment);
+std::vector<std::string> arguments_of(JsonView container, const Environment &environment);
 
 // Replaces $(NAME) by the variable, if there is one, and $$ by $.
-std::string expanded(std::string_view value, const Variables &known);
+std::string expanded(std::string_view value, const Environment &known);
 
 // The downward API: what a fieldRef names, and a resourceFieldRef.
 std::string field_of(const client::Object &pod, const std::string &path, const NodeFacts &node,

@@ -281,11 +281,12 @@ async::Task<std::optional<Exit>> Container::surround(Run &run, Unpacked &had, Ob
                               : ConfigSource(node_.api, node_.tokens, pod_.space());
     source.claims_folder = pod_.folder() + "/claims/";
     source.is_offline = !node_.surroundings.lease_is_fresh();
-    const bool wants_services = !(*pod)["spec"]["enableServiceLinks"].is("false");
-    Variables services = wants_services ? node_.surroundings.service_variables(pod_.space()) : Variables();
-    Variables environment =
-        co_await environment_of(pod, own, source, node_.facts, std::move(services), obstacle);
-    pod_.add_hardware_variables(environment);
+    Environment environment;
+    if (!(*pod)["spec"]["enableServiceLinks"].is("false")) {
+        environment.links = node_.surroundings.service_variables(pod_.space());
+    }
+    co_await fill_environment(pod, own, source, node_.facts, environment, obstacle);
+    pod_.add_hardware_variables(environment.own);
     if (!obstacle) { // it may have changed since the start began
         obstacle = co_await node_.modules.load_program(program_digest(*pod), program_);
     }

@@ -199,7 +199,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     int32_t subscribers(std::string_view space, std::string_view topic) override;
     async::Task<int32_t> ask_service(std::string space, std::string pod, wasm::ServiceCall call,
                                      uint32_t wait_ms, std::string &body) override;
-    std::map<std::string, std::string> service_variables(std::string_view space) override {
+    proxy::ServiceLinks service_variables(std::string_view space) override {
         return services_.table().environment(space);
     }
     bool lease_is_fresh() override { return lease_.is_fresh(); }

@@ -89,7 +89,8 @@ std::optional<JoinedString> Run::variable(uint32_t index) {
     if (index >= environment_.size()) {
         return std::nullopt;
     }
-    return JoinedString{{environment_.name(index), "=", environment_.value(index)}};
+    const auto [name, value] = environment_.at(index);
+    return JoinedString{{name, "=", value}};
 }
 
 int32_t Run::save_state(Bytes value) {

@@ -56,7 +56,7 @@ class Surroundings {
     virtual async::Task<int32_t> ask_service(std::string space, std::string pod, wasm::ServiceCall call,
                                              uint32_t wait_ms, std::string &body) = 0;
     // The variables that name a namespace's Services.
-    virtual std::map<std::string, std::string> service_variables(std::string_view space) = 0;
+    virtual proxy::ServiceLinks service_variables(std::string_view space) = 0;
     // Whether the node cannot have been declared lost.
     virtual bool lease_is_fresh() = 0;
     virtual wasm::ChannelHub &channels() = 0;
@@ -89,8 +89,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     ~Run() override;
 
     // What the pod finds around it, before its first call.
-    void surround(const std::map<std::string, std::string> &environment, std::vector<std::string> arguments,
-                  wasm::FileTable files) {
+    void surround(const Environment &environment, std::vector<std::string> arguments, wasm::FileTable files) {
         arguments_ = std::move(arguments);
         environment_ = PackedVariables(environment);
         files_ = std::move(files);

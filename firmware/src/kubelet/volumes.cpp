@@ -129,7 +129,7 @@ wasm::Volume *Mounted::keep(std::unique_ptr<wasm::Volume> volume) {
 async::Task<std::unique_ptr<Mounted>> Mounted::make(client::ObjectPtr pod, ProgramPtr program,
                                                     JsonView container, EmptyDirs &empty_dirs,
                                                     ConfigSource &source, NodeFacts node,
-                                                    const Variables &environment, Obstacle &obstacle) {
+                                                    const Environment &environment, Obstacle &obstacle) {
     auto made = std::make_unique<Mounted>();
     made->program_ = std::move(program);
     for (const JsonView mount : container["volumeMounts"]) {
@@ -178,7 +178,7 @@ void Mounted::add_last_words(JsonView container) {
 
 async::Task<void> Mounted::mount(client::ObjectPtr pod, JsonView mount, JsonView volume,
                                  EmptyDirs &empty_dirs, ConfigSource &source, NodeFacts node,
-                                 const Variables &environment, Obstacle &obstacle) {
+                                 const Environment &environment, Obstacle &obstacle) {
     const std::string name = volume["name"].text();
     std::string below = mount["subPath"].text();
     if (const JsonView wanted = mount["subPathExpr"]) {

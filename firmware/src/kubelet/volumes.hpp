@@ -26,7 +26,7 @@ class Mounted {
     static async::Task<std::unique_ptr<Mounted>> make(client::ObjectPtr pod, ProgramPtr program,
                                                       JsonView container, EmptyDirs &empty_dirs,
                                                       ConfigSource &source, NodeFacts node,
-                                                      const Variables &environment, Obstacle &obstacle);
+                                                      const Environment &environment, Obstacle &obstacle);
 
     // Adds the file terminationMessagePath.
     void add_last_words(JsonView container);
@@ -48,7 +48,7 @@ class Mounted {
     };
     wasm::Volume *keep(std::unique_ptr<wasm::Volume> volume);
     async::Task<void> mount(client::ObjectPtr pod, JsonView mount, JsonView volume, EmptyDirs &empty_dirs,
-                            ConfigSource &source, NodeFacts node, const Variables &environment,
+                            ConfigSource &source, NodeFacts node, const Environment &environment,
                             Obstacle &obstacle);
 
     ProgramPtr program_;

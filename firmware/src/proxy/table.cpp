@@ -3,8 +3,6 @@
 
 #include "kube32/generated/messages.hpp"
 
-#include <algorithm>
-
 namespace kube32::proxy {
 
 namespace {
@@ -54,14 +52,6 @@ ServicePort read(JsonView service, JsonView row) {
         port.endpoints.push_back({endpoint["pod"].text(), endpoint["node"].text()});
     }
     return port;
-}
-
-// A name as variables have it.
-std::string in_capitals(std::string name) {
-    std::transform(name.begin(), name.end(), name.begin(), [](char c) {
-        return c == '-' ? '_' : c >= 'a' && c <= 'z' ? char(c - 32) : c;
-    });
-    return name;
 }
 
 } // namespace
@@ -130,27 +120,13 @@ std::vector<uint16_t> RouteTable::node_ports() const {
     return found;
 }
 
-std::map<std::string, std::string> RouteTable::environment(std::string_view space) const {
-    std::map<std::string, std::string> found;
+ServiceLinks RouteTable::environment(std::string_view space) const {
+    ServiceLinks found;
     first([&](JsonView service, JsonView row) {
         const std::string address = service["address"].text();
-        if (address.empty() || !service["namespace"].is(space)) {
-            return false;
+        if (!address.empty() && service["namespace"].is(space)) {
+            found.add(service["name"].text(), address, row["port"].text(), row["name"].text());
         }
-        const std::string name = in_capitals(service["name"].text());
-        const std::string number = row["port"].text();
-        const std::string url = "tcp://" + address + ":" + number;
-        found.emplace(name + "_SERVICE_HOST", address); // of the first port
-        found.emplace(name + "_SERVICE_PORT", number);
-        found.emplace(name + "_PORT", url);
-        if (const std::string port = row["name"].text(); !port.empty()) {
-            found[name + "_SERVICE_PORT_" + in_capitals(port)] = number;
-        }
-        const std::string each = name + "_PORT_" + number + "_TCP";
-        found[each] = url;
-        found[each + "_PROTO"] = "tcp";
-        found[each + "_PORT"] = number;
-        found[each + "_ADDR"] = address;
         return false;
     });
     return found;

@@ -129,7 +129,7 @@ class LoneNode final : public Surroundings {
                                      std::string &) override {
         co_return abi::K32_ERR_HOSTUNREACH;
     }
-    std::map<std::string, std::string> service_variables(std::string_view) override { return {}; }
+    proxy::ServiceLinks service_variables(std::string_view) override { return {}; }
     bool lease_is_fresh() override { return is_fresh; }
     wasm::ChannelHub &channels() override { return channels_; }
 

@@ -79,9 +79,9 @@ TEST_CASE("a Service is found by its name, its address and its NodePort") {
     CHECK(!table.of_node_port(0));
     CHECK(table.node_ports() == std::vector<uint16_t>{30080});
     const auto variables = table.environment("shop");
-    CHECK(variables.at("WEB_UI_SERVICE_HOST") == "10.96.0.7");
-    CHECK(variables.at("WEB_UI_SERVICE_PORT") == "80");
-    CHECK(variables.at("WEB_UI_PORT_81_TCP") == "tcp://10.96.0.7:81");
+    CHECK(variables.find("WEB_UI_SERVICE_HOST") == "10.96.0.7");
+    CHECK(variables.find("WEB_UI_SERVICE_PORT") == "80");
+    CHECK(variables.find("WEB_UI_PORT_81_TCP") == "tcp://10.96.0.7:81");
 }
 
 TEST_CASE("what is no table leaves the one from before") {

@@ -232,6 +232,24 @@ def test_a_full_board_keeps_its_reserve_while_the_control_plane_pauses(board, mo
     has_spare_heap(board)
 
 
+def test_the_services_of_other_boards_leave_a_full_board_its_reserve(board):
+    """Each Service gives a pod eight environment variables, and each Device of the cluster has a Service."""
+    for number in range(32):
+        service = {
+            "metadata": {"name": f"other-device-{number}"},
+            "spec": {"ports": [{"name": "http", "port": 80}]},
+        }
+        board.world.json("POST", f"{CORE}/services", service)
+    for driver in WIRING:
+        board.add_device(driver)
+    board.deploy("app", large(20_000), "64Ki")
+    board.leave_and_return("app")
+    has_never_been_short(board)
+    board.restart(signal.SIGKILL)
+    has_never_been_short(board)
+    has_spare_heap(board)
+
+
 def test_large_pod_objects_are_charged_to_the_budget(board):
     for name in "abc":
         board.deploy(name, large(500), "8Ki")

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "kube32/client/api.hpp"
+#include "kube32/proxy/service_links.hpp"
 
 #include <map>
 #include <optional>
@@ -49,7 +50,7 @@ class RouteTable {
     // The Ingresses that are ours, with their rules.
     JsonView ingresses() const { return table_ == nullptr ? JsonView() : (*table_)["ingresses"]; }
     // The variables that name a namespace's Services, as Kubernetes gives them to each container.
-    std::map<std::string, std::string> environment(std::string_view space) const;
+    ServiceLinks environment(std::string_view space) const;
 
   private:
     template <class Fits> std::optional<ServicePort> first(Fits fits) const;
