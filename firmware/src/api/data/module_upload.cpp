@@ -49,7 +49,13 @@ class ModuleStore::Upload {
         Bytes &from = backlog_.empty() ? piece_ : backlog_;
         const Bytes part = from.first(std::min(from.size(), upload_piece_bytes));
         from = from.subspan(part.size());
-        return size > most_bytes_ ? modules_full() : file_->write(part);
+        if (size > most_bytes_) {
+            return modules_full();
+        }
+        Error error = file_->write(part);
+        // The free flash may end before the limit is reached, but the limit is what the user can act on.
+        const bool is_over_limit = error.kind() == ErrorKind::full && expected_bytes_ > most_bytes_;
+        return is_over_limit ? modules_full() : std::move(error);
     }
 
     Error finish(Value &status) {
