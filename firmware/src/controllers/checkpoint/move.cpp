@@ -118,9 +118,9 @@ Failure Operation::freeze() {
     if (plan_.target != preloaded_ && runs_firmware(cluster_.get(Kind::Node, plan_.target))) {
         preloaded_ = plan_.target;
         transfer_ = Transfer::running;
-        task_ = preload(cat("/preload?image=", net::escaped(first_container(pod_).str("image")),
-                            "&digest=", net::escaped(pinned_digest(pod_)),
-                            "&program=", net::escaped(stored_program(pod_))));
+        const std::string program = net::escaped(stored_program(pod_));
+        task_ = preload(cat("/preload?image=", net::escaped(first_container(pod_).str("image")), "&digest=",
+                            net::escaped(pinned_digest(pod_)), program.empty() ? "" : "&program=", program));
         task_.start();
         return {};
     }
