@@ -2,6 +2,7 @@
 // linker puts these functions around the node's socket calls.
 //
 // A received segment is charged until the node has read all of it, and a sent one until the next poll.
+// That is the worst case: a chip has slots in RTC memory for twelve received frames.
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/board_heap.hpp"

@@ -1,6 +1,7 @@
 // ESP-IDF's Wi-Fi driver in station mode. node/network.cpp decides when it is called.
 #include "network.hpp"
 
+#include "frame_memory.hpp"
 #include "settings.hpp"
 
 #include "kube32/base/memory.hpp"
@@ -10,6 +11,7 @@
 #include <esp_event.h>
 #include <esp_netif.h>
 #include <esp_netif_net_stack.h>
+#include <esp_private/wifi_os_adapter.h>
 #include <esp_wifi.h>
 #include <freertos/FreeRTOS.h>
 #include <freertos/task.h>
@@ -20,7 +22,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <cstdlib>
 
 namespace kube32::board {
 
@@ -47,10 +48,11 @@ struct FrameCopy {
 };
 
 constexpr size_t segment_block_bytes = sizeof(FrameCopy) + 14 + small_mtu; // with the Ethernet header
+static_assert(segment_block_bytes <= frame_slot_bytes);
 // Two unread sockets. Beyond that, short frames such as acknowledgments still get a little.
 constexpr size_t most_frame_bytes = 2 * tcp_mailbox * segment_block_bytes;
 // While the heap is short, TCP must retransmit the rest. One unread socket must not block all others.
-constexpr size_t least_frame_bytes = (tcp_mailbox + 2) * segment_block_bytes;
+constexpr size_t least_frame_bytes = std::max<size_t>(tcp_mailbox + 2, frame_slots) * segment_block_bytes;
 constexpr size_t short_block_bytes = 128;
 constexpr size_t most_short_bytes = 8 * short_block_bytes;
 std::atomic<size_t> frame_bytes;
@@ -58,7 +60,7 @@ std::atomic<size_t> frame_bytes;
 void free_copy(pbuf *buffer) {
     auto *copy = reinterpret_cast<FrameCopy *>(buffer);
     frame_bytes -= copy->block_bytes;
-    std::free(copy);
+    free_frame(copy);
 }
 
 // On the Wi-Fi task. The driver gives every frame above 500 bytes a buffer of 1,700, so lwIP gets a copy
@@ -71,7 +73,7 @@ err_t receive_copy(pbuf *frame, netif *interface) {
     const size_t most = (is_heap_short ? least_frame_bytes : most_frame_bytes) +
                         (block_bytes <= short_block_bytes ? most_short_bytes : 0);
     auto *copy =
-        static_cast<FrameCopy *>(frame_bytes + block_bytes <= most ? std::malloc(block_bytes) : nullptr);
+        static_cast<FrameCopy *>(frame_bytes + block_bytes <= most ? allocate_frame(block_bytes) : nullptr);
     if (copy == nullptr) {
         return ERR_MEM;
     }
@@ -131,17 +133,31 @@ esp_err_t ask_gateway(void *) {
     return has_answered ? ESP_OK : ESP_FAIL;
 }
 
+// Without PSRAM, the blocks that ESP-IDF would allow there come from RTC memory. They need no DMA.
+esp_err_t initialize_driver() {
+    wifi_init_config_t config = WIFI_INIT_CONFIG_DEFAULT();
+    if (platform::has_external_ram()) {
+        return esp_wifi_init(&config);
+    }
+    config.dynamic_rx_buf_num = config.static_rx_buf_num; // each is freed once it is copied
+    config.dynamic_tx_buf_num = 12;
+    wifi_osi_funcs_t &system = *config.osi_funcs;
+    const auto allocate_zeroed = system._wifi_zalloc;
+    system._free = free_frame;
+    system._wifi_malloc = allocate_driver_table;
+    system._wifi_zalloc = allocate_driver_table;
+    const esp_err_t error = esp_wifi_init(&config);
+    system._wifi_malloc = allocate_for_driver;
+    system._wifi_zalloc = allocate_zeroed;
+    return error;
+}
+
 class Wifi final : public node::NetworkDriver {
   public:
     bool is_wireless() const override { return true; }
     bool open(node::Network &network) override {
         station = station != nullptr ? station : esp_netif_create_default_wifi_sta();
-        wifi_init_config_t config = WIFI_INIT_CONFIG_DEFAULT();
-        if (!platform::has_external_ram()) {
-            config.dynamic_rx_buf_num = config.static_rx_buf_num; // each is freed once it is copied
-            config.dynamic_tx_buf_num = 12;
-        }
-        if (esp_wifi_init(&config) != ESP_OK) {
+        if (initialize_driver() != ESP_OK) {
             return false;
         }
         esp_wifi_set_storage(WIFI_STORAGE_RAM); // the settings are ours

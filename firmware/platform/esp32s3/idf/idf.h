@@ -55,6 +55,8 @@ const esp_app_desc_t *esp_app_get_description();
 
 // --- esp_attr.h
 #define RTC_NOINIT_ATTR
+#define RTC_FAST_ATTR
+#define RTC_SLOW_ATTR
 #define IRAM_ATTR
 
 // --- esp_cpu.h
@@ -390,13 +392,22 @@ esp_eth_netif_glue_t *esp_eth_new_netif_glue(esp_eth_handle_t driver);
 // --- esp_eth_mac_openeth.h
 esp_eth_mac_t *esp_eth_mac_new_openeth(const eth_mac_config_t *config);
 
+// --- esp_private/wifi_os_adapter.h
+struct wifi_osi_funcs_t {
+    void (*_free)(void *block);
+    void *(*_wifi_malloc)(size_t bytes);
+    void *(*_wifi_zalloc)(size_t bytes);
+};
+extern wifi_osi_funcs_t g_wifi_osi_funcs;
+
 // --- esp_wifi.h
 struct wifi_init_config_t {
+    wifi_osi_funcs_t *osi_funcs;
     int static_rx_buf_num;
     int dynamic_rx_buf_num;
     int dynamic_tx_buf_num;
 };
-#define WIFI_INIT_CONFIG_DEFAULT() {4, 32, 32}
+#define WIFI_INIT_CONFIG_DEFAULT() {&g_wifi_osi_funcs, 4, 32, 32}
 constexpr esp_err_t ESP_ERR_WIFI_STATE = 0x3006;
 enum wifi_mode_t { WIFI_MODE_NULL, WIFI_MODE_STA };
 enum wifi_interface_t { WIFI_IF_STA };
