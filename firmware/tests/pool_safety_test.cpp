@@ -199,6 +199,28 @@ TEST_CASE("a text that has been checked grows without taking a pod's memory, wha
     }
 }
 
+TEST_CASE("brief buffers use the pool's slack before the heap's reserve, and leave the budget free" *
+          doctest::test_suite(tests::needs_counted_heap)) {
+    const TestPool pool(20'000);
+    memory::expect_containers(1);
+    void *const with_plenty = memory::take_briefly(2400);
+    const size_t occupied_with_plenty = memory::pod_pool_occupied_bytes();
+    memory::set_reserve(64'000);
+    heap::limit(heap::use().live + 40'000);
+    std::array<void *, 10> blocks{};
+    std::ranges::generate(blocks, [] { return memory::take_briefly(2400); });
+    heap::limit(heap::unlimited);
+    memory::set_reserve(0);
+    CHECK(occupied_with_plenty == 0);
+    CHECK(memory::pod_pool_occupied_bytes() > 3 * 2400);
+    CHECK(std::ranges::count(blocks, nullptr) == 0);
+    memory::LinearMemory pod;
+    CHECK(pod.reserve(memory::pod_pool_bytes() - limits::pod_pool_overhead_bytes));
+    std::ranges::for_each(blocks, memory::give_back);
+    memory::give_back(with_plenty);
+    memory::expect_containers(0);
+}
+
 TEST_CASE("a JSON text that does not fit is empty, and a value is compared without a copy" *
           doctest::test_suite(tests::needs_counted_heap)) {
     const std::string text = R"({"a":[1,")" + std::string(9000, 'x') + R"("],"b":[1,"y"]})";

@@ -125,15 +125,15 @@ struct Pool {
         return found;
     }
 
-    // From the end of that gap.
-    void *take_high(size_t bytes, bool may_obstruct) const {
+    // From the end of that gap. `slack_bytes`: how far it may lie below the part for records.
+    void *take_high(size_t bytes, bool may_obstruct, size_t slack_bytes = 0) const {
         const size_t units = units_of(std::max<size_t>(bytes, 1));
         Header *const found = find_high(units, may_obstruct);
         if (found == nullptr) {
             return nullptr;
         }
         const size_t rest = found->units - units;
-        if (!may_obstruct && size_t(end - (found + rest)) * sizeof(Header) > record_bytes) {
+        if (!may_obstruct && size_t(end - (found + rest)) * sizeof(Header) > record_bytes + slack_bytes) {
             return nullptr;
         }
         put(found, rest, Kind::gap);
@@ -332,6 +332,17 @@ void *take_anywhere(size_t bytes) {
         block = pool.take_high(bytes, true);
     }
     return block;
+}
+
+void *take_briefly(size_t bytes) {
+    if (pool.begin != nullptr && !has_free(Work::grows, bytes)) {
+        constexpr size_t header_bytes = 512; // of all linear memories, with their padding
+        const Guard guard(*pool.mutex);
+        if (void *block = pool.take_high(bytes, false, size_t(limits::pod_pool_slack_bytes) - header_bytes)) {
+            return block;
+        }
+    }
+    return take_anywhere(bytes);
 }
 
 bool has_block_anywhere(size_t bytes) {

@@ -71,7 +71,7 @@ async::Task<Exchange::Got> Exchange::read_all(std::string &into, size_t most) {
             co_return Got::no_room;
         }
     }
-    std::array<uint8_t, 1024> piece;
+    std::array<uint8_t, 256> piece;
     while (true) {
         const int32_t got = co_await read(piece);
         if (got <= 0) {

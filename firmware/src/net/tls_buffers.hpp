@@ -36,7 +36,7 @@ inline bool overflows_receive_buffer([[maybe_unused]] const mbedtls_ssl_context 
 // A record that finds no gap in a fragmented heap would cost a response that was already computed. Smaller
 // blocks may belong to a session, which would stay in the pool for long.
 inline void *take_tls_block(size_t bytes) {
-    return bytes >= 1024 ? memory::take_anywhere(bytes) : std::malloc(bytes);
+    return bytes >= 1024 ? memory::take_briefly(bytes) : std::malloc(bytes);
 }
 
 // Has ESP-IDF allocate its record buffers as `RecordBuffer` does.

@@ -110,7 +110,10 @@ async::Task<void> pass_on(async::Loop &loop, PodAnswer answer, net::Exchange &ex
     } else {
         exchange.body_in_pieces();
     }
-    std::array<uint8_t, 2048> piece;
+    // A Device's report is short, and a slow client makes a board hold this buffer for long.
+    constexpr int64_t most_bytes = 2048;
+    std::vector<uint8_t> piece(
+        size_t(answer.length < 0 ? most_bytes : std::clamp<int64_t>(answer.length, 1, most_bytes)));
     int32_t got = is_empty || exchange.request.method == "HEAD" ? 0 : 1;
     while (got > 0) {
         got = co_await answer.body->read(piece);

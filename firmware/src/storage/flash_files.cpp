@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <utility>
 
 namespace kube32 {
 
@@ -330,13 +331,12 @@ Error FlashFiles::keep(size_t number, std::string_view path) {
     if (is_cached(path)) {
         mark(draft.place, Use::cached);
     }
-    draft = Draft();
+    std::exchange(draft, Draft()); // an assignment would keep the buffer
     return {};
 }
 
 void FlashFiles::drop(size_t number) {
-    const Place place = drafts_[number].place;
-    drafts_[number] = Draft();
+    const Place place = std::exchange(drafts_[number], Draft()).place;
     if (place.bytes != 0) {
         free_sectors(place);
     }

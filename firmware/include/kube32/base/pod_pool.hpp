@@ -106,6 +106,9 @@ void *take_anywhere(size_t bytes);
 bool has_block_anywhere(size_t bytes);
 // The same for `new`. On the thread that set the last resort, it then takes the memory of a pod.
 void *take_in_need(size_t bytes);
+// Like `take_anywhere`, but it uses the pool's slack before the heap's reserve, which is all that lwIP and
+// the Wi-Fi driver have.
+void *take_briefly(size_t bytes);
 // Takes a pod's memory away, without allocating; false if no pod is left.
 using LastResort = bool (*)(void *context);
 // The part of the budget that is promised to containers which have run here and will start again.
