@@ -29,6 +29,10 @@ addEventListener("pointerdown", (event) => {
   window.pressHit = document.querySelector(%r)?.contains(event.target) ?? false;
   if (!window.pressHit) event.stopImmediatePropagation();
 }, { capture: true, once: true })"""
+_CHECK_CLICK = """window.clickMissed = true;
+addEventListener("click", (event) => {
+  window.clickMissed = !document.querySelector(%r)?.contains(event.target);
+}, { capture: true, once: true })"""
 _PRESS_ATTEMPTS = 10
 
 
@@ -137,8 +141,16 @@ class Page:
         raise AssertionError(f"the mouse cannot reach {selector}: it is covered or outside the window")
 
     async def click(self, selector: str) -> None:
-        """Clicks on an element."""
-        await self._mouse("mouseReleased", await self._press_on(selector))
+        """Clicks on an element. A click is repeated if the element moved away between press and release."""
+        for _ in range(_PRESS_ATTEMPTS):
+            at = await self._press_on(selector)
+            await self.run(_CHECK_CLICK % selector)
+            await self._mouse("mouseReleased", at)
+            with suppress(Navigated):
+                if await self.run("window.clickMissed"):
+                    continue
+            return
+        raise AssertionError(f"{selector} receives no click: it is disabled, or it moves")
 
     async def press(self, key: str, text: str = "") -> None:
         """Presses a key: its name, and what it types."""
