@@ -9,7 +9,6 @@ import threading
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
-from typing import Any
 
 import pytest
 
@@ -61,9 +60,9 @@ def test_a_guest_moves_while_it_is_asked(pair: Pair) -> None:
 
 
 @contextmanager
-def interrupted(pair: Pair) -> Iterator[dict[str, Any]]:
+def interrupted(pair: Pair, port: int) -> Iterator[None]:
     """Packets keep the kernel of a guest busy that has this port, wherever it is, and wake none of its processes."""
-    port, ends = own_port(), threading.Event()
+    ends = threading.Event()
 
     def send_packets() -> None:
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as sender:
@@ -75,7 +74,7 @@ def interrupted(pair: Pair) -> Iterator[dict[str, Any]]:
     thread = threading.Thread(target=send_packets)
     thread.start()
     try:
-        yield {"host_port": port, "guest_port": 9, "protocol": "udp"}
+        yield
     finally:
         ends.set()
         thread.join()
@@ -84,18 +83,19 @@ def interrupted(pair: Pair) -> Iterator[dict[str, Any]]:
 @pytest.mark.nightly
 def test_what_a_kernel_writes_while_it_is_sent_arrives(pair: Pair) -> None:
     """It hardly may stand still, so its memory goes in many passes. Where a write is lost it crashes."""
-    with interrupted(pair) as port:
-        identity, way = pair.run(port), pair
-        before = answers(pair.source.address, pair.port)
-        for _ in range(3):
+    port = own_port()
+    identity, way = pair.run({"host_port": port, "guest_port": 9, "protocol": "udp"}), pair
+    before = answers(pair.source.address, pair.port)
+    for _ in range(3):
+        with interrupted(pair, port):  # on a busy host, the guest has no time for a request meanwhile
             state = end(way, begin(way, identity, maxDowntimeMs=2, bandwidthMbps=1600))
             assert state["phase"] == "completed", state
             commit(way)
             way.source.ask("DELETE", f"/vms/{identity}?session=kmm-1", expected=204)
-            after = answers(way.target.address, way.port)
-            assert after[0] > before[0] and after[1] > before[1], "it has booted"
-            identity, before = way.target.machine()["id"], after
-            way = replace(way, source=way.target, target=way.source)
+        after = answers(way.target.address, way.port)
+        assert after[0] > before[0] and after[1] > before[1], "it has booted"
+        identity, before = way.target.machine()["id"], after
+        way = replace(way, source=way.target, target=way.source)
 
 
 def test_a_guest_moves_on_while_the_daemon_of_its_node_is_killed(pair: Pair) -> None:
