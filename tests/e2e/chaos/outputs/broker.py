@@ -24,6 +24,7 @@ class Broker:
         if find_mosquitto() is None:
             pytest.skip("mosquitto is not installed; run make deps")
         self.latest = {}
+        self.history = {}  # all payloads of the topics that are given a list here
         self._config, self._log = folder / "mosquitto.conf", folder / "mosquitto.txt"
         self._config.write_text(f"user {getpass.getuser()}\nallow_anonymous true\nlistener 1883 {ROUTER}\n")
         self._process = self._client = None
@@ -51,6 +52,7 @@ class Broker:
 
     def _record(self, _client, _data, message):
         self.latest[message.topic] = message.payload.decode()
+        self.history.get(message.topic, []).append(message.payload.decode())
 
     def publish(self, topic, payload, retain=False):
         self._client.publish(topic, payload, retain=retain)

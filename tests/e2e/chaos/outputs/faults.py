@@ -9,7 +9,7 @@ import wasmtime
 
 from kube32.contract import NAMES
 from kube32.contract.limits import CONSTANTS, limits_for
-from tests.e2e.chaos.outputs import drivers
+from tests.e2e.chaos.outputs import drivers, setpoint
 from tests.e2e.chaos.outputs.broker import CLUSTER, STATUS, URL
 from tests.e2e.chaos.outputs.commands import CALLER, MQTT, ROUTES, Commands, Route
 from tests.e2e.chaos.outputs.house import BOARD, CONTROL, NODES, WORKERS
@@ -76,6 +76,7 @@ class Run:
             names.append(name := f"from-{node}")
             spec = {"selector": {"app": name}, "ports": [{"port": 80}]}
             house.must("POST", f"{CORE}/services", {"metadata": {"name": name}, "spec": spec})
+        names.append(setpoint.NAME)
         backends = {name: {"service": {"name": name, "port": {"number": 80}}} for name in names}
         paths = [{"path": f"/{name}", "pathType": "Prefix", "backend": backends[name]} for name in names]
         ingress = {"metadata": {"name": "home"}, "spec": {"rules": [{"http": {"paths": paths}}]}}
@@ -178,13 +179,15 @@ class Run:
         control, limits = self.house.processes[CONTROL], limits_for("board")
         slots = 1 + limits.node_request_slots + limits.node_publish_slots  # the first is the Lease's
         slots += self.house.must("GET", f"{CORE}/pods/far-rules")["spec"].get("nodeName") == BOARD  # a call
+        dial, values = setpoint.Setpoint(self.house), range(1, 11)
         with pausing(control, self.chance.random()):
             for node in WORKERS * 3:
                 self._command_locally(node)
                 time.sleep(1)
         control.send_signal(signal.SIGSTOP)
         try:
-            for _ in range(10):
+            for value in values:
+                dial.set(value)
                 for output in self.model.on(BOARD):
                     self.commands.ensure(output, Route("Ingress", BOARD), not output.is_on)
                 time.sleep(1)
@@ -192,6 +195,10 @@ class Run:
                 assert waiting <= slots, f"{BOARD} has {waiting} requests in flight"
         finally:
             control.send_signal(signal.SIGCONT)
+        # Waiting readings collapse into the newest. Only those that were in flight may arrive too.
+        replayed = dial.shown_until(values[-1]).intersection(values)
+        assert len(replayed) <= len(values) // 2, f"{BOARD} has queued the values {sorted(replayed)}"
+        dial.remove()
 
     @fault(1)
     def outage(self, timed=()):
