@@ -27,8 +27,13 @@ def error_line(error: BaseException) -> str:
 
 def watch_socket(sock: socket.socket) -> None:
     """Has the kernel notice a peer that vanished in half the time after which a node counts as lost."""
+    _keep_alive(sock, with_timeout=True)
+
+
+def _keep_alive(sock: socket.socket, *, with_timeout: bool) -> None:
     seconds = CONSTANTS.node_lost_ms // 2000
-    sockets.keep_alive(sock, seconds // 2, max(1, seconds // 5), 2, seconds * 1000)
+    timeout_ms = seconds * 1000 if with_timeout else 0
+    sockets.keep_alive(sock, seconds // 2, max(1, seconds // 5), 2, timeout_ms)
 
 
 class HttpResponse(ClientResponse):
@@ -155,8 +160,10 @@ class HttpTransport(Transport):
     def _watch_socket(response: aiohttp.ClientResponse) -> None:
         connection = response.connection
         sock = connection.transport.get_extra_info("socket") if connection and connection.transport else None
-        if sock is not None and sock.family != getattr(socket, "AF_UNIX", None):
+        if connection and sock is not None and sock.family != getattr(socket, "AF_UNIX", None):
             watch_socket(sock)
+            # Linux also applies the timeout to a full receive window, which would abort a later, slow upload.
+            connection.add_callback(lambda: _keep_alive(sock, with_timeout=False))
 
     async def renew(self) -> None:
         """As Transport.renew. Requests under way keep their connections until they end, or until the next renewal."""

@@ -16,6 +16,7 @@ from kube32.client.http import HttpTransport
 from kube32.client.kubeconfig import load_kubeconfig, render_kubeconfig
 from kube32.client.transport import TransportError
 from kube32.contract import LIMITS
+from kube32.system.sockets import keep_alive
 
 STREAMED = 8 << 20
 
@@ -46,6 +47,11 @@ class Peer:
         async for chunk in request.content.iter_any():
             size += len(chunk)
         return web.json_response({"size": size, "length": request.headers.get("Content-Length")})
+
+    async def busy(self, request: web.Request) -> web.Response:
+        """Reads a body only after a pause."""
+        await asyncio.sleep(2)
+        return await self.sink(request)
 
     async def source(self, request: web.Request) -> web.StreamResponse:
         """Sends a large body."""
@@ -128,6 +134,21 @@ async def test_connections_are_used_again(peer: Pair) -> None:
     for _ in range(5):
         async with await transport.send("GET", "/x") as response:
             await response.read()
+    assert len(served.peers) == 1
+
+
+@pytest.mark.long
+async def test_a_slow_upload_does_not_inherit_the_timeout_of_a_stream(peer, monkeypatch):
+    served, transport = peer
+    monkeypatch.setattr("kube32.client.http.watch_socket", lambda sock: keep_alive(sock, 5, 2, 2, 300))
+    async with await transport.send("GET", "/source") as response:
+        await response.read()
+
+    async def body():
+        yield bytes(4 * STREAMED)
+
+    async with await transport.send("PUT", "/busy", body=body()) as response:
+        assert b'"size": %d' % (4 * STREAMED) in await response.read()
     assert len(served.peers) == 1
 
 
