@@ -494,4 +494,5 @@ class Function:
 
     def force_long_branches(self) -> None:
         """A branch over more code than 16 bits can span: the whole function gets 32-bit displacements."""
-        self.emit(BLOCK, 0x40, GET, 0, BR_IF, 0, *(GET, 0, SET, 3) * 17_000, END)
+        branch = self.pick(((BR_IF, 1), (BR_TABLE, 1, 0, 1)))
+        self.emit(BLOCK, 0x40, BLOCK, 0x40, GET, 0, *branch, END, *(GET, 0, SET, 3) * 17_000, END)
