@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from kube32.cli.python.installing import PROGRAM_CHARS
-from kube32.python import archive, program
+from kube32.python import archive, program, runtime
 from tests.conftest import SimCluster
 from tests.e2e.support import cardputer, tiny
 from tests.e2e.support.devkit import Devkit, devkit_program
@@ -98,8 +98,10 @@ def test_a_cardputer_runs_a_screen_app_beside_three_devices(tmp_path, reloads, c
 def test_full_flash_is_refused_and_the_pods_are_still_saved(tmp_path):
     with closing(Devkit(tmp_path)) as devkit:
         board = devkit.boot(program=devkit_program())
+        # With two such modules, the runtime just exceeds the limit.
+        padding = ((768 << 10) - 3 * len(runtime.runtime().data)) // 2 + 1000
         for name in ("one", "two"):
-            (tmp_path / f"{name}.wasm").write_bytes(older_runtime(name.encode() * 1000))
+            (tmp_path / f"{name}.wasm").write_bytes(older_runtime(name.encode().ljust(padding)))
             devkit.cli("push", str(tmp_path / f"{name}.wasm"))
         folder = write(tmp_path / "tasks", {"main.py": TASKS})
         assert "flash has no space for the Python runtime" in devkit.cli("deploy", folder, code=1)
