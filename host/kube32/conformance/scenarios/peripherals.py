@@ -202,7 +202,7 @@ async def self_test(s: Session) -> None:
         writer.write(f"K32_CMD:{text}\r".encode())
         lines = ""
         while "K32_OK:" not in lines and "K32_ERR" not in lines:
-            lines += (await asyncio.wait_for(reader.readline(), s.settings.timeout_s)).decode()
+            lines += (await asyncio.wait_for(reader.readuntil(), s.settings.timeout_s)).decode()
         return lines
 
     with closing(writer):

@@ -7,6 +7,7 @@ from itertools import pairwise
 
 from kube32.conformance import pods
 from kube32.conformance.board import Bench, on_each_board
+from kube32.conformance.errors import Unmet
 from kube32.conformance.remote_calls import BUFFER, MEMORY
 from kube32.contract import ABI
 
@@ -134,7 +135,8 @@ async def _take(b: Bench, count: int) -> tuple[list[int], list[tuple[int, int]]]
     found: list[tuple[int, int]] = []
     while len(found) < count:
         taken = await b.call("a", "k32_edges_read", BUFFER, _EDGE.size * min(80, count - len(found)), 1000)
-        b.s.expect("an edge arrives", taken > 0)
+        if taken <= 0:
+            raise Unmet(f"{b.node}: k32_edges_read returned {taken} after {len(found)} of {count} edges")
         found += _EDGE.iter_unpack(b.buffer[: _EDGE.size * taken])
     gaps = [(later - earlier) % 2**32 for (earlier, _), (later, _) in pairwise(found)]
     return gaps, [(word & 0xFF, word >> 8) for _, word in found]
