@@ -49,6 +49,8 @@ async def _hold_and_block(b: Bench, flag_node: str) -> None:
         await s.call("POST", s.path(obj["kind"]), obj)
     await _expect_rules(s, "active", "idle")
     await _expect_pump(b, 1)
+    fired = f'kube32_rules_fired_total{{namespace="{s.namespace}",rules="rules",rule="2"}} 0\n'
+    await s.until("the rules' metrics", lambda: s.call("GET", "/metrics/devices"), lambda text: fired in text)
 
     # A forged event only prompts a read, so the block stays idle.
     forged = {"ok": True, "readings": {"on": True}}

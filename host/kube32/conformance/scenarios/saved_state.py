@@ -10,7 +10,7 @@ from kube32.conformance import fault_steps, pods
 from kube32.conformance.helpers import migrate
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
-from kube32.contract import ABI, KUBELET
+from kube32.contract import ABI, KUBELET, NAMES
 from kube32.formats.objects import is_deleting, is_true, name_of
 from kube32.formats.state_records import StateRecord
 from kube32.formats.workloads import Workload
@@ -66,6 +66,8 @@ async def read_and_replaced_through_the_node(s: Session) -> None:
         if found.workload.path.startswith(f"{s.namespace}/") and found.workload.path.endswith("/copied")
     ]
     s.expect("the value on the node", record.value, struct.pack("<i", 1))
+    entry = f"{NAMES.saved_state_prefix}{record.workload.path}/{record.generation}"
+    await s.wait("Node", s.nodes[0], f"to list {entry}", lambda node: entry in node["status"]["volumesInUse"])
     await saved_states.write(s.side.client, s.nodes[0], replace(record, value=struct.pack("<i", 41)))
     path = s.path("Node", s.nodes[0], "proxy") + KUBELET["savedStates"].path()
     await s.compare("a damaged record", 400, "PUT", path, b"no record")
