@@ -9,6 +9,7 @@ from urllib.parse import quote, urljoin
 
 import requests
 from kube32.formats.text_files import TextError, decode, read_bounded
+from kube32.python.builder import _https
 from kube32.python.builder.source import _root_cause
 from kube32.sdk.errors import SdkError
 from kube32.system import files
@@ -139,7 +140,7 @@ def _located(reference: str, version: str, manifest: Location | None) -> Locatio
 def _fetched(url: str) -> bytes:
     data = b""
     try:
-        with requests.get(url, timeout=_TIMEOUT_S, stream=True) as response:
+        with _https.session() as session, session.get(url, timeout=_TIMEOUT_S, stream=True) as response:
             if not response.ok:
                 raise SdkError(
                     f"cannot download {url}: status {response.status_code}; check the name and version", 1

@@ -9,6 +9,7 @@ from pathlib import Path, PurePosixPath
 
 import requests
 from kube32.formats.disk import write_atomic
+from kube32.python.builder import _https
 from kube32.sdk.errors import SdkError
 
 VERSION = "1.25.0"
@@ -49,7 +50,8 @@ def _download() -> bytes:
     causes = []
     for url in URLS:
         try:
-            response = requests.get(url, timeout=_TIMEOUT_S)
+            with _https.session() as session:
+                response = session.get(url, timeout=_TIMEOUT_S)
         except requests.RequestException as error:
             causes.append(_root_cause(error))
             continue

@@ -1,0 +1,27 @@
+"""HTTPS downloads that also trust the system's CAs, such as that of a company's proxy."""
+
+import ssl
+from typing import Any
+
+import requests
+from requests.adapters import HTTPAdapter
+from requests.utils import DEFAULT_CA_BUNDLE_PATH
+
+
+class _SystemTrust(HTTPAdapter):
+    def build_connection_pool_key_attributes(
+        self, request: requests.PreparedRequest, verify: bool | str, cert: Any = None
+    ) -> Any:
+        host, pool = super().build_connection_pool_key_attributes(request, verify, cert)
+        if verify is True:  # otherwise REQUESTS_CA_BUNDLE names the only CAs
+            context = ssl.create_default_context()
+            context.load_verify_locations(DEFAULT_CA_BUNDLE_PATH)  # some Pythons on macOS have no CAs
+            pool["ssl_context"] = context
+        return host, pool
+
+
+def session() -> requests.Session:
+    """The caller closes it."""
+    made = requests.Session()
+    made.mount("https://", _SystemTrust())
+    return made
