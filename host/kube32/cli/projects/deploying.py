@@ -79,8 +79,8 @@ def _print_warnings(plan: Plan) -> None:
         warn(warning)
     if plan.unlisted:
         warn(
-            f"project {plan.project} no longer lists {', '.join(plan.unlisted)}, which stay in the cluster; "
-            "add --prune to remove them"
+            f"project {plan.project} no longer lists {', '.join(plan.unlisted)}; "
+            "unlisted objects stay in the cluster until you add --prune"
         )
 
 
