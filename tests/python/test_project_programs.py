@@ -91,6 +91,18 @@ def test_a_program_lives_and_moves_with_its_devices(house, tmp_path):
     assert not house.items(DEPLOYMENTS)
 
 
+def test_a_misspelled_device_gets_a_warning(house, tmp_path):
+    folder = project(tmp_path / "typo", "node: control", "fan: {driver: flag}, own: {driver: own.py}")
+    uses = "\nfrom kube32 import Device\nDevice('fan'), Device('level'), Device('%s')"
+    write(
+        tmp_path / "typo", {"main.py": uses % "fann", "own.py": DRIVER + uses % "levl", "rules.yaml": RULES}
+    )
+    said = house.cluster.cli("deploy", folder, "--plan", code=None)
+    assert "the program: unknown Device 'fann'; did you mean 'fan'?" in said
+    assert "device/own: inputs: unknown Device 'levl'; did you mean 'level'?" in said
+    assert said.count("unknown Device") == 2
+
+
 def test_a_project_of_0_4_0_is_adopted_and_no_other_inherits_its_program(house, tmp_path):
     cli, kitchen = house.cluster.cli, project(tmp_path / "kitchen/app", "name: kitchen\nnode: card")
     write(tmp_path / "kitchen/app", {"rules.yaml": RULES})

@@ -29,8 +29,11 @@ async def warnings(client: ApiClient, device: Obj) -> list[str]:
 
 
 def missing_peers(device: Obj, names: Collection[str]) -> Iterator[str]:
-    """The settings of a `cover` or `thermostat` that name no existing Device."""
+    """The inputs, and the settings of a `cover` or `thermostat`, that name no existing Device."""
     spec = spec_of(device)
+    for peer in spec.get("inputs") or ():
+        if peer not in names:
+            yield f"inputs: {unknown('Device', peer, names)}"
     if spec.get("image") or spec.get("driver") not in ("cover", "thermostat"):
         return
     settings = DESCRIPTIONS[spec["driver"]]["config"]

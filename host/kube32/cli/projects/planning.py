@@ -25,6 +25,7 @@ from kube32.contract import NAMES, text
 from kube32.formats._projects import owners_of
 from kube32.formats.objects import Obj, annotation, labels_of, name_of, namespace_of, node_of, spec_of
 from kube32.rules import LABEL, Compiled, RulesError, compile_text, pod_name
+from kube32.rules.model import unknown
 from kube32.rules.objects import name_in
 from kube32.sdk.projects import DEVICES, MANIFEST, RULES
 
@@ -68,10 +69,20 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         if not (joins and await _schedule_elsewhere(cluster, plan, str(error))):
             raise
     _workloads.check_owners(plan, wanted)
+    _warn_of_unknown_devices(plan)
+    return plan
+
+
+def _warn_of_unknown_devices(plan: Plan) -> None:
+    """They are not refused, because another project may add them later."""
     names = sorted({*plan.inventory.devices, *(step.name for step in plan.steps)})
     for step in plan.steps:
         plan.warnings += [f"device/{step.name}: {each}" for each in missing_peers(step.after, names)]
-    return plan
+    # No names may mean that the user cannot list Devices.
+    if names and plan.program and plan.program.script and plan.program.main["kind"] != "Device":
+        missing = sorted(plan.program.script.program.needs.devices.difference(names))
+        local = [name for name in missing if "." not in name]  # NAME.NAMESPACE is not in the inventory
+        plan.warnings += [f"the program: {unknown('Device', name, names)}" for name in local]
 
 
 async def _inventory(cluster: Cluster, wanted: Wanted) -> Inventory:
