@@ -4,18 +4,17 @@ import ssl
 from typing import Any
 
 import requests
-from requests.adapters import HTTPAdapter
-from requests.utils import DEFAULT_CA_BUNDLE_PATH
 
 
-class _SystemTrust(HTTPAdapter):
+class _SystemTrust(requests.adapters.HTTPAdapter):
     def build_connection_pool_key_attributes(
         self, request: requests.PreparedRequest, verify: bool | str, cert: Any = None
     ) -> Any:
         host, pool = super().build_connection_pool_key_attributes(request, verify, cert)
         if verify is True:  # otherwise REQUESTS_CA_BUNDLE names the only CAs
             context = ssl.create_default_context()
-            context.load_verify_locations(DEFAULT_CA_BUNDLE_PATH)  # some Pythons on macOS have no CAs
+            # Some Pythons on macOS have no CAs.
+            context.load_verify_locations(requests.utils.DEFAULT_CA_BUNDLE_PATH)
             pool["ssl_context"] = context
         return host, pool
 
