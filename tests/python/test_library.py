@@ -132,6 +132,21 @@ def http_server(calls, respond):
     return call
 
 
+@pytest.mark.parametrize(
+    ("max_bytes", "status", "expected"),
+    [(1 << 24, 200, "42"), (1 << 24, -7, "MemoryError"), (9, -7, "OSError")],
+)
+def test_a_call_uses_a_smaller_buffer_if_memory_is_short(max_bytes, status, expected):
+    source = f"""
+        import requests
+        try:
+            print(requests.get("http://a/", max_bytes={max_bytes}).text)
+        except Exception as error:
+            print(type(error).__name__)
+    """
+    assert Pod(source, k32_http_call=http_server([], lambda _: (status, b"42"))).log == [expected]
+
+
 def test_http_calls_and_their_errors():
     calls = []
     source = """

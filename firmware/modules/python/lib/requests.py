@@ -34,6 +34,16 @@ class Response:
         """Does nothing, because the body has already been read."""
 
 
+def _buffer(size: int) -> bytearray:
+    """A fragmented heap gives a smaller one, which still holds a short response."""
+    while size > 256:
+        try:
+            return bytearray(size)
+        except MemoryError:
+            size = size * 3 // 4
+    return bytearray(size)
+
+
 def request(
     method: str,
     url: str,
@@ -59,10 +69,13 @@ def request(
         if "\r" in line or "\n" in line:
             raise ValueError("a header must be one line")
         lines += line + "\r\n"
-    body, length = bytearray(max_bytes), bytearray(4)
+    length = bytearray(4)
+    body = _buffer(max_bytes)
     try:
         status = _k32.http_call(method, url, lines, data or b"", body, length, round(timeout * 1000))
     except OSError as error:
+        if error.errno == 7 and len(body) < max_bytes:
+            raise MemoryError("the response does not fit")
         raise OSError(error.errno, _CAUSES[error.errno]) if error.errno in _CAUSES else error
     return Response(status, bytes(memoryview(body)[: int.from_bytes(length, "little")]))
 

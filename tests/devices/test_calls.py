@@ -1,0 +1,53 @@
+"""A Python driver that reads another Device keeps working in its default memory."""
+
+import json
+import random
+import struct
+
+import pytest
+
+from kube32.cli.manifests import PodFlags
+from kube32.cli.projects import _folder
+from tests.conftest import ROOT
+from tests.devices.rig import Driver
+
+EXAMPLE = ROOT / "examples/python/dew-point"
+REPORT = {
+    "device": "air",
+    "driver": "sht4x",
+    "ok": True,
+    "readings": {"temperature_c": 20, "humidity_pct": 50},
+}
+
+
+class Caller(Driver):
+    """Its calls return `peer_report`."""
+
+    peer_report = b'{"ok": false, "error": "no reading yet"}'
+
+    def host(self, name, signature):
+        return self._http_call if name == "k32_http_call" else super().host(name, signature)
+
+    def _http_call(self, *arguments):
+        out, capacity, length = arguments[8:11]
+        assert len(self.peer_report) <= capacity
+        self.write(out, self.peer_report)
+        self.write(length, struct.pack("<I", len(self.peer_report)))
+        return 200
+
+
+@pytest.mark.parametrize("seed", [0, 1, 7])
+def test_the_dew_point_example_keeps_reading(seed):
+    chance = random.Random(seed)
+    spec = _folder.read(EXAMPLE, "", PodFlags()).devices[1]["spec"]
+    memory = int(spec["memory"].removesuffix("Ki")) << 10
+    device = Caller("dew", code=spec["python"].encode(), memory=memory)
+    device.run(seed % 3)
+    device.peer_report = json.dumps(REPORT).encode()
+    for _ in range(200):
+        device.run(chance.choice((0.1, 1)))
+        device.request(chance.choice(("GET /", "GET /", "GET /describe")))
+        if seed % 2 and chance.random() < 0.1:
+            device.metrics()
+    assert [line for line in device.log if "MemoryError" in line] == []
+    assert device.request("GET /")["readings"]["dew_point_c"] == 9.3
