@@ -73,7 +73,8 @@ def is_fast(item):
         return False
     if "xtensa" in item.name.partition("[")[2]:  # a parameter: needs the cross toolchain
         return False
-    if getattr(item, "callspec", None) and item.callspec.params.get("control_plane_kind") == "firmware":
+    parameters = item.callspec.params if hasattr(item, "callspec") else {}
+    if "firmware" in (parameters.get("control_plane_kind"), parameters.get("kind")):  # needs k32node
         return False
     slow = item.get_closest_marker("long") or hasattr(getattr(item, "obj", None), "hypothesis")
     return item.nodeid.startswith(MAIN_JOB) or (is_unit(item) and not slow)

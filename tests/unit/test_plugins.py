@@ -5,6 +5,7 @@ import re
 import subprocess
 import sys
 from itertools import chain
+from types import SimpleNamespace
 
 import pytest
 import yaml
@@ -12,7 +13,7 @@ from tests import edited, leases
 from tests.conftest import ROOT, own_port
 from tests.plugins import affected
 from tests.plugins.share import BUDGET_S, COSTLY_S, balance, for_change
-from tests.plugins.tiers import MAIN_JOB, NOT_DEFERRED
+from tests.plugins.tiers import MAIN_JOB, NOT_DEFERRED, tier_of
 
 pytestmark = pytest.mark.long
 
@@ -85,6 +86,18 @@ def test_the_tiers_partition_the_suite_and_a_selection_reaches_any_test(tmp_path
     assert compiles < fast.index("tests/unit/test_quick.py::test_it")
     assert slow == ["tests/e2e/test_other.py::test_it", f"{deferred}::test_it"]
     assert slow == collected("--tier=fast", "-k", "test_other or test_optional")[::-1]
+
+
+@pytest.mark.parametrize("parameter", ["control_plane_kind", "kind"])
+@pytest.mark.parametrize(("value", "tier"), [("simulator", "fast"), ("firmware", "slow")])
+def test_the_fast_tier_builds_no_firmware_node(parameter, value, tier):
+    item = SimpleNamespace(
+        nodeid="tests/e2e/migration/test_drain.py::test_it",
+        name="test_it",
+        callspec=SimpleNamespace(params={parameter: value}),
+        get_closest_marker=lambda _: None,
+    )
+    assert tier_of(item) == tier
 
 
 def collect(folder, plugin, *arguments):
