@@ -26,10 +26,29 @@ fi
 
 echo "installing what Kube32 needs into .venv, once for this checkout: that takes some minutes" >&2
 extras=$(echo "$*" | tr ' ' ',')
-pip_install() { .venv/bin/python -m pip install --quiet --disable-pip-version-check "$@"; }
+project=".${extras:+[$extras]}"
+constraints=${CONSTRAINTS:-constraints.txt}
 # The pip that comes with Python 3.11 takes almost twice as long. 26.3 warns about every editable install.
-pip_install "pip>=26.2,<26.3"
-pip_install --no-compile -c "${CONSTRAINTS:-constraints.txt}" -e ".${extras:+[$extras]}"
-# pip would compile on one core. Like pip, ignore files that do not compile, such as a package's templates.
-# The Kubernetes client is larger than all the others together, and the tests load little of it.
-.venv/bin/python -m compileall -qq -j0 -x /site-packages/kubernetes/ .venv/lib || true
+pip="pip>=26.2,<26.3"
+pip_install() { .venv/bin/python -m pip install --quiet --disable-pip-version-check "$@"; }
+
+with_pip() {
+    pip_install "$pip"
+    pip_install --no-compile -c "$constraints" -e "$project"
+}
+
+with_uv() {
+    pip_install --only-binary :all: -c "$constraints" uv || return
+    .venv/bin/python -m uv pip install --quiet --system-certs --python .venv/bin/python -c "$constraints" -e "$project" "$pip"
+}
+
+# uv is faster, but does not read pip's configuration.
+if .venv/bin/python -m pip config list | grep -qE '\.(index-url|no-index|proxy)='; then
+    with_pip
+elif ! with_uv; then
+    echo "uv failed, so pip installs the packages instead" >&2
+    with_pip
+fi
+# Like pip, ignore files that do not compile, such as a package's templates.
+# The excluded packages are large, and few of their sources are ever loaded.
+.venv/bin/python -m compileall -qq -j0 -x '/site-packages/(kubernetes|mypyc?|pygments/lexers)/' .venv/lib || true
