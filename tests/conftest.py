@@ -36,6 +36,7 @@ from tests.support.waiting import poll
 ROOT = Path(__file__).resolve().parents[1]
 BIN = Path(sys.executable).parent
 pytest_plugins = [
+    "tests.plugins.compile_once",
     "tests.plugins.control_planes",
     "tests.plugins.cpu_time",
     "tests.plugins.order",
