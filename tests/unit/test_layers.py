@@ -3,6 +3,7 @@
 import ast
 import graphlib
 import re
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -80,6 +81,7 @@ KAIRON_MAY_KNOW = {
 }
 
 
+@cache
 def imports(path: Path) -> set[tuple[str, int]]:
     """Every imported module name of a file, imports inside functions too, with its line."""
     found = set()
