@@ -70,6 +70,24 @@ _AS_RELEASED = """
         switch(on)
         is_on = on
 """
+SAVING_RELAY = """
+    from kube32 import driver, state
+    from machine import Pin
+
+    pin = Pin(driver.pin(), Pin.OUT)
+    held = state.load({"on": False, "changes": 0})
+
+    @driver.readings(on="bool", changes="count")
+    def read():
+        return held
+
+    @driver.action("set", on=bool)
+    def change(on):
+        if on != held["on"]:
+            held.update(on=on, changes=held["changes"] + 1)
+            state.save(held)
+        pin.value(on)
+"""
 PYTHON = {
     kind: textwrap.dedent(_PYTHON_THERMOMETER + source)
     for kind, source in {

@@ -106,6 +106,7 @@ SOURCES = {
     "serial": RELAY.format("uart = driver.uart()", SEND),
     "i2c": RELAY.format("i2c, address = driver.i2c()", "i2c.writeto(address, bytes([0, on]))"),
     "pin-and-uart": RELAY.format(PIN_AND_UART, f"pin(on); {SEND}"),
+    "pin-and-state": drivers.SAVING_RELAY,
     "two-buses": drivers.PYTHON["python-0.4.0-bus"],
     "dehumidifier": DEHUMIDIFIER,
 }
@@ -158,7 +159,8 @@ def exercise(device, rounds=3):
 @pytest.mark.parametrize(
     ("name", "most_kib", "spare_bytes"),
     [
-        ("serial", 64, 2048),
+        ("serial", 62, 2048),
+        ("pin-and-state", 62, 2048),
         ("i2c", 60, 1024),
         ("pin-and-uart", 64, 2048),
         ("two-buses", 64, 1024),

@@ -10,6 +10,7 @@ import pytest
 from kube32.cli.python.installing import PROGRAM_CHARS
 from kube32.python import archive, program, runtime
 from tests.conftest import SimCluster
+from tests.devices.drivers import SAVING_RELAY
 from tests.e2e.support import cardputer, tiny
 from tests.e2e.support.devkit import Devkit, devkit_program
 from tests.e2e.support.newcomer import Newcomer
@@ -92,6 +93,24 @@ def test_a_cardputer_runs_a_screen_app_beside_three_devices(tmp_path, reloads, c
             works(reloads)
             cluster.cli("board", "tiny", "wait", "text", "limit: 22 C")
             assert int(cardputer.facts(cluster, "tiny", "HEAP")["leastFreeBytes"]) >= 8 << 10
+
+
+@pytest.mark.parametrize("limit", ["", "memory: 60Ki"])
+def test_a_relay_and_a_program_share_a_cardputer_as_in_0_4_0(own_cluster, tmp_path, limit):
+    files = {
+        "main.py": "from kube32 import route, state\nroute('/')(lambda request: {'saved': state.load(7)})",
+        "relay.py": SAVING_RELAY,
+        "devices.yaml": f"devices: {{pump: {{driver: relay.py, pins: {{pin: 1}}, {limit}}}}}",
+    }
+    own_cluster.control_plane()
+    cardputer.provision(own_cluster, "tiny")
+    cardputer.boot(own_cluster, "tiny", "--hardware", "cardputer", keeps=True)
+    own_cluster.cli("deploy", write(tmp_path / "well", files), "--node", "tiny", "--memory", "60Ki")
+    for value, level in (("on", 1), ("off", 0)):
+        own_cluster.cli("devices", "set", "pump", value)
+        own_cluster.cli("board", "tiny", "wait", "pin", f"1={level}")
+    assert ask(own_cluster, "well") == {"saved": 7}
+    assert int(cardputer.facts(own_cluster, "tiny", "HEAP")["leastFreeBytes"]) >= 8 << 10
 
 
 @pytest.mark.nightly

@@ -10,6 +10,7 @@ RUNTIME_BYTES = 39_400
 """What a pod with one page uses before it loads any code."""
 _PAGE_BYTES = 64 << 10
 _SMALL_BYTES = 60 << 10  # two such pods fit a Cardputer
+_MEDIUM_BYTES = 62 << 10  # fits a Cardputer beside a small pod
 _HEAP_PER_CODE_BYTE, _HEAP_PER_MODULE = 1.5, 300
 # The same for a compact library, and the part of it that does not grow with its code.
 _COMPACT_PER_CODE_BYTE, _COMPACT_PER_MODULE, _COMPACT_FIXED_BYTES = 1.25, 270, 1200
@@ -103,12 +104,18 @@ def is_tight(code_bytes: int, other_bytes: int) -> bool:
     return 0 < _PAGE_BYTES - loaded_bytes(code_bytes, other_bytes) < _TIGHT_BYTES
 
 
-def default_bytes(code_bytes: int, other_bytes: int, *, is_device: bool, is_compact: bool = False) -> int:
+def default_bytes(
+    code_bytes: int, other_bytes: int, *, is_device: bool, is_compact: bool = False, makes_calls: bool = False
+) -> int:
     """Above one page, a node gives memory only in whole pages."""
     needed = loaded_bytes(code_bytes, other_bytes)
-    is_small = needed + (_DRIVER_MARGIN_BYTES if is_device else _APP_MARGIN_BYTES) <= _SMALL_BYTES
-    if is_small and not (is_compact and code_bytes > _SHORT_DRIVER_BYTES):
+    wanted = needed + (_DRIVER_MARGIN_BYTES if is_device else _APP_MARGIN_BYTES)
+    is_short = code_bytes <= _SHORT_DRIVER_BYTES
+    allows_medium = is_compact and is_short and not makes_calls  # the estimate omits a call's buffer
+    if wanted <= _SMALL_BYTES and (is_short or not is_compact):
         size = _SMALL_BYTES
+    elif wanted <= _MEDIUM_BYTES and allows_medium:
+        size = _MEDIUM_BYTES
     elif is_compact and needed + REQUEST_BYTES <= _PAGE_BYTES:  # a second page would fill a Cardputer
         size = _PAGE_BYTES
     else:

@@ -65,7 +65,11 @@ def default_memory(found: Program, *, is_device: bool) -> str:
 
 def _default_bytes(found: Program, *, is_device: bool) -> int:
     return _memory.default_bytes(
-        found.code_bytes, found.other_heap_bytes, is_device=is_device, is_compact=found.is_compact
+        found.code_bytes,
+        found.other_heap_bytes,
+        is_device=is_device,
+        is_compact=found.is_compact,
+        makes_calls="requests.py" in found.library,
     )
 
 
