@@ -39,9 +39,13 @@ NOT_DEFERRED = (
     "tests/unit/controllers/workloads/test_daemon_set.py",
     "tests/unit/controllers/workloads/test_deployment.py",
 )
-# These leave a core idle: one waits for a serial port, and one compiles the firmware, partly on a single core.
+# These leave a core idle: one waits for a serial port, and the others compile, partly on a single core.
 # The fast tier starts them first, so that they overlap with the unit tests.
-START_FIRST = ("tests/unit/device/test_flash.py", "tests/contract/test_k32s_firmware.py")
+START_FIRST = (
+    "tests/unit/device/test_flash.py",
+    "tests/contract/test_k32s_firmware.py",
+    "tests/e2e/cli/test_readme.py",
+)
 # Each worker runs whole clusters.
 MAX_WORKERS = 8
 
