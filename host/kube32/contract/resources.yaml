@@ -834,6 +834,11 @@ names:
   storage_provisioner: kube32.io/node
   ann_default_class: storageclass.kubernetes.io/is-default-class
   ann_deployed_with: kube32.io/deployed-with     # JSON: the options of kube32-cli deploy, which the next one need not repeat
+  ann_shared_with: kube32.io/shared-with         # the projects that list an object, besides the one in its label
+  ann_default_name: kube32.io/default-name       # of a Deployment whose name the user has not chosen
+  ann_secret_revision: kube32.io/secret-revision # of a Secret from secrets.yaml, and of the templates that read it
+  ann_stopped_for_deploy: kube32.io/stopped-for-deploy # REPLICAS,NODE of a Deployment that deploy has scaled to zero
+  ann_uses_devices: kube32.io/uses-devices       # of a workload: the Devices that its Python code names
   ann_made_for: kube32.io/made-for               # of a claim that nobody had created: the pod that named it
   ann_selected_node: volume.kubernetes.io/selected-node
   configmap_ca: kube-root-ca.crt

@@ -3,7 +3,7 @@
 from kube32.contract import NAMES
 from kube32.formats.objects import Obj, annotation, labels_of
 
-SHARED_WITH = "kube32.io/shared-with"
+SHARED_WITH = NAMES.ann_shared_with
 """The annotation with the projects that list an object, besides the one in its label."""
 WORKLOADS = ("Deployment", "DaemonSet", "Job", "Pod")
 

@@ -3,9 +3,10 @@
 from dataclasses import dataclass
 
 from kube32.cli import manifests
+from kube32.contract import NAMES
 from kube32.formats.objects import Obj, annotation, is_finished, node_of, spec_of
 
-STOPPED = "kube32.io/stopped-for-deploy"
+STOPPED = NAMES.ann_stopped_for_deploy
 """REPLICAS,NODE of a Deployment that a command has scaled to zero, so that the next can resume it."""
 
 

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Protocol
 from kube32.cli import drivers, manifests, memory
 from kube32.cli.errors import CliError
 from kube32.cli.modules import check_name, needs_of, read_module
+from kube32.contract import NAMES
 from kube32.formats.footprint import memory_limit
 from kube32.formats.objects import Obj
 from kube32.formats.wasm_module import ModuleInfo
@@ -19,7 +20,7 @@ from kube32.wasm.minimum import MinimumMemory, minimum_memory
 if TYPE_CHECKING:
     from kube32.python import program as python  # slow to import
 
-DEFAULT_NAME = "kube32.io/default-name"
+DEFAULT_NAME = NAMES.ann_default_name
 """The annotation of a Deployment whose name the user has not chosen."""
 
 

@@ -11,13 +11,14 @@ import yaml
 from kube32.cli import drivers, manifests
 from kube32.cli.errors import CliError
 from kube32.cli.projects._wanted import Wanted
+from kube32.contract import NAMES
 from kube32.formats.objects import Obj, annotation
 from kube32.formats.text_files import TextError, read_text
 from kube32.formats.yaml_io.nodes import compose_all
 from kube32.formats.yaml_io.scalars import PREFIX
 
 FILE = "secrets.yaml"
-REVISION = "kube32.io/secret-revision"
+REVISION = NAMES.ann_secret_revision
 """Changes with the values, so that their users restart. It is random, because a hash would reveal weak passwords."""
 _FILE_BYTES = 16 << 10
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]{0,252}")
