@@ -70,6 +70,7 @@ class Names:
     label_device: Final = "kube32.io/device"
     label_driver: Final = "kube32.io/driver"
     label_project: Final = "kube32.io/project"
+    label_defaults: Final = "kube32.io/defaults"
     label_rules: Final = "kube32.io/rules"
     ann_rules_program: Final = "kube32.io/rules-program"
     ann_rules_spec: Final = "kube32.io/rules-spec"
