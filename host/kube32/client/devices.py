@@ -6,6 +6,7 @@ import orjson
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import resource_of
+from kube32.contract.devices import REPORTS
 from kube32.formats.devices import parse_report
 from kube32.formats.objects import Obj, key_of, name_of, namespace_of, status_of
 
@@ -64,6 +65,9 @@ class RemoteDevice:
     def _report_in(self, status: int, body: bytes) -> Obj:
         if report := parse_report(body):
             return report
+        if status == HTTPStatus.OK and len(body) > REPORTS["max_bytes"]:
+            cause = f"the driver's response has {len(body)} bytes, and the limit is {REPORTS['max_bytes']}"
+            return {"ok": False, "error": cause}
         if status == HTTPStatus.OK:
             return {"ok": False, "error": 'the driver\'s response is not a JSON object with "ok"'}
         raise ApiError.from_status(status, body, {})

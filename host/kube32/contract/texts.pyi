@@ -22,6 +22,7 @@ EventName: TypeAlias = Literal[
     "StateLost",
     "StateLostForGood",
     "DeletedWithNode",
+    "PinDrivenAtBoot",
     "EventDropped",
     "EvictedAfresh",
     "Scheduled",
@@ -327,7 +328,7 @@ class Devices:
     def starting(self) -> str:
         """the driver pod is starting"""
     def invalid_report(self) -> str:
-        """the driver's response to GET / is not a JSON object with a boolean \"ok\""""
+        """the driver's response to GET / exceeds 4096 bytes, or is not a JSON object with a boolean \"ok\""""
     def no_driver(self, *, name: object) -> str:
         """device {name} has no driver pod"""
     def state_invalid(self) -> str:

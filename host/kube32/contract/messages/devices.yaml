@@ -16,7 +16,7 @@ no_node: 'there is no node "{name}": see kubectl get nodes'
 name_taken: 'the {kind} "{name}" exists and does not belong to this Device'
 replacing: "the driver pod is being replaced"
 starting: "the driver pod is starting"
-invalid_report: "the driver's response to GET / is not a JSON object with a boolean \"ok\""
+invalid_report: "the driver's response to GET / exceeds 4096 bytes, or is not a JSON object with a boolean \"ok\""
 no_driver: "device {name} has no driver pod"
 state_invalid: "the body is not a record of saved state"
 # /metrics/devices.
