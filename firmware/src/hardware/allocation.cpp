@@ -126,7 +126,10 @@ Bits Allocator::choose(uint32_t count, const char *noun, Bits among, Bits prefer
     }
     Bits chosen = 0;
     for (; count != 0 && free != 0; count--) {
-        const Bits from = (free & preferred) != 0 ? free & preferred : free;
+        Bits from = free & preferred;
+        if (from == 0) {
+            from = free == bit(boot_driven_pin) ? free : free & ~bit(boot_driven_pin);
+        }
         chosen |= from & (0 - from); // the lowest
         free &= ~chosen;
     }

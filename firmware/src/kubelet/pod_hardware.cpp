@@ -56,6 +56,9 @@ Error PodWorker::try_claim() {
             }
             claim->save_outputs_in(node_.folder + "/outputs", std::move(holder));
         }
+        if (hardware::contains(claim->allocation().counted, hardware::boot_driven_pin)) {
+            tell(std::string(), events::PinDrivenAtBoot, decimal(hardware::boot_driven_pin));
+        }
         claim_ = std::move(claim);
     }
     return error;

@@ -331,9 +331,6 @@ strapping_pins:
   "45": the flash may get too low a voltage while it is high at reset
   "46": the board cannot be flashed while it is high at reset
 
-# UART0's output at reset, on which the ROM prints its boot messages.
-boot_driven_pin: 43
-
 # The longest name of a calibrated reading, and the longest unit.
 calibration: {name_bytes: 24, unit_bytes: 15}
 

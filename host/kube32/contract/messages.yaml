@@ -157,6 +157,7 @@ events:
   StateLost:        {type: Warning, message: "Container {container} restarted without state: {cause}"}
   StateLostForGood: {type: Warning, reason: StateLost, message: "Container {container} lost its state, and its restartPolicy is Never: {cause}"}
   DeletedWithNode:  {type: Warning, reason: StateLost, message: "Deleted with its state, because node {node} was deleted and did not register again within {seconds} s"}
+  PinDrivenAtBoot:  {type: Warning, message: "Granted GPIO {pin}, which the chip drives high at every boot; use another pin for a relay or other load"}
   EventDropped:     {type: Warning, message: "Dropped an event of topic \"{topic}\" on node {node}: {cause}"}
   EvictedAfresh:    {type: Warning, reason: StateLost, message: "Evicted without its state, because it cannot migrate: {cause}"}
   Scheduled:        {message: "Successfully assigned {namespace}/{pod} to {node}"}

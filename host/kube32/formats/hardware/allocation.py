@@ -110,7 +110,7 @@ def offer_of(node: Obj) -> Offer | None:
 def allocate(
     offer: Offer, held: Sequence[Allocation], request: Request, preferred: Collection[int] = ()
 ) -> Allocation:
-    """Counted pins are the `preferred` ones, then the lowest free ones. Raises Refused."""
+    """Counted pins are the `preferred` ones, then the lowest free ones, and last GPIO 43. Raises Refused."""
     try:
         _Allocator(offer, (), request).run(())
     except Refused as refused:
@@ -215,6 +215,7 @@ class _Allocator:
         count = self._request.counted[resource]
         if count > len(free):
             raise Refused(text.hardware.too_few(kind=noun))
+        free.sort(key=lambda pin: pin == HARDWARE_LIMITS.boot_driven_pin)
         chosen = set(sorted(free, key=lambda pin: pin not in preferred)[:count])
         self._made.pins |= chosen
         self._made.counted |= chosen

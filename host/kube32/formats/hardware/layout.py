@@ -12,7 +12,7 @@ from kube32.formats.hardware.requests import FAMILIES
 
 _ABSENT = range(22, 26)
 _PIN_RANGES = f"(0 to {_ABSENT.start - 1} or {_ABSENT.stop} to {HARDWARE_LIMITS.pin_count - 1})"
-_BY_NAME_ONLY = (3, 43, 45, 46)  # read or driven at reset
+_BY_NAME_ONLY = (3, 45, 46)  # read at reset
 _NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?")
 _PANEL_SIZE = (320, 240)  # of an ST7789 in landscape
 _USES = {"led": "LED", "sd": "microSD card", "infrared": "infrared LED", "internal_i2c": "internal I2C bus"}

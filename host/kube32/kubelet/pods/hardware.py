@@ -57,6 +57,8 @@ def _try_claim(context: PodContext) -> None:
     if (counted := context.claim.allocation.counted) != before:
         file.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
         write_atomic(file, " ".join(map(str, sorted(counted))).encode(), durable=False)
+    if HARDWARE_LIMITS.boot_driven_pin in counted:
+        context.event("PinDrivenAtBoot", pin=HARDWARE_LIMITS.boot_driven_pin)
 
 
 def release_hardware(context: PodContext) -> None:
