@@ -20,6 +20,7 @@ NOT_FOR_PEOPLE = {
     NAMES.ann_rules_spec,
     NAMES.ann_interp_mops,
     NAMES.ann_stored_programs,
+    NAMES.ann_constant_segments,
     NAMES.ann_firmware_board,
     NAMES.ann_firmware_kind,
     NAMES.ann_firmware_slot,

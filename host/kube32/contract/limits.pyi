@@ -129,6 +129,8 @@ class Constants(Mapping[str, int]):
     """20000: a worker that is stopped waits so long at most for its pods to leave"""
     save_room_ms: Final[int]
     """60000: a node that stops waits so long for somebody to make room on a full disk: without it its pods lose their state"""
+    module_constants_address: Final[int]
+    """4294901760: lowest address of a constant segment, which lies in the last page of the address space"""
     board_node_heap_bytes: Final[int]
     """126976: heap that a board without PSRAM keeps beside its pod budget: the node, the interpreter's stack, logs and the reserve"""
     board_min_pod_bytes: Final[int]
@@ -145,6 +147,8 @@ class Constants(Mapping[str, int]):
     """20: pods on the control plane's own node"""
     cluster_own_memory_bytes: Final[int]
     """285696: pod budget of that node: four pods of 64 KiB"""
+    cluster_own_memory_max_bytes: Final[int]
+    """524288: largest pod budget that the console setting BUDGET gives that node"""
     cluster_objects: Final[int]
     """500: stored objects, without Events and Leases"""
     cluster_events: Final[int]
@@ -640,6 +644,7 @@ class Limits(Constants):
         node_offline_start_ms: int = ...,
         node_leave_ms: int = ...,
         save_room_ms: int = ...,
+        module_constants_address: int = ...,
         board_node_heap_bytes: int = ...,
         board_min_pod_bytes: int = ...,
         api_json_depth: int = ...,
@@ -648,6 +653,7 @@ class Limits(Constants):
         cluster_pods: int = ...,
         cluster_own_pods: int = ...,
         cluster_own_memory_bytes: int = ...,
+        cluster_own_memory_max_bytes: int = ...,
         cluster_objects: int = ...,
         cluster_events: int = ...,
         cluster_volatile_bytes: int = ...,

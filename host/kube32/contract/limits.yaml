@@ -70,6 +70,7 @@ constants:
   node_offline_start_ms:      {value: 10000, note: "a worker that has not joined this long after its start runs the pods that need no control plane"}
   node_leave_ms:              {value: 20000, note: "a worker that is stopped waits so long at most for its pods to leave"}
   save_room_ms:               {value: 60000, note: "a node that stops waits so long for somebody to make room on a full disk: without it its pods lose their state"}
+  module_constants_address:   {value: 4294901760, note: "lowest address of a constant segment, which lies in the last page of the address space"}
   board_node_heap_bytes:      {value: 126976, note: "heap that a board without PSRAM keeps beside its pod budget: the node, the interpreter's stack, logs and the reserve"}
   board_min_pod_bytes:        {value: 81920, note: "smallest pod budget of such a board"}
   # --- The control plane on a board; cluster_large_* apply from cluster_large_psram_bytes on ---
@@ -79,6 +80,7 @@ constants:
   cluster_pods:               {value: 32, note: "pods"}
   cluster_own_pods:           {value: 20, note: "pods on the control plane's own node"}
   cluster_own_memory_bytes:   {value: 285696, note: "pod budget of that node: four pods of 64 KiB"}
+  cluster_own_memory_max_bytes: {value: 524288, note: "largest pod budget that the console setting BUDGET gives that node"}
   cluster_objects:            {value: 500, note: "stored objects, without Events and Leases"}
   cluster_events:             {value: 100, note: "Events; the oldest are dropped first"}
   cluster_volatile_bytes:     {value: 98304, note: "total size of Events and Leases"}

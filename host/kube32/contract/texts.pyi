@@ -931,6 +931,10 @@ class Roles:
         """expected the current Unix time in seconds"""
     def bad_port(self) -> str:
         """expected a port other than the API server's and the kubelet's, such as 6480"""
+    def bad_budget(self, *, least: object, most: object) -> str:
+        """expected a size from {least}Ki to {most}Ki"""
+    def budget_of_worker(self) -> str:
+        """only a control plane has this setting: a worker gives its pods all the memory that it can"""
     def no_requests(self) -> str:
         """the API server received no authenticated request from the network"""
     def silent_gateway(self) -> str:
