@@ -151,6 +151,10 @@ events:
   MoveFailed:       {type: Warning, message: "Migration with checkpoint {checkpoint} failed: {cause}"}
   Restored:         {message: "Restored on {node} from checkpoint {checkpoint}, {age} old"}
   RestoredFromDisk: {reason: Restored, message: "Resumed container {container} from the state saved when node {node} stopped, {age} ago"}
+  ReturnBlocked:    {type: Warning, message: "Cannot return to its home node: {cause}"}
+  RestartingAtHome: {type: Warning, message: "Deleting the pod, which does not run on its temporary node, so that it restarts on its home node {node}"}
+  StaleState:       {type: Warning, message: "Starting without its newest saved state, which could not be copied from node {node}"}
+  WaitsForState:    {type: Warning, message: "No pod is created until node {node} is Ready and has received the saved state"}
   FilesLeftBehind:  {type: Warning, message: "A snapshot omits some files: {cause}"}
   ConfigLeftBehind: {type: Warning, message: "The snapshot omits {found} bytes of ConfigMap and Secret data (limit {limit}); a restore reads them from the cluster again"}
   EvictionBlocked:  {type: Warning, message: "Not evicted, because its state would be lost: {cause}. Fix that and drain again, or delete the pod"}
@@ -496,6 +500,7 @@ answers:
   pod_has_left:      "pod {pod} has already left the node being drained and is now on {node}"
   daemon_pod:        "it belongs to a DaemonSet, which has a pod on each node"
   no_other_node:     "there is no other node that is Ready and not cordoned"
+  stays_at_home:     "pod {pod} remains on its home node, and resumes when that node starts again"
   stays_with_node:   "pod {pod} cannot migrate ({cause}) and has no controller to recreate it, so it remains on node {node}, which is shutting down"
   exec_refused:      "pods are WebAssembly modules without processes or a shell: nothing can be executed in them; kubectl logs -f shows what they print"
 

@@ -28,6 +28,8 @@ class Names:
     ann_mqtt_subscribe: Final = "kube32.io/mqtt-subscribe"
     ann_former_uids: Final = "kube32.io/former-uids"
     ann_pinned_to: Final = "kube32.io/pinned-to"
+    ann_away: Final = "kube32.io/away"
+    ann_newer_state_on: Final = "kube32.io/newer-state-on"
     saved_state_prefix: Final = "kube32.io/state/"
     ann_blobs: Final = "kube32.io/blobs"
     ann_python_code: Final = "kube32.io/python-code"

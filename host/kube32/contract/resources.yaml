@@ -764,7 +764,9 @@ names:
   ann_mqtt_publish: kube32.io/mqtt-publish       # topic filters that a pod is granted; of a Namespace, the most that its pods get
   ann_mqtt_subscribe: kube32.io/mqtt-subscribe
   ann_former_uids: kube32.io/former-uids         # of a pod that moved, the latest first: objects that it owns may still name them
-  ann_pinned_to: kube32.io/pinned-to             # of a Deployment's pod or a rules pod: the only node on which it runs
+  ann_pinned_to: kube32.io/pinned-to             # of a Deployment's pod or a rules pod: the node on which it starts
+  ann_away: kube32.io/away                       # why such a pod last left that node: "displaced" or "moved"
+  ann_newer_state_on: kube32.io/newer-state-on   # of a pod that started without the newer saved state of this node
   saved_state_prefix: kube32.io/state/           # in a Node's volumesInUse, before NAMESPACE/PLURAL/NAME/GENERATION
   ann_blobs: kube32.io/blobs                     # names of the node's blobs that a pod may open
   ann_python_code: kube32.io/python-code         # the compiled program of a Python pod

@@ -16,6 +16,10 @@ EventName: TypeAlias = Literal[
     "MoveFailed",
     "Restored",
     "RestoredFromDisk",
+    "ReturnBlocked",
+    "RestartingAtHome",
+    "StaleState",
+    "WaitsForState",
     "FilesLeftBehind",
     "ConfigLeftBehind",
     "EvictionBlocked",
@@ -1743,6 +1747,8 @@ class Answers:
         """it belongs to a DaemonSet, which has a pod on each node"""
     def no_other_node(self) -> str:
         """there is no other node that is Ready and not cordoned"""
+    def stays_at_home(self, *, pod: object) -> str:
+        """pod {pod} remains on its home node, and resumes when that node starts again"""
     def stays_with_node(self, *, pod: object, cause: object, node: object) -> str:
         """pod {pod} cannot migrate ({cause}) and has no controller to recreate it, so it remains on node {node}, which is shutting down"""
     def exec_refused(self) -> str:

@@ -20,6 +20,7 @@ class WatchHub;
 namespace controllers {
 class Manager;
 class Placer;
+class StateHandover;
 } // namespace controllers
 } // namespace kube32
 
@@ -138,6 +139,7 @@ class Cluster {
     egress::Gateway *gateway = nullptr;
     controllers::Manager *manager = nullptr;
     controllers::Placer *placer = nullptr;
+    controllers::StateHandover *handover = nullptr;
     std::string own_node; // the name of the control plane's node
     std::string ca_pem;
     std::string plain; // HOST:PORT of the listener without TLS; "" if there is none
