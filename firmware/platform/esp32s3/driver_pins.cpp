@@ -55,6 +55,16 @@ IRAM_ATTR void on_watched_edge(void *argument) {
     }
 }
 
+// An HX711 powers down if its clock stays high for 60 us. In IRAM, a cache miss cannot stretch the pulse
+// either.
+[[gnu::noinline]] IRAM_ATTR void send_clock_pulse(uint32_t pin) {
+    portENTER_CRITICAL(&counter_lock);
+    gpio_ll_set_level(&GPIO, pin, 1);
+    esp_rom_delay_us(1);
+    gpio_ll_set_level(&GPIO, pin, 0);
+    portEXIT_CRITICAL(&counter_lock);
+}
+
 // The handlers run on the core of the node's task, so none is running while that task removes it.
 int32_t add_handler(uint32_t pin, gpio_int_type_t type, void (*handler)(void *), void *argument) {
     static bool has_service = false;
@@ -92,6 +102,18 @@ class PinDriver final : public hardware::Pins {
     void write(uint32_t pin, bool level) override { gpio_set_level(gpio_num_t(pin), level); }
     bool read(uint32_t pin) override { return gpio_get_level(gpio_num_t(pin)) != 0; }
     void delay_us(uint32_t us) override { esp_rom_delay_us(us); }
+    int32_t shift_in(uint32_t clock, uint32_t data, uint32_t bits, bool when_low) override {
+        if (when_low && read(data)) {
+            return abi::K32_ERR_AGAIN;
+        }
+        int32_t value = 0;
+        for (uint32_t i = 0; i < bits; i++) {
+            send_clock_pulse(clock);
+            esp_rom_delay_us(1);
+            value = value << 1 | int32_t(read(data));
+        }
+        return value;
+    }
 
     int32_t set_pwm(uint32_t output, uint32_t pin, uint32_t hz, uint32_t duty) override {
         const uint32_t bits = std::min(most_duty_bits, ledc_find_suitable_duty_resolution(apb_hz, hz));

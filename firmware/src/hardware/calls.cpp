@@ -39,6 +39,7 @@ struct Call {
     CallResult one_wire();
     CallResult capture();
     int32_t count_pulses();
+    int32_t shift_in();
     CallResult uart();
     CallResult infrared();
     int32_t display_info();
@@ -159,6 +160,19 @@ int32_t Call::count_pulses() {
         store_le<uint64_t>(memory.bytes + a[3] + 8 * i, found.times[i]);
     }
     return found.count;
+}
+
+int32_t Call::shift_in() {
+    const uint32_t clock = a[0], data = a[1], bits = a[2];
+    if (!contains(held.outputs, clock) || !contains(held.outputs | held.inputs, data)) {
+        return denied;
+    }
+    drivers.gpio.apply_timeout(clock);
+    const bool is_plain_output = drivers.gpio.is_output(clock) && drivers.gpio.pwm(int32_t(clock)) == nullptr;
+    if (bits - 1 >= shift_bits || !is_plain_output || drivers.gpio.is_output(data)) {
+        return invalid;
+    }
+    return drivers.seam.pins->shift_in(clock, data, bits, a[3] != 0);
 }
 
 CallResult Call::uart() {
@@ -330,6 +344,8 @@ std::optional<int32_t> Claim::call(const wasm::DeviceCall &call, async::Task<int
         return on.capture();
     case Id::k32_pulse_count:
         return on.count_pulses();
+    case Id::k32_shift_in:
+        return on.shift_in();
     case Id::esp32_i2c_write:
         return on.i2c(a[2], a[3], 0, 0);
     case Id::esp32_i2c_read:

@@ -16,6 +16,9 @@ struct ForcedPins final : hardware::Pins {
     void write(uint32_t /*pin*/, bool /*level*/) override {}
     bool read(uint32_t /*pin*/) override { return false; }
     void delay_us(uint32_t /*us*/) override {}
+    int32_t shift_in(uint32_t /*clock*/, uint32_t /*data*/, uint32_t /*bits*/, bool /*when_low*/) override {
+        return 0;
+    }
     int32_t set_pwm(uint32_t /*output*/, uint32_t /*pin*/, uint32_t /*hz*/, uint32_t /*duty*/) override {
         return 0;
     }

@@ -26,7 +26,7 @@ def _parts_of(device: Obj) -> list[tuple[str, Obj]]:
         return []
     with suppress(KeyError, ValueError, TypeError):  # the API server reports an invalid spec
         if "pin" in PARTS[kind]:
-            return [(kind, {"pin": spec["pins"]["pin"]})]
+            return [(kind, {"pin": spec["pins"]["data" if "data" in spec["pins"] else "pin"]})]
         i2c = i2c_of(device)
         mux = i2c.get("mux", {})
         part = kind, {"address": _number(i2c["address"]), "channel": mux.get("channel", -1)}

@@ -434,3 +434,5 @@ functions:
     doc: "Records K32_EDGE_RISING, K32_EDGE_FALLING or both of an input; 0 or esp32_gpio_set_mode ends that. The first call creates the container's queue with a capacity of up to 2,048 edges, or the node's default for 0. K32_ERR_BUSY beyond 16 pins."}
   k32_edges_read: {type: i(iii), extension: true, waits: true, group: device, grant: edges, params: "out:o cap:u timeout_ms:u",
     doc: "Takes the oldest edges and returns their count, or 0 after timeout_ms, at most 1,000. Each has 12 bytes: the low 32 bits of esp32_get_time_us, the pin, and a bit for the level of each of the pod's GPIOs, lowest first. K32_ERR_IO marks where a full queue lost edges."}
+  k32_shift_in: {type: i(iiii), extension: true, group: device, grant: gpio, params: "clock:i data:i bits:u when_low:u",
+    doc: "Sends 1 to 31 high pulses of 1 µs on the output clock, and reads the input data after each. Returns these bits, the first as the highest. No interrupt can stretch a pulse. With when_low, it sends nothing and gives K32_ERR_AGAIN while data is high. Nodes up to 0.5.0 trap on it."}

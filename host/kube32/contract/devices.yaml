@@ -131,6 +131,17 @@ drivers:
     config:
       class: &output_class {type: choice, of: [switch, light, valve, fan], doc: What Home Assistant shows it as}
       initial: {type: bool, default: false, doc: Its state until the first change}
+  hx711:
+    yields_to_image: true
+    about: A load cell on channel A of an HX711, as the median of three conversions
+    interval_ms: 1000
+    pins: [clock, data]
+    built_in_memory: 4Ki
+    readings: {weight_g: g, raw: adc, tare_raw: adc}
+    calibration: true
+    actions:
+      tare: {}
+      preset: {tare_raw: number}
   light:
     about: A dimmable light on a PWM output
     interval_ms: 30000

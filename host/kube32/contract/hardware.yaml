@@ -24,7 +24,7 @@ limits:
   pwm_min_hz: 10
   pwm_max_hz: 100000
   pwm_max_duty: 65535
-  abi_level: 5               # the node has the host functions of release 0.5
+  abi_level: 6               # the node has the host functions of release 0.6
   timeout_poll_ms: 90        # between a board's checks for k32_gpio_timeout
   timeout_max_ms: 2073600000
   pulse_counters: 4          # pins that k32_pulse_count watches at once
@@ -32,6 +32,7 @@ limits:
   debounce_backlog_us: 3000000  # a reader that lags for longer skips to the current level
   pulse_flood_edges: 5000    # more edges than this within pulse_flood_us stop a counter until it is read
   pulse_flood_us: 100000
+  shift_bits: 31             # of one k32_shift_in
   i2c_buses: 2
   i2c_bytes: 2048            # in each direction of one transfer
   i2c_timeout_ms: 100
@@ -155,6 +156,7 @@ parts:
   dht11: {model: dht11, pin: 1, values: {temperature_c: {min: -20, max: 60, value: 22}, humidity_pct: {min: 5, max: 95, value: 45}, corrupt: *corrupt}}
   dht22: {model: dht22, pin: 1, values: {temperature_c: {min: -40, max: 80, value: 22}, humidity_pct: *humidity, corrupt: *corrupt}}
   ds18b20: {model: ds18b20, pin: 1, values: {temperature_c: {min: -55, max: 125, value: 22}, corrupt: *corrupt}}
+  hx711: {model: hx711, pin: 1, values: {weight_g: {min: -20000, max: 20000}}}   # on its data pin
   scd4x:
     model: scd4x
     address: 0x62

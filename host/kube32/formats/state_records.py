@@ -10,7 +10,7 @@ from kube32.formats.workloads import KINDS, Workload
 VALUE_BYTES = ABI.limits["state_bytes"]
 RECORD_BYTES = 2 * VALUE_BYTES
 MAX_GENERATION = 2**32 - 1
-VALUE_DRIVERS = {"number": "value", "flag": "value", "pulse-meter": "total"}
+VALUE_DRIVERS = {"number": "value", "flag": "value", "pulse-meter": "total", "hx711": "tare"}
 """The built-in drivers that save state, and what it is called."""
 _NAME = r"[a-z0-9][a-z0-9.-]*"
 _HEADER = re.compile(rf"({_NAME}/(?:{'|'.join(KINDS)})/{_NAME}) (-|{_NAME}) ([0-9]{{1,10}})\n".encode())

@@ -157,6 +157,30 @@ class Calls:
             self._board.warnings.add(text.hardware.floating(pin=pin))
         return bool(state.level)
 
+    def _k32_shift_in(self, clock: int, data: int, bits: int, when_low: int) -> int:
+        may_read = data in self._held.outputs or data in self._held.inputs
+        if clock not in self._held.outputs or not may_read:
+            return DENIED
+        pins = self._board.pins
+        pins[clock].advance(self._board.now_us)
+        is_plain_output = pins[clock].mode == "output" and not pins[clock].pwm
+        is_input = pins[data].mode != "output" and not pins[data].pwm
+        if not (0 < bits <= HARDWARE_LIMITS.shift_bits and is_plain_output and is_input):
+            return INVALID
+        if when_low and self._clocked_level(data, 0):
+            return AGAIN
+        value = 0
+        for pulses in range(1, bits + 1):
+            self._board.write(clock, level=True)
+            self._board.write(clock, level=False)
+            value = value << 1 | self._clocked_level(data, pulses)
+        return value
+
+    def _clocked_level(self, pin: int, pulses: int) -> bool:
+        sensor = self._board.parts.on_pin(pin)
+        driven = False if sensor is None else sensor.clocked_level(pulses)
+        return bool(self._esp32_gpio_read(pin)) if driven is None else driven
+
     def _k32_pulse_count(self, pin: int, active: int, min_us: int, times: int) -> int:
         if pin not in self._held.outputs and pin not in self._held.inputs:
             return DENIED

@@ -13,6 +13,7 @@ from kube32.formats.objects import Obj
 from kube32.hardware.errors import IO, NODEV, TIMEOUT, InputError, bad_input, no_input
 from kube32.hardware.mfrc522 import Mfrc522, Tag
 from kube32.hardware.peers import Peer
+from kube32.hardware.sensors._hx711 import Hx711
 from kube32.hardware.sensors.aht20 import Aht20
 from kube32.hardware.sensors.bh1750 import Bh1750
 from kube32.hardware.sensors.bosch import Bmx280
@@ -173,6 +174,7 @@ _SENSORS: dict[str, type[Sensor]] = {
     "dht11": Dht11,
     "dht22": Dht22,
     "ds18b20": Ds18b20,
+    "hx711": Hx711,
     "scd4x": Scd4x,
     "sh1106": Sh1106,
     "sht3x": Sht3x,

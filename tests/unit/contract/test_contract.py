@@ -166,6 +166,7 @@ def test_the_abi_is_the_public_one_and_the_extensions() -> None:
         "k32_pulse_capture",
         "k32_pulse_count",
         "k32_pwm_set",
+        "k32_shift_in",
         "k32_spi_open",
         "k32_spi_transfer",
         "k32_strip_write",

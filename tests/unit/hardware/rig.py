@@ -55,7 +55,7 @@ class Rig:
         self.board.parts = Parts(self.board.layout.free, lambda: self.now)
         self.part = part or driver
         for name, definition in from_option(
-            self.part if self.part in (*SENSORS, "dht11", "rfid", "sh1106", "ssd1306") else ""
+            self.part if self.part in (*SENSORS, "dht11", "hx711", "rfid", "sh1106", "ssd1306") else ""
         ).items():
             self.board.parts.define(name, definition)
         self.now += 2
@@ -70,6 +70,9 @@ class Rig:
             **dict.fromkeys((*self.limits, "esp32.io/i2c-bus-0"), "1"),
             f"esp32.io/{'adc1-channel-0' if driver == 'analog' else 'gpio-1'}": "1",
         }
+        if driver == "hx711":
+            self.variables = {"PIN_DATA": "1", "PIN_CLOCK": "2", "DEVICE_ABI": "6"} | self.variables
+            limits["esp32.io/gpio-2"] = "1"
         claim = self.board.claim(request_of({"spec": {"containers": [{"resources": {"limits": limits}}]}}))
         self.calls = Calls(self.board, replace(claim, saved=saved), self, self.sleep)
         engine, module = self.load(driver)

@@ -18,7 +18,12 @@ from kube32.formats.state_records import VALUE_DRIVERS, StateRecord
 from kube32.formats.workloads import Workload
 
 # The action that sets the value of each of VALUE_DRIVERS, and its member.
-_SETTERS = {"number": ("set", "value"), "flag": ("set", "on"), "pulse-meter": ("reset", "total")}
+_SETTERS = {
+    "number": ("set", "value"),
+    "flag": ("set", "on"),
+    "pulse-meter": ("reset", "total"),
+    "hx711": ("preset", "tare_raw"),
+}
 
 
 @dataclass(frozen=True, slots=True)

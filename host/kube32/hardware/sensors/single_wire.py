@@ -36,6 +36,10 @@ class WireSensor(Sensor):
         """The line's level in a 1-Wire time slot in which the node writes this bit."""
         return bit
 
+    def clocked_level(self, pulses: int) -> bool | None:
+        """The level that it drives after this many clock pulses of one k32_shift_in."""
+        return None
+
 
 class _SharedLine(WireSensor):
     """The parts on one pin. The line is low while any of them pulls it low."""
@@ -48,6 +52,9 @@ class _SharedLine(WireSensor):
 
     def slot(self, bit: bool) -> bool:
         return min((sensor.slot(bit) for sensor in self._sensors), default=bit)
+
+    def clocked_level(self, pulses: int) -> bool | None:
+        return self._sensors[0].clocked_level(pulses) if self._sensors else None
 
 
 class Ds18b20(WireSensor):

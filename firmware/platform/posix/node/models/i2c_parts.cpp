@@ -214,7 +214,7 @@ bool Parts::holds_low(uint32_t pin) const {
 Error Parts::define(std::string_view name, JsonView definition, int64_t place, int64_t channel) {
     Part part;
     part.model = definition["model"].text();
-    const bool has_pin = WordList("dht11 dht22 ds18b20").has(part.model);
+    const bool has_pin = WordList("dht11 dht22 ds18b20 hx711").has(part.model);
     (has_pin ? part.pin : part.address) = place;
     part.channel = channel;
     const std::optional<std::vector<uint8_t>> table = from_hex(definition["registers"].text("?"));

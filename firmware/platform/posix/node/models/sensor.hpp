@@ -65,6 +65,8 @@ class WireSensor : public Sensor {
     virtual std::vector<uint16_t> respond(uint32_t start_us) = 0;
     // The line's level in a 1-Wire time slot in which the node writes this bit.
     virtual bool slot(bool bit) { return bit; }
+    // The level that it drives after this many clock pulses of one k32_shift_in.
+    virtual std::optional<bool> clocked_level(uint32_t /*pulses*/) { return std::nullopt; }
 };
 
 // The nearest reading of a converter that saturates.

@@ -46,7 +46,9 @@ class SimulatedBoard final : public Simulation, I2cBus, SlowCalls {
     LineModel line{wires, pulses, parts};
 
   private:
-    SimulatedBoard(async::Loop &loop, const Layout &layout) : SlowCalls(loop), wires(layout), tasks_(loop) {}
+    SimulatedBoard(async::Loop &loop, const Layout &layout) : SlowCalls(loop), wires(layout), tasks_(loop) {
+        wires.parts = &parts;
+    }
     Error input(std::string_view path, std::string_view body);
 
     int32_t open(uint32_t bus, const BusSettings &settings) override;

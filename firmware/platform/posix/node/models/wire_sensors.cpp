@@ -1,4 +1,4 @@
-// DS18B20, DHT22 and DHT11.
+// DS18B20, DHT22, DHT11 and HX711.
 #include "sensor.hpp"
 
 #include <algorithm>
@@ -162,9 +162,35 @@ class Dht final : public WireSensor {
     uint32_t data_ = 0;
 };
 
+class Hx711 final : public WireSensor {
+  public:
+    Hx711() : WireSensor(0), ready_ms_(now_ms_ + 400) {}
+
+    std::vector<uint16_t> respond(uint32_t /*start_us*/) override { return {}; }
+
+    std::optional<bool> clocked_level(uint32_t pulses) override {
+        constexpr uint32_t bits = 24, sign = 1 << (bits - 1), counts_per_gram = 430;
+        if (now_ms_ < ready_ms_) {
+            return true;
+        }
+        if (pulses > bits) {
+            ready_ms_ = now_ms_ + 100;
+            return true;
+        }
+        const uint32_t sample = counts(value("weight_g") * counts_per_gram + sign, 2 * sign - 1) ^ sign;
+        return (sample >> (bits - pulses) & 1) != 0;
+    }
+
+  private:
+    double ready_ms_;
+};
+
 } // namespace
 
 std::shared_ptr<WireSensor> make_wire_sensor(std::string_view model, uint8_t serial) {
+    if (model == "hx711") {
+        return std::make_shared<Hx711>();
+    }
     if (model == "ds18b20") {
         return std::make_shared<Ds18b20>(serial);
     }

@@ -1,6 +1,7 @@
 // Levels, and the ways to get them wrong.
 #include "wires.hpp"
 
+#include "i2c_parts.hpp"
 #include "keys.hpp"
 
 #include "kube32/base/words.hpp"
@@ -210,6 +211,25 @@ void Wires::write(uint32_t pin, bool level) {
     if (!state.duty) {
         update_probe(pin);
     }
+}
+
+int32_t Wires::shift_in(uint32_t clock, uint32_t data, uint32_t bits, bool when_low) {
+    const heap::OffBoard machine;
+    const std::vector<WireSensor *> sensors = parts->access_pin(data);
+    const auto level_after = [&](uint32_t pulses) {
+        const std::optional<bool> driven = sensors.empty() ? std::nullopt : sensors[0]->clocked_level(pulses);
+        return !parts->holds_low(data) && (driven ? *driven : read(data));
+    };
+    if (when_low && level_after(0)) {
+        return abi::K32_ERR_AGAIN;
+    }
+    int32_t value = 0;
+    for (uint32_t pulses = 1; pulses <= bits; pulses++) {
+        write(clock, true);
+        write(clock, false);
+        value = value << 1 | int32_t(level_after(pulses));
+    }
+    return value;
 }
 
 bool Wires::sense(uint32_t pin) {

@@ -15,6 +15,7 @@
 namespace kube32::hardware::models {
 
 class KeysModel;
+class Parts;
 
 // Heap that ESP-IDF's driver would take: an estimate, charged to the counted heap. Null without memory.
 using DriverMemory = std::unique_ptr<void, void (*)(void *)>;
@@ -66,6 +67,7 @@ class Wires final : public Pins, public Thermometer, public EdgeInputs {
     void write(uint32_t pin, bool level) override;
     bool read(uint32_t pin) override;
     void delay_us(uint32_t us) override { settled_us += us; }
+    int32_t shift_in(uint32_t clock, uint32_t data, uint32_t bits, bool when_low) override;
     int32_t set_pwm(uint32_t output, uint32_t pin, uint32_t hz, uint32_t duty) override;
     void stop_pwm(uint32_t output, uint32_t pin) override;
     void force(uint32_t pin, bool level) override;
@@ -92,6 +94,7 @@ class Wires final : public Pins, public Thermometer, public EdgeInputs {
     int32_t temperature = abi::chip_milli_degrees;
     uint32_t settled_us = 0; // waited since an output last changed
     KeysModel *keys = nullptr;
+    Parts *parts = nullptr;
     Probes *probes = nullptr; // an entry changes only when its pin is set
     std::set<std::string> warnings;
 
