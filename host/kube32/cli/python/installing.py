@@ -131,7 +131,10 @@ async def _listed(cluster: Cluster, kind: str) -> list[Obj] | None:
 
 async def _install(cluster: Cluster, nodes: list[Obj]) -> None:
     wanted = runtime.runtime()
-    modules = await _listed(cluster, "Module") or []
+    listed = await _listed(cluster, "Module")
+    if listed is None and await _admits_runtime(cluster):
+        return
+    modules = listed or []
     if any(name_of(m) == wanted.name and status_of(m).get("sha256") == wanted.digest for m in modules):
         return
     runtimes = [name_of(module) for module in modules if _is_runtime(module, wanted.name)]
@@ -153,6 +156,21 @@ async def _install(cluster: Cluster, nodes: list[Obj]) -> None:
             f"{error.message}; {advice}",
             1,
         ) from None
+
+
+async def _admits_runtime(cluster: Cluster) -> bool:
+    """Whether the cluster has the runtime, for a user who may not list Modules. Admission pins a pod's Module."""
+    wanted = runtime.runtime()
+    spec = {"containers": [{"name": "main", "image": image()}]}
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": wanted.name}, "spec": spec}
+    try:
+        admitted = await cluster.client.apply(
+            "Pod", pod, cluster.namespace, manager=wanted.name, dry_run=True
+        )
+    except ApiError:  # the cluster is full, or this user creates pods only through workloads
+        pods = (await cluster.client.list("Pod", cluster.namespace)).items
+        return any(annotation(each, NAMES.ann_wasm_sha256) == wanted.digest for each in pods)
+    return annotation(admitted, NAMES.ann_wasm_sha256) == wanted.digest
 
 
 def _check_flash(nodes: list[Obj], runtimes: list[str], module_bytes: int) -> None:
