@@ -312,5 +312,9 @@ async def test_entities_in_the_browser_and_in_rules(own_cluster: SimCluster, tmp
             printed = own_cluster.cli("devices", "set", "box", "mode=cool").split()
             assert {"timer_h=8", 'label="12"', r'program="<b>\"dry\""', "lock=true"} <= {*printed}
             await page.until("document.querySelector('[data-entity=mode] select').value === 'cool'")
+            await page.click("[data-entity=label] input")
+            await page.call("Input.insertText", text="3")
+            await page.click("[data-entity=timer_h] input")  # abandons that edit
+            await page.until("document.querySelector('[data-entity=label] input').value === '12'")
             assert await page.run(OVERFLOWING) == []
             assert page.errors == []

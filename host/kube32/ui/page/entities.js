@@ -14,15 +14,27 @@ export function drawEntities(list, controls, readings, send, labelOf) {
   for (const row of list.children) {
     const [control, value] = [$("[aria-label]", row), readings[row.dataset.entity]];
     if (control.matches("button")) control.setAttribute("aria-checked", value === true);
-    // While a control has an edit, readings do not replace it.
-    else if (!row.hasAttribute("data-held") && control.value !== String(value ?? "")) control.value = value ?? "";
+    else {
+      row.dataset.reading = value ?? "";
+      showReading(row, control);
+    }
   }
+}
+
+// While a control has an edit, readings do not replace it.
+function showReading(row, control) {
+  const { reading, held } = row.dataset;
+  if (held === undefined && control.value !== reading) control.value = reading;
 }
 
 function newRow(name, label, declared, set) {
   const control = newControl(declared);
   control.setAttribute("aria-label", label);
   const needsButton = ["number", "text"].includes(declared.type);
+  const abandon = () => {
+    row.removeAttribute("data-held");
+    showReading(row, control);
+  };
   const row = el("form", {
     "data-entity": name,
     oninput: () => row.toggleAttribute("data-held", true),
@@ -33,7 +45,12 @@ function newRow(name, label, declared, set) {
       row.removeAttribute("data-held");
     },
   }, el("span", { class: "name quiet" }, label), control);
-  if (needsButton) row.append(el("button", {}, "Set"));
+  if (needsButton) {
+    // Safari does not focus a clicked button, so the field keeps the focus instead.
+    row.append(el("button", { onmousedown: (event) => event.preventDefault() }, "Set"));
+    row.addEventListener("keydown", (event) => event.key === "Escape" && abandon());
+    row.addEventListener("focusout", (event) => row.contains(event.relatedTarget) || abandon());
+  }
   return row;
 }
 
