@@ -81,6 +81,18 @@ def test_polling_a_uart_takes_no_time():
     assert BoardPod(source, inputs={"uart/1": "a" * 100}).run(0).log == ["100 None None 0"]
 
 
+@pytest.mark.parametrize("call", ["read(4)", "readline()", "read(uart.any())"])
+def test_with_the_defaults_of_0_4_a_uart_waits_for_a_reply(call):
+    def sleep(pod, seconds):
+        pod.now_ms += max(1, round(1000 * seconds))
+        if pod.now_ms >= 30 and replies:
+            pod.put("uart/1", replies.pop())
+
+    replies, source = ["pong"], f"from machine import UART\nuart = UART(1)\nprint(uart.{call})"
+    pod = type("Replying", (BoardPod,), {"_sleep": sleep})(source, env={"CONFIG_UART_WAITS": "true"})
+    assert pod.run(200).log == ["b'pong'"]
+
+
 def test_a_line_may_pause_for_the_character_timeout():
     source = """
         from machine import UART
