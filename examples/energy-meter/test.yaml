@@ -1,3 +1,4 @@
+strict: true
 steps:
   - wait: {reading: meter.energy_kwh == 0}
   # One watt-hour every half second is 7,200 W.

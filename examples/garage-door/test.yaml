@@ -1,3 +1,4 @@
+strict: true
 setup:
   - pin: {4: low, 5: low}  # both doors are shut
   - clock: "12:00"

@@ -1,3 +1,4 @@
+strict: true
 setup:
   - plug: ssd1306
   - plug: sht4x

@@ -1,3 +1,4 @@
+strict: true
 setup:
   - clock: 2027-06-01 12:00  # a Tuesday
 steps:

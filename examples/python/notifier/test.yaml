@@ -6,4 +6,5 @@ steps:
   - mock: {url: "https://notify.example.com/home", method: POST}
   - wait: {log: "sent: Water on the floor"}
   - pin: {4: open}
+  - wait: {mock: {url: "https://notify.example.com/home", contains: dry again, headers: {Title: Leak sensor}}}
   - wait: {log: "sent: The floor is dry again"}

@@ -64,6 +64,8 @@ def junit(results: Sequence[Result], error: str = "", name: str = "kube32-confor
                 ElementTree.SubElement(case, "skipped", message=result.skipped)
             if result.accepted:
                 ElementTree.SubElement(case, "system-out").text = "\n".join(sorted(result.accepted))
+            if result.warnings:
+                ElementTree.SubElement(case, "system-err").text = _printable("\n".join(result.warnings))
     if error:
         root.attrib.update(tests=str(len(results) + 1), errors="1")
         suite = ElementTree.SubElement(root, "testsuite", name="run", tests="1", failures="0", errors="1")

@@ -42,6 +42,7 @@ class Result:
     routes: set[str] = field(default_factory=set)
     """Those that it has reached on either cluster."""
     reference: Recording | None = None
+    warnings: list[str] = field(default_factory=list)
 
 
 async def run_scenario(scenario: Scenario, sides: Sequence[Side], settings: Settings, number: int) -> Result:

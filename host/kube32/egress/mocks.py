@@ -8,6 +8,7 @@ from urllib.parse import urlsplit
 
 import orjson
 
+from kube32.egress import _mock_log
 from kube32.formats.service_call import ServiceCall
 from kube32.system.files import read_shared
 
@@ -20,13 +21,11 @@ def mocked(call: ServiceCall) -> tuple[int, bytes] | None:
         mocks = orjson.loads(read_shared(Path(file)))
     except FileNotFoundError:
         return None
-    asked, response = urlsplit(call.url), None
+    host = urlsplit(call.url).hostname
+    if not any(urlsplit(mock["url"]).hostname == host for mock in mocks):
+        return None
+    _mock_log.append(Path(file), call)
     for mock in reversed(mocks):
-        url = urlsplit(mock["url"])
-        if url.hostname != asked.hostname:
-            continue
-        is_same = (url.scheme, url.port, url.path or "/") == (asked.scheme, asked.port, asked.path or "/")
-        if is_same and url.query in ("", asked.query) and mock["method"] in ("", call.method):
+        if _mock_log.url_matches(mock["url"], call.url) and mock["method"] in ("", call.method):
             return mock["status"], base64.b64decode(mock["body"])[: call.capacity + 1]
-        response = int(HTTPStatus.NOT_FOUND), b""
-    return response
+    return int(HTTPStatus.NOT_FOUND), b""

@@ -25,6 +25,7 @@ from kube32.client.http import HttpTransport
 from kube32.conformance.runner import uninterrupted
 from kube32.conformance.simulator import SIMULATOR
 from kube32.contract import NAMES
+from kube32.egress import _mock_log
 from kube32.formats.disk import write_atomic
 from kube32.system import files, processes
 
@@ -110,6 +111,10 @@ class TemporaryCluster:
         self._mocks.append(mock)
         rows = [asdict(each) | {"body": base64.b64encode(each.body).decode()} for each in self._mocks]
         write_atomic(self._mocks_file, orjson.dumps(rows), durable=False)
+
+    def mock_calls(self) -> list[_mock_log.Call]:
+        """The requests that mocked hosts have received, in order."""
+        return _mock_log.read(self._mocks_file)
 
     async def stop_control_plane(self, node: str, address: str) -> HttpTransport:
         """Kills it. Returns a connection to the kubelet at `address`, with the control plane's certificate."""

@@ -36,6 +36,12 @@ from kube32.sdk.projects import Project
     metavar="SECONDS",
     help="Time limit for each step (default: timeout in test.yaml, or 30).",
 )
+@click.option(
+    "--strict",
+    is_flag=True,
+    help="Fail on an unexpected exception, and require a new log line for each wait, as strict: true in "
+    "test.yaml does.",
+)
 @click.pass_context
 def run_test(
     context: click.Context,
@@ -44,12 +50,14 @@ def run_test(
     junit: Path | None,
     timeout: float | None,
     control_plane: str = "",
+    strict: bool = False,
 ) -> None:
     """Build a project and run its test.yaml in a temporary cluster.
 
     A compiled program is built first.
     Your own clusters and kubeconfig are not used. Screenshots are saved in build/test. Exits with 1 if the
-    build or a step fails or the firmware differs from the simulator, and with 2 if the test could not run.
+    build or a step fails, a pod crashes or the firmware differs from the simulator, and with 2 if the test
+    could not run.
     """
     from dataclasses import replace
 
@@ -74,7 +82,7 @@ def run_test(
             if project.has_only_devices or (project.is_python and project.has_devices)
             else "cardputer",
         )
-        steps = replace(steps, timeout_s=timeout or steps.timeout_s)
+        steps = replace(steps, timeout_s=timeout or steps.timeout_s, strict=strict or steps.strict)
         hardware = (
             _hardware_of(chosen, "--board" if board else "--control-plane") if chosen else steps.hardware
         )

@@ -13,7 +13,8 @@ import yaml
 from kube32.cli import board_actions as actions
 from kube32.cli.errors import CliError
 from kube32.cli.projects.inputs import BOOLEANS
-from kube32.cli.testing import _signals, device_steps, fields, peers, screenshots, world
+from kube32.cli.testing import _mock_calls, _signals, device_steps, fields, peers, screenshots, world
+from kube32.cli.testing._mock_calls import ExpectedCall
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.world import Clock, Mock
 from kube32.client.board import RemoteBoard
@@ -56,6 +57,8 @@ class Input:
     disconnects: bool = False
     every_s: float = 0
     """These three are as in peers.Exchange."""
+    connects: bool = False
+    """Whether it connects a part otherwise than by a `plug` step."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,7 +70,7 @@ class Measure:
 
 @dataclass(frozen=True, slots=True)
 class Wait:
-    """Waits for text, a pin level, an LED color or a log line."""
+    """Waits for text, a pin level, an LED color, a log line, an exception or an exit."""
 
     kind: str
     value: str
@@ -110,6 +113,7 @@ Action = (
     | Expect
     | Clock
     | Mock
+    | ExpectedCall
 )
 
 
@@ -129,6 +133,7 @@ class Plan:
     timeout_s: float
     setup: list[Step]
     steps: list[Step]
+    strict: bool = False
 
     def first(self, matches: Callable[[Action], bool]) -> Step | None:
         """The first step, also of `setup`, whose action matches."""
@@ -153,7 +158,7 @@ def read(file: Path, hardware: str = "cardputer") -> Plan:
 
 
 def _plan(root: yaml.Node, file: Path, hardware: str) -> Plan:
-    given = fields.mapping(root, file.name, ("steps", "setup", "hardware", "timeout"))
+    given = fields.mapping(root, file.name, ("steps", "setup", "hardware", "timeout", "strict"))
     if "steps" not in given:
         raise error_at(root, 'the field "steps" is missing')
     return Plan(
@@ -161,6 +166,7 @@ def _plan(root: yaml.Node, file: Path, hardware: str) -> Plan:
         fields.number(given["timeout"], "timeout", 0.1, 3600) if "timeout" in given else 30,
         _steps(given["setup"], "setup", file) if "setup" in given else [],
         _steps(given["steps"], "steps", file),
+        fields.flag(given.get("strict"), "strict", False),
     )
 
 
@@ -306,14 +312,16 @@ def _unplug(node: yaml.Node, _: Path) -> tuple[str, Action]:
 
 def _wait(node: yaml.Node, _: Path) -> tuple[str, Action]:
     (kind, value), *others = fields.mapping(
-        node, "wait", ("text", "pin", "led", "strip", "spi", "log", "reading")
+        node, "wait", ("text", "pin", "led", "strip", "spi", "log", "reading", "mock", "exception", "exit")
     ).items()
     if others:
         raise error_at(others[0][1], "wait takes one condition; use a step for each")
-    wanted = fields.text(value, kind)
+    if kind == "mock":
+        return _mock_calls.read(value)
+    wanted = str(fields.whole(value, kind, 0, 255)) if kind == "exit" else fields.text(value, kind)
     if kind == "reading":
         return wanted, device_steps.read_expect(value)
-    if kind != "log":
+    if kind not in ("log", "exception", "exit"):
         actions.check_condition(kind, wanted)
     return f"{kind} {wanted}", Wait(kind, wanted)
 
@@ -371,12 +379,17 @@ def _screenshot(node: yaml.Node, folder: Path) -> tuple[str, Action]:
 
 def _exchange(step: peers.Exchange) -> tuple[str, Action]:
     return step.summary, Input(
-        step.apply, step.is_wiring, port=step.port, disconnects=step.disconnects, every_s=step.every_s
+        step.apply,
+        step.is_wiring,
+        port=step.port,
+        disconnects=step.disconnects,
+        every_s=step.every_s,
+        connects=True,
     )
 
 
 def _timed(step: peers.Exchange, seconds: float) -> tuple[str, Action]:
-    action = Input(step.apply, step.is_wiring)
+    action = Input(step.apply, step.is_wiring, connects=True)
     return step.summary, action if step.is_wiring else Sleep(seconds, action)
 
 

@@ -26,6 +26,7 @@ from kube32.formats.objects import name_of
 
 SIDES = ("simulator", "firmware")
 _FAILURES = (CliError, ApiError, TransportError, TimeoutError)
+_LAST_INPUT_S = 0.3  # for the program to handle the input of the last step
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,6 +102,7 @@ class Run:
             subject.devices,
             has_rules=bool(subject.name) and not subject.has_code,
             zone=subject.zone,
+            strict=self.plan.strict,
         )
         by_device = subject.devices.keys() - PARTS.keys()
         try:
@@ -117,7 +119,8 @@ class Run:
         seen = self._seen[side] = {}
         has_failed = False
         for number, step in enumerate([*self.plan.setup, None, *self.plan.steps], -len(self.plan.setup) - 1):
-            result = Result(f"{side}/{step.title if step else 'deploy'}")
+            title = step.title if step else "deploy"
+            result = Result(f"{side}/{title}")
             if has_failed:
                 result.skipped = "an earlier step failed"
                 self.results.append(result)
@@ -127,9 +130,12 @@ class Run:
                 self._report(result)
                 continue
             begun = time.monotonic()
+            steps.begin(title)
             try:
                 work: Awaitable[Observation] = steps.run(step.action) if step else _deploy(steps, subject)
                 seen[number] = await work
+                result.warnings = steps.warnings
+                await steps.monitor.poll()
             except _FAILURES as error:
                 has_failed = True
                 result.problems = [getattr(error, "message", "") or str(error) or "timed out"]
@@ -138,8 +144,31 @@ class Run:
                         await steps.save_screen("failure.png")
                         result.problems.append(f"the screen is saved as {steps.output / 'failure.png'}")
                 result.problems += await steps.log_tail()
+                await self._add_incidents(steps, result)
             result.seconds = time.monotonic() - begun
             self._report(result)
+        if not has_failed:
+            await asyncio.sleep(_LAST_INPUT_S)
+            result = Result(f"{side}/exceptions and restarts")
+            await self._add_incidents(steps, result)
+            if result.problems or result.warnings:
+                self._report(result)
+
+    async def _add_incidents(self, steps: Steps, result: Result) -> None:
+        """An unexpected exit is a failure. An unexpected exception is one only in a strict test."""
+        try:
+            await steps.monitor.settle()
+        except _FAILURES as error:
+            result.problems.append(f"cannot check the pods for crashes: {str(error) or 'timed out'}")
+        incidents = steps.monitor.incidents
+        for incident in incidents.unexpected():
+            message = self.lines.translate(str(incident), incident.pod)
+            if incident.is_within(incidents.without_parts):
+                result.warnings.append(f"before the simulated parts were connected again, {message}")
+            elif incident.is_exit or self.plan.strict:
+                result.problems.append(message)
+            else:
+                result.warnings.append(message)
 
     def _compare(self) -> None:
         for number, step in enumerate(self.plan.steps):
@@ -163,16 +192,20 @@ class Run:
     def _report(self, result: Result) -> None:
         self.results.append(result)
         side, _, title = result.name.partition("/")
-        verdict = "FAILED" if result.problems else "skip" if result.skipped else "ok"
+        passed = "warn" if result.warnings else "ok"
+        verdict = "FAILED" if result.problems else "skip" if result.skipped else passed
         print(f"{side:10} {verdict:6} {title}{result.skipped and f': {result.skipped}'}", flush=True)
-        if result.problems:
-            print(textwrap.indent("\n".join(result.problems), "    "), flush=True)
+        for message in (*result.problems, *(f"warning: {warning}" for warning in result.warnings)):
+            print(textwrap.indent(message, "    "), flush=True)
 
 
 def summary(results: list[Result]) -> str:
     """The totals."""
     failed, skipped = sum(bool(r.problems) for r in results), sum(bool(r.skipped) for r in results)
-    return f"{len(results) - failed - skipped} passed, {failed} failed, {skipped} skipped"
+    totals = f"{len(results) - failed - skipped} passed, {failed} failed, {skipped} skipped"
+    if warnings := sum(len(result.warnings) for result in results):
+        totals += f", {warnings} warning{'s' * (warnings != 1)}"
+    return totals
 
 
 async def _deploy(steps: Steps, subject: Subject) -> None:

@@ -1,11 +1,13 @@
 """Runs the steps of a test against one cluster."""
 
 import asyncio
+import time
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import UTC, tzinfo
 from functools import partial
+from http import HTTPStatus
 from pathlib import Path
 from typing import TypeVar
 
@@ -18,7 +20,10 @@ from kube32.cli.devices import readings_text
 from kube32.cli.errors import CliError
 from kube32.cli.projects import _simulation
 from kube32.cli.source_lines import SourceLines
-from kube32.cli.testing import screenshots
+from kube32.cli.testing import _logs, screenshots
+from kube32.cli.testing._incidents import Period
+from kube32.cli.testing._mock_calls import ExpectedCall
+from kube32.cli.testing._monitor import Monitor
 from kube32.cli.testing._streams import Streams
 from kube32.cli.testing.cluster import TemporaryCluster
 from kube32.cli.testing.device_steps import Click, Expect, Operate
@@ -63,6 +68,8 @@ _SETTLE_S = 0.2  # a screen that is unchanged for this long is complete
 _SETTLE_READS = 10
 _CLICK_S = 0.3  # of each half of a click on a pin, which a pod must poll and debounce
 _LOG_LINES = 20
+_NEW_LINE_S = 1  # how long a test that is not strict waits before it accepts a matched log line again
+_SHOWN_CALLS = 5
 _SHOWN_BYTES = 400
 # Responses of the API server and of a node to a request that has not reached the pod.
 _UNDELIVERED = (b'"kind":"Status"', b'{"error":"unavailable"')
@@ -108,6 +115,9 @@ class Steps:
     devices: dict[str, Obj] = field(default_factory=dict)
     has_rules: bool = False
     zone: tzinfo = UTC
+    strict: bool = False
+    warnings: list[str] = field(default_factory=list)
+    """Those of the current step."""
 
     def __post_init__(self) -> None:
         self._bypass = Bypass(self.cluster.client.transport)
@@ -121,12 +131,28 @@ class Steps:
         self._simulated: list[tuple[str, Input]] = []
         self._told = 0
         self._has_started = False
+        self._matched_calls: set[int] = set()
+        self._previous_start_s = self._start_s = time.time()
+        built_in = {f"{name}-driver" for name in self.devices.keys() - {self.name, *self._python_devices()}}
+        if self.has_rules:
+            built_in.add(self.name)
+        self.monitor = Monitor(self.cluster, self._bypass, built_in)
+        self._incidents = self.monitor.incidents
+
+    def begin(self, title: str) -> None:
+        """Starts the step to which warnings, exceptions and exits are attributed from now on."""
+        self.warnings = []
+        self._incidents.step = title
+        self._previous_start_s, self._start_s = self._start_s, time.time()
 
     async def run(self, action: Action) -> Observation:
         """Raises CliError or ApiError if the step fails."""
         match action:
             case Request():
                 response = await self._until(lambda: self._request(action))
+                if action.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
+                    start_s = self._previous_start_s if action.eventually else self._start_s
+                    self._incidents.failing_requests.append(Period(start_s, time.time()))
                 return response if action.compare else None
             case Screenshot():
                 pixels = await self._until(lambda: self._screenshot(action))
@@ -143,12 +169,16 @@ class Steps:
             case Measure():
                 for target, values in action.targets.items():
                     await self._change(target, partial(_simulation.measure, values=values))
+            case Wait("log", wanted):
+                await self._until(partial(self._match_log, wanted, time.monotonic() + _NEW_LINE_S))
+            case ExpectedCall():
+                await self._until(lambda: self._match_call(action))
             case Wait():
                 await self._until(lambda: self._check(action))
             case Sleep(seconds, after):
                 if after:
                     await self.run(after)
-                await asyncio.sleep(seconds)
+                await self.monitor.sleep(seconds)
             case Click():
                 await self._click(action)
             case Operate():
@@ -159,8 +189,6 @@ class Steps:
                 self.nodes.set_clock(action, self.zone)
             case Mock():
                 self.nodes.add_mock(action)
-            case Disruption("migrate"):
-                await self._until(self._migrate)
             case Disruption(kind) if kind == STOP:
                 await self._stop_control_plane()
             case Disruption(kind) if kind == START:
@@ -168,7 +196,7 @@ class Steps:
                 await self._bypass.close()
                 await self._until(self._reach_board, _STARTS_S)
             case Disruption(kind):
-                await self._restart(power_cut=kind == "power-cut")
+                await self._disrupt(kind)
         return None
 
     async def close(self) -> None:
@@ -191,9 +219,9 @@ class Steps:
         """The last lines of the pod's log, for the report of a failure."""
         with suppress(NotYet, ApiError, TransportError, TimeoutError):
             return [
-                f"log: {self.lines.translate(line, pod)}"
+                f"log: {self.lines.translate(line.text, pod)}"
                 for pod in await self._logging_pods()
-                for line in (await self._log(pod)).splitlines()[-_LOG_LINES:]
+                for line in (await self._log(pod))[-_LOG_LINES:]
             ]
         return []
 
@@ -206,6 +234,7 @@ class Steps:
                         return await attempt()
                     except NotYet as unmet:
                         cause = str(unmet)
+                    await self.monitor.poll_if_due()
                     await asyncio.sleep(_POLL_S)
         except TimeoutError:
             raise CliError(f"timed out after {timeout_s:g} s: {cause}", 1) from None
@@ -237,14 +266,11 @@ class Steps:
     def _path(self, pod: Obj, subresource: str) -> str:
         return resource_of("Pod").object_path(self.cluster.namespace, name_of(pod), subresource)
 
-    async def _log(self, pod: Obj) -> str:
+    async def _log(self, pod: Obj) -> list[_logs.Line]:
         """The log of the previous container, if there was one, and of the current one."""
-        data = b""
-        for query in ({"previous": "true"}, {}):
-            async with await self.cluster.client.raw("GET", self._path(pod, "log"), query=query) as response:
-                part = await response.read()
-                data += part if response.status == 200 and part != data else b""
-        return data.decode(errors="replace")
+        previous = await self.monitor.log(pod, previous="true") or []
+        current = await self.monitor.log(pod) or []
+        return list(dict.fromkeys(previous + current))
 
     async def _request(self, request: Request) -> Response:
         """A request that has reached the pod is repeated only with `eventually`, since it may change state."""
@@ -287,7 +313,7 @@ class Steps:
         async def apply(board: RemoteBoard) -> None:
             await simulated_parts.plug(board, self.devices.values())
 
-        await self.run(Input(apply))
+        await self.run(Input(apply, connects=True))
 
     async def _input(self, action: Input) -> None:
         try:
@@ -298,17 +324,50 @@ class Steps:
                 raise NotYet(error.message) from None
             raise
 
+    def _python_devices(self) -> list[str]:
+        return [name for name, device in self.devices.items() if "python" in spec_of(device)]
+
     async def _logging_pods(self) -> list[Obj]:
         """The workload's pod or that of the rules, and the drivers that are written in Python."""
-        names = [
-            name for name, device in self.devices.items() if "python" in spec_of(device) and name != self.name
-        ]
+        names = [name for name in self._python_devices() if name != self.name]
         drivers = [{"metadata": {"name": f"{name}-driver"}} for name in names]
         return [await self._pod(), *drivers] if self.name else drivers
 
+    async def _match_log(self, wanted: str, reuse_at_s: float) -> None:
+        """Each line satisfies one wait. Unless the test is strict, a matched one is accepted with a warning."""
+        found = [
+            line for pod in await self._logging_pods() for line in _logs.matches(await self._log(pod), wanted)
+        ]
+        if not found:
+            raise NotYet(f"expected log {wanted!r}")
+        if new := next((line for line in found if line not in self._incidents.matched), None):
+            self._incidents.matched.add(new)
+            return
+        problem = f"the log has {wanted!r} only in lines that earlier steps have matched"
+        can_wait = time.monotonic() < reuse_at_s and self.timeout_s > 2 * _NEW_LINE_S
+        if self.strict or can_wait:
+            raise NotYet(problem)
+        self.warnings.append(f"{problem}; with strict: true, this step waits for a new line")
+
+    async def _match_call(self, expected: ExpectedCall) -> None:
+        """Each call satisfies one wait."""
+        others = []
+        for number, call in enumerate(self.nodes.mock_calls()):
+            if number in self._matched_calls:
+                continue
+            if expected.matches(call):
+                self._matched_calls.add(number)
+                return
+            others.append(f"received: {expected.describe(call)}")
+        raise NotYet(
+            "\n".join(["the mock has received no new request that matches", *others[-_SHOWN_CALLS:]])
+        )
+
     async def _check(self, wait: Wait) -> None:
-        if wait.kind == "log":
-            holds = any([wait.value in await self._log(pod) for pod in await self._logging_pods()])
+        if wait.kind == "exception":
+            holds = self._incidents.expect_exception(wait.value)
+        elif wait.kind == "exit":
+            holds = self._incidents.expect_exit(int(wait.value))
         else:
             holds = await board_actions.holds(self._board, await self._board.state(), wait.kind, wait.value)
         if not holds:
@@ -412,6 +471,17 @@ class Steps:
         nodes = (await self.cluster.client.list("Node")).items
         return [name_of(node) for node in nodes if name_of(node) != (node_of(pod) or self.node)]
 
+    async def _disrupt(self, kind: str) -> None:
+        await self.monitor.settle()
+        start_s = time.time()
+        try:
+            if kind == "migrate":
+                await self._until(self._migrate)
+            else:
+                await self._restart(power_cut=kind == "power-cut")
+        finally:
+            self._incidents.disruptions.append(Period(start_s, time.time()))
+
     async def _migrate(self) -> None:
         pod = await self._running_pod()
         target = (await self._others(pod))[0]
@@ -427,16 +497,20 @@ class Steps:
         """The other node is cordoned meanwhile, because a node that shuts down would migrate the pod to it."""
         others = await self._others(await self.started())
         await self._cordon(others, True)
+        stopped_s = time.time()
         await self.nodes.restart(power_cut=power_cut)
         await self._until(self._reach_board, _STARTS_S)
         for action in self._wiring:
             await action.apply(self._board)
+        if any(action.plugs or action.connects for action in self._wiring):
+            self._incidents.without_parts.append(Period(stopped_s, time.time()))
         self._told = 0
         await self.started()
         await self._cordon(others, False)
 
     async def _stop_control_plane(self) -> None:
         self._last_pod = await self.started()
+        await self.monitor.poll()
         if self._last_pod and node_of(self._last_pod) != self.node:
             raise CliError("the pod has left the board; migrate it back before this step", 1)
         status = status_of(await self.cluster.client.get("Node", self.node))

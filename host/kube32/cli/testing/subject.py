@@ -14,6 +14,7 @@ from kube32.cli.projects._program import Program
 from kube32.cli.projects.plan import Options
 from kube32.cli.source_lines import SourceLines
 from kube32.cli.testing import _board_memory
+from kube32.cli.testing._mock_calls import ExpectedCall
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.plan import Disruption, Plan, Request, Wait
 from kube32.formats import yaml_io
@@ -49,6 +50,8 @@ class Subject:
                 problem = "this step needs a project with source code"
             elif not has_log and isinstance(action, Wait) and action.kind == "log":
                 problem = "the project has no rules, and so no log"
+            elif isinstance(action, ExpectedCall) and not plan.first(action.is_served_by):
+                problem = "the test has no mock for this host; add a mock step before this one"
             if problem:
                 raise CliError(f"{step.title}: {problem}")
 

@@ -72,9 +72,7 @@ def method_of(given: Mapping[str, yaml.Node], default: str) -> str:
     return method
 
 
-def read_mock(node: yaml.Node, folder: Path) -> tuple[str, Mock]:
-    """The step's summary and action. Raises YamlError."""
-    given = fields.mapping(node, "mock", ("url", "method", "status", "body", "file"))
+def _outside_url(node: yaml.Node, given: Mapping[str, yaml.Node]) -> str:
     url = fields.text(given["url"], "url") if "url" in given else ""
     try:
         parts = urlsplit(url)
@@ -85,6 +83,13 @@ def read_mock(node: yaml.Node, folder: Path) -> tuple[str, Mock]:
         raise error_at(
             given.get("url", node), "mock needs the url of an outside host, such as https://example.com/today"
         )
+    return url
+
+
+def read_mock(node: yaml.Node, folder: Path) -> tuple[str, Mock]:
+    """The step's summary and action. Raises YamlError."""
+    given = fields.mapping(node, "mock", ("url", "method", "status", "body", "file"))
+    url = _outside_url(node, given)
     if "body" in given and "file" in given:
         raise error_at(given["file"], "give either body or file")
     body = fields.text(given["body"], "body").encode() if "body" in given else b""

@@ -1,0 +1,99 @@
+"""What kube32-cli test makes of a Python program's exceptions, crashes, log lines and calls."""
+
+import os
+import subprocess
+from xml.etree import ElementTree
+
+import pytest
+
+from tests.conftest import BIN, node_program
+from tests.patience import PATIENCE_S
+
+PROGRAM = """\
+import machine, requests, time
+from kube32 import every, route
+jobs = []
+@route("/do", methods=["POST"])
+def do(request):
+    jobs.append(request.body.decode())
+    return "ok"
+@route("/broken")
+def broken(request):
+    raise KeyError("in a route")
+@every(0.05)
+def timer():
+    if "raise" in jobs:
+        jobs[:] = ["ding"]
+        raise ValueError("in a timer")
+print("started")
+while True:
+    time.sleep(0.05)
+    job = jobs.pop() if jobs and "raise" not in jobs else ""
+    if job == "ding":
+        print("ding")
+    if job == "call":
+        requests.post("https://notify.example/a?b", data="wet floor", headers={"Title": "Leak"})
+    if job == "reset":
+        machine.reset()
+    if job == "crash":
+        raise TypeError("in the main program")
+"""
+
+
+def do(job):
+    return f"request: {{method: POST, path: /do, body: {job}}}"
+
+
+def run(folder, steps, *options):
+    (folder / "main.py").write_text(PROGRAM)
+    (folder / "test.yaml").write_text("hardware: devkit\nsteps:\n" + "".join(f"- {step}\n" for step in steps))
+    command = [BIN / "kube32-cli", "test", "--junit=report.xml", f"--timeout={PATIENCE_S}", *options]
+    environment = os.environ | {"KUBE32_K32NODE": str(node_program())}
+    done = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True)
+    print(done.stdout, done.stderr)
+    return done, ElementTree.parse(folder / "report.xml")
+
+
+def test_an_exception_and_a_reused_line_are_warnings(tmp_path):
+    done, report = run(tmp_path, [do("raise"), "wait: {log: ding}", "wait: {log: ding}"])
+    assert done.returncode == 0 and done.stdout.endswith(" 0 failed, 0 skipped, 2 warnings\n")
+    reused, raised = (element.text for element in report.iter("system-err"))
+    assert "'ding' only in lines that earlier steps have matched" in reused
+    for text in (raised, done.stdout):
+        assert 'File "main.py", line 15' in text and "ValueError: in a timer" in text
+
+
+@pytest.mark.nightly
+def test_a_crash_fails_also_without_the_control_plane(tmp_path):
+    steps = ["stop-control-plane", do("crash"), "wait: {log: started}", "wait: {log: started}"]
+    done, report = run(tmp_path, steps, "--board=devkit", "--strict")
+    failures = [element.text for element in report.iter("failure")]
+    assert done.returncode == 1 and len(failures) == 2
+    assert all(" exited, " in text and "TypeError: in the main program" in text for text in failures)
+
+
+def test_a_strict_test_reports_only_what_no_step_expects(tmp_path):
+    steps = [
+        "mock: {url: https://notify.example/a}",
+        do("call"),
+        "wait: {mock: {url: https://notify.example/a, method: POST, contains: wet, headers: {title: Leak}}}",
+        "request: {path: /broken, status: 500}",
+        do("raise"),
+        "wait: {log: ding}",
+        "wait: {log: started}",
+        do("crash"),
+        "wait: {log: started}",
+    ]
+    done, report = run(tmp_path, steps, "--board=devkit", "--strict")
+    failures = [element.text for element in report.iter("failure")]
+    assert done.returncode == 1 and len(failures) == 2
+    for text in failures:
+        assert "exited with code 1" in text and text.count("TypeError: in the main program") == 1
+        assert text.count("ValueError: in a timer") == 1 and "KeyError" not in text
+
+
+@pytest.mark.nightly
+def test_expected_failures_and_disruptions_pass(tmp_path):
+    steps = [do("raise"), "wait: {exception: ValueError}", "migrate", "migrate", "restart", do("reset")]
+    done, _ = run(tmp_path, [*steps, "wait: {exit: 1}", "power-cut"], "--board=devkit", "--strict")
+    assert done.returncode == 0 and done.stdout.endswith(" 0 failed, 0 skipped\n")
