@@ -4,7 +4,7 @@ import os
 import re
 import reprlib
 import unicodedata
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from pathlib import Path
 from typing import Any
@@ -40,6 +40,8 @@ class Entry:
     device: Obj
     place: str
     notes: list[str] = field(default_factory=list, compare=False)
+    variables: frozenset[str] | None = field(default=None, compare=False)
+    """The environment variables that its Python driver reads. None if they are unknown."""
 
 
 def read(file: Path, *, is_project: bool = True) -> list[Entry]:
@@ -68,12 +70,13 @@ def read(file: Path, *, is_project: bool = True) -> list[Entry]:
 
 def _with_programs(entries: list[Entry], folder: Path) -> list[Entry]:
     """Compiles the drivers that are Python files."""
-    for entry in entries:
+    for index, entry in enumerate(entries):
         if str(spec_of(entry.device).get("driver")).endswith(".py"):
             from kube32.cli.python import devices  # slow to import
 
             file = folder / entry.device["spec"]["driver"]
-            devices.resolve(entry.device, folder)
+            program = devices.resolve(entry.device, folder)
+            entries[index] = replace(entry, variables=program.needs.variables)
             entry.notes.extend(_unused_settings.in_python(entry.device, file))
     return entries
 

@@ -13,6 +13,7 @@ from kube32.python import _hardware
 from kube32.python._flow import MAIN_TESTS as _MAIN_TESTS
 from kube32.python._flow import Flow
 from kube32.python._values import Call, Handle, Named, Values, one
+from kube32.python._variables import variables_of
 from kube32.sdk.errors import SdkError
 
 _GRANTS = {
@@ -53,6 +54,8 @@ class Needs:
     """Those that it passes to time_pulse_us, or "all"."""
     unresolved: dict[str, str] = field(default_factory=dict)
     """Describes each call with unknown hardware, with the kind of resource that it needs."""
+    variables: frozenset[str] | None = None
+    """The environment variables that it reads. None if they are unknown."""
 
 
 def nodes_of(tree: ast.AST, is_main: bool) -> Iterator[ast.AST]:
@@ -84,6 +87,7 @@ def needs_of(trees: Mapping[Path, ast.Module], main: Path) -> Needs:
         if name in ("builtins.open", "io.open") and _names_its_path(call, trees[call.file]):
             _open(needs, call, main.parent)
     hardware.finish()
+    needs.variables = variables_of(trees.values())
     return needs
 
 

@@ -28,8 +28,8 @@ _ONLY_PODS = (
 )
 
 
-def resolve(device: Obj, folder: Path) -> None:
-    """Completes the spec in place. Its driver names a file of the project. Raises CliError."""
+def resolve(device: Obj, folder: Path) -> Program:
+    """Completes the spec in place, and returns its driver, which is a file of the project. Raises CliError."""
     driver = device["spec"]["driver"]
     for field in ("image", "python"):
         if field in device["spec"]:
@@ -44,6 +44,7 @@ def resolve(device: Obj, folder: Path) -> None:
     for warning in _wiring.warnings(device, program.needs):
         print(f"kube32-cli: warning: {warning}", file=sys.stderr)
     drivers.settle_memory(device, name_of(device), installing.MINIMUM)
+    return program
 
 
 def _fit_released_limit(device: Obj, program: Program) -> None:
